@@ -43,7 +43,7 @@ extension Exchange {
     _ command: Command, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     switch command {
-    case .placeOrder, .cancelOrder, .cancelAllOrders, .cancelReplace, .amendOrder,
+    case .placeOrder, .cancelOrder, .cancelAllOrders, .cancelReplace, .amendOrder, .batchOrders,
       .placeOrderList, .cancelOrderList, .transfer, .requestWithdrawal, .moveWithdrawal,
       .setAccountDiscount, .setCountdown, .endListening, .people, .money,
       .proven:
@@ -155,7 +155,7 @@ extension Exchange {
     case .cancelAllOrders(let cancel): return cancelText(cancel.account, cancel.symbol)
     case .cancelOrderList(let cancel): return cancelText(cancel.account, cancel.symbol)
     case .placeOrder, .cancelReplace, .amendOrder, .placeOrderList, .setCountdown, .endListening,
-      .genesis, .people, .proven:
+      .batchOrders, .genesis, .people, .proven:
       return nil
     }
   }

@@ -158,6 +158,7 @@ public struct Exchange: ~Copyable {
     case .cancelReplace, .amendOrder, .placeOrderList, .cancelOrderList:
       let answer = try dispatch(conditional: request.command, key, stamp, &events)
       ReplyCodec.pack(answer, at: stamp, into: &reply)
+    case .batchOrders(let batch): try run(batch, key, stamp, &events, &reply)
     case .setCountdown(let set):
       ReplyCodec.pack(try setCountdown(set, key, stamp), at: stamp, into: &reply)
     case .endListening(let end):
@@ -181,7 +182,7 @@ public struct Exchange: ~Copyable {
       into: &reply)
   }
 
-  private mutating func dispatch(
+  mutating func dispatch(
     _ cancel: CancelOrder, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch,
     _ reply: inout PackedBytes
   ) throws(Rejection) {

@@ -99,6 +99,10 @@ import Wire
         CancelOrderList(
           account: World.account(1), symbol: World.second, list: OrderListID(4),
           clientListID: .empty, cancelClientOrderID: World.text("c"))),
+      .batchOrders(
+        BatchOrders(
+          account: World.account(0), symbol: World.first, cancels: [cancel], orders: [order, order])
+      ),
       World.countdown(1, 5_000_000), World.countdown(0, .max, World.second),
       .setTradeGroup(SetTradeGroup(account: World.account(1), group: TradeGroupID(5))),
       .setSelfTradeRules(
@@ -302,6 +306,7 @@ import Wire
       .replaced(Replaced(cancel: .cancelled(cancelled), order: .placed(placed))),
       .replaced(Replaced(cancel: .cancelledList(ended), order: .failed(.filterPrice))),
       .replaced(Replaced(cancel: .failed(.orderUnknown), order: .notAttempted)),
+      .batch(cancels: [.cancelledList(ended)], orders: [.placed(placed), .rejected(.filterPrice)]),
     ]
   }
 

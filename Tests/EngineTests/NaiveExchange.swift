@@ -190,6 +190,7 @@ struct NaiveExchange {
       case .amendOrder(let amend): return .amended(try self.amend(amend, stamp))
       case .placeOrderList(let list): return .listPlaced(try place(list, stamp))
       case .cancelOrderList(let cancel): return .cancelledList(try self.cancel(cancel, stamp))
+      case .batchOrders(let batch): return apply(batch, stamp)
       case .setCountdown(let set): return try count(down: set, stamp)
       case .setTradeGroup(let set):
         groups[set.account] = set.group

@@ -81,6 +81,8 @@ import Wire
     var leftActivations = 0
     var rejectedAfterActivations = 0
     var silentOrders = 0
+    /// The batches in which some orders succeeded and others failed.
+    var mixedBatches = 0
     /// The outcomes of all-or-nothing replaces.
     var replaces: Set<String> = []
   }
@@ -128,6 +130,18 @@ import Wire
     #expect(expected.subtracting(reached.replaces) == [])
   }
 
+  @Test(arguments: 601...606)
+  func `the engine agrees with the naive engine on batches`(seed: UInt64) throws {
+    var reached = Coverage()
+    try compare(
+      seed, filters: World.filters(step: 10), funds: seed % 3 == 0 ? 3_000 : 40_000,
+      horizon: Self.horizon, limits: OrderLimits(per10Seconds: 60, perDay: 1_000_000),
+      withSettings: false, withDiscounts: false, withConditionals: true,
+      withAmendments: false, withBatches: true,
+      activations: seed % 2 == 1 ? 1 : Exchange.activationsPerCommandMax, &reached)
+    #expect(reached.mixedBatches > 0)
+  }
+
   private func compare(
     _ seed: UInt64, filters: SymbolFilters, funds: Int64, horizon: ClientIDHorizon,
     limits: OrderLimits = OrderLimits(per10Seconds: 1_000, perDay: 1_000_000),
@@ -147,7 +161,7 @@ import Wire
     _ seed: UInt64, filters: SymbolFilters, funds: Int64, horizon: ClientIDHorizon,
     limits: OrderLimits, withSettings: Bool, withDiscounts: Bool, withConditionals: Bool,
     withAmendments: Bool, withCountdowns: Bool = false, withReplaces: Bool = false,
-    activations: Int, _ reached: inout Coverage
+    withBatches: Bool = false, activations: Int, _ reached: inout Coverage
   ) throws {
     var world = World(horizon: horizon)
     world.begin(World.setUp(accounts: 4, funds: funds, filters: filters, limits: limits))
@@ -173,6 +187,7 @@ import Wire
         withCountdowns && (step == 0 || commands.random.chance(6))
         ? commands.countdown(step)
         : (withReplaces ? replacement(&commands, naive, step) : nil)
+          ?? (withBatches ? batch(&commands, naive, step) : nil)
           ?? next(
             &commands, naive, step, withSettings: withSettings, withDiscounts: withDiscounts,
             withConditionals: withConditionals, withAmendments: withAmendments)
@@ -189,7 +204,7 @@ import Wire
         #expect(world.lastEvents.isEmpty)
         #expect(world.collect() == hash, "seed \(seed) step \(step): a rejection changed state")
       }
-      try expectSameEvents(world.lastEvents, &naive, before, "seed \(seed) step \(step)")
+      try expectSameEvents(world.lastEvents, &naive, before, "seed \(seed) #\(step)", of: command)
       let broken = world.exchange.checkInvariants()
       #expect(broken.isEmpty, "seed \(seed) step \(step): \(broken)")
       if let reason = reply.rejection { rejections["\(reason)", default: 0] += 1 }
@@ -232,6 +247,14 @@ import Wire
     return !open.isEmpty && commands.random.chance(30) ? commands.replacement(of: open) : nil
   }
 
+  private func batch(
+    _ commands: inout RandomCommands, _ naive: NaiveExchange, _ step: Int
+  ) -> Command? {
+    if step == 40 { return .setBehaviour(SetBehaviour(version: Behaviour.batchOrders)) }
+    guard commands.random.chance(20) else { return nil }
+    return .batchOrders(commands.batch(of: naive.symbols.flatMap { $0.orders.map { $0.view } }))
+  }
+
   private func next(
     _ commands: inout RandomCommands, _ naive: NaiveExchange, _ step: Int, withSettings: Bool,
     withDiscounts: Bool, withConditionals: Bool, withAmendments: Bool
@@ -255,8 +278,11 @@ import Wire
   // Compares orders and trades in sequence, but levels and balances as sets, because the naive
   // engine derives those by diffing its state.
   private func expectSameEvents(
-    _ events: [Event], _ naive: inout NaiveExchange, _ before: NaiveExchange, _ place: String
+    _ events: [Event], _ naive: inout NaiveExchange, _ before: NaiveExchange, _ place: String,
+    of command: Command? = nil
   ) throws {
+    // Each item of a batch reports its own balances.
+    let isBatch = if case .batchOrders? = command { true } else { false }
     var orders: [Event] = []
     var levels: [NaiveLevel: Int128] = [:]
     var balances: [NaiveName: NaiveBalance] = [:]
@@ -272,7 +298,7 @@ import Wire
         levels[NaiveLevel(side: change.side, price: change.price)] = Int128(change.quantity)
       case .balanceChanged(let change):
         let name = NaiveName(account: change.account, asset: change.asset)
-        #expect(balances[name] == nil, "\(place): two events for a balance")
+        #expect(isBatch || balances[name] == nil, "\(place): two events for a balance")
         balances[name] = NaiveBalance(free: Int128(change.free), locked: Int128(change.locked))
       case .withdrawalChanged(let withdrawal):
         #expect(withdrawal == naive.withdrawals[withdrawal.id], "\(place)")
@@ -303,6 +329,9 @@ extension OracleTests.Coverage {
       } else {
         replaces.insert(reply.rejection.map { "\($0)" } ?? "order")
       }
+    }
+    if case .batch(_, let orders) = reply, Set(orders.map { $0.rejection == nil }).count == 2 {
+      mixedBatches += 1
     }
     if naive.symbols.contains(where: { !$0.activations.isEmpty }) { leftActivations += 1 }
     for case .orderAmended(let amendment) in events {

@@ -89,6 +89,31 @@ extension RandomCommands {
         overLimit: random.chance(95) ? .doNothing : .cancelOnly))
   }
 
+  /// Returns a batch of orders of any kind. Its cancels name some of `orders`, or cancel everything.
+  mutating func batch(of orders: [OrderView]) -> BatchOrders {
+    var batch = BatchOrders(account: account(), symbol: symbol())
+    if random.chance(15) {
+      batch.cancelAll = World.text("all")
+    } else {
+      let own = orders.filter { $0.account == batch.account && $0.symbol == batch.symbol }
+      // Naming an order twice makes the second cancel fail.
+      for old in (own + own.prefix(1)).prefix(BatchOrders.itemsMax) where random.chance(40) {
+        batch.cancels.append(
+          CancelOrder(
+            account: old.account, symbol: old.symbol, orderID: old.id,
+            originalClientOrderID: .empty, cancelClientOrderID: World.text("batch"),
+            restriction: random.chance(90) ? .none : .onlyNew))
+      }
+    }
+    let most = random.chance(10) ? Int64(BatchOrders.itemsMax) : 4
+    for _ in 0..<random.pick((batch.count == 0 ? 1 : 0)...most) {
+      var order = order()
+      (order.account, order.symbol) = (batch.account, batch.symbol)
+      batch.orders.append(order)
+    }
+    return batch
+  }
+
   // Returns the id of a recent order, which may still be open.
   private mutating func recent() -> Int64 {
     max(1, Int64(count) - random.pick(0...60))

@@ -5,6 +5,7 @@
 //   alice oco sell 1 BTCUSDT limitMaker 110 , sell 1 BTCUSDT stopLoss stop 90 , named L1
 //   alice replace allowFailure BTCUSDT #3 with buy 1 BTCUSDT limit 99
 //   alice amend BTCUSDT #3 to 0.5 as a2                 alice cancel BTCUSDT list 1
+//   alice batch cancel BTCUSDT #3 , buy 1 BTCUSDT limit 99 , sell 1 BTCUSDT limit 101
 //   group alice 1                                       selfTrade BTCUSDT decrement expireTaker
 //
 // Not here: options common to all orders (ScenarioOptions).
@@ -80,6 +81,36 @@ extension ScenarioVenue {
     case .failed(let reason):
       lines.append("order refused \(ScenarioCodes.code(of: reason)) \(reason)")
     case .notAttempted: lines.append("order not attempted")
+    }
+    return lines
+  }
+
+  /// `ITEM [, ITEM ...]`, where each item is `cancel CANCEL` or `buy|sell ORDER`.
+  mutating func batch(_ account: AccountID, _ tokens: inout Tokens) throws -> [String] {
+    var batch = BatchOrders(account: account, symbol: SymbolID(0))
+    repeat {
+      let verb = try tokens.word("cancel, buy or sell")
+      let item =
+        verb == "cancel"
+        ? try cancel(account, &tokens)
+        : .placeOrder(try order(account, verb == "buy" ? .buy : .sell, &tokens))
+      switch item {
+      case .placeOrder(let order):
+        batch.symbol = order.symbol
+        batch.orders.append(order)
+      case .cancelOrder(let cancel):
+        batch.symbol = cancel.symbol
+        batch.cancels.append(cancel)
+      case .cancelAllOrders(let all):
+        (batch.symbol, batch.cancelAll) = (all.symbol, all.cancelClientOrderID)
+      default: throw tokens.fail("a batch cannot cancel a list by its id")
+      }
+    } while tokens.take(",")
+    var lines = try apply(.batchOrders(batch))
+    guard case .batch(let cancels, let orders) = lastReply else { return lines }
+    for (at, reply) in (cancels + orders).enumerated() {
+      guard let reason = reply.rejection else { continue }
+      lines.append("item \(at + 1) refused \(ScenarioCodes.code(of: reason)) \(reason)")
     }
     return lines
   }

@@ -109,6 +109,7 @@ struct ScenarioVenue: ~Copyable {
         .setCountdown(SetCountdown(account: account, symbol: symbol, duration: length)))
     case "amend": return try amend(account, &tokens)
     case "replace": return try replace(account, &tokens)
+    case "batch": return try batch(account, &tokens)
     case "transfer": return try transfer(&tokens, by: account)
     case "asks": return try requestWithdrawal(account, &tokens)
     case "withdrawal": return try moveWithdrawal(&tokens, by: account)
@@ -136,7 +137,7 @@ struct ScenarioVenue: ~Copyable {
           account: account, symbol: symbol, list: OrderListID(try tokens.number()),
           clientListID: .empty, cancelClientOrderID: World.text("cancel")))
     }
-    while let option = tokens.next, option != "with" {
+    while let option = tokens.next, option != "with", option != "," {
       if option.hasPrefix("#"), let id = Int64(option.dropFirst()) {
         cancel.orderID = OrderID(id)
       } else if option == "id" {

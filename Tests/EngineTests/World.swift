@@ -179,6 +179,7 @@ struct World: ~Copyable {
     case .amendOrder(let amend): key(of: amend.account)
     case .placeOrderList(let list): key(of: list.account)
     case .cancelOrderList(let cancel): key(of: cancel.account)
+    case .batchOrders(let batch): key(of: batch.account)
     case .setAccountDiscount(let set): key(of: set.account)
     case .setCountdown(let set): key(of: set.account)
     case .people(.bookAttempt), .people(.openSession): .edge

@@ -1,6 +1,6 @@
 // CommandSamples: every admin, user and funding command, in every layout version.
 //
-// Not here: order commands (EngineTests' CodecTests).
+// Not here: order commands other than batches (EngineTests' CodecTests).
 
 import Schema
 import Wire
@@ -10,7 +10,7 @@ private typealias V = Values
 extension Sample {
   static let commands =
     accountCommands + marketCommands + fundsCommands + userCommands
-    + credentialCommands + fundingCommands + oversizedCommands
+    + credentialCommands + fundingCommands + oversizedCommands + batches
 
   /// Creates a sample of the command's kind, version and body, which omits the rest of the frame.
   private static func command(
@@ -30,6 +30,21 @@ extension Sample {
       var reader = ByteReader(frame.bytes)
       return try CommandCodec.decode(&reader).command
     }
+  }
+
+  private static var batches: [Sample] {
+    let id = ShortText("id") ?? .empty
+    let cancel = CancelOrder(
+      account: V.account, symbol: V.symbol, orderID: OrderID(7), originalClientOrderID: .empty,
+      cancelClientOrderID: id, restriction: .onlyNew)
+    let order = PlaceOrder(
+      account: V.account, symbol: V.symbol, side: .sell, type: .limit, timeInForce: .ioc,
+      quantity: 3, quoteOrderQuantity: 0, price: 4, clientOrderID: id)
+    let batch = BatchOrders(account: V.account, symbol: V.symbol, orders: [order])
+    return [
+      command("batchOrders.cancels", .batchOrders(V.with(batch) { $0.cancels = [cancel] })),
+      command("batchOrders.cancelAll", .batchOrders(V.with(batch) { $0.cancelAll = id })),
+    ]
   }
 
   private static func user(_ name: String, _ body: PeopleCommand, isValid: Bool = true) -> Sample {

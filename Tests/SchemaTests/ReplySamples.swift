@@ -1,4 +1,4 @@
-// ReplySamples: every reply to an admin, user or funding command.
+// ReplySamples: every reply to an admin, user or funding command, and the frame of a batch's reply.
 //
 // Not here: replies to order commands (EngineTests' CodecTests).
 
@@ -14,6 +14,11 @@ extension Sample {
     reply("person", .person(V.person, V.account)), reply("wait", .wait(until: 9)),
     reply("proposed", .proposed(9)), reply("payee", .payee(number: 8, usableFrom: 9)),
     reply("stock", .stock(9)), reply("deposit", .deposit(V.deposit)),
+    reply(
+      "batch",
+      .batch(
+        cancels: [.cancelledAll([])],
+        orders: [.rejected(.filterPrice), .rejected(.insufficientBalance)])),
     reply(
       "withdrawal",
       .withdrawal(

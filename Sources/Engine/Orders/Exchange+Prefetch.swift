@@ -57,6 +57,16 @@ extension Exchange {
     }
   }
 
+  /// Prefetches the index entries that the items of a batch will look up.
+  func prefetch(_ batch: BatchOrders) {
+    for cancel in batch.cancels { prefetchRecords(cancel) }
+    var placed: Int64 = 0
+    for order in batch.orders {
+      let fingerprint = ShortText.fingerprint(order.account, order.symbol, order.clientOrderID)
+      prefetchRecords(order, fingerprint, &placed)
+    }
+  }
+
   /// First pass: prefetches the account's records. Returns the symbol's index if both exist.
   @inline(__always)
   private func prefetchRecords(_ symbol: SymbolID, _ account: AccountID) -> Int32? {

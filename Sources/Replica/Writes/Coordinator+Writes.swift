@@ -71,7 +71,8 @@ extension Coordinator {
       return refusal
     }
     let account = machine.account(of: request.header.key)
-    let write = WriteThrottle.Write(account: account, kind: .init(request.command, from: account))
+    let write = WriteThrottle.Write(
+      account: account, kind: .init(request.command, from: account), weight: request.command.weight)
     guard hasCapacity(for: write, isRepetition: isRepetition) else {
       load.shed[write.kind, default: 0] += 1
       return refusal

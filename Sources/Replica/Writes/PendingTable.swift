@@ -3,7 +3,7 @@
 // Invariants:
 //   * There are at most `limit` tickets in total.
 //   * Each request id has one item, and every item is in `slots`.
-//   * `ticketsOf` counts the tickets of each account that has any.
+//   * `ticketsOf` counts the tickets of each account that has any, each by its command's weight.
 //   * Items are dispatched (to the leader or the local proposal queue) in order. Those before
 //     `cursor` have been dispatched since the last `rewind`.
 // Not here: tracking the leader, deciding outcomes (Coordinator), and the share of each account
@@ -16,6 +16,7 @@ struct PendingTable {
     var id: RequestID
     var account: AccountID
     var isCancel: Bool
+    var weight: Int
     var bytes: [UInt8]
     var deadline: Int64
     var tickets: [UInt64]
@@ -39,6 +40,8 @@ struct PendingTable {
   private var cursor = 0
   private var slots: [RequestID: Int] = [:]
   private(set) var tickets = 0
+  /// The sum of the tickets' weights.
+  private var load = 0
   private var ticketsOf: [AccountID: (all: Int, cancels: Int)] = [:]
 
   init(limit: Int) { self.limit = limit }
@@ -46,11 +49,11 @@ struct PendingTable {
   /// The number of distinct requests. Each can have several tickets.
   var count: Int { slots.count }
 
-  /// Returns the ticket counts of the whole table and of `account`.
+  /// Returns the weighted ticket counts of the whole table and of `account`.
   func backlog(of account: AccountID) -> WriteThrottle.Backlog {
     let own = ticketsOf[account] ?? (0, 0)
     return WriteThrottle.Backlog(
-      total: tickets, accounts: ticketsOf.count, own: own.all, ownCancels: own.cancels)
+      total: load, accounts: ticketsOf.count, own: own.all, ownCancels: own.cancels)
   }
 
   func contains(_ id: RequestID) -> Bool { slots[id] != nil }
@@ -63,18 +66,21 @@ struct PendingTable {
     let id = request.header.requestID
     guard tickets < limit else { return .full }
     if let slot = slots[id],
-      let (owner, isCancel) = items[slot - first].map({ ($0.account, $0.isCancel) })
+      let (owner, isCancel, weight) = items[slot - first].map({
+        ($0.account, $0.isCancel, $0.weight)
+      })
     {
-      count(1, of: owner, isCancel: isCancel)
+      count(1, of: owner, isCancel: isCancel, weight: weight)
       items[slot - first]?.tickets.append(ticket)
       return .attached
     }
     let isCancel = WriteClass(request.command).isCancel
-    count(1, of: account, isCancel: isCancel)
+    let weight = request.command.weight
+    count(1, of: account, isCancel: isCancel, weight: weight)
     slots[id] = first + items.count
     items.append(
       Item(
-        id: id, account: account, isCancel: isCancel, bytes: encode(request),
+        id: id, account: account, isCancel: isCancel, weight: weight, bytes: encode(request),
         deadline: request.header.deadline,
         tickets: [ticket], since: since, dispatchedAt: nil))
     return .new
@@ -85,13 +91,15 @@ struct PendingTable {
     guard let slot = slots.removeValue(forKey: id) else { return [] }
     guard let item = items[slot - first] else { preconditionFailure("pending slot has no item") }
     items[slot - first] = nil
-    count(-item.tickets.count, of: item.account, isCancel: item.isCancel)
+    count(-item.tickets.count, of: item.account, isCancel: item.isCancel, weight: item.weight)
     trim()
     return item.tickets
   }
 
-  private mutating func count(_ change: Int, of account: AccountID, isCancel: Bool) {
-    tickets += change
+  private mutating func count(_ added: Int, of account: AccountID, isCancel: Bool, weight: Int) {
+    let change = added * weight
+    tickets += added
+    load += change
     let old = ticketsOf[account] ?? (0, 0)
     let new = (all: old.all + change, cancels: old.cancels + (isCancel ? change : 0))
     ticketsOf[account] = new.all == 0 ? nil : new

@@ -7,7 +7,7 @@ import Schema
 /// The class of a write. Each account's classes are paced separately, so that orders cannot crowd
 /// out cancels, and single cancels cannot crowd out a mass cancel.
 public enum WriteClass: String, CaseIterable, Sendable {
-  /// A new order, order list or cancel-replace.
+  /// A new order, order list or cancel-replace, or a batch that contains an order.
   case order
   /// A cancel of one order or order list, or an amendment, which can only reduce an order.
   case cancel
@@ -29,10 +29,17 @@ public enum WriteClass: String, CaseIterable, Sendable {
     case .placeOrder, .placeOrderList, .cancelReplace: self = .order
     case .cancelOrder, .cancelOrderList, .amendOrder: self = .cancel
     case .cancelAllOrders, .setCountdown: self = .massCancel
+    case .batchOrders(let batch):
+      self = !batch.orders.isEmpty ? .order : batch.cancelAll == nil ? .cancel : .massCancel
     default: self = .other
     }
   }
 
   /// Whether the class may use the capacity that is reserved for cancels.
   public var isCancel: Bool { self == .cancel || self == .massCancel }
+}
+
+extension Command {
+  /// The number of writes that the command counts as under overload.
+  var weight: Int { if case .batchOrders(let batch) = self { max(1, batch.count) } else { 1 } }
 }

@@ -30,6 +30,8 @@ struct WriteThrottle {
   struct Write {
     var account: AccountID
     var kind: WriteClass
+    /// The number of items in a batch, and otherwise 1.
+    var weight = 1
   }
 
   /// The writes that are pending on this node.
@@ -180,10 +182,11 @@ struct WriteThrottle {
     }
     guard used < limit(for: write.kind) else { return false }
     if write.kind == .operator || rate == nil && !lacksSpace {
-      admitted += Self.unit
+      admitted += write.weight * Self.unit
       return true
     }
-    return charge(write, cost: cost(own()), lacksSpace: lacksSpace)
+    let cost = max(cost(own()), min(write.weight * Self.unit, depth))
+    return charge(write, cost: cost, lacksSpace: lacksSpace)
   }
 
   /// Returns the number of used slots at which a class is rejected, whatever its rate.
@@ -204,8 +207,9 @@ struct WriteThrottle {
     flow.reserved = Self.decay(flow.reserved, intervals - flow.interval, Self.reserveMemory)
     flow.interval = intervals
     defer { flows[key] = flow }
-    if flow.entitled > 0 {
-      flow.entitled -= Self.unit
+    let cancels = min(write.weight * Self.unit, Self.light)
+    if flow.entitled >= cancels {
+      flow.entitled -= cancels
       flow.recent += cost
       owed += cost
     } else if !lacksSpace, credit - cost >= threshold(flow.recent) {
@@ -217,15 +221,15 @@ struct WriteThrottle {
       flow.reserved += cost
       reserved += cost
     }
-    if write.kind == .order { entitleToCancel(write.account) }
+    if write.kind == .order { entitleToCancel(write.account, cancels) }
     admitted += cost
     return true
   }
 
-  private mutating func entitleToCancel(_ account: AccountID) {
+  private mutating func entitleToCancel(_ account: AccountID, _ cancels: Int) {
     let key = key(account, .cancel)
     var flow = flows[key] ?? Flow(interval: intervals)
-    flow.entitled = min(flow.entitled + Self.unit, Self.light)
+    flow.entitled = min(flow.entitled + cancels, Self.light)
     flows[key] = flow
   }
 

@@ -53,6 +53,7 @@ public enum Command: Hashable, Sendable {
   case cancelOrderList(CancelOrderList)
   case setCountdown(SetCountdown)
   case endListening(EndListening)
+  case batchOrders(BatchOrders)
 
   indirect case createAccount(CreateAccount)
   case createKey(CreateKey)
@@ -102,6 +103,7 @@ package enum CommandKind: UInt16, CaseIterable {
   case cancelOrderList = 7
   case setCountdown = 8
   case endListening = 9
+  case batchOrders = 62
   case createAccount = 10
   case createKey = 11
   case revokeKey = 12
@@ -168,6 +170,7 @@ extension Command {
     case .cancelOrderList: (.cancelOrderList, .order(.cancelOrders))
     case .setCountdown: (.setCountdown, .order(.trade, Behaviour.countdowns))
     case .endListening: (.endListening, .order(.trade, Behaviour.endedListenKeys))
+    case .batchOrders: (.batchOrders, .order(.trade, Behaviour.batchOrders))
     case .createAccount(let body): (.createAccount, .admin(body))
     case .createKey(let body): (.createKey, .admin(body))
     case .revokeKey(let body): (.revokeKey, .admin(body))
@@ -212,6 +215,7 @@ extension Command {
     case .cancelOrderList: try .cancelOrderList(CommandCodec.cancelOrderList(&r))
     case .setCountdown: try .setCountdown(CommandCodec.setCountdown(&r))
     case .endListening: try .endListening(EndListening(until: r.i64()))
+    case .batchOrders: try .batchOrders(CommandCodec.batchOrders(&r))
     case .createAccount: try .createAccount(.decode(&r, version: version))
     case .createKey: try .createKey(.decode(&r, version: version))
     case .revokeKey: try .revokeKey(.decode(&r, version: version))

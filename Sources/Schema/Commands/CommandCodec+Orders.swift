@@ -22,6 +22,7 @@ extension CommandCodec {
     case .cancelOrderList(let cancel): encode(cancel, into: &writer)
     case .setCountdown(let set): encode(set, into: &writer)
     case .endListening(let end): writer.i64(end.until)
+    case .batchOrders(let batch): encode(batch, into: &writer)
     default: preconditionFailure("expected an order command")
     }
   }

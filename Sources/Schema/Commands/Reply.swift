@@ -117,4 +117,7 @@ public enum Reply: Hashable, Sendable {
   case cancelledList(ListCancelled)
   case amended(Amended)
   case replaced(Replaced)
+  /// The reply to each item of a batch, as if it had been a command of its own. A mass cancel has
+  /// one reply.
+  case batch(cancels: [Reply], orders: [Reply])
 }

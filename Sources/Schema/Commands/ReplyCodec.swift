@@ -32,6 +32,8 @@ public enum ReplyCodec {
     case replaced = 14
     /// Cancelled orders and lists. `cancelledAll` is used when there are no lists.
     case cancelledAllLists = 15
+    /// The numbers of cancels and of orders (u8 each), then their replies.
+    case batch = 62
     case person = 16
     case wait = 17
     case proposed = 18
@@ -45,6 +47,11 @@ public enum ReplyCodec {
   /// Encodes a reply to a request in the log entry with timestamp `stamp`.
   public static func encode(_ reply: Reply, at stamp: Int64) -> [UInt8] {
     var writer = ByteWriter(capacity: 256)
+    encode(reply, stamp, into: &writer)
+    return writer.bytes
+  }
+
+  private static func encode(_ reply: Reply, _ stamp: Int64, into writer: inout ByteWriter) {
     switch reply {
     case .rejected(let rejection):
       writer.u8(Tag.rejected.rawValue)
@@ -94,8 +101,12 @@ public enum ReplyCodec {
     case .replaced(let replaced):
       writer.u8(Tag.replaced.rawValue)
       encode(replaced, stamp, into: &writer)
+    case .batch(let cancels, let orders):
+      writer.u8(Tag.batch.rawValue)
+      writer.u8(UInt8(cancels.count))
+      writer.u8(UInt8(orders.count))
+      for item in cancels + orders { encode(item, stamp, into: &writer) }
     }
-    return writer.bytes
   }
 
   /// Encodes a reply to a user or funding command.
@@ -150,7 +161,7 @@ public enum ReplyCodec {
   }
 
   private static func decode(
-    _ r: inout ByteReader, _ stamp: Int64
+    _ r: inout ByteReader, _ stamp: Int64, isItem: Bool = false
   ) throws(WireError) -> Reply {
     guard let tag = Tag(rawValue: try r.u8()) else { throw .invalid("reply") }
     switch tag {
@@ -191,7 +202,20 @@ public enum ReplyCodec {
     case .cancelledList: return .cancelledList(try listCancelled(&r, stamp))
     case .amended: return .amended(try amended(&r, stamp))
     case .replaced: return .replaced(try replaced(&r, stamp))
+    case .batch:
+      guard !isItem else { throw .invalid("nested batch") }
+      let (cancels, orders) = (try r.u8(), try r.u8())
+      return .batch(cancels: try items(cancels, &r, stamp), orders: try items(orders, &r, stamp))
     }
+  }
+
+  private static func items(
+    _ count: UInt8, _ r: inout ByteReader, _ stamp: Int64
+  ) throws(WireError) -> [Reply] {
+    var items: [Reply] = []
+    items.reserveCapacity(try BatchOrders.checkedCount(count))
+    for _ in 0..<count { items.append(try decode(&r, stamp, isItem: true)) }
+    return items
   }
 
   static func rejection(_ r: inout ByteReader) throws(WireError) -> Rejection {
@@ -232,6 +256,15 @@ extension ReplyCodec {
     bytes.pack(atMost: 3) {
       $0.u8(Tag.rejected.rawValue)
       $0.u16(rejected.rawValue)
+    }
+  }
+
+  /// Appends the start of a batch's reply. The reply to each item must follow.
+  package static func pack(headOf batch: BatchOrders, into bytes: inout PackedBytes) {
+    bytes.pack(atMost: 3) {
+      $0.u8(Tag.batch.rawValue)
+      $0.u8(UInt8(batch.count - batch.orders.count))
+      $0.u8(UInt8(batch.orders.count))
     }
   }
 

@@ -1,0 +1,90 @@
+// Exchange+Batch: runs the cancels and then the orders of a batch.
+//
+// Invariants: each item has the effect, events and reply of the single command, except that the
+// orders share one limit on listed fills. A batch that is rejected as a whole changes nothing.
+// Not here: the rules for an item (Exchange+Cancels, Exchange+Orders).
+
+import Schema
+import Wire
+
+extension Exchange {
+  /// Runs a batch and appends its reply.
+  mutating func run(
+    _ batch: BatchOrders, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch,
+    _ reply: inout PackedBytes
+  ) throws(Rejection) {
+    let account = try check(batch, key, stamp)
+    prefetch(batch)
+    ReplyCodec.pack(headOf: batch, into: &reply)
+    if let id = batch.cancelAll {
+      let all = CancelAllOrders(
+        account: batch.account, symbol: batch.symbol, cancelClientOrderID: id)
+      do {
+        ReplyCodec.pack(try cancelAll(all, account, stamp, &events), at: stamp, into: &reply)
+      } catch {
+        reject(itemOf: batch, error, &events, &reply)
+      }
+    }
+    for cancel in batch.cancels {
+      activationsRun = 0
+      do {
+        try dispatch(cancel, key, stamp, &events, &reply)
+      } catch {
+        reject(itemOf: batch, error, &events, &reply)
+      }
+    }
+    var listable = (fills: Self.fillsPerReplyMax, preventions: Self.fillsPerReplyMax)
+    for order in batch.orders {
+      activationsRun = 0
+      do {
+        try place(item: order, &listable, key, stamp, &events, &reply)
+      } catch {
+        reject(itemOf: batch, error, &events, &reply)
+      }
+    }
+  }
+
+  /// Runs the checks that apply to the batch as a whole, and returns the account's index.
+  private func check(
+    _ batch: BatchOrders, _ key: KeyID, _ stamp: Int64
+  ) throws(Rejection) -> Int32 {
+    guard isAt(Behaviour.batchOrders) else { throw .levelRefused }
+    let account = try trader(key, for: batch.account, at: stamp)
+    guard symbols.index(of: batch.symbol) != nil else { throw .symbolUnknown }
+    guard batch.count > 0, max(batch.cancels.count, batch.orders.count) <= BatchOrders.itemsMax,
+      batch.cancelAll == nil || batch.cancels.isEmpty,
+      batch.cancels.allSatisfy({ $0.account == batch.account && $0.symbol == batch.symbol }),
+      batch.orders.allSatisfy({ $0.account == batch.account && $0.symbol == batch.symbol })
+    else { throw .combinationNotSupported }
+    return account
+  }
+
+  /// Places one order. `listable` is the number of fills and prevented matches that the batch's
+  /// reply can still list, which keeps the reply within `ReplyCodec.bytesMax`.
+  private mutating func place(
+    item order: PlaceOrder, _ listable: inout (fills: Int, preventions: Int), _ key: KeyID,
+    _ stamp: Int64, _ events: inout EventBatch, _ reply: inout PackedBytes
+  ) throws(Rejection) {
+    let account = try unlockedTrader(key, for: order.account, at: stamp)
+    finishActivations(order.symbol, stamp, &events)
+    var view = OrderView.blank
+    let fingerprint = ShortText.fingerprint(order.account, order.symbol, order.clientOrderID)
+    let placed = try place(order, fingerprint, account, stamp, &events, into: &view)
+    while fills.count > listable.fills { _ = fills.popLast() }
+    while preventions.count > listable.preventions { _ = preventions.popLast() }
+    listable.fills -= fills.count
+    listable.preventions -= preventions.count
+    ReplyCodec.pack(
+      placed: &view, isPlain: placed.isPlain, placed.counts, fills, preventions, at: stamp,
+      into: &reply)
+  }
+
+  private mutating func reject(
+    itemOf batch: BatchOrders, _ reason: Rejection, _ events: inout EventBatch,
+    _ reply: inout PackedBytes
+  ) {
+    if activationsRun > 0 { report(&events) }
+    if let symbol = symbols.index(of: batch.symbol) { halt(symbol, after: reason, &events) }
+    ReplyCodec.pack(rejected: reason, into: &reply)
+  }
+}
