@@ -2,6 +2,7 @@
 
 import hashlib
 import hmac
+import json
 import time
 
 import pytest
@@ -131,6 +132,10 @@ def orders(ask):
     ask(
         "POST /api/v3/order/cancelReplace", **buy, quantity="0.01", cancelOrigClientOrderId="c",
         cancelReplaceMode="STOP_ON_FAILURE")
+    items = [{**buy, "quantity": "0.01", "newClientOrderId": "e"}] * 2
+    ask(
+        "POST /castle/v1/batchOrders", symbol="BTCUSDT", batchOrders=json.dumps(items),
+        cancels=json.dumps([{"origClientOrderId": "d"}] * 2))
     pair = {
         "symbol": "BTCUSDT", "aboveType": "LIMIT_MAKER", "abovePrice": "90000", "belowType": "STOP_LOSS",
         "belowStopPrice": "10000"}

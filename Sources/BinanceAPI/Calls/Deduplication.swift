@@ -41,6 +41,8 @@ extension Endpoint {
     case .legacyOCO: .list(.legacyLimit, .legacyStop)
     // Cancelling is idempotent.
     case .cancelOrder, .cancelOpenOrders, .cancelOrderList: .always
+    // Every order in a batch has a client id.
+    case .batchOrders: .always
     // The new quantity is absolute and can never increase.
     case .amendOrder: .always
     // A retry must not extend the countdown.

@@ -14,7 +14,7 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   case depth, trades, historicalTrades, aggTrades, klines, uiKlines, avgPrice
   case ticker24h, tickerPrice, bookTicker, tickerWindow, tradingDay
   // Trading
-  case newOrder, testOrder, cancelOrder, cancelOpenOrders, cancelReplace, amendOrder
+  case newOrder, testOrder, cancelOrder, cancelOpenOrders, cancelReplace, amendOrder, batchOrders
   case newOCO, newOTO, newOTOCO, newOPO, newOPOCO, legacyOCO, cancelOrderList, countdownCancelAll
   // Account
   case queryOrder, openOrders, allOrders, myTrades, account, accountCommission, rateLimitOrder
@@ -110,7 +110,7 @@ extension Endpoint {
     switch self {
     case .depth, .trades, .historicalTrades, .aggTrades, .avgPrice, .cancelOrder, .cancelOpenOrders,
       .cancelOrderList, .queryOrder, .allOrders, .myTrades, .accountCommission, .preventedMatches,
-      .myFilters:
+      .myFilters, .batchOrders:
       ["symbol"]
     case .klines, .uiKlines: ["symbol", "interval"]
     case .newOrder, .testOrder: ["symbol", "side", "type"]

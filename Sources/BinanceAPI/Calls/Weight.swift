@@ -20,6 +20,7 @@ enum Weight {
     case .myTrades: parameters.has("orderId") ? 5 : 20
     case .preventedMatches: parameters.has("orderId") ? 20 : 2
     case .testOrder: (try? parameters.flag("computeCommissionRates")) == true ? 20 : 1
+    case .batchOrders: OrderBatches.failureWeight(parameters)
     default: operation.weight
     }
   }
@@ -29,7 +30,7 @@ enum Weight {
   static func isFreeOnSuccess(_ endpoint: Endpoint) -> Bool {
     switch endpoint {
     case .newOrder, .cancelOrder, .cancelOpenOrders, .cancelReplace, .amendOrder, .newOCO,
-      .newOTO, .newOTOCO, .newOPO, .newOPOCO, .legacyOCO, .cancelOrderList:
+      .newOTO, .newOTOCO, .newOPO, .newOPOCO, .legacyOCO, .cancelOrderList, .batchOrders:
       true
     default: false
     }

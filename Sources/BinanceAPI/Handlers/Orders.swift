@@ -101,7 +101,7 @@ enum Orders {
   }
 
   /// Writes the cancelled orders, grouping each list's orders at the position of its first.
-  private static func write(
+  static func write(
     _ all: [Cancelled], _ lists: [OrderListView], _ json: OrderJSON, into writer: inout JSONWriter
   ) {
     let ended = Dictionary(lists.map { ($0.id, $0) }, uniquingKeysWith: { $1 })

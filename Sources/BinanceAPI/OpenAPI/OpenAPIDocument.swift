@@ -92,6 +92,12 @@ enum OpenAPIDocument {
         + "which Binance does not have, a rejected request leaves the old order unchanged. In the other "
         + "modes, error -2021 can mean that the old order is cancelled and the new one rejected."
     }
+    if operation.endpoint == .batchOrders {
+      return
+        "Requires an API key with trade permission, and a signature. batchOrders and cancels are JSON "
+        + "arrays of up to 20 objects, with the parameters of POST and DELETE /api/v3/order. Each order "
+        + "needs a newClientOrderId. The cancels run first, and each item succeeds or fails alone."
+    }
     return switch operation.security {
     case .none: "Requires no authentication."
     case .key: "Requires an API key."

@@ -87,6 +87,12 @@ extension Endpoint {
         "cancelResult": .text, "newOrderResult": .text, "cancelResponse": Self.cancelled,
         "newOrderResponse": .shared("PlacedOrder"),
       ])
+    case .batchOrders:
+      .object([
+        "cancels": .list(
+          .either([.shared("CancelledOrder"), .shared("OrderListReport"), .shared("Error")])),
+        "orders": .list(.either([.shared("PlacedOrder"), .shared("Error")])),
+      ])
     case .amendOrder:
       .object([
         "transactTime": .integer(), "executionId": .integer(),

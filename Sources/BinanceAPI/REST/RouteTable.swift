@@ -66,9 +66,7 @@ private let candleParameters: [StaticString] = [
   "symbol", "interval", "startTime", "endTime", "timeZone", "limit",
 ]
 
-private let orderParameters: [StaticString] =
-  ["symbol", "side", "quantity", "quoteOrderQty", "newOrderRespType", "selfTradePreventionMode"]
-  + LegNames.order.all
+private let orderParameters = CommandBuilder.orderParameters
 
 private let trading: [Route] = [
   Route("POST", "/api/v3/order", .newOrder, .trade(Orders.place), orderParameters),
@@ -77,7 +75,7 @@ private let trading: [Route] = [
     orderParameters + ["computeCommissionRates"]),
   Route(
     "DELETE", "/api/v3/order", .cancelOrder, .trade(Orders.cancel),
-    ["symbol", "orderId", "origClientOrderId", "newClientOrderId", "cancelRestrictions"]),
+    CommandBuilder.cancelParameters),
   Route("DELETE", "/api/v3/openOrders", .cancelOpenOrders, .trade(Orders.cancelAll), ["symbol"]),
   Route(
     "POST", "/api/v3/order/cancelReplace", .cancelReplace, .trade(OrderChanges.replace),
@@ -240,11 +238,14 @@ private let pastParameters: [StaticString] = [
   "symbol", "side", "startTime", "endTime", "before", "limit",
 ]
 
-/// Castle's extensions. The countdown uses the name from Binance Futures.
+/// Castle's extensions. The countdown and batches use the names from Binance Futures.
 private let extensions: [Route] = [
   Route(
     "POST", "/castle/v1/countdownCancelAll", .countdownCancelAll, .trade(Orders.setCountdown),
     ["symbol", "countdownTime"]),
+  Route(
+    "POST", "/castle/v1/batchOrders", .batchOrders, .trade(OrderBatches.place),
+    ["symbol", "batchOrders", "cancels", "cancelAll", "newOrderRespType"]),
   Route("GET", "/castle/v1/openapi.json", .openAPI, .open(GeneralEndpoints.openAPI)),
   Route(
     "GET", "/castle/v1/orders", .pastOrders, .userData(HistoryQueries.orders), weight: 20,

@@ -71,7 +71,7 @@ struct MethodTable: Sendable {
     ("ticker.book", .bookTicker), ("ticker", .tickerWindow), ("ticker.tradingDay", .tradingDay),
     ("order.place", .newOrder), ("order.test", .testOrder), ("order.cancel", .cancelOrder),
     ("order.cancelReplace", .cancelReplace), ("order.amend.keepPriority", .amendOrder),
-    ("openOrders.cancelAll", .cancelOpenOrders),
+    ("openOrders.cancelAll", .cancelOpenOrders), ("batchOrders.place", .batchOrders),
     ("orderList.place", .legacyOCO), ("orderList.place.oco", .newOCO),
     ("orderList.place.oto", .newOTO), ("orderList.place.otoco", .newOTOCO),
     ("orderList.place.opo", .newOPO), ("orderList.place.opoco", .newOPOCO),

@@ -10,8 +10,8 @@ import Wire
 
 /// The parameters of one request. Reading an empty parameter throws -1105.
 public struct Parameters: Sendable {
-  /// The maximum combined size of the query and body.
-  @inlinable public static var bytesMax: Int { 16_384 }
+  /// The maximum combined size of the query and body. The largest batch of orders needs about 18 KiB.
+  @inlinable public static var bytesMax: Int { 32_768 }
   /// The maximum number of parameters.
   @inlinable public static var pairsMax: Int { 64 }
 

@@ -34,10 +34,18 @@ package struct CountdownChange: Sendable {
 /// Each method throws Binance's error for the first invalid parameter.
 @usableFromInline
 package struct CommandBuilder {
-  @usableFromInline let parser: OrderParser
-  private var parameters: Parameters { parser.parameters }
-  private var catalog: Catalog { parser.catalog }
-  private var account: AccountID { parser.account }
+  /// The parameters of a new order and of a cancel, alone or as items of a batch.
+  package static let orderParameters: [StaticString] =
+    ["symbol", "side", "quantity", "quoteOrderQty", "newOrderRespType", "selfTradePreventionMode"]
+    + LegNames.order.all
+  package static let cancelParameters: [StaticString] = [
+    "symbol", "orderId", "origClientOrderId", "newClientOrderId", "cancelRestrictions",
+  ]
+
+  @usableFromInline var parser: OrderParser
+  var parameters: Parameters { parser.parameters }
+  var catalog: Catalog { parser.catalog }
+  var account: AccountID { parser.account }
 
   /// Inlinable, so that callers need not copy the catalog.
   @inlinable
@@ -51,7 +59,8 @@ package struct CommandBuilder {
 
   package func cancelOrder() throws(APIError) -> SymbolCommand {
     let symbol = try parameters.symbol(catalog)
-    let cancel = try cancel(OrderReference(parameters), on: symbol, newID: "newClientOrderId")
+    let cancel = try cancel(
+      OrderReference(parameters), on: symbol, id: parser.newClientOrderID("newClientOrderId"))
     return SymbolCommand(command: .cancelOrder(cancel), symbol: symbol)
   }
 
@@ -78,8 +87,9 @@ package struct CommandBuilder {
     let old = try OrderReference(
       parameters, id: "cancelOrderId", clientID: "cancelOrigClientOrderId")
     let replace = CancelReplace(
-      cancel: try cancel(old, on: new.symbol, newID: "cancelNewClientOrderId"), order: new.order,
-      mode: try mode(), overLimit: try overLimit())
+      cancel: try cancel(
+        old, on: new.symbol, id: parser.newClientOrderID("cancelNewClientOrderId")),
+      order: new.order, mode: try mode(), overLimit: try overLimit())
     if replace.mode == .allOrNothing {
       guard replace.overLimit == .doNothing else { throw .combination }
       // Until the behaviour version is raised, the cluster may have nodes that cannot decode this
@@ -121,15 +131,15 @@ package struct CommandBuilder {
 
   // MARK: Parameters
 
-  /// Builds the command that cancels `order`. `newID` names the parameter with the client order id
-  /// of the cancellation itself.
-  private func cancel(
-    _ order: OrderReference, on symbol: SymbolInfo, newID: StaticString
+  /// Builds the command that cancels `order`. `id` is the client order id of the cancellation
+  /// itself.
+  func cancel(
+    _ order: OrderReference, on symbol: SymbolInfo, id: ShortText
   ) throws(APIError) -> CancelOrder {
     CancelOrder(
       account: account, symbol: symbol.id, orderID: order.id,
       originalClientOrderID: order.clientID ?? .empty,
-      cancelClientOrderID: try parser.newClientOrderID(newID), restriction: try restriction())
+      cancelClientOrderID: id, restriction: try restriction())
   }
 
   private func restriction() throws(APIError) -> CancelRestriction {

@@ -25,7 +25,7 @@ struct OrderParser {
   /// The deepest level that a pegged order may name.
   static let pegOffsetMax: Int64 = 100
 
-  @usableFromInline let parameters: Parameters
+  @usableFromInline var parameters: Parameters
   @usableFromInline let catalog: Catalog
   @usableFromInline let account: AccountID
 
@@ -41,9 +41,18 @@ struct OrderParser {
   /// - Throws: -11xx for invalid parameters, -1013 or -1014 for terms that are never valid.
   func parse() throws(APIError) -> NewOrder {
     let symbol = try parameters.symbol(catalog)
+    let (order, response) = try order(on: symbol)
+    return NewOrder(order: order, symbol: symbol, responseType: response)
+  }
+
+  /// Parses a single order whose symbol is known. `standard` replaces the default response type.
+  func order(
+    on symbol: SymbolInfo, responseType standard: ResponseType? = nil
+  ) throws(APIError) -> (PlaceOrder, ResponseType) {
     let side = try side("side")
     let type = try type(.order)
-    let response = try responseType() ?? (type == .limit || type == .market ? .full : .ack)
+    let response =
+      try responseType() ?? standard ?? (type == .limit || type == .market ? .full : .ack)
     let timeInForce = try timeInForce(.order, type)
     let amounts = try amounts(type, symbol)
     var order = PlaceOrder(
@@ -53,7 +62,7 @@ struct OrderParser {
     try addStrategy(.order, to: &order)
     order.conditional = try conditionalTerms(.order, order, symbol, inList: false)
     order.selfTradePrevention = try selfTradePrevention()
-    return NewOrder(order: order, symbol: symbol, responseType: response)
+    return (order, response)
   }
 
   /// Parses one leg of a list. A `quantity` of 0 sells the proceeds of another leg.

@@ -53,6 +53,7 @@ import Testing
         isDeduplicated: true),
       Case("POST", "/sapi/v1/bnbBurn", "spotBNBBurn=true", isDeduplicated: true),
       Case("POST", "/castle/v1/countdownCancelAll", "countdownTime=5000", isDeduplicated: true),
+      Case("POST", "/castle/v1/batchOrders", "symbol=BTCUSDT&cancelAll=true", isDeduplicated: true),
     ]
     + lists("/api/v3/order/oco", legacyOCO, ["limitClientOrderId", "stopClientOrderId"])
     + lists(
@@ -78,6 +79,9 @@ import Testing
     _ sent: Case
   ) throws {
     var fixture = RESTFixture()
+    var settings = ExchangeSettings()
+    settings.behaviour = Behaviour.newest
+    _ = fixture.catalog.fold(.settingsChanged(settings))
     let requests = try (0..<2).map { _ in
       let action = fixture.signed(sent.method, sent.path, sent.parameters)
       return try #require(action.request, "\(action.response?.failure ?? "")")
