@@ -54,7 +54,10 @@ struct Oracle: ~Copyable {
     if request.header.timestamp >= stamp + 1_000_000 { return .rejected(.timestampAhead) }
     if stamp > request.header.deadline { return .rejected(.deadlinePassed) }
     let reply = exchange.apply(request, stamp: stamp, &events)
-    if case .placeOrder(let order) = request.command, case .placed = reply {
+    var items = [reply]
+    if case .batch(_, let orders) = reply { items = orders }
+    for case .placed(let placed) in items {
+      let order = placed.order
       let name = [order.account.value, order.clientOrderID.fingerprint]
       if !accepted.insert(name).inserted {
         problems.append("client order id \(order.clientOrderID.string) was accepted twice")

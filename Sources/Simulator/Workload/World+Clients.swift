@@ -124,7 +124,7 @@ extension World {
     return told
   }
 
-  /// Generates a random trading command, usually an order or a cancellation.
+  /// Generates a random trading command, usually an order, a cancellation or a batch of both.
   func command(_ position: Int, _ customer: Venue.Customer) -> Command {
     let number = clients[position].orders
     let name = { (kind: String, number: Int) in
@@ -151,13 +151,28 @@ extension World {
     }
     clients[position].orders += 1
     let isMarket = clientRandom.chance(10)
-    return .placeOrder(
-      PlaceOrder(
-        account: customer.account, symbol: Venue.symbol,
-        side: clientRandom.chance(50) ? .buy : .sell, type: isMarket ? .market : .limit,
-        timeInForce: clientRandom.chance(85) ? .gtc : .ioc,
-        quantity: clientRandom.among(100..<500), quoteOrderQuantity: 0,
-        price: isMarket ? 0 : clientRandom.among(95..<106), clientOrderID: name("c", number + 1)))
+    let order = PlaceOrder(
+      account: customer.account, symbol: Venue.symbol,
+      side: clientRandom.chance(50) ? .buy : .sell, type: isMarket ? .market : .limit,
+      timeInForce: clientRandom.chance(85) ? .gtc : .ioc,
+      quantity: clientRandom.among(100..<500), quoteOrderQuantity: 0,
+      price: isMarket ? 0 : clientRandom.among(95..<106), clientOrderID: name("c", number + 1))
+    guard number % 7 == 6, version >= Behaviour.batchOrders else { return .placeOrder(order) }
+    var second = order
+    second.clientOrderID = name("b", number)
+    var batch = BatchOrders(
+      account: customer.account, symbol: Venue.symbol, orders: [order, second])
+    if number % 5 == 0 {
+      batch.cancelAll = name("x", operations.count)
+    } else {
+      batch.cancels = [
+        CancelOrder(
+          account: customer.account, symbol: Venue.symbol, orderID: nil,
+          originalClientOrderID: name("b", number - 7),
+          cancelClientOrderID: name("x", operations.count), restriction: .none)
+      ]
+    }
+    return .batchOrders(batch)
   }
 
   /// Sends the client's current operation to a node.
