@@ -103,6 +103,15 @@ def test_a_short_load_verifies_itself():
     assert result["failures"] == 0 and result["executedShare"] >= 0.5
 
 
+def test_a_short_load_of_batches_verifies_itself():
+    code, out, err = exbench("load", "--batch", "20", "--rate", "2000", "--seconds", "1", "--connections", "6")
+    assert code == 0, err
+    result = json.loads(out)
+    assert result["batch"] == 20 and result["executedShare"] >= 0.5
+    counts = result["rounds"][0]
+    assert counts["cancelled"] > 0 and (counts["placed"] + counts["cancelled"] + counts["cancelledTooLate"]) % 20 == 0
+
+
 def test_a_wiped_node_is_replaced_under_load():
     code, out, err = exbench("repair", "--state-mib", "2", "--seconds", "2", "--rate", "50")
     assert code == 0, err

@@ -37,6 +37,7 @@ struct Signer: Sendable {
   }
 
   /// Builds the signed `params` JSON of a WebSocket API request from a possibly empty query string.
+  /// A value that starts with `[` is sent as a JSON array.
   func parameters(_ parameters: String, recvWindow: Int = 10_000) -> [UInt8] {
     let all =
       "\(parameters)&apiKey=\(apiKey)&recvWindow=\(recvWindow)&timestamp=\(wallMilliseconds())"
@@ -51,9 +52,11 @@ struct Signer: Sendable {
       let middle = pair.firstIndex(of: UInt8(ascii: "=")) ?? pair.endIndex
       json.append(UInt8(ascii: "\""))
       json += pair[..<middle]
-      json += "\":\"".utf8
-      json += pair[middle...].dropFirst()
-      json += "\",".utf8
+      let value = pair[middle...].dropFirst()
+      let quote = value.first == UInt8(ascii: "[") ? "" : "\""
+      json += "\":\(quote)".utf8
+      json += value
+      json += "\(quote),".utf8
     }
     return json + "\"signature\":\"\(Hex.encode(key.sign(signed[...])))\"}".utf8
   }

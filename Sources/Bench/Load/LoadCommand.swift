@@ -6,6 +6,7 @@
 import ArgumentParser
 import Glibc
 import NIOCore
+import Schema
 import Support
 import Wire
 
@@ -22,6 +23,13 @@ struct LoadCommand: ParsableCommand {
 
   @Option(help: "Number of keep-alive connections, spread over the nodes.")
   var connections = 64
+
+  @Option(
+    help: """
+      Send batches of this many orders and cancels (1 to 20), pipelined over one WebSocket API \
+      connection per node. --connections is then the number of batches in flight.
+      """)
+  var batch: Int?
 
   @Option(help: "Measured duration of each round, in seconds.")
   var seconds = 10.0
@@ -41,6 +49,9 @@ struct LoadCommand: ParsableCommand {
     guard rate.map({ $0 > 0 && $0 <= 100_000 }) ?? true else {
       throw ValidationError("--rate must be above 0 and at most 100000")
     }
+    guard (1...BatchOrders.itemsMax).contains(batch ?? 1) else {
+      throw ValidationError("--batch must be 1 to \(BatchOrders.itemsMax)")
+    }
     guard (1...10_000).contains(connections), (1...100).contains(rounds), seconds > 0, warmUp >= 0
     else {
       throw ValidationError(
@@ -55,12 +66,13 @@ struct LoadCommand: ParsableCommand {
     var progress = ProgressLine("load", total: rounds)
     for round in 0..<rounds {
       let plan = LoadRun.Plan(
-        rate: rate, connections: connections, seconds: seconds, warmUpSeconds: warmUp)
+        rate: rate.map { $0 / Double(batch ?? 1) }, connections: connections, batchSize: batch,
+        seconds: seconds, warmUpSeconds: warmUp)
       try session.round(plan, number: round)
       progress.show(round + 1)
     }
     try session.verify()
-    print(session.report(cluster: cluster, connections: connections, rate: rate))
+    print(session.report(cluster: cluster, connections: connections, rate: rate, batch: batch))
   }
 }
 
@@ -105,10 +117,12 @@ final class LoadSession {
   ) throws -> (LoadRun, [NIOLoopBound<any OrderTransport>]) {
     let loop = cluster.group.any()
     var connections: [NIOLoopBound<any OrderTransport>] = []
-    if plan.isPipelined {
-      let socket = try APISocket.open(clients[0], on: loop)
-        .map { NIOLoopBound<any OrderTransport>($0.value, eventLoop: loop) }.wait()
-      connections = Array(repeating: socket, count: plan.connections)
+    if plan.isPipelined || plan.batchSize != nil {
+      let sockets = try clients.prefix(plan.isPipelined ? 1 : plan.connections).map {
+        try APISocket.open($0, on: loop)
+          .map { NIOLoopBound<any OrderTransport>($0.value, eventLoop: loop) }.wait()
+      }
+      connections = (0..<plan.connections).map { sockets[$0 % sockets.count] }
     }
     while connections.count < plan.connections {
       let address = clients[connections.count % clients.count]
@@ -116,7 +130,8 @@ final class LoadSession {
         try Connection.open(address, on: loop)
           .map { NIOLoopBound<any OrderTransport>($0.value, eventLoop: loop) }.wait())
     }
-    let flow = OrderFlow(seed: seed &+ UInt64(number), tag: "\(tag)-\(number)")
+    let flow = OrderFlow(
+      seed: seed &+ UInt64(number), tag: "\(tag)-\(number)", batchSize: plan.batchSize)
     return (
       LoadRun(plan: plan, signers: signers, symbols: symbols, flow: flow, loop: loop), connections
     )
@@ -174,7 +189,7 @@ final class LoadSession {
     return spawned.nodes.compactMap { SpawnedNode.cpuSeconds(of: $0.pid) }.reduce(0, +)
   }
 
-  func report(cluster: Cluster, connections: Int, rate: Double?) -> String {
+  func report(cluster: Cluster, connections: Int, rate: Double?, batch: Int?) -> String {
     let perRound = rounds.enumerated().map { i, round in
       let histogram = round.latencyMicroseconds
       func ms(_ percentile: Double) -> Double {
@@ -193,7 +208,7 @@ final class LoadSession {
     let folder = cluster.spawned?.folder
     return """
       {"command":"load","loop":"\(rate == nil ? "closed" : "open")","rate":\(rate.map { "\($0)" } ?? "null"),\
-      "connections":\(connections),"nodes":\(cluster.clients.count),\
+      "connections":\(connections),"batch":\(batch.map { "\($0)" } ?? "null"),"nodes":\(cluster.clients.count),\
       "fileSystem":\(folder.map { "\"\(fileSystem(of: $0))\"" } ?? "null"),\
       "raised":"order limits of the bench accounts\(folder == nil ? "" : "; " + SpawnedCluster.raised)",\
       "executedShare":\(rounded(executedShare * 1000) / 1000),"failures":0,\

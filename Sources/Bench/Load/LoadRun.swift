@@ -9,6 +9,7 @@
 import Histogram
 import NIOCore
 import NIOPosix
+import Support
 
 /// The counters and latencies of one round.
 struct LoadResult: Sendable {
@@ -46,6 +47,8 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
     var connections: Int
     /// Sends all requests over one WebSocket API connection to the first node.
     var isPipelined = false
+    /// Sends batches of this many items, pipelined over one WebSocket API connection to each node.
+    var batchSize: Int?
     var seconds: Double
     var warmUpSeconds: Double
     /// Whether to keep every acknowledged order for later verification.
@@ -138,27 +141,46 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
   }
 
   private func send(on connection: any OrderTransport, due: NIODeadline) {
-    let (intent, method, parameters) = flow.next()
-    let (account, symbol) =
-      switch intent {
-      case .place(let account, let symbol, _): (account, symbol)
-      case .cancel(let account, let symbol, _): (account, symbol)
-      }
     outstanding += 1
-    let all = "symbol=\(symbols[symbol])&\(parameters)"
-    connection.order(method, all, by: signers[account]) { [self] outcome in
-      outstanding -= 1
+    if let size = flow.batchSize, let socket = connection as? APISocket {
+      return sendBatch(of: size, on: socket, due: due)
+    }
+    let (intent, method, parameters) = flow.next()
+    let all = "symbol=\(symbols[intent.owner.symbol])&\(parameters)"
+    connection.order(method, all, by: signers[intent.owner.account]) { [self] outcome in
       handleResponse(intent, outcome, due: due)
-      guard connection.isOpen else { return }
-      if plan.rate == nil, NIODeadline.now() < measured.to {
-        send(on: connection, due: .now())
-      } else if dueHead < self.due.count {
-        let moment = self.due[dueHead]
-        dueHead += 1
-        send(on: connection, due: moment)
-      } else {
-        idle.append(connection)
+      finishRequest(on: connection)
+    }
+  }
+
+  private func sendBatch(of size: Int, on socket: APISocket, due: NIODeadline) {
+    let (items, parameters) = flow.nextBatch(of: size)
+    let (account, symbol) = items[0].owner
+    let all = "symbol=\(symbols[symbol])&\(parameters)"
+    socket.call("batchOrders.place", all, by: signers[account]) { [self] outcome in
+      defer { finishRequest(on: socket) }
+      guard case .success(let reply) = outcome else { return result.fail("\(outcome)") }
+      let results = ["cancels", "orders"].flatMap { reply.json[$0]?.elements ?? [] }
+      guard results.count == items.count else { return result.fail(reply.summary) }
+      for (item, json) in zip(items, results) {
+        let status = json["code"] == nil ? 200 : 400
+        handleResponse(item, .success(OrderResponse(status: status, json: json)), due: due)
       }
+    }
+  }
+
+  /// Sends the connection's next request if one is due, and otherwise marks it as idle.
+  private func finishRequest(on connection: any OrderTransport) {
+    outstanding -= 1
+    guard connection.isOpen else { return }
+    if plan.rate == nil, NIODeadline.now() < measured.to {
+      send(on: connection, due: .now())
+    } else if dueHead < due.count {
+      let moment = due[dueHead]
+      dueHead += 1
+      send(on: connection, due: moment)
+    } else {
+      idle.append(connection)
     }
   }
 
