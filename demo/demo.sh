@@ -210,13 +210,14 @@ as_customer() {
 # Gives the account demo an owner, who logs in at the page, with an address that her money can go to. Password and
 # second factor go to ada.txt.
 let_customer_in() {
-  local file=$folder/ada.txt link password csrf=none shown
+  local file=$folder/ada.txt link password csrf=none shown address
   [[ ! -s $file ]] || return 0
   password=$(draw_password)
   (umask 077 && : >"$folder/cookie")
   link=$(invite ada@example.com --account demo --level 1) &&
     csrf=$(as_customer signup/confirm "{\"token\":\"${link##*=}\",\"password\":\"$password\"}" | text_of csrf) &&
-    as_customer payees "{\"asset\":\"BTC\",\"network\":\"BTC\",\"address\":\"btc-demo-cold\",\"label\":\"My own wallet\",
+    address=$("$wallet" "$folder/chain" address BTC) &&
+    as_customer payees "{\"asset\":\"BTC\",\"network\":\"BTC\",\"address\":\"$address\",\"label\":\"My own wallet\",
       \"password\":\"$password\"}" >/dev/null &&
     shown=$(as_customer factor "{\"password\":\"$password\"}") &&
     as_customer factor/confirm "{\"setup\":\"$(text_of setup <<<"$shown")\",
@@ -244,9 +245,9 @@ open_money() {
   [[ ! -s $token ]] || return 0
   "$bin/exctl" people policy newAddressHours=0 >/dev/null &&
     "$bin/exctl" network set BTC BTC deposits=on withdrawals=on default=on fee=0.0001 min=0.001 aloneMax=0.1 oneMax=1 \
-      confirmations=3 >/dev/null &&
+      confirmations=3 addressFormat=segwit:btc-demo >/dev/null &&
     "$bin/exctl" network set USDT ETH deposits=on withdrawals=on default=on fee=1 min=10 aloneMax=5000 oneMax=50000 \
-      confirmations=3 >/dev/null &&
+      confirmations=3 addressFormat=segwit:eth-demo >/dev/null &&
     "$bin/exctl" allowance BTC --level 1 5 >/dev/null && "$bin/exctl" allowance USDT --level 1 100000 >/dev/null &&
     "$wallet" "$folder/chain" deposit BTC 1021 btc-demo-reserve >/dev/null &&
     "$wallet" "$folder/chain" deposit ETH 20100 eth-demo-reserve >/dev/null &&
@@ -315,6 +316,7 @@ introduce_money() {
 
 Deposit and withdraw on a simulated blockchain (log: $1/wallet.log):
   $wallet $1/chain deposit BTC 0.5 ADDRESS   # use the deposit address on ada's wallet page
+  $wallet $1/chain address BTC               # prints a valid address for the address book
   As ada, withdraw to "My own wallet". Then, as ann, approve the first withdrawal in the operator console.
 END
 }

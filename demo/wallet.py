@@ -5,6 +5,7 @@ CHAIN is a file that simulates a blockchain, with one transaction per line. A tr
 
     wallet.py CHAIN run                        send withdrawals and report deposits until stopped
     wallet.py CHAIN deposit BTC 0.5 ADDRESS    send 0.5 BTC to a deposit address of the exchange
+    wallet.py CHAIN address BTC                print an address on a network of the demo, to withdraw to
     wallet.py CHAIN drop TX                    remove a transaction from the chain
 
 `run` connects to the nodes in CASTLE_ADMIN_URLS. CASTLE_ADMIN_TOKEN_FILE must name a file with the token of a service
@@ -26,6 +27,19 @@ from decimal import Decimal
 from typing import Any
 
 Transaction = dict[str, Any]
+
+
+def new_address(network: str) -> str:
+    """Returns a random address with a bech32 checksum (BIP 173), whose prefix no real chain uses."""
+    prefix = f"{network.lower()}-demo"
+    values = [0] + [secrets.randbelow(32) for _ in range(32)]
+    check = 1
+    for value in [ord(c) >> 5 for c in prefix] + [0] + [ord(c) & 31 for c in prefix] + values + [0] * 6:
+        top, check = check >> 25, (check & 0x1FFFFFF) << 5 ^ value
+        for bit, generator in enumerate((0x3B6A57B2, 0x26508E6D, 0x1EA119FA, 0x3D4233DD, 0x2A1462B3)):
+            check ^= generator * (top >> bit & 1)
+    values += [(check ^ 1) >> shift & 31 for shift in range(25, -1, -5)]
+    return prefix + "1" + "".join("qpzry9x8gf2tvdw0s3jn54khce6mua7l"[value] for value in values)
 
 
 class Refused(Exception):
@@ -115,10 +129,13 @@ class Wallet:
 
     CONFIRMATIONS = 2
     STOCK = 20
+    # Seconds after which an unchanged balance is reported again, so that the report does not go stale.
+    REFRESH = 300
 
     def __init__(self, desk: Desk, chain: Chain) -> None:
         self.desk, self.chain = desk, chain
         self.told: dict[str, str] = {}
+        self.refreshed = time.monotonic()
 
     def turn(self) -> None:
         """Everything that there is to do now."""
@@ -134,7 +151,11 @@ class Wallet:
         self.tell_holdings()
 
     def pay(self, payment: dict[str, Any]) -> None:
-        """One step after another. What was claimed is looked for on the chain before it is sent."""
+        """One step after another. What was claimed is looked for on the chain before it is sent.
+
+        This is safe only because writing the file signs, journals and broadcasts at once. A real connector must
+        journal and report a transaction before it broadcasts it (docs/operating/funds.md).
+        """
         if payment["state"] == "approved":
             # An asset that this wallet has never held belongs to another connector.
             if not any(one["asset"] == payment["asset"] for one in self.chain.transactions()):
@@ -179,7 +200,7 @@ class Wallet:
         for name in sorted(names):
             missing = self.STOCK - stock.get(name, 0)
             if missing > self.STOCK / 2:
-                addresses = [f"{name.lower()}-demo-{secrets.token_hex(8)}" for _ in range(missing)]
+                addresses = [new_address(name) for _ in range(missing)]
                 self.desk.ask("custody/addresses", {"network": name, "addresses": addresses})
 
     def tell_holdings(self) -> None:
@@ -189,12 +210,14 @@ class Wallet:
             if not one.get("gone"):
                 amount = Decimal(one["amount"])
                 held[one["asset"]] = held.get(one["asset"], Decimal(0)) + (-amount if "label" in one else amount)
+        is_due = time.monotonic() - self.refreshed > self.REFRESH
         for asset, amount in sorted(held.items()):
             # What was booked by hand never came over the chain.
             text = f"{max(amount, Decimal(0)):f}"
-            if self.told.get(asset) != text:
+            if is_due or self.told.get(asset) != text:
                 self.desk.ask("custody/holdings", {"asset": asset, "amount": text})
                 self.told[asset] = text
+                self.refreshed = time.monotonic() if is_due else self.refreshed
 
 
 def run(chain: Chain) -> None:
@@ -220,12 +243,15 @@ def main() -> None:
     deposit.add_argument("address")
     deposit.add_argument("--network", help="default: the address prefix before the first '-'", type=str.upper)
     deposit.add_argument("--tag", default="")
+    verbs.add_parser("address").add_argument("network")
     drop = verbs.add_parser("drop")
     drop.add_argument("tx")
     given = parser.parse_args()
     chain = Chain(given.chain)
     if given.verb == "run":
         run(chain)
+    elif given.verb == "address":
+        print(new_address(given.network))
     elif given.verb == "drop":
         known = next((one for one in chain.transactions() if one["txId"] == given.tx), None)
         if known is None:

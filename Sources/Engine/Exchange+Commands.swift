@@ -27,7 +27,7 @@ extension Exchange {
       return try users.apply(command, actor, stamp, &funding, &shared, &events)
     case .money(let command):
       guard isAt(Behaviour.people) else { throw .levelRefused }
-      return try funding.apply(command, actor, stamp, users, symbols, &shared, &events)
+      return try funding.apply(command, actor, stamp, &users, symbols, &shared, &events)
     case .proven: throw .levelRefused
     case .createKey(let create) where key.isSession:
       return try users.createOwnKey(create, actor, stamp, &shared, &events)

@@ -38,6 +38,7 @@ final class NodeProcess: Sendable {
   private let files: NodeFiles
   private let threads: NodeThreads
   private let traceThread: WorkerThread?
+  private let screening: (thread: WorkerThread, work: ScreeningThread)
   let certificate: CertificateReloader?
   /// The most recently loaded settings.
   let settings: Mutex<NodeSettings>
@@ -100,6 +101,9 @@ final class NodeProcess: Sendable {
       certificate: certificate, mail: (settings.mail, ports.composer),
       history: (settings.history, archive), secretCheck: ports.secretCheck)
     traceThread = TraceThread.start(node: settings.id, shared: shared)
+    let screener = ScreeningThread(
+      settings.screening, queues: queues, shared: shared, loop: loops[0])
+    screening = (.start("screening") { screener.run() }, screener)
     queues.helper.post(.prepareSpare)
     for loop in loops { loop.startSweeping() }
     ports.admin.startStatusReports()
@@ -124,6 +128,7 @@ final class NodeProcess: Sendable {
     let end = SystemClock.monotonic() + 4_500_000
     log.notice("stopping: transferring leadership")
     ports.admin.beginStopping()
+    screening.work.stop()
     for loop in loops { loop.announceShutdown() }
     queues.core.post(.drain)
     waitForLeadershipTransfer()
@@ -150,7 +155,8 @@ final class NodeProcess: Sendable {
     if isDone { files.state.close() }
     log.notice(isDone ? "stopped" : "stopped; an unfinished snapshot was abandoned")
     let isExported = traceThread?.join(until: exportEnd) ?? true
-    return isDone && isExported && settings.withLock { $0.history.archive == nil }
+    let isScreened = screening.thread.join(until: exportEnd)
+    return isDone && isExported && isScreened && settings.withLock { $0.history.archive == nil }
   }
 
   /// Waits until another node is leader. Returns immediately if no peer is connected.

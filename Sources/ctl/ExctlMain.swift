@@ -28,7 +28,7 @@ import Glibc
       StatusCommand.self, HealthCommand.self, LeaderCommand.self, MemberCommand.self,
       VerifyCommand.self, AccountCommand.self,
       KeyCommand.self, DepositCommand.self, WithdrawalCommand.self, TransferCommand.self,
-      ReversalCommand.self, AssetCommand.self, SettingsCommand.self,
+      ReversalCommand.self, ConnectorCommand.self, AssetCommand.self, SettingsCommand.self,
       SymbolCommand.self, LogCommand.self, SnapshotCommand.self, RecoverCommand.self,
       GenesisCommand.self, EventsCommand.self, LoginCommand.self, LogoutCommand.self,
       WhoamiCommand.self, AcceptCommand.self, UserCommand.self, PolicyCommand.self,

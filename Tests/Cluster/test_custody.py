@@ -293,6 +293,10 @@ def test_wallets_that_hold_less_than_is_owed_raise_an_alarm(venue):
     until(30, missing, lambda: missing() == [float(owed)] * 3)
     venue.wallet.desk.ask("custody/holdings", {"asset": "BTC", "amount": owed})
     until(30, missing, lambda: missing() == [0.0] * 3)
+    metrics = venue.cluster.metrics(0)
+    assert metrics['castle_holdings_age_seconds{asset="BTC",network="",wallet=""}'] < 60
+    assert metrics['castle_fee_arrears{asset="BTC"}'] == metrics["castle_deposits_held"] == 0
+    assert 'castle_deposit_addresses_unused{network="BTC"}' in metrics
 
 
 def test_a_reversed_deposit_survives_a_restart_until_it_is_cleared(venue):
@@ -312,8 +316,7 @@ def test_a_reversed_deposit_survives_a_restart_until_it_is_cleared(venue):
     deposit = tell("0x" + "aB" * 32, confirmations=2)["id"]
     early = venue.withdraw(owner, "0.5", "early")
     assert state(early) == "approved"
-    with pytest.raises(wallets.Refused, match="credited before"):
-        tell("AB" * 32, gone=True)
+    assert tell("AB" * 32, confirmations=0)["id"] == deposit
     # A clean stop flushes the state store, so this node loads the rows that the others built from the log.
     cluster.kill(0, signal.SIGTERM)
     cluster.serve(0)
@@ -332,6 +335,21 @@ def test_a_reversed_deposit_survives_a_restart_until_it_is_cleared(venue):
         venue.post("withdrawals/reject", id=one["id"])
     venue.settle()
     cluster.check_hashes()
+
+
+def test_a_dropped_credit_locks_the_customer_and_closes_withdrawals(venue):
+    owner = venue.known("hugo", "1")
+    report = {"network": "BTC", "txId": "cd" * 32, "address": venue.address(owner), "asset": "BTC", "amount": "2"}
+    venue.wallet.desk.ask("custody/deposits", {**report, "confirmations": 2})
+    early = venue.withdraw(owner, "0.5", "early")
+    with pytest.raises(wallets.Refused, match="credited before"):
+        venue.wallet.desk.ask("custody/deposits", {**report, "gone": True})
+    assert venue.wallet.desk.ask(f"withdrawals?id={early}")["withdrawals"][0]["state"] == "cancelled"
+    assert venue.cluster.admin("GET", f"/admin/v1/people/{owner.name}")["state"] == "locked"
+    for network in venue.wallet.desk.ask("networks")["networks"]:
+        assert not network["withdrawals"]
+        venue.post("networks", asset=network["asset"], network="BTC", withdrawals=True)
+    venue.cluster.check_hashes()
 
 
 def test_the_token_of_a_service_counts_at_its_addresses(venue):

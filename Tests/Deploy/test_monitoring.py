@@ -26,8 +26,9 @@ RULES = yaml.safe_load((FOLDER / "castle.rules.yaml").read_text())
 ALERTS = {rule["alert"]: rule for group in RULES["groups"] for rule in group["rules"]}
 PANELS = [panel for panel in json.loads((FOLDER / "dashboard.json").read_text())["panels"] if "targets" in panel]
 
-# Present once an asset is owed or has a wallet report (Tests/Cluster/test_custody.py).
-ONCE_TOLD = {"castle_holdings_missing"}
+# Present once an asset is owed, has a wallet report or has a network (Tests/Cluster/test_custody.py).
+ONCE_TOLD = {
+    "castle_holdings_missing", "castle_holdings_age_seconds", "castle_fee_arrears", "castle_deposit_addresses_unused"}
 # Names of the first release, which stay beside those in seconds.
 IN_MICROSECONDS = {"clock_offset", "log_sync", "snapshot", "time_ahead"}
 

@@ -203,9 +203,12 @@ struct RandomFundingCommands {
       if commands.random.chance(3) {
         world.stamp += commands.random.pick(0...26) * NaiveFunding.hour
       }
-      // The upgrade finds the duplicate deposits that version 6 has left.
-      let upgrade = Command.setBehaviour(SetBehaviour(version: Behaviour.custodyChecks))
-      let (command, person) = step == steps / 2 ? (upgrade, 0) : commands.next(naive, world.stamp)
+      // The first upgrade finds the duplicate deposits that version 6 has left.
+      let version = [steps / 2: Behaviour.custodyChecks, steps * 3 / 4: Behaviour.chainCustody][
+        step]
+      let (command, person) =
+        version.map { (Command.setBehaviour(SetBehaviour(version: $0)), UInt64(0)) }
+        ?? commands.next(naive, world.stamp)
       // A locked user cannot log in.
       if naive.customers.contains(where: { $0.person.value == person && $0.isLocked }) { continue }
       let session = person == 0 ? .admin : FundingTests.login(&world, person, scope(person))

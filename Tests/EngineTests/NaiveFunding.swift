@@ -443,6 +443,11 @@ struct NaiveFunding {
         review(place, stamp)
       }
     }
+    guard behaviour >= 8, status != .unconfirmed else { return }
+    for at in networks.indices { networks[at].takesWithdrawals = false }
+    for owner in customers where owner.account == deposit.account && !owner.isLocked {
+      _ = change(SetPerson(person: owner.person, change: .state(.locked)), stamp)
+    }
   }
 
   private func isCredited(_ deposit: Deposit, _ terms: Network) -> Bool {

@@ -10,7 +10,7 @@ private typealias V = Values
 extension Sample {
   static let commands =
     accountCommands + marketCommands + fundsCommands + userCommands
-    + credentialCommands + fundingCommands + oversizedCommands + batches
+    + credentialCommands + fundingCommands + custodyCommands + oversizedCommands + batches
 
   /// Creates a sample of the command's kind, version and body, which omits the rest of the frame.
   private static func command(
@@ -54,6 +54,24 @@ extension Sample {
   private static func funding(_ name: String, _ body: MoneyCommand, isValid: Bool = true) -> Sample
   {
     command("funding.\(name)", .money(body), isValid: isValid)
+  }
+
+  private static var custodyCommands: [Sample] {
+    let payment = ReportPayment(
+      id: "id", isConfirmed: false, transaction: "tx", output: 3, replaces: "old")
+    let review = ReviewDeposit(
+      id: "id", action: .return, note: "note", address: "address", tag: "tag")
+    let commands: [(String, CustodyCommand)] = [
+      ("reportPayment", .reportPayment(payment)), ("bookFee", .bookFee(V.networkFee)),
+      ("takeFeeAddress", .takeFeeAddress(network: "ETH")),
+      ("reportWallet", .reportWallet(V.wallet)),
+      ("removeWallet", .removeWallet(asset: V.asset, network: "ETH", wallet: "hot")),
+      ("retireAddresses", .retireAddresses(AddAddresses(network: "ETH", addresses: ["a"]))),
+      ("bind", .bind(V.binding)), ("reviewDeposit", .reviewDeposit(review)),
+      ("screen", .screen(ScreeningItem(.withdrawal, id: "id"), passes: false, reason: "why")),
+    ]
+    return [funding("setNetwork.v2", .setNetwork(V.custodyNetwork))]
+      + commands.map { funding($0, .custody($1)) }
   }
 
   private static let createKey = CreateKey(

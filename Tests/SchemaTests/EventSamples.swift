@@ -49,6 +49,7 @@ extension Sample {
       event("withdrawalChanged.plain", .withdrawalChanged(V.plainWithdrawal)),
       event("withdrawalChanged.counted", .withdrawalChanged(V.countedWithdrawal)),
       event("withdrawalChanged", .withdrawalChanged(V.withdrawal)),
+      event("withdrawalChanged.bumped", .withdrawalChanged(V.bumpedWithdrawal)),
       event("commissionChanged", .commissionChanged(V.commission)),
       event("discountChanged", .discountChanged(V.discount)),
       event("settingsChanged", .settingsChanged(V.settings)),

@@ -8,7 +8,36 @@ import Wire
 private typealias V = Values
 
 extension Sample {
-  static let rows = marketRows + accountRows + userRows + auditRows + fundingRows + movementRows
+  static let rows =
+    marketRows + accountRows + userRows + auditRows + fundingRows + movementRows + custodyRows
+
+  private static var custodyRows: [Sample] {
+    let networkKey = EngineRows.networkKey(V.asset, "ETH")
+    return [
+      Sample(
+        "row.network.v2", V.custodyNetwork, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeNetwork(key: networkKey, value: $0) }),
+      Sample(
+        "row.deposit.v2", V.with(V.deposit) { $0.review = V.review },
+        encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeDeposit(key: EngineRows.depositKey("id"), value: $0) }),
+      Sample(
+        "row.withdrawal.v3", V.bumpedWithdrawal, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeWithdrawal(key: EngineRows.withdrawalKey("id"), value: $0) }),
+      Sample(
+        "row.wallet", V.wallet, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeWallet(key: [], value: $0) }),
+      Sample(
+        "row.networkFee", V.networkFee, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeNetworkFee(key: [], value: $0) }),
+      Sample(
+        "row.binding", V.binding, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeBinding(key: [], value: $0) }),
+      Sample(
+        "row.screening", ScreeningItem(.deposit, id: "id"), encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeScreening(key: [], value: $0) }),
+    ]
+  }
 
   private static var marketRows: [Sample] {
     func asset(_ version: UInt8, dropping: Int, _ info: AssetInfo) -> Sample {

@@ -115,6 +115,20 @@ enum Values {
   }
   /// One changed byte turns this withdrawal into a plain one, which the newer layout rejects.
   static let countedWithdrawal = with(plainWithdrawal) { $0.isCounted = true }
+  static let review = Review(.held, reason: "why")
+  static let bumpedWithdrawal = with(withdrawal) {
+    ($0.output, $0.replaced, $0.review) = (7, ["old"], review)
+  }
+  static let custodyNetwork = with(network) {
+    ($0.addressFormat, $0.creditMax, $0.isScreened) = ("eip55", 9, true)
+  }
+  static let wallet = with(WalletHolding(asset: asset, network: "ETH", wallet: "hot", amount: 3)) {
+    ($0.inFlight, $0.height, $0.reportedAt) = (4, 5, 6)
+  }
+  static let networkFee = with(
+    NetworkFee(network: "ETH", transaction: "tx", asset: asset, amount: 3)
+  ) { $0.bookedAt = 4 }
+  static let binding = ConnectorBinding(person: person, networks: ["BTC", "ETH"])
 
   // MARK: Orders
 

@@ -98,6 +98,10 @@ tests:
       - {eval_time: 1h, alertname: CastleMailsWait}
       - {eval_time: 1h, alertname: CastleHistoryArchive}
       - {eval_time: 1h, alertname: CastleWalletsShort}
+      - {eval_time: 1h, alertname: CastleHoldingsStale}
+      - {eval_time: 1h, alertname: CastleFeeArrears}
+      - {eval_time: 1h, alertname: CastleDepositsHeld}
+      - {eval_time: 1h, alertname: CastleAddressesOut}
       - {eval_time: 1h, alertname: CastleDepositReversed}
       - {eval_time: 1h, alertname: CastleWithdrawalsWait}
       - {eval_time: 1h, alertname: CastleNextFailureStopsTrading}
@@ -214,6 +218,57 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: "castle", asset: "BTC"}
             exp_annotations: {summary: "The wallets hold 0.5 BTC less than customers are owed."}
+
+  - name: CastleHoldingsStale
+    interval: 1m
+    input_series:
+      - {series: 'castle_holdings_age_seconds{job="castle", instance="n1", asset="BTC", network="BTC", wallet="hot"}', values: "7200x9"}
+      - {series: 'castle_holdings_age_seconds{job="castle", instance="n1", asset="ETH"}', values: "7200x9"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: CastleHoldingsStale}
+      - eval_time: 6m
+        alertname: CastleHoldingsStale
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", asset: "BTC", network: "BTC", wallet: "hot"}
+            exp_annotations: {summary: "A wallet report for BTC is 2h 0m 0s old."}
+
+  - name: CastleFeeArrears
+    interval: 1m
+    input_series:
+      - {series: 'castle_fee_arrears{job="castle", instance="n1", asset="BTC"}', values: "0.5x20"}
+      - {series: 'castle_fee_arrears{job="castle", instance="n1", asset="ETH"}', values: "0x20"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: CastleFeeArrears}
+      - eval_time: 16m
+        alertname: CastleFeeArrears
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", asset: "BTC"}
+            exp_annotations: {summary: "The fee account cannot pay 0.5 BTC of network fees."}
+
+  - name: CastleDepositsHeld
+    interval: 1m
+    input_series:
+      - {series: 'castle_deposits_held{job="castle", instance="n1"}', values: "2x70"}
+    alert_rule_test:
+      - {eval_time: 59m, alertname: CastleDepositsHeld}
+      - eval_time: 61m
+        alertname: CastleDepositsHeld
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle"}
+            exp_annotations: {summary: "Held deposits awaiting review: 2."}
+
+  - name: CastleAddressesOut
+    interval: 1m
+    input_series:
+      - {series: 'castle_deposit_addresses_unused{job="castle", instance="n1", network="BTC"}', values: "0x20"}
+      - {series: 'castle_deposit_addresses_unused{job="castle", instance="n1", network="ETH"}', values: "9x20"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: CastleAddressesOut}
+      - eval_time: 16m
+        alertname: CastleAddressesOut
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", network: "BTC"}
+            exp_annotations: {summary: "The network BTC has no unused deposit addresses."}
 
   - name: CastleDepositReversed
     interval: 1m

@@ -50,6 +50,36 @@ groups:
         annotations:
           summary: "The wallets hold {{ $value }} {{ $labels.asset }} less than customers are owed."
 
+      - alert: CastleHoldingsStale
+        expr: |
+          max by (job, asset, network, wallet) (castle_holdings_age_seconds{wallet!=""}) > 3600
+            or max by (job, asset) (castle_holdings_age_seconds{wallet=""}) > 86400
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A wallet report for {{ $labels.asset }} is {{ $value | humanizeDuration }} old."
+
+      - alert: CastleFeeArrears
+        expr: max by (job, asset) (castle_fee_arrears) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The fee account cannot pay {{ $value }} {{ $labels.asset }} of network fees."
+
+      - alert: CastleDepositsHeld
+        expr: max by (job) (castle_deposits_held) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "Held deposits awaiting review: {{ $value }}."
+
+      - alert: CastleAddressesOut
+        expr: max by (job, network) (castle_deposit_addresses_unused) == 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The network {{ $labels.network }} has no unused deposit addresses."
+
       - alert: CastleDepositReversed
         expr: max by (job) (castle_deposits_reversed) > 0
         labels: {severity: page}

@@ -1,9 +1,8 @@
-// CustodyHandlers: routes for the custody connector: payments, addresses, deposits, and the
-// wallet holdings for reserve reconciliation.
+// CustodyHandlers: routes for the custody connector's deposit addresses and deposits.
 //
-// Invariants: every call is safe to repeat; a payment is returned exactly as it must be signed and,
-// once claimed, only to the connector that claimed it.
-// Not here: operator review (FundsHandlers), connector credentials (PolicyHandlers).
+// Invariant: every call is safe to repeat.
+// Not here: withdrawals (PaymentHandlers), holdings and network fees (WalletHandlers), connector
+// credentials (PolicyHandlers).
 
 import Gateway
 import Market
@@ -17,72 +16,6 @@ struct CustodyHandlers: AdminHandlers {
 
   /// The maximum number of addresses per request.
   private static let addressesMax = 1_000
-
-  // MARK: Payments
-
-  /// Lists the withdrawals available to claim (`approved`), then the caller's unconfirmed claims
-  /// (`sending`, `sent`). Each state is listed oldest first.
-  func listPayments() throws(AdminRequestError) -> Action {
-    let connector = self.connector
-    return .read(linearizable: true) { model in
-      do {
-        let free = try model.openWithdrawals(.approved)
-        let claimed = try model.claimedWithdrawals().filter { $0.connector == connector }
-        return AdminResponse.list("withdrawals", free + claimed, at: model.appliedIndex) {
-          Self.write(payment: $0, model.catalog, to: &$1)
-        }
-      } catch {
-        return AdminResponse.unreadable
-      }
-    }
-  }
-
-  /// The identity under which this caller's claims are recorded.
-  private var connector: PersonID {
-    switch context.caller {
-    case .token: .nobody
-    case .person(let login): login.person.id
-    }
-  }
-
-  /// Claims the withdrawal `{id}`. Returns the payment as `listPayments` does, plus `repeated`.
-  func claim() throws(AdminRequestError) -> Action {
-    let id = try context.readBody { fields throws(AdminFailure) in try fields.movementID() }
-    return context.submit(.money(.claim(id: id))) { reply, _ in
-      guard case .withdrawal(let result) = reply else { return .respond(AdminResponse.unreadable) }
-      return .readState(
-        then: { model in
-          guard let payment = try? model.withdrawal(id) else {
-            return .respond(AdminResponse.unreadable)
-          }
-          return .respond(
-            AdminResponse.at(
-              model.appliedIndex,
-              .json { w in
-                w.object { w in
-                  Self.write(payment: payment, model.catalog, to: &w)
-                  w.field("repeated", result.isRepeated)
-                }
-              }))
-        },
-        failure: AdminResponse.error(
-          AdminFailure(503, "the withdrawal was claimed but could not be read; repeat the claim")))
-    }
-  }
-
-  private static func write(
-    payment: Withdrawal, _ catalog: Catalog, to w: inout JSONWriter
-  ) {
-    let asset = catalog.asset(payment.asset)
-    w.field("id", payment.id)
-    w.field("state", payment.state.text)
-    w.field("asset", asset?.name ?? "")
-    w.field("network", payment.network)
-    w.field("address", payment.address)
-    w.field("tag", payment.tag)
-    w.field("send", decimal: payment.amount, scale: asset.map { Int($0.scale) } ?? 0)
-    w.field("txId", payment.transaction)
-  }
 
   // MARK: Addresses
 
@@ -106,9 +39,48 @@ struct CustodyHandlers: AdminHandlers {
       maximum = AddAddresses.countMax
     }
     let (network, addresses) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.networkName(), try Self.texts(&fields, maximum: maximum))
+      let (name, texts) = (try fields.networkName(), try Self.texts(&fields, maximum: maximum))
+      // An address serves every asset on its chain.
+      for network in context.catalog.networks where network.name == name {
+        for address in texts { try network.requireFormat(address) }
+      }
+      return (name, texts)
     }
     return add(addresses[...], to: network)
+  }
+
+  /// Retires the unused addresses `{network, addresses}`, or all of them with `{network, all: true}`, so that they
+  /// are never assigned. Returns `{network, stock}`.
+  func retireAddresses() throws(AdminRequestError) -> Action {
+    let stock = try context.readBody { fields throws(AdminFailure) in
+      let isAll = try fields.optionalFlag("all") ?? false
+      return AddAddresses(
+        network: try fields.networkName(),
+        addresses: isAll ? [] : try Self.texts(&fields, maximum: AddAddresses.countMax))
+    }
+    return context.write(.money(.custody(.retireAddresses(stock)))) { reply, w in
+      w.field("network", stock.network)
+      if case .stock(let unused) = reply { w.field("stock", unused) }
+    }
+  }
+
+  /// Lists deposit addresses as `{network, address, state, accountId}`: `?network=&state=&after=&limit=`.
+  func listAddresses() throws(AdminRequestError) -> Action {
+    let query = try PageQuery(context)
+    let state = try context.queryChoice("state", of: ["unused", "assigned", "shared", "retired"])
+    return .reading { model in
+      let page = try model.addressPage(after: query.after, limit: query.limit) {
+        query.includes($0.network) && (state == nil || $0.state == state)
+      }
+      return AdminResponse.page("addresses", page.items, next: page.next, at: model.appliedIndex) {
+        address, w in
+        w.field("network", address.network)
+        w.field("address", address.address)
+        w.field("state", address.state)
+        w.key("accountId")
+        if address.state == "assigned" { w.int(address.account.value) } else { w.null() }
+      }
+    }
   }
 
   private static func texts(
@@ -161,10 +133,10 @@ struct CustodyHandlers: AdminHandlers {
       guard isGone || confirmations != nil else { throw fields.missing("confirmations") }
       return ReportDeposit(
         network: try fields.networkName(),
-        transaction: try Self.word("txId", &fields, 1...CommandCodec.Limit.address),
-        output: UInt32(try fields.optionalInteger("output", in: range) ?? 0),
-        address: try Self.word("address", &fields, 1...CommandCodec.Limit.address),
-        tag: try Self.word("tag", &fields, 0...CommandCodec.Limit.address),
+        transaction: try fields.word("txId", 1...CommandCodec.Limit.address),
+        output: try fields.output() ?? 0,
+        address: try fields.word("address", 1...CommandCodec.Limit.address),
+        tag: try fields.word("tag", 0...CommandCodec.Limit.address),
         asset: asset.id, amount: try fields.amount(of: asset),
         confirmations: UInt32(confirmations ?? 0), isGone: isGone)
     }
@@ -203,57 +175,17 @@ struct CustodyHandlers: AdminHandlers {
     }
   }
 
-  /// Reads a printable ASCII field without spaces. The field is optional if `count` includes 0.
-  private static func word(
-    _ name: String, _ fields: inout AdminFields, _ count: ClosedRange<Int>
-  ) throws(AdminFailure) -> String {
-    let text = PlainText.trimmed(
-      count.contains(0) ? try fields.optionalText(name) ?? "" : try fields.text(name))
-    guard isPrintable(text, count) else {
-      throw fields.invalid(
-        name,
-        "must be \(count.lowerBound) to \(count.upperBound) printable ASCII characters without spaces"
-      )
-    }
-    return text
-  }
-
-  // MARK: Holdings
-
-  /// Compares the wallets' holdings with the amounts owed, and returns
-  /// `{"holdings": [{asset, held, owed, fees, inFlight, missing, short, reported, toldAt}]}`.
-  /// Without a wallet report, `held` and `toldAt` are 0.
-  func listHoldings() throws(AdminRequestError) -> Action {
-    .read(linearizable: true) { model in
-      guard let reserves = try? model.reserves() else { return AdminResponse.unreadable }
-      return AdminResponse.list("holdings", reserves, at: model.appliedIndex) { reserve, w in
-        let asset = model.catalog.asset(reserve.asset)
-        let scale = asset.map { Int($0.scale) } ?? 0
-        w.field("asset", asset?.name ?? "")
-        w.field("held", decimal: reserve.holding?.amount ?? 0, scale: scale)
-        w.field("owed", decimal: reserve.owed, scale: scale)
-        w.field("fees", decimal: reserve.fees, scale: scale)
-        w.field("inFlight", decimal: reserve.inFlight, scale: scale)
-        w.field("missing", decimal: reserve.missing, scale: scale)
-        w.field("short", reserve.missing > 0)
-        w.field("reported", reserve.holding != nil)
-        w.field("toldAt", reserve.holding?.reportedAt ?? 0)
+  /// Lists on-chain deposits in any state, in id order: `?network=&state=&after=&limit=`.
+  func listDeposits() throws(AdminRequestError) -> Action {
+    let query = try PageQuery(context)
+    let state = try context.queryChoice("state", of: DepositState.allCases.map(\.text))
+    return .reading { model in
+      let page = try model.depositPage(after: query.after, limit: query.limit) {
+        query.includes($0.network) && (state == nil || $0.state.text == state)
       }
-    }
-  }
-
-  /// Records the wallets' current balance of an asset from `{asset, amount}`.
-  func reportHolding() throws(AdminRequestError) -> Action {
-    try context.requireFreshCatalog()
-    let (asset, amount) = try context.readBody { fields throws(AdminFailure) in
-      let asset = try context.asset(in: &fields)
-      let amount = try fields.amount("amount", scale: Int(asset.scale))
-      guard amount >= 0 else { throw fields.invalid("amount", "must not be negative") }
-      return (asset, amount)
-    }
-    return context.write(.money(.reportHolding(asset: asset.id, amount: amount))) { _, w in
-      w.field("asset", asset.name)
-      w.field("amount", decimal: amount, scale: Int(asset.scale))
+      return AdminResponse.page("deposits", page.items, next: page.next, at: model.appliedIndex) {
+        FundsHandlers.write($0, model.catalog, to: &$1)
+      }
     }
   }
 }
@@ -261,4 +193,16 @@ struct CustodyHandlers: AdminHandlers {
 extension DepositState {
   /// The state's name in the admin API.
   var text: String { "\(self)" }
+}
+
+extension DepositAddress {
+  /// The address's state in the admin API.
+  fileprivate var state: String {
+    switch account {
+    case .operator: "unused"
+    case .custody: "shared"
+    case .retired: "retired"
+    default: "assigned"
+    }
+  }
 }

@@ -1,7 +1,7 @@
 // FundsHandlers: admin routes for deposits, transfers between accounts, and immediate or
 // two-phase withdrawals.
 //
-// Not here: the custody connector's routes (CustodyHandlers), validation (Engine).
+// Not here: the custody connector's routes (CustodyHandlers, PaymentHandlers), validation (Engine).
 
 import Gateway
 import Market
@@ -107,6 +107,7 @@ struct FundsHandlers: AdminHandlers {
         throw fields.invalid(
           "address", "must be 1 to 128 printable ASCII characters without spaces")
       }
+      try context.catalog.network(asset.id, network)?.requireFormat(address)
       return RequestWithdrawal(
         account: account.id, asset: asset.id, amount: try fields.amount(of: asset), fee: fee,
         network: network, address: address, id: try fields.movementID())
@@ -124,27 +125,14 @@ struct FundsHandlers: AdminHandlers {
 
   func cancel() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .cancelled) }
 
-  func markSent() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .sent) }
-
-  func confirm() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .confirmed) }
-
   func fail() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .failed) }
 
-  /// Moves the withdrawal `{id, note?}` to `state`; `sent` also accepts `txId`. If more approvals
-  /// are required, the response's `state` stays `requested`, and `agreed` and `needed` give the
-  /// counts.
+  /// Moves the withdrawal `{id, note?}` to `state`. If more approvals are required, the response's
+  /// `state` stays `requested`, and `agreed` and `needed` give the counts.
   private func moveWithdrawal(to state: WithdrawalState) throws(AdminRequestError) -> Action {
     let move = try context.readBody { fields throws(AdminFailure) in
-      let id = try fields.movementID()
-      let transaction = state == .sent ? try fields.optionalText("txId") : nil
-      let note = try fields.note()
-      guard let transaction = transaction.map({ PlainText.trimmed($0) }) else {
-        return MoveWithdrawal(account: .operator, id: id, state: state, note: note)
-      }
-      guard isPrintable(transaction, 0...CommandCodec.Limit.address) else {
-        throw fields.invalid("txId", "must be up to 128 printable ASCII characters without spaces")
-      }
-      return MoveWithdrawal(account: .operator, id: id, state: state, note: transaction)
+      MoveWithdrawal(
+        account: .operator, id: try fields.movementID(), state: state, note: try fields.note())
     }
     return context.write(.moveWithdrawal(move)) { reply, w in
       w.field("id", move.id)
@@ -164,7 +152,7 @@ struct FundsHandlers: AdminHandlers {
   }
 
   /// Writes the result of a request to move a withdrawal to `state`.
-  private static func write(_ reply: Reply, _ state: WithdrawalState, to w: inout JSONWriter) {
+  static func write(_ reply: Reply, _ state: WithdrawalState, to w: inout JSONWriter) {
     guard case .withdrawal(let result) = reply else { return w.field("state", state.text) }
     w.field("state", result.state.text)
     w.field("agreed", result.agreed)
@@ -174,8 +162,8 @@ struct FundsHandlers: AdminHandlers {
 
   // MARK: Reads
 
-  /// Lists withdrawals in id order: `?state=requested&account=NAME&id=ID&after=ID&limit=N`. `next`
-  /// is the `after` value for the next page, or null.
+  /// Lists withdrawals in id order: `?state=requested&account=NAME&network=NAME&id=ID&after=ID&limit=N`.
+  /// `next` is the `after` value for the next page, or null.
   func listWithdrawals() throws(AdminRequestError) -> Action {
     let name = context.queryText("account")
     let account = name == nil ? nil : try context.fundsAccount(name ?? "")
@@ -185,6 +173,7 @@ struct FundsHandlers: AdminHandlers {
       let known = WithdrawalState.allCases.map(\.text).joined(separator: ", ")
       throw .failure(AdminFailure(400, "state must be one of \(known)"))
     }
+    let network = context.queryText("network")?.uppercased()
     let (id, after) = (context.queryText("id"), context.queryText("after"))
     let maximum = try context.queryInteger("limit", in: 1...Self.withdrawalsPerPageMax)
     let limit = Int(maximum ?? Self.withdrawalsPerPageMax)
@@ -192,6 +181,7 @@ struct FundsHandlers: AdminHandlers {
       let wanted = { (withdrawal: Withdrawal) in
         (state == nil || withdrawal.state == state)
           && (account == nil || withdrawal.account == account?.id)
+          && (network == nil || withdrawal.network == network)
       }
       let found: (withdrawals: [Withdrawal], next: String?)
       let reversed: Set<AccountID>
@@ -206,12 +196,8 @@ struct FundsHandlers: AdminHandlers {
       } catch {
         return AdminResponse.unreadable
       }
-      return AdminResponse.list(
-        "withdrawals", found.withdrawals, at: model.appliedIndex,
-        rest: { w in
-          w.key("next")
-          if let next = found.next { w.string(next) } else { w.null() }
-        }
+      return AdminResponse.page(
+        "withdrawals", found.withdrawals, next: found.next, at: model.appliedIndex
       ) {
         Self.write($0, model.catalog, to: &$1)
         $1.field("depositReversed", reversed.contains(model.catalog.mainAccount(of: $0.account)))
@@ -220,15 +206,17 @@ struct FundsHandlers: AdminHandlers {
   }
 
   /// Lists pending deposits, newest first. With `?account=NAME`, lists that account's deposits in
-  /// any state. Also accepts `state` and `limit`.
+  /// any state. Also accepts `state`, `review` and `limit`.
   func listDeposits() throws(AdminRequestError) -> Action {
     let name = context.queryText("account")
-    let account = name == nil ? nil : try context.account(name ?? "")
+    let account = name == nil ? nil : try context.fundsAccount(name ?? "")
+    let review = try context.queryChoice("review", of: Review.names)
     let stateName = context.queryText("state")
     let state = DepositState.allCases.first { $0.text == stateName }
     guard stateName == nil || state != nil, account != nil || state ?? .pending == .pending else {
       throw .failure(
-        AdminFailure(400, "state must be pending, or, with an account, credited, gone or small"))
+        AdminFailure(
+          400, "state must be pending, or, with an account, credited, gone, small or returned"))
     }
     let maximum = try context.queryInteger("limit", in: 1...Self.withdrawalsPerPageMax)
     let limit = Int(maximum ?? Self.withdrawalsPerPageMax)
@@ -238,10 +226,14 @@ struct FundsHandlers: AdminHandlers {
           if let account {
             try model.deposits(account.id, before: nil, limit: limit)
           } else {
-            Array(try model.pendingDeposits().reversed().prefix(limit))
+            Array(try model.pendingDeposits(limit: review == nil ? 1_000 : .max).reversed())
           }
-        let wanted = found.filter { state == nil || $0.state == state }
-        return AdminResponse.list("deposits", wanted, at: model.appliedIndex) {
+        let wanted = found.filter {
+          (state == nil || $0.state == state) && (review == nil || $0.review.text == review)
+        }
+        return AdminResponse.list(
+          "deposits", account == nil ? Array(wanted.prefix(limit)) : wanted, at: model.appliedIndex
+        ) {
           Self.write($0, model.catalog, to: &$1)
         }
       } catch {
@@ -279,7 +271,8 @@ struct FundsHandlers: AdminHandlers {
     w.field("address", withdrawal.address)
     w.field("tag", withdrawal.tag)
     w.field("note", withdrawal.note)
-    w.field("txId", withdrawal.transaction)
+    withdrawal.writeTransactions(to: &w)
+    withdrawal.review.write(to: &w)
     w.field("agreed", withdrawal.approvers.count)
     w.field("needed", withdrawal.needed)
     w.key("connector")
@@ -288,12 +281,12 @@ struct FundsHandlers: AdminHandlers {
     w.field("updatedAt", withdrawal.updatedAt)
   }
 
-  private static func write(_ deposit: Deposit, _ catalog: Catalog, to w: inout JSONWriter) {
+  static func write(_ deposit: Deposit, _ catalog: Catalog, to w: inout JSONWriter) {
     let asset = catalog.asset(deposit.asset)
     w.field("id", deposit.id)
     w.field("state", deposit.state.text)
     w.field("accountId", deposit.account.value)
-    w.field("account", catalog.directory.account(deposit.account)?.name ?? "")
+    w.field("account", catalog.accountName(deposit.account))
     w.field("asset", asset?.name ?? String(deposit.asset.value))
     w.field("amount", decimal: deposit.amount, scale: asset.map { Int($0.scale) } ?? 0)
     w.field("network", deposit.network)
@@ -303,6 +296,7 @@ struct FundsHandlers: AdminHandlers {
     w.field("output", deposit.output)
     w.field("confirmations", deposit.confirmations)
     w.field("needed", deposit.needed)
+    deposit.review.write(to: &w)
     w.field("seenAt", deposit.seenAt)
     w.field("updatedAt", deposit.updatedAt)
   }

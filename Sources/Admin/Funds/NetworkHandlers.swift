@@ -1,6 +1,6 @@
 // NetworkHandlers: admin routes for deposit and withdrawal networks and daily withdrawal limits.
 //
-// Not here: enforcement (Engine), customers' routes (CustomerAPI, BinanceAPI), wallets (CustodyHandlers).
+// Not here: enforcement (Engine), customers' routes (CustomerAPI, BinanceAPI), wallets (WalletHandlers).
 
 import Gateway
 import Market
@@ -48,6 +48,7 @@ struct NetworkHandlers: AdminHandlers {
     if let flag = try fields.optionalFlag("withdrawals") { network.takesWithdrawals = flag }
     if let flag = try fields.optionalFlag("default") { network.isDefault = flag }
     if let flag = try fields.optionalFlag("needsTag") { network.needsTag = flag }
+    if let flag = try fields.optionalFlag("screening") { network.isScreened = flag }
     if let count = try fields.optionalInteger("confirmations", in: 1...1_000) {
       network.confirmations = UInt16(count)
     }
@@ -70,6 +71,7 @@ struct NetworkHandlers: AdminHandlers {
     try set("aloneMax", \.autoApprovalMax)
     try set("oneMax", \.singleApprovalMax)
     try set("depositMin", \.depositMin)
+    try set("creditMax", \.creditMax)
     // 0 means no limit.
     network.step = max(1, network.step)
     if network.withdrawalMax == 0 { network.withdrawalMax = Amounts.amountMax }
@@ -100,6 +102,18 @@ struct NetworkHandlers: AdminHandlers {
       }
       network[keyPath: path] = text
     }
+    if let text = try fields.optionalText("addressFormat") {
+      let kinds = text.lowercased().split { $0 == "," || $0 == ";" || $0.isWhitespace }
+      network.addressFormat = kinds.joined(separator: ",")
+      guard isPrintable(network.addressFormat, 0...Network.patternMax),
+        AddressFormat.list(network.addressFormat) != nil
+      else {
+        throw fields.invalid(
+          "addressFormat",
+          "must be a list of \(AddressFormat.syntax), in up to \(Network.patternMax) characters")
+      }
+    }
+    if !network.sharedAddress.isEmpty { try network.requireFormat(network.sharedAddress) }
     try set("addressPattern", \.addressPattern)
     try set("tagPattern", \.tagPattern)
     guard !network.needsTag || !network.tagPattern.isEmpty else {
@@ -129,6 +143,9 @@ struct NetworkHandlers: AdminHandlers {
     w.field("addressPattern", network.addressPattern)
     w.field("tagPattern", network.tagPattern)
     w.field("needsTag", network.needsTag)
+    w.field("addressFormat", network.addressFormat)
+    w.field("creditMax", decimal: network.creditMax, scale: scale)
+    w.field("screening", network.isScreened)
   }
 
   // MARK: Daily withdrawal limits

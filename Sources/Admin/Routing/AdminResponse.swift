@@ -146,7 +146,7 @@ enum AdminResponse {
     case .claimedByOther: AdminFailure(409, "another connector has claimed the withdrawal")
     case .deadlinePassed: AdminFailure(503, "not executed: the request timed out")
     case .engineFault: AdminFailure(500, "internal engine error; the command was rolled back")
-    default: AdminFailure(400, "rejected: \(rejection)")
+    default: custodyFailure(of: rejection) ?? AdminFailure(400, "rejected: \(rejection)")
     }
   }
 }

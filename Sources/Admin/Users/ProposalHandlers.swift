@@ -60,7 +60,8 @@ struct ProposalHandlers: AdminHandlers {
     var fields = CommandFields(
       command, assets: catalog.assets, symbols: catalog.symbols,
       withdrawal: try command.withdrawalID.flatMap { try model.withdrawal($0) },
-      reversal: try command.reversalID.flatMap { try model.reversal($0) })
+      reversal: try command.reversalID.flatMap { try model.reversal($0) },
+      deposit: try command.depositID.flatMap { try model.deposit($0) })
     for (name, value) in fields.all {
       guard let id = UInt64(value) else { continue }
       if ["account", "to", "parent"].contains(name) {
@@ -76,6 +77,10 @@ struct ProposalHandlers: AdminHandlers {
       let ranges = create.terms.addresses.map(\.description).joined(separator: ",")
       fields.add("addresses", ranges.isEmpty ? "any" : ranges)
       fields.add("label", create.terms.label)
+    // Show these settings also when the proposal switches them off.
+    case .money(.setNetwork(let network))
+    where catalog.network(network.asset, network.name)?.hasCustodyTerms == true:
+      fields.add(custodyTermsOf: network)
     case .people(.addPerson(let add)): fields.add("login", login(of: add))
     case .people(.addService(let add)): fields.add("login", login(of: add.person))
     default: break

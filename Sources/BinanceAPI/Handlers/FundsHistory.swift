@@ -156,7 +156,7 @@ extension FundsEntry {
     switch deposit?.state {
     case .pending: 0
     case nil, .credited: 1
-    case .gone: 2
+    case .gone, .returned: 2
     case .small: 7
     }
   }

@@ -113,10 +113,14 @@ extension MailComposer {
       return (
         [.risk, .treasury, .admin], "A proposal needs your approval", "exctl proposal list"
       )
-    case "withdrawal.request":
-      guard let id = details["id"], try model.withdrawal(id)?.state == .requested else {
-        return nil
-      }
+    case "deposit.hold":
+      return ([.risk, .treasury], "A deposit needs review", "exctl deposit list --review held")
+    case "withdrawal.request", "withdrawal.hold", "screening.pass":
+      guard let id = details["id"], let withdrawal = try model.withdrawal(id),
+        withdrawal.state == .requested,
+        // A screened withdrawal is announced after its verdict.
+        record.note.action != "withdrawal.request" || withdrawal.review == .unreviewed
+      else { return nil }
       return (
         [.risk, .treasury], "A withdrawal needs review",
         "exctl withdrawal list --state requested"

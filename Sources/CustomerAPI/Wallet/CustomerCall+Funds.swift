@@ -22,7 +22,8 @@ extension CustomerCall {
       w.field("amount", decimal: entry.amount, scale: Int(entry.asset.scale))
       w.field("confirmations", entry.deposit?.confirmations ?? 0)
       w.field("needed", entry.deposit?.needed ?? 0)
-      w.field("state", "\(entry.deposit?.state ?? .credited)")
+      let isHeld = entry.deposit?.state == .pending && entry.deposit?.review.isHeld == true
+      w.field("state", isHeld ? "held" : "\(entry.deposit?.state ?? .credited)")
     }
   }
 

@@ -102,7 +102,7 @@ extension CustomerCall {
         try Self.line("label", Self.labelMax, &fields) ?? "", try ProofFields(&fields)
       )
     }
-    do throws(FundsRejection) { try network.check(address: address, tag: tag) } catch {
+    do throws(FundsRejection) { try network.check(newAddress: address, tag: tag) } catch {
       throw .money(error)
     }
     return try prove(sent, user) { [self] proof, person, secrets throws(UserError) in

@@ -17,7 +17,8 @@ extension Exchange {
     return CommandFields(
       command, assets: symbols.assets, symbols: symbols.infos,
       withdrawal: index.map { funding.withdrawals.all[$0] },
-      reversal: command.reversalID.flatMap { funding.reversals.all[$0] })
+      reversal: command.reversalID.flatMap { funding.reversals.all[$0] },
+      deposit: command.depositID.flatMap { funding.deposits[$0] })
   }
 
   /// Returns the audit note of an accepted command, or `nil` if the command is not recorded.

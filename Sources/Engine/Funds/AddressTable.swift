@@ -1,4 +1,4 @@
-// AddressTable: all deposit addresses: assigned, unused and shared.
+// AddressTable: all deposit addresses: assigned, unused, shared and retired.
 //
 // Invariants: an address has one owner on its network. A customer has at most one address per
 // network and keeps it permanently.
@@ -20,8 +20,8 @@ struct AddressTable: ~Copyable {
   /// Returns the next address to assign.
   func next(_ network: String) -> String? { stock[network]?.last }
 
-  /// Returns the owner of an address: `.operator` if it is unused, `.custody` if it is shared, or
-  /// `nil` if it is unknown.
+  /// Returns the owner of an address: `.operator` if it is unused, `.custody` if it is shared,
+  /// `.retired` if it is retired, or `nil` if it is unknown.
   func owner(_ network: String, _ address: String) -> AccountID? {
     slot(network, address).map { entry($0).account }
   }
@@ -46,7 +46,10 @@ struct AddressTable: ~Copyable {
     if let known = self.slot(address.network, address.address) {
       slot = known
       rows.replace(Int(slot), w.bytes)
-      stock[address.network]?.removeAll { $0 == address.address }
+      let index = stock[address.network, default: []].partitionPoint { $0 > address.address }
+      if index < unused(address.network), stock[address.network]?[index] == address.address {
+        stock[address.network]?.remove(at: index)
+      }
     } else {
       slot = Int32(rows.count)
       rows.append(w.bytes)
@@ -54,7 +57,7 @@ struct AddressTable: ~Copyable {
     }
     if address.account == .operator {
       insert(address.address, unused: address.network)
-    } else if address.account >= AccountID.firstCustomer {
+    } else if address.account != .custody, address.account != .retired {
       byOwner.insert(Self.fingerprint(address.account, address.network), slot)
     }
   }

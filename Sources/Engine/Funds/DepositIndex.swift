@@ -11,7 +11,7 @@ import Schema
 import Wire
 
 struct DepositIndex: ~Copyable {
-  /// A deposit in a final state: credited, or below the network's minimum.
+  /// A deposit in a final state: credited, returned, or below the network's minimum.
   struct Settled {
     var hash: ShortHash
     var account: AccountID
@@ -31,6 +31,8 @@ struct DepositIndex: ~Copyable {
   private var positions = FingerprintMap()
   private var entries: [Settled] = []
   private var pendingIDs: [UInt64: [String]] = [:]
+  /// The number of pending, credited and returned deposits per account, asset and transaction.
+  private var counts = FingerprintMap()
 
   static func key(_ network: String, _ transaction: String, _ output: UInt32) -> UInt64 {
     hash(network, TransactionID.normalised(transaction), output).word
@@ -47,13 +49,28 @@ struct DepositIndex: ~Copyable {
   /// Returns the ids of the pending deposits with this key, sorted.
   func pending(_ key: UInt64) -> [String] { pendingIDs[key] ?? [] }
 
+  /// Returns whether the transaction has a deposit for this account and asset that is pending, credited or returned.
+  func contains(transaction: String, _ account: AccountID, _ asset: AssetID) -> Bool {
+    counts[Self.key(transaction, account, asset)] ?? 0 > 0
+  }
+
+  private static func key(_ transaction: String, _ account: AccountID, _ asset: AssetID) -> UInt64 {
+    key(String(account.value), transaction, asset.value)
+  }
+
   /// Adds a deposit, or updates it after a change of state.
-  mutating func update(_ deposit: Deposit) {
+  mutating func update(_ deposit: Deposit, wasPending: Bool) {
+    let isCounted = deposit.state != .gone && deposit.state != .small
+    if isCounted != wasPending {
+      let name = Self.key(deposit.transaction, deposit.account, deposit.asset)
+      let count = counts[name] ?? 0
+      counts.set(name, isCounted ? count + 1 : count - 1)
+    }
     let key = Self.key(deposit.network, deposit.transaction, deposit.output)
     var ids = pending(key).filter { $0 != deposit.id }
     if deposit.state == .pending { ids.append(deposit.id) }
     pendingIDs[key] = ids.isEmpty ? nil : ids.sorted()
-    guard deposit.state == .credited || deposit.state == .small else { return }
+    guard deposit.state != .pending, deposit.state != .gone else { return }
     let new = Settled(
       hash: Self.hash(deposit.network, deposit.transaction, deposit.output),
       account: deposit.account, amount: deposit.amount, asset: deposit.asset,

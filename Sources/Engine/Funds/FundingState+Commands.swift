@@ -10,19 +10,23 @@ import Schema
 
 extension FundingState {
   mutating func apply(
-    _ command: MoneyCommand, _ actor: Actor, _ stamp: Int64, _ users: borrowing UserState,
+    _ command: MoneyCommand, _ actor: Actor, _ stamp: Int64, _ users: inout UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     switch command {
     case .setNetwork(let network): return try setNetwork(network, symbols, &shared, &events)
     case .setAllowances(let allowances): return try setAllowances(allowances, symbols, &shared)
-    case .addAddresses(let add): return try addAddresses(add, &shared)
+    case .addAddresses(let add):
+      try checkBinding(actor, add.network, users)
+      return try addAddresses(add, &shared)
     case .takeAddress(let account, let network):
       return try takeAddress(account, network, actor, stamp, users, &shared, &events)
     case .reportDeposit(let report):
-      return try reportDeposit(report, actor, stamp, users, symbols, &shared, &events)
+      try checkBinding(actor, report.network, users)
+      return try reportDeposit(report, actor, stamp, &users, symbols, &shared, &events)
     case .clearReversal(let id, let note): return try clearReversal(id, note: note, &shared)
     case .reportHolding(let asset, let amount):
+      try checkBinding(actor, asset: asset, users)
       return try reportHolding(
         Holding(asset: asset, amount: amount, reportedAt: stamp), symbols, &shared, &events)
     case .addPayee(let add): return try addPayee(add, actor, stamp, users, &shared)
@@ -36,6 +40,8 @@ extension FundingState {
         throw .invalidDefinition
       }
       return try release(id, stamp, &shared, &events)
+    case .custody(let command):
+      return try apply(custody: command, actor, stamp, &users, symbols, &shared, &events)
     }
   }
 
@@ -55,7 +61,9 @@ extension FundingState {
       addresses.owner(report.network, report.address).map {
         users.owner(of: $0 == .custody ? DepositTag.account(of: report.tag) ?? $0 : $0, shared)
       } ?? .nobody
-    case .setNetwork, .setAllowances, .addAddresses, .reportHolding, .clearReversal: .nobody
+    case .custody(.reportPayment(let payment)): owner(ofWithdrawal: payment.id, users, shared)
+    case .setNetwork, .setAllowances, .addAddresses, .reportHolding, .clearReversal, .custody:
+      .nobody
     }
   }
 
@@ -106,11 +114,8 @@ extension FundingState {
       guard case .deposit(let deposit) = reply, deposit.seenAt > 0,
         deposit.state == .credited || deposit.state == .gone
       else { return nil }
-      return (
-        "deposit.\(deposit.state)",
-        movementText(deposit.account, deposit.asset, deposit.amount, deposit.id, symbols)
-          + " network=\(deposit.network) transaction=\(deposit.transaction)"
-      )
+      return ("deposit.\(deposit.state)", depositText(deposit, symbols))
+    case .custody(let command): return auditAction(command, reply).map { ($0, "") }
     case .clearReversal(let id, let note):
       let credit = reversals.all[id].map {
         movementText($0.account, $0.asset, $0.amount, id, symbols)
@@ -164,6 +169,11 @@ extension FundingState {
       )
     default: return nil
     }
+  }
+
+  func depositText(_ deposit: Deposit, _ symbols: borrowing SymbolTable) -> String {
+    movementText(deposit.account, deposit.asset, deposit.amount, deposit.id, symbols)
+      + " network=\(deposit.network) transaction=\(deposit.transaction)"
   }
 
   private func movementText(

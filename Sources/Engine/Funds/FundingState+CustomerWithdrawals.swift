@@ -44,6 +44,7 @@ extension FundingState {
     withdrawal.needed = approvalsNeeded(for: sum, network, person)
     if withdrawal.needed == 0 { withdrawal.state = .approved }
     if hasOpenReversal(pay.account, shared) { withdrawal.returnToReview() }
+    startScreening(&withdrawal)
     movements.add(.request, pay.id, record)
     add(withdrawal, &shared, &events)
     for old in withdrawn.expired(at: stamp) {
@@ -121,6 +122,7 @@ extension FundingState {
       return statusReply(id, nil, isRepeated: true)
     }
     guard withdrawal.state == .approved else { throw .withdrawalStateRefused }
+    try checkBinding(actor, withdrawal.network, users)
     // Reject the claim if withdrawals have been disabled since the approval. The withdrawal stays approved.
     try shared.checkFeature(.withdrawals)
     guard networks[withdrawal.asset, withdrawal.network]?.takesWithdrawals ?? true else {
@@ -145,9 +147,13 @@ extension FundingState {
     withdrawal.state = isLocked ? .cancelled : .approved
     withdrawal.connector = .nobody
     if !isLocked, hasOpenReversal(withdrawal.account, shared) { withdrawal.returnToReview() }
+    // A return stays unpaid if its deposit lost its confirmations while the return was claimed.
+    if let deposit = withdrawal.returnedDeposit.flatMap({ deposits[$0] }), !deposit.isConfirmed {
+      withdrawal.state = .cancelled
+    }
     change(index, withdrawal, stamp, &shared, &events)
     shared.reportBalances(&events)
-    return statusReply(id, isLocked ? .cancelled : nil, isRepeated: false)
+    return statusReply(id, withdrawal.state == .cancelled ? .cancelled : nil, isRepeated: false)
   }
 
   private func openIndex(_ id: String) throws(Rejection) -> Int {

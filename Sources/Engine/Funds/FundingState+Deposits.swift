@@ -3,7 +3,8 @@
 // Invariants: a deposit is credited once, and only with enough confirmations. From
 // `Behaviour.custodyChecks` on, this holds however its transaction id is spelled. A credit is never
 // taken back. Repeating a report changes nothing.
-// Not here: deposits booked manually (FundingState+Movements), reversals (FundingState+Reversals).
+// Not here: deposits booked manually (FundingState+Movements), reversals (FundingState+Reversals),
+// holds and screening (FundingState+Reviews).
 
 import Schema
 
@@ -43,6 +44,14 @@ extension FundingState {
     } else {
       _ = try ownAccount(account, actor.acting, stamp, users, shared)
     }
+    return try assignAddress(to: account, network, &shared, &events)
+  }
+
+  /// Returns the account's address on a network, and assigns an unused one if it has none.
+  mutating func assignAddress(
+    to account: AccountID, _ network: String, _ shared: inout SharedState,
+    _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
     guard let chain = networks.chain(network) else { throw .networkClosed }
     if !chain.sharedAddress.isEmpty {
       return .address(
@@ -55,13 +64,19 @@ extension FundingState {
       throw .networkClosed
     }
     guard let next = addresses.next(network) else { throw .addressesOut }
-    let unused = EngineRows.row(
-      DepositAddress(account: .operator, network: network, address: next, tag: ""))
-    shared.writer.write(unused.key, nil, insteadOf: unused.value)
-    add(address: next, network, to: account, &shared)
+    move(unused: next, network, to: account, &shared)
     let address = DepositAddress(account: account, network: network, address: next, tag: "")
     events.append(.money(.addressTaken(address)))
     return .address(address)
+  }
+
+  mutating func move(
+    unused address: String, _ network: String, to owner: AccountID, _ shared: inout SharedState
+  ) {
+    let unused = EngineRows.row(
+      DepositAddress(account: .operator, network: network, address: address, tag: ""))
+    shared.writer.write(unused.key, nil, insteadOf: unused.value)
+    add(address: address, network, to: owner, &shared)
   }
 
   /// Returns the index of the account that a reported deposit belongs to.
@@ -70,6 +85,7 @@ extension FundingState {
   {
     let owner = addresses.owner(report.network, report.address)
     let account = owner == .custody ? DepositTag.account(of: report.tag) : owner
+    if account == .fees, shared.isAt(Behaviour.chainCustody) { return AccountTable.fees }
     guard let account, let index = shared.customer(account) else { throw .addressUnknown }
     return index
   }
@@ -77,7 +93,7 @@ extension FundingState {
   // MARK: Reports
 
   mutating func reportDeposit(
-    _ report: ReportDeposit, _ actor: Actor, _ stamp: Int64, _ users: borrowing UserState,
+    _ report: ReportDeposit, _ actor: Actor, _ stamp: Int64, _ users: inout UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     let texts = [report.transaction, report.address]
@@ -95,19 +111,21 @@ extension FundingState {
       transaction: report.transaction, output: report.output, confirmations: report.confirmations,
       needed: UInt32(network.confirmations), state: .pending, seenAt: 0, updatedAt: 0)
     guard shared.isAt(Behaviour.custodyChecks) else {
-      return try advance(deposit, network, isGone: report.isGone, stamp, users, &shared, &events)
+      return try advance(
+        deposit, network, isGone: report.isGone, actor, stamp, users, symbols, &shared, &events)
     }
     let key = DepositIndex.key(report.network, report.transaction, report.output)
     let settled = depositIndex.settled(key)
     let pending = depositIndex.pending(key)
     let reply: Reply
     if let credit = compareWithCredit(deposit, settled, isGone: report.isGone, stamp) {
-      try track(credit, actor, stamp, symbols, &shared, &events)
+      try track(credit, actor, stamp, &users, symbols, &shared, &events)
       (deposit.id, deposit.state) = (credit.id, .credited)
       reply = credit.status == .gone || credit.status == .changed ? .done : .deposit(deposit)
     } else {
       deposit.id = settled?.id ?? pending.first { $0 == id } ?? pending.first ?? id
-      reply = try advance(deposit, network, isGone: report.isGone, stamp, users, &shared, &events)
+      reply = try advance(
+        deposit, network, isGone: report.isGone, actor, stamp, users, symbols, &shared, &events)
     }
     // Earlier behaviour versions kept one pending deposit per spelling of the transaction id. Drop
     // these duplicates, which can never be credited.
@@ -115,7 +133,7 @@ extension FundingState {
       guard let old = deposits[other] else { continue }
       var dropped = old
       (dropped.state, dropped.updatedAt) = (.gone, stamp)
-      finish(dropped, insteadOf: old, old.record, &shared, &events)
+      store(dropped, insteadOf: old, &shared, &events)
     }
     return reply
   }
@@ -152,8 +170,9 @@ extension FundingState {
 
   /// Creates the reported deposit, or advances its state if it already exists.
   private mutating func advance(
-    _ reported: Deposit, _ network: Network, isGone: Bool, _ stamp: Int64,
-    _ users: borrowing UserState, _ shared: inout SharedState, _ events: inout EventBatch
+    _ reported: Deposit, _ network: Network, isGone: Bool, _ actor: Actor, _ stamp: Int64,
+    _ users: borrowing UserState, _ symbols: borrowing SymbolTable, _ shared: inout SharedState,
+    _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     var deposit = reported
     let (old, record) = (deposits[deposit.id], deposit.record)
@@ -162,20 +181,29 @@ extension FundingState {
       // Keep the transaction id as first reported, because the deposit's id is derived from it.
       deposit.transaction = old.transaction
       (deposit.seenAt, deposit.updatedAt) = (old.seenAt, old.updatedAt)
+      deposit.review = old.review
     } else if let state = try finalState(of: deposit.id, record, isGone: isGone) {
       deposit.state = state
       return .deposit(deposit)
     }
     deposit.state = try state(of: deposit, network, isGone: isGone, shared)
+    if shared.isAt(Behaviour.chainCustody) { applyReview(to: &deposit, network, stamp) }
+    // A held deposit is kept when it is dropped, but the connector may stop reporting it.
+    var answer = deposit
+    if isGone { answer.state = .gone }
     // Ignore an unchanged deposit, and a dropped one that was never recorded.
-    if deposit == old || (old == nil && deposit.state == .gone) { return .deposit(deposit) }
+    if deposit == old { return isGone ? answer.unchanged : answer.reply }
+    if old == nil, deposit.state == .gone { return answer.reply }
     if deposit.state == .credited { try checkCredit(deposit, shared) }
     guard old != nil || deposits.count < Self.depositsMax else { throw .limitReached }
     try checkMovementLimit(users)
     deposit.seenAt = old?.seenAt ?? stamp
     deposit.updatedAt = stamp
-    finish(deposit, insteadOf: old, record, &shared, &events)
-    return .deposit(deposit)
+    finish(deposit, insteadOf: old, &shared, &events)
+    recordHold(deposit, was: old?.review, actor, symbols, &shared, &events)
+    cancelUnconfirmedReturn(of: deposit, &shared, &events)
+    (answer.seenAt, answer.updatedAt) = (deposit.seenAt, stamp)
+    return answer.reply
   }
 
   /// Returns the final state of a deposit that is not pending, or `nil` if it is new.
@@ -189,16 +217,19 @@ extension FundingState {
     case .other: throw .depositCredited
     case .new: break
     }
-    switch movements.find(.small, id, record) {
-    case .same: return .small
-    case .other: throw .depositDiffers
-    case .new: return nil
+    for (kind, state) in [(FundsKind.small, DepositState.small), (.returned, .returned)] {
+      switch movements.find(kind, id, record) {
+      case .same: return state
+      case .other: throw .depositDiffers
+      case .new: break
+      }
     }
+    return nil
   }
 
   /// Returns the state that a report implies. Deposits stay pending while they are disabled for the
   /// network or the exchange.
-  private func state(
+  func state(
     of deposit: Deposit, _ network: Network, isGone: Bool, _ shared: borrowing SharedState
   ) throws(Rejection) -> DepositState {
     if isGone { return .gone }
@@ -209,20 +240,32 @@ extension FundingState {
     return isConfirmed ? .credited : .pending
   }
 
-  private func checkCredit(_ deposit: Deposit, _ shared: borrowing SharedState) throws(Rejection) {
+  func checkCredit(_ deposit: Deposit, _ shared: borrowing SharedState) throws(Rejection) {
     let issued = -shared.ledger.free(AccountTable.custody, deposit.asset)
     guard deposit.amount <= Amounts.amountMax - issued else { throw .amountInvalid }
   }
 
-  private mutating func finish(
-    _ deposit: Deposit, insteadOf old: Deposit?, _ record: FundsRecord, _ shared: inout SharedState,
+  /// Writes a deposit's row and emits its event, without moving funds.
+  mutating func store(
+    _ deposit: Deposit, insteadOf old: Deposit?, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) {
     updateIndexes(deposit)
+    updateQueue(
+      ScreeningItem(.deposit, id: deposit.id), from: old?.review, to: deposit.review, &shared)
     shared.writer.write(
       EngineRows.depositKey(deposit.id), deposit.state == .gone ? nil : EngineRows.row(deposit),
       insteadOf: old.map { EngineRows.row($0) })
     events.append(.money(.depositChanged(deposit)))
+  }
+
+  /// Stores a deposit, and credits the account if the deposit's state says so.
+  mutating func finish(
+    _ deposit: Deposit, insteadOf old: Deposit?, _ shared: inout SharedState,
+    _ events: inout EventBatch
+  ) {
+    store(deposit, insteadOf: old, &shared, &events)
+    let record = deposit.record
     if deposit.state == .small { movements.add(.small, deposit.id, record) }
     guard deposit.state == .credited, let account = shared.accounts.index(of: deposit.account)
     else {
@@ -236,12 +279,20 @@ extension FundingState {
         FundsMoved(
           account: deposit.account, asset: deposit.asset, amount: deposit.amount, id: deposit.id,
           stamp: deposit.updatedAt)))
+    if let network = networks[deposit.asset, deposit.network], network.creditMax > 0,
+      deposit.review.state != .released
+    {
+      custody.addCredit(deposit.amount, on: network, at: deposit.updatedAt, &shared.writer)
+    }
+    if deposit.account == .fees {
+      collectArrears(deposit.asset, deposit.updatedAt, &shared, &events)
+    }
     shared.reportBalances(&events)
   }
 }
 
 extension Deposit {
-  fileprivate var record: FundsRecord {
+  var record: FundsRecord {
     FundsRecord(account: account, asset: asset, amount: amount)
   }
 

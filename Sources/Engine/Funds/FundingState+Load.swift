@@ -13,6 +13,11 @@ extension FundingState {
   ) throws {
     try loadMovements(rows, symbols, &shared)
     try loadNetworks(rows, symbols, &shared)
+    try custody.load(rows, &shared)
+    try shared.each(rows, RowKind.networkFee) { _, key, value, _ throws(WireError) in
+      let fee = try EngineRows.decodeNetworkFee(key: key, value: value)
+      movements.add(.networkFee, fee.id, fee.record)
+    }
     try shared.each(rows, RowKind.payee) { shared, key, value, hash throws(WireError) in
       let payee = try EngineRows.decodePayee(key: key, value: value)
       guard shared.customer(payee.account) != nil,
@@ -26,8 +31,8 @@ extension FundingState {
     }
     try shared.each(rows, RowKind.address) { shared, key, value, _ throws(WireError) in
       let address = try EngineRows.decodeAddress(key: key, value: value)
-      let isOwned = shared.customer(address.account) != nil
-      guard isOwned || address.account == .operator || address.account == .custody,
+      let isOwned = shared.takesDeposits(address.account)
+      guard isOwned || [.operator, .custody, .retired].contains(address.account),
         addresses.owner(address.network, address.address) == nil,
         !isOwned || addresses.address(of: address.account, address.network) == nil
       else { throw .invalid("address row") }
@@ -44,7 +49,7 @@ extension FundingState {
     try loadDeposits(rows, symbols, &shared)
     try shared.each(rows, RowKind.reversal) { shared, key, value, _ throws(WireError) in
       let reversal = try EngineRows.decodeReversal(key: key, value: value)
-      guard shared.customer(reversal.account) != nil,
+      guard shared.takesDeposits(reversal.account),
         symbols.asset(reversal.asset) != nil
       else { throw .invalid("reversal row") }
       let main = mainAccount(of: reversal.account, shared)
@@ -58,7 +63,8 @@ extension FundingState {
     try shared.each(rows, RowKind.funds) { _, key, value, _ throws(WireError) in
       var reader = ByteReader(key)
       try reader.keyStart(RowKind.funds)
-      guard let kind = FundsKind(rawValue: try reader.u8()), kind != .request, kind != .small,
+      guard let kind = FundsKind(rawValue: try reader.u8()),
+        [.deposit, .withdraw, .transfer].contains(kind),
         let id = String(validating: try reader.raw(reader.left), as: UTF8.self)
       else { throw .invalid("funds row") }
       movements.load(kind, id, try FundsRecord(row: value), row: value)
@@ -106,7 +112,7 @@ extension FundingState {
   ) throws {
     try shared.each(rows, RowKind.deposit) { shared, key, value, _ throws(WireError) in
       let deposit = try EngineRows.decodeDeposit(key: key, value: value)
-      guard shared.customer(deposit.account) != nil,
+      guard shared.takesDeposits(deposit.account),
         symbols.asset(deposit.asset) != nil,
         (1...Amounts.amountMax).contains(deposit.amount)
       else { throw .invalid("deposit row") }
@@ -116,9 +122,17 @@ extension FundingState {
       case .pending: break
       case .credited: movements.add(.deposit, deposit.id, record)
       case .small: movements.add(.small, deposit.id, record)
+      case .returned: movements.add(.returned, deposit.id, record)
       case .gone: throw .invalid("deposit row")
       }
       updateIndexes(deposit)
     }
+  }
+}
+
+extension SharedState {
+  /// Returns whether the account can have deposit addresses and on-chain deposits.
+  fileprivate func takesDeposits(_ account: AccountID) -> Bool {
+    account == .fees || customer(account) != nil
   }
 }

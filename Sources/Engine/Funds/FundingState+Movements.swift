@@ -21,7 +21,14 @@ extension FundingState {
       account: deposit.account, asset: deposit.asset, amount: deposit.amount)
     if let reply = try repeated(.deposit, deposit.id, record, account, shared) { return reply }
     // A connector has reported this deposit, so it will be credited automatically.
-    guard deposits[deposit.id] == nil else { throw .fundsIDReused }
+    guard deposits[deposit.id] == nil, !movements.contains(.returned, deposit.id) else {
+      throw .fundsIDReused
+    }
+    if shared.isAt(Behaviour.chainCustody),
+      depositIndex.contains(transaction: deposit.id, deposit.account, deposit.asset)
+    {
+      throw .depositReported
+    }
     try shared.checkFeature(.deposits)
     let issued = -shared.ledger.free(AccountTable.custody, deposit.asset)
     guard deposit.amount <= Amounts.amountMax - issued || shared.injector.has(.issueUnbounded)
@@ -33,6 +40,7 @@ extension FundingState {
       deposit.asset, from: AccountTable.custody, to: account, amount: deposit.amount)
     book(.deposit, deposit.id, record, &shared)
     emitMovement(deposit.account, deposit.asset, deposit.amount, deposit.id, stamp, &events)
+    if deposit.account == .fees { collectArrears(deposit.asset, stamp, &shared, &events) }
     shared.reportBalances(&events)
     return .funds(free: shared.ledger.free(account, deposit.asset), repeated: false)
   }

@@ -12,6 +12,9 @@ extension FundingState {
     _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard symbols.asset(network.asset) != nil else { throw .assetUnknown }
+    guard !network.hasCustodyTerms || shared.isAt(Behaviour.chainCustody) else {
+      throw .levelRefused
+    }
     guard network.isValid else { throw .invalidDefinition }
     var network = network
     if networks[network.asset, network.name] == nil {
@@ -39,7 +42,7 @@ extension FundingState {
     return .done
   }
 
-  private mutating func put(
+  mutating func put(
     _ network: Network, _ shared: inout SharedState, _ events: inout EventBatch
   ) {
     let old = networks[network.asset, network.name]
@@ -86,6 +89,8 @@ extension FundingState {
       EngineRows.holdingKey(holding.asset), EngineRows.row(holding),
       insteadOf: old.map { EngineRows.row($0) })
     events.append(.money(.holdingChanged(holding)))
+    collectArrears(holding.asset, holding.reportedAt, &shared, &events)
+    shared.reportBalances(&events)
     return .done
   }
 }

@@ -2,7 +2,8 @@
 //
 // Invariants: a reversal never changes a balance. While one is open, every withdrawal of the main account and its
 // sub-accounts needs an operator's approval given after the reversal, unless a connector has already claimed it. Only
-// an operator clears a reversal, and repeating the same report does not reopen it.
+// an operator clears a reversal, and repeating the same report does not reopen it. From `Behaviour.chainCustody` on, a
+// deposit that is dropped or changed also locks the customer and closes the chain's withdrawals.
 // Not here: crediting (FundingState+Deposits).
 
 import Schema
@@ -42,8 +43,8 @@ extension FundingState {
 
   /// Records the latest status of a credited deposit, and opens a reversal unless the deposit is confirmed.
   mutating func track(
-    _ reported: DepositReversal, _ actor: Actor, _ stamp: Int64, _ symbols: borrowing SymbolTable,
-    _ shared: inout SharedState, _ events: inout EventBatch
+    _ reported: DepositReversal, _ actor: Actor, _ stamp: Int64, _ users: inout UserState,
+    _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) {
     let old = reversals.all[reported.id]
     guard reported.status != (old?.status ?? .confirmed) else { return }
@@ -58,6 +59,37 @@ extension FundingState {
     }
     store(reversal, &shared)
     shared.audit.record(auditNote(reversal, symbols), actor, stamp, &shared.writer, &events)
+    // A chain node that restarts at a lower height also reports fewer confirmations, so that alone stops nothing.
+    if shared.isAt(Behaviour.chainCustody), reversal.status == .gone || reversal.status == .changed
+    {
+      contain(reversal, stamp, &users, &shared, &events)
+    }
+  }
+
+  /// Locks the customer and closes withdrawals on the chain, because the wallets may hold less than is owed.
+  private mutating func contain(
+    _ reversal: DepositReversal, _ stamp: Int64, _ users: inout UserState,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) {
+    var notes: [AuditNote] = []
+    let open = networks.all.filter { $0.name == reversal.network && $0.takesWithdrawals }
+    for var network in open {
+      network.takesWithdrawals = false
+      put(network, &shared, &events)
+    }
+    if !open.isEmpty {
+      let details = "network=\(reversal.network) withdrawals=false reversal=\(reversal.id)"
+      notes.append(AuditNote(subject: .nobody, action: "network.halt", details: details))
+    }
+    let owner = users.owner(of: reversal.account, shared)
+    if let index = users.table.index(of: owner), !users.table[index].state.isLocked {
+      let lock = SetPerson(person: owner, change: .state(.locked))
+      if (try? users.setPerson(lock, .node, stamp, &self, &shared, &events)) != nil {
+        let details = "state=locked note=deposit-reversed"
+        notes.append(AuditNote(subject: owner, action: "person.state", details: details))
+      }
+    }
+    for note in notes { shared.audit.record(note, .node, stamp, &shared.writer, &events) }
   }
 
   mutating func clearReversal(_ id: String, note: String, _ shared: inout SharedState)

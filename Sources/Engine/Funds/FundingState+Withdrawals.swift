@@ -37,10 +37,11 @@ extension FundingState {
     guard withdrawals.all.count < OpenWithdrawals.countMax else { throw .limitReached }
     try checkMovementLimit(users)
     shared.ledger.hold(account, request.asset, amount: request.amount + request.fee)
-    let withdrawal = Withdrawal(
+    var withdrawal = Withdrawal(
       id: request.id, account: request.account, asset: request.asset, amount: request.amount,
       fee: request.fee, network: request.network, address: request.address, state: .requested,
       note: "", requestedAt: stamp, updatedAt: stamp)
+    startScreening(&withdrawal)
     movements.add(.request, request.id, record)
     add(withdrawal, &shared, &events)
     shared.reportBalances(&events)
@@ -51,6 +52,8 @@ extension FundingState {
     _ withdrawal: Withdrawal, _ shared: inout SharedState, _ events: inout EventBatch
   ) {
     withdrawals.add(withdrawal, hash: writeRow(withdrawal, replacing: 0, &shared))
+    updateQueue(
+      ScreeningItem(.withdrawal, id: withdrawal.id), from: nil, to: withdrawal.review, &shared)
     events.append(.withdrawalChanged(withdrawal))
   }
 
@@ -83,7 +86,8 @@ extension FundingState {
     else { throw .withdrawalUnknown }
     if withdrawal.state == move.state {
       guard move.state == .sent, shared.isAt(Behaviour.people), !move.note.isEmpty,
-        move.note != withdrawal.transaction
+        move.note != withdrawal.transaction,
+        !shared.isAt(Behaviour.chainCustody) || !withdrawal.knows(move.note)
       else {
         return shared.isAt(Behaviour.people) ? statusReply(move.id, nil, isRepeated: true) : .done
       }
@@ -110,17 +114,26 @@ extension FundingState {
       withdrawal.note = move.note
     }
     if move.state == .sent, shared.isAt(Behaviour.people) { withdrawal.transaction = move.note }
+    complete(index, withdrawal, stamp, &users, &shared, &events)
+    return withdrawal.state == move.state ? .done : statusReply(move.id, nil, isRepeated: false)
+  }
+
+  /// Stores a withdrawal after a step of an operator, a connector or its owner, and settles it if it has closed.
+  mutating func complete(
+    _ index: Int, _ withdrawal: Withdrawal, _ stamp: Int64, _ users: inout UserState,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) {
+    var withdrawal = withdrawal
     update(index, &withdrawal, stamp, &shared)
     if withdrawal.isCounted, withdrawal.state == .confirmed {
       users.markWithdrawn(withdrawal.account, &shared, &events)
     }
     publish(withdrawal, stamp, &shared, &events)
     shared.reportBalances(&events)
-    return withdrawal.state == move.state ? .done : statusReply(move.id, nil, isRepeated: false)
   }
 
   /// Checks that `actor` may move the withdrawal to `next`.
-  private func check(
+  func check(
     _ next: WithdrawalState, _ withdrawal: Withdrawal, _ actor: Actor, _ users: borrowing UserState,
     _ shared: borrowing SharedState
   ) throws(Rejection) {
@@ -128,6 +141,7 @@ extension FundingState {
       shared.isAt(Behaviour.people) || next != .cancelled || withdrawal.state == .requested,
       shared.isAt(Behaviour.custodyChecks) || next != .rejected || withdrawal.state == .requested
     else { throw .withdrawalStateRefused }
+    guard next != .approved || withdrawal.review.state != .screening else { throw .reviewRefused }
     let isConnector = try checkConnector(withdrawal, actor, users)
     // A sent withdrawal is refunded only after an operator has checked the chain.
     guard !isConnector || withdrawal.state != .sent || next != .failed else {
@@ -138,7 +152,7 @@ extension FundingState {
   /// Rejects a connector that has not claimed the withdrawal. Returns whether the actor is a
   /// connector.
   @discardableResult
-  private func checkConnector(
+  func checkConnector(
     _ withdrawal: Withdrawal, _ actor: Actor, _ users: borrowing UserState
   ) throws(Rejection) -> Bool {
     guard actor.person >= 0, users.table[actor.person].roles == .custody else { return false }
@@ -163,6 +177,12 @@ extension FundingState {
     _ index: Int, _ withdrawal: inout Withdrawal, _ stamp: Int64, _ shared: inout SharedState
   ) {
     withdrawal.updatedAt = stamp
+    if !withdrawal.state.isOpen, withdrawal.review.state == .screening {
+      withdrawal.review = .unreviewed
+    }
+    updateQueue(
+      ScreeningItem(.withdrawal, id: withdrawal.id), from: withdrawals.all[index].review,
+      to: withdrawal.review, &shared)
     let hash = writeRow(withdrawal, replacing: withdrawals.hashes[index], &shared)
     if withdrawal.state.isOpen {
       withdrawals.replace(index, withdrawal, hash: hash)
@@ -204,6 +224,7 @@ extension FundingState {
     _ withdrawal: Withdrawal, _ stamp: Int64, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) {
+    if withdrawal.account == .custody { return endReturn(withdrawal, stamp, &shared, &events) }
     guard let account = shared.accounts.index(of: withdrawal.account) else {
       preconditionFailure("the withdrawal's account does not exist")
     }

@@ -17,6 +17,7 @@ struct FundingState: ~Copyable {
   var addresses = AddressTable()
   var withdrawn = WithdrawnTable()
   var reversals = ReversalTable()
+  var custody = CustodyTable()
   private(set) var depositIndex = DepositIndex()
   /// Pending deposits by id.
   private(set) var deposits: [String: Deposit] = [:]
@@ -27,14 +28,16 @@ struct FundingState: ~Copyable {
 
   /// The amounts that open withdrawals must have locked, for checking the ledger's invariants.
   var holds: [(account: AccountID, asset: AssetID, amount: Int64)] {
-    withdrawals.all.map { ($0.account, $0.asset, $0.amount + $0.fee) }
+    withdrawals.all.filter { $0.account != .custody }.map {
+      ($0.account, $0.asset, $0.amount + $0.fee)
+    }
   }
 
   func expectsDeposit(_ account: AccountID) -> Bool { expected[account] != nil }
 
   /// Indexes a deposit, and keeps the full record while it is pending.
   mutating func updateIndexes(_ deposit: Deposit) {
-    depositIndex.update(deposit)
+    depositIndex.update(deposit, wasPending: deposits[deposit.id] != nil)
     let isPending = deposit.state == .pending
     if let old = deposits[deposit.id] { count(old.account, -1) }
     if isPending { count(deposit.account, 1) }

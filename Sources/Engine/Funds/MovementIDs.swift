@@ -44,6 +44,10 @@ struct MovementIDs: ~Copyable {
     return .same(WithdrawalState(rawValue: UInt8(found & 7)))
   }
 
+  func contains(_ kind: FundsKind, _ id: String) -> Bool {
+    contents[Self.fingerprint(kind, id)] != nil
+  }
+
   /// Returns a withdrawal's final state, or `nil` if it is open or unknown.
   func finalState(_ id: String) -> WithdrawalState? {
     contents[Self.fingerprint(.request, id)].flatMap { WithdrawalState(rawValue: UInt8($0 & 7)) }

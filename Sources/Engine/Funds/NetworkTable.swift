@@ -42,4 +42,8 @@ struct NetworkTable {
     holdings.removeAll { $0.asset == holding.asset }
     holdings.append(holding)
   }
+
+  mutating func removeHolding(_ asset: AssetID) -> Holding? {
+    holdings.firstIndex { $0.asset == asset }.map { holdings.remove(at: $0) }
+  }
 }

@@ -64,6 +64,9 @@ extension UserState {
       funding.networks[network.asset, network.name].map {
         ShortHash(SHA256.of(EngineRows.row($0)))
       } ?? .none
+    // A dropped deposit can be reported again under the same id with other contents.
+    case .money(.custody(.reviewDeposit(let review))):
+      funding.deposits[review.id].map { ShortHash(SHA256.of($0.record.row)) } ?? .none
     case .people(.setPolicy): ShortHash(SHA256.of(EngineRows.row(policy)))
     case .people(.setPerson(let set)) where shared.isAt(Behaviour.strictApprovals):
       base(ofChange: set)

@@ -1,8 +1,8 @@
-// ReadModel+Wallet: queries for deposits, withdrawals, withdrawal limits and reserves.
+// ReadModel+Wallet: queries for deposits, withdrawals and withdrawal limits.
 //
 // Invariant: open deposits and withdrawals are found without scanning the history.
-// Not here: networks (Catalog), completed movements (ReadModel+Movements), authorisation (Gateway,
-// Admin).
+// Not here: networks (Catalog), completed movements (ReadModel+Movements), reserves
+// (ReadModel+Custody), authorisation (Gateway, Admin).
 
 import Schema
 import Wire
@@ -163,48 +163,24 @@ extension ReadModel {
   }
 }
 
-/// Compares the wallets' balance of one asset with the sum of all account balances.
-public struct Reserve: Hashable, Sendable {
-  public var asset: AssetID
-  /// The latest wallet report, or `nil` if there has been none.
-  public var holding: Holding?
-  /// The sum of all balances, including the fee account and open withdrawals.
-  public var owed: Int64
-  /// The part of `owed` that belongs to the fee account.
-  public var fees: Int64
-  /// The part of `owed` in claimed and sent withdrawals, which may have left the wallets before the
-  /// latest wallet report.
-  public var inFlight: Int64
-
-  /// The part of `owed` that neither the wallets nor payments in flight cover.
-  public var missing: Int64 { max(0, owed - inFlight - (holding?.amount ?? 0)) }
-}
-
 // Custody.
 extension ReadModel {
-  /// Returns the reserve of every asset that is owed or has a wallet report, in asset order.
-  public func reserves() throws -> [Reserve] {
-    func totals(_ account: AccountID) throws -> [AssetID: Int64] {
-      try balances(account).reduce(into: [:]) { $0[$1.asset] = $1.free + $1.locked }
+  /// Returns up to `limit` matching withdrawals in the given open states, oldest first. The cursor is a request
+  /// time and an id, so a withdrawal keeps its place when its state changes.
+  package func payments(
+    in states: [WithdrawalState], after: [UInt8]?, limit: Int, where isWanted: (Withdrawal) -> Bool
+  ) throws -> CustodyPage<Withdrawal> {
+    let found = try open(RowKey.start(MarketRows.openWithdrawalPrefix).bytes)
+      .filter { entry in states.contains { $0.rawValue == entry.state } }
+      .map { (id: $0.id, place: Hex.encode(UInt64(bitPattern: $0.time)) + Hex.encode($0.id.utf8)) }
+    let start = after.map { Hex.encode($0) } ?? ""
+    var page = CustodyPage<Withdrawal>(items: [])
+    for entry in found.filter({ $0.place > start }).sorted(by: { $0.place < $1.place }) {
+      guard let payment = try withdrawal(entry.id), isWanted(payment) else { continue }
+      page.items.append(payment)
+      if page.items.count == limit { return CustodyPage(items: page.items, next: entry.place) }
     }
-    let (custody, fees) = (try totals(.custody), try totals(.fees))
-    let holdings: [AssetID: Holding] =
-      try rows.collect(prefix: EngineRows.holdingPrefix, EngineRows.decodeHolding)
-      .reduce(into: [:]) { $0[$1.asset] = $1 }
-    var inFlight: [AssetID: Int64] = [:]
-    for payment in try claimedWithdrawals() {
-      // A wallet report from before the request still includes these funds, so also counting them
-      // as in flight would hide a shortfall.
-      guard let holding = holdings[payment.asset], payment.requestedAt <= holding.reportedAt else {
-        continue
-      }
-      inFlight[payment.asset, default: 0] += payment.amount
-    }
-    return catalog.assets.map {
-      Reserve(
-        asset: $0.id, holding: holdings[$0.id], owed: 0 - (custody[$0.id] ?? 0),
-        fees: fees[$0.id] ?? 0, inFlight: inFlight[$0.id] ?? 0)
-    }.filter { $0.owed != 0 || $0.holding != nil }
+    return page
   }
 
   /// Returns all withdrawals that are `sending`, then all that are `sent`, each oldest first.

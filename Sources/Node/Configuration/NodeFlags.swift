@@ -143,7 +143,7 @@ struct NodeFlags: ParsableArguments {
   @OptionGroup(title: "Web interface") var pages: WebFlags
   @OptionGroup(title: "Email") var mail: MailFlags
   @OptionGroup(title: "Logging") var logs: LogFlags
-  @OptionGroup(title: "Tracing") var tracing: TraceFlags
+  @OptionGroup var endpoints: EndpointFlags
 
   var values: [SettingName: String] {
     let own: [(SettingName, String?)] = [
@@ -158,7 +158,7 @@ struct NodeFlags: ParsableArguments {
       (.publicURL, publicURL),
     ]
     let all = [
-      own, limits.values, history.values, pages.values, mail.values, logs.values, tracing.values,
+      own, limits.values, history.values, pages.values, mail.values, logs.values, endpoints.values,
     ].joined()
     return Dictionary(uniqueKeysWithValues: all.compactMap { pair in pair.1.map { (pair.0, $0) } })
   }
@@ -345,6 +345,14 @@ struct LogFlags: ParsableArguments {
       (.logLevel, logLevel), (.logFormat, logFormat), (.accessLog, accessLog), (.slow, slowMs),
     ]
   }
+}
+
+/// The HTTP endpoints that the node calls.
+struct EndpointFlags: ParsableArguments {
+  @OptionGroup(title: "Tracing") var tracing: TraceFlags
+  @OptionGroup(title: "Screening") var screening: ScreeningFlags
+
+  var values: [(SettingName, String?)] { tracing.values + screening.values }
 }
 
 struct TraceFlags: ParsableArguments {

@@ -66,6 +66,8 @@ struct NodeSettings {
   var mail: MailSettings?
   /// The trace export settings; `nil` disables tracing.
   var tracing: TraceSettings?
+  /// The screening endpoint; `nil` holds every screened item for review.
+  var screening: ScreeningSettings?
 
   init(_ sources: SettingSources) throws(SettingError) {
     self.sources = sources
@@ -109,6 +111,7 @@ struct NodeSettings {
     publicURL = try Self.publicURL(sources)
     mail = try MailSettings(sources, publicURL)
     tracing = try TraceSettings(sources)
+    screening = try ScreeningSettings(sources)
     try checkExposure()
   }
 

@@ -76,6 +76,9 @@ enum SettingName: String, CaseIterable {
   case traceRatio = "trace-sample-ratio"
   case traceHeadersFile = "trace-headers-file"
   case traceCAFile = "trace-ca-file"
+  case screeningURL = "screening-url"
+  case screeningHeadersFile = "screening-headers-file"
+  case screeningCAFile = "screening-ca-file"
 
   /// The settings that SIGHUP reloads. All others require a restart.
   static let reloaded: Set<SettingName> = [

@@ -28,23 +28,29 @@ struct TraceSettings: Sendable {
       }
       return nil
     }
-    guard let endpoint = Self.endpoint(PlainText.trimmed(value.text)) else {
+    guard let endpoint = Self.endpoint(PlainText.trimmed(value.text), defaultPath: "/v1/traces")
+    else {
       throw SettingError(
         "\(value.origin): expected a URL such as http://host:4318, without credentials or a query string"
       )
     }
     (collector, path) = endpoint
     ratio = try Self.ratio(sources)
-    headers = try Self.headers(sources)
-    caFile = sources[.traceCAFile]?.text
-    guard let caFile else { return }
-    let pem = try SmallFile.readText(caFile, what: "trace CA file").bytes
-    guard let certificates = try? NIOSSLCertificate.fromPEMBytes(pem), !certificates.isEmpty else {
-      throw SettingError("the trace CA file \(caFile) contains no PEM certificate")
-    }
+    headers = try Self.headers(in: sources[.traceHeadersFile]?.text, of: "trace")
+    caFile = try Self.checkedCAFile(sources[.traceCAFile]?.text, of: "trace")
   }
 
-  private static func endpoint(_ text: String) -> (NodeURL, String)? {
+  /// Returns the path after checking that the file has a certificate. `feature` names the file in errors.
+  static func checkedCAFile(_ caFile: String?, of feature: String) throws(SettingError) -> String? {
+    guard let caFile else { return nil }
+    let pem = try SmallFile.readText(caFile, what: "\(feature) CA file").bytes
+    guard let certificates = try? NIOSSLCertificate.fromPEMBytes(pem), !certificates.isEmpty else {
+      throw SettingError("the \(feature) CA file \(caFile) contains no PEM certificate")
+    }
+    return caFile
+  }
+
+  static func endpoint(_ text: String, defaultPath: String) -> (NodeURL, String)? {
     guard let scheme = ["http://", "https://"].first(where: text.lowercased().hasPrefix),
       text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"?#@\\".utf8.contains($0) })
     else { return nil }
@@ -54,7 +60,7 @@ struct TraceSettings: Sendable {
     guard let url = NodeURL(scheme + authority) ?? NodeURL(scheme + authority + ":80") else {
       return nil
     }
-    return (url, path.count > 1 ? String(path) : "/v1/traces")
+    return (url, path.count > 1 ? String(path) : defaultPath)
   }
 
   private static func ratio(_ sources: SettingSources) throws(SettingError) -> Double {
@@ -66,15 +72,15 @@ struct TraceSettings: Sendable {
     return ratio
   }
 
-  private static func headers(
-    _ sources: SettingSources
+  static func headers(
+    in path: String?, of feature: String
   ) throws(SettingError) -> [(name: String, value: String)] {
-    guard let path = sources[.traceHeadersFile]?.text else { return [] }
-    let lines = try SmallFile.readPrivateText(path, what: "trace headers file").lines
+    guard let path else { return [] }
+    let lines = try SmallFile.readPrivateText(path, what: "\(feature) headers file").lines
     var headers: [(name: String, value: String)] = []
     for (index, line) in lines.map({ PlainText.trimmed($0) }).enumerated() {
       if line.isEmpty || line.hasPrefix("#") { continue }
-      let location = "the trace headers file \(path), line \(index + 1)"
+      let location = "the \(feature) headers file \(path), line \(index + 1)"
       let parts = line.split(separator: ":", maxSplits: 1).map { PlainText.trimmed($0) }
       guard parts.count == 2, line.utf8.allSatisfy({ $0 < 0x7F }),
         parts[0].allSatisfy({ $0.isLetter || $0.isNumber || "-_.".contains($0) }),

@@ -1,4 +1,4 @@
-// Metrics for alerts on reserve shortfalls and delayed withdrawals.
+// Metrics for alerts on reserve shortfalls, stale wallet reports, held deposits and delayed withdrawals.
 //
 // Not here: responding to alerts (docs), individual withdrawals (Admin).
 
@@ -17,6 +17,14 @@ struct FundsMetrics: Sendable {
 
   /// The number of open deposit reversals; `nil` before the first read.
   var reversals: Int?
+  /// The number of deposits that wait for an operator; `nil` before the first read.
+  var held: Int?
+  /// The unpaid network fees per asset, as a decimal string.
+  var arrears: [(asset: String, amount: String)] = []
+  /// Per wallet, its labels and the time of its last report.
+  var reports: [(labels: String, time: Int64)] = []
+  /// The number of unused deposit addresses on each network that assigns them.
+  var stock: [(network: String, unused: Int)] = []
 
   private static let states: [(WithdrawalState, String)] = [
     (.requested, "requested"), (.approved, "approved"), (.sending, "sending"), (.sent, "sent"),
@@ -25,11 +33,23 @@ struct FundsMetrics: Sendable {
   init() {}
 
   init(_ model: ReadModel) throws {
-    missing = try model.reserves().map { reserve in
+    for reserve in try model.reserves() {
       let asset = model.catalog.asset(reserve.asset)
-      let scale = Int(asset?.scale ?? 0)
-      let missing = Decimal.text(reserve.missing, scale: scale, decimals: scale)
-      return (asset?.name ?? "", missing)
+      let (name, scale) = (asset?.name ?? "", Int(asset?.scale ?? 0))
+      missing.append((name, Decimal.text(reserve.missing, scale: scale, decimals: scale)))
+      arrears.append((name, Decimal.text(reserve.arrears, scale: scale, decimals: scale)))
+      var wallets = reserve.wallets.map { ($0.network, $0.wallet, $0.reportedAt) }
+      if let unnamed = reserve.unnamed { wallets.append(("", "", unnamed.reportedAt)) }
+      for (network, wallet, time) in wallets {
+        let label = wallet.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
+        reports.append(("asset=\"\(name)\",network=\"\(network)\",wallet=\"\(label)\"", time))
+      }
+    }
+    held = try model.pendingDeposits(limit: .max).count { $0.review.state == .held }
+    let unused = try model.unusedAddresses()
+    let assigning = model.catalog.networks.filter { $0.takesDeposits && $0.sharedAddress.isEmpty }
+    stock = Set(assigning.map(\.name)).sorted().map { name in
+      (name, unused.first { $0.network == name }?.unused ?? 0)
     }
     reversals = try model.openReversals().count
     let open = try model.waitingWithdrawals()
@@ -49,6 +69,18 @@ struct FundsMetrics: Sendable {
     add(
       "holdings_missing", "Amount owed that neither wallet reports nor payments in flight cover.",
       missing.map { ("asset=\"\($0.asset)\"", $0.amount) })
+    add(
+      "holdings_age_seconds", "Time since the wallet's last report.",
+      reports.map { ($0.labels, "\(max(0, time - $0.time) / 1_000_000)") })
+    add(
+      "fee_arrears", "Network fees that the fee account could not pay yet.",
+      arrears.map { ("asset=\"\($0.asset)\"", $0.amount) })
+    add(
+      "deposits_held", "Deposits that wait for an operator's decision.",
+      held.map { [("", "\($0)")] } ?? [])
+    add(
+      "deposit_addresses_unused", "Deposit addresses that can still be assigned.",
+      stock.map { ("network=\"\($0.network)\"", "\($0.unused)") })
     add(
       "deposits_reversed", "Reversed deposits that no operator has cleared.",
       reversals.map { [("", "\($0)")] } ?? [])

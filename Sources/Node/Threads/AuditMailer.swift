@@ -138,7 +138,7 @@ struct AuditMailer {
 }
 
 /// Receives the response to an internal action that has no client.
-private final class InternalConnection: ResponseSink {
+final class InternalConnection: ResponseSink {
   private let failed: @Sendable () -> Void
 
   init(_ failed: @escaping @Sendable () -> Void) { self.failed = failed }

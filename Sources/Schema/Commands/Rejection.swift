@@ -158,6 +158,19 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case reversalUnknown = 220
   /// Another connector has claimed the withdrawal.
   case claimedByOther = 196
+  /// The connector's token is not valid on this network (`ConnectorBinding`).
+  case networkForbidden = 245
+  /// The transaction was never reported for this withdrawal.
+  case transactionUnknown = 246
+  /// No pending deposit has this id.
+  case depositUnknown = 247
+  /// The review state of the deposit or withdrawal does not allow this.
+  case reviewRefused = 248
+  /// A connector has reported the transaction that an operator wants to book by hand.
+  case depositReported = 249
+  case walletUnknown = 250
+  /// The address is assigned, shared or unknown, so it cannot be retired.
+  case addressNotUnused = 251
 
   // Faults
   /// The engine detected inconsistent state. The command was not applied and its symbol is halted.

@@ -26,7 +26,9 @@ extension EventCodec {
       OrderListCodec.encode(list, into: &w)
     case .fundsMoved(let funds): w.tagged(Kind.funds, funds)
     case .withdrawalChanged(let withdrawal):
-      w.tagged(withdrawal.isPlain ? Kind.withdrawal : .payOut, withdrawal)
+      let kind: Kind =
+        withdrawal.isPlain ? .withdrawal : withdrawal.hasCustodyFields ? .payment : .payOut
+      w.tagged(kind, withdrawal)
     case .commissionChanged(let commission): w.tagged(Kind.commission, commission)
     case .discountChanged(let discount): w.tagged(Kind.discount, discount)
     case .settingsChanged(let settings): w.tagged(Kind.settings, settings)
@@ -52,6 +54,7 @@ extension EventCodec {
     case .funds: return .fundsMoved(try r.read())
     case .withdrawal: return .withdrawalChanged(try .decode(&r, version: 1))
     case .payOut: return .withdrawalChanged(try .decode(&r, version: 2))
+    case .payment: return .withdrawalChanged(try .decode(&r, version: 3))
     case .commission: return .commissionChanged(try r.read())
     case .discount: return .discountChanged(try r.read())
     case .settings: return .settingsChanged(try r.read())

@@ -32,6 +32,8 @@ public enum EventCodec {
     case settings = 17
     /// A withdrawal with the fields added by `Behaviour.people`.
     case payOut = 18
+    /// A withdrawal with the fields added by `Behaviour.chainCustody`.
+    case payment = 29
   }
 
   /// Appends an event of the entry with timestamp `stamp`. Skips events that are not stored.

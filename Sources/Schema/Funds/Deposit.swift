@@ -1,6 +1,6 @@
 // Deposit: an on-chain deposit, from detection until it is credited.
 //
-// pending -> credited or gone; a small deposit is never credited
+// pending -> credited, gone or returned; a small deposit is never credited
 //
 // Raw values are stored: add new ones, but never renumber.
 // Not here: deposits booked manually by an operator (`Funds`).
@@ -16,6 +16,8 @@ public enum DepositState: UInt8, Sendable, CaseIterable {
   case gone = 3
   /// The amount is below `Network.depositMin`, so the deposit is not credited.
   case small = 4
+  /// The deposit was paid back instead of credited.
+  case returned = 5
 }
 
 /// A deposit as reported by the wallet connector.
@@ -37,6 +39,8 @@ public struct Deposit: Hashable, Sendable {
   /// When the deposit was first reported, in microseconds since 1970.
   public var seenAt: Int64
   public var updatedAt: Int64
+  /// A pending deposit is not credited while it is screened or held.
+  public var review = Review.unreviewed
 
   public init(
     id: String, account: AccountID, asset: AssetID, amount: Int64, network: String,
@@ -60,11 +64,21 @@ public struct Deposit: Hashable, Sendable {
   }
 }
 
+extension Deposit {
+  /// Whether the deposit had enough confirmations at its last report.
+  public var isConfirmed: Bool { confirmations >= needed }
+
+  /// Returns the id of the withdrawal for the given attempt to pay the deposit back.
+  package func returnID(_ attempt: Int) -> String { "return-\(id)-\(attempt)" }
+}
+
 extension Deposit: RowRecord {
   var rowID: String { id }
+  var rowVersion: UInt8 { review == .unreviewed ? 1 : 2 }
+  static var newestRowVersion: UInt8 { 2 }
 
   static func rowLayout(_ v: Self?, id: String, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(
+    var deposit = try Self(
       id: id, account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
       network: c.text(v?.network, limit: Limit.network),
       address: c.text(v?.address, limit: Limit.address), tag: c.text(v?.tag, limit: Limit.address),
@@ -72,6 +86,10 @@ extension Deposit: RowRecord {
       confirmations: c.field(v?.confirmations), needed: c.field(v?.needed),
       state: c.tag(v?.state, "deposit state"), seenAt: c.field(v?.seenAt),
       updatedAt: c.field(v?.updatedAt))
+    if c.version == 1 { return deposit }
+    deposit.review = try c.field(v?.review)
+    try c.check(deposit.review != .unreviewed, "deposit")
+    return deposit
   }
 }
 

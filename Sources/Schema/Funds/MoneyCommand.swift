@@ -37,6 +37,8 @@ public enum MoneyCommand: Hashable, Sendable {
   /// Returns a claimed withdrawal to `approved` after operators have verified that it was not sent.
   /// `note` is the reason for the audit log: 0 to 128 printable ASCII characters.
   case release(id: String, note: String = "")
+  /// Requires `Behaviour.chainCustody`.
+  case custody(CustodyCommand)
 }
 
 extension MoneyCommand {
@@ -51,12 +53,15 @@ extension MoneyCommand {
     case .removePayee: .removePayee
     case .release: .releaseWithdrawal
     case .clearReversal: .clearReversal
+    case .custody(let command): command.privilege
     }
   }
 
   /// The lowest behaviour version at which the command may enter the log.
   var behaviour: UInt32 {
     switch self {
+    case .custody: Behaviour.chainCustody
+    case .setNetwork(let network) where network.hasCustodyTerms: Behaviour.chainCustody
     case .clearReversal: Behaviour.custodyChecks
     case .setNetwork, .setAllowances, .addAddresses, .takeAddress, .reportDeposit, .reportHolding,
       .addPayee, .removePayee, .withdraw, .claim, .release:
@@ -79,11 +84,16 @@ extension MoneyCommand: BinaryCodable {
     case claim = 10
     case release = 11
     case clearReversal = 18
+    /// A network with the settings added by `Behaviour.chainCustody`.
+    case setCustodyNetwork = 19
+    case custody = 20
   }
 
   func encode(into w: inout ByteWriter) {
     switch self {
-    case .setNetwork(let network): w.tagged(Tag.setNetwork, network)
+    case .setNetwork(let network):
+      w.tagged(network.hasCustodyTerms ? Tag.setCustodyNetwork : .setNetwork, network)
+    case .custody(let command): w.tagged(Tag.custody, command)
     case .setAllowances(let limits):
       w.tagged(Tag.setAllowances)
       w.list(limits)
@@ -113,6 +123,8 @@ extension MoneyCommand: BinaryCodable {
   static func decode(_ r: inout ByteReader) throws(WireError) -> Self {
     switch try r.tag("funding command") as Tag {
     case .setNetwork: try .setNetwork(r.read())
+    case .setCustodyNetwork: try .setNetwork(.decode(&r, version: 2))
+    case .custody: try .custody(r.read())
     case .setAllowances: try .setAllowances(r.list(countMax: Allowance.countMax))
     case .addAddresses: try .addAddresses(r.read())
     case .takeAddress: try .takeAddress(r.read(), network: r.text(limit: Limit.network))

@@ -42,6 +42,13 @@ public struct Network: Hashable, Sendable {
   public var tagPattern = ""
   /// Whether withdrawals require a tag.
   public var needsTag = false
+  /// The kinds of address whose checksum is enforced, such as `segwit:bc,base58check:0`, in at most `patternMax`
+  /// bytes. If empty, only `addressPattern` applies.
+  public var addressFormat = ""
+  /// The sum of deposits per 24 hours that is credited without an operator's release. 0 means no limit.
+  public var creditMax: Int64 = 0
+  /// Whether deposits and withdrawals wait for the verdict of the screening endpoint.
+  public var isScreened = false
 
   public static let patternMax = 160
   /// The maximum number of networks across all assets.
@@ -51,6 +58,9 @@ public struct Network: Hashable, Sendable {
     self.asset = asset
     self.name = name
   }
+
+  /// Whether the network uses a setting that requires `Behaviour.chainCustody`.
+  package var hasCustodyTerms: Bool { !addressFormat.isEmpty || creditMax != 0 || isScreened }
 
   /// Whether all fields are in range and consistent. The minimum withdrawal must exceed the fee.
   public var isValid: Bool {
@@ -66,11 +76,16 @@ public struct Network: Hashable, Sendable {
       && (1...1_000).contains(confirmations) && (!needsTag || !tagPattern.isEmpty)
       && sharedAddress.utf8.count <= CommandCodec.Limit.address
       && addressPattern.utf8.count <= Self.patternMax && tagPattern.utf8.count <= Self.patternMax
-      && (sharedAddress + addressPattern + tagPattern).utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
+      && amounts.contains(creditMax) && addressFormat.utf8.count <= Self.patternMax
+      && [sharedAddress, addressPattern, tagPattern, addressFormat].joined().utf8.allSatisfy {
+        $0 > 0x20 && $0 < 0x7F
+      }
   }
 }
 
 extension Network: Record {
+  var layoutVersion: UInt16 { UInt16(rowVersion) }
+
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try rowLayout(v, id: (c.field(v?.asset), c.text(v?.name, limit: Limit.network)), &c)
   }
@@ -78,6 +93,8 @@ extension Network: Record {
 
 extension Network: RowRecord {
   var rowID: (asset: AssetID, name: String) { (asset, name) }
+  var rowVersion: UInt8 { hasCustodyTerms ? 2 : 1 }
+  static var newestRowVersion: UInt8 { 2 }
 
   static func rowLayout(_ v: Self?, id: (asset: AssetID, name: String), _ c: inout FieldCoder)
     throws(WireError) -> Self
@@ -97,6 +114,11 @@ extension Network: RowRecord {
     network.sharedAddress = try c.text(v?.sharedAddress, limit: Limit.address)
     network.addressPattern = try c.text(v?.addressPattern, limit: patternMax)
     network.tagPattern = try c.text(v?.tagPattern, limit: patternMax)
+    if c.version == 1 { return network }
+    network.addressFormat = try c.text(v?.addressFormat, limit: patternMax)
+    network.creditMax = try c.field(v?.creditMax)
+    network.isScreened = try c.field(v?.isScreened)
+    try c.check(network.hasCustodyTerms, "network")
     return network
   }
 }

@@ -13,6 +13,9 @@ package enum FundsKind: UInt8 {
   case request = 4
   /// A deposit that was too small to be credited. Operators may still book it.
   case small = 5
+  /// A deposit that was paid back instead of credited.
+  case returned = 6
+  case networkFee = 7
 }
 
 /// The fields of a booked movement that a retry with the same id must match.

@@ -23,7 +23,13 @@ package enum RowKind {
   package static let engineCounters: UInt8 = 0x1C
   package static let settings: UInt8 = 0x1D
   package static let notice: UInt8 = 0x1E
+  package static let wallet: UInt8 = 0x21
+  package static let networkFee: UInt8 = 0x22
+  package static let binding: UInt8 = 0x23
   package static let reversal: UInt8 = 0x24
+  package static let credited: UInt8 = 0x25
+  package static let arrears: UInt8 = 0x26
+  package static let screening: UInt8 = 0x27
   package static let withdrawal: UInt8 = 0x28
   package static let commission: UInt8 = 0x29
   package static let countdown: UInt8 = 0x2A
@@ -53,6 +59,7 @@ package enum RowKind {
     orderList, person, session, attempt, policy, trail, personSecrets,
     profile, proposal, network, allowance, payee, deposit, address, withdrawn, holding, reversal,
     notice, secret, trailDay,
+    wallet, networkFee, binding, credited, arrears, screening,
   ]
 }
 

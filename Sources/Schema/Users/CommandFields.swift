@@ -14,11 +14,11 @@ package struct CommandFields {
   private let assets: [AssetInfo]
   private let symbols: [SymbolInfo]
 
-  /// Collects the fields of `command`. If the command refers to a withdrawal or a deposit reversal
-  /// (`withdrawalID`, `reversalID`), pass it as `withdrawal` or `reversal`.
+  /// Collects the fields of `command`. If the command refers to a withdrawal, a reversal or a deposit
+  /// (`withdrawalID`, `reversalID`, `depositID`), pass it as `withdrawal`, `reversal` or `deposit`.
   package init(
     _ command: Command, assets: [AssetInfo], symbols: [SymbolInfo], withdrawal: Withdrawal? = nil,
-    reversal: DepositReversal? = nil
+    reversal: DepositReversal? = nil, deposit: Deposit? = nil
   ) {
     self.assets = assets
     self.symbols = symbols
@@ -33,6 +33,12 @@ package struct CommandFields {
       add("status", "\(reversal.status)")
       add("network", reversal.network)
       add("transaction", reversal.transaction)
+    }
+    if let deposit {
+      add(deposit.account, deposit.asset, deposit.amount, deposit.id)
+      add("network", deposit.network)
+      add("transaction", deposit.transaction)
+      add(optional: "reason", deposit.review.reason)
     }
     add(command)
   }
@@ -97,6 +103,7 @@ package struct CommandFields {
   private mutating func add(_ command: MoneyCommand) {
     switch command {
     case .setNetwork(let network): add(network)
+    case .custody(let command): add(command)
     case .setAllowances(let allowances):
       if let first = allowances.first { add(asset: first.asset) }
       add("level", allowances.map { String($0.level) }.joined(separator: ","))
@@ -152,6 +159,7 @@ package struct CommandFields {
     add("addressPattern", network.addressPattern)
     add("tagPattern", network.tagPattern)
     add("needsTag", network.needsTag)
+    if network.hasCustodyTerms { add(custodyTermsOf: network) }
   }
 
   mutating func add(_ account: AccountID, _ asset: AssetID, _ units: Int64, _ id: String) {
@@ -310,6 +318,17 @@ extension Command {
     switch self {
     case .moveWithdrawal(let move): move.id
     case .money(.claim(let id)), .money(.release(let id, _)): id
+    case .money(.custody(.reportPayment(let payment))): payment.id
+    case .money(.custody(.screen(let item, _, _))) where item.kind == .withdrawal: item.id
+    default: nil
+    }
+  }
+
+  /// The id of the pending deposit that the command reviews.
+  package var depositID: String? {
+    switch self {
+    case .money(.custody(.reviewDeposit(let review))): review.id
+    case .money(.custody(.screen(let item, _, _))) where item.kind == .deposit: item.id
     default: nil
     }
   }

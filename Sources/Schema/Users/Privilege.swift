@@ -40,6 +40,7 @@ package enum Privilege: CaseIterable, Sendable {
   case bookFunds, transfer, requestWithdrawal, approveWithdrawal, rejectWithdrawal, cancelWithdrawal
   case settleWithdrawal, failWithdrawal, releaseWithdrawal
   case configureNetworks, addAddresses, takeAddress, runConnector, clearReversal
+  case retireAddresses, manageWallets, holdDeposit, releaseDeposit, returnDeposit
 
   case manageOperators, createService, lockOperator, lockLastApprover, cancelOperatorInvitation
   case recoverAdmin, setPolicy, decide
@@ -92,7 +93,11 @@ package enum Privilege: CaseIterable, Sendable {
     case .failWithdrawal, .addAddresses: Self.twoPerson([.treasury, .custody])
     case .takeAddress: Permit(roles: [.support, .treasury], customers: true)
     case .runConnector: Permit(roles: .custody)
-    case .clearReversal: Self.twoPerson([.risk, .treasury])
+    case .clearReversal, .releaseDeposit: Self.twoPerson([.risk, .treasury])
+    case .retireAddresses: Permit(roles: [.treasury, .custody], operatorsProve: true)
+    case .manageWallets: Permit(roles: .treasury, operatorsProve: true)
+    case .holdDeposit: Permit(roles: desk.union(.treasury))
+    case .returnDeposit: Self.twoPerson(.treasury)
 
     case .assignOwner, .erase, .configureNetworks, .manageOperators, .setPolicy:
       Self.twoPerson(.admin)

@@ -77,7 +77,15 @@ public struct Withdrawal: Hashable, Sendable {
   /// Whether a customer requested it with `MoneyCommand.withdraw`, so that it counts towards the
   /// daily withdrawal limit.
   public var isCounted = false
+  /// The output of `transaction` that pays this withdrawal, if the connector reported it.
+  public var output: UInt32?
+  /// The withdrawal's other transactions, which compete with `transaction` after a fee bump.
+  public var replaced: [String] = []
+  /// The withdrawal cannot be approved while it is screened.
+  public var review = Review.unreviewed
 
+  /// The maximum number of fee bumps per withdrawal.
+  public static let replacedMax = 32
   /// The maximum number of open withdrawals per customer account.
   public static let openMax = 10
 
@@ -104,14 +112,28 @@ extension Withdrawal {
   /// encoding.
   package var isPlain: Bool {
     tag.isEmpty && transaction.isEmpty && connector == .nobody && approvers.isEmpty && needed == 1
-      && !isCounted
+      && !isCounted && !hasCustodyFields
+  }
+
+  /// Whether the withdrawal uses a field added by `Behaviour.chainCustody`.
+  var hasCustodyFields: Bool { output != nil || !replaced.isEmpty || review != .unreviewed }
+
+  /// The id of the deposit that this withdrawal pays back, or `nil` for an ordinary withdrawal.
+  public var returnedDeposit: String? {
+    account == .custody ? id.split(separator: "-").dropFirst().first.map(String.init) : nil
+  }
+
+  /// Returns whether the transaction was reported for this withdrawal, in any spelling.
+  package func knows(_ id: String) -> Bool {
+    let id = TransactionID.normalised(id)
+    return (replaced + [transaction]).contains { TransactionID.normalised($0) == id }
   }
 }
 
 extension Withdrawal: RowRecord {
   var rowID: String { id }
-  var rowVersion: UInt8 { isPlain ? 1 : 2 }
-  static var newestRowVersion: UInt8 { 2 }
+  var rowVersion: UInt8 { isPlain ? 1 : hasCustodyFields ? 3 : 2 }
+  static var newestRowVersion: UInt8 { 3 }
 
   static func rowLayout(_ v: Self?, id: String, _ c: inout FieldCoder) throws(WireError) -> Self {
     var withdrawal = try Self(
@@ -127,7 +149,12 @@ extension Withdrawal: RowRecord {
     withdrawal.approvers = try c.list(v?.approvers, countMax: 255)
     withdrawal.needed = try c.field(v?.needed)
     withdrawal.isCounted = try c.field(v?.isCounted)
-    try c.check(!withdrawal.isPlain, "withdrawal")
+    if c.version == 3 {
+      withdrawal.output = try c.optional(v.map { $0.output })
+      withdrawal.replaced = try c.texts(v?.replaced, countMax: replacedMax, limit: Limit.address)
+      withdrawal.review = try c.field(v?.review)
+    }
+    try c.check(withdrawal.rowVersion == c.version, "withdrawal")
     return withdrawal
   }
 }

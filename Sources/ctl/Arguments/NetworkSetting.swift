@@ -11,10 +11,10 @@ struct NetworkSetting {
     case text(String)
   }
 
-  private static let flags = ["deposits", "withdrawals", "default", "needsTag"]
+  private static let flags = ["deposits", "withdrawals", "default", "needsTag", "screening"]
   private static let texts = [
     "fee", "min", "max", "step", "aloneMax", "oneMax", "depositMin", "sharedAddress",
-    "addressPattern", "tagPattern",
+    "addressPattern", "tagPattern", "addressFormat", "creditMax",
   ]
 
   private let name: String

@@ -24,8 +24,12 @@ struct FundsArguments: ParsableArguments {
 
 struct DepositCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "deposit", abstract: "Credit an account manually, or list on-chain deposits.",
-    subcommands: [Create.self, List.self], defaultSubcommand: Create.self)
+    commandName: "deposit",
+    abstract: "Credit an account manually, or list and review on-chain deposits.",
+    subcommands: [
+      Create.self, List.self, Hold.self, Release.self, Return.self, Merge.self, Discard.self,
+    ],
+    defaultSubcommand: Create.self)
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -45,23 +49,28 @@ struct DepositCommand: ParsableCommand {
     @Option(
       help: """
         Show only this state: pending or, with --account, also credited, gone (dropped from \
-        the chain) or small (below the minimum).
+        the chain), small (below the minimum) or returned.
         """)
     var state: String?
+    @Option(help: "Show only this review state, such as held, screening or returning.")
+    var review: String?
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
       var filters = ["limit=1000"]
       if let account { filters.append("account=\(try pathPart(account))") }
       if let state { filters.append("state=\(escaped(state))") }
+      if let review { filters.append("review=\(escaped(review))") }
       try cluster.show(.get("deposits?\(filters.joined(separator: "&"))")) { response in
         var table = Table(
-          "SEEN", "ACCOUNT", "ASSET", "AMOUNT", "NETWORK", "STATE", "CONFIRMATIONS", "TRANSACTION")
+          "SEEN", "ACCOUNT", "ASSET", "AMOUNT", "NETWORK", "STATE", "CONFIRMATIONS", "TRANSACTION",
+          "ID", "REVIEW")
         for item in response["deposits"]?.elements ?? [] {
           table.add(
             item.time("seenAt"), item.cell("account"), item.cell("asset"), item.cell("amount"),
             item.cell("network"), item.cell("state"),
-            "\(item.cell("confirmations"))/\(item.cell("needed"))", item.cell("txId"))
+            "\(item.cell("confirmations"))/\(item.cell("needed"))", item.cell("txId"),
+            item.cell("id"), item.review)
         }
         return table.text
       }
@@ -123,6 +132,7 @@ struct WithdrawalCommand: ParsableCommand {
         rejected or failed.
         """)
     var state: String?
+    @Option(help: "Show only this network.") var network: String?
     @Option(help: "Show only this account (name or id).") var account: String?
     @OptionGroup var cluster: ClusterOptions
 
@@ -130,24 +140,19 @@ struct WithdrawalCommand: ParsableCommand {
       let client = try cluster.client()
       var filter = "limit=1000"
       if let state { filter += "&state=\(escaped(state))" }
+      if let network { filter += "&network=\(escaped(network))" }
       if let account { filter += "&account=\(try pathPart(account))" }
-      var all: [JSONValue] = []
-      var after = ""
-      while true {
-        let page = try client.send(.get("withdrawals?\(filter)\(after)"))
-        all += page["withdrawals"]?.elements ?? []
-        guard let next = page["next"]?.text else { break }
-        after = "&after=\(escaped(next))"
-      }
+      let all = try client.allPages(of: "withdrawals", "withdrawals?\(filter)")
       cluster.printing.show(.object([.init("withdrawals", .array(all))])) {
         var table = Table(
           "ID", "STATE", "APPROVALS", "ACCOUNT", "ASSET", "AMOUNT", "FEE", "ADDRESS", "NOTE")
         for item in all {
-          let isAtRisk = item["depositReversed"] == .bool(true)
+          var marks = item["depositReversed"] == .bool(true) ? ["DEPOSIT REVERSED"] : []
+          if ["screening", "held"].contains(item.cell("review")) { marks.append(item.review) }
           table.add(
             item.cell("id"), item.cell("state"), "\(item.cell("agreed"))/\(item.cell("needed"))",
             item.cell("account"), item.cell("asset"), item.cell("amount"), item.cell("fee"),
-            item.cell("address"), item.cell("note") + (isAtRisk ? "  DEPOSIT REVERSED" : ""))
+            item.cell("address"), item.cell("note") + marks.map { "  " + $0 }.joined())
         }
         return table.text
       }
@@ -162,11 +167,15 @@ struct WithdrawalCommand: ParsableCommand {
     var note: String?
     @OptionGroup var cluster: ClusterOptions
 
-    func send(_ action: String) throws {
+    func send(_ action: String, fields: [(String, String?)] = []) throws {
       try cluster.show(
         .post("withdrawals/\(action)") { w in
           w.field("id", id)
           if let note { w.field("note", note) }
+          for case (let name, let value?) in fields {
+            w.key(dynamic: name)
+            w.string(value)
+          }
         }, table: Self.text)
     }
 
@@ -202,14 +211,18 @@ struct WithdrawalCommand: ParsableCommand {
       abstract: "Mark an approved withdrawal as sent.",
       discussion: "The customer sees --note as the txId once the withdrawal is confirmed.")
     @OptionGroup var step: Step
-    func run() throws { try step.send("sent") }
+    @Option(help: "The earlier transaction hash that --note replaces, after a fee bump.")
+    var replaces: String?
+    func run() throws { try step.send("sent", fields: [("replaces", replaces)]) }
   }
 
   struct Confirm: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Mark a sent withdrawal as confirmed, and debit the held funds.")
     @OptionGroup var step: Step
-    func run() throws { try step.send("confirm") }
+    @Option(help: "The hash of the mined transaction, if the withdrawal has several.")
+    var transaction: String?
+    func run() throws { try step.send("confirm", fields: [("txId", transaction)]) }
   }
 
   struct Fail: ParsableCommand {
@@ -256,5 +269,13 @@ struct TransferCommand: ParsableCommand {
         w.field("amount", amount)
         w.field("id", id)
       })
+  }
+}
+
+extension JSONValue {
+  /// The review state of a deposit or withdrawal with its reason, or a dash if it was not reviewed.
+  fileprivate var review: String {
+    guard let state = self["review"]?.text, state != "none" else { return "-" }
+    return (self["reason"]?.text ?? "").isEmpty ? state : "\(state) (\(cell("reason")))"
   }
 }

@@ -30,6 +30,9 @@ struct NetworkCommand: ParsableCommand {
           sharedAddress          one deposit address for all; tags identify customers
           addressPattern         a regular expression for valid addresses
           tagPattern             a regular expression for valid tags
+          addressFormat          address kinds, such as segwit:bc,base58check:0
+          creditMax              the 24-hour deposit total that needs no release
+          screening              on: ask the screening endpoint first
         """)
     @Argument(help: "The asset, for example BTC.") var asset: String
     @Argument(help: "The network, for example BTC.") var network: String
@@ -142,7 +145,45 @@ struct AddressCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "address", abstract: "Manage the pool of unused deposit addresses.",
     discussion: "A custody connector that can generate addresses refills the pool automatically.",
-    subcommands: [Add.self, List.self])
+    subcommands: [Add.self, List.self, Retire.self, Fees.self])
+
+  struct Retire: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Remove unused addresses from the pool permanently.",
+      discussion: """
+        After restoring a backup, retire all of them: some may have been assigned after the \
+        backup was taken. A deposit to a retired address is not credited.
+        """)
+    @Argument(help: "The network, for example BTC.") var network: String
+    @Argument(help: "Up to 7 addresses.") var addresses: [String] = []
+    @Flag(help: "Retire every unused address of the network.") var all = false
+    @OptionGroup var cluster: ClusterOptions
+
+    func validate() throws {
+      guard all == addresses.isEmpty else { throw ValidationError("specify addresses or --all") }
+    }
+
+    func run() throws {
+      try cluster.show(
+        .post("custody/addresses/retire") { w in
+          w.field("network", network)
+          guard !all else { return w.field("all", true) }
+          w.key("addresses")
+          w.array { w in for address in addresses { w.string(address) } }
+        })
+    }
+  }
+
+  struct Fees: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Show the address that funds the fee account. The first call assigns one.")
+    @Argument(help: "The network, for example BTC.") var network: String
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() throws {
+      try cluster.show(.post("custody/fees/address") { $0.field("network", network) })
+    }
+  }
 
   struct Add: ParsableCommand {
     static let configuration = CommandConfiguration(

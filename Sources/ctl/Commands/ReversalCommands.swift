@@ -31,8 +31,10 @@ struct ReversalCommand: ParsableCommand {
   struct Clear: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Clear a reversal, so that the account's withdrawals follow the usual rules again.",
-      discussion:
-        "This moves no funds. To take the credit back, run 'exctl withdrawal create' first.")
+      discussion: """
+        This moves no funds. To take the credit back, run 'exctl withdrawal create' first. It \
+        neither unlocks the customer nor reopens the network's withdrawals.
+        """)
     @Argument(help: "The id that 'exctl reversal list' shows.") var id: String
     @Option(help: "The reason, for the audit log.") var note: String?
     @OptionGroup var cluster: ClusterOptions

@@ -15,7 +15,7 @@ import { statement } from './statement.js';
 
 const w = account.wallet;
 /** States in which nothing more happens as somebody expects it. */
-const OVER = ['credited', 'confirmed', 'cancelled', 'rejected', 'failed', 'gone', 'small'];
+const OVER = ['credited', 'confirmed', 'cancelled', 'rejected', 'failed', 'gone', 'small', 'returned'];
 
 /** @typedef {import('../market/money.js').Movement} Movement */
 

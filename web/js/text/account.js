@@ -175,6 +175,8 @@ export const account = {
       credited: 'Credited',
       gone: 'Dropped by network',
       small: 'Below minimum',
+      held: 'Under review',
+      returned: 'Returned',
       requested: 'Pending approval',
       approved: 'Approved',
       sending: 'Processing',

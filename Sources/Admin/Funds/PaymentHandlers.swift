@@ -1,0 +1,148 @@
+// PaymentHandlers: routes with which a connector pays withdrawals: the work list, claims, and the
+// reports of a transaction.
+//
+// Invariants: every call is safe to repeat, also after the withdrawal has closed; a payment is
+// returned exactly as it must be signed and, once claimed, only to the connector that claimed it.
+// Not here: operator review (FundsHandlers), deposits and addresses (CustodyHandlers).
+
+import Gateway
+import Market
+import Schema
+import Support
+import Wire
+
+/// The routes for paying withdrawals.
+struct PaymentHandlers: AdminHandlers {
+  let context: AdminContext
+
+  /// Lists the withdrawals available to claim (`approved`) and the caller's unconfirmed claims (`sending`, `sent`):
+  /// `?network=&after=&limit=`, oldest first. Without parameters, lists up to 1,000 approved ones and then all claims.
+  func listPayments() throws(AdminRequestError) -> Action {
+    let query = try PageQuery(context)
+    let (connector, isConnector) = (context.connector, context.isConnector)
+    return .reading { model in
+      let bindings = isConnector ? try model.connectorBindings() : []
+      let isWanted = { (payment: Withdrawal) -> Bool in
+        guard query.includes(payment.network) else { return false }
+        return payment.state == .approved
+          ? bindings.allow(connector, on: payment.network) : payment.connector == connector
+      }
+      var page = try model.payments(
+        in: query.isEmpty ? [.approved] : [.approved, .sending, .sent], after: query.after,
+        limit: query.limit, where: isWanted)
+      if query.isEmpty {
+        page.items += try model.claimedWithdrawals().filter(isWanted)
+      }
+      return AdminResponse.page("withdrawals", page.items, next: page.next, at: model.appliedIndex)
+      {
+        Self.write(payment: $0, model.catalog, to: &$1)
+      }
+    }
+  }
+
+  /// Claims the withdrawal `{id}`. Returns the payment as `listPayments` does, plus `repeated`.
+  func claim() throws(AdminRequestError) -> Action {
+    let id = try context.readBody { fields throws(AdminFailure) in try fields.movementID() }
+    return context.submit(.money(.claim(id: id))) { reply, _ in
+      guard case .withdrawal(let result) = reply else { return .respond(AdminResponse.unreadable) }
+      return .readState(
+        then: { model in
+          guard let payment = try? model.withdrawal(id) else {
+            return .respond(AdminResponse.unreadable)
+          }
+          return .respond(
+            AdminResponse.object(at: model.appliedIndex) { w in
+              Self.write(payment: payment, model.catalog, to: &w)
+              w.field("repeated", result.isRepeated)
+            })
+        },
+        failure: AdminResponse.error(
+          AdminFailure(503, "the withdrawal was claimed but could not be read; repeat the claim")))
+    }
+  }
+
+  private static func write(payment: Withdrawal, _ catalog: Catalog, to w: inout JSONWriter) {
+    let asset = catalog.terms(of: payment.asset)
+    w.field("id", payment.id)
+    w.field("state", payment.state.text)
+    w.field("asset", asset.name)
+    w.field("network", payment.network)
+    w.field("address", payment.address)
+    w.field("tag", payment.tag)
+    w.field("send", decimal: payment.amount, scale: asset.scale)
+    payment.writeTransactions(to: &w)
+  }
+
+  // MARK: Reports
+
+  /// Records the transaction `{id, txId, output?, replaces?}`. `note` may take the place of `txId`.
+  func markSent() throws(AdminRequestError) -> Action { try report(isConfirmed: false) }
+
+  /// Debits the withdrawal `{id, note?}`. `txId` and `output` name the mined transaction after a fee bump.
+  func confirm() throws(AdminRequestError) -> Action { try report(isConfirmed: true) }
+
+  private func report(isConfirmed: Bool) throws(AdminRequestError) -> Action {
+    let state: WithdrawalState = isConfirmed ? .confirmed : .sent
+    let (payment, command) = try context.readBody { fields throws(AdminFailure) in
+      try Self.command(state, &fields)
+    }
+    return context.submit(
+      command, rejected: { $0 == .withdrawalUnknown ? answerClosed(payment) : nil },
+      then: { reply, index in
+        .respond(
+          AdminResponse.object(at: index) { w in
+            w.field("id", payment.id)
+            FundsHandlers.write(reply, state, to: &w)
+          })
+      })
+  }
+
+  /// Reads a report. One without the fields of `Behaviour.chainCustody` becomes a command that every version knows.
+  private static func command(_ state: WithdrawalState, _ fields: inout AdminFields)
+    throws(AdminFailure) -> (ReportPayment, Command)
+  {
+    let length = 0...CommandCodec.Limit.address
+    let isConfirmed = state == .confirmed
+    var payment = ReportPayment(
+      id: try fields.movementID(), isConfirmed: isConfirmed,
+      transaction: try fields.word("txId", length), output: try fields.output(),
+      replaces: isConfirmed ? "" : try fields.word("replaces", length))
+    let note = try fields.note()
+    if !isConfirmed, payment.transaction.isEmpty { payment.transaction = note }
+    if payment.output == nil, payment.replaces.isEmpty, !isConfirmed || payment.transaction.isEmpty
+    {
+      let move = MoveWithdrawal(
+        account: .operator, id: payment.id, state: state,
+        note: isConfirmed ? note : payment.transaction)
+      return (payment, .moveWithdrawal(move))
+    }
+    guard !payment.transaction.isEmpty else { throw fields.missing("txId") }
+    return (payment, .money(.custody(.reportPayment(payment))))
+  }
+
+  /// Answers a report of a withdrawal that is no longer open. Only its row still has the transactions.
+  private func answerClosed(_ payment: ReportPayment) -> Action {
+    let (connector, isConnector) = (context.connector, context.isConnector)
+    return .reading { model in
+      guard let closed = try model.withdrawal(payment.id), !closed.state.isOpen else {
+        return AdminResponse.error(AdminResponse.failure(of: .withdrawalUnknown))
+      }
+      guard closed.state == .confirmed else {
+        let message = "the withdrawal is \(closed.state.text) and must not be paid"
+        return AdminResponse.error(AdminFailure(409, message, code: "closed"))
+      }
+      guard !isConnector || closed.connector == connector else {
+        return AdminResponse.error(AdminResponse.failure(of: .claimedByOther))
+      }
+      let id = payment.transaction
+      guard id.isEmpty || closed.knows(id) || closed.hashOnChain == id else {
+        return AdminResponse.error(AdminResponse.failure(of: .transactionUnknown))
+      }
+      return AdminResponse.object(at: model.appliedIndex) { w in
+        w.field("id", closed.id)
+        w.field("state", closed.state.text)
+        w.field("repeated", true)
+      }
+    }
+  }
+}

@@ -1,0 +1,199 @@
+// WalletHandlers: routes for wallet holdings, network fees and the networks of connectors.
+//
+// Invariant: every call is safe to repeat.
+// Not here: computing the reserves (Market), connector credentials (PolicyHandlers).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+/// The routes for wallets and their connectors.
+struct WalletHandlers: AdminHandlers {
+  let context: AdminContext
+
+  // MARK: Holdings
+
+  /// Compares the wallets' holdings with the amounts owed, and returns `{"holdings": [{asset, held, owed, fees,
+  /// inFlight, uncredited, arrears, missing, short, reported, toldAt, wallets}]}`. Without a wallet report, `held`
+  /// and `toldAt` are 0.
+  func listHoldings() throws(AdminRequestError) -> Action {
+    .reading { model in
+      AdminResponse.list("holdings", try model.reserves(), at: model.appliedIndex) { reserve, w in
+        let (name, scale) = model.catalog.terms(of: reserve.asset)
+        w.field("asset", name)
+        w.field("held", decimal: reserve.holding?.amount ?? 0, scale: scale)
+        w.field("owed", decimal: reserve.owed, scale: scale)
+        w.field("fees", decimal: reserve.fees, scale: scale)
+        w.field("inFlight", decimal: reserve.inFlight, scale: scale)
+        w.field("uncredited", decimal: reserve.uncredited, scale: scale)
+        w.field("arrears", decimal: reserve.arrears, scale: scale)
+        w.field("missing", decimal: reserve.missing, scale: scale)
+        w.field("short", reserve.missing > 0)
+        w.field("reported", reserve.holding != nil)
+        w.field("toldAt", reserve.holding?.reportedAt ?? 0)
+        w.key("wallets")
+        w.array { w in
+          for wallet in reserve.wallets { w.object { Self.write(wallet, scale, to: &$0) } }
+        }
+      }
+    }
+  }
+
+  private static func write(_ wallet: WalletHolding, _ scale: Int, to w: inout JSONWriter) {
+    w.field("network", wallet.network)
+    w.field("wallet", wallet.wallet)
+    w.field("amount", decimal: wallet.amount, scale: scale)
+    w.key("inFlight")
+    if let amount = wallet.inFlight { w.decimal(amount, scale: scale) } else { w.null() }
+    w.field("height", wallet.height)
+    w.field("toldAt", wallet.reportedAt)
+  }
+
+  /// Records a wallet's current balance from `{asset, amount, network, wallet, inFlight?, height?}`, or that of all
+  /// wallets together from `{asset, amount}`.
+  func reportHolding() throws(AdminRequestError) -> Action {
+    try context.requireFreshCatalog()
+    let (asset, amount, command) = try context.readBody {
+      fields throws(AdminFailure) -> (AssetInfo, Int64, MoneyCommand) in
+      let asset = try context.asset(in: &fields)
+      let amount = try fields.amount("amount", scale: Int(asset.scale))
+      guard amount >= 0 else { throw fields.invalid("amount", "must not be negative") }
+      var probe = fields
+      guard ["network", "wallet", "inFlight", "height"].contains(where: { probe.value($0) != nil })
+      else { return (asset, amount, .reportHolding(asset: asset.id, amount: amount)) }
+      let holding = WalletHolding(
+        asset: asset.id, network: try fields.networkName(),
+        wallet: try fields.word("wallet", 1...WalletHolding.nameMax), amount: amount,
+        inFlight: try fields.optionalAmount("inFlight", scale: Int(asset.scale)),
+        height: UInt64(try fields.optionalInteger("height", in: 0...Int64.max) ?? 0))
+      guard holding.inFlight ?? 0 >= 0 else {
+        throw fields.invalid("inFlight", "must not be negative")
+      }
+      return (asset, amount, .custody(.reportWallet(holding)))
+    }
+    return context.write(.money(command)) { _, w in
+      w.field("asset", asset.name)
+      w.field("amount", decimal: amount, scale: Int(asset.scale))
+    }
+  }
+
+  /// Removes the last report of the wallet `{asset, network, wallet}`, which is no longer used.
+  func removeHolding() throws(AdminRequestError) -> Action {
+    try context.requireFreshCatalog()
+    let (asset, network, wallet) = try context.readBody { fields throws(AdminFailure) in
+      (
+        try context.asset(in: &fields), try fields.networkName(),
+        try fields.word("wallet", 1...WalletHolding.nameMax)
+      )
+    }
+    let command = CustodyCommand.removeWallet(asset: asset.id, network: network, wallet: wallet)
+    return context.write(.money(.custody(command))) { _, w in
+      w.field("asset", asset.name)
+      w.field("network", network)
+      w.field("wallet", wallet)
+    }
+  }
+
+  // MARK: Network fees
+
+  /// Charges the fee of the transaction `{network, asset, txId, amount}` to the fee account, and returns
+  /// `{id, asset, amount, repeated}`.
+  func bookFee() throws(AdminRequestError) -> Action {
+    try context.requireFreshCatalog()
+    let (asset, fee) = try context.readBody { fields throws(AdminFailure) in
+      let asset = try context.asset(in: &fields)
+      let fee = NetworkFee(
+        network: try fields.networkName(),
+        transaction: try fields.word("txId", 1...CommandCodec.Limit.address), asset: asset.id,
+        amount: try fields.amount(of: asset))
+      return (asset, fee)
+    }
+    return context.write(.money(.custody(.bookFee(fee)))) { reply, w in
+      w.field("id", fee.id)
+      w.field("asset", asset.name)
+      w.field("amount", decimal: fee.amount, scale: Int(asset.scale))
+      if case .funds(_, let isRepeated) = reply { w.field("repeated", isRepeated) }
+    }
+  }
+
+  /// Lists the booked network fees in id order: `?network=&after=&limit=`.
+  func listFees() throws(AdminRequestError) -> Action {
+    let query = try PageQuery(context)
+    return .reading { model in
+      let page = try model.networkFeePage(after: query.after, limit: query.limit) {
+        query.includes($0.network)
+      }
+      return AdminResponse.page("fees", page.items, next: page.next, at: model.appliedIndex) {
+        fee, w in
+        let asset = model.catalog.terms(of: fee.asset)
+        w.field("id", fee.id)
+        w.field("network", fee.network)
+        w.field("asset", asset.name)
+        w.field("amount", decimal: fee.amount, scale: asset.scale)
+        w.field("txId", fee.transaction)
+        w.field("bookedAt", fee.bookedAt)
+      }
+    }
+  }
+
+  /// Returns the fee account's deposit address on `{network}` as `{network, address, tag}`.
+  func takeFeeAddress() throws(AdminRequestError) -> Action {
+    let network = try context.readBody { fields throws(AdminFailure) in try fields.networkName() }
+    return context.write(.money(.custody(.takeFeeAddress(network: network)))) { reply, w in
+      guard case .address(let address) = reply else { return }
+      w.field("network", address.network)
+      w.field("address", address.address)
+      w.field("tag", address.tag)
+    }
+  }
+
+  // MARK: Connectors
+
+  /// Lists the connectors that are bound to networks as `{"connectors": [{person, name, networks}]}`.
+  func listConnectors() throws(AdminRequestError) -> Action {
+    .reading { model in
+      let found = try model.connectorBindings().map { binding -> (ConnectorBinding, String) in
+        guard let authenticator = context.authenticator,
+          let person = model.catalog.directory.person(binding.person)
+        else { return (binding, "") }
+        return (binding, try UserHandlers.displayName(of: person, model, authenticator))
+      }
+      return AdminResponse.list("connectors", found, at: model.appliedIndex) { item, w in
+        Self.write(item.0, to: &w)
+        w.field("name", item.1)
+      }
+    }
+  }
+
+  /// Limits the connector `{service, networks}` to these networks. An empty list removes the binding.
+  func bindConnector() throws(AdminRequestError) -> Action {
+    try context.requireFreshCatalog()
+    let (service, networks) = try context.readBody { fields throws(AdminFailure) in
+      let service = try fields.accountName("service")
+      guard let values = try fields.optionalElements("networks") else {
+        throw fields.missing("networks")
+      }
+      let names = Set(values.map { PlainText.trimmed($0.text ?? "").uppercased() }).sorted()
+      guard names.count <= ConnectorBinding.networksMax else {
+        throw fields.invalid("networks", "can have at most \(ConnectorBinding.networksMax) names")
+      }
+      for name in names where !context.catalog.networks.contains(where: { $0.name == name }) {
+        throw AdminFailure(404, "no such network: \(name.prefix(64)); see 'exctl network list'")
+      }
+      return (service, names)
+    }
+    let person = try context.person(service)
+    guard networks.isEmpty || person.roles.contains(.custody) else {
+      throw .failure(AdminFailure(409, "\(service.prefix(64)) does not have the custody role"))
+    }
+    let binding = ConnectorBinding(person: person.id, networks: networks)
+    return context.write(.money(.custody(.bind(binding)))) { _, w in Self.write(binding, to: &w) }
+  }
+
+  private static func write(_ binding: ConnectorBinding, to w: inout JSONWriter) {
+    w.field("person", binding.person.value)
+    w.key("networks")
+    w.array { w in for name in binding.networks { w.string(name) } }
+  }
+}

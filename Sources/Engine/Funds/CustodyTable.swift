@@ -1,0 +1,84 @@
+// CustodyTable: wallet holdings, connector bindings, unpaid network fees and recent credits, each
+// with its row.
+//
+// Invariant: every change writes its row, so the table equals what `load` reads.
+// Not here: the rules (FundingState+Custody, FundingState+Reviews).
+
+import Schema
+import Wire
+
+struct CustodyTable {
+  private(set) var bindings: [ConnectorBinding] = []
+  /// Wallet holdings and recent credits, by row key.
+  private var wallets: [[UInt8]: WalletHolding] = [:]
+  private var credits: [[UInt8]: Withdrawn] = [:]
+  private var unpaid: [AssetID: Int64] = [:]
+
+  var walletCount: Int { wallets.count }
+
+  func hasWallet(_ key: [UInt8]) -> Bool { wallets[key] != nil }
+
+  mutating func set(wallet new: WalletHolding?, _ key: [UInt8], _ writer: inout RowWriter) {
+    writer.write(
+      key, new.map { EngineRows.row($0) }, insteadOf: wallets[key].map { EngineRows.row($0) })
+    wallets[key] = new
+  }
+
+  mutating func set(_ binding: ConnectorBinding, _ writer: inout RowWriter) {
+    let old = bindings.first { $0.person == binding.person }
+    bindings.removeAll { $0.person == binding.person }
+    if !binding.networks.isEmpty { bindings.append(binding) }
+    writer.write(
+      EngineRows.bindingKey(binding.person),
+      binding.networks.isEmpty ? nil : EngineRows.row(binding),
+      insteadOf: old.map { EngineRows.row($0) })
+  }
+
+  /// Returns the network fees that the fee account could not pay yet.
+  func arrears(_ asset: AssetID) -> Int64 { unpaid[asset] ?? 0 }
+
+  mutating func set(arrears amount: Int64, _ asset: AssetID, _ writer: inout RowWriter) {
+    let old = unpaid[asset]
+    unpaid[asset] = amount == 0 ? nil : amount
+    writer.write(
+      EngineRows.arrearsKey(asset), unpaid[asset].map { EngineRows.row(amount: $0) },
+      insteadOf: old.map { EngineRows.row(amount: $0) })
+  }
+
+  /// Returns the sum credited on the network in the last 24 hours without an operator's release.
+  func credited(on network: Network, at stamp: Int64) -> Int64 {
+    credits[EngineRows.creditedKey(network.asset, network.name)]?.total(at: stamp) ?? 0
+  }
+
+  mutating func addCredit(
+    _ amount: Int64, on network: Network, at stamp: Int64, _ writer: inout RowWriter
+  ) {
+    let key = EngineRows.creditedKey(network.asset, network.name)
+    var new = credits[key] ?? Withdrawn()
+    new.add(amount, at: stamp)
+    new.forget(at: stamp)
+    writer.write(key, EngineRows.row(new), insteadOf: credits[key].map { EngineRows.row($0) })
+    credits[key] = new
+  }
+
+  mutating func load(_ rows: any RowReader, _ shared: inout SharedState) throws {
+    try shared.each(rows, RowKind.wallet) { _, key, value, _ throws(WireError) in
+      wallets[key] = try EngineRows.decodeWallet(key: key, value: value)
+    }
+    try shared.each(rows, RowKind.binding) { _, key, value, _ throws(WireError) in
+      bindings.append(try EngineRows.decodeBinding(key: key, value: value))
+    }
+    try shared.each(rows, RowKind.arrears) { _, key, value, _ throws(WireError) in
+      let (asset, amount) = try EngineRows.decodeArrears(key: key, value: value)
+      guard (1...Amounts.amountMax).contains(amount) else { throw .invalid("arrears row") }
+      unpaid[asset] = amount
+    }
+    try shared.each(rows, RowKind.credited) { _, key, value, _ throws(WireError) in
+      credits[key] = try EngineRows.decodeCredited(value: value)
+    }
+    // These rows only index the deposits and withdrawals for the read model.
+    try shared.each(rows, RowKind.screening) { _, key, value, _ throws(WireError) in
+      _ = try EngineRows.decodeScreening(key: key, value: value)
+    }
+  }
+}

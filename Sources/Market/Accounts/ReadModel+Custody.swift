@@ -1,0 +1,162 @@
+// ReadModel+Custody: queries for connectors and for the operators who reconcile wallets.
+//
+// Invariant: a page scans a bounded number of rows, so it may be short although more pages follow.
+// Not here: a customer's deposits and withdrawals (ReadModel+Wallet).
+
+import Schema
+import Wire
+
+/// Compares the wallets' balance of one asset with the sum of all account balances.
+public struct Reserve: Hashable, Sendable {
+  public var asset: AssetID
+  /// The sum of all reports, with the time of the oldest, or `nil` if there is none.
+  public var holding: Holding?
+  /// The sum of all balances, including the fee account and open withdrawals.
+  public var owed: Int64
+  /// The part of `owed` that belongs to the fee account.
+  public var fees: Int64
+  /// The sent withdrawals that `holding` no longer includes.
+  public var inFlight: Int64
+  /// The confirmed deposits that are screened, held or being returned. The wallets hold them for their senders.
+  public var uncredited: Int64 = 0
+  /// The network fees that the fee account could not pay yet.
+  public var arrears: Int64 = 0
+  /// The reports that name a wallet, by network and name.
+  public var wallets: [WalletHolding] = []
+  /// The report that names no wallet, if there is one.
+  public var unnamed: Holding?
+
+  /// The part of `owed` and `uncredited` that neither the wallets nor payments in flight cover.
+  public var missing: Int64 {
+    let due = Int128(owed) + Int128(uncredited)
+    return Int64(clamping: max(0, due - Int128(inFlight) - Int128(holding?.amount ?? 0)))
+  }
+}
+
+/// One page of a list.
+package struct CustodyPage<Element> {
+  package var items: [Element]
+  /// The cursor of the next page, or `nil` at the end.
+  package var next: String?
+}
+
+// Reserves.
+extension ReadModel {
+  /// Returns the reserve of every asset that is owed or has a wallet report, in asset order.
+  public func reserves() throws -> [Reserve] {
+    func totals(_ account: AccountID) throws -> [AssetID: Int64] {
+      try balances(account).reduce(into: [:]) { $0[$1.asset] = $1.free + $1.locked }
+    }
+    let (custody, fees) = (try totals(.custody), try totals(.fees))
+    let holdings = try rows.collect(prefix: EngineRows.holdingPrefix, EngineRows.decodeHolding)
+    let wallets = try rows.collect(prefix: EngineRows.walletPrefix, EngineRows.decodeWallet)
+    let sent = try openWithdrawals(.sent, limit: .max)
+    let reviewed = try pendingDeposits(limit: .max).filter {
+      $0.isConfirmed && ($0.review.isHeld || $0.review.state == .screening)
+    }
+    return try catalog.assets.map(\.id).map { asset in
+      var reserve = Reserve(
+        asset: asset, owed: 0 - (custody[asset] ?? 0), fees: fees[asset] ?? 0, inFlight: 0)
+      reserve.wallets = wallets.filter { $0.asset == asset }
+      reserve.unnamed = holdings.first { $0.asset == asset }
+      reserve.addUp(sent: sent.filter { $0.asset == asset })
+      reserve.uncredited = sum(reviewed.filter { $0.asset == asset }.map(\.amount))
+      let key = EngineRows.arrearsKey(asset)
+      if let row = try rows.row(key) {
+        reserve.arrears = try EngineRows.decodeArrears(key: key, value: row).amount
+      }
+      return reserve
+    }.filter { $0.owed != 0 || $0.holding != nil || $0.uncredited != 0 || $0.arrears != 0 }
+  }
+}
+
+extension Reserve {
+  /// Computes `holding` and `inFlight` from the reports.
+  ///
+  /// A payment that a report still includes must not also count as in flight, or it would hide a shortfall.
+  fileprivate mutating func addUp(sent: [Withdrawal]) {
+    var reports = wallets.map { (amount: $0.amount, time: $0.reportedAt) }
+    if let unnamed { reports.append((unnamed.amount, unnamed.reportedAt)) }
+    guard let oldest = reports.map(\.time).min() else { return }
+    holding = Holding(asset: asset, amount: sum(reports.map(\.amount)), reportedAt: oldest)
+    for network in Set(sent.map(\.network)).sorted() {
+      let payments = sent.filter { $0.network == network }
+      let own = wallets.filter { $0.network == network }
+      let stated = own.compactMap(\.inFlight)
+      if stated.isEmpty {
+        let time = own.map(\.reportedAt).min() ?? unnamed?.reportedAt ?? 0
+        inFlight = sum([inFlight] + payments.filter { $0.updatedAt <= time }.map(\.amount))
+      } else {
+        inFlight = sum([inFlight, min(sum(stated), sum(payments.map(\.amount)))])
+      }
+    }
+  }
+}
+
+/// Adds amounts without overflowing, because connectors report them.
+private func sum(_ amounts: [Int64]) -> Int64 {
+  Int64(clamping: amounts.reduce(Int128(0)) { $0 + Int128($1) })
+}
+
+// Lists.
+extension ReadModel {
+  /// The maximum number of rows scanned per page, including those filtered out.
+  private static let custodyScanMax = 20_000
+
+  package func connectorBindings() throws -> [ConnectorBinding] {
+    try rows.collect(prefix: EngineRows.bindingPrefix, EngineRows.decodeBinding)
+  }
+
+  /// Returns up to `limit` deposits and withdrawals that wait for screening.
+  package func screeningQueue(limit: Int) throws -> [ScreeningItem] {
+    try rows.collect(prefix: EngineRows.screeningPrefix, limit: limit, EngineRows.decodeScreening)
+  }
+
+  /// Returns on-chain deposits in any state, in id order. `after` is a decoded cursor.
+  package func depositPage(after: [UInt8]?, limit: Int, where isWanted: (Deposit) -> Bool) throws
+    -> CustodyPage<Deposit>
+  {
+    try page(EngineRows.depositPrefix, after, limit, EngineRows.decodeDeposit, isWanted)
+  }
+
+  /// Returns deposit addresses, ordered by owner.
+  package func addressPage(after: [UInt8]?, limit: Int, where isWanted: (DepositAddress) -> Bool)
+    throws -> CustodyPage<DepositAddress>
+  {
+    try page(EngineRows.addressPrefix, after, limit, EngineRows.decodeAddress, isWanted)
+  }
+
+  /// Returns booked network fees, in id order.
+  package func networkFeePage(after: [UInt8]?, limit: Int, where isWanted: (NetworkFee) -> Bool)
+    throws -> CustodyPage<NetworkFee>
+  {
+    try page(EngineRows.networkFeePrefix, after, limit, EngineRows.decodeNetworkFee, isWanted)
+  }
+
+  /// Scans the rows of one kind. The cursor is the rest of the last key, in hexadecimal.
+  private func page<Element>(
+    _ prefix: [UInt8], _ after: [UInt8]?, _ limit: Int,
+    _ decode: ([UInt8], [UInt8]) throws(WireError) -> Element, _ isWanted: (Element) -> Bool
+  ) throws -> CustodyPage<Element> {
+    var page = CustodyPage<Element>(items: [])
+    var scanned = 0
+    var failure: WireError?
+    // Appending a zero byte gives the smallest greater key.
+    let from = after.map { prefix + $0 + [0] } ?? prefix
+    try rows.scan(from: from, upTo: RowKey.after(prefix), reverse: false) { key, value in
+      do throws(WireError) {
+        let element = try decode(key, value)
+        if isWanted(element) { page.items.append(element) }
+      } catch {
+        failure = error
+        return false
+      }
+      scanned += 1
+      if page.items.count < limit, scanned < Self.custodyScanMax { return true }
+      page.next = Hex.encode(key.dropFirst(prefix.count))
+      return false
+    }
+    if let failure { throw failure }
+    return page
+  }
+}

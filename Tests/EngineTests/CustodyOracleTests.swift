@@ -1,0 +1,303 @@
+// CustodyOracleTests: compares random deposit reviews, returns and network fees with a simple model.
+//
+// Not here: customers' withdrawals and reversals (FundingOracleTests), the HTTP routes (AdminCustodyTests).
+
+import Engine
+import Schema
+import Testing
+import Wire
+
+/// The rules of docs/operating/funds.md for one account's deposits on one network.
+private struct NaiveCustody {
+  struct Entry {
+    var confirmations: UInt32
+    var state = DepositState.pending
+    var review = Review.State.unreviewed
+    /// The state of the open return.
+    var payment: WithdrawalState?
+  }
+
+  static let needed: UInt32 = 3
+  static let creditMax: Int64 = 400
+
+  var isScreened = false
+  var entries: [Int: Entry] = [:]
+  var bookedByHand: Set<Int> = []
+  var automatic: [(hour: Int64, amount: Int64)] = []
+  var balance: Int64 = 0
+  var fees: [Int: Int64] = [:]
+  var funding: Int64 = 0
+
+  static func amount(_ number: Int) -> Int64 { 10 + Int64(number) * 37 % 300 }
+
+  /// The fee account's balance if it is positive, and the arrears otherwise.
+  var feeBalance: Int64 { funding - fees.values.reduce(0, +) }
+
+  private mutating func advance(_ number: Int, _ stamp: Int64) {
+    guard var entry = entries[number], ![.held, .returning].contains(entry.review) else { return }
+    defer { entries[number] = entry }
+    let (amount, hour) = (Self.amount(number), stamp / NaiveFunding.hour)
+    if entry.review != .released, bookedByHand.contains(number) {
+      entry.review = .held
+      return
+    }
+    guard entry.confirmations >= Self.needed, entry.review != .screening else { return }
+    if entry.review == .unreviewed, isScreened {
+      entry.review = .screening
+      return
+    }
+    if entry.review != .released {
+      let recent = automatic.filter { $0.hour > hour - 24 }.map(\.amount).reduce(0, +)
+      guard recent + amount <= Self.creditMax else {
+        entry.review = .held
+        return
+      }
+      automatic.append((hour, amount))
+    }
+    entry.state = .credited
+    balance += amount
+  }
+
+  mutating func report(_ number: Int, _ confirmations: UInt32, isGone: Bool, _ stamp: Int64) {
+    var entry = entries[number] ?? Entry(confirmations: 0)
+    guard entry.state == .pending else { return }
+    entry.confirmations = isGone ? 0 : confirmations
+    if entry.payment == .approved, entry.confirmations < Self.needed {
+      (entry.payment, entry.review) = (nil, .held)
+    }
+    entries[number] = isGone && ![.held, .returning].contains(entry.review) ? nil : entry
+    advance(number, stamp)
+  }
+
+  /// Returns whether the decision is accepted.
+  mutating func decide(_ action: ReviewDeposit.Action, _ number: Int, _ stamp: Int64) -> Bool {
+    guard var entry = entries[number], entry.state == .pending else { return false }
+    switch (action, entry.review) {
+    case (.hold, let review) where review != .returning: entry.review = .held
+    case (.release, .held), (.release, .released): entry.review = .released
+    case (.merge, .held): (entry.state, entry.review) = (.credited, .released)
+    case (.discard, .held): return entries.removeValue(forKey: number) != nil
+    case (.return, .held) where entry.confirmations >= Self.needed:
+      (entry.review, entry.payment) = (.returning, .approved)
+    case (.return, .returning): return true
+    default: return false
+    }
+    entries[number] = entry
+    if action == .release { advance(number, stamp) }
+    return true
+  }
+
+  mutating func screen(_ number: Int, passes: Bool, _ stamp: Int64) -> Bool {
+    guard entries[number]?.review == .screening else { return false }
+    entries[number]?.review = passes ? .passed : .held
+    advance(number, stamp)
+    return true
+  }
+
+  mutating func book(_ number: Int) -> Bool {
+    guard !bookedByHand.contains(number) else { return true }
+    guard entries[number] == nil else { return false }
+    bookedByHand.insert(number)
+    balance += Self.amount(number)
+    return true
+  }
+
+  mutating func pay(_ number: Int, _ state: WithdrawalState) {
+    entries[number]?.payment = state.isOpen ? state : nil
+    if state == .confirmed { entries[number]?.state = .returned }
+    if state == .failed { entries[number]?.review = .held }
+  }
+}
+
+@Suite struct CustodyOracleTests {
+  private static let account = World.account(0)
+  private static let name = FundingTests.network.name
+
+  private static func network(isScreened: Bool) -> Command {
+    var network = FundingTests.network
+    (network.creditMax, network.isScreened) = (NaiveCustody.creditMax, isScreened)
+    return .money(.setNetwork(network))
+  }
+
+  private static func report(_ number: Int, _ confirmations: UInt32 = 0) -> ReportDeposit {
+    FundingTests.report("ab\(number)", NaiveCustody.amount(number), at: "a1", seen: confirmations)
+  }
+
+  private func begin(_ world: inout World) {
+    world.begin(World.setUp(accounts: 1))
+    for command in [
+      .setBehaviour(SetBehaviour(version: Behaviour.chainCustody)), Self.network(isScreened: false),
+      .money(.addAddresses(AddAddresses(network: Self.name, addresses: ["a1", "a2"]))),
+      .money(.takeAddress(Self.account, network: Self.name)),
+    ] as [Command] {
+      #expect(world.run(command, key: .admin).rejection == nil, "\(command)")
+    }
+  }
+
+  /// Applies a random step to the model. Returns its command, and whether the engine must accept it.
+  private func step(
+    _ naive: inout NaiveCustody, _ number: Int, _ random: inout SeededRandom, _ world: inout World
+  ) throws -> (Command, Bool) {
+    let (id, stamp) = (Self.report(number).id, world.stamp)
+    let entry = naive.entries[number]
+    switch random.pick(0...99) {
+    case 0...29:
+      // Reports that contradict a credit are left to FundingOracleTests.
+      let isCredited = entry?.state == .credited
+      var report = Self.report(number, isCredited ? 9 : UInt32(random.pick(1...5)))
+      report.isGone = !isCredited && random.chance(15)
+      naive.report(number, report.confirmations, isGone: report.isGone, stamp)
+      return (.money(.reportDeposit(report)), true)
+    case 30...59:
+      let actions: [ReviewDeposit.Action] =
+        [.hold, .hold, .return, .return] + ReviewDeposit.Action.allCases
+      let action = actions[Int(random.pick(0...8))]
+      let review = ReviewDeposit(id: id, action: action, address: action == .return ? "back" : "")
+      return (.money(.custody(.reviewDeposit(review))), naive.decide(action, number, stamp))
+    case 60...84 where entry?.payment != nil:
+      let next: WithdrawalState =
+        random.chance(25) ? .failed : entry?.payment == .approved ? .sent : .confirmed
+      naive.pay(number, next)
+      let payment = try deposit(id, &world)?.review.reason ?? ""
+      return (.moveWithdrawal(MoveWithdrawal(account: .operator, id: payment, state: next)), true)
+    case 60...84:
+      let passes = random.chance(70)
+      let verdict = CustodyCommand.screen(
+        ScreeningItem(.deposit, id: id), passes: passes, reason: "")
+      return (.money(.custody(verdict)), naive.screen(number, passes: passes, stamp))
+    case 85...87:
+      let amount = NaiveCustody.amount(number)
+      let funds = Funds(account: Self.account, asset: World.base, amount: amount, id: "AB\(number)")
+      return (.deposit(funds), naive.book(number))
+    case 88...89:
+      naive.isScreened.toggle()
+      return (Self.network(isScreened: naive.isScreened), true)
+    case 90...96:
+      let amount = random.pick(8...9)
+      let known = naive.fees[number] ?? amount
+      naive.fees[number] = known
+      let fee = NetworkFee(
+        network: Self.name, transaction: random.chance(50) ? "fe\(number)" : "0xFE\(number)",
+        asset: World.base, amount: amount)
+      return (.money(.custody(.bookFee(fee))), known == amount)
+    default:
+      naive.funding += 13
+      return (.deposit(Funds(account: .fees, asset: World.base, amount: 13, id: "\(stamp)")), true)
+    }
+  }
+
+  private func deposit(_ id: String, _ world: inout World) throws -> Deposit? {
+    world.collect()
+    let key = EngineRows.depositKey(id)
+    return try world.rows.row(key).map { try EngineRows.decodeDeposit(key: key, value: $0) }
+  }
+
+  private func free(_ account: AccountID, _ world: inout World) throws -> Int64 {
+    world.collect()
+    let key = EngineRows.balanceKey(account: account, asset: World.base)
+    return try world.rows.row(key).map { try EngineRows.decodeBalance(key: key, value: $0).free }
+      ?? 0
+  }
+
+  @Test(arguments: 1...10)
+  func `a deposit is credited or returned at most once, and fees are charged once`(seed: UInt64)
+    throws
+  {
+    var (naive, random) = (NaiveCustody(), SeededRandom(test: seed))
+    var world = World()
+    begin(&world)
+    let start = try free(Self.account, &world)
+    for count in 0..<600 {
+      world.stamp += random.pick(1...3_600) * 1_000_000
+      let number = count / 15 + Int(random.pick(0...2))
+      let (command, isAccepted) = try step(&naive, number, &random, &world)
+      let hash = world.collect()
+      let reply = world.run(command, key: .admin)
+      let place: Comment = "seed \(seed) step \(count): \(command) gave \(reply)"
+      try #require((reply.rejection == nil) == isAccepted, place)
+      if !isAccepted { #expect(world.collect() == hash, place) }
+      let (found, wanted) = (try deposit(Self.report(number).id, &world), naive.entries[number])
+      try #require(found?.state == wanted?.state && found?.review.state == wanted?.review, place)
+      let balances = [try free(Self.account, &world) - start, try free(.fees, &world)]
+      try #require(balances == [naive.balance, max(0, naive.feeBalance)], place)
+      let arrears = world.rows.row(EngineRows.arrearsKey(World.base))
+      #expect(arrears == (naive.feeBalance < 0 ? EngineRows.row(amount: -naive.feeBalance) : nil))
+      let queued = world.rows.rows.keys.count { $0.starts(with: EngineRows.screeningPrefix) }
+      #expect(queued == naive.entries.values.count { $0.review == .screening }, place)
+      let broken = world.exchange.checkInvariants()
+      #expect(broken == [], place)
+      guard count % 20 == 19 else { continue }
+      let before = world.collect()
+      world.exchange = try Exchange(loading: world.rows)
+      let after = world.exchange.stateHash
+      #expect(after == before, place)
+    }
+    #expect(naive.entries.values.contains { $0.state == .credited })
+  }
+
+  @Test func `custody commands and settings are rejected below their behaviour version`() {
+    var world = World()
+    world.begin()
+    world.run(.setBehaviour(SetBehaviour(version: Behaviour.chainCustody - 1)))
+    for command in [
+      Self.network(isScreened: true), .money(.custody(.takeFeeAddress(network: "N"))),
+    ] {
+      #expect(command.behaviour == Behaviour.chainCustody)
+      #expect(world.run(command, key: .admin) == .rejected(.levelRefused))
+    }
+    #expect(Command.money(.setNetwork(FundingTests.network)).behaviour == Behaviour.people)
+  }
+
+  @Test func `wallets, bindings and retired addresses are rows that the state hash covers`() throws
+  {
+    var world = World()
+    begin(&world)
+    world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
+    let wallet = WalletHolding(asset: World.base, network: Self.name, wallet: "hot", amount: 5)
+    for command in [
+      CustodyCommand.reportWallet(wallet), .takeFeeAddress(network: Self.name),
+      .bind(ConnectorBinding(person: PersonID(1), networks: [Self.name])),
+      .retireAddresses(AddAddresses(network: Self.name, addresses: [])),
+      .removeWallet(asset: World.base, network: Self.name, wallet: "hot"),
+      .bind(ConnectorBinding(person: PersonID(1), networks: [])),
+    ] {
+      let stock = AddAddresses(network: Self.name, addresses: ["a3"])
+      world.run(.money(.addAddresses(stock)), key: .admin)
+      #expect(world.run(.money(.custody(command)), key: .admin).rejection == nil, "\(command)")
+      let hash = world.collect()
+      #expect(try Exchange.stateHash(of: world.rows) == hash)
+      world.exchange = try Exchange(loading: world.rows)
+      let loaded = world.exchange.stateHash
+      #expect(loaded == hash)
+    }
+  }
+
+  @Test func `changing any byte of a custody row changes the state hash`() throws {
+    var world = World()
+    begin(&world)
+    world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
+    let fee = NetworkFee(network: Self.name, transaction: "t", asset: World.base, amount: 5)
+    let wallet = WalletHolding(asset: World.base, network: Self.name, wallet: "hot", amount: 5)
+    for command in [
+      .money(.reportDeposit(Self.report(1, 3))), Self.network(isScreened: true),
+      .money(.reportDeposit(Self.report(2, 3))), .money(.custody(.bookFee(fee))),
+      .money(.custody(.reportWallet(wallet))),
+      .money(.custody(.bind(ConnectorBinding(person: PersonID(1), networks: [Self.name])))),
+    ] as [Command] {
+      world.run(command, key: .admin)
+    }
+    let hash = world.collect()
+    for kind in [0x21, 0x22, 0x23, 0x25, 0x26, 0x27] as [UInt8] {
+      let (key, value) = try #require(world.rows.rows.first { $0.key[0] == kind })
+      for index in value.indices {
+        var changed = value
+        changed[index] ^= 1
+        let rows = RowTable(world.rows.rows)
+        rows.replace(key, changed)
+        guard let rebuilt = try? Exchange(loading: rows) else { continue }
+        let other = rebuilt.stateHash
+        #expect(other != hash, "byte \(index) of a row of kind \(kind)")
+      }
+    }
+  }
+}
