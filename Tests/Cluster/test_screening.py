@@ -101,8 +101,9 @@ def test_a_new_leader_asks_again_and_orders_do_not_wait(venue):
     endpoint.awake.set()
     cluster.serve(leader)
     assert venue.verdict("custody/deposits", deposit) == ("credited", "passed", "")
+    account = venue.ask(f"accounts/{venue.owner.account}")["accountId"]
     assert endpoint.questions[0] == endpoint.questions[1] == {
-        "type": "deposit", "id": deposit, "accountId": venue.owner.account, "asset": "BTC", "amount": "2.00000000",
+        "type": "deposit", "id": deposit, "accountId": account, "asset": "BTC", "amount": "2.00000000",
         "network": "BTC", "address": venue.address, "tag": "", "txId": "aa", "output": 0}
     cluster.check_hashes()
 

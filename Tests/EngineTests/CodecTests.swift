@@ -49,6 +49,7 @@ import Wire
     ]
     return UserTests.everyCommand.map { Command.people($0) }
       + [Command.money(.clearReversal(id: "d", note: "why"))]
+      + CustodyOracleTests.everyCommand.map { Command.money($0) }
       + FundingTests.everyCommand.map { Command.money($0) } + proven.map { Command.proven($0) }
   }
 

@@ -113,6 +113,33 @@ private struct NaiveCustody {
   private static let account = World.account(0)
   private static let name = FundingTests.network.name
 
+  /// One of each command, with maximum-size fields where size matters.
+  static let everyCommand: [MoneyCommand] = {
+    let long = String(repeating: "a", count: CommandCodec.Limit.address)
+    let chain = String(repeating: "N", count: CommandCodec.Limit.network)
+    let pattern = String(repeating: "x", count: Network.patternMax)
+    var network = FundingTests.network
+    (network.addressPattern, network.tagPattern, network.addressFormat) = (
+      pattern, pattern, pattern
+    )
+    network.sharedAddress = long
+    let stock = [String](repeating: long, count: AddAddresses.countMax)
+    let chains = [String](repeating: chain, count: ConnectorBinding.networksMax)
+    let commands: [CustodyCommand] = [
+      .reportPayment(
+        ReportPayment(id: "approved", isConfirmed: false, transaction: long, replaces: long)),
+      .bookFee(NetworkFee(network: name, transaction: long, asset: World.base, amount: 1)),
+      .takeFeeAddress(network: name),
+      .reportWallet(WalletHolding(asset: World.base, network: name, wallet: "hot", amount: 1)),
+      .removeWallet(asset: World.base, network: name, wallet: "hot"),
+      .retireAddresses(AddAddresses(network: chain, addresses: stock)),
+      .bind(ConnectorBinding(person: PersonID(1), networks: chains)),
+      .reviewDeposit(ReviewDeposit(id: "d", action: .return, note: long, address: long, tag: long)),
+      .screen(ScreeningItem(.withdrawal, id: "requested"), passes: true, reason: long),
+    ]
+    return [.setNetwork(network)] + commands.map { .custody($0) }
+  }()
+
   private static func network(isScreened: Bool) -> Command {
     var network = FundingTests.network
     (network.creditMax, network.isScreened) = (NaiveCustody.creditMax, isScreened)

@@ -120,7 +120,8 @@ import Testing
       #expect(field(credited, "state") == "credited", "\(credited.text)")
     }
     #expect(report(hot, address, "2", amount: "3").status == 409)
-    #expect(admin.get("audit?last=1").text.contains("deposit.vanished"))
+    let records = admin.get("audit?last=2").text
+    #expect(records.contains("deposit.vanished") && records.contains("network.halt"), "\(records)")
     #expect(field(admin.get("deposits"), "deposits", "0") == nil)
     let all = admin.get("deposits?account=alice")
     #expect(field(all, "deposits", "0", "amount") == "2.00000000", "\(all.text)")
@@ -172,8 +173,10 @@ import Testing
     approved("w1")
     #expect(admin.post("withdrawals/claim", #"{"id":"w1"}"#, as: hot).status == 200)
     #expect(missing() == "0.50000000", "the report predates the payment")
-    #expect(missing(holding: "19") == "0.00000000")
+    #expect(missing(holding: "19.5") == "0.50000000", "a claimed payment has not left")
     #expect(admin.post("withdrawals/sent", #"{"id":"w1","txId":"f00d"}"#, as: hot).status == 200)
+    #expect(missing() == "0.50000000", "the report still includes the payment")
+    #expect(missing(holding: "19") == "0.00000000")
     approved("w2")
     #expect(missing(holding: "18.9") == "0.10000000", "fees and unclaimed payments have not left")
     #expect(admin.post("withdrawals/confirm", #"{"id":"w1"}"#, as: hot).status == 200)
