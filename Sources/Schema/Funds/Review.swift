@@ -10,6 +10,7 @@ import Wire
 
 /// The review status of a deposit or withdrawal. Requires `Behaviour.chainCustody`.
 public struct Review: Hashable, Sendable {
+  /// The step that the item has reached.
   public enum State: UInt8, Sendable, CaseIterable {
     case unreviewed = 0
     /// The item waits for the screening endpoint's verdict.
@@ -46,6 +47,7 @@ extension Review: Record {
 
 /// Identifies a deposit or withdrawal that is screened.
 public struct ScreeningItem: Hashable, Sendable {
+  /// The id space of `id`.
   public enum Kind: UInt8, Sendable {
     case deposit = 1
     case withdrawal = 2
