@@ -248,7 +248,6 @@ struct NodeFiles {
     replica.mayBootstrap = settings.mayBootstrap && genesis.mayBootstrap
     replica.snapshotBytesPerSecond = Int64(settings.snapshotMiBPerSecond) << 20
     replica.duplicatesMax = settings.outcomesMax
-    replica.duplicateBytesMax = settings.outcomesMax * 350
     let suspicion: Raft.Suspect? =
       switch recovered.suspect {
       case nil: nil

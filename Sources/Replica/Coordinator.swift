@@ -75,7 +75,7 @@ public struct Coordinator: ~Copyable {
   ///   - genesisHash: The 32-byte SHA-256 of the genesis.
   ///   - restored: The log's contents after the marker returned by `AppliedMarker.load(rows)`.
   ///   - rows: The stored rows. They are read once and not retained.
-  ///   - seed: A random value that differs between nodes and processes.
+  ///   - seed: A random value that differs between nodes and processes. Clients must not learn it.
   ///   - accounts: An empty register, in which the replica maintains the accounts and keys for
   ///     other components to look up.
   /// - Throws: `StateCorruption` if the rows are unusable, in which case retry with
@@ -94,9 +94,9 @@ public struct Coordinator: ~Copyable {
           + " at most \(Configuration.votersMax)")
     }
     let bootstrap = try BootstrapEntries(genesis, hash: genesisHash)
-    var machine = try Self.machine(restored, rows, settings, accounts)
+    var machine = try Self.machine(restored, rows, settings, accounts, seed: seed)
     machine.keep(by: identity)
-    let marker = machine.marker
+    let (marker, behaviour) = (machine.marker, machine.behaviourVersion)
     try Self.check(marker, restored, genesisHash)
     self.machine = machine
     self.bootstrap = bootstrap
@@ -128,9 +128,10 @@ public struct Coordinator: ~Copyable {
         voteUnreadable: restored.voteUnreadable), seed: seed)
     origin = Origin(consensus.configuration, last: restored.entries.last, of: identity)
     clock = ClusterClock(voters: voters.count)
-    throttle = WriteThrottle(settings)
-    pending = PendingTable(limit: settings.pendingMax)
-    queue = ProposalQueue(countMax: settings.queueMax, bytesMax: settings.queueBytesMax)
+    throttle = WriteThrottle(settings, behaviour: behaviour)
+    pending = PendingTable(
+      limit: settings.pendingMax, accountShare: settings.accountShare, seed: seed)
+    queue = ProposalQueue(countMax: settings.queueMax, bytesMax: settings.queueBytesMax, seed: seed)
     applied = AppliedQueue(
       limit: settings.batchesOutstandingMax, weightMax: settings.changesOutstandingMax,
       stored: marker.applied.index.value)

@@ -2,8 +2,9 @@
 //
 // Invariants:
 //   * The caller executes `writes` in order and reports them durable in order (`logPersisted`).
-//   * The caller passes `applied` to the publisher before handling `readsReady` from the same
-//     Effects, so a confirmed read is queued behind the batch that contains its index.
+//   * The caller passes `applied` to the publisher before handling `readsReady` and
+//     `outcomeReads` from the same Effects, so a read is queued behind the batch that contains its
+//     index.
 // Not here: executing the effects (Node, tests).
 
 import Raft
@@ -43,7 +44,7 @@ public enum Outcome: Hashable, Sendable {
   case expired(index: UInt64)
   /// The write may have been executed, or may still be. This is also the result when the deadline
   /// passed longer ago than the outcome retention (60 s), so that an earlier attempt cannot be
-  /// ruled out.
+  /// ruled out, and when the first reply to a retry cannot be read.
   case unknown
   /// The write was not executed: this node rejected it before passing it on.
   case overloaded
@@ -110,6 +111,9 @@ public struct Effects: Sendable {
   public var readsReady: [ReadReady] = []
   /// Reads that could not be confirmed, for example because no leader was found in time.
   public var readsFailed: [UInt64] = []
+  /// Stored replies to read once the batches emitted so far are stored. Pass each result to
+  /// `Coordinator.outcomeRead`.
+  public var outcomeReads: [OutcomeRead] = []
   /// Batches for the publisher, in order. Report progress with `Coordinator.stored(upTo:)`.
   public var applied: [AppliedBatch] = []
   public var fetches: [LogFetch] = []
@@ -145,7 +149,7 @@ public struct Effects: Sendable {
   @inlinable public var isEmpty: Bool {
     writes.isEmpty && messages.isEmpty && answers.isEmpty && readsReady.isEmpty
       && readsFailed.isEmpty && applied.isEmpty && fetches.isEmpty && roleChange == nil
-      && compactUpTo == nil
+      && compactUpTo == nil && outcomeReads.isEmpty
       && memberResponses.isEmpty && snapshots.isEmpty && rebuild == nil && !suspectCleared
       && boots == nil
   }
@@ -157,6 +161,7 @@ public struct Effects: Sendable {
     answers.clear()
     readsReady.clear()
     readsFailed.clear()
+    outcomeReads.clear()
     applied.clear()
     fetches.clear()
     roleChange = nil

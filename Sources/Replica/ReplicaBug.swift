@@ -53,6 +53,8 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
   case admitsUnpaced
   /// Makes all accounts share one rate limit for cancels.
   case sharesCancelReserve
+  /// Reads the first reply to a retry before its row has been passed to the store.
+  case readsOutcomeEarly
 }
 
 extension Coordinator {

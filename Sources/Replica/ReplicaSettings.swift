@@ -29,9 +29,9 @@ public struct ReplicaSettings: Sendable {
   /// about 100 MB.
   public var changesOutstandingMax = 500_000
   /// The capacity of the outcome table, in outcomes and reply bytes. Writes are paced so that it
-  /// does not fill.
-  public var duplicatesMax = 400_000
-  public var duplicateBytesMax = 128 << 20
+  /// does not fill. `nil` selects the default (see `outcomeCapacity`).
+  public var duplicatesMax: Int?
+  public var duplicateBytesMax: Int?
   /// One account may use at most 1/`accountShare` of the pending writes, so that it cannot starve
   /// the others. Its cancels have a reserve beyond that, and the operator is exempt.
   public var accountShare = 4
@@ -67,6 +67,18 @@ public struct ReplicaSettings: Sendable {
 
   public init(consensus: Settings = ReplicaSettings.standardConsensus) {
     self.consensus = consensus
+  }
+
+  /// The default `duplicatesMax`. It sustains about 100,000 writes per second.
+  public static let standardDuplicatesMax = 8_000_000
+
+  /// Returns the capacity of the outcome table at a behaviour version. The default is lower while
+  /// the cluster may contain older binaries, because they hold every reply in memory.
+  func outcomeCapacity(at behaviour: UInt32) -> OutcomeTable.Usage {
+    let count =
+      duplicatesMax
+      ?? (behaviour >= Behaviour.compactOutcomes ? Self.standardDuplicatesMax : 400_000)
+    return OutcomeTable.Usage(count: count, replyBytes: duplicateBytesMax ?? count * 350)
   }
 
   /// The default Raft settings, for 10 ms ticks.

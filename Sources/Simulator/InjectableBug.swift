@@ -56,7 +56,7 @@ package struct InjectableBug: Sendable {
     "raft:countRemovedLeader", "raft:keepTruncatedConfiguration",
     "raft:changeBeforeTermCommit", "raft:voteUnreadably", "raft:suspectCampaigns",
     "raft:heartbeatByIndex", "replica:learnersCountInHash",
-    "replica:forgetsContradictions", "replica:installsOlder",
+    "replica:forgetsContradictions", "replica:installsOlder", "replica:readsOutcomeEarly",
   ]
 
   static let focuses: [String: [FaultKind]] = [

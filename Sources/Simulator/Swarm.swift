@@ -44,8 +44,8 @@ struct Swarm {
     var commandsPerEntry = 512
     /// The maximum number of applied batches waiting for a node's store.
     var batchesOutstanding = 1024
-    /// The capacity of the outcome table.
-    var outcomesMax = ReplicaSettings().duplicatesMax
+    /// The capacity of the outcome table, or `nil` for the default.
+    var outcomesMax: Int?
   }
 
   /// Snapshot frequency and transfer settings.

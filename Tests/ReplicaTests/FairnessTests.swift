@@ -13,6 +13,7 @@ import Testing
 private final class SingleNode {
   var coordinator: Coordinator
   var effects = Effects()
+  let store = MemoryStore()
   var now = HandshakeTests.now
   /// The number in the last request id.
   var number: UInt64 = 0
@@ -39,8 +40,15 @@ private final class SingleNode {
     let writes = effects.writes
     effects.writes.removeAll()
     for write in writes { coordinator.logPersisted(write.sequence, now, &effects) }
-    for run in effects.applied { coordinator.stored(upTo: run.lastIndex) }
+    for run in effects.applied {
+      store.write(run.rows)
+      coordinator.stored(upTo: run.lastIndex)
+    }
     effects.applied.removeAll()
+    for read in effects.outcomeReads {
+      coordinator.outcomeRead(read.answer(from: store.row(read.key)), &effects)
+    }
+    effects.outcomeReads.removeAll()
   }
 
   /// Submits commands without running an iteration.

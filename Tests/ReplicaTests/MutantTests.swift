@@ -29,7 +29,7 @@ import Wire
 
   enum Check: String, CaseIterable {
     case repetition, reads, deposedReads, learners, forwards, fence, spread
-    case contradiction, contradictionInTransit, overtaken, behaviours, ages
+    case contradiction, contradictionInTransit, overtaken, behaviours, ages, earlyRetry
 
     init?(of bug: ReplicaBug) {
       switch bug {
@@ -45,6 +45,7 @@ import Wire
       case .installsOlder: self = .overtaken
       case .raisesUnasked, .raisesLate: self = .behaviours
       case .takesOldDisks: self = .ages
+      case .readsOutcomeEarly: self = .earlyRetry
       default: return nil
       }
     }
@@ -65,6 +66,7 @@ import Wire
       case .overtaken: try MutantTests.overtaken(seed, bug)
       case .behaviours: try MutantTests.behaviours(seed, bug)
       case .ages: try MutantTests.ages(bug)
+      case .earlyRetry: try MutantTests.earlyRetry(seed, bug)
       }
     }
   }
@@ -95,7 +97,7 @@ import Wire
 
   // MARK: Checks
 
-  /// A request retried after its deadline gets the recorded reply.
+  /// A request retried after its deadline gets no second reply.
   static func repetition(_ bug: ReplicaBug?) throws -> Verdict {
     var machine = try StateMachineTests.machine()
     machine.injector = BugInjector(bug)
@@ -106,7 +108,7 @@ import Wire
     let later = try StateMachineTests.apply(
       &machine, StateMachineTests.entry(3, stamp: stamp + 9_000_000, [request]))
     var verdict = Verdict()
-    if first.map(\.reply) != later.map(\.reply) {
+    if first.count + later.count != 1 {
       verdict.violations = ["two replies to one request"]
     }
     verdict.runs = machine.injector.runs
@@ -299,6 +301,21 @@ extension MutantTests {
     }
     if Set(BehaviourTests.behaviours(world)) != [2] { violations.append("the versions differ") }
     return Verdict(world, violations)
+  }
+
+  /// A retry reaches a follower that has applied the request but not yet written it to its log.
+  static func earlyRetry(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
+    let world = try World.serving(seed, .calm, bug)
+    let leader = try #require(world.leader)
+    let node = try #require(world.nodes.first { $0 !== leader })
+    node.machine.diskHangsUntil = world.time + 300_000
+    let number = world.ask(at: leader)
+    world.run(150_000)
+    let first = world.outcomes(number)
+    world.submit(number, at: node)
+    world.run(1_000_000)
+    let isSame = first.count == 1 && world.outcomes(number) == first + first
+    return Verdict(world, isSame ? [] : ["the retry got another response"])
   }
 
   /// Checks that no node installed a snapshot. Skips the checker, which would only report the

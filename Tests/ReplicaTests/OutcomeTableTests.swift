@@ -8,7 +8,26 @@ import Wire
 @testable import Replica
 @testable import Simulator
 
+extension OutcomeTable {
+  /// Records an outcome in a row of its own.
+  fileprivate mutating func put(_ id: RequestID, _ record: OutcomeTableTests.Record) {
+    record.reply.withUnsafeBytes { reply in
+      put(
+        new: id, index: 5, stamp: record.stamp, deadline: record.deadline, account: record.account,
+        reply: reply)
+    }
+    seal()
+  }
+}
+
 @Suite struct OutcomeTableTests {
+  struct Record {
+    var stamp: Int64
+    var deadline: Int64
+    var account: AccountID
+    var reply: [UInt8]
+  }
+
   static let second: Int64 = 1_000_000
   /// An upper bound on account ids.
   static let accounts = AccountID(2_000)
@@ -16,9 +35,8 @@ import Wire
 
   static func record(
     _ stamp: Int64, deadline: Int64, reply: [UInt8] = [1, 2, 3], account: UInt64 = 1001
-  ) -> OutcomeTable.Record {
-    OutcomeTable.Record(
-      index: 5, stamp: stamp, deadline: deadline, account: AccountID(account), reply: reply)
+  ) -> Record {
+    Record(stamp: stamp, deadline: deadline, account: AccountID(account), reply: reply)
   }
 
   @Test func `an outcome is kept until a minute past its deadline`() {
@@ -29,9 +47,9 @@ import Wire
     table.put(id, Self.record(Self.start, deadline: deadline))
     #expect(table.hash != 0)
     table.advance(to: deadline + OutcomeTable.keep)
-    #expect(table.record(id) != nil)
+    #expect(table.row(of: id) != nil)
     table.advance(to: deadline + OutcomeTable.keep + Self.second)
-    #expect(table.record(id) == nil)
+    #expect(table.row(of: id) == nil)
     #expect(table.hash == 0)
     #expect(table.replyBytes == 0)
     #expect(table.count == 0)
@@ -39,11 +57,11 @@ import Wire
 
   @Test func `a full table tracks each account's usage across a restart, and then empties`() throws
   {
-    let settings = ReplicaSettings()
+    let count = 40_000
     let store = MemoryStore()
     var table = OutcomeTable()
     table.advance(to: Self.start)
-    for number in 0..<UInt64(settings.duplicatesMax) {
+    for number in 0..<UInt64(count) {
       let record = Self.record(
         Self.start, deadline: Self.start + 5 * Self.second, reply: [1, 2, 3, 4],
         account: 1001 + number % 4)
@@ -52,7 +70,7 @@ import Wire
     var rows = RowBatch()
     table.collectRows(into: &rows)
     store.write(rows)
-    let quarter = settings.duplicatesMax / 4
+    let quarter = count / 4
     let usage = OutcomeTable.Usage(count: quarter, replyBytes: 4 * quarter)
     var loaded = try OutcomeTable(loading: store, stamp: Self.start, accounts: Self.accounts)
     for account in 1001...1004 as ClosedRange<UInt64> {
@@ -83,7 +101,7 @@ import Wire
     table.put(id, Self.record(Self.start, deadline: deadline))
     for hour in 0...2 {
       table.advance(to: Self.start + Int64(hour) * 3600 * Self.second)
-      #expect(table.record(id) != nil)
+      #expect(table.row(of: id) != nil)
     }
     table.advance(to: deadline + OutcomeTable.keep + Self.second)
     #expect(table.count == 0)
@@ -181,8 +199,8 @@ import Wire
       for one in [table.hash, loaded.hash] where seconds < 9 { #expect(one == first) }
       for number in 0..<10 as Range<UInt64> {
         let id = RequestID(5, 0, 0, number)
-        #expect(table.record(id) == loaded.record(id))
-        #expect((table.record(id)?.reply.count == 20) == (Int64(number) > seconds))
+        #expect(table.row(of: id) == loaded.row(of: id))
+        #expect((table.row(of: id) != nil) == (Int64(number) > seconds))
       }
       for account in 1001...1003 as ClosedRange<UInt64> {
         #expect(table.usage(of: AccountID(account)) == loaded.usage(of: AccountID(account)))
@@ -205,9 +223,8 @@ import Wire
             new: id, index: UInt64(index), stamp: Self.start, deadline: Self.start + 7,
             account: .operator, reply: $0)
         }
-        #expect(table.record(id)?.reply == bytes)
-        #expect(table.record(id)?.deadline == Self.start + 7)
-        #expect(table.record(RequestID(1, 2, UInt64(index), number + 1)) == nil)
+        #expect(table.row(of: id)?.index == UInt64(index))
+        #expect(table.row(of: RequestID(1, 2, UInt64(index), number + 1)) == nil)
       }
       table.seal()
     }
@@ -217,7 +234,51 @@ import Wire
     #expect(store.count == 3 + 9 + 9)
     let loaded = try OutcomeTable(loading: store, stamp: Self.start, accounts: Self.accounts)
     #expect(loaded.hash == table.hash && loaded.count == 27)
-    #expect(loaded.record(RequestID(1, 2, 2, 8)) == table.record(RequestID(1, 2, 2, 8)))
+    #expect(loaded.row(of: RequestID(1, 2, 2, 8)) == table.row(of: RequestID(1, 2, 2, 8)))
+  }
+
+  @Test func `a reply is read from its row, and is unknown if the row is missing or corrupt`()
+    throws
+  {
+    var table = OutcomeTable(seed: 5)
+    table.advance(to: Self.start)
+    let replies: [Reply] = [.done, .rejected(.orderUnknown), .rejected(.deadlinePassed)]
+    for (number, reply) in replies.enumerated() {
+      ReplyCodec.encode(reply, at: Self.start).withUnsafeBytes {
+        table.put(
+          new: RequestID(1, 1, 1, UInt64(number)), index: 9, stamp: Self.start,
+          deadline: Self.start, account: .operator, reply: $0)
+      }
+    }
+    table.seal()
+    let store = MemoryStore()
+    var rows = RowBatch()
+    table.collectRows(into: &rows)
+    store.write(rows)
+    let loaded = try OutcomeTable(
+      loading: store, stamp: Self.start, accounts: Self.accounts, seed: 6)
+    for (number, reply) in replies.enumerated() {
+      let id = RequestID(1, 1, 1, UInt64(number))
+      let row = loaded.row(of: id)
+      let read = OutcomeRead(ticket: 1, request: id, row: try #require(row))
+      var value = try #require(store.row(read.key))
+      #expect(read.answer(from: value).outcome == .reply(reply, index: 9, stamp: Self.start))
+      #expect(read.answer(from: nil).outcome == .unknown)
+      value[8] ^= 1
+      #expect(read.answer(from: value).outcome == .unknown)
+    }
+  }
+
+  @Test func `a fingerprint depends on the seed and on every bit of the request id`() {
+    let fingerprints = [1, 2 as UInt64].flatMap { seed in
+      (0...256).map { bit -> UInt64 in
+        let words = (0..<4).map { word -> UInt64 in bit / 64 == word ? 1 << (bit % 64) : 0 }
+        let id = RequestID(words[0], words[1], words[2], words[3])
+        return RequestHasher(seed: seed).fingerprint(id).hash
+      }
+    }
+    #expect(Set(fingerprints).count == 2 * 257)
+    #expect(MemoryLayout<OutcomeTable.Record>.stride == 32)
   }
 
   @Test func `loading a truncated or corrupt outcome row never traps`()

@@ -26,18 +26,24 @@ import Wire
     return seen
   }
 
+  static func removed(_ table: inout PendingTable, _ id: RequestID) -> [UInt64] {
+    var tickets: [UInt64] = []
+    table.remove(id) { tickets.append($0) }
+    return tickets
+  }
+
   @Test func `pending writes are dispatched once, in order, and again in order after a rewind`() {
     var table = PendingTable(limit: 100)
     for number in 1...6 as ClosedRange<UInt64> {
       #expect(
-        table.add(number, Self.request(number), of: .operator, since: 0, encode: { _ in [1] })
+        table.add(number, Self.request(number), of: .operator, since: 0, bytes: [1])
           == .new)
     }
     #expect(Self.dispatched(&table, 4) == [1, 2, 3, 4])
     #expect(Self.dispatched(&table) == [5, 6])
     #expect(Self.dispatched(&table) == [])
-    #expect(table.remove(RequestID(0, 0, 0, 1)) == [1])
-    #expect(table.remove(RequestID(0, 0, 0, 3)) == [3])
+    #expect(Self.removed(&table, RequestID(0, 0, 0, 1)) == [1])
+    #expect(Self.removed(&table, RequestID(0, 0, 0, 3)) == [3])
     #expect(table.oldestDispatchTime == 7)
     table.rewind()
     #expect(Self.dispatched(&table) == [2, 4, 5, 6])
@@ -45,22 +51,22 @@ import Wire
 
   @Test func `a repeated request shares one item, and all its tickets are answered`() {
     var table = PendingTable(limit: 3)
-    #expect(table.add(1, Self.request(9), of: .operator, since: 0, encode: { _ in [1] }) == .new)
+    #expect(table.add(1, Self.request(9), of: .operator, since: 0, bytes: [1]) == .new)
     #expect(
-      table.add(2, Self.request(9), of: .operator, since: 0, encode: { _ in [1] }) == .attached)
-    #expect(table.add(3, Self.request(8), of: .operator, since: 0, encode: { _ in [1] }) == .new)
-    #expect(table.add(4, Self.request(7), of: .operator, since: 0, encode: { _ in [1] }) == .full)
+      table.add(2, Self.request(9), of: .operator, since: 0, bytes: [1]) == .attached)
+    #expect(table.add(3, Self.request(8), of: .operator, since: 0, bytes: [1]) == .new)
+    #expect(table.add(4, Self.request(7), of: .operator, since: 0, bytes: [1]) == .full)
     #expect(table.count == 2)
-    #expect(table.remove(RequestID(0, 0, 0, 9)) == [1, 2])
-    #expect(table.remove(RequestID(0, 0, 0, 9)) == [])
+    #expect(Self.removed(&table, RequestID(0, 0, 0, 9)) == [1, 2])
+    #expect(Self.removed(&table, RequestID(0, 0, 0, 9)) == [])
     #expect(table.tickets == 1)
   }
 
   @Test func `pending writes expire strictly after their deadline, and age by their first ticket`()
   {
     var table = PendingTable(limit: 10)
-    _ = table.add(1, Self.request(1, deadline: 50), of: .operator, since: 5, encode: { _ in [] })
-    _ = table.add(2, Self.request(2, deadline: 60), of: .operator, since: 6, encode: { _ in [] })
+    _ = table.add(1, Self.request(1, deadline: 50), of: .operator, since: 5, bytes: [])
+    _ = table.add(2, Self.request(2, deadline: 60), of: .operator, since: 6, bytes: [])
     #expect(table.expired(at: 50) == [])
     #expect(table.expired(at: 51) == [RequestID(0, 0, 0, 1)])
     #expect(table.older(than: 6) == [RequestID(0, 0, 0, 1)])
@@ -76,12 +82,12 @@ import Wire
       switch random.below(10) {
       case 0..<5:
         next += 1
-        _ = table.add(next, Self.request(next), of: .operator, since: 0, encode: { _ in [] })
+        _ = table.add(next, Self.request(next), of: .operator, since: 0, bytes: [])
         list.append((next, false))
       case 5..<8:
         guard !list.isEmpty else { continue }
         let victim = list.remove(at: random.below(list.count)).id
-        #expect(table.remove(RequestID(0, 0, 0, victim)) == [victim])
+        #expect(Self.removed(&table, RequestID(0, 0, 0, victim)) == [victim])
       case 8:
         table.rewind()
         for i in list.indices { list[i].sent = false }

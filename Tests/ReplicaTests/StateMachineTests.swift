@@ -52,23 +52,39 @@ import Wire
     return (0..<outcomes.count).map { outcomes.outcome($0) }
   }
 
-  @Test func `a duplicate gets the first reply, with its index and timestamp`() throws {
+  /// Stores the changed rows and reads the outcome of `request` from them, as for a retry.
+  static func stored(_ request: Request, _ machine: inout StateMachine) throws -> Outcome {
+    let store = MemoryStore()
+    var rows = RowBatch()
+    machine.collectRows(into: &rows)
+    store.write(rows)
+    let row = machine.outcomeRow(of: request.header.requestID)
+    let read = OutcomeRead(ticket: 1, request: request.header.requestID, row: try #require(row))
+    return read.answer(from: store.row(read.key)).outcome
+  }
+
+  @Test func `a duplicate is skipped, and the first reply is kept with its index and timestamp`()
+    throws
+  {
     var machine = try Self.machine()
     let first = try Self.apply(&machine, Self.entry(2, stamp: Self.stamp + 5, [Self.request(1)]))
     let second = try Self.apply(
       &machine, Self.entry(3, stamp: Self.stamp + 9, [Self.request(1, asset: "OTHER")]))
-    #expect(second.map(\.reply) == first.map(\.reply))
-    #expect(second.map(\.index) == [2])
-    #expect(second.map(\.stamp) == [Self.stamp + 5])
+    #expect(second.isEmpty)
+    let stored = try Self.stored(Self.request(1), &machine)
+    #expect(stored == .reply(first[0].reply, index: 2, stamp: Self.stamp + 5))
     #expect(machine.duplicatesAnswered == 1)
   }
 
-  @Test func `a duplicate past its deadline gets the recorded reply, not a rejection`() throws {
+  @Test func `a duplicate past its deadline keeps the recorded reply, and is not rejected`() throws
+  {
     var machine = try Self.machine()
     let request = Self.request(1, deadline: Self.stamp + 100)
     let first = try Self.apply(&machine, Self.entry(2, stamp: Self.stamp + 100, [request]))
     let later = try Self.apply(&machine, Self.entry(3, stamp: Self.stamp + 9_000_000, [request]))
-    #expect(later.map(\.reply) == first.map(\.reply))
+    #expect(later.isEmpty)
+    let stored = try Self.stored(request, &machine)
+    #expect(stored == .reply(first[0].reply, index: 2, stamp: Self.stamp + 100))
     #expect(first.first?.reply != .rejected(.deadlinePassed))
   }
 
@@ -77,7 +93,7 @@ import Wire
     let request = Self.request(1, deadline: Self.stamp + 99)
     let outcomes = try Self.apply(&machine, Self.entry(2, stamp: Self.stamp + 100, [request]))
     #expect(outcomes.map(\.reply) == [.rejected(.deadlinePassed)])
-    #expect(machine.outcome(of: request.header.requestID) != nil)
+    #expect(machine.outcomeRow(of: request.header.requestID) != nil)
   }
 
   @Test func `a request a second ahead of the entry timestamp is rejected`() throws {

@@ -76,10 +76,3 @@ struct ThrottleModel {
     return admitted
   }
 }
-
-extension OutcomeTable.Usage {
-  fileprivate mutating func add(_ outcomes: Int, _ bytes: Int) {
-    count += outcomes
-    replyBytes += bytes
-  }
-}

@@ -29,6 +29,36 @@ import Wire
     #expect(admitted[90...].allSatisfy { steady.contains($0) }, "\(admitted)")
   }
 
+  @Test(arguments: [(7, 5_300), (8, 106_000)] as [(UInt32, Int)])
+  func `the default table sustains a rate that depends on the behaviour version`(
+    behaviour: UInt32, rate: Int
+  ) {
+    let settings = ReplicaSettings()
+    var throttle = WriteThrottle(settings, behaviour: Behaviour.first)
+    throttle.resize(to: settings.outcomeCapacity(at: behaviour))
+    let second = WriteThrottle.Usage(count: rate, replyBytes: rate * 150)
+    var table = WriteThrottle.Usage()
+    // The oldest second has just expired.
+    for _ in 1..<WriteThrottle.lifetime { table.add(second.count, second.replyBytes) }
+    let write = WriteThrottle.Write(account: AccountID(Self.quiet), kind: .order)
+    _ = throttle.admit(write, table: table, own: table, pending: 0, lacksSpace: false)
+    throttle.update(
+      0, table: table, recorded: table, nodes: 1, publisherDebt: 0, expiring: { _ in second })
+    #expect((rate...rate * 101 / 100).contains(throttle.admissionRate ?? 0))
+  }
+
+  @Test func `the default table does not pace 60,000 orders per second, single or in batches`() {
+    for (writes, bytes) in [(60_000, 150), (3_000, 6_000)] {
+      var throttle = WriteThrottle(ReplicaSettings())
+      let count = writes * WriteThrottle.lifetime
+      let table = WriteThrottle.Usage(count: count, replyBytes: count * bytes)
+      let write = WriteThrottle.Write(account: AccountID(Self.quiet), kind: .order)
+      let isAdmitted = throttle.admit(
+        write, table: table, own: table, pending: 2048, lacksSpace: false)
+      #expect(isAdmitted && throttle.admissionRate == nil)
+    }
+  }
+
   @Test func `pacing ends after the flood`() {
     var model = ThrottleModel(slots: Self.slots)
     for _ in 0..<20 { _ = model.flood(rate: 900) }
@@ -137,7 +167,6 @@ import Wire
   @Test func `a snapshot that resets the table's totals does not change the rate`() {
     var settings = ReplicaSettings()
     settings.duplicatesMax = 20_000_000
-    settings.duplicateBytesMax = settings.duplicatesMax * 350
     var throttle = WriteThrottle(settings)
     let empty = WriteThrottle.Usage()
     let old = WriteThrottle.Usage(count: 5_000_000_000, replyBytes: 1_000_000_000_000)

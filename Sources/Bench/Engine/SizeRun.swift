@@ -134,7 +134,7 @@ struct SizeRun: ~Copyable {
 
   private mutating func add(_ key: KeyID, _ command: Command) throws {
     number += 1
-    // About 6,000 commands per second, which retains roughly a node's default of 400,000 outcomes.
+    // About 6,000 commands per second, which retains roughly 400,000 outcomes.
     stamp += 165
     // The request ID is 32 pseudo-random bytes, like the SHA-256 of a real request.
     var random = Xorshift64(seed: number &* 0x9E37_79B9_7F4A_7C15)

@@ -3,6 +3,7 @@
 // Secrets are never settings themselves: only the names of their files appear.
 
 import Gateway
+import Replica
 
 extension NodeSettings {
   /// One line per setting in the syntax of the configuration file, with the source of the value as a comment.
@@ -32,7 +33,7 @@ extension NodeSettings {
     case .connections: String(limits.connectionsPerAddress)
     case .streamConnections: String(limits.streamConnectionsPerAddress)
     case .streamMessages: String(limits.streamMessagesPerSecond)
-    case .outcomes: String(outcomesMax)
+    case .outcomes: String(ReplicaSettings.standardDuplicatesMax)
     case .addedSyncDelay: String(addedSyncMicroseconds)
     case .priority: String(priority)
     case .lowSpace: String(lowSpaceMiB)

@@ -36,7 +36,7 @@ struct NodeSettings {
   var genesisFile: String?
   /// The maximum number of outcomes kept for duplicate detection, each until 60 s after its
   /// deadline. Must be equal on all nodes.
-  var outcomesMax: Int
+  var outcomesMax: Int?
   /// A delay after each log sync, to simulate a slower disk in benchmarks.
   var addedSyncMicroseconds: Int
   /// The leader election priority. The healthy node with the highest priority becomes leader.
@@ -94,7 +94,7 @@ struct NodeSettings {
     genesisFile = sources[.genesis]?.text
     logs = try LogSettings(sources)
     limits = try LimitSettings(sources)
-    outcomesMax = try sources.number(.outcomes, 10_000...20_000_000) ?? 400_000
+    outcomesMax = try sources.number(.outcomes, 10_000...20_000_000)
     addedSyncMicroseconds = try sources.number(.addedSyncDelay, 0...10_000_000) ?? 0
     priority = UInt8(try sources.number(.priority, 0...255) ?? 100)
     zone = try Self.zone(sources)

@@ -2,7 +2,7 @@
 //
 //   event loops -> core        submissions, reads, peer messages, handshakes
 //   core        -> disk        log writes, compaction    disk -> core       persisted
-//   core        -> publisher   batches, queries          publisher -> core  stored
+//   core        -> publisher   batches, queries          publisher -> core  stored, replies to retries
 //   core        -> helper      log fetches               helper -> core     fetched, flushed
 //                                                        watch -> core      space
 //   core        -> boots       peers' boots              boots -> core      older
@@ -67,6 +67,8 @@ enum CoreEvent: Sendable {
   case persisted(UInt64)
   case fetched(LogFetched)
   case stored(UInt64)
+  /// The result of an `OutcomeRead`.
+  case outcomeRead(Answer)
   case flushed(UInt64)
   /// The log now starts after this entry.
   case compacted(EntryID)

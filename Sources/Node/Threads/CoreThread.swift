@@ -7,6 +7,7 @@
 
 import Gateway
 import Logging
+import Market
 import Raft
 import Replica
 import Support
@@ -30,6 +31,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private var queries: [UInt64: Query] = [:]
   private var submissions: [Submission] = []
   private var deliveries: [[Delivery]]
+  private var shed = ShedWrites()
   /// Each peer's current inbound connection.
   private var inbound: [NodeID: UInt64] = [:]
   /// The last handshake of each node, even if rejected. Operators can add these nodes as members.
@@ -112,7 +114,10 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       stages?.record(
         last: coordinator.lastID.index.value, durable: coordinator.durableIndex,
         committed: coordinator.commitIndex)
-      dispatch()
+      for ticket in shed.take(at: stopping ? .max : now.monotonic) {
+        deliver(.outcome(ticket, .overloaded))
+      }
+      dispatch(now)
       if ticked || changed {
         resetCatchUpIfUnsound()
         showStatus(now)
@@ -166,6 +171,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     case .persisted(let sequence): coordinator.logPersisted(sequence, now, &effects)
     case .fetched(let fetched): coordinator.logFetched(fetched, now, &effects)
     case .stored(let index): coordinator.stored(upTo: index)
+    case .outcomeRead(let answer): coordinator.outcomeRead(answer, &effects)
     case .flushed(let index): coordinator.flushed(upTo: index, &effects)
     case .space(let isLow): note(spaceIsLow: isLow)
     case .older(let age):
@@ -218,7 +224,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
 
   // MARK: Effects
 
-  private func dispatch() {
+  private func dispatch(_ now: Moment) {
     // An admin request can complete in an iteration that has no other effects.
     guard !effects.isEmpty || deliveries.contains(where: { !$0.isEmpty }) else { return }
     if !effects.writes.isEmpty { queues.disk.post(contentsOf: effects.writes.map { .write($0) }) }
@@ -233,15 +239,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       queues.snapshots.post(.effect(effect, inUse: coordinator.snapshotsInUse))
     }
     for answer in effects.memberResponses { conclude(answer.ticket, answer.outcome) }
-    for answer in effects.answers {
-      if let stages = stages?.end(answer) { deliver(.stages(answer.ticket, stages)) }
-      if case .overloaded = answer.outcome, coordinator.lacksSpace {
-        shared.metrics.outcomes.overloaded.add()
-        deliver(.response(answer.ticket, ServiceReply.lowSpace))
-      } else {
-        deliver(.outcome(answer.ticket, outcome(answer.outcome)))
-      }
-    }
+    for answer in effects.answers { deliver(answer, now) }
     for ticket in effects.readsFailed {
       if ticket == CatchUp.ticket {
         catchUp = .isBehind
@@ -257,6 +255,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       contentsOf: effects.readsReady.compactMap { ready in
         queries.removeValue(forKey: ready.ticket).map { .query($0) }
       })
+    queues.publisher.post(contentsOf: effects.outcomeReads.map { .query(query(for: $0, now)) })
     if effects.readsReady.contains(where: { $0.ticket == CatchUp.ticket }) { finishCatchUp() }
     for fetch in effects.fetches where !queues.helper.offer(.fetch(fetch)) {
       shared.log.warning(
@@ -272,6 +271,33 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
 
   func deliver(_ delivery: Delivery) {
     deliveries[LoopState.index(of: delivery.ticket)].append(delivery)
+  }
+
+  private func deliver(_ answer: Answer, _ now: Moment) {
+    var delivery = Delivery.outcome(answer.ticket, outcome(answer.outcome))
+    let timings = stages?.end(answer)
+    if case .overloaded = answer.outcome {
+      if coordinator.lacksSpace {
+        delivery = .response(answer.ticket, ServiceReply.lowSpace)
+      } else if coordinator.isPacing, shed.hold(answer.ticket, at: now.monotonic) {
+        return
+      }
+    }
+    if let timings { deliver(.stages(answer.ticket, timings)) }
+    deliver(delivery)
+  }
+
+  /// Returns the query that reads the first reply to a retry.
+  ///
+  /// The query has no client ticket, because the publisher's own rejections would tell the client
+  /// that its write was not executed. If the query is dropped, the retry times out as unknown.
+  private func query(for read: OutcomeRead, _ now: Moment) -> Query {
+    Query(
+      ticket: 0,
+      answer: .response { [queues] model in
+        queues.core.post(.outcomeRead(read.answer(from: try? model.rows.row(read.key))))
+        return Response(body: [])
+      }, isLinearizable: false, until: now.monotonic + LoopState.requestTimeout)
   }
 
   private func outcome(_ outcome: Outcome) -> WriteOutcome {

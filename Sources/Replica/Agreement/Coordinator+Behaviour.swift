@@ -20,7 +20,7 @@ extension Coordinator {
   /// rejects those that `BehaviourGate` forbids.
   mutating func rejectRaises(_ effects: inout Effects) {
     for raise in gate.waiting({ pending.contains($0) })
-    where !queue.isInFlight(raise.request) && machine.outcome(of: raise.request) == nil {
+    where !queue.isInFlight(raise.request) && machine.outcomeRow(of: raise.request) == nil {
       if let reason = rejectionReason(toVersion: raise.version) {
         answer(raise.request, .refused(reason), &effects)
       } else {

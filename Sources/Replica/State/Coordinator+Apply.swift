@@ -83,8 +83,13 @@ extension Coordinator {
 
   /// Sends `outcome` to every client that is waiting for the request.
   mutating func answer(_ id: RequestID, _ outcome: Outcome, _ effects: inout Effects) {
-    for ticket in pending.remove(id) {
-      effects.answers.append(Answer(ticket: ticket, outcome: outcome))
+    pending.remove(id) { effects.answers.append(Answer(ticket: $0, outcome: outcome)) }
+  }
+
+  /// Answers the retries that arrived before `moment` as unknown.
+  private mutating func abandonRetries(before moment: Int64, _ effects: inout Effects) {
+    for ticket in pending.retries.takeOlder(than: moment) {
+      effects.answers.append(Answer(ticket: ticket, outcome: .unknown))
     }
   }
 
@@ -92,6 +97,7 @@ extension Coordinator {
   /// trusted, so clients must ask another node.
   mutating func abandon(_ effects: inout Effects) {
     for id in pending.older(than: .max) { answer(id, .unknown, &effects) }
+    abandonRetries(before: .max, &effects)
     effects.readsFailed.append(contentsOf: reads.takeOlder(than: .max))
   }
 
@@ -106,6 +112,7 @@ extension Coordinator {
     for id in pending.older(than: now.monotonic - settings.requestTimeout) {
       answer(id, .unknown, &effects)
     }
+    abandonRetries(before: now.monotonic - settings.requestTimeout, &effects)
     reads.giveUp(now.monotonic)
     for ticket in reads.takeOlder(than: now.monotonic - settings.requestTimeout) {
       effects.readsFailed.append(ticket)

@@ -10,17 +10,17 @@ extension Coordinator {
   /// Loads the stored state, or returns an empty one if the store is known to be unusable.
   static func machine(
     _ restored: RestoredReplica, _ rows: any RowReader, _ settings: ReplicaSettings,
-    _ accounts: AccountRegister
+    _ accounts: AccountRegister, seed: UInt64
   ) throws -> StateMachine {
     guard restored.storeCorruption == nil else {
       return StateMachine(
         hashInterval: settings.hashInterval, newestBehaviour: settings.newestBehaviour,
-        accounts: accounts)
+        accounts: accounts, seed: seed)
     }
     do {
       return try StateMachine(
         loading: rows, hashInterval: settings.hashInterval,
-        newestBehaviour: settings.newestBehaviour, accounts: accounts)
+        newestBehaviour: settings.newestBehaviour, accounts: accounts, seed: seed)
     } catch let error as BinaryTooOld {
       throw error
     } catch {

@@ -2,8 +2,8 @@
 // applied marker.
 //
 // Invariants:
-//   * The state is a pure function of the log. It uses no clock, no randomness and no iteration
-//     over hashed collections.
+//   * The state is a pure function of the log. It uses no clock and no iteration over hashed
+//     collections. The seed only keys the hash function of the outcome table.
 //   * An entry is applied atomically. An undecodable entry fails before any change is made. So does
 //     an entry with an unsupported behaviour version, because newer binaries in the cluster would
 //     apply it.
@@ -37,7 +37,7 @@ public struct StateMachine: ~Copyable {
 
   private(set) var exchange: Exchange
   private var duplicates: OutcomeTable
-  /// The decoded requests of the entry being applied.
+  /// The decoded requests of the entry being applied. Between entries, `decode` uses it.
   private var requests = RequestBatch()
   /// The tally of the voters' hash reports.
   public private(set) var agreement = HashAgreement()
@@ -68,13 +68,14 @@ public struct StateMachine: ~Copyable {
   /// Creates an empty state. It stores accounts and keys in `accounts`, which must be empty.
   public init(
     hashInterval: UInt64 = StateMachine.standardHashInterval,
-    newestBehaviour: UInt32 = Behaviour.newest, accounts: AccountRegister = AccountRegister()
+    newestBehaviour: UInt32 = Behaviour.newest, accounts: AccountRegister = AccountRegister(),
+    seed: UInt64 = 0
   ) {
     precondition(hashInterval > 0, "hashInterval must be positive")
     self.hashInterval = hashInterval
     exchange = Exchange(accounts: accounts)
     exchange.newestBehaviour = newestBehaviour
-    duplicates = OutcomeTable()
+    duplicates = OutcomeTable(seed: seed)
     marker = .initial
   }
 
@@ -86,7 +87,8 @@ public struct StateMachine: ~Copyable {
   ///   hash.
   public init(
     loading rows: any RowReader, hashInterval: UInt64 = StateMachine.standardHashInterval,
-    newestBehaviour: UInt32 = Behaviour.newest, accounts: AccountRegister = AccountRegister()
+    newestBehaviour: UInt32 = Behaviour.newest, accounts: AccountRegister = AccountRegister(),
+    seed: UInt64 = 0
   ) throws {
     precondition(hashInterval > 0, "hashInterval must be positive")
     let marker = try AppliedMarker.load(rows) ?? .initial
@@ -97,7 +99,7 @@ public struct StateMachine: ~Copyable {
     var exchange = try Exchange(loading: rows, accounts: accounts)
     exchange.newestBehaviour = newestBehaviour
     let duplicates = try OutcomeTable(
-      loading: rows, stamp: marker.stamp, accounts: exchange.nextAccount)
+      loading: rows, stamp: marker.stamp, accounts: exchange.nextAccount, seed: seed)
     let (agreement, agreementHash, record) = try Self.agreement(rows)
     let hash = exchange.stateHash &+ duplicates.hash &+ agreementHash &+ marker.logicalHash
     try marker.require(hash)
@@ -232,13 +234,11 @@ public struct StateMachine: ~Copyable {
   ) {
     let header = requests.header(position)
     let id = header.requestID
-    let known = duplicates.find(id)
-    if known >= 0, !injector.has(.ignoreDuplicates),
+    let isKnown = duplicates.holds(id)
+    if isKnown, !injector.has(.ignoreDuplicates),
       stamp <= header.deadline || !injector.has(.deadlineBeforeDuplicates)
     {
       duplicatesAnswered += 1
-      let record = duplicates.record(at: known)
-      outcomes.append(id, index: record.index, stamp: record.stamp, reply: record.reply)
       return
     }
     let start = outcomes.bytes.count
@@ -257,7 +257,7 @@ public struct StateMachine: ~Copyable {
       }
     }
     outcomes.end(id, index: index, stamp: stamp, from: start)
-    if known >= 0 { return }
+    if isKnown { return }
     let account = account(of: header.key)
     outcomes.withReply(from: start) { reply in
       duplicates.put(
@@ -303,14 +303,20 @@ public struct StateMachine: ~Copyable {
     marker.clusterID = mark.clusterID
   }
 
-  /// Returns the recorded outcome of a request, if it is still retained.
-  func outcome(of id: RequestID) -> AppliedOutcome? {
-    guard injector.bug != .ignoreDuplicates, let record = duplicates.record(id) else {
-      return nil
+  /// Returns the row that holds a request's outcome, if it is still retained.
+  func outcomeRow(of id: RequestID) -> OutcomeTable.Row? {
+    injector.bug == .ignoreDuplicates ? nil : duplicates.row(of: id)
+  }
+
+  /// Decodes a request as `apply` would. Returns `nil` unless the bytes are exactly one valid
+  /// request.
+  mutating func decode(_ bytes: [UInt8]) -> Request? {
+    requests.removeAll()
+    let isValid = bytes.withUnsafeBytes { all in
+      var reader = RawReader(all)
+      return (try? requests.decode(&reader)) != nil && reader.left == 0
     }
-    return AppliedOutcome(
-      request: id, reply: AppliedOutcomes.decode(record.reply, at: record.stamp),
-      index: record.index, stamp: record.stamp)
+    return isValid ? requests[0] : nil
   }
 
   /// Returns whether the outcome of a request with this deadline would still be retained.
@@ -348,12 +354,13 @@ public struct StateMachine: ~Copyable {
   mutating func corrupt(lasting: Bool) {
     let id = RequestID(UInt64.max, UInt64.max, UInt64.max, marker.applied.index.value)
     guard !duplicates.holds(id) else { return }
-    duplicates.put(
-      id,
-      OutcomeTable.Record(
-        index: marker.applied.index.value, stamp: marker.stamp,
-        deadline: marker.stamp + (lasting ? Self.corruptionLength : 0), account: .operator,
-        reply: ReplyCodec.encode(.done, at: marker.stamp)))
+    let (index, stamp) = (marker.applied.index.value, marker.stamp)
+    ReplyCodec.encode(.done, at: stamp).withUnsafeBytes { reply in
+      duplicates.put(
+        new: id, index: index, stamp: stamp,
+        deadline: stamp + (lasting ? Self.corruptionLength : 0), account: .operator, reply: reply)
+    }
+    duplicates.seal()
   }
 
   /// Returns the account that owns `key`. An unknown key maps to the operator, who is not paced.

@@ -12,12 +12,13 @@ import Wire
 struct AppliedOutcome {
   var request: RequestID
   var reply: Reply
-  /// The index of the entry that first executed the request.
+  /// The index of the entry that executed the request.
   var index: UInt64
   var stamp: Int64
 }
 
-/// The outcomes of an applied batch.
+/// The outcomes of an applied batch. Duplicates have none, because a node answers its waiting clients
+/// when it applies the first copy.
 package struct AppliedOutcomes {
   private struct Item {
     var request: RequestID
@@ -58,13 +59,6 @@ package struct AppliedOutcomes {
       Item(request: request, index: index, stamp: stamp, start: start, end: bytes.count))
   }
 
-  /// Appends an outcome whose reply is already encoded.
-  mutating func append(_ request: RequestID, index: UInt64, stamp: Int64, reply: [UInt8]) {
-    let start = bytes.count
-    bytes.pack(atMost: reply.count) { packer in reply.withUnsafeBytes { packer.raw($0) } }
-    end(request, index: index, stamp: stamp, from: start)
-  }
-
   /// Decodes the most recent reply, which begins at `start`. `stamp` is its entry's timestamp.
   func reply(from start: Int, at stamp: Int64) -> Reply {
     Self.decode(bytes[start..<bytes.count], at: stamp)
@@ -77,7 +71,7 @@ package struct AppliedOutcomes {
   }
 
   /// Decodes a recorded reply. `stamp` is its entry's timestamp.
-  static func decode(_ bytes: [UInt8], at stamp: Int64) -> Reply {
+  private static func decode(_ bytes: [UInt8], at stamp: Int64) -> Reply {
     do throws(WireError) {
       return try ReplyCodec.decode(bytes, at: stamp)
     } catch {

@@ -42,17 +42,20 @@ extension Coordinator {
   private mutating func admit(_ submission: Submission, _ now: Moment) -> Outcome? {
     let request = submission.request
     let id = request.header.requestID
-    if let known = machine.outcome(of: id) {
+    let account = machine.account(of: request.header.key)
+    if let row = machine.outcomeRow(of: id) {
       // An unusable state may have recorded the wrong outcome.
       guard !needsState else { return .unknown }
       if machine.marker.stamp > request.header.deadline, injector.has(.deadlineBeforeDuplicates) {
         return .expired(index: machine.marker.applied.index.value)
       }
-      return .reply(known.reply, index: known.index, stamp: known.stamp)
+      let read = OutcomeRead(ticket: submission.ticket, request: id, row: row)
+      return pending.retries.add(read, of: account, since: now.monotonic) ? nil : .unknown
     }
+    let isPending = pending.contains(id)
     // If the deadline is older than the outcome retention, an earlier copy may have been executed.
     // Reporting the request as expired would wrongly imply that it was not.
-    guard pending.contains(id) || machine.remembers(deadline: request.header.deadline) else {
+    guard isPending || machine.remembers(deadline: request.header.deadline) else {
       return .unknown
     }
     guard request.command.behaviour <= machine.behaviourVersion else {
@@ -62,15 +65,13 @@ extension Coordinator {
     }
     // A duplicate of an in-flight request joins it. It must never be rejected as overloaded, which
     // would promise that it was not executed.
-    let isRepetition = pending.contains(id) || queue.isInFlight(id)
+    let isRepetition = isPending || queue.isInFlight(id)
     let refusal = isRepetition ? Outcome.unknown : .overloaded
     // An undecodable command would permanently halt `apply` on every node. This check catches
     // anything that the gateway's field limits miss. The leader checks forwarded writes too
     // (`take`).
-    guard pending.contains(id) || (acceptsWrites && CommandCodec.roundTrips(request)) else {
-      return refusal
-    }
-    let account = machine.account(of: request.header.key)
+    let bytes = request.encoded
+    guard isPending || (acceptsWrites && machine.decode(bytes) == request) else { return refusal }
     let write = WriteThrottle.Write(
       account: account, kind: .init(request.command, from: account), weight: request.command.weight)
     guard hasCapacity(for: write, isRepetition: isRepetition) else {
@@ -78,14 +79,22 @@ extension Coordinator {
       return refusal
     }
     let added = pending.add(
-      submission.ticket, request, of: account, since: now.monotonic,
-      encode: { $0.encoded })
+      submission.ticket, request, of: account, since: now.monotonic, bytes: bytes)
     if added == .new, case .setBehaviour(let set) = request.command {
       let raise = BehaviourGate.Raise(request: id, version: set.version)
       gate.add(own: raise) { pending.contains($0) }
     }
     return added == .full ? refusal : nil
   }
+
+  /// Completes a retry with the result of its `OutcomeRead`, unless it has timed out.
+  public mutating func outcomeRead(_ answer: Answer, _ effects: inout Effects) {
+    guard pending.retries.remove(answer.ticket) else { return }
+    effects.answers.append(needsState ? Answer(ticket: answer.ticket, outcome: .unknown) : answer)
+  }
+
+  /// Whether the throttle limits the rate of this node's writes.
+  public var isPacing: Bool { throttle.admissionRate != nil }
 
   private var acceptsWrites: Bool {
     !health.rejectsWrites && mayServe && machine.agreement.divided == nil
@@ -110,6 +119,7 @@ extension Coordinator {
 
   mutating func updateThrottle(_ now: Moment) {
     guard throttle.isDue(now.monotonic) else { return }
+    throttle.resize(to: settings.outcomeCapacity(at: machine.behaviourVersion))
     throttle.update(
       now.monotonic, table: machine.duplicatesUsage, recorded: machine.duplicatesRecorded,
       nodes: consensus.configuration?.members.count ?? 1, publisherDebt: applied.debt,
@@ -138,7 +148,14 @@ extension Coordinator {
     flushReports(now, &effects)
     answerMemberChanges(&effects)
     flushReads(now, &effects)
+    releaseRetries(&effects)
     reportCompaction(&effects)
+  }
+
+  private mutating func releaseRetries(_ effects: inout Effects) {
+    let index = machine.marker.applied.index.value
+    let isEarly = applied.handedOut < index && injector.has(.readsOutcomeEarly)
+    pending.retries.release(upTo: isEarly ? index : applied.handedOut, into: &effects.outcomeReads)
   }
 
   /// Whether this node may propose: it is the leader and has applied an entry of its own term, and
@@ -286,17 +303,17 @@ extension Coordinator {
   /// Whether the outcome table is far beyond its limits. Followers stop admitting writes at the
   /// limits, so this happens only if one of them is configured with much higher ones.
   private var isTableOverrun: Bool {
-    machine.duplicatesCount + queue.inFlightCount >= settings.duplicatesMax + settings.queueMax
-      || machine.duplicateBytes / 2 >= settings.duplicateBytesMax
+    machine.duplicatesCount + queue.inFlightCount >= throttle.slotsMax + settings.queueMax
+      || machine.duplicateBytes / 2 >= throttle.bytesMax
   }
 
   private mutating func enqueue(
     _ requests: [[UInt8]], from peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
     for bytes in requests {
-      guard let request = Request(encoded: bytes) else { continue }
+      guard let request = machine.decode(bytes) else { continue }
       let id = request.header.requestID
-      if machine.outcome(of: id) != nil { continue }
+      if machine.outcomeRow(of: id) != nil { continue }
       var isDecidable = true
       if case .setBehaviour(let set) = request.command, !queue.isInFlight(id) {
         isDecidable = mayPropose

@@ -15,7 +15,7 @@ enum OutcomeRows {
   static let prefix = RowKey.start(0x02).bytes
   static let keyBytes = 15
   /// The size limit of a row. An outcome that would exceed it starts a new row.
-  static let rowBytesMax = OutcomeCells.cellMax
+  static let rowBytesMax = 4096
   static let headBytes = 9
   /// The maximum size of an outcome, excluding its reply.
   static let outcomeBytes = 32 + 2 + 3 * 8
@@ -55,12 +55,6 @@ enum OutcomeRows {
     return headBytes
   }
 
-  /// Reads the row header and returns the entry timestamp.
-  static func stamp(_ reader: inout RawReader) throws(WireError) -> Int64 {
-    guard try reader.u8() == version else { throw .invalid("outcome row version") }
-    return try reader.i64()
-  }
-
   /// Writes an outcome and returns its size. `stamp` is the entry timestamp.
   @inline(__always)
   static func store(
@@ -83,13 +77,23 @@ enum OutcomeRows {
     return numbers.end + reply.count
   }
 
-  /// Reads the request id of the outcome at the start of `bytes`.
-  @inline(__always)
-  static func id(_ bytes: UnsafeRawBufferPointer) -> RequestID {
-    guard let start = bytes.baseAddress, bytes.count >= 32 else {
-      preconditionFailure("outcome is too short to hold an id")
+  /// Calls `body` with each outcome in a row's value, and the entry timestamp.
+  static func forEach(
+    in value: [UInt8], _ body: (Outcome, Int64) throws(WireError) -> Void
+  ) throws(WireError) {
+    let fault: WireError? = value.withUnsafeBytes { bytes in
+      var reader = RawReader(bytes)
+      do throws(WireError) {
+        guard try reader.u8() == version else { throw .invalid("outcome row version") }
+        let stamp = try reader.i64()
+        guard EntryPayload.stamps.contains(stamp) else { throw .invalid("outcome row timestamp") }
+        while reader.left > 0 { try body(try outcome(&reader, stamp), stamp) }
+        return nil
+      } catch {
+        return error
+      }
     }
-    return id(UnsafeRawPointer(start))
+    if let fault { throw fault }
   }
 
   @inline(__always)
@@ -100,7 +104,7 @@ enum OutcomeRows {
   }
 
   /// Reads an outcome. `stamp` is the entry timestamp.
-  static func outcome(
+  private static func outcome(
     _ reader: inout RawReader, _ stamp: Int64
   ) throws(WireError) -> Outcome {
     let id = id(try reader.take(32))

@@ -1,6 +1,10 @@
 // OutcomeTable: records the outcome of every recent request, so that a retry gets the original
 // reply instead of executing again. This request deduplication gives writes their idempotency.
 //
+// The replies are only in the stored rows. Memory holds each request's fingerprint and row, so its
+// size does not depend on the size of the replies. One index covers all deadlines, because a retry
+// from a browser session has a later deadline than the original.
+//
 // Invariants:
 //   * The contents depend only on the log. An outcome is retained until the log's time passes its
 //     deadline plus `keep`. It is never evicted early; nodes shed new writes before the table
@@ -9,15 +13,15 @@
 //     last outcome expires. Expired outcomes in a live row are recognised by their deadlines.
 //   * `hash` is the sum of all row hashes, including rows that are not stored yet.
 //   * An entry's outcomes are sealed before any other operation.
-//   * Each record is in exactly one bucket of `wheel`, the one for its expiry second.
+//   * Each record is in `index` once, and in the element of `seconds` for its expiry.
 //   * `usage` holds the totals of each account's records.
-// Not here: the memory layout (OutcomeMemory), the row format (OutcomeRows), when to look up a
-// request (StateMachine), and the limits on new writes (WriteThrottle).
+// Not here: the row format (OutcomeRows), when to look up a request (StateMachine), reading a reply
+// (RetryTable), and the limits on new writes (WriteThrottle).
 
 import Schema
 import Wire
 
-/// Maps request ids to outcomes. Part of the replicated state.
+/// Maps request ids to the rows that hold their outcomes. Part of the replicated state.
 struct OutcomeTable: ~Copyable {
   /// The retention of an outcome past its deadline, in microseconds.
   static let keep: Int64 = 60_000_000
@@ -25,24 +29,35 @@ struct OutcomeTable: ~Copyable {
   /// timestamp. Explicit deadlines are never capped, however distant: otherwise a request rejected
   /// as too early could execute later.
   static let horizon: Int64 = 600_000_000
-  /// The number of one-second buckets in the timing wheel. A record that expires later is revisited
-  /// once per revolution.
-  private static let wheelSize = 1024
+  /// The number of records by which prefetching runs ahead of removal.
+  private static let prefetchDistance = 16
 
-  /// A recorded outcome.
-  struct Record: Equatable {
-    var index: UInt64
-    var stamp: Int64
-    var deadline: Int64
-    /// The account that made the request.
-    var account: AccountID
-    /// The reply, encoded by `ReplyCodec`.
-    var reply: [UInt8]
+  /// The 32 bytes of an outcome that stay in memory.
+  struct Record: BitwiseCopyable {
+    var fingerprint: RequestFingerprint
+    /// The slot in `rows`.
+    var row: Int32
+    var replyBytes: UInt32
+    /// The account's position in `usage`.
+    var account: UInt32
+    /// The next record that expires in the same second, or -1.
+    var next: Int32 = -1
   }
 
-  struct Bucket: BitwiseCopyable {
+  /// The name and hash of a stored row.
+  struct Row: Equatable, Sendable {
+    var hash: UInt128
+    /// The index of the entry that executed the row's requests.
+    var index: UInt64
+    var part: UInt32
+    /// The number of its outcomes that are still retained.
+    var live: UInt32 = 0
+  }
+
+  /// The records that expire in one second, as a list linked by `Record.next`.
+  struct Second {
+    var expiry: Int64
     var first: Int32 = -1
-    var last: Int32 = -1
     var usage = Usage()
   }
 
@@ -52,17 +67,25 @@ struct OutcomeTable: ~Copyable {
     var replyBytes = 0
   }
 
-  private var memory = OutcomeMemory()
-  /// The timing wheel. Each bucket is a list linked by `StoredOutcome.next`, with -1 for empty.
-  private var wheel: List<Bucket>
+  private let hasher: RequestHasher
+  private var records = Slab<Record>()
+  private var index = SlotMap()
+  private var rows = Slab<Row>()
+  /// The seconds in which records expire, in ascending order.
+  private var seconds: [Second] = []
+  /// The position in `seconds` that was used last. The next record usually needs the same one.
+  private var lastSecond = 0
   /// The last second whose expired records have been removed.
   private var swept: Int64 = Int64.min
+  /// The slot of the row that is being filled, or -1, and its value so far.
+  private var open: Int32 = -1
+  private var openBytes = PackedBytes()
   private var dirty = RowBatch()
   /// The index and timestamp of the entry recorded last, and the number of rows that it has.
   private var lastIndex: UInt64 = 0
   private var lastStamp = Int64.min
   private var nextPart: UInt32 = 0
-  /// The usage of each account, indexed by `usageIndex(of:)`.
+  /// The usage of each account, indexed by `AccountID.position`.
   private var usage = List<Usage>()
   /// The total size of all recorded replies.
   private(set) var replyBytes = 0
@@ -71,15 +94,14 @@ struct OutcomeTable: ~Copyable {
   /// The sum of the row hashes.
   private(set) var hash: UInt128 = 0
 
-  init() {
-    wheel = List(repeating: Bucket(), count: Self.wheelSize)
-  }
+  /// Creates an empty table. `seed` is the key of the fingerprints, which clients must not know.
+  init(seed: UInt64 = 0) { hasher = RequestHasher(seed: seed) }
 
   /// Rebuilds the table from its rows. `stamp` is the applied marker's timestamp, and all account
   /// ids must be below `accounts`. Each row is validated, because the state hash can be checked
   /// only after all rows are read.
-  init(loading rows: any RowReader, stamp: Int64, accounts: AccountID) throws {
-    self.init()
+  init(loading rows: any RowReader, stamp: Int64, accounts: AccountID, seed: UInt64 = 0) throws {
+    self.init(seed: seed)
     swept = Self.second(stamp)
     var fault: WireError?
     try rows.scan(prefix: OutcomeRows.prefix) { key, value in
@@ -99,83 +121,43 @@ struct OutcomeTable: ~Copyable {
   ) throws(WireError) {
     let (index, part) = try OutcomeRows.name(key: key)
     guard part < UInt32.max else { throw .invalid("outcome row") }
-    let rowHash = RowHash.of(key: key, value: value)
-    let result: Result<Void, WireError> = value.withUnsafeBytes { bytes in
-      do throws(WireError) {
-        try load(index, part, bytes, rowHash, accounts)
-        return .success(())
-      } catch {
-        return .failure(error)
-      }
+    let row = rows.allocate(Row(hash: RowHash.of(key: key, value: value), index: index, part: part))
+    try OutcomeRows.forEach(in: value) { outcome, stamp throws(WireError) in
+      let expiry = Self.expiry(stamp: stamp, deadline: outcome.deadline)
+      guard expiry > swept else { return }
+      guard outcome.account < accounts else { throw .invalid("account") }
+      add(outcome.id, row, expiry, outcome.account, outcome.reply.count)
     }
-    try result.get()
-    hash &+= rowHash
+    guard rows[row].live > 0 else { throw .invalid("outcome row with only expired outcomes") }
+    hash &+= rows[row].hash
     lastIndex = index
     nextPart = part + 1
   }
 
-  private mutating func load(
-    _ index: UInt64, _ part: UInt32, _ bytes: UnsafeRawBufferPointer, _ rowHash: UInt128,
-    _ accounts: AccountID
-  ) throws(WireError) {
-    guard bytes.count <= Int(UInt32.max) else { throw .invalid("outcome row") }
-    let group = memory.load(index: index, part: part, bytes: bytes, hash: Self.words(rowHash))
-    var reader = RawReader(bytes)
-    let stamp = try OutcomeRows.stamp(&reader)
-    guard EntryPayload.stamps.contains(stamp) else { throw .invalid("outcome row timestamp") }
-    let before = memory.count
-    while reader.left > 0 {
-      let offset = reader.offset
-      let outcome = try OutcomeRows.outcome(&reader, stamp)
-      let expiry = Self.expiry(stamp: stamp, deadline: outcome.deadline)
-      if expiry <= swept { continue }
-      guard outcome.account < accounts else { throw .invalid("account") }
-      let slot = memory.load(
-        StoredOutcome(
-          tag: OutcomeMemory.tag(outcome.id), group: group, offset: UInt32(offset),
-          replyCount: UInt32(outcome.reply.count), expiry: UInt32(clamping: expiry),
-          account: Self.usageIndex(of: outcome.account)))
-      count(slot, expiry)
-    }
-    guard memory.count > before else { throw .invalid("outcome row with only expired outcomes") }
-  }
+  // MARK: Lookup
 
-  var count: Int { memory.count }
-
-  /// Returns the recorded outcome of `id`, if any.
-  func record(_ id: RequestID) -> Record? {
-    let slot = memory.find(id)
-    return slot < 0 ? nil : record(at: slot)
-  }
-
-  /// Returns the slot of the outcome of `id`, or -1 if there is none.
-  @inline(__always)
-  func find(_ id: RequestID) -> Int32 { memory.find(id) }
-
-  /// Prefetches the index entry of `id`.
-  @inline(__always)
-  func fetch(_ id: RequestID) { memory.fetch(id) }
-
-  /// Decodes the outcome in a slot returned by `find`.
-  func record(at slot: Int32) -> Record {
-    let group = memory.group(of: slot)
-    do throws(WireError) {
-      var head = RawReader(
-        UnsafeRawBufferPointer(start: group.bytes, count: OutcomeRows.headBytes))
-      let stamp = try OutcomeRows.stamp(&head)
-      var reader = RawReader(memory.bytes(slot))
-      let outcome = try OutcomeRows.outcome(&reader, stamp)
-      return Record(
-        index: group.index, stamp: stamp, deadline: outcome.deadline, account: outcome.account,
-        reply: Array(outcome.reply))
-    } catch {
-      preconditionFailure("a recorded outcome cannot be read: \(error)")
-    }
-  }
+  var count: Int { index.count }
 
   /// Returns whether an outcome is recorded for `id`.
   @inline(__always)
-  func holds(_ id: RequestID) -> Bool { memory.find(id) >= 0 }
+  func holds(_ id: RequestID) -> Bool { find(id) != nil }
+
+  /// Returns the row that holds the outcome of `id`, if one is recorded.
+  func row(of id: RequestID) -> Row? { find(id).map { rows[records[$0].row] } }
+
+  /// Prefetches the index entry of `id`.
+  @inline(__always)
+  func fetch(_ id: RequestID) { index.prefetch(hasher.fingerprint(id).hash) }
+
+  @inline(__always)
+  private func find(_ id: RequestID) -> Int32? {
+    let fingerprint = hasher.fingerprint(id)
+    var probe = index.probe(fingerprint.hash)
+    while let slot = index.next(&probe) {
+      if records[slot].fingerprint == fingerprint { return slot }
+    }
+    return nil
+  }
 
   /// Returns whether an outcome with this deadline would still be retained. If so, a request
   /// without a record has not been executed.
@@ -185,28 +167,26 @@ struct OutcomeTable: ~Copyable {
 
   /// Returns the number of the account's records and the total size of their replies.
   func usage(of account: AccountID) -> Usage {
-    let index = Int(Self.usageIndex(of: account))
-    return index < usage.count ? usage[index] : Usage()
+    account.position < usage.count ? usage[account.position] : Usage()
   }
 
   /// Returns the number and size of the records that expire in the given second after the last
-  /// sweep. The result includes the rare records that expire whole revolutions of the wheel later.
-  func usage(expiringIn seconds: Int) -> Usage { wheel[Self.bucket(swept + Int64(seconds))].usage }
-
-  /// Records an outcome in a row of its own, unless it has already expired.
-  mutating func put(_ id: RequestID, _ record: Record) {
-    precondition(memory.find(id) < 0, "the outcome is already recorded")
-    seal()
-    record.reply.withUnsafeBytes { reply in
-      put(
-        new: id, index: record.index, stamp: record.stamp, deadline: record.deadline,
-        account: record.account, reply: reply)
-    }
-    seal()
+  /// sweep.
+  func usage(expiringIn delay: Int) -> Usage {
+    let expiry = swept + Int64(delay)
+    let at = position(of: expiry)
+    return at < seconds.count && seconds[at].expiry == expiry ? seconds[at].usage : Usage()
   }
 
-  /// Records the outcome of a request that is not in the table yet. Call `seal` after the entry's
-  /// last outcome.
+  /// Returns the position in `seconds` at which `expiry` is, or belongs.
+  private func position(of expiry: Int64) -> Int {
+    seconds.partitionPoint { $0.expiry < expiry }
+  }
+
+  // MARK: Recording
+
+  /// Records the outcome of a request that is not in the table yet, unless it has already expired.
+  /// Call `seal` after the entry's last outcome.
   @inline(__always)
   mutating func put(
     new id: RequestID, index: UInt64, stamp: Int64, deadline: Int64, account: AccountID,
@@ -215,15 +195,12 @@ struct OutcomeTable: ~Copyable {
     let expiry = Self.expiry(stamp: stamp, deadline: deadline)
     guard expiry > Self.second(stamp) else { return }
     let most = OutcomeRows.outcomeBytes + reply.count
-    if memory.open < 0 || memory.openCount + most > OutcomeRows.rowBytesMax {
-      begin(index, stamp)
-    }
+    if open < 0 || openBytes.count + most > OutcomeRows.rowBytesMax { begin(index, stamp) }
     precondition(index == lastIndex && stamp == lastStamp, "the previous entry is not sealed")
-    let slot = memory.add(
-      id, expiry: UInt32(clamping: expiry), account: Self.usageIndex(of: account),
-      replyCount: reply.count, atMost: most
-    ) { OutcomeRows.store(id, stamp, deadline, account, reply, $0) }
-    count(slot, expiry)
+    openBytes.pack(atMost: most) { packer in
+      packer.block(atMost: most) { OutcomeRows.store(id, stamp, deadline, account, reply, $0) }
+    }
+    add(id, open, expiry, account, reply.count)
   }
 
   // Starts a new row.
@@ -234,106 +211,99 @@ struct OutcomeTable: ~Copyable {
     if index > lastIndex { nextPart = 0 }
     lastIndex = index
     lastStamp = stamp
-    memory.openGroup(index: index, part: nextPart, atMost: OutcomeRows.headBytes) {
-      OutcomeRows.store(stamp, $0)
-    }
+    open = rows.allocate(Row(hash: 0, index: index, part: nextPart))
     nextPart += 1
+    openBytes.pack(atMost: OutcomeRows.headBytes) { packer in
+      packer.block(atMost: OutcomeRows.headBytes) { OutcomeRows.store(stamp, $0) }
+    }
   }
 
   /// Completes the open row, if there is one.
   mutating func seal() {
-    guard memory.open >= 0 else { return }
-    let (group, bytes) = memory.openBytes()
-    let rowHash = dirty.put(
-      atMost: OutcomeRows.keyBytes + bytes.count,
-      key: { OutcomeRows.key(group.index, group.part, into: &$0) }, value: { $0.raw(bytes) })
+    guard open >= 0 else { return }
+    let row = rows[open]
+    let rowHash = openBytes.withBytes(0..<openBytes.count) { bytes in
+      dirty.put(
+        atMost: OutcomeRows.keyBytes + bytes.count,
+        key: { OutcomeRows.key(row.index, row.part, into: &$0) }, value: { $0.raw(bytes) })
+    }
+    rows[open].hash = rowHash
     hash &+= rowHash
-    memory.close(hash: Self.words(rowHash))
-  }
-
-  private static func words(_ hash: UInt128) -> (UInt64, UInt64) {
-    (UInt64(truncatingIfNeeded: hash >> 64), UInt64(truncatingIfNeeded: hash))
-  }
-
-  // Adds a new record to the timing wheel and to its account's usage.
-  @inline(__always)
-  private mutating func count(_ slot: Int32, _ expiry: Int64) {
-    link(slot, Self.bucket(expiry))
-    let bytes = Int(memory[slot].replyCount)
-    let index = Int(memory[slot].account)
-    replyBytes &+= bytes
-    recorded.count &+= 1
-    recorded.replyBytes &+= bytes
-    while usage.count <= index { usage.append(Usage()) }
-    let old = usage[index]
-    usage[index] = Usage(count: old.count &+ 1, replyBytes: old.replyBytes &+ bytes)
+    open = -1
+    openBytes.removeAll()
   }
 
   @inline(__always)
-  private mutating func link(_ slot: Int32, _ bucket: Int) {
-    memory[slot].next = -1
-    let last = wheel[bucket].last
-    if last >= 0 { memory[last].next = slot } else { wheel[bucket].first = slot }
-    wheel[bucket].last = slot
-    wheel[bucket].usage.count &+= 1
-    wheel[bucket].usage.replyBytes &+= Int(memory[slot].replyCount)
+  private mutating func add(
+    _ id: RequestID, _ row: Int32, _ expiry: Int64, _ account: AccountID, _ bytes: Int
+  ) {
+    if lastSecond >= seconds.count || seconds[lastSecond].expiry != expiry { select(expiry) }
+    let fingerprint = hasher.fingerprint(id)
+    let owner = account.position
+    let slot = records.allocate(
+      Record(
+        fingerprint: fingerprint, row: row, replyBytes: UInt32(bytes), account: UInt32(owner),
+        next: seconds[lastSecond].first))
+    index.insert(fingerprint.hash, slot)
+    seconds[lastSecond].first = slot
+    seconds[lastSecond].usage.add(1, bytes)
+    rows[row].live += 1
+    while usage.count <= owner { usage.append(Usage()) }
+    usage[owner].add(1, bytes)
+    recorded.add(1, bytes)
+    replyBytes += bytes
   }
 
-  /// Removes the outcomes that have expired at `stamp`. Timestamps never decrease.
-  mutating func advance(to stamp: Int64) {
-    let target = Self.second(stamp)
-    guard target > swept else { return }
-    precondition(memory.open < 0, "the previous entry is not sealed")
-    var second = max(swept, target - Int64(Self.wheelSize))
-    swept = target
-    while second < target {
-      second += 1
-      sweep(Self.bucket(second), upTo: target)
-    }
-  }
-
-  private mutating func sweep(_ bucket: Int, upTo second: Int64) {
-    var slot = wheel[bucket].first
-    wheel[bucket] = Bucket()
-    // Prefetch the next two records while processing the current one.
-    var ahead = slot >= 0 ? memory[slot].next : -1
-    while slot >= 0 {
-      let next = memory[slot].next
-      if ahead >= 0 {
-        memory.fetch(bucket: ahead)
-        ahead = memory[ahead].next
-        memory.fetch(record: ahead)
-      }
-      if Int64(memory[slot].expiry) > second {
-        link(slot, bucket)
-      } else {
-        forget(slot)
-      }
-      slot = next
-    }
-  }
-
-  @inline(__always)
-  private mutating func forget(_ slot: Int32) {
-    let bytes = Int(memory[slot].replyCount)
-    let index = Int(memory[slot].account)
-    replyBytes -= bytes
-    usage[index].count -= 1
-    usage[index].replyBytes -= bytes
-    let group = memory.remove(slot)
-    if group >= 0 { forget(group: group) }
-  }
-
-  private mutating func forget(group: Int32) {
-    let gone = memory.remove(group: group)
-    hash &-= UInt128(gone.hash.0) << 64 | UInt128(gone.hash.1)
-    dirty.delete(atMost: OutcomeRows.keyBytes) {
-      OutcomeRows.key(gone.index, gone.part, into: &$0)
+  // Points `lastSecond` at the element for `expiry`, inserting one if necessary.
+  private mutating func select(_ expiry: Int64) {
+    lastSecond = position(of: expiry)
+    if lastSecond == seconds.count || seconds[lastSecond].expiry != expiry {
+      seconds.insert(Second(expiry: expiry), at: lastSecond)
     }
   }
 
   /// Moves the rows changed since the last call into `batch`.
   mutating func collectRows(into batch: inout RowBatch) { batch.take(&dirty) }
+
+  // MARK: Expiry
+
+  /// Removes the outcomes that have expired at `stamp`. Timestamps never decrease.
+  mutating func advance(to stamp: Int64) {
+    let target = Self.second(stamp)
+    guard target > swept else { return }
+    precondition(open < 0, "the previous entry is not sealed")
+    swept = target
+    let due = position(of: target + 1)
+    for at in 0..<due { forget(listFrom: seconds[at].first) }
+    seconds.removeFirst(due)
+  }
+
+  private mutating func forget(listFrom first: Int32) {
+    var (slot, ahead, lead) = (first, first, 0)
+    while slot >= 0 {
+      while ahead >= 0, lead < Self.prefetchDistance {
+        index.prefetch(records[ahead].fingerprint.hash)
+        ahead = records[ahead].next
+        lead += 1
+      }
+      let record = records[slot]
+      index.remove(record.fingerprint.hash, slot)
+      records.release(slot)
+      replyBytes -= Int(record.replyBytes)
+      usage[Int(record.account)].add(-1, -Int(record.replyBytes))
+      rows[record.row].live -= 1
+      if rows[record.row].live == 0 { forget(row: record.row) }
+      slot = record.next
+      lead -= 1
+    }
+  }
+
+  private mutating func forget(row slot: Int32) {
+    let row = rows[slot]
+    rows.release(slot)
+    hash &-= row.hash
+    dirty.delete(atMost: OutcomeRows.keyBytes) { OutcomeRows.key(row.index, row.part, into: &$0) }
+  }
 
   /// Returns the first second in which a record may be removed, strictly after deadline + keep.
   private static func expiry(stamp: Int64, deadline: Int64) -> Int64 {
@@ -345,14 +315,12 @@ struct OutcomeTable: ~Copyable {
   }
 
   private static func second(_ time: Int64) -> Int64 { time / 1_000_000 }
+}
 
-  private static func bucket(_ second: Int64) -> Int {
-    Int(truncatingIfNeeded: second & Int64(wheelSize - 1))
-  }
-
-  // The exchange's own accounts come first, then the customers, whose ids are consecutive.
-  private static func usageIndex(of account: AccountID) -> UInt32 {
-    if account < AccountID.firstCustomer { return UInt32(min(account.value, 3)) }
-    return UInt32(account.value - AccountID.firstCustomer.value) + 4
+extension OutcomeTable.Usage {
+  @inline(__always)
+  mutating func add(_ outcomes: Int, _ bytes: Int) {
+    count += outcomes
+    replyBytes += bytes
   }
 }

@@ -3,7 +3,8 @@
 // Invariants:
 //   * There are at most `limit` tickets in total.
 //   * Each request id has one item, and every item is in `slots`.
-//   * `ticketsOf` counts the tickets of each account that has any, each by its command's weight.
+//   * `ticketsOf` counts the tickets of each account by their commands' weights, and `accounts` counts
+//     the accounts that have any.
 //   * Items are dispatched (to the leader or the local proposal queue) in order. Those before
 //     `cursor` have been dispatched since the last `rewind`.
 // Not here: tracking the leader, deciding outcomes (Coordinator), and the share of each account
@@ -11,7 +12,7 @@
 
 import Schema
 
-struct PendingTable {
+struct PendingTable: ~Copyable {
   struct Item {
     var id: RequestID
     var account: AccountID
@@ -19,7 +20,9 @@ struct PendingTable {
     var weight: Int
     var bytes: [UInt8]
     var deadline: Int64
-    var tickets: [UInt64]
+    var ticket: UInt64
+    /// The tickets of later copies. Kept apart from the first, so that most items need no array.
+    var laterTickets: [UInt64] = []
     /// When the first ticket arrived, in monotonic microseconds.
     var since: Int64
     /// When the item was last dispatched, in monotonic microseconds.
@@ -32,36 +35,46 @@ struct PendingTable {
   }
 
   let limit: Int
+  /// The writes that were already executed. They have no items and are never dispatched.
+  var retries: RetryTable
   private var items: [Item?] = []
   /// The slot number of `items[0]`. Slot numbers are never reused.
   private var first = 0
   /// The index of the first non-empty element of `items`.
   private var head = 0
   private var cursor = 0
-  private var slots: [RequestID: Int] = [:]
+  private var slots: RequestMap
   private(set) var tickets = 0
   /// The sum of the tickets' weights.
   private var load = 0
-  private var ticketsOf: [AccountID: (all: Int, cancels: Int)] = [:]
+  /// The ticket counts of each account, indexed by `AccountID.position`.
+  private var ticketsOf: [(all: Int32, cancels: Int32)] = []
+  private var accounts = 0
 
-  init(limit: Int) { self.limit = limit }
+  /// Creates an empty table. One account may have 1/`accountShare` of the retries.
+  init(limit: Int, accountShare: Int = 1, seed: UInt64 = 0) {
+    self.limit = limit
+    retries = RetryTable(limit: limit, accountLimit: limit / accountShare)
+    slots = RequestMap(seed: seed)
+  }
 
   /// The number of distinct requests. Each can have several tickets.
   var count: Int { slots.count }
 
   /// Returns the weighted ticket counts of the whole table and of `account`.
   func backlog(of account: AccountID) -> WriteThrottle.Backlog {
-    let own = ticketsOf[account] ?? (0, 0)
+    let own =
+      account.position < ticketsOf.count ? ticketsOf[account.position] : (all: 0, cancels: 0)
     return WriteThrottle.Backlog(
-      total: load, accounts: ticketsOf.count, own: own.all, ownCancels: own.cancels)
+      total: load, accounts: accounts, own: Int(own.all), ownCancels: Int(own.cancels))
   }
 
   func contains(_ id: RequestID) -> Bool { slots[id] != nil }
 
-  /// Attaches a ticket to the pending item for the same request, or appends a new item.
+  /// Attaches a ticket to the pending item for the same request, or appends a new item with the
+  /// encoded request `bytes`.
   mutating func add(
-    _ ticket: UInt64, _ request: Request, of account: AccountID, since: Int64,
-    encode: (Request) -> [UInt8]
+    _ ticket: UInt64, _ request: Request, of account: AccountID, since: Int64, bytes: [UInt8]
   ) -> Added {
     let id = request.header.requestID
     guard tickets < limit else { return .full }
@@ -71,38 +84,43 @@ struct PendingTable {
       })
     {
       count(1, of: owner, isCancel: isCancel, weight: weight)
-      items[slot - first]?.tickets.append(ticket)
+      items[slot - first]?.laterTickets.append(ticket)
       return .attached
     }
     let isCancel = WriteClass(request.command).isCancel
     let weight = request.command.weight
     count(1, of: account, isCancel: isCancel, weight: weight)
-    slots[id] = first + items.count
+    slots.insert(id, first + items.count)
     items.append(
       Item(
-        id: id, account: account, isCancel: isCancel, weight: weight, bytes: encode(request),
+        id: id, account: account, isCancel: isCancel, weight: weight, bytes: bytes,
         deadline: request.header.deadline,
-        tickets: [ticket], since: since, dispatchedAt: nil))
+        ticket: ticket, since: since, dispatchedAt: nil))
     return .new
   }
 
-  /// Removes a request's item and returns its tickets.
-  mutating func remove(_ id: RequestID) -> [UInt64] {
-    guard let slot = slots.removeValue(forKey: id) else { return [] }
-    guard let item = items[slot - first] else { preconditionFailure("pending slot has no item") }
-    items[slot - first] = nil
-    count(-item.tickets.count, of: item.account, isCancel: item.isCancel, weight: item.weight)
+  /// Removes a request's item and calls `body` with each of its tickets.
+  mutating func remove(_ id: RequestID, _ body: (UInt64) -> Void) {
+    guard let slot = slots.remove(id) else { return }
+    guard let item = items[slot - first].take() else {
+      preconditionFailure("pending slot has no item")
+    }
+    count(-1 - item.laterTickets.count, of: item.account, isCancel: item.isCancel, weight: item.weight)
     trim()
-    return item.tickets
+    body(item.ticket)
+    for ticket in item.laterTickets { body(ticket) }
   }
 
   private mutating func count(_ added: Int, of account: AccountID, isCancel: Bool, weight: Int) {
     let change = added * weight
+    let at = account.position
+    while ticketsOf.count <= at { ticketsOf.append((0, 0)) }
+    if ticketsOf[at].all == 0 { accounts += 1 }
     tickets += added
     load += change
-    let old = ticketsOf[account] ?? (0, 0)
-    let new = (all: old.all + change, cancels: old.cancels + (isCancel ? change : 0))
-    ticketsOf[account] = new.all == 0 ? nil : new
+    ticketsOf[at].all += Int32(change)
+    if isCancel { ticketsOf[at].cancels += Int32(change) }
+    if ticketsOf[at].all == 0 { accounts -= 1 }
   }
 
   /// Passes the undispatched items to `take` in order, until it returns `false`.

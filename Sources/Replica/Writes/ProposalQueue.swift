@@ -7,15 +7,16 @@
 
 import Schema
 
-struct ProposalQueue {
+struct ProposalQueue: ~Copyable {
   let countMax: Int
   let bytesMax: Int
   private var queued: [[UInt8]] = []
   private var head = 0
   private var bytes = 0
-  private var inFlight: Set<RequestID> = []
+  private var inFlight: RequestMap
 
-  init(countMax: Int, bytesMax: Int) {
+  init(countMax: Int, bytesMax: Int, seed: UInt64 = 0) {
+    inFlight = RequestMap(seed: seed)
     self.countMax = countMax
     self.bytesMax = bytesMax
   }
@@ -26,11 +27,11 @@ struct ProposalQueue {
   /// The number of requests that are queued or proposed.
   var inFlightCount: Int { inFlight.count }
 
-  func isInFlight(_ id: RequestID) -> Bool { inFlight.contains(id) }
+  func isInFlight(_ id: RequestID) -> Bool { inFlight[id] != nil }
 
   /// Appends a request unless it is already in flight. Returns `false` if the queue is full.
   mutating func add(_ id: RequestID, _ request: [UInt8]) -> Bool {
-    if inFlight.contains(id) { return true }
+    if isInFlight(id) { return true }
     guard count < countMax, bytes + request.count <= bytesMax else { return false }
     inFlight.insert(id)
     queued.append(request)

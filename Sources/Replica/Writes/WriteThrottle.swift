@@ -59,6 +59,11 @@ struct WriteThrottle {
   private struct FlowKey: Hashable {
     var account: AccountID
     var kind: WriteClass
+
+    // Hashing `kind` would hash its name.
+    func hash(into hasher: inout Hasher) {
+      hasher.combine(account.value &<< 1 | (kind.isCancel ? 1 : 0))
+    }
   }
 
   /// The time between rate updates, in microseconds.
@@ -69,6 +74,8 @@ struct WriteThrottle {
   static let lifetime = 66
   /// A queue of up to this many pending writes is never considered long.
   static let queueMin = 1024
+  /// The most slots that an idle cluster leaves in use. Its next entry removes them all at once.
+  private static let idleSlotsMax = 100_000
   /// The cluster's rates at half of `debtMax` and at `debtMax`, in slots per second.
   private static let halfDebtRate = 5000
   private static let fullDebtRate = 500
@@ -90,8 +97,9 @@ struct WriteThrottle {
   var storeDebt = 0
   /// The larger of `storeDebt` and the publisher's debt at the last update.
   private(set) var debt = 0
-  private let slotsMax: Int
-  private let bytesMax: Int
+  /// The capacity of the outcome table, in outcomes and reply bytes.
+  private(set) var slotsMax = 0
+  private(set) var bytesMax = 0
   private let pendingMax: Int
   private let accountPendingMax: Int
   private var nodes = 1
@@ -101,7 +109,7 @@ struct WriteThrottle {
   private var limitedAt = 0
   private var isTablePaced = false
   /// The cluster-wide rate that the table can sustain.
-  private var tableRate: Int
+  private var tableRate = 0
   /// This node's rate, or `nil` while writes are not paced.
   private var rate: Int?
   /// The tokens in the token bucket, from `-depth` to `depth`.
@@ -121,19 +129,25 @@ struct WriteThrottle {
   private var localRate = 0
   private var clusterRate = 0
 
-  init(_ settings: ReplicaSettings) {
-    slotsMax = settings.duplicatesMax
-    bytesMax = settings.duplicateBytesMax
+  init(_ settings: ReplicaSettings, behaviour: UInt32 = Behaviour.newest) {
     pendingMax = settings.pendingMax
     accountPendingMax = settings.pendingMax / settings.accountShare
+    resize(to: settings.outcomeCapacity(at: behaviour))
+  }
+
+  /// Sets the capacity of the outcome table, whose default depends on the behaviour version.
+  mutating func resize(to capacity: Usage) {
+    guard (slotsMax, bytesMax) != (capacity.count, capacity.replyBytes) else { return }
+    (slotsMax, bytesMax) = (capacity.count, capacity.replyBytes)
     tableRate = slotsMax / 2 * Self.unit / Self.lifetime
+    isTablePaced = false
   }
 
   /// The slots per second that this node admits, or `nil` while writes are not paced.
   var admissionRate: Int? { rate.map { max(1, $0 / Self.unit) } }
 
   /// Returns whether the table is so full that outcomes must expire even if the cluster is idle.
-  func needsExpiry(_ table: Usage) -> Bool { slots(table) >= slotsMax / 4 }
+  func needsExpiry(_ table: Usage) -> Bool { slots(table) >= min(slotsMax / 4, Self.idleSlotsMax) }
 
   /// Maps `value` to a debt that rises linearly from 0 at `range`'s start to `debtMax` at its end.
   static func debt(_ value: Int, in range: Range<Int>) -> Int {

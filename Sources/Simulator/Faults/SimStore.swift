@@ -29,6 +29,17 @@ struct SimStore {
 
   mutating func write(_ rows: RowBatch, upTo index: UInt64) { unflushed.append((rows, index)) }
 
+  /// Returns a row's latest value, including changes that are not flushed.
+  func row(_ key: [UInt8]) -> [UInt8]? {
+    for (rows, _) in unflushed.reversed() {
+      let last = (0..<rows.count).last {
+        rows.withChange(at: $0) { own, _ in own.elementsEqual(key) }
+      }
+      if let last { return rows.changes[last].value }
+    }
+    return flushed.row(key)
+  }
+
   /// Makes all batches durable and returns the flushed index.
   mutating func flush() -> UInt64 {
     keep(unflushed.count)

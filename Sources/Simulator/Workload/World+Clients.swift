@@ -72,7 +72,9 @@ extension World {
 
   private func repetition(of position: Int) -> Int? {
     guard operations.count > 20 else { return nil }
-    let number = operations.count - 1 - clientRandom.below(20)
+    // An older request is more likely to reach a node through a snapshot.
+    let reach = clientRandom.chance(50) ? 20 : min(operations.count, 500)
+    let number = operations.count - 1 - clientRandom.below(reach)
     let earlier = operations[number]
     guard let request = earlier.request, time - earlier.since < 20_000_000, !earlier.isOpen,
       request.header.key == clients[position].customer.key
@@ -276,7 +278,7 @@ extension World {
 
   /// Returns whether the log's time is so far past the deadline that the outcome is no longer
   /// retained.
-  private func isForgotten(_ operation: SimOperation, by node: SimNode) -> Bool {
+  func isForgotten(_ operation: SimOperation, by node: SimNode) -> Bool {
     guard let request = operation.request, let boot = node.boot else { return false }
     return boot.coordinator.logStamp > request.header.deadline + 60_000_000
   }

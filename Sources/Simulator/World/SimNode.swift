@@ -26,6 +26,8 @@ final class Boot {
   var contacts: Contacts?
   /// Applied batches waiting to be stored.
   var storing: [AppliedBatch] = []
+  /// The reads of first replies, which wait for the batches in `storing`.
+  var outcomeReads: [OutcomeRead] = []
   var isStoring = false
   var batchesSinceFlush = 0
   /// The last index passed to the publisher, which is the state that readers see.

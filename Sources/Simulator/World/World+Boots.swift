@@ -305,9 +305,24 @@ extension World {
   // MARK: The store
 
   func beginStoring(_ node: SimNode, _ boot: Boot) {
-    guard !boot.isStoring, !boot.storing.isEmpty else { return }
+    guard !boot.isStoring, !boot.storing.isEmpty || !boot.outcomeReads.isEmpty else { return }
     boot.isStoring = true
     queue.add(time + diskRandom.among(swarm.storeDelay), .stored, node.position, node.boots)
+  }
+
+  /// Answers the waiting retries from the stored rows.
+  private func readOutcomes(_ node: SimNode, _ boot: Boot) {
+    for read in boot.outcomeReads {
+      let answer = read.answer(from: node.store.row(read.key))
+      mark(read.index <= node.installed.index.value ? .retryFromSnapshot : .retryFromStore)
+      if answer.outcome == .unknown, let ticket = tickets[read.ticket],
+        !isForgotten(operations[ticket.operation], by: node)
+      {
+        checker.fail("retry", "node \(node.id) cannot read a reply from index \(read.index)")
+      }
+      boot.coordinator.outcomeRead(answer, &boot.effects)
+    }
+    boot.outcomeReads.removeAll()
   }
 
   func finishStoring(_ node: SimNode, _ boot: Boot) {
@@ -323,6 +338,7 @@ extension World {
     }
     boot.storing.removeAll(keepingCapacity: true)
     boot.coordinator.stored(upTo: index)
+    readOutcomes(node, boot)
     if boot.batchesSinceFlush >= swarm.batchesPerFlush {
       boot.batchesSinceFlush = 0
       let index = node.store.flush()

@@ -231,6 +231,7 @@ package final class World {
       boot.published = run.lastIndex
       boot.storing.append(run)
     }
+    boot.outcomeReads.append(contentsOf: effects.outcomeReads)
     beginStoring(node, boot)
     for answer in effects.answers { take(answer, node) }
     for read in effects.readsReady { take(read: read.ticket, read.index.value, node, boot) }

@@ -1,0 +1,36 @@
+"""A retry gets the first response from any node, which reads it from its state store."""
+
+from castle import Cluster
+
+ORDER = {"symbol": "BTCUSDT", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.001", "price": "20000",
+         "newOrderRespType": "FULL"}
+
+
+def test_a_retry_gets_the_first_response_on_another_node_and_after_a_snapshot_is_installed():
+    with Cluster() as cluster:
+        maker = cluster.customer("maker", BTC=10)
+        taker = cluster.customer("taker", USDT=1000)
+        leader = cluster.leader()
+        other, restored = (leader + 1) % 3, (leader + 2) % 3
+        cluster.wait_level()
+        cluster.kill(restored)
+        maker.send("POST", "/api/v3/order", {**ORDER, "side": "SELL", "quantity": "0.005"}, leader)
+        query = taker.sign({**ORDER, "side": "BUY", "newClientOrderId": "once"}, recv_window=60_000)
+        first = taker.send_signed("POST", "/api/v3/order", query, leader)
+        assert first["status"] == "FILLED" and len(first["fills"]) == 1
+
+        def retry(node):
+            return taker.send_signed("POST", "/api/v3/order", query, node)
+
+        cluster.wait_level()
+        assert retry(leader) == retry(other) == first
+
+        # Without a readable state store, the node must fetch a peer's snapshot.
+        (cluster.folder / f"node{restored + 1}" / "state" / "CURRENT").write_text("corrupt")
+        cluster.start(restored)
+        cluster.wait_log(restored, "restarting", seconds=60)
+        cluster.wait_ready(60)
+        cluster.wait_level()
+        assert retry(restored) == first
+        assert len(taker.trades("BTCUSDT", restored)) == 1
+        cluster.check_hashes()
