@@ -49,6 +49,7 @@ extension Exchange {
     if !isAt(Behaviour.accountRecovery), set.version >= Behaviour.accountRecovery {
       users.eraseKeysOfErasedUsers(&shared, &events)
     }
+    clientIDs.packs = set.version >= Behaviour.compactOutcomes
     var new = settings
     new.behaviour = set.version
     return change(new, &events)

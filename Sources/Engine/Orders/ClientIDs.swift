@@ -5,7 +5,7 @@
 // until it expires or the per-account or total limit evicts it.
 // Invariants: entries are evicted in log order. An expired entry counts as absent even while it is
 // stored. The table changes only when an order closes or an amendment replaces its id.
-// Not here: rejecting duplicates (Exchange+Orders).
+// Not here: rejecting duplicates (Exchange+Orders), and the rows (ClosedIDRows, Exchange+Collect).
 
 import Schema
 import Wire
@@ -45,8 +45,10 @@ struct ClosedID {
   var live = true
   /// Whether the entry is in the list of rows to write.
   var dirty = false
-  /// Whether the entry's row is stored and included in the state hash.
+  /// Whether the entry's own row is stored and included in the state hash.
   var stored = false
+  /// Whether the entry belongs in a shared row instead of its own.
+  var isPacked = false
 }
 
 /// The retained client order ids of closed orders.
@@ -62,6 +64,10 @@ struct ClientIDs: ~Copyable {
   private(set) var dirty = List<Int32>()
   /// Stored entries that were evicted since the rows were collected.
   private(set) var evicted = List<ClosedID>()
+
+  /// Whether new entries go into shared rows, as they do from `Behaviour.compactOutcomes`.
+  var packs = false
+  var packed = ClosedIDRows()
 
   init(horizon: ClientIDHorizon) { self.horizon = horizon }
 
@@ -102,18 +108,43 @@ struct ClientIDs: ~Copyable {
     }
     let slot = append(
       ClosedID(
-        fingerprint: fingerprint, closedAt: stamp, sequence: nextSequence, account: account),
+        fingerprint: fingerprint, closedAt: stamp, sequence: nextSequence, account: account,
+        isPacked: packs),
       &accounts)
     nextSequence += 1
-    if !entries[slot].dirty {
+    if packs {
+      packed.add(slot, entries)
+    } else if !entries[slot].dirty {
       entries[slot].dirty = true
       dirty.append(slot)
     }
   }
 
   /// Restores a stored entry. Entries must be loaded in sequence order.
-  mutating func load(_ entry: ClosedID, accounts: inout Slab<AccountState>) {
+  ///
+  /// A shared row can still hold evicted entries. Those that expired or exceeded the total limit are
+  /// below the floor, and the caller skips them. Any other was evicted by later entries of its
+  /// account, which evict it again here.
+  mutating func load(_ entry: ClosedID, accounts: inout Slab<AccountState>) throws(WireError) {
+    if entry.isPacked {
+      guard packs, entry.sequence < nextSequence,
+        newest < 0 || entries[newest].sequence < entry.sequence
+      else { throw .invalid("closed id row") }
+      if let earlier = find(entry.fingerprint, entry.account) { discard(earlier, &accounts) }
+      if accounts[entry.account].closedCount >= max(1, horizon.perAccountMax) {
+        discard(accounts[entry.account].oldestClosed, &accounts)
+      }
+    }
     _ = append(entry, &accounts)
+  }
+
+  private mutating func discard(_ slot: Int32, _ accounts: inout Slab<AccountState>) {
+    packed.discount(remove(slot, &accounts).sequence)
+  }
+
+  /// Moves the changed shared rows into `batch` and returns the change of the state hash.
+  mutating func collectPacked(into batch: inout RowBatch) -> UInt128 {
+    packed.collect(into: &batch, next: nextSequence, oldest: oldest, newest: newest, entries)
   }
 
   mutating func load(nextSequence: UInt64) { self.nextSequence = nextSequence }
@@ -164,6 +195,15 @@ struct ClientIDs: ~Copyable {
   }
 
   private mutating func evict(_ slot: Int32, _ accounts: inout Slab<AccountState>) {
+    let entry = remove(slot, &accounts)
+    if entry.isPacked {
+      packed.evict(entry.sequence, before: entry.newer >= 0 ? entry.newer : newest, entries)
+    } else if entry.stored {
+      evicted.append(entry)
+    }
+  }
+
+  private mutating func remove(_ slot: Int32, _ accounts: inout Slab<AccountState>) -> ClosedID {
     let entry = entries[slot]
     precondition(entry.live, "cannot evict a client order id from a free slot")
     if entry.older >= 0 { entries[entry.older].newer = entry.newer } else { oldest = entry.newer }
@@ -182,6 +222,6 @@ struct ClientIDs: ~Copyable {
     map.remove(entry.fingerprint, slot)
     entries[slot].live = false
     entries.release(slot)
-    if entry.stored { evicted.append(entry) }
+    return entry
   }
 }

@@ -145,7 +145,8 @@ extension Exchange {
     }
     for i in 0..<clientIDs.dirty.count {
       let slot = clientIDs.dirty[i]
-      guard clientIDs[slot].live else {
+      // The slot may have been reused since the behaviour version was raised.
+      guard clientIDs[slot].live, !clientIDs[slot].isPacked else {
         clientIDs.skip(slot)
         continue
       }
@@ -157,6 +158,7 @@ extension Exchange {
       clientIDs.clean(slot)
     }
     clientIDs.forgetDirty()
+    shared.writer.stateHash &+= clientIDs.collectPacked(into: &batch)
     if clientIDs.nextSequence != countersWritten || lists.next != listsWritten {
       let next = clientIDs.nextSequence
       let list = lists.next

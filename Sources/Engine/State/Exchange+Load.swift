@@ -165,23 +165,36 @@ extension Exchange {
       exchange.listsWritten = next.nextList
       exchange.countersHash = hash
     }
-    try each(rows, RowKind.closedID) { exchange, key, value, _ throws(WireError) in
-      let sequence = try RowKeys.id64(key, RowKind.closedID)
-      let stored = try RowValues.closedID(value)
-      guard let index = exchange.shared.accounts.index(of: stored.account) else {
-        throw .invalid("closed id row")
-      }
-      exchange.clientIDs.load(
-        ClosedID(
-          fingerprint: stored.fingerprint, closedAt: stored.closedAt, sequence: sequence,
-          account: index, stored: true), accounts: &exchange.shared.accounts.states)
-    }
+    try loadClosedIDs(rows)
     try each(rows, RowKind.commission) { exchange, key, value, hash throws(WireError) in
       let entry = try EngineRows.decodeCommission(key: key, value: value)
       guard exchange.shared.accounts.index(of: entry.account) != nil,
         exchange.symbols.index(of: entry.symbol) != nil, entry.commission.isValid
       else { throw .invalid("commission row") }
       exchange.commissions.set(entry, hash: hash)
+    }
+  }
+
+  private mutating func loadClosedIDs(_ rows: any RowReader) throws {
+    clientIDs.packs = isAt(Behaviour.compactOutcomes)
+    try clientIDs.packed.loadFloor(rows)
+    try each(rows, RowKind.closedID) { exchange, key, value, hash throws(WireError) in
+      let name = try RowKeys.id64(key, RowKind.closedID)
+      let isPacked = ClosedIDRows.isShared(name)
+      let next = exchange.clientIDs.nextSequence
+      let ids =
+        isPacked
+        ? try exchange.clientIDs.packed.load(name, value, hash: hash, next: next)
+        : [(sequence: name, id: try RowValues.closedID(value))]
+      for (sequence, id) in ids {
+        guard let index = exchange.shared.accounts.index(of: id.account) else {
+          throw .invalid("closed id row")
+        }
+        try exchange.clientIDs.load(
+          ClosedID(
+            fingerprint: id.fingerprint, closedAt: id.closedAt, sequence: sequence, account: index,
+            stored: !isPacked, isPacked: isPacked), accounts: &exchange.shared.accounts.states)
+      }
     }
   }
 }
