@@ -36,10 +36,10 @@ import Testing
     let header = CommandHeader(
       requestID: RequestID(0, 0, 0, 1), key: KeyID(1), timestamp: 0, deadline: 0)
     let request = Request(header: header, command: Self.batch(cancels: 4, orders: 16))
-    _ = pending.add(1, request, of: Self.account, since: 0) { $0.encoded }
+    _ = pending.add(1, request, of: Self.account, since: 0, bytes: request.encoded)
     let backlog = pending.backlog(of: Self.account)
     #expect(backlog.total == 20 && backlog.own == 20 && backlog.ownCancels == 0)
-    _ = pending.remove(header.requestID)
+    pending.remove(header.requestID) { _ in }
     #expect(pending.backlog(of: Self.account).total == 0)
   }
 
@@ -63,5 +63,35 @@ import Testing
     let single = admitted(weight: 1)
     #expect(single < 100 * 200 / 2, "the orders are not paced")
     #expect((single * 9 / 10...single * 11 / 10).contains(admitted(weight: 20)))
+  }
+
+  @Test func `batches of cancels leave capacity for another account's cancel`() {
+    let settings = ReplicaSettings()
+    let throttle = WriteThrottle(settings)
+    var backlog = WriteThrottle.Backlog(total: settings.pendingMax * 3 / 4, accounts: 200)
+    let batch = WriteThrottle.Write(account: Self.account, kind: .cancel, weight: 20)
+    // Each batch is the first of its account.
+    for _ in 0..<200 where throttle.mayQueue(batch, backlog) { backlog.total += batch.weight }
+    #expect(!throttle.mayQueue(batch, backlog))
+    #expect(throttle.mayQueue(.init(account: Self.account, kind: .cancel), backlog))
+  }
+
+  @Test func `three nodes that receive batches share the rate that storage allows`() {
+    var throttle = WriteThrottle(ReplicaSettings())
+    throttle.storeDebt = WriteThrottle.debtMax / 2
+    let write = WriteThrottle.Write(account: Self.account, kind: .order, weight: 20)
+    var batches = 0
+    for interval in 0..<600 {
+      // The other two nodes admit as much as this one.
+      throttle.update(
+        Int64(interval) * WriteThrottle.interval, table: .init(),
+        recorded: .init(count: 3 * batches, replyBytes: 0), applied: 3 * batches * write.weight,
+        nodes: 3, publisherDebt: 0, expiring: { _ in .init() })
+      for _ in 0..<100
+      where throttle.admit(write, table: .init(), own: .init(), pending: 0, lacksSpace: false) {
+        batches += 1
+      }
+    }
+    #expect((1500...2200).contains(throttle.admissionRate ?? 0), "a third of 5,500 per second")
   }
 }

@@ -53,6 +53,8 @@ public struct StateMachine: ~Copyable {
   public private(set) var marker: AppliedMarker
   /// Counters since startup.
   public private(set) var commandsApplied: UInt64 = 0
+  /// Like `commandsApplied`, but counts each item of a batch.
+  private(set) var weightApplied = 0
   public private(set) var duplicatesAnswered: UInt64 = 0
   var injector = BugInjector<ReplicaBug>()
   /// The version upgrade delayed by the injected bug `raisesLate`.
@@ -191,6 +193,7 @@ public struct StateMachine: ~Copyable {
       if position % Exchange.prefetchDistance == 0 { prefetch(position) }
       apply(position, isPlain, at: index, payload.stamp, &events, &outcomes)
     }
+    weightApplied += requests.others.reduce(requests.count) { $0 + $1.weight - 1 }
     duplicates.seal()
     for entry in payload.systemEntries { apply(entry) }
     if marker.windowEnd == 0, events.levelCount > levels {

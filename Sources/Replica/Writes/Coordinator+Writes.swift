@@ -122,7 +122,7 @@ extension Coordinator {
     throttle.resize(to: settings.outcomeCapacity(at: machine.behaviourVersion))
     throttle.update(
       now.monotonic, table: machine.duplicatesUsage, recorded: machine.duplicatesRecorded,
-      nodes: consensus.configuration?.members.count ?? 1, publisherDebt: applied.debt,
+      applied: machine.weightApplied, nodes: consensus.configuration?.members.count ?? 1, publisherDebt: applied.debt,
       expiring: { machine.duplicates(expiringIn: $0) })
   }
 

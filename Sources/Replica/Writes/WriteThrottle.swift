@@ -125,6 +125,7 @@ struct WriteThrottle {
   private var admitted = 0
   /// The table's lifetime totals at the last update.
   private var recorded: Usage?
+  private var applied: Int?
   /// Moving averages of the slots per second used by this node and by the whole cluster.
   private var localRate = 0
   private var clusterRate = 0
@@ -167,7 +168,7 @@ struct WriteThrottle {
     }
     // Each account may take only a fraction of the remaining capacity, so some is always left.
     let free = pendingMax - pendingMax / 64 - backlog.total
-    return write.kind.isCancel && backlog.ownCancels * 16 < free
+    return write.kind.isCancel && (backlog.ownCancels + write.weight - 1) * 16 < free
   }
 
   /// Returns whether more than 100 ms of work is pending, and the account has at least an equal
@@ -300,11 +301,12 @@ struct WriteThrottle {
   /// - Parameters:
   ///   - now: The monotonic time in microseconds.
   ///   - recorded: The totals of all outcomes that the table has recorded, including expired ones.
+  ///   - applied: The total weight of the commands applied so far. A batch weighs more than its slots.
   ///   - nodes: The number of nodes that accept writes.
   ///   - publisherDebt: The publisher's backlog, from 0 to `debtMax`.
   ///   - expiring: Returns the outcomes that expire in the given second from now, starting at 1.
   mutating func update(
-    _ now: Int64, table: Usage, recorded: Usage, nodes: Int, publisherDebt: Int,
+    _ now: Int64, table: Usage, recorded: Usage, applied: Int = 0, nodes: Int, publisherDebt: Int,
     expiring: (Int) -> Usage
   ) {
     let milliseconds = max(1, Int(now - (updatedAt ?? now - Self.interval)) / 1000)
@@ -315,7 +317,9 @@ struct WriteThrottle {
         count: max(0, recorded.count - before.count),
         replyBytes: max(0, recorded.replyBytes - before.replyBytes)))
     localRate += (admitted * 1000 / milliseconds - localRate) / Self.memory
-    clusterRate += (added * Self.unit * 1000 / milliseconds - clusterRate) / Self.memory
+    let used = max(added, applied - (self.applied ?? applied))
+    self.applied = applied
+    clusterRate += (used * Self.unit * 1000 / milliseconds - clusterRate) / Self.memory
     (updatedAt, self.recorded, self.nodes, admitted) = (now, recorded, max(1, nodes), 0)
     intervals += 1
     reserved = Self.decay(reserved, 1, Self.reserveMemory)
