@@ -13,6 +13,9 @@ public struct ReplicaSettings: Sendable {
   /// The maximum number of commands and payload bytes in one entry.
   public var commandsPerEntryMax = 512
   public var bytesPerEntryMax = 512 << 10
+  /// While this many entries are uncommitted, the leader proposes only full ones. Each entry costs every node
+  /// messages and wake-ups, and further entries would wait for the same disk sync anyway.
+  public var eagerEntriesMax: UInt64 = 2
   /// The maximum number of commands and bytes that the leader queues while Raft is not accepting
   /// entries.
   public var queueMax = 32_768

@@ -197,9 +197,15 @@ extension Coordinator {
     return request.encoded
   }
 
+  /// Whether the queued requests should be proposed now, rather than wait for more to join them.
+  private var hasEntryToPropose: Bool {
+    let uncommitted = consensus.lastID.index.value - consensus.commit.value
+    return queue.count >= (uncommitted < settings.eagerEntriesMax ? 1 : settings.commandsPerEntryMax)
+  }
+
   private mutating func proposeQueued(_ now: Moment, _ effects: inout Effects) {
     guard machine.agreement.divided == nil else { return }
-    while queue.count > 0, consensus.canPropose {
+    while hasEntryToPropose, consensus.canPropose {
       let batch = queue.batch(
         countMax: settings.commandsPerEntryMax, bytesMax: settings.bytesPerEntryMax)
       let stamp = nextStamp(now)
