@@ -6,15 +6,31 @@
 import Schema
 import Wire
 
-extension TradeRecord {
-  func encoded() -> [UInt8] {
-    var writer = MarketRows.start()
-    writer.i64(price)
-    writer.i64(quantity)
-    writer.i64(quoteQuantity)
-    writer.i64(time)
-    writer.bool(buyerIsMaker)
-    return writer.bytes
+/// A row value that is written for every trade, and is therefore encoded without allocating.
+protocol PackedRowValue {
+  func pack(into packer: inout Packer)
+}
+
+extension PackedRowValue {
+  func encoded() -> [UInt8] { Packer.bytes(MarketRows.rowBytesMax, pack) }
+}
+
+extension RowBatch {
+  /// Adds a row whose key and value are encoded in place.
+  @inline(__always)
+  mutating func put(_ value: some PackedRowValue, key: (inout Packer) -> Void) {
+    put(atMost: MarketRows.rowBytesMax, key: key, value: value.pack)
+  }
+}
+
+extension TradeRecord: PackedRowValue {
+  func pack(into packer: inout Packer) {
+    packer.u8(MarketRows.version)
+    packer.i64(price)
+    packer.i64(quantity)
+    packer.i64(quoteQuantity)
+    packer.i64(time)
+    packer.u8(buyerIsMaker ? 1 : 0)
   }
 
   init(key: [UInt8], value: [UInt8]) throws(WireError) {
@@ -29,16 +45,15 @@ extension TradeRecord {
   }
 }
 
-extension AggregateTrade {
-  func encoded() -> [UInt8] {
-    var writer = MarketRows.start()
-    writer.i64(price)
-    writer.i64(quantity)
-    writer.i64(firstTrade.value)
-    writer.i64(lastTrade.value)
-    writer.i64(time)
-    writer.bool(buyerIsMaker)
-    return writer.bytes
+extension AggregateTrade: PackedRowValue {
+  func pack(into packer: inout Packer) {
+    packer.u8(MarketRows.version)
+    packer.i64(price)
+    packer.i64(quantity)
+    packer.i64(firstTrade.value)
+    packer.i64(lastTrade.value)
+    packer.i64(time)
+    packer.u8(buyerIsMaker ? 1 : 0)
   }
 
   init(symbol: SymbolID, key: [UInt8], value: [UInt8]) throws(WireError) {
@@ -55,16 +70,19 @@ extension AggregateTrade {
   }
 }
 
-extension Candle {
-  func encoded() -> [UInt8] {
-    var writer = MarketRows.start(capacity: 96)
-    for field in [
-      open, high, low, close, volume, quoteVolume, takerBuyVolume, takerBuyQuoteVolume, firstTrade,
-      lastTrade,
-    ] {
-      writer.i64(field)
-    }
-    return writer.bytes
+extension Candle: PackedRowValue {
+  func pack(into packer: inout Packer) {
+    packer.u8(MarketRows.version)
+    packer.i64(open)
+    packer.i64(high)
+    packer.i64(low)
+    packer.i64(close)
+    packer.i64(volume)
+    packer.i64(quoteVolume)
+    packer.i64(takerBuyVolume)
+    packer.i64(takerBuyQuoteVolume)
+    packer.i64(firstTrade)
+    packer.i64(lastTrade)
   }
 
   init(key: [UInt8], value: [UInt8]) throws(WireError) {
@@ -84,20 +102,19 @@ extension Candle {
   }
 }
 
-extension AccountTrade {
-  func encoded() -> [UInt8] {
+extension AccountTrade: PackedRowValue {
+  func pack(into packer: inout Packer) {
     // Layout 2 appends the order's list id.
-    var writer = MarketRows.start(capacity: 72, version: list == .none ? 1 : 2)
-    writer.i64(order.value)
-    writer.i64(price)
-    writer.i64(quantity)
-    writer.i64(quoteQuantity)
-    writer.i64(commission)
-    writer.u32(commissionAsset.value)
-    writer.i64(time)
-    writer.bool(isMaker)
-    if list != .none { writer.i64(list.value) }
-    return writer.bytes
+    packer.u8(list == .none ? 1 : 2)
+    packer.i64(order.value)
+    packer.i64(price)
+    packer.i64(quantity)
+    packer.i64(quoteQuantity)
+    packer.i64(commission)
+    packer.u32(commissionAsset.value)
+    packer.i64(time)
+    packer.u8(isMaker ? 1 : 0)
+    if list != .none { packer.i64(list.value) }
   }
 
   init(symbol: SymbolID, key: [UInt8], value: [UInt8]) throws(WireError) {

@@ -43,6 +43,11 @@ enum MarketRows {
 
   static let version: UInt8 = 1
 
+  /// The longest key that has no text.
+  static var keyBytesMax: Int { 32 }
+  /// The longest key and value of a trade, aggregate trade, candle, level or index row.
+  static var rowBytesMax: Int { 128 }
+
   // MARK: Keys
 
   static func key(_ prefix: UInt8, _ symbol: SymbolID) -> ByteWriter {
@@ -52,9 +57,7 @@ enum MarketRows {
   }
 
   static func key(_ prefix: UInt8, _ symbol: SymbolID, _ number: Int64) -> [UInt8] {
-    var writer = key(prefix, symbol)
-    writer.i64(number)
-    return writer.bytes
+    Packer.bytes(keyBytesMax) { $0.key(prefix, symbol, number) }
   }
 
   static func key(_ prefix: UInt8, _ account: AccountID, _ symbol: SymbolID) -> ByteWriter {
@@ -67,9 +70,7 @@ enum MarketRows {
   static func key(
     _ prefix: UInt8, _ account: AccountID, _ symbol: SymbolID, _ number: Int64
   ) -> [UInt8] {
-    var writer = key(prefix, account, symbol)
-    writer.i64(number)
-    return writer.bytes
+    Packer.bytes(keyBytesMax) { $0.key(prefix, account, symbol, number) }
   }
 
   static func candlePrefix(_ symbol: SymbolID, _ interval: Interval) -> ByteWriter {
@@ -79,9 +80,7 @@ enum MarketRows {
   }
 
   static func candleKey(_ symbol: SymbolID, _ interval: Interval, _ openTime: Int64) -> [UInt8] {
-    var writer = candlePrefix(symbol, interval)
-    writer.i64(openTime)
-    return writer.bytes
+    Packer.bytes(keyBytesMax) { $0.candleKey(symbol, interval, openTime) }
   }
 
   static func clientIDKey(
@@ -95,20 +94,13 @@ enum MarketRows {
   static func accountTradeKey(
     _ account: AccountID, _ symbol: SymbolID, _ trade: Int64, _ side: Side
   ) -> [UInt8] {
-    var writer = key(accountTradePrefix, account, symbol)
-    writer.i64(trade)
-    writer.u8(side.rawValue)
-    return writer.bytes
+    Packer.bytes(keyBytesMax) { $0.accountTradeKey(account, symbol, trade, side) }
   }
 
   static func orderTradeKey(
     _ account: AccountID, _ symbol: SymbolID, _ order: OrderID, _ trade: Int64, _ side: Side
   ) -> [UInt8] {
-    var writer = key(orderTradePrefix, account, symbol)
-    writer.i64(order.value)
-    writer.i64(trade)
-    writer.u8(side.rawValue)
-    return writer.bytes
+    Packer.bytes(keyBytesMax) { $0.orderTradeKey(account, symbol, order, trade, side) }
   }
 
   /// Returns the key prefix of an order's prevented matches or amendments.
@@ -265,5 +257,39 @@ enum MarketRows {
     var reader = ByteReader(value)
     guard try reader.u8() == version else { throw .invalid("market row version") }
     return reader
+  }
+}
+
+// Packs the keys of frequently written rows in place.
+extension Packer {
+  mutating func key(_ prefix: UInt8, _ symbol: SymbolID, _ number: Int64) {
+    key(prefix, symbol.value)
+    i64(number)
+  }
+
+  mutating func key(_ prefix: UInt8, _ account: AccountID, _ symbol: SymbolID, _ number: Int64) {
+    key(prefix, account.value, symbol.value)
+    i64(number)
+  }
+
+  mutating func candleKey(_ symbol: SymbolID, _ interval: Interval, _ openTime: Int64) {
+    key(MarketRows.candlePrefix, symbol.value)
+    u8(interval.rawValue)
+    i64(openTime)
+  }
+
+  mutating func accountTradeKey(
+    _ account: AccountID, _ symbol: SymbolID, _ trade: Int64, _ side: Side
+  ) {
+    key(MarketRows.accountTradePrefix, account, symbol, trade)
+    u8(side.rawValue)
+  }
+
+  mutating func orderTradeKey(
+    _ account: AccountID, _ symbol: SymbolID, _ order: OrderID, _ trade: Int64, _ side: Side
+  ) {
+    key(MarketRows.orderTradePrefix, account, symbol, order.value)
+    i64(trade)
+    u8(side.rawValue)
   }
 }

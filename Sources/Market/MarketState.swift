@@ -122,7 +122,7 @@ public struct MarketState {
   private mutating func fold(
     _ trade: Trade, into rows: inout RowBatch, updates: inout [MarketUpdate]
   ) {
-    guard let position = positions[trade.symbol] else { return }
+    guard let position = position(trade.symbol) else { return }
     symbols[position].apply(trade, into: &rows)
     history.traded(trade, into: &rows)
     fees.note(trade, into: &rows)
@@ -149,7 +149,7 @@ public struct MarketState {
   private mutating func fold(
     _ change: LevelChange, stamp: Int64, updates: inout [MarketUpdate]
   ) {
-    guard let position = positions[change.symbol] else { return }
+    guard let position = position(change.symbol) else { return }
     if touched != position { endLevels(updates: &updates) }
     touched = position
     symbols[position].apply(change, stamp: stamp)
@@ -160,9 +160,7 @@ public struct MarketState {
   private mutating func endAggregate(into rows: inout RowBatch, updates: inout [MarketUpdate]) {
     guard let done = aggregate else { return }
     aggregate = nil
-    rows.put(
-      MarketRows.key(MarketRows.aggregatePrefix, done.value.symbol, done.value.id),
-      done.value.encoded())
+    rows.put(done.value) { $0.key(MarketRows.aggregatePrefix, done.value.symbol, done.value.id) }
     updates.append(.aggregateTrade(done.value))
   }
 
@@ -172,6 +170,12 @@ public struct MarketState {
     guard let position = touched else { return }
     touched = nil
     if let top = symbols[position].newTop() { updates.append(.bookTicker(top)) }
+  }
+
+  /// Returns a symbol's index. Ids are normally consecutive, which saves hashing them.
+  private func position(_ id: SymbolID) -> Int? {
+    let guess = Int(id.value) - 1
+    return symbols.indices.contains(guess) && symbols[guess].id == id ? guess : positions[id]
   }
 
   private mutating func add(_ symbol: SymbolMarket) {

@@ -94,7 +94,7 @@ struct SymbolMarket {
       id: trade.id, price: trade.price, quantity: trade.quantity,
       quoteQuantity: trade.quoteQuantity, time: trade.stamp, buyerIsMaker: trade.buyerIsMaker)
     recent.append(record)
-    rows.put(MarketRows.key(MarketRows.tradePrefix, id, trade.id.value), record.encoded())
+    rows.put(record) { $0.key(MarketRows.tradePrefix, id, trade.id.value) }
     day.add(trade)
     candlesAreDirty = true
     var opened = false
@@ -128,7 +128,7 @@ struct SymbolMarket {
     guard let candle = run.running, run.offset == 0, Interval.bases.contains(run.interval) else {
       return
     }
-    rows.put(MarketRows.candleKey(id, run.interval, candle.openTime), candle.encoded())
+    rows.put(candle) { $0.candleKey(id, run.interval, candle.openTime) }
   }
 
   /// Writes the rows that changed since the last call.
@@ -142,14 +142,16 @@ struct SymbolMarket {
     window.encode(into: &state)
     rows.put(MarketRows.key(MarketRows.statePrefix, id).bytes, state.bytes)
     for name in dirtyLevels {
-      let key = MarketRows.key(MarketRows.levelPrefix, id, name.raw)
       let quantity = depth.quantity(name)
       if quantity == 0 {
-        rows.delete(key)
+        rows.delete(atMost: MarketRows.keyBytesMax) { $0.key(MarketRows.levelPrefix, id, name.raw) }
       } else {
-        var value = MarketRows.start()
-        value.i64(quantity)
-        rows.put(key, value.bytes)
+        rows.put(
+          atMost: MarketRows.rowBytesMax, key: { $0.key(MarketRows.levelPrefix, id, name.raw) },
+          value: {
+            $0.u8(MarketRows.version)
+            $0.i64(quantity)
+          })
       }
     }
     dirtyLevels.removeAll(keepingCapacity: true)

@@ -55,6 +55,7 @@ struct EventRows {
   private var changedAccountIndexes: [AccountID: Int] = [:]
   /// The indexes of the `changedAccounts` with unwritten changes.
   private var new: [Int] = []
+  private var lastTouched = 0
 
   init() {}
 
@@ -119,7 +120,11 @@ struct EventRows {
 
   private mutating func touch(_ account: AccountID, _ index: UInt64, _ stamp: Int64) {
     guard account >= .firstCustomer else { return }
-    let at = changedAccountIndexes[account] ?? changedAccounts.count
+    // Consecutive events often concern the same account.
+    let isSame =
+      lastTouched < changedAccounts.count && changedAccounts[lastTouched].account == account
+    let at = isSame ? lastTouched : changedAccountIndexes[account] ?? changedAccounts.count
+    lastTouched = at
     if at == changedAccounts.count {
       changedAccountIndexes[account] = at
       changedAccounts.append(ChangedAccount(account: account))

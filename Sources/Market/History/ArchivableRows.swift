@@ -25,7 +25,7 @@ public final class ArchivableRows {
   public init(before end: Int64) { self.end = end }
 
   /// The prefixes in ascending order, so orders are scanned before the rows that refer to them.
-  private static let kinds = [
+  static let kinds = [
     MarketRows.tradePrefix, MarketRows.aggregatePrefix, MarketRows.candlePrefix,
     MarketRows.orderPrefix, MarketRows.clientIDPrefix, MarketRows.accountTradePrefix,
     MarketRows.orderTradePrefix,
@@ -48,6 +48,11 @@ public final class ArchivableRows {
       RowSeries(prefix: key.prefix(MarketRows.afterAccountAndSymbol), isByName: true)
     default: RowSeries(prefix: key.prefix(MarketRows.afterAccountAndSymbol))
     }
+  }
+
+  /// Returns whether a row is that of an open order, which must be readable without the archive.
+  public static func isOpen(key: [UInt8], value: [UInt8]) -> Bool {
+    key.first == MarketRows.orderPrefix && (try? ReadModel.orderView(value))?.status.isOpen == true
   }
 
   /// Returns the next batch of final rows in key order, which may be empty, or `nil` at the end.

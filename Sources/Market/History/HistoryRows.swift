@@ -14,10 +14,15 @@ struct HistoryRows {
     var account: AccountID
     var symbol: SymbolID
     var id: OrderID
+
+    // The symbol and id identify the order, and hashing one word is much faster than three.
+    func hash(into hasher: inout Hasher) { hasher.combine(id.value ^ Int64(symbol.value) << 48) }
   }
 
   private var positions: [OrderKey: Int] = [:]
   private var orders: [OrderView] = []
+  /// A reused buffer for the encoding of a client order id.
+  private var text = ByteWriter()
 
   init() {}
 
@@ -90,11 +95,23 @@ struct HistoryRows {
     }
   }
 
-  private func name(_ order: OrderView, into rows: inout RowBatch) {
-    var value = MarketRows.start(capacity: 16)
-    value.i64(order.id.value)
-    rows.put(
-      MarketRows.clientIDKey(order.account, order.symbol, order.clientOrderID), value.bytes)
+  private mutating func name(_ order: OrderView, into rows: inout RowBatch) {
+    text.removeAll()
+    order.clientOrderID.encode(into: &text)
+    text.bytes.withUnsafeBytes { encoded in
+      // The encoding is the length, the characters and padding.
+      let characters = UnsafeRawBufferPointer(rebasing: encoded[1..<1 + Int(encoded[0])])
+      _ = rows.put(
+        atMost: MarketRows.rowBytesMax,
+        key: {
+          $0.key(MarketRows.clientIDPrefix, order.account.value, order.symbol.value)
+          $0.raw(characters)
+        },
+        value: {
+          $0.u8(MarketRows.version)
+          $0.i64(order.id.value)
+        })
+    }
   }
 
   /// Records both sides of a trade.
@@ -116,11 +133,11 @@ struct HistoryRows {
       commissionAsset: feeAsset, time: trade.stamp, isBuyer: isBuyer,
       isMaker: order.id == trade.maker.id, list: order.extras.list)
     let number = trade.id.value
+    rows.put(side) { $0.accountTradeKey(order.account, order.symbol, number, order.side) }
     rows.put(
-      MarketRows.accountTradeKey(order.account, order.symbol, number, order.side), side.encoded())
-    rows.put(
-      MarketRows.orderTradeKey(order.account, order.symbol, order.id, number, order.side),
-      [MarketRows.version])
+      atMost: MarketRows.rowBytesMax,
+      key: { $0.orderTradeKey(order.account, order.symbol, order.id, number, order.side) },
+      value: { $0.u8(MarketRows.version) })
   }
 
   /// Records a deposit or withdrawal, keyed by its position in the log.
@@ -171,12 +188,16 @@ struct HistoryRows {
 
   /// Writes the orders recorded since the last call.
   mutating func store(into rows: inout RowBatch) {
-    for order in orders {
-      var value = MarketRows.start(capacity: 256)
-      OrderViewCodec.encode(order, into: &value)
+    for position in orders.indices {
+      var order = orders[position]
+      let (account, symbol, id, isPlain) = (order.account, order.symbol, order.id, order.isPlain)
       rows.put(
-        MarketRows.key(MarketRows.orderPrefix, order.account, order.symbol, order.id.value),
-        value.bytes)
+        atMost: MarketRows.keyBytesMax + 1 + OrderViewCodec.bytesMax,
+        key: { $0.key(MarketRows.orderPrefix, account, symbol, id.value) },
+        value: {
+          $0.u8(MarketRows.version)
+          OrderViewCodec.pack(&order, isPlain: isPlain, at: 0, into: &$0)
+        })
     }
     orders.removeAll(keepingCapacity: true)
     positions.removeAll(keepingCapacity: true)
