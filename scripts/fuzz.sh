@@ -45,7 +45,7 @@ link_sockets() {
   flags+=(-I "$release/Modules")
   mapfile -t objects < <(tr -d "'" <"$release/exnode.product/Objects.LinkFileList" | grep -v /exnode.build/)
   link Tests/Fuzz/SocketFuzz.swift "$node"/Server/HTTP/{HTTPHeadCheck,RequestDecoder}.swift \
-    "$node"/Server/Peers/{PeerFrames,PeerHandshake,PeerIntroduction}.swift -lrocksdb
+    "$node"/Server/Peers/{PeerFrames,PeerHandshake,PeerIntroduction}.swift -lrocksdb -llz4
 }
 
 # The runs of the kept log of the engine's tests, so that it knows every kind of command: a file for every 12.

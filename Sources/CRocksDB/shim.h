@@ -1,1 +1,2 @@
 #include <rocksdb/c.h>
+#include <lz4.h>

@@ -62,7 +62,7 @@ enum Drills {
         return false
       }
       guard !batch.isEmpty else { return }
-      try store.write(batch, upTo: store.writtenIndex)
+      try store.write(batch, upTo: store.waitingIndex)
       try store.writeOut()
       unlink(path)
     }

@@ -201,8 +201,10 @@ def test_a_state_store_with_a_wrong_row_is_replaced(cluster):
 
 
 def flip_history(cluster, node):
-    """Damages a block of market history, which stands at the end of a table file, in front of its index."""
-    tables = (cluster.folder / f"node{node + 1}" / "state").glob("*.sst")
+    """Damages a block in the largest segment file of history."""
+    files = (cluster.folder / f"node{node + 1}" / "state").glob("*.seg")
+    # LZ4's token is followed by the length of the first key, which is 15 for a trade and 23 for an order.
+    tables = [file for file in files if file.read_bytes()[1:3] in (b"\x0f\x00", b"\x17\x00")]
     table = max(tables, key=lambda t: t.stat().st_size)
     flip(table, table.stat().st_size * 7 // 10)
 

@@ -5,8 +5,15 @@ import Testing
 import Wire
 
 @testable import Market
+@testable import Storage
 
 @Suite struct RowTests {
+  @Test func `segment files hold the event log and the rows that are never deleted`() {
+    #expect(FileSeries.events.kinds == [MarketRows.eventPrefix])
+    #expect(
+      FileSeries.history.kinds == ArchivableRows.kinds.filter { $0 != MarketRows.candlePrefix })
+  }
+
   @Test func `a key consists of the prefix, shard and big-endian fields`() throws {
     let symbol = SymbolID(2)
     let account = AccountID(1001)

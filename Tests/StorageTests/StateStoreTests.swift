@@ -210,7 +210,8 @@ import Wire
     let directory = TemporaryDirectory()
     for round in 1...4 {
       let before = Self.flushed(directory.path)
-      let child = try Self.startChild(directory.path)
+      let child = try ChildTest.start(
+        "child process of the kill test", "\(Self.childVariable)=\(directory.path)")
       var waited = 0
       while Self.flushed(directory.path) < before + 200, waited < 60_000 {
         usleep(1000)
@@ -252,37 +253,5 @@ import Wire
     defer { close(file) }
     var value: UInt64 = 0
     return pread(file, &value, 8, 0) == 8 ? value : 0
-  }
-
-  /// Starts this test binary as a child process that runs only the child test.
-  private static func startChild(_ directory: String) throws -> pid_t {
-    let arguments = [
-      "/proc/self/exe", "--testing-library", "swift-testing", "--filter",
-      "child process of the kill test",
-    ]
-    let environment = ["\(childVariable)=\(directory)"]
-    var child: pid_t = 0
-    let code = withStrings(arguments) { arguments in
-      withStrings(environment + inherited()) { environment in
-        posix_spawn(&child, "/proc/self/exe", nil, nil, arguments, environment)
-      }
-    }
-    try #require(code == 0, "posix_spawn: errno \(code)")
-    return child
-  }
-
-  private static func inherited() -> [String] {
-    let names: [String] = ["PATH", "LD_LIBRARY_PATH", "HOME"]
-    return names.compactMap { name in
-      getenv(name).map { "\(name)=\(String(cString: $0))" }
-    }
-  }
-
-  private static func withStrings<R>(
-    _ strings: [String], _ body: ([UnsafeMutablePointer<CChar>?]) -> R
-  ) -> R {
-    let copies = strings.map { strdup($0) }
-    defer { for copy in copies { free(copy) } }
-    return body(copies + [nil])
   }
 }

@@ -31,7 +31,8 @@ import Wire
       try buffer.write(batch, upTo: index)
       guard random.next() % 5 == 0 else { continue }
       #expect(try rows(buffer) == rows(model), "seed \(seed), index \(index)")
-      #expect(buffer.writtenIndex == index)
+      #expect(buffer.writtenIndex < index, "a read does not write the buffer out")
+      if random.next() % 8 == 0 { try buffer.writeOut() }
     }
     try buffer.writeOut()
     #expect(try rows(store) == rows(model))
@@ -39,17 +40,20 @@ import Wire
 
   @Test func `the buffer is written out automatically at its limit`() throws {
     let folder = TemporaryDirectory()
-    let store = try StateStore.open(path: folder.path + "/rows", options: StateStoreOptions())
+    var options = StateStoreOptions()
+    options.segmentBytes = 1 << 20
+    let store = try StateStore.open(path: folder.path + "/rows", options: options)
     defer { store.close() }
     let buffer = StoreBuffer(store, writtenUpTo: 7)
     var batch = RowBatch()
-    for number in 0..<(StoreBuffer.changesMax - 1) { batch.put([UInt8(number % 251)], [1]) }
+    for number in 0..<20_000 { batch.put([0, UInt8(number % 251)], [1]) }
     try buffer.write(batch, upTo: 8)
     #expect(buffer.writtenIndex == 7)
-    #expect(try store.row([0]) == nil)
+    #expect(try store.row([0, 0]) == nil, "only the last value of each row takes memory")
+    batch.put([1], [UInt8](repeating: 1, count: options.segmentBytes))
     try buffer.write(batch, upTo: 9)
     #expect(buffer.writtenIndex == 9)
-    #expect(try store.row([0]) == [1])
+    #expect(try store.row([0, 0]) == [1])
   }
 
   @Test func `removing a range also removes its buffered rows, and the range can be refilled`()
@@ -62,12 +66,14 @@ import Wire
     var batch = RowBatch()
     for number in 0..<10 as Range<UInt8> { batch.put([1, number], [number]) }
     try buffer.write(batch, upTo: 1)
-    try buffer.remove(from: [1, 3], upTo: [1, 8])
+    buffer.remove([([1, 3], [1, 8])])
+    try buffer.writeOut()
     #expect(try rows(buffer).map { $0[0][1] } == [0, 1, 2, 8, 9])
     var again = RowBatch()
     again.put([1, 5], [55])
     try buffer.write(again, upTo: 2)
-    try buffer.remove(from: [1, 9], upTo: [1, 9])
+    buffer.remove([([1, 9], [1, 9])])
+    try buffer.writeOut()
     #expect(try buffer.row([1, 5]) == [55])
     try store.flush()
     store.close()
@@ -106,19 +112,20 @@ import Wire
     #expect(try rows(store).count == 64)
   }
 
-  @Test func `a write that fails during a read is recorded and stops all later writes`() throws {
+  @Test func `a failed commit is recorded and stops all later commits, but not reads`() throws {
     let folder = TemporaryDirectory()
     let path = folder.path + "/rows"
     try StateStore.open(path: path, options: StateStoreOptions()).close()
     try StateStore.withReadOnly(path: path) { rows in
       let buffer = StoreBuffer(try #require(rows as? StateStore), writtenUpTo: 0)
       #expect(try buffer.row([1]) == nil)
-      #expect(buffer.failure == nil)
+      #expect(buffer.sealed.error == nil)
       var batch = RowBatch()
       batch.put([1], [1])
       try buffer.write(batch, upTo: 1)
-      #expect(throws: StorageError.self) { try buffer.row([1]) }
-      let failure = try #require(buffer.failure)
+      #expect(throws: StorageError.self) { try buffer.writeOut() }
+      #expect(try buffer.row([1]) == [1])
+      let failure = try #require(buffer.sealed.error)
       #expect(buffer.writtenIndex == 0)
       #expect(throws: failure) { try buffer.writeOut() }
     }

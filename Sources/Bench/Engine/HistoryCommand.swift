@@ -1,5 +1,5 @@
-// HistoryCommand: `exbench history` measures the size of closed orders and trades in the state
-// store, in history files and in the archive, the cost of moving them, and query times at each
+// HistoryCommand: `exbench history` measures the size of closed orders and trades in segment files,
+// in history files and in the archive, the cost of writing and moving them, and query times at each
 // stage.
 //
 // Not here: when a node moves history (Node).
@@ -30,30 +30,41 @@ struct HistoryCommand: ParsableCommand {
   @Option(help: "Number of days over which the orders are spread.")
   var days = 15
 
+  @Option(help: "Days for which events are kept. 0 writes no events.")
+  var eventDays = 0
+
+  @Flag(help: "Stop after writing and querying the segment files.")
+  var writeOnly = false
+
   func validate() throws {
     guard accounts > 0, days > 0, orders >= 2 * days else {
       throw ValidationError(
         "--accounts and --days must be positive, and --orders at least twice --days")
     }
+    guard eventDays >= 0 else { throw ValidationError("--event-days must not be negative") }
   }
 
   func run() throws {
     var run = try HistoryRun(
-      directory: dir, accounts: accounts, step: Self.day / Int64(orders / days))
-    for order in 0..<Int64(orders / 2) { try run.trade(order) }
-    try run.store.flush()
-    let stored = run.store.fileBytes
+      directory: dir, accounts: accounts, step: Self.day / Int64(orders / days),
+      eventDays: eventDays)
+    let costs = try run.write(trades: orders / 2)
+    let stored = run.store.fileBytes + run.store.historyBytes
     let before = try run.measureQueries()
+    let written =
+      "{\"orders\":\(orders),\"storeBytesPerOrder\":\(stored / orders)"
+      + ",\"writeNanosecondsPerOrder\":\(costs),\"before\":\(before)"
+    if writeOnly { return print(written + "}") }
     let (rows, seconds) = try run.move()
     try run.store.flush()
     let (fileBytes, after) = (run.store.historyBytes, try run.measureQueries())
     let archived = try run.archive()
     print(
-      "{\"orders\":\(orders),\"storeBytesPerOrder\":\(stored / orders)"
+      written
         + ",\"leftBytesPerOrder\":\(run.store.fileBytes / orders)"
         + ",\"fileBytesPerOrder\":\(fileBytes / orders)"
         + ",\"rowsMoved\":\(rows),\"moveCPUSeconds\":\(seconds)"
-        + ",\"before\":\(before),\"after\":\(after)"
+        + ",\"after\":\(after)"
         + ",\"archiveBytesPerOrder\":\(archived.bytes / orders)"
         + ",\"indexBytesPerOrder\":\(run.store.historyBytes / orders)"
         + ",\"archiveCPUSeconds\":\(archived.seconds),\"archived\":\(try run.measureQueries())}")
@@ -64,8 +75,16 @@ struct HistoryCommand: ParsableCommand {
 private struct HistoryRun {
   private static let beginning: Int64 = 1_700_000_000_000_000
 
+  /// The number of trades in a log entry.
+  private static let entryTrades = 64
+
   let store: StateStore
+  private let buffer: StoreBuffer
   private let model: ReadModel
+  /// The events of the next log entry.
+  private var events: [Event] = []
+  /// The CPU time spent on folding, committing and merging, in nanoseconds.
+  private var storing: Int64 = 0
   private let accounts: Int
   /// The time between orders, in microseconds.
   private let step: Int64
@@ -75,9 +94,11 @@ private struct HistoryRun {
   /// An in-memory stand-in for the archive.
   private var objects: [String: [UInt8]] = [:]
 
-  init(directory: String, accounts: Int, step: Int64) throws {
+  init(directory: String, accounts: Int, step: Int64, eventDays: Int) throws {
     store = try StateStore.open(path: directory)
-    model = try ReadModel(rows: store, appliedIndex: 0, stamp: 0, eventDays: 0)
+    buffer = StoreBuffer(store, writtenUpTo: 0)
+    buffer.writesFiles = true
+    model = try ReadModel(rows: buffer, appliedIndex: 0, stamp: 0, eventDays: eventDays)
     (self.accounts, self.step) = (accounts, step)
     let assets = ["BTC", "USDT"].enumerated().map {
       AssetInfo(id: AssetID(UInt32($0.offset + 1)), name: $0.element, scale: 8)
@@ -88,22 +109,40 @@ private struct HistoryRun {
     let symbol = SymbolInfo(
       id: SymbolID(1), name: "BTCUSDT", base: assets[0].id, quote: assets[1].id, status: .trading,
       filters: filters, makerRate: 100_000, takerRate: 100_000)
-    try run(assets.map { .assetAdded($0) } + [.symbolChanged(symbol)])
+    events = assets.map { .assetAdded($0) } + [.symbolChanged(symbol)]
+    try storeEntry()
+  }
+
+  /// Writes the history and returns the CPU nanoseconds per order for each fifth of it.
+  mutating func write(trades: Int) throws -> [Int64] {
+    var costs: [Int64] = []
+    for fifth in 0..<5 {
+      let numbers = trades * fifth / 5..<trades * (fifth + 1) / 5
+      storing = 0
+      for number in numbers {
+        trade(Int64(number))
+        if number % Self.entryTrades == 0 || number == trades - 1 { try storeEntry() }
+      }
+      costs.append(storing / Int64(max(1, 2 * numbers.count)))
+    }
+    try buffer.writeOut()
+    try store.maintainSegments()
+    try store.flush()
+    return costs
   }
 
   /// Records a maker order and a taker order that fills it.
-  mutating func trade(_ number: Int64) throws {
+  private mutating func trade(_ number: Int64) {
     let price = 6_000_000_000_000 + Int64(random.below(10_000)) * 1_000_000
     let quantity = 100_000 * Int64(1 + random.below(1000))
     let maker = order(2 * number + 1, .sell, price, quantity)
-    try run([.orderAccepted(maker)])
     let taker = order(2 * number + 2, .buy, price, quantity)
     let trade = Trade(
       symbol: taker.symbol, id: TradeID(number + 1), price: price, quantity: quantity,
       quoteQuantity: quantity * 60_000, maker: filled(maker), taker: filled(taker),
       makerFee: quantity * 60, takerFee: quantity / 1000, makerFeeAsset: AssetID(2),
       takerFeeAsset: AssetID(1), stamp: stamp)
-    try run([.orderAccepted(taker), .trade(trade)])
+    events += [.orderAccepted(maker), .orderAccepted(taker), .trade(trade)]
   }
 
   private mutating func order(
@@ -132,30 +171,38 @@ private struct HistoryRun {
     AccountID(AccountID.firstCustomer.value + UInt64(number))
   }
 
-  private mutating func run(_ events: [Event]) throws {
+  private mutating func storeEntry() throws {
     var batch = EventBatch()
     var rows = RowBatch()
     var updates: [MarketUpdate] = []
     batch.begin(index: index, stamp: stamp)
     for event in events { batch.append(event) }
-    index += 1
+    events.removeAll(keepingCapacity: true)
+    let since = EngineClock.threadTime()
     _ = model.fold(batch, into: &rows, updates: &updates)
-    try store.write(rows)
+    try buffer.write(rows, upTo: index, at: stamp)
+    buffer.remove(model.takeExpiredRows().map { ($0.from, $0.upTo) })
+    storing += EngineClock.threadTime() - since
+    index += 1
   }
 
-  /// Moves all but the last day into history files, one day at a time, as a node does.
+  /// Moves everything into history files, one day at a time, as a node does.
   func move() throws -> (rows: Int, seconds: Double) {
     let since = EngineClock.threadTime()
     var rows = 0
-    for end in stride(from: Self.beginning, to: stamp, by: Int(HistoryCommand.day)) {
+    for end in stride(
+      from: Self.beginning, through: stamp + HistoryCommand.day, by: Int(HistoryCommand.day))
+    {
       let past = ArchivableRows(before: end)
       let copy = try store.moveToHistory { try past.next(in: $0) }
       while try copy.step() {}
       while case let moved = try copy.take(200_000), !moved.isEmpty {
-        var batch = RowBatch()
-        for row in moved where try store.row(row.key) == row.value { batch.delete(row.key) }
-        try store.write(batch)
+        try store.forget(moved)
         store.compact(from: moved[0].key, upTo: moved[moved.count - 1].key)
+      }
+      while let converted = try store.moveSegmentsToHistory(before: end) {
+        while try converted.step() {}
+        rows += converted.count
       }
       while let joined = try store.mergeHistory() { while try joined.step() {} }
       rows += copy.count

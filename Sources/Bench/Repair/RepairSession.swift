@@ -228,7 +228,9 @@ final class RepairSession {
         pointer.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
       }
       var facts = stat()
-      if name.hasSuffix(".sst"), stat("\(path)/\(name)", &facts) == 0 { sum += Int(facts.st_size) }
+      if name.hasSuffix(".sst") || name.hasSuffix(".seg"), stat("\(path)/\(name)", &facts) == 0 {
+        sum += Int(facts.st_size)
+      }
     }
     return sum
   }

@@ -38,7 +38,7 @@ extension AdminService {
         ("peers_connected", "Peers that this node is connected to.", "\(peersConnected)"),
         ("suspect_log", "1 while a damaged log is being repaired.", status.isSuspect ? "1" : "0"),
         (
-          "history_bytes", "Size of the local history files.",
+          "history_bytes", "Size of the local files of orders and trades.",
           "\(shared.historyBytes.load(ordering: .relaxed))"
         ),
         ("fenced", "1 while this node's state must not be used.", status.fence == nil ? "0" : "1"),

@@ -117,10 +117,12 @@ enum PublisherEvent: Sendable {
   case query(Query)
   /// Starts or stops serving market data, after the preceding batches.
   case show(Bool)
-  /// Writes the store's buffer out and notifies the snapshot thread.
+  /// Commits the current segment and notifies the snapshot thread.
   case writeOut
-  /// Deletes unchanged rows that were copied to a history file, and notifies the snapshot thread.
-  case forget([RowChange])
+  /// Commits the current segment and has the helper thread flush the store.
+  case flush
+  /// A commit succeeded or failed.
+  case committed
   /// Discards expendable data because disk space is running low.
   case makeSpace
   case stop

@@ -68,7 +68,7 @@ struct DiskThread: Sendable {
         sparedAt = total
         _ = queues.helper.offer(.prepareSpare)
       }
-      if total - flushedAt >= Self.flushEveryBytes, queues.helper.offer(.flush) {
+      if total - flushedAt >= Self.flushEveryBytes, queues.publisher.offer(.flush) {
         flushedAt = total
       }
       if stopping { return }

@@ -1,11 +1,11 @@
-// Moves old closed orders, trades and candles from the state store to history files once a day, and
-// those files to the archive. Queries can still read them.
+// Moves old orders, trades and candles to history files once a day, and those files to the archive.
+// Queries can still read them. Old segment files are converted whole; rows in RocksDB (candles, and
+// history from before behaviour version 8) are copied and then deleted one by one.
 //
-// Invariant: the store's writer deletes rows only after their file is durable. Rows that a crash
-// leaves in both places are moved again.
+// Invariant: rows leave their source only after their file is durable. Rows that a crash leaves in
+// both places are moved again.
 // Not here: selecting old rows (Market), file formats (Storage).
 
-import Glibc
 import Market
 import Schema
 import Storage
@@ -13,10 +13,8 @@ import Storage
 /// Moves old history out of the state store. Runs in steps on the snapshot thread, interleaved with snapshot work.
 struct HistoryMover {
   /// Rows deleted per batch.
-  private static let rowsMax = 256
+  private static let rowsMax = 1024
   private static let day: Int64 = 86_400_000_000
-  /// The pause between batches in microseconds, because each makes the store write out its buffer.
-  private static let pause: UInt32 = 10_000
   /// The number of deleted rows that triggers a compaction.
   private static let compactedRows = 200_000
   /// Disk space to leave free, in bytes.
@@ -25,6 +23,8 @@ struct HistoryMover {
   private enum Work {
     case move(HistoryFileWriter)
     case delete(HistoryFileWriter)
+    /// Converting old segment files; `nil` until the next ones are chosen.
+    case convert(HistoryFileWriter?)
     /// Merging history files; `nil` until the next merge is chosen.
     case merge(HistoryFileWriter?)
     case archive(ArchiveWriter)
@@ -42,11 +42,13 @@ struct HistoryMover {
   private let period: Int64
   /// The period seen by the last check; `nil` until the first check after start-up.
   private var lastPeriod: Int64?
+  /// The time before which history is old, in microseconds since 1970.
+  private var cutoff: Int64 = 0
   private var archivable = ArchivableRows(before: 0)
   private var work: Work?
   /// When the current move began.
   private var since: Int64 = 0
-  /// Whether a deletion or upload is in progress on another thread.
+  /// Whether an upload is in progress on another thread.
   private var isWaiting = false
   /// The rows deleted since the last compaction.
   private var deleted: (count: Int, from: [UInt8], upTo: [UInt8]) = (0, [], [])
@@ -75,9 +77,12 @@ struct HistoryMover {
       behaviour >= Behaviour.people
     else { return }
     defer { lastPeriod = now }
+    // On a quiet exchange, history would otherwise stay in memory beyond its period.
+    queues.publisher.post(.flush)
     // Skip the first period, so that nodes started together do not move rows together.
     if lastPeriod == nil { return }
-    archivable = ArchivableRows(before: (now - periods) * period)
+    cutoff = (now - periods) * period
+    archivable = ArchivableRows(before: cutoff)
     attempt { try $0.move() }
   }
 
@@ -86,9 +91,6 @@ struct HistoryMover {
     guard isBusy, let work else { return }
     attempt { try $0.advance(work) }
   }
-
-  /// Called when the store has deleted a batch of rows.
-  mutating func rowsDeleted() { isWaiting = false }
 
   /// Called when an upload finishes. A failed file is retried in the next period.
   mutating func archived(_ isStored: Bool) {
@@ -100,11 +102,7 @@ struct HistoryMover {
     switch now {
     case .move(let copy):
       if try copy.step() { return }
-      let took = (SystemClock.monotonic() - since) / 1000
-      if copy.count > 0 {
-        shared.log.notice(
-          "\(copy.count) rows of old history were copied out of the state store in \(took) ms")
-      }
+      report(copy)
       work = .delete(copy)
     case .delete(let copy):
       let rows = try copy.take(Self.rowsMax)
@@ -113,23 +111,30 @@ struct HistoryMover {
         if deleted.count == 0 { deleted.from = first.key }
         deleted.count += rows.count
         deleted.upTo = last.key
-        isWaiting = true
-        usleep(Self.pause)
-        queues.publisher.post(.forget(rows))
+        try state.forget(rows)
       } else if copy.isFull {
         try move()
       } else {
-        work = .merge(nil)
+        work = .convert(nil)
       }
+    case .convert(let copy?):
+      if try copy.step() { return }
+      report(copy)
+      work = .convert(nil)
+    case .convert(nil):
+      since = SystemClock.monotonic()
+      let copy = try state.moveSegmentsToHistory(before: cutoff, hasCapacity)
+      work = copy.map { .convert($0) } ?? .merge(nil)
     case .merge(let copy?):
       if try !copy.step() { work = .merge(nil) }
     case .merge(nil):
       shared.historyBytes.store(state.historyBytes, ordering: .relaxed)
-      work = try state.mergeHistory { shared.hasCapacity(toFlush: $0 + Self.spareBytes) }
-        .map { .merge($0) }
+      work = try state.mergeHistory(hasCapacity).map { .merge($0) }
       guard work == nil, let bytesMin = archivedBytesMin else { return }
-      work = try state.archiveHistory(bytesMin: bytesMin, series: ArchivableRows.series)
-        .map { .archive($0) }
+      work = try state.archiveHistory(
+        bytesMin: bytesMin, series: ArchivableRows.series, staysLocal: ArchivableRows.isOpen
+      )
+      .map { .archive($0) }
     case .archive(let writer): try advance(writer)
     }
   }
@@ -150,6 +155,17 @@ struct HistoryMover {
       shared.log.notice("a history file of \(writer.fileBytes) bytes was archived")
       work = .merge(nil)
     }
+  }
+
+  private func hasCapacity(_ bytes: Int) -> Bool {
+    shared.hasCapacity(toFlush: bytes + Self.spareBytes)
+  }
+
+  private func report(_ copy: HistoryFileWriter) {
+    guard copy.count > 0 else { return }
+    let took = (SystemClock.monotonic() - since) / 1000
+    shared.log.notice(
+      "\(copy.count) rows of old history were copied out of the state store in \(took) ms")
   }
 
   private mutating func compact() {

@@ -39,7 +39,7 @@ final class NodeShared: Sendable {
   let logWaits = Atomic<Bool>(false)
   /// The state store is waiting for disk space, so the node serves only data it already has.
   let storeWaits = Atomic<Bool>(false)
-  /// How close RocksDB is to delaying writes, from 0 to 1000. Set by the publisher.
+  /// How close the store is to delaying writes, from 0 to 1000. Set by the publisher.
   let compactionDebt = Atomic<Int>(0)
   /// The size of the local history files.
   let historyBytes = Atomic<Int>(0)

@@ -1,9 +1,8 @@
 // Stores applied batches, updates market data, executes queries and feeds the streams.
 //
 // Invariants:
-//   * batches have priority: queries delay them by at most `answering` plus one query
-//   * a query sees every batch queued before it, and possibly later ones; the buffer is written out
-//     before it is read
+//   * batches have priority: each class of queries delays them by at most `answering` plus one query
+//   * a query sees every batch queued before it, and possibly later ones
 //   * `storedIndex` covers only rows in the store itself
 //   * while the store has no space, batches wait and queries that need them are rejected
 //   * a query that needs an archive block is rerun from the start once the block is fetched
@@ -15,6 +14,7 @@ import Logging
 import Market
 import NIOCore
 import Replica
+import Schema
 import Storage
 import Synchronization
 import Wire
@@ -33,15 +33,19 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private var due = CircularBuffer<PublisherEvent>()
   /// Whether processing is paused because the store has no space.
   private var isPaused = false
-  /// Pending queries, oldest first.
-  private var backlog = CircularBuffer<Query>()
+  private var backlog = QueryBacklog()
+  /// The number of commits after which the waiting snapshots can be created.
+  private var snapshotAt: Int?
+  /// Whether a flush was requested and its segment is not yet sealed.
+  private var wantsFlush = false
+  /// The number of commits after which the store is flushed, oldest request first.
+  private var flushAt = CircularBuffer<Int>()
   /// The store's compaction debt, and when it was last measured on the monotonic clock.
   private var debt = (value: 0, measuredAt: Int64(0))
   private let rowCorrupter = Drills.rowCorrupter()
 
-  /// The time spent on queries before checking for new batches, in microseconds.
-  private static let answering: Int64 = 5000
-  private static let backlogMax = 16_384
+  /// The time that a class of queries gets before the next class or batch, in microseconds.
+  private static let answering: Int64 = 2000
   /// The polling interval while the disk is full or compaction lags, in microseconds.
   private static let pollInterval: Int64 = 100_000
 
@@ -61,11 +65,18 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   /// Runs until `.stop`; everything queued before it is stored first.
   func run() {
+    let threads = SegmentThreads(state.sealed, queues: queues, shared: shared)
+    state.onSeal = threads.wake
+    threads.run(during: serve)
+  }
+
+  private func serve() {
     var batch: [PublisherEvent] = []
     var outgoing = Outgoing(loops: loops)
     while true {
       // Poll without blocking while queries are pending.
-      let retryAt = isPaused || debt.value > 0 ? SystemClock.monotonic() + Self.pollInterval : nil
+      let isPolling = isPaused || wantsFlush || debt.value > 0
+      let retryAt = isPolling ? SystemClock.monotonic() + Self.pollInterval : nil
       queues.publisher.take(into: &batch, until: backlog.isEmpty ? retryAt : 0)
       var stopping = false
       for event in batch {
@@ -73,20 +84,22 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
         case .query(let query): queue(query, &outgoing)
         case .stop: stopping = true
         case .makeSpace: makeSpace()
+        case .flush: wantsFlush = true
+        case .committed: break
         default: due.append(event)
         }
       }
       batch.removeAll(keepingCapacity: true)
       let stored = goOn(&outgoing.updates, stopping: stopping)
       try? rowCorrupter?.corruptIfTriggered(state)
-      shared.storedIndex.store(state.writtenIndex, ordering: .releasing)
+      followCommits()
       if let stored { queues.core.post(.stored(stored)) }
       if stored != nil, shared.servesMarketData.load(ordering: .relaxed) { checkSecret() }
       outgoing.publish(&streams, model)
-      let end = stopping ? Int64.max : SystemClock.monotonic() + Self.answering
-      answer(until: end, &outgoing)
-      // A query may have been the first to find the disk full.
-      if !stopping { checkSpace() }
+      for kind in QueryBacklog.Class.allCases where !backlog.isEmpty {
+        answer(kind, until: stopping ? .max : SystemClock.monotonic() + Self.answering, &outgoing)
+        outgoing.deliver()
+      }
       outgoing.deliver()
       if stopping { return }
       measureDebt()
@@ -94,7 +107,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   }
 
   /// Publishes the compaction debt, at most once per `pollInterval`. The core thread slows admission
-  /// accordingly, before RocksDB blocks this thread.
+  /// accordingly, before the store blocks this thread.
   private func measureDebt() {
     let now = SystemClock.monotonic()
     guard now - debt.measuredAt >= Self.pollInterval else { return }
@@ -115,15 +128,9 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
         store(applied, &updates)
         stored = applied.lastIndex
       case .show(let isShown): show(isShown, &updates)
-      case .writeOut:
-        writeOut()
-        if state.isFull, !stopping {
-          due.prepend(event)
-        } else {
-          queues.snapshots.post(.writtenOut)
-        }
-      case .forget(let rows): forget(rows)
-      case .query, .makeSpace, .stop: preconditionFailure("this event is never queued")
+      case .writeOut: sealForSnapshot()
+      case .query, .makeSpace, .flush, .committed, .stop:
+        preconditionFailure("this event is never queued")
       }
       checkSpace()
     }
@@ -134,6 +141,36 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       Fatal.store(shared.log, error)
     }
     return stored
+  }
+
+  /// Ends the current segment, because a snapshot must contain it.
+  private func sealForSnapshot() {
+    guard shared.hasCapacity(toFlush: state.unflushedBytes) else {
+      return queues.snapshots.post(.writtenOut(failure: "the disk is full"))
+    }
+    snapshotAt = state.seal()
+  }
+
+  /// Publishes the committed index, and starts the flushes and snapshots that waited for it.
+  private func followCommits() {
+    if wantsFlush, shared.hasCapacity(toFlush: state.unflushedBytes) {
+      wantsFlush = false
+      flushAt.append(state.seal())
+    }
+    // Read the count first, so that the flush covers the index of those commits.
+    let commits = state.sealed.commits
+    shared.storedIndex.store(state.writtenIndex, ordering: .releasing)
+    while let first = flushAt.first, first <= commits {
+      flushAt.removeFirst()
+      _ = queues.helper.offer(.flush)
+    }
+    guard let needed = snapshotAt else { return }
+    let failure = needed <= commits ? nil : state.sealed.error?.description
+    guard needed <= commits || failure != nil else { return }
+    snapshotAt = nil
+    // Pause before the failure is reported, so that the node's status agrees with it.
+    checkSpace()
+    queues.snapshots.post(.writtenOut(failure: failure))
   }
 
   /// Starts or stops serving market data. Updates from before the change are not published.
@@ -148,12 +185,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   /// earlier entries may use a secret that has since been replaced.
   private func checkSecret() {
     let fault: SecretCheck.Fault?
-    do {
-      fault = try secretCheck.update(model)
-    } catch {
-      if let failure = state.failure { Fatal.store(shared.log, failure) }
-      return
-    }
+    do { fault = try secretCheck.update(model) } catch { return }
     guard fault != shared.secretFault.withLock({ $0 }) else { return }
     shared.secretFault.withLock { $0 = fault }
     if let fault { shared.log.error("\(fault.description)") }
@@ -161,14 +193,14 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   /// Queues a query until the preceding batches are stored, or rejects it if the backlog is full.
   private func queue(_ query: Query, _ outgoing: inout Outgoing) {
-    guard backlog.count >= Self.backlogMax else { return backlog.append(query) }
+    if backlog.add(query) { return }
     outgoing.add(.response(query.ticket, ServiceReply.overloaded))
   }
 
-  /// Executes the oldest queries, at least one, until `end` on the monotonic clock.
-  private func answer(until end: Int64, _ outgoing: inout Outgoing) {
+  /// Executes the oldest queries of a class, at least one, until `end` on the monotonic clock.
+  private func answer(_ kind: QueryBacklog.Class, until end: Int64, _ outgoing: inout Outgoing) {
     var now = SystemClock.monotonic()
-    while let query = backlog.popFirst() {
+    while let query = backlog.take(kind) {
       // The event loop has already reported the timeout to the client.
       if query.until < now { continue }
       if let delivery = answer(query) { outgoing.add(delivery) }
@@ -213,14 +245,12 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   // MARK: Space
 
-  /// Pauses or resumes processing. It pauses while writes fail for lack of space, or an imminent
+  /// Pauses or resumes processing. It pauses while commits fail for lack of space, or an imminent
   /// flush would not fit.
   private func checkSpace() {
-    if state.isFull { writeOut() }
-    let buffer = StateStoreOptions().writeBufferBytes
-    let isFull =
-      state.isFull
-      || !shared.hasCapacity(toFlush: buffer) && state.unflushedBytes > buffer / 2
+    let error = state.sealed.error
+    if let error, !error.resumesWithFreeSpace { Fatal.store(shared.log, error) }
+    let isFull = error != nil || lacksSpaceToFlush
     guard isFull != isPaused else { return }
     isPaused = isFull
     shared.storeWaits.store(isFull, ordering: .relaxed)
@@ -231,9 +261,16 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     }
   }
 
+  private var lacksSpaceToFlush: Bool {
+    let buffer = StateStoreOptions().writeBufferBytes
+    return !shared.hasCapacity(toFlush: max(buffer, state.bytes))
+      && state.unflushedBytes > buffer / 2
+  }
+
   private func store(_ applied: AppliedBatch, _ updates: inout [MarketUpdate]) {
     var rows = applied.rows
     let changed = model.fold(applied.events, into: &rows, updates: &updates)
+    state.writesFiles = model.catalog.behaviour >= Behaviour.historySegments
     write(rows, upTo: applied.lastIndex)
     streams.publish(applied.events, model.catalog)
     shared.metrics.batches.add()
@@ -245,42 +282,19 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   }
 
   private func write(_ rows: RowBatch, upTo index: UInt64) {
-    unlessFull { () throws(StorageError) in
-      try state.write(rows, upTo: index)
-      // If the disk is full, expired rows stay until the next day's are removed.
-      for range in model.takeExpiredRows() { try state.remove(from: range.from, upTo: range.upTo) }
-    }
+    // After an error the rows stay in the buffer, and `checkSpace` handles the error.
+    try? state.write(rows, upTo: index, at: model.stamp)
+    state.remove(model.takeExpiredRows().map { ($0.from, $0.upTo) })
   }
 
   /// Discards the oldest day of events. The next flush frees the space.
   private func makeSpace() {
     var rows = RowBatch()
-    guard !state.isFull, model.expireOldestEvents(into: &rows) else { return }
+    guard state.sealed.error == nil, model.expireOldestEvents(into: &rows) else { return }
     shared.log.warning(
       "disk space is getting low: events before \(model.oldestEvent)-0 are no longer kept")
     write(rows, upTo: state.waitingIndex)
-    _ = queues.helper.offer(.flush)
-  }
-
-  /// Deletes rows that were copied to a history file. An unreadable row stays and is moved again.
-  private func forget(_ moved: [RowChange]) {
-    var rows = RowBatch()
-    for row in moved {
-      if let value = try? state.row(row.key), value == row.value { rows.delete(row.key) }
-    }
-    write(rows, upTo: state.waitingIndex)
-    queues.snapshots.post(.forgotten)
-  }
-
-  private func writeOut() { unlessFull { () throws(StorageError) in try state.writeOut() } }
-
-  /// Runs a write, tolerating a full disk. Unwritten rows stay in the buffer.
-  private func unlessFull(_ write: () throws(StorageError) -> Void) {
-    do throws(StorageError) {
-      try write()
-    } catch {
-      guard error.resumesWithFreeSpace else { Fatal.store(shared.log, error) }
-    }
+    flushAt.append(state.seal())
   }
 
   /// Executes a query. Returns `nil` if it must wait for the archive.
@@ -299,11 +313,6 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       return nil
     }
     shared.metrics.reads.add()
-    // A query writes out the buffer first, and its response would hide a failure of that write.
-    if let failure = state.failure { Fatal.store(shared.log, failure) }
-    guard state.isFull, case .response(_, let response) = delivery, response.status >= 500 else {
-      return delivery
-    }
-    return .response(query.ticket, ServiceReply.diskFull)
+    return delivery
   }
 }

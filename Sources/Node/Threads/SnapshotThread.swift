@@ -20,10 +20,9 @@ enum SnapshotEvent: Sendable {
   case save(ticket: UInt64, inUse: [EntryID])
   /// An operator copies a snapshot.
   case copy(SnapshotCopyStep, ticket: UInt64)
-  /// The store now holds everything applied before the snapshot was requested.
-  case writtenOut
-  /// The store has deleted rows that were moved out of it.
-  case forgotten
+  /// The store now holds everything applied before the snapshot was requested, unless there is a
+  /// failure.
+  case writtenOut(failure: String?)
   /// An upload to the history archive succeeded or failed.
   case archived(isStored: Bool)
   /// A request from the replica. Snapshots in `inUse` must be kept.
@@ -60,6 +59,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private var offered: [Snapshot] = []
   /// The latest operator snapshot, kept because copying it elsewhere takes time.
   private var saved: [EntryID] = []
+  /// The large files whose first chunk has been sent.
+  private var started: Set<SnapshotManifest.File> = []
   private var copies = SnapshotCopies()
   /// Moves old history out of the state store; `nil` once the store has been replaced.
   private var history: HistoryMover?
@@ -99,8 +100,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
         switch event {
         case .save(let ticket, let inUse): enqueue(PendingRequest(ticket: ticket, inUse: inUse))
         case .copy(let step, let ticket): copy(step, ticket)
-        case .writtenOut: makeForPendingRequests()
-        case .forgotten: history?.rowsDeleted()
+        case .writtenOut(let failure): makeForPendingRequests(failure)
         case .archived(let isStored): history?.archived(isStored)
         case .effect(let effect, let inUse): execute(effect, inUse)
         case .stop: return
@@ -155,10 +155,13 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     queues.publisher.post(.writeOut)
   }
 
-  /// Creates one snapshot for all pending requests.
-  private func makeForPendingRequests() {
+  /// Creates one snapshot for all pending requests, or reports the store's failure to them.
+  private func makeForPendingRequests(_ failure: String?) {
     guard !pending.isEmpty else { return }
-    let made: Result<Snapshot, any Error> = Result { try make(pending.flatMap(\.inUse)) }
+    let made: Result<Snapshot, any Error> = Result {
+      if let failure { throw SettingError(failure) }
+      return try make(pending.flatMap(\.inUse))
+    }
     if case .failure(let error) = made { shared.log.error("cannot create a snapshot: \(error)") }
     for request in pending {
       switch (request.ticket, made) {
@@ -176,6 +179,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       case (nil, .success(let snapshot)):
         offered.removeAll { !(store?.snapshots.contains($0) ?? false) }
         offered.append(snapshot)
+        started.formIntersection(snapshot.manifest.files)
         report(.made(snapshot.applied, manifest: snapshot.manifest.encoded))
       case (nil, .failure): report(.makeFailed)
       }
@@ -207,18 +211,24 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       else { return nil }
       let bytes = try snapshots.read(
         found, file: Int(chunk.file), at: Int(chunk.offset), count: Int(chunk.count))
-      // Verify the file, because the receiver would refetch a corrupt one forever. Skip large
-      // files, for which the receiver would time out.
-      if chunk.offset == 0, !snapshots.isLarge(found, file: Int(chunk.file)),
-        let damage = snapshots.damage(found, file: Int(chunk.file))
-      {
-        throw damage
-      }
+      if chunk.offset == 0 { try verify(found, file: Int(chunk.file), in: snapshots) }
       return bytes
     } catch {
       shared.log.error("cannot read a snapshot: \(error)")
       return nil
     }
+  }
+
+  /// Verifies a file before it is sent, because the receiver would refetch a corrupt one forever. A
+  /// large file is verified only when it is requested again, because the receiver may time out.
+  private func verify(_ snapshot: Snapshot, file: Int, in snapshots: SnapshotStore) throws {
+    let entry = snapshot.manifest.files[file]
+    if snapshots.isLarge(snapshot, file: file), started.insert(entry).inserted { return }
+    started.remove(entry)
+    guard let damage = snapshots.damage(snapshot, file: file) else { return }
+    // The store shares its segment and history files with every later snapshot.
+    try files.state.verify(file: entry.name)
+    throw damage
   }
 
   /// Creates a snapshot of the current state.

@@ -36,7 +36,7 @@ public final class ArchiveWriter {
   private let files: HistoryFiles
   private let moves: ClosedRange<UInt32>
   private let read: (_ limit: Int) throws(StorageError) -> [HistoryRow]
-  private let seriesOf: ([UInt8]) -> RowSeries?
+  private let seriesOf: (HistoryRow) -> RowSeries?
   private let index: TableWriter
   private var isRead = false
   /// The rows collected for the next block.
@@ -46,7 +46,7 @@ public final class ArchiveWriter {
   private var waiting: (entries: [IndexEntry], bytes: Int) = ([], 0)
 
   init(
-    _ file: HistoryFile, of files: HistoryFiles, series: @escaping ([UInt8]) -> RowSeries?,
+    _ file: HistoryFile, of files: HistoryFiles, series: @escaping (HistoryRow) -> RowSeries?,
     read: @escaping (_ limit: Int) throws(StorageError) -> [HistoryRow]
   ) throws(StorageError) {
     (self.files, fileBytes, moves, seriesOf) = (files, file.bytes, file.moves, series)
@@ -72,7 +72,7 @@ public final class ArchiveWriter {
   }
 
   private func add(_ row: HistoryRow) {
-    let series = seriesOf(row.key)
+    let series = seriesOf(row)
     if series != run.series || run.bytes >= files.options.archiveBlockBytes { endRun() }
     run.series = series
     run.rows.append(row)

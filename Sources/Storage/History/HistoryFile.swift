@@ -7,6 +7,7 @@
 import CRocksCheck
 import CRocksDB
 import Glibc
+import Synchronization
 import Wire
 
 /// An open history file: a RocksDB table of sorted, compressed and checksummed rows.
@@ -21,6 +22,7 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
   /// The distinct first bytes of the file's keys.
   private(set) var prefixes: Set<UInt8> = []
   fileprivate let file: OpaquePointer
+  private let knownChecksum = Mutex<UInt128?>(nil)
 
   init(
     path: String, moves: ClosedRange<UInt32>, isArchived: Bool, cache: OpaquePointer
@@ -51,6 +53,15 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
   func check() throws(StorageError) {
     guard let failure = cr_file_check(file) else { return }
     throw Self.error(path, "failed verification", failure)
+  }
+
+  /// Returns the `FileChecksum`. The first call verifies and reads the whole file.
+  func checksum() throws(StorageError) -> UInt128 {
+    if let known = knownChecksum.withLock({ $0 }) { return known }
+    try check()
+    let found = try FileChecksum.of(try LinuxDisk().open(path, writable: false)).checksum
+    knownChecksum.withLock { $0 = found }
+    return found
   }
 
   private static func error(

@@ -13,6 +13,7 @@ public final class HistoryFileWriter {
   private let moves: ClosedRange<UInt32>
   private let next: () throws -> [RowChange]?
   private let keep: () throws(StorageError) -> Void
+  private let release: () throws(StorageError) -> Void
   private let bytesMax: Int
   private let writer: TableWriter
   /// The number of rows written so far.
@@ -28,10 +29,12 @@ public final class HistoryFileWriter {
   ///
   /// - Parameters:
   ///   - keep: makes the source of the rows durable. Called before the file becomes visible.
+  ///   - release: removes the source of the rows. Called once the file is visible.
   ///   - next: returns the next rows in key order, or `nil` at the end.
   init(
     _ files: HistoryFiles, moves: ClosedRange<UInt32>, bytesMax: Int = .max,
     keep: @escaping () throws(StorageError) -> Void = {},
+    release: @escaping () throws(StorageError) -> Void = {},
     _ next: @escaping () throws -> [RowChange]?
   ) throws(StorageError) {
     self.files = files
@@ -39,6 +42,7 @@ public final class HistoryFileWriter {
     self.moves = moves
     self.next = next
     self.keep = keep
+    self.release = release
     writer = try TableWriter(files.temporary(moves), cache: files.cache)
   }
 
@@ -60,11 +64,12 @@ public final class HistoryFileWriter {
     try writer.finish()
     try keep()
     written = HistoryIterator([try files.take(writer.path, moves: moves)])
+    try release()
     return false
   }
 
-  /// Returns up to `limit` more rows from the finished file, or none at the end. The store's writer
-  /// then deletes those rows from the store, unless they have changed.
+  /// Returns up to `limit` more rows from the finished file, or none at the end. Pass them to
+  /// `StateStore.forget`.
   public func take(_ limit: Int) throws(StorageError) -> [RowChange] {
     try written?.next(limit).map { RowChange(key: $0.key, value: $0.value) } ?? []
   }

@@ -79,7 +79,8 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   /// `isLocal` skips archived rows.
   func walk(from: [UInt8], upTo: [UInt8], reverse: Bool, isLocal: Bool = false) -> HistoryIterator?
   {
-    guard let low = from.first, let high = upTo.first, low <= high else { return nil }
+    let low = from.first ?? 0
+    guard let high = upTo.first, low <= high else { return nil }
     let found = files.withLock { $0.inUse }.filter { !$0.prefixes.isDisjoint(with: low...high) }
     guard !found.isEmpty else { return nil }
     return HistoryIterator(
@@ -94,7 +95,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   ///
   /// - Returns: the key to resume from, or `nil` at the end.
   func read(from start: [UInt8], bytes: Int) throws(StorageError) -> [UInt8]? {
-    let rows = walk(from: start.isEmpty ? [0] : start, upTo: [0xFF], reverse: false, isLocal: true)
+    let rows = walk(from: start, upTo: [0xFF], reverse: false, isLocal: true)
     var left = bytes
     while let row = try rows?.next() {
       left -= row.key.count + row.value.count
@@ -107,17 +108,24 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   /// The total size of the files on disk.
   var bytes: Int { files.withLock { $0.inUse.reduce(0) { $0 + $1.bytes } } }
 
-  /// Verifies every block of every file.
-  func check() throws(StorageError) {
-    for file in files.withLock({ $0.inUse }) { try file.check() }
+  /// Verifies every block of every file, or of the file at `path`.
+  func check(_ path: String? = nil) throws(StorageError) {
+    for file in files.withLock({ $0.inUse }) where path == nil || file.path == path {
+      try file.check()
+    }
   }
 
-  /// Hard-links every file into another directory. No merge may run concurrently.
-  func link(to directory: String) throws(StorageError) {
+  /// Hard-links every file into another directory and returns the links. No merge may run
+  /// concurrently.
+  func link(to directory: String) throws(StorageError) -> [SnapshotManifest.File] {
+    var links: [SnapshotManifest.File] = []
     for file in files.withLock({ $0.inUse }) {
-      try disk.link(
-        file.path, to: DiskPath.join(directory, Name(file.moves, isArchived: file.isArchived).text))
+      let name = Name(file.moves, isArchived: file.isArchived).text
+      try disk.link(file.path, to: DiskPath.join(directory, name))
+      links.append(
+        SnapshotManifest.File(name: name, bytes: file.bytes, checksum: try file.checksum()))
     }
+    return links
   }
 
   // MARK: Changing

@@ -89,17 +89,20 @@ public final class SnapshotStore: Sendable {
   /// Takes a snapshot of a live store: creates a hard-linked checkpoint, verifies it, describes it
   /// and checksums its files. Writes to the store can continue. Call this from a background thread.
   ///
+  /// Only RocksDB's files are read. The checksums of the other files are known, and the scrubber
+  /// verifies them, so the cost does not grow with history.
+  ///
   /// - Throws: `StorageError`. The files are shared with the store, so any corruption is also
   ///   recorded in `StateStore.damage`.
   public func make(
     of store: StateStore, describe: (any RowReader) throws -> SnapshotContents
   ) throws(StorageError) -> Snapshot {
     do throws(StorageError) {
-      return try make { (path) throws(StorageError) in
-        try store.checkpoint(to: path)
-      } describe: { path in
-        try StateStore.withReadOnly(path: path, describe)
-      }
+      return try make(
+        linking: { (path) throws(StorageError) in try store.checkpoint(to: path) },
+        describe: {
+          try StateStore.withReadOnly(path: $0, checksTables: true, checksHistory: false, describe)
+        })
     } catch {
       store.note(error)
       throw error
@@ -114,13 +117,25 @@ public final class SnapshotStore: Sendable {
     checkpoint: (String) throws(StorageError) -> Void,
     describe: (String) throws -> SnapshotContents
   ) throws(StorageError) -> Snapshot {
+    try make(
+      linking: { (path) throws(StorageError) in
+        try checkpoint(path)
+        return []
+      }, describe: describe)
+  }
+
+  /// Takes a snapshot. `checkpoint` returns the files that are durable and need not be read.
+  private func make(
+    linking checkpoint: (String) throws(StorageError) -> [SnapshotManifest.File],
+    describe: (String) throws -> SnapshotContents
+  ) throws(StorageError) -> Snapshot {
     let number = try begin()
     let path = DiskPath.join(directory, Self.name(number))
     defer { state.withLock { $0.isMaking = false } }
     do throws(StorageError) {
-      try checkpoint(path)
+      let known = try checkpoint(path)
       let contents = try described(path, describe)
-      let files = try survey(path)
+      let files = try known + survey(path, except: Set(known.map(\.name)))
       let manifest = try manifest(contents, files, path)
       try disk.syncDirectory(path)
       try disk.syncDirectory(directory)
@@ -164,11 +179,12 @@ public final class SnapshotStore: Sendable {
     return try disk.open(path, writable: false).read(at: offset, count: count)
   }
 
-  /// Returns whether a file is a history file over 64 MiB, which takes too long to verify while a
+  /// Returns whether a file is a history or segment file over 64 MiB, which takes too long to verify while a
   /// caller waits. The live store shares the file and scrubs it incrementally.
   public func isLarge(_ snapshot: Snapshot, file: Int) -> Bool {
     let file = snapshot.manifest.files[file]
-    return file.bytes > 64 << 20 && file.name.contains("history-")
+    return file.bytes > 64 << 20
+      && (file.name.contains("history-") || SegmentFile.isName(file.name))
   }
 
   /// Verifies one file against the manifest. Returns `nil` if it is intact.
@@ -287,9 +303,11 @@ public final class SnapshotStore: Sendable {
   }
 
   /// Syncs and checksums every state file, and removes all other files.
-  private func survey(_ path: String) throws(StorageError) -> [SnapshotManifest.File] {
+  private func survey(_ path: String, except known: Set<String>) throws(StorageError)
+    -> [SnapshotManifest.File]
+  {
     var files: [SnapshotManifest.File] = []
-    for name in try disk.list(path) {
+    for name in try disk.list(path) where !known.contains(name) {
       let target = DiskPath.join(path, name)
       guard Self.isState(name) else {
         try disk.remove(target)

@@ -20,21 +20,26 @@ import Glibc
 
 /// The position of a state store scrub, owned by the caller. A new cursor starts at the beginning.
 public struct StateScrubCursor: Equatable, Sendable {
+  fileprivate enum Layer: Equatable {
+    case tables
+    /// The segment file with this number, or the next higher one.
+    case segment(UInt64)
+    case history
+  }
+
+  fileprivate var layer = Layer.tables
   fileprivate var next: [UInt8] = []
-  /// Whether the scrub has finished the store's own rows and moved on to the history files.
-  fileprivate var isInHistory = false
   /// The number of completed passes.
-  public private(set) var rounds = 0
+  public fileprivate(set) var rounds = 0
 
   public init() {}
 
-  fileprivate var isAtStart: Bool { next.isEmpty && !isInHistory }
+  fileprivate var isAtStart: Bool { next.isEmpty && layer == .tables }
 
-  fileprivate mutating func move(to next: [UInt8]?) {
+  /// Resumes from `next`, or from the start of `following` if it is `nil`.
+  fileprivate mutating func move(to next: [UInt8]?, orElse following: Layer) {
     self.next = next ?? []
-    guard next == nil else { return }
-    if isInHistory { rounds += 1 }
-    isInHistory.toggle()
+    if next == nil { layer = following }
   }
 }
 
@@ -95,13 +100,7 @@ extension StateStore {
   public func scrub(_ cursor: inout StateScrubCursor, bytes: Int) throws(StorageError) {
     precondition(bytes > 0, "a scrub step must read at least one byte")
     if cursor.isAtStart { Self.evictFromCache(path) }
-    let next = cursor.next
-    cursor.move(
-      to: cursor.isInHistory
-        ? try recordingCorruption { () throws(StorageError) in
-          try history.read(from: next, bytes: bytes)
-        }
-        : try readBlocks(from: next, bytes: bytes))
+    try recordingCorruption { () throws(StorageError) in try scrubLayer(&cursor, bytes: bytes) }
     // Failing to remove the marker only makes the next transient error count as corruption.
     guard cursor.isAtStart else { return }
     found.withLock { found in
@@ -109,13 +108,39 @@ extension StateStore {
     }
   }
 
-  /// Verifies every block of a store that has no writer.
-  static func checkBlocks(_ path: String) throws(StorageError) {
+  private func scrubLayer(_ cursor: inout StateScrubCursor, bytes: Int) throws(StorageError) {
+    if case .segment(let number) = cursor.layer {
+      let files = segments.entries.map(\.file).filter { $0.number >= number }
+      if let file = files.min(by: { $0.number < $1.number }) {
+        let next = try file.verify(from: file.number == number ? cursor.next : [], limit: bytes)
+        cursor.layer = .segment(file.number)
+        return cursor.move(to: next, orElse: .segment(file.number + 1))
+      }
+      cursor.move(to: nil, orElse: .history)
+    }
+    guard cursor.layer == .history else {
+      return cursor.move(to: try readBlocks(from: cursor.next, bytes: bytes), orElse: .segment(0))
+    }
+    cursor.move(to: try history.read(from: cursor.next, bytes: bytes), orElse: .tables)
+    if cursor.isAtStart { cursor.rounds += 1 }
+  }
+
+  /// Verifies the segment or history file with this name, if the store has one. Any corruption is
+  /// recorded in `damage`.
+  public func verify(file name: String) throws(StorageError) {
+    let path = DiskPath.join(path, name)
+    try recordingCorruption { () throws(StorageError) in
+      _ = try segments.entries.first { $0.file.path == path }?.file.verify()
+      try history.check(path)
+    }
+  }
+
+  /// Verifies every block of RocksDB's tables in a store that has no writer.
+  static func checkTables(_ path: String) throws(StorageError) {
     if let trouble = cr_check(path) {
       defer { free(trouble) }
       throw StorageError(path, "failed verification", rocksDB: String(cString: trouble))
     }
-    try HistoryFiles(path, isReadOnly: true).check()
   }
 
   /// Reads about `bytes` of rows from `start`, which verifies their blocks.

@@ -1,5 +1,5 @@
-// StateStore+History: reads that combine the store with its history files, and the operations that
-// move, merge and archive history.
+// StateStore+History: moves old rows from RocksDB and from segment files to history files, and merges
+// and archives those.
 //
 // Not here: the history files themselves (HistoryFiles), which rows are old (Market).
 
@@ -9,56 +9,16 @@ import Wire
 extension StateStore {
   private static let rowsPerStep = 2000
 
-  public func row(_ key: [UInt8]) throws(StorageError) -> [UInt8]? {
-    if let value = try ownRow(key) { return value }
-    return try recordingCorruption { () throws(StorageError) in try history.row(key) }
-  }
-
-  public func scan(
-    from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
-  ) throws {
-    let old = history.walk(from: from, upTo: upTo, reverse: reverse)
-    try scan(with: old, from: from, upTo: upTo, reverse: reverse, body)
-  }
-
-  public func scanLocal(
-    from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
-  ) throws {
-    let old = history.walk(from: from, upTo: upTo, reverse: reverse, isLocal: true)
-    try scan(with: old, from: from, upTo: upTo, reverse: reverse, body)
-  }
-
-  private func scan(
-    with old: HistoryIterator?, from: [UInt8], upTo: [UInt8], reverse: Bool,
-    _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
-  ) throws {
-    guard let old else { return try scanOwn(from: from, upTo: upTo, reverse: reverse, body) }
-    var goesOn = true
-    var failure: StorageError?
-    try scanOwn(from: from, upTo: upTo, reverse: reverse) { key, value in
-      do throws(StorageError) {
-        while goesOn, let row = try old.next(before: key) { goesOn = body(row.key, row.value) }
-      } catch {
-        (goesOn, failure) = (false, error)
-      }
-      guard goesOn else { return false }
-      old.skip(key)
-      goesOn = body(key, value)
-      return goesOn
-    }
-    if let failure { throw failure }
-    while goesOn, let row = try old.next() { goesOn = body(row.key, row.value) }
-    try recordingCorruption { () throws(StorageError) in try old.check() }
-  }
-
   /// The cache to fill when a read reports a missing block (`StorageError.missing`).
   public var archiveCache: ArchiveCache { history.archive }
 
-  /// The total size of the history files.
-  public var historyBytes: Int { history.bytes }
+  /// The total size of the history files, and of the segment files that hold orders and trades.
+  public var historyBytes: Int {
+    segments.entries.reduce(history.bytes) { $0 + ($1.series == .history ? $1.bytes : 0) }
+  }
 
-  /// Starts copying rows into a new history file. The rows stay in the store until the caller
-  /// deletes them, and are readable throughout. Call this only from the thread that takes
+  /// Starts copying RocksDB's rows into a new history file. The rows stay there until the caller
+  /// passes them to `forget`, and are readable throughout. Call this only from the thread that takes
   /// snapshots.
   ///
   /// - Parameter next: returns the next rows to move, in key order, or `nil` when there are no
@@ -73,6 +33,79 @@ extension StateStore {
     return try HistoryFileWriter(
       history, moves: move...move, bytesMax: history.options.historyFileBytes,
       keep: { () throws(StorageError) in try self.flush() }, { try next(own) })
+  }
+
+  /// Deletes rows from RocksDB that were copied to a history file, unless they have changed. An
+  /// unreadable row stays and is moved again.
+  public func forget(_ moved: [RowChange]) throws(StorageError) {
+    try writeBatch { batch in
+      for row in moved {
+        guard let value = try? ownRow(row.key), value == row.value else { continue }
+        row.key.withUnsafeBytes { batch.add($0, nil) }
+      }
+    }
+  }
+
+  /// Starts replacing the oldest segment files with a history file. Returns `nil` if no file holds
+  /// only history from before `end`, or there is no space. Call this from the same thread as
+  /// `moveToHistory`.
+  ///
+  /// - Parameter hasCapacity: returns whether the disk has space for the given number of bytes.
+  public func moveSegmentsToHistory(
+    before end: Int64, _ hasCapacity: (_ bytes: Int) -> Bool = { _ in true }
+  ) throws(StorageError) -> HistoryFileWriter? {
+    let claim = segments.claim(.history) { files in
+      var (chosen, bytes): ([SegmentEntry], Int) = ([], 0)
+      for file in files {
+        guard let file, file.stamp < end, hasCapacity(bytes + file.bytes),
+          chosen.isEmpty || bytes + file.bytes <= options.historyFileBytes
+        else { break }
+        chosen.append(file)
+        bytes += file.bytes
+      }
+      return chosen
+    }
+    guard let claim else { return nil }
+    // RocksDB may have older versions of the rows, which would hide those in a history file.
+    var inherited: [UInt8] = []
+    for kind in FileSeries.history.kinds where try hasOwnRows(kind: kind) { inherited.append(kind) }
+    var from: [UInt8] = []
+    let move = history.nextMove
+    return try HistoryFileWriter(
+      history, moves: move...move, keep: { () throws(StorageError) in try self.flush() },
+      release: { () throws(StorageError) in
+        try self.changeCatalog { entries, batch in
+          entries.removeAll { entry in claim.entries.contains { $0.file === entry.file } }
+          for kind in inherited { batch.remove(from: [kind], upTo: [kind + 1]) }
+        }
+        try self.flush()
+      },
+      {
+        let rows = try self.recordingCorruption { () throws(StorageError) in
+          try self.rows(in: claim.entries, andOwn: inherited, from: from)
+        }
+        guard let last = rows.last else { return nil }
+        from = last.key + [0]
+        return rows
+      })
+  }
+
+  /// Returns the next rows of some segment files and of some kinds in RocksDB.
+  private func rows(
+    in files: [SegmentEntry], andOwn kinds: [UInt8], from: [UInt8]
+  ) throws(StorageError) -> [RowChange] {
+    var cursors: [RowCursor] = []
+    for entry in files.reversed() { cursors.append(try entry.cursor(KeyRange(from: from), nil)) }
+    for kind in kinds where kind >= from.first ?? 0 {
+      let range = KeyRange(from: kind == from.first ? from : [kind], upTo: [kind + 1])
+      cursors.append(try RocksCursor(self, range, fillsCache: false))
+    }
+    var rows: [RowChange] = []
+    try Self.scan(cursors, reverse: false) { key, value in
+      rows.append(RowChange(key: key, value: value))
+      return rows.count < Self.rowsPerStep
+    }
+    return rows
   }
 
   /// Starts merging the two newest history files. Returns `nil` if no merge is due or there is no
@@ -99,13 +132,17 @@ extension StateStore {
   /// Starts archiving the oldest unarchived history file. Returns `nil` until some file reaches
   /// `bytesMin`. Call this from the same thread as `moveToHistory`.
   ///
-  /// - Parameter series: returns the series of a key, or `nil` if the row must stay on local disk.
+  /// - Parameters:
+  ///   - series: returns the series of a key, or `nil` if the row must stay on local disk.
+  ///   - staysLocal: returns whether a row must stay on local disk because of its value.
   public func archiveHistory(
-    bytesMin: Int, series: @escaping (_ key: [UInt8]) -> RowSeries?
+    bytesMin: Int, series: @escaping (_ key: [UInt8]) -> RowSeries?,
+    staysLocal: @escaping (_ key: [UInt8], _ value: [UInt8]) -> Bool = { _, _ in false }
   ) throws(StorageError) -> ArchiveWriter? {
     guard let file = history.nextToArchive(bytesMin: bytesMin) else { return nil }
     let rows = HistoryIterator([file])
-    return try ArchiveWriter(file, of: history, series: series) { limit throws(StorageError) in
+    let seriesOf = { (row: HistoryRow) in staysLocal(row.key, row.value) ? nil : series(row.key) }
+    return try ArchiveWriter(file, of: history, series: seriesOf) { limit throws(StorageError) in
       try self.recordingCorruption { () throws(StorageError) in try rows.next(limit) }
     }
   }
@@ -136,7 +173,7 @@ extension StateStore {
   }
 }
 
-/// A view of a store that excludes its history files.
+/// A view of RocksDB's rows alone.
 private final class OwnRows: RowReader {
   private let store: StateStore
 
@@ -147,6 +184,8 @@ private final class OwnRows: RowReader {
   func scan(
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws {
-    try store.scanOwn(from: from, upTo: upTo, reverse: reverse, fillsCache: false, body)
+    guard from.lexicographicallyPrecedes(upTo) else { return }
+    let range = KeyRange(from: from, upTo: upTo, reverse: reverse)
+    try StateStore.scan([try RocksCursor(store, range, fillsCache: false)], reverse: reverse, body)
   }
 }

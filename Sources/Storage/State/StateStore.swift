@@ -1,4 +1,4 @@
-// StateStore: stores the rows of the replicated state in RocksDB.
+// StateStore: stores the rows of the replicated state in RocksDB, and history in files beside it.
 //
 // Invariants:
 //   * there is one column family and one WriteBatch per call, so each write is atomic across a
@@ -17,8 +17,8 @@ import Glibc
 import Synchronization
 import Wire
 
-/// Size limits of a `StateStore`. The defaults use at most about 80 MiB of memory, excluding the
-/// archive cache.
+/// Size limits of a `StateStore`. The defaults use at most about 100 MiB of memory, excluding the
+/// archive cache and the segments of a `StoreBuffer`.
 public struct StateStoreOptions: Sendable {
   /// The size of the block cache, which also holds indexes and filters.
   public var cacheBytes = 32 << 20
@@ -37,18 +37,27 @@ public struct StateStoreOptions: Sendable {
   public var archiveObjectBytes = 8 << 20
   /// The size of the cache of fetched archive rows. The default holds about 200 blocks.
   public var archiveCacheBytes = 32 << 20
+  /// The memory at which a segment is sealed. The default holds about 45,000 requests.
+  public var segmentBytes = 32 << 20
+  /// The number of segment files that are merged into one.
+  var mergeWidth = 8
+  /// Called between the steps of commits and merges.
+  var reached: @Sendable (SegmentStep) -> Void = { _ in }
 
   public init() {}
 }
 
-/// A key-value store on RocksDB. One thread writes; any thread may read, flush or checkpoint.
+/// A key-value store on RocksDB. Thread-safe.
 public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is thread-safe
   public let path: String
   private var database: OpaquePointer?
   private let cache: OpaquePointer
   private let writeOptions: OpaquePointer
   private let readOptions: OpaquePointer
-  private let batch: OpaquePointer
+  /// Held while a batch is built and written, and while a checkpoint is created.
+  private let writing = Mutex(())
+  let segments = SegmentCatalog()
+  var options: StateStoreOptions { history.options }
   /// The gate that delays compactions until there is disk space. `nil` for a read-only store.
   private let room: OpaquePointer?
   var isReadOnly: Bool { room == nil }
@@ -71,12 +80,10 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     writeOptions = rocksdb_writeoptions_create()
     rocksdb_writeoptions_disable_WAL(writeOptions, 1)
     readOptions = rocksdb_readoptions_create()
-    batch = rocksdb_writebatch_create()
   }
 
   deinit {
     close()
-    rocksdb_writebatch_destroy(batch)
     rocksdb_readoptions_destroy(readOptions)
     rocksdb_writeoptions_destroy(writeOptions)
     rocksdb_cache_destroy(cache)
@@ -105,12 +112,21 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
       throw error(path, "cannot open the state store", failure)
     }
     removeInfoLogs(path)
-    return StateStore(
+    let store = StateStore(
       path: path, database: database, history: history, cache: cache, room: room)
+    try store.loadCatalog()
+    return store
   }
 
-  /// Returns whether a file is one of the store's table files or history files.
-  static func isTable(_ name: String) -> Bool { name.hasSuffix(".sst") || name.hasSuffix(".idx") }
+  private func loadCatalog() throws(StorageError) {
+    try segments.load(try ownRow(SegmentCatalog.key), from: path, isReadOnly: isReadOnly)
+  }
+
+  /// Returns whether a file is one of the store's table, segment or history files, which are
+  /// immutable.
+  static func isTable(_ name: String) -> Bool {
+    name.hasSuffix(".sst") || name.hasSuffix(".idx") || SegmentFile.isName(name)
+  }
 
   /// Removes the RocksDB info logs that earlier releases left in the directory.
   private static func removeInfoLogs(_ path: String) {
@@ -130,11 +146,19 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
   public static func withReadOnly<T>(
     path: String, isCompared: Bool = false, _ body: (any RowReader) throws -> T
   ) throws -> T {
+    try withReadOnly(path: path, checksTables: !isCompared, checksHistory: !isCompared, body)
+  }
+
+  /// Like `withReadOnly(path:isCompared:_:)`, but verifies RocksDB's tables and the other files
+  /// separately.
+  static func withReadOnly<T>(
+    path: String, checksTables: Bool, checksHistory: Bool, _ body: (any RowReader) throws -> T
+  ) throws -> T {
     var options = StateStoreOptions()
     options.cacheBytes = 8 << 20
     // The page cache may still hold the bad data.
     if try LinuxDisk().exists(DiskPath.join(path, damageName)) { evictFromCache(path) }
-    if !isCompared { try checkBlocks(path) }
+    if checksTables { try checkTables(path) }
     let history = try HistoryFiles(path, isReadOnly: true)
     let cache = RocksSettings.makeCache(bytes: options.cacheBytes)
     let settings = RocksSettings.make(options, cache: cache)
@@ -147,6 +171,11 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     }
     let store = StateStore(path: path, database: database, history: history, cache: cache)
     defer { store.close() }
+    try store.loadCatalog()
+    if checksHistory {
+      try history.check()
+      for entry in store.segments.entries { _ = try entry.file.verify() }
+    }
     return try body(store)
   }
 
@@ -164,45 +193,43 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     }
   }
 
-  /// Writes a batch atomically. It is visible on return and durable after the next flush.
+  /// Writes a batch to RocksDB atomically. It is visible on return and durable after the next flush.
+  /// Rows that belong in segment files must be written through a `StoreBuffer`.
   ///
   /// - Throws: `StorageError` if RocksDB rejects the write, for example after a failed background
   ///   flush.
   public func write(_ rows: RowBatch) throws(StorageError) {
     guard !rows.isEmpty else { return }
-    rocksdb_writebatch_clear(batch)
-    for position in 0..<rows.count {
-      rows.withChange(at: position) { key, value in
-        let keyStart = key.baseAddress?.assumingMemoryBound(to: CChar.self)
-        if let value {
-          rocksdb_writebatch_put(
-            batch, keyStart, key.count, value.baseAddress?.assumingMemoryBound(to: CChar.self),
-            value.count)
-        } else {
-          rocksdb_writebatch_delete(batch, keyStart, key.count)
-        }
-      }
+    try writeBatch { batch in
+      for position in 0..<rows.count { rows.withChange(at: position) { batch.add($0, $1) } }
     }
-    try call("cannot write") { rocksdb_write(opened, writeOptions, batch, &$0) }
   }
 
-  /// Deletes all rows with `from <= key < upTo`.
+  /// Deletes RocksDB's rows with `from <= key < upTo`.
   ///
   /// - Complexity: O(1). The next flush deletes the files that lie entirely within the range, and
   ///   compactions reclaim the rest.
   public func remove(from: [UInt8], upTo: [UInt8]) throws(StorageError) {
-    guard from.lexicographicallyPrecedes(upTo) else { return }
-    rocksdb_writebatch_clear(batch)
-    from.withRocksBytes { low, lowCount in
-      upTo.withRocksBytes { high, highCount in
-        rocksdb_writebatch_delete_range(batch, low, lowCount, high, highCount)
-      }
-    }
-    try call("cannot remove rows") { rocksdb_write(opened, writeOptions, batch, &$0) }
-    removed.withLock { $0.append((from, upTo)) }
+    try writeBatch { $0.remove(from: from, upTo: upTo) }
   }
 
-  /// Reads a row, ignoring the history files.
+  /// Builds and writes a batch, and calls `done` if that succeeds. No other write or checkpoint
+  /// happens in between.
+  func writeBatch(
+    _ build: (inout RocksBatch) -> Void, then done: () -> Void = {}
+  ) throws(StorageError) {
+    try writing.withLock { _ throws(StorageError) in
+      var batch = RocksBatch()
+      build(&batch)
+      let (handle, ranges) = (batch.handle, batch.removed)
+      try call("cannot write") { rocksdb_write(opened, writeOptions, handle, &$0) }
+      _ = consume batch
+      removed.withLock { $0 += ranges }
+      done()
+    }
+  }
+
+  /// Reads a row from RocksDB alone.
   func ownRow(_ key: [UInt8]) throws(StorageError) -> [UInt8]? {
     var value: [UInt8]?
     try call("cannot read") { failure in
@@ -218,68 +245,46 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     return value
   }
 
-  /// Scans a range, ignoring the history files. `fillsCache` controls whether the scan fills the
-  /// block cache.
-  func scanOwn(
-    from: [UInt8], upTo: [UInt8], reverse: Bool, fillsCache: Bool = true,
-    _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
-  ) throws {
-    guard from.lexicographicallyPrecedes(upTo) else { return }
-    try from.withRocksBytes { low, lowCount in
-      try upTo.withRocksBytes { high, highCount in
-        let options: OpaquePointer = rocksdb_readoptions_create()
-        defer { rocksdb_readoptions_destroy(options) }
-        rocksdb_readoptions_set_fill_cache(options, fillsCache ? 1 : 0)
-        rocksdb_readoptions_set_iterate_lower_bound(options, low, lowCount)
-        rocksdb_readoptions_set_iterate_upper_bound(options, high, highCount)
-        let iterator: OpaquePointer = rocksdb_create_iterator(opened, options)
-        defer { rocksdb_iter_destroy(iterator) }
-        if reverse {
-          rocksdb_iter_seek_to_last(iterator)
-        } else {
-          rocksdb_iter_seek_to_first(iterator)
-        }
-        // Reuse these buffers for the next row unless `body` retained them.
-        var key: [UInt8] = []
-        var value: [UInt8] = []
-        while rocksdb_iter_valid(iterator) != 0 {
-          var count = 0
-          let keyStart = rocksdb_iter_key(iterator, &count)
-          key.refill(UnsafeRawBufferPointer(start: keyStart, count: count))
-          let valueStart = rocksdb_iter_value(iterator, &count)
-          value.refill(UnsafeRawBufferPointer(start: valueStart, count: count))
-          guard body(key, value) else { break }
-          if reverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
-        }
-        try call("cannot scan") { rocksdb_iter_get_error(iterator, &$0) }
-      }
-    }
-  }
-
   /// Blocks until all earlier writes are durable.
   public func flush() throws(StorageError) {
     let gone = removed.withLock { $0 }
     let options: OpaquePointer = rocksdb_flushoptions_create()
     defer { rocksdb_flushoptions_destroy(options) }
     rocksdb_flushoptions_set_wait(options, 1)
-    try call("cannot flush") { rocksdb_flush(opened, options, &$0) }
+    try segments.flushing { () throws(StorageError) in
+      try call("cannot flush") { rocksdb_flush(opened, options, &$0) }
+    }
+    self.options.reached(.flushed)
     try dropFiles(gone)
   }
 
   /// Creates a durable, hard-linked copy of the current state in a new directory. The parent
   /// directory must exist.
-  public func checkpoint(to directory: String) throws(StorageError) {
+  ///
+  /// - Returns: the segment and history files, whose checksums are already known.
+  @discardableResult
+  public func checkpoint(to directory: String) throws(StorageError) -> [SnapshotManifest.File] {
     var maker: OpaquePointer?
     try call("cannot create a checkpoint") {
       maker = rocksdb_checkpoint_object_create(opened, &$0)
     }
-    guard let maker else { return }
+    guard let maker else { return [] }
     defer { rocksdb_checkpoint_object_destroy(maker) }
-    try call("cannot create a checkpoint in \(directory)") {
-      rocksdb_checkpoint_create(maker, directory, 0, &$0)
+    let entries = try writing.withLock { _ throws(StorageError) in
+      try call("cannot create a checkpoint in \(directory)") {
+        rocksdb_checkpoint_create(maker, directory, 0, &$0)
+      }
+      // A file is not removed while it is referenced.
+      return segments.entries
+    }
+    var files: [SnapshotManifest.File] = []
+    for entry in entries {
+      let name = SegmentFile.name(entry.file.number)
+      try LinuxDisk().link(entry.file.path, to: DiskPath.join(directory, name))
+      files.append(SnapshotManifest.File(name: name, bytes: entry.bytes, checksum: entry.checksum))
     }
     // The history files hold the rows that were moved out before the checkpoint.
-    try history.link(to: directory)
+    return files + (try history.link(to: directory))
   }
 
   /// Flushes and closes. Later calls trap; a second `close()` does nothing.
@@ -292,6 +297,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     }
     rocksdb_close(database)
     self.database = nil
+    while let path = segments.takeRemovable() { try? LinuxDisk().remove(path) }
   }
 
   /// RocksDB's memory use by component, in bytes.
@@ -357,14 +363,6 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
 }
 
 extension [UInt8] {
-  /// Replaces the contents, reusing the storage if it is unshared and large enough.
-  fileprivate mutating func refill(_ bytes: UnsafeRawBufferPointer) {
-    // Fast path: most rows of one kind have the same length.
-    if count == bytes.count { return withUnsafeMutableBytes { $0.copyMemory(from: bytes) } }
-    removeAll(keepingCapacity: true)
-    append(contentsOf: bytes)
-  }
-
   /// Calls `body` with a pointer and length for RocksDB's C API. The pointer is never null.
   func withRocksBytes<R>(
     _ body: (UnsafePointer<CChar>, Int) throws -> R

@@ -1,167 +1,202 @@
-// StoreBuffer: buffers row changes in memory and writes them to the state store in large, sorted
-// batches.
+// StoreBuffer: collects row changes in memory segments and commits them to the state store.
 //
-// Most rows (balances, counters, candles) change many times per second. Only the latest value has
-// to reach RocksDB, and sorted keys are cheaper to insert. Without this buffer, the store used 40%
-// of a loaded node's CPU.
+// Most state rows (balances, counters, candles) change many times per second, and only the latest
+// value has to reach the store. History is written once, sorted, in large files.
 //
 // Invariants:
-//   * a read writes out the buffer first, so it sees every change
-//   * each batch contains all changes up to one log index, so the store is always consistent
-//   * the buffer holds at most `changesMax` changes, plus one applied batch
-//   * if the disk is full, changes stay buffered and the next write or read retries; RocksDB
-//     accepts writes again once there is space
-//   * after a permanent write error all later writes fail, and `failure` keeps the error, because
-//     it may have occurred in a read whose caller does not see the cause
+//   * a read sees every change, and never causes a commit
+//   * each segment contains all changes up to one log index, and segments are committed in order,
+//     so the store is always consistent
+//   * sealed segments hold at most `sealedMax` times `segmentBytes`, plus one applied batch each;
+//     beyond that the writer commits them itself
+//   * if the disk is full, segments stay in memory and the next commit retries
+//   * after a permanent write error all later commits fail
 // The buffer needs no log of its own: after a crash, the rows are rebuilt from the Raft log.
 // Not here: when the store is flushed to disk (Node), the meaning of rows.
 
-import Glibc
+import Synchronization
 import Wire
 
-/// A write-behind buffer in front of a `StateStore`. Used by the thread that owns the store.
+/// The segments that wait to be committed. Thread-safe.
+public final class SealedSegments: Sendable {
+  fileprivate struct State {
+    /// Newest first.
+    var segments: [MemorySegment] = []
+    var bytes = 0
+    var index: UInt64
+    var commits = 0
+    /// The error of the last commit.
+    var error: StorageError?
+  }
+
+  public let store: StateStore
+  fileprivate let state: Mutex<State>
+  /// Held during a commit.
+  private let committing = Mutex(())
+
+  fileprivate init(_ store: StateStore, index: UInt64) {
+    self.store = store
+    state = Mutex(State(index: index))
+  }
+
+  /// The log index up to which everything has been committed.
+  public var writtenIndex: UInt64 { state.withLock { $0.index } }
+
+  /// The number of segments that have been committed.
+  public var commits: Int { state.withLock { $0.commits } }
+
+  /// The error of the last commit, if it failed.
+  public var error: StorageError? { state.withLock { $0.error } }
+
+  /// Commits the oldest segment. Returns `false` if there is none.
+  @discardableResult public func commitNext() throws(StorageError) -> Bool {
+    try committing.withLock { _ throws(StorageError) in
+      if let error, !error.resumesWithFreeSpace { throw error }
+      guard let segment = state.withLock({ $0.segments.last }) else { return false }
+      do throws(StorageError) {
+        if !segment.isEmpty { try store.commit(segment) }
+      } catch {
+        state.withLock { $0.error = error }
+        throw error
+      }
+      state.withLock { state in
+        state.segments.removeLast()
+        state.bytes -= segment.bytes
+        state.commits += 1
+        (state.index, state.error) = (segment.index, nil)
+      }
+      return true
+    }
+  }
+}
+
+/// A write-behind buffer in front of a `StateStore`. Used by one thread.
 public final class StoreBuffer: RowReader {
-  /// The number of buffered changes that triggers a write to the store.
-  public static let changesMax = 8192
+  /// The limit on sealed segments, in units of `StateStoreOptions.segmentBytes`.
+  static let sealedMax = 4
 
   private let store: StateStore
-  private var waiting = RowBatch()
+  private var active = MemorySegment()
+  private var seals = 0
+  /// The log index of the last sealed segment.
+  private var sealedIndex: UInt64
+
+  public let sealed: SealedSegments
+  /// Tells another thread to commit `sealed` and to maintain the segment files. If it is `nil`,
+  /// `write` does both.
+  public var onSeal: (() -> Void)?
+  /// Whether history, events and outcomes go to segment files, which releases before behaviour
+  /// version 8 cannot read. A store that has such files ignores this and always writes them.
+  public var writesFiles = false
   /// The log index up to which changes have been accepted.
   public private(set) var waitingIndex: UInt64
-  /// The log index up to which everything has been written to the store.
-  public private(set) var writtenIndex: UInt64
-  /// The permanent write error, if any. The store can then never catch up, so the node must stop.
-  public private(set) var failure: StorageError?
-  /// Whether the last write to the store failed because the disk is full.
-  public private(set) var isFull = false
   /// The archive block that a failed read needed. It is kept here because the read's caller does
   /// not see the cause. The code that fetches the block resets this property.
   public var missing: ArchiveBlock?
 
-  /// The bytes that the next flush must write, excluding this buffer. RocksDB flushes by itself
-  /// before this reaches `StateStoreOptions.writeBufferBytes`.
-  public var unflushedBytes: Int { store.memory.memtables }
-
-  /// How close the store is to delaying writes, from 0 to 1000.
-  public var compactionDebt: Int { store.compactionDebt }
-
   /// Creates an empty buffer in front of `store`, which holds the rows up to log index `index`.
   public init(_ store: StateStore, writtenUpTo index: UInt64) {
     self.store = store
-    waitingIndex = index
-    writtenIndex = index
+    sealed = SealedSegments(store, index: index)
+    (waitingIndex, sealedIndex) = (index, index)
   }
 
-  /// Buffers the changes of the log entries up to `index`. If the disk is full this throws, but the
-  /// changes stay buffered and `writeOut` can retry.
-  public func write(_ rows: RowBatch, upTo index: UInt64) throws(StorageError) {
+  /// The log index up to which everything has been written to the store.
+  public var writtenIndex: UInt64 { sealed.writtenIndex }
+
+  /// The memory that segments use.
+  public var bytes: Int { active.bytes + sealed.state.withLock { $0.bytes } }
+
+  /// An upper estimate of the bytes that committing and flushing everything would write.
+  public var unflushedBytes: Int { bytes + store.memory.memtables }
+
+  /// How close `write` is to blocking, from 0 to 1000. It is 0 while one segment is committed and
+  /// the next one fills, and grows with every batch after that.
+  public var compactionDebt: Int {
+    let unit = store.options.segmentBytes
+    let uncommitted = (bytes - 2 * unit) * 1000 / ((Self.sealedMax - 2) * unit)
+    return min(max(uncommitted, store.mergeDebt, store.compactionDebt), 1000)
+  }
+
+  /// Buffers the changes of the log entries up to `index`, whose timestamp is `stamp`. If the disk
+  /// is full this may throw, but the changes stay buffered.
+  public func write(_ rows: RowBatch, upTo index: UInt64, at stamp: Int64 = 0) throws(StorageError)
+  {
     precondition(index >= waitingIndex, "batches must be stored in order")
-    waiting.append(rows)
+    active.add(rows, at: stamp)
     waitingIndex = index
-    if waiting.count >= Self.changesMax { try writeOut() }
-  }
-
-  /// Writes the buffered changes to the store.
-  ///
-  /// - Complexity: O(n log n) in the number of buffered changes.
-  public func writeOut() throws(StorageError) {
-    if let failure { throw failure }
-    if !waiting.isEmpty {
-      do throws(StorageError) {
-        try store.write(Self.last(of: waiting))
-      } catch {
-        isFull = error.resumesWithFreeSpace
-        if !isFull { failure = error }
-        throw error
-      }
-      waiting.removeAll()
+    // Without files, a segment is a single RocksDB batch, which must be well below a memtable's size.
+    let limit = store.options.segmentBytes
+    guard active.bytes >= (writesFiles ? limit : limit / 8) else { return }
+    seal()
+    guard onSeal != nil else {
+      try writeOut()
+      return try store.maintainSegments()
     }
-    isFull = false
-    writtenIndex = waitingIndex
+    while bytes > Self.sealedMax * limit, try sealed.commitNext() {}
   }
 
-  /// Deletes the rows with `from <= key < upTo`, including buffered ones.
-  public func remove(from: [UInt8], upTo: [UInt8]) throws(StorageError) {
-    try writeOut()
-    try store.remove(from: from, upTo: upTo)
+  /// Ends the current segment without waiting for its commit.
+  ///
+  /// - Returns: the value of `sealed.commits` at which all changes so far are in the store.
+  @discardableResult public func seal() -> Int {
+    guard !active.isEmpty || waitingIndex > sealedIndex else { return seals }
+    let segment = active
+    (segment.index, segment.writesFiles) = (waitingIndex, writesFiles)
+    sealed.state.withLock { state in
+      state.segments.insert(segment, at: 0)
+      state.bytes += segment.bytes
+    }
+    (active, sealedIndex, seals) = (MemorySegment(), waitingIndex, seals + 1)
+    onSeal?()
+    return seals
+  }
+
+  /// Commits all changes, and blocks until they are in the store.
+  public func writeOut() throws(StorageError) {
+    seal()
+    while try sealed.commitNext() {}
+  }
+
+  /// Ends the current segment with a deletion of the rows with `from <= key < upTo`. The rows stay
+  /// visible until the segment is committed.
+  public func remove(_ ranges: [(from: [UInt8], upTo: [UInt8])]) {
+    guard !ranges.isEmpty else { return }
+    active.removed = ranges.filter { $0.from.lexicographicallyPrecedes($0.upTo) }
+    seal()
   }
 
   public func row(_ key: [UInt8]) throws -> [UInt8]? {
-    try read { try store.row(key) }
+    for segment in segments {
+      defer { withExtendedLifetime(segment) {} }
+      if let record = key.withUnsafeBytes(segment.record) { return record.value.map { Array($0) } }
+    }
+    return try read { () throws(StorageError) in try store.row(key) }
   }
 
   public func scan(
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws {
-    try read { try store.scan(from: from, upTo: upTo, reverse: reverse, body) }
+    try read { () throws(StorageError) in
+      try store.scan(segments, from: from, upTo: upTo, reverse: reverse, isLocal: false, body)
+    }
   }
 
   public func scanLocal(
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws {
-    try read { try store.scanLocal(from: from, upTo: upTo, reverse: reverse, body) }
+    try read { () throws(StorageError) in
+      try store.scan(segments, from: from, upTo: upTo, reverse: reverse, isLocal: true, body)
+    }
   }
 
-  private func read<Value>(_ read: () throws -> Value) throws -> Value {
-    try writeOut()
-    do { return try read() } catch {
-      missing = missing ?? (error as? StorageError)?.missing
+  /// The uncommitted segments, newest first.
+  private var segments: [MemorySegment] { [active] + sealed.state.withLock { $0.segments } }
+
+  private func read<Value>(_ read: () throws(StorageError) -> Value) throws -> Value {
+    do throws(StorageError) { return try read() } catch {
+      missing = missing ?? error.missing
       throw error
-    }
-  }
-
-  /// A key's first 24 bytes as integers that sort in the same order, and the change's position.
-  private struct SortKey {
-    let high: UInt64
-    let middle: UInt64
-    let low: UInt64
-    let at: Int
-  }
-
-  /// Returns the last change of each key, in key order.
-  static func last(of changes: RowBatch) -> RowBatch {
-    var sorted: [SortKey] = []
-    sorted.reserveCapacity(changes.count)
-    for at in 0..<changes.count {
-      sorted.append(changes.withChange(at: at) { key, _ in sortKey(of: key, at) })
-    }
-    sorted.sort { a, b in
-      if a.high != b.high { return a.high < b.high }
-      if a.middle != b.middle { return a.middle < b.middle }
-      if a.low != b.low { return a.low < b.low }
-      let order = compare(a.at, b.at, in: changes)
-      return order != 0 ? order < 0 : a.at < b.at
-    }
-    var batch = RowBatch()
-    for (position, own) in sorted.enumerated() {
-      let next = position + 1 < sorted.count ? sorted[position + 1] : nil
-      if let next, next.high == own.high, next.middle == own.middle,
-        next.low == own.low, compare(next.at, own.at, in: changes) == 0
-      {
-        continue
-      }
-      batch.append(own.at, of: changes)
-    }
-    return batch
-  }
-
-  private static func sortKey(of key: UnsafeRawBufferPointer, _ at: Int) -> SortKey {
-    var words: (UInt64, UInt64, UInt64) = (0, 0, 0)
-    withUnsafeMutableBytes(of: &words) {
-      $0.copyMemory(from: UnsafeRawBufferPointer(rebasing: key.prefix(24)))
-    }
-    return SortKey(
-      high: words.0.bigEndian, middle: words.1.bigEndian, low: words.2.bigEndian, at: at)
-  }
-
-  /// Compares the keys of two changes, like `memcmp`.
-  private static func compare(_ a: Int, _ b: Int, in changes: RowBatch) -> Int {
-    changes.withChange(at: a) { x, _ in
-      changes.withChange(at: b) { y, _ in
-        guard let p = x.baseAddress, let q = y.baseAddress else { return x.count - y.count }
-        let order = Int(memcmp(p, q, min(x.count, y.count)))
-        return order != 0 ? order : x.count - y.count
-      }
     }
   }
 }

@@ -62,8 +62,9 @@ struct Replay: ~Copyable {
     var updates: [MarketUpdate] = []
     _ = model.fold(events, into: &rows, updates: &updates)
     events.removeAll()
-    try buffer.write(rows, upTo: machine.marker.applied.index.value)
-    for range in model.takeExpiredRows() { try buffer.remove(from: range.from, upTo: range.upTo) }
+    buffer.writesFiles = model.catalog.behaviour >= Behaviour.historySegments
+    try buffer.write(rows, upTo: machine.marker.applied.index.value, at: model.stamp)
+    buffer.remove(model.takeExpiredRows().map { ($0.from, $0.upTo) })
   }
 
   /// Erases users who were erased after the restore point.

@@ -1,0 +1,213 @@
+// SegmentCatalog: the list of a store's segment files, which is itself a row in RocksDB.
+//
+//   key    FF and "segments", above all other rows
+//   value  version u8, next file number u64, then for each file: number u64, series u8, tier u8,
+//          timestamp i64, size u64, checksum u128, floor (u16 and bytes); big-endian
+//
+// Invariants:
+//   * the catalog changes in the same batch as the state, so both always describe one log index
+//   * a file is durable before it is listed, and is removed only after a flush has unlisted it
+//   * opening the store removes unlisted files, which a crash left behind
+// Not here: choosing what to write or merge (StateStore+Segments, SegmentMerge).
+
+import Synchronization
+import Wire
+
+/// A file in the catalog.
+struct SegmentEntry: Sendable {
+  let file: SegmentFile
+  let series: FileSeries
+  /// The number of merges that the file's rows have passed through.
+  let tier: UInt8
+  /// The time of the newest history in the file, in microseconds since 1970.
+  let stamp: Int64
+  let bytes: Int
+  /// The `FileChecksum` of the file.
+  let checksum: UInt128
+  /// The rows below this key are deleted.
+  var floor: [UInt8]
+
+  /// Returns a cursor over the rows in `range` that are not deleted.
+  func cursor(_ range: KeyRange, _ cache: SegmentBlockCache?) throws(StorageError) -> SegmentCursor
+  {
+    let isCut = floor.withUnsafeBytes { compareKeys(range.from, $0) < 0 }
+    let own =
+      isCut ? KeyRange(from: floor, upTo: Array(range.upTo), reverse: range.isReverse) : range
+    return try SegmentCursor(file, own, cache: cache)
+  }
+}
+
+/// The segment files of one store. Thread-safe.
+final class SegmentCatalog: Sendable {
+  static let key: [UInt8] = [0xFF] + Array("segments".utf8)
+  private static let version: UInt8 = 1
+
+  private struct State {
+    /// The listed files. Within a series, they are ordered from oldest to newest.
+    var entries: [SegmentEntry] = []
+    var nextNumber: UInt64 = 1
+    var isStored = false
+    /// The numbers of the files that a merge or move is reading.
+    var claimed: Set<UInt64> = []
+    /// Unlisted files that the durable catalog may still list, in the order of their unlisting.
+    var unlisted: [(file: SegmentFile, bytes: Int)] = []
+    /// Unlisted files that only a reader may still need.
+    var removable: [SegmentFile] = []
+  }
+
+  /// Reserves files for one merge or move, until it is released.
+  final class Claim {
+    /// The files, oldest first.
+    let entries: [SegmentEntry]
+    private let catalog: SegmentCatalog
+
+    fileprivate init(_ entries: [SegmentEntry], _ catalog: SegmentCatalog) {
+      (self.entries, self.catalog) = (entries, catalog)
+    }
+
+    deinit { catalog.state.withLock { $0.claimed.subtract(entries.map(\.file.number)) } }
+  }
+
+  let cache = SegmentBlockCache()
+  private let state = Mutex(State())
+
+  /// Opens the files that the stored row lists. Removes all others unless `isReadOnly` is set.
+  func load(_ row: [UInt8]?, from directory: String, isReadOnly: Bool) throws(StorageError) {
+    var loaded = State()
+    do {
+      if let row { loaded = try Self.decode(row, directory) }
+    } catch {
+      throw error as? StorageError
+        ?? StorageError(directory, "the list of segment files cannot be read (\(error))")
+    }
+    let (found, disk) = (loaded, LinuxDisk())
+    state.withLock { $0 = found }
+    guard !isReadOnly else { return }
+    let listed = Set(found.entries.map { SegmentFile.name($0.file.number) })
+    for name in try disk.list(directory) where SegmentFile.isName(name) && !listed.contains(name) {
+      try disk.remove(DiskPath.join(directory, name))
+    }
+  }
+
+  var entries: [SegmentEntry] { state.withLock { $0.entries } }
+
+  /// Whether the store has a catalog. From then on, every commit must write segment files.
+  var isStored: Bool { state.withLock { $0.isStored } }
+
+  /// The size of the files that the next flush makes removable.
+  var unlistedBytes: Int { state.withLock { $0.unlisted.reduce(0) { $0 + $1.bytes } } }
+
+  func takeNumber() -> UInt64 {
+    state.withLock {
+      $0.nextNumber += 1
+      return $0.nextNumber - 1
+    }
+  }
+
+  /// Returns cursors over the files that can have rows in `range`, newest first.
+  func cursors(_ range: KeyRange) throws(StorageError) -> [RowCursor] {
+    let (low, high) = range.kinds
+    guard FileSeries.anyOverlaps(low, high) else { return [] }
+    var cursors: [RowCursor] = []
+    for entry in entries.reversed() where entry.series.overlaps(low, high) {
+      cursors.append(try entry.cursor(range, cache))
+    }
+    return cursors
+  }
+
+  /// Looks a key up. Returns `nil` if no file has it, and `.some(nil)` if it is deleted.
+  func row(_ key: [UInt8]) throws(StorageError) -> [UInt8]?? {
+    guard let kind = key.first, FileSeries.anyOverlaps(kind, kind) else { return .none }
+    let range = KeyRange(from: key, upTo: key + [0])
+    for entry in entries.reversed() where entry.series.overlaps(kind, kind) {
+      let cursor = try entry.cursor(range, cache)
+      defer { withExtendedLifetime(cursor) {} }
+      if cursor.current.state == .bound { try cursor.advance() }
+      if cursor.current.state == .row { return .some(cursor.current.value.map { Array($0) }) }
+    }
+    return .none
+  }
+
+  /// Claims the files of a series that `choose` returns. It gets `nil` in place of a claimed file.
+  func claim(_ series: FileSeries, _ choose: ([SegmentEntry?]) -> [SegmentEntry]) -> Claim? {
+    let chosen = state.withLock { state in
+      let claimed = state.claimed
+      let chosen = choose(
+        state.entries.filter { $0.series == series }
+          .map { claimed.contains($0.file.number) ? nil : $0 })
+      state.claimed.formUnion(chosen.map(\.file.number))
+      return chosen
+    }
+    return chosen.isEmpty ? nil : Claim(chosen, self)
+  }
+
+  // MARK: Changing
+
+  /// Returns the row that lists `entries`.
+  func encode(_ entries: [SegmentEntry]) -> [UInt8] {
+    var writer = ByteWriter(capacity: 16 + 64 * entries.count)
+    writer.u8(Self.version)
+    writer.u64(state.withLock { $0.nextNumber })
+    for entry in entries {
+      writer.u64(entry.file.number)
+      writer.u8(entry.series.rawValue)
+      writer.u8(entry.tier)
+      writer.i64(entry.stamp)
+      writer.u64(UInt64(entry.bytes))
+      writer.u128(entry.checksum)
+      writer.blob16(entry.floor)
+    }
+    return writer.bytes
+  }
+
+  /// Shows `entries` to readers. Call it after their row has been written.
+  func publish(_ entries: [SegmentEntry]) {
+    let listed = Set(entries.map(\.file.number))
+    state.withLock { state in
+      state.unlisted += state.entries.filter { !listed.contains($0.file.number) }
+        .map { ($0.file, $0.bytes) }
+      (state.entries, state.isStored) = (entries, true)
+    }
+  }
+
+  /// Runs a flush of the store, after which the files that were unlisted before it are removable.
+  func flushing(_ flush: () throws(StorageError) -> Void) throws(StorageError) {
+    let covered = Set(state.withLock { $0.unlisted.map(\.file.number) })
+    try flush()
+    state.withLock { state in
+      state.removable += state.unlisted.map(\.file).filter { covered.contains($0.number) }
+      state.unlisted.removeAll { covered.contains($0.file.number) }
+    }
+  }
+
+  /// Returns the path of a removable file that has no readers, and forgets the file.
+  func takeRemovable() -> String? {
+    state.withLock { state in
+      for position in state.removable.indices
+      where isKnownUniquelyReferenced(&state.removable[position]) {
+        return state.removable.remove(at: position).path
+      }
+      return nil
+    }
+  }
+
+  private static func decode(_ row: [UInt8], _ directory: String) throws -> State {
+    var reader = ByteReader(row)
+    guard try reader.u8() == version else { throw WireError.invalid("version") }
+    var state = State(nextNumber: try reader.u64(), isStored: true)
+    while reader.left > 0 {
+      let number = try reader.u64()
+      guard let series = FileSeries(rawValue: try reader.u8()) else {
+        throw WireError.invalid("series")
+      }
+      let (tier, stamp) = (try reader.u8(), try reader.i64())
+      let bytes = Int(clamping: try reader.u64())
+      state.entries.append(
+        SegmentEntry(
+          file: try SegmentFile(directory, number: number, bytes: bytes), series: series,
+          tier: tier, stamp: stamp, bytes: bytes, checksum: try reader.u128(),
+          floor: try reader.blob16()))
+    }
+    return state
+  }
+}

@@ -1,0 +1,285 @@
+// SegmentFile: an immutable file of sorted row changes, and a cursor over it.
+//
+//   file    data and index blocks, the root block, the root's handle, magic u64
+//   block   records (RowRecord), compressed with LZ4 unless both lengths in its handle are equal
+//   handle  offset u64, stored length u32, plain length u32, CRC32C of the stored bytes u32
+//
+// The root lists the index blocks, which list the data blocks. A listing record has the block's last
+// key as its key, and the block's handle and first key as its value. Numbers are little-endian.
+// Invariants: only the root stays in memory; every block is verified before it is used.
+// Not here: writing files (SegmentWriter), the set of files (SegmentCatalog).
+
+import CRocksDB
+import Glibc
+import Synchronization
+import Wire
+
+/// The location and checksum of a block.
+struct BlockHandle {
+  static var size: Int { 20 }
+
+  var offset: Int
+  var stored: Int
+  var plain: Int
+  var checksum: UInt32
+}
+
+extension BlockHandle {
+  init(_ bytes: RawBytes) {
+    func word(_ at: Int) -> UInt32 {
+      UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: at, as: UInt32.self))
+    }
+    self.init(
+      offset: Int(word(0)) | Int(word(4)) << 32, stored: Int(word(8)), plain: Int(word(12)),
+      checksum: word(16))
+  }
+
+  var encoded: [UInt8] {
+    Packer.bytes(Self.size) {
+      $0.u64(UInt64(offset).byteSwapped)
+      for word in [UInt32(stored), UInt32(plain), checksum] { $0.u32(word.byteSwapped) }
+    }
+  }
+}
+
+/// A decoded block. It has at least one record.
+final class SegmentBlock: @unchecked Sendable {  // immutable after `init`
+  private let memory: UnsafeMutableRawPointer
+  private let starts: [UInt32]
+
+  /// Decodes verified bytes. Returns `nil` if they are not a block.
+  init?(_ stored: [UInt8], plain: Int) {
+    guard plain > 0, plain <= 256 * stored.count, plain < Int32.max else { return nil }
+    let memory = UnsafeMutableRawPointer.allocate(byteCount: plain, alignment: 8)
+    let count = stored.withUnsafeBytes { bytes -> Int in
+      guard bytes.count != plain else {
+        UnsafeMutableRawBufferPointer(start: memory, count: plain).copyMemory(from: bytes)
+        return plain
+      }
+      return Int(
+        LZ4_decompress_safe(
+          bytes.baseAddress?.assumingMemoryBound(to: CChar.self),
+          memory.assumingMemoryBound(to: CChar.self), Int32(clamping: bytes.count), Int32(plain)))
+    }
+    var (starts, offset): ([UInt32], Int) = ([], 0)
+    starts.reserveCapacity(256)
+    while count == plain, offset + RowRecord.headerBytes <= plain {
+      starts.append(UInt32(offset))
+      offset += RowRecord(base: memory + offset).size
+    }
+    guard offset == plain else {
+      memory.deallocate()
+      return nil
+    }
+    (self.memory, self.starts) = (memory, starts)
+  }
+
+  deinit { memory.deallocate() }
+
+  var count: Int { starts.count }
+
+  @inline(__always) subscript(position: Int) -> RowRecord {
+    RowRecord(base: memory + Int(starts[position]))
+  }
+
+  /// Returns the position of the first record whose key is not less than `key`.
+  func find(_ key: RawBytes) -> Int { lowerBound(key, count: count) { self[$0].key } }
+
+  /// Returns the block that a record of a root or index block lists.
+  func child(_ position: Int) -> (handle: BlockHandle, first: RawBytes, last: RawBytes) {
+    let record = self[position]
+    guard let value = record.value else { preconditionFailure("an index has no deletions") }
+    return (BlockHandle(value), RawBytes(rebasing: value[BlockHandle.size...]), record.key)
+  }
+
+  /// Returns the listed block at which a read of `range` starts. It may be out of bounds.
+  func start(of range: KeyRange) -> Int {
+    guard range.isReverse else { return find(range.from) }
+    let position = find(range.upTo)
+    return position < count && compareKeys(child(position).first, range.upTo) < 0
+      ? position : position - 1
+  }
+}
+
+/// A fixed number of recently read blocks, about 16 MiB in all. Thread-safe.
+final class SegmentBlockCache: Sendable {
+  private static let slotCount = 2048
+  /// Larger blocks hold a single large row and are not cached.
+  private static let blockBytesMax = 2 * SegmentWriter.blockBytes
+
+  private let slots = Mutex(
+    [(file: UInt64, offset: Int, block: SegmentBlock)?](repeating: nil, count: slotCount))
+
+  fileprivate func block(
+    _ file: UInt64, _ handle: BlockHandle, _ read: () throws(StorageError) -> SegmentBlock
+  ) throws(StorageError) -> SegmentBlock {
+    guard handle.plain <= Self.blockBytesMax else { return try read() }
+    let slot = Int(handle.checksum) % Self.slotCount
+    if let kept = slots.withLock({ $0[slot] }), kept.file == file, kept.offset == handle.offset {
+      return kept.block
+    }
+    let block = try read()
+    slots.withLock { $0[slot] = (file, handle.offset, block) }
+    return block
+  }
+}
+
+/// An open segment file. Thread-safe.
+final class SegmentFile: Sendable {
+  static let magic = Array("CASTLSG1".utf8)
+
+  /// Identifies the file within its store.
+  let number: UInt64
+  let root: SegmentBlock
+  private let file: any DiskFile
+  private let bytes: Int
+
+  static func name(_ number: UInt64) -> String { "segment-\(Hex.encode(number)).seg" }
+
+  static func isName(_ name: String) -> Bool { name.hasPrefix("segment-") }
+
+  /// Opens a file that must have the size `bytes`.
+  init(_ directory: String, number: UInt64, bytes: Int) throws(StorageError) {
+    let file = try LinuxDisk().open(DiskPath.join(directory, Self.name(number)), writable: false)
+    let count = BlockHandle.size + Self.magic.count
+    let trailer = try file.read(at: max(0, bytes - count), count: count + 1)
+    guard trailer.count == count, trailer.suffix(Self.magic.count).elementsEqual(Self.magic) else {
+      throw Self.corruption(file, "does not end with a trailer at byte \(bytes)")
+    }
+    root = try Self.block(trailer.withUnsafeBytes { BlockHandle($0) }, file, bytes)
+    (self.number, self.file, self.bytes) = (number, file, bytes)
+  }
+
+  var path: String { file.path }
+
+  var lastKey: [UInt8] { withExtendedLifetime(root) { Array(root[root.count - 1].key) } }
+
+  /// Reads and verifies a block without decoding it.
+  func stored(_ handle: BlockHandle) throws(StorageError) -> [UInt8] {
+    try Self.stored(handle, file, bytes)
+  }
+
+  func block(_ handle: BlockHandle, _ cache: SegmentBlockCache?) throws(StorageError)
+    -> SegmentBlock
+  {
+    guard let cache else { return try Self.block(handle, file, bytes) }
+    return try cache.block(number, handle) { () throws(StorageError) in
+      try Self.block(handle, file, bytes)
+    }
+  }
+
+  /// Verifies the blocks from `key` on, until about `limit` bytes have been read.
+  ///
+  /// - Returns: the key to resume from, or `nil` at the end of the file.
+  func verify(from key: [UInt8] = [], limit: Int = .max) throws(StorageError) -> [UInt8]? {
+    let cursor = try SegmentCursor(self, KeyRange(from: key), cache: nil)
+    defer { withExtendedLifetime(cursor) {} }
+    var left = limit
+    while let block = cursor.unreadBlock {
+      if left <= 0 { return Array(block.first) }
+      left -= try stored(block.handle).count
+      try cursor.skipBlock()
+    }
+    return nil
+  }
+
+  private static func stored(
+    _ handle: BlockHandle, _ file: any DiskFile, _ bytes: Int
+  ) throws(StorageError) -> [UInt8] {
+    guard handle.offset >= 0, handle.offset <= bytes - handle.stored else {
+      throw corruption(file, "lists a block beyond its end")
+    }
+    let stored: [UInt8]
+    do throws(StorageError) {
+      stored = try file.read(at: handle.offset, count: handle.stored)
+    } catch {
+      throw error.code == EIO ? corruption(file, "is unreadable at byte \(handle.offset)") : error
+    }
+    guard stored.count == handle.stored, CRC32C.of(stored) == handle.checksum else {
+      throw corruption(file, "has a wrong checksum in the block at byte \(handle.offset)")
+    }
+    return stored
+  }
+
+  private static func block(
+    _ handle: BlockHandle, _ file: any DiskFile, _ bytes: Int
+  ) throws(StorageError) -> SegmentBlock {
+    guard let block = SegmentBlock(try stored(handle, file, bytes), plain: handle.plain) else {
+      throw corruption(file, "has an invalid block at byte \(handle.offset)")
+    }
+    return block
+  }
+
+  private static func corruption(_ file: any DiskFile, _ problem: String) -> StorageError {
+    StorageError(file.path, "Corruption: the file \(problem)")
+  }
+}
+
+/// A cursor over one segment file. It stops at a bound before each data block.
+final class SegmentCursor: RowCursor {
+  let file: SegmentFile
+  private let cache: SegmentBlockCache?
+  private let step: Int
+  /// The current index block, its position in the root, and the data block's position in it.
+  private var index: SegmentBlock
+  private var place: (root: Int, index: Int)
+  private var data: SegmentBlock?
+  private var row = 0
+
+  init(_ file: SegmentFile, _ range: KeyRange, cache: SegmentBlockCache?) throws(StorageError) {
+    (self.file, self.cache, step) = (file, cache, range.isReverse ? -1 : 1)
+    (index, place) = (file.root, (file.root.start(of: range), 0))
+    super.init(range)
+    try enterIndex()
+  }
+
+  /// The data block that `advance` would read next, if the cursor is at a bound.
+  var unreadBlock: (handle: BlockHandle, first: RawBytes, last: RawBytes)? {
+    current.state == .bound ? index.child(place.index) : nil
+  }
+
+  override func advance() throws(StorageError) {
+    if let data {
+      row += step
+      guard row >= 0, row < data.count else { return try skipBlock() }
+      let record = data[row]
+      return show(record.key, record.value)
+    }
+    let block = try file.block(index.child(place.index).handle, cache)
+    data = block
+    row = range.isReverse ? block.find(range.upTo) - 1 : block.find(range.from)
+    show(block[row].key, block[row].value)
+  }
+
+  /// Moves to the bound of the next data block.
+  func skipBlock() throws(StorageError) {
+    data = nil
+    place.index += step
+    if place.index >= 0, place.index < index.count { return enterData() }
+    place.root += step
+    try enterIndex()
+  }
+
+  private func enterIndex() throws(StorageError) {
+    guard place.root >= 0, place.root < file.root.count else { return end() }
+    let (handle, first, last) = file.root.child(place.root)
+    guard overlaps(first, last) else { return end() }
+    index = try file.block(handle, cache)
+    place.index = index.start(of: range)
+    enterData()
+  }
+
+  private func enterData() {
+    let (_, first, last) = index.child(place.index)
+    guard overlaps(first, last) else { return end() }
+    if range.isReverse {
+      show(bound: compareKeys(last, range.upTo) < 0 ? last : range.upTo)
+    } else {
+      show(bound: compareKeys(first, range.from) > 0 ? first : range.from)
+    }
+  }
+
+  private func overlaps(_ first: RawBytes, _ last: RawBytes) -> Bool {
+    compareKeys(first, range.upTo) < 0 && compareKeys(last, range.from) >= 0
+  }
+}

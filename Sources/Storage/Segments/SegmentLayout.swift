@@ -1,0 +1,49 @@
+// SegmentLayout: assigns kinds of rows to series of segment files. All other rows are in RocksDB.
+//
+// Invariant: a kind never leaves its series, because segment files take precedence over RocksDB.
+// Not here: the meaning of rows (Replica, Market). `RowTests` checks the prefixes against Market's.
+
+/// A sequence of segment files that hold the same kinds of rows. The raw values are stored.
+enum FileSeries: UInt8, CaseIterable {
+  /// Orders, trades and their indexes. They are never deleted.
+  case history = 1
+  /// The event log. It is deleted from its start, by range.
+  case events = 2
+  /// Request outcomes. They are deleted one by one, roughly in key order.
+  case outcomes = 3
+  /// The second prefix of request outcomes.
+  case packedOutcomes = 4
+
+  /// The first bytes of the series' keys, in ascending order.
+  var kinds: [UInt8] {
+    switch self {
+    case .history: [0x42, 0x43, 0x45, 0x46, 0x47, 0x48, 0x4A, 0x4B, 0x4D, 0x4E, 0x4F]
+    case .events: [0x50]
+    case .outcomes: [0x02]
+    case .packedOutcomes: [0x05]
+    }
+  }
+
+  /// Whether the rows live for only about a minute, so that compressing them is not worthwhile.
+  var isShortLived: Bool { self == .outcomes || self == .packedOutcomes }
+
+  /// Returns whether the series can have keys from `low` to `high`, given as first bytes.
+  func overlaps(_ low: UInt8, _ high: UInt8) -> Bool {
+    guard low < 128 else { return false }
+    let range = UInt128.max << UInt128(low) & UInt128.max >> UInt128(127 - min(high, 127))
+    return Self.masks[Int(rawValue) - 1] & range != 0
+  }
+
+  /// Returns whether any series can have keys from `low` to `high`.
+  static func anyOverlaps(_ low: UInt8, _ high: UInt8) -> Bool {
+    all.contains { $0.overlaps(low, high) }
+  }
+
+  private static let all = allCases
+  private static let masks = allCases.map { $0.kinds.reduce(UInt128(0)) { $0 | 1 << UInt128($1) } }
+}
+
+/// A point between two steps of a commit or merge. Tests kill the process at each one.
+enum SegmentStep: String, CaseIterable, Sendable {
+  case fileCreated, fileWritten, fileSynced, directorySynced, catalogWritten, flushed, fileRemoved
+}

@@ -1,0 +1,175 @@
+// SegmentMerge: merges adjacent segment files of one tier into a file of the next tier.
+//
+// A block that no other input overlaps is copied without being decoded. Most blocks qualify, because
+// the ids within one account and symbol grow from file to file.
+// Invariant: the output replaces its inputs in one change of the catalog.
+// Not here: pacing (Node).
+
+/// A merge in progress. It is abandoned when it is released.
+public final class SegmentMerge {
+  /// The output of one step, in bytes.
+  private static let stepBytes = 1 << 20
+  /// Smaller blocks are decoded and joined with their neighbours.
+  private static let copiedBytesMin = SegmentWriter.blockBytes / 4
+
+  private struct Work: ~Copyable {
+    var rows: MergedRows
+    var writer: SegmentWriter
+
+    /// Merges until the output has `end` bytes. Returns whether rows may remain.
+    mutating func run(until end: Int) throws(StorageError) -> Bool {
+      var hasPaused = false
+      while !hasPaused {
+        let row = try rows.next { cursor, limit throws(StorageError) in
+          // Declining a block makes `next` return one of its rows.
+          guard writer.bytes < end else { return false }
+          guard let cursor = cursor as? SegmentCursor, let block = cursor.unreadBlock,
+            block.handle.plain >= SegmentMerge.copiedBytesMin,
+            compareKeys(block.first, cursor.range.from) >= 0,
+            limit.map({ compareKeys(block.last, $0) < 0 }) ?? true
+          else { return false }
+          try writer.add(try cursor.file.stored(block.handle), block)
+          try cursor.skipBlock()
+          return true
+        }
+        guard let row else { return false }
+        try writer.add(row.key, row.value)
+        hasPaused = writer.bytes >= end
+      }
+      return true
+    }
+  }
+
+  private let store: StateStore
+  private let claim: SegmentCatalog.Claim
+  private var work: Work
+
+  /// The total size of the inputs.
+  public let bytes: Int
+
+  fileprivate init(_ claim: SegmentCatalog.Claim, _ store: StateStore) throws(StorageError) {
+    var cursors: [RowCursor] = []
+    for entry in claim.entries.reversed() { cursors.append(try entry.cursor(KeyRange(), nil)) }
+    let writer = try store.makeWriter(claim.entries[0].series)
+    work = Work(rows: MergedRows(newestFirst: cursors), writer: writer)
+    bytes = claim.entries.reduce(0) { $0 + $1.bytes }
+    self.store = store
+    self.claim = claim
+  }
+
+  /// Does a few milliseconds of work, and returns whether there is more to do. After the last step,
+  /// reads use the new file.
+  public func step() throws(StorageError) -> Bool {
+    let end = work.writer.bytes + Self.stepBytes
+    if try store.recordingCorruption({ () throws(StorageError) in try work.run(until: end) }) {
+      return true
+    }
+    let inputs = claim.entries
+    let output = try work.writer.finish(
+      tier: inputs[0].tier + 1, stamp: inputs.map(\.stamp).max() ?? 0)
+    try store.changeCatalog(adding: output.map { [$0] } ?? []) { entries, _ in
+      let places = inputs.compactMap { input in
+        entries.firstIndex { $0.file === input.file && $0.floor == input.floor }
+      }
+      // Some of the rows expired during the merge, so discard its output.
+      guard places.count == inputs.count else { return }
+      for place in places.reversed() { entries.remove(at: place) }
+      if let output { entries.insert(output, at: places[0]) }
+    }
+    return false
+  }
+}
+
+extension StateStore {
+  /// Short-lived files normally expire before there are this many, and are merged only beyond it.
+  private static let shortLivedFilesMax = 128
+  /// The size limit of a merged event file. Its space is freed only when all of it has expired.
+  private static let eventFileBytes = 512 << 20
+
+  /// Starts a merge. Returns `nil` if none is due. Several merges may be in progress at once.
+  ///
+  /// - Parameter hasCapacity: returns whether the disk has space for the given number of bytes.
+  public func mergeSegments(
+    _ hasCapacity: (_ bytes: Int) -> Bool = { _ in true }
+  ) throws(StorageError) -> SegmentMerge? {
+    let width = options.mergeWidth
+    for series in FileSeries.allCases {
+      let bytesMax = series == .history ? options.historyFileBytes : Self.eventFileBytes
+      let claim = segments.claim(series) { files in
+        guard files.count >= (series.isShortLived ? Self.shortLivedFilesMax : width) else {
+          return []
+        }
+        for start in 0...files.count - width {
+          let run = files[start..<start + width].compactMap { $0 }
+          let bytes = run.reduce(0) { $0 + $1.bytes }
+          if run.count == width, run.allSatisfy({ $0.tier == run[0].tier }), bytes <= bytesMax,
+            hasCapacity(bytes)
+          {
+            return run
+          }
+        }
+        return []
+      }
+      guard let claim else { continue }
+      return try recordingCorruption { () throws(StorageError) in try SegmentMerge(claim, self) }
+    }
+    return nil
+  }
+
+  /// How far merges lag, from 0 to 1000. It counts the history files that were never merged, because
+  /// each one slows every history query.
+  public var mergeDebt: Int {
+    let newest = segments.entries.filter { $0.series == .history }.reversed()
+    let unmerged = newest.prefix { $0.tier == 0 }.count
+    let width = options.mergeWidth
+    return min(max((unmerged - 3 * width) * 1000 / (8 * width), 0), 1000)
+  }
+
+  /// Unlists the oldest short-lived files once all their rows are deleted.
+  public func expireSegments() throws(StorageError) {
+    for series in FileSeries.allCases where series.isShortLived {
+      let files = segments.entries.filter { $0.series == series }
+      let live = try recordingCorruption { () throws(StorageError) in try Self.firstKey(in: files) }
+      // Only a prefix can go, because a file's deletions hide the rows of older files.
+      let expired = files.prefix { $0.file.lastKey.lexicographicallyPrecedes(live ?? [0xFF]) }
+      guard !expired.isEmpty else { continue }
+      try changeCatalog { entries, _ in
+        // A merge may have replaced some of the files.
+        guard expired.allSatisfy({ old in entries.contains { $0.file === old.file } }) else {
+          return
+        }
+        entries.removeAll { entry in expired.contains { $0.file === entry.file } }
+      }
+    }
+  }
+
+  /// The size of the replaced and expired segment files that the next flush makes removable.
+  public var replacedSegmentBytes: Int { segments.unlistedBytes }
+
+  /// Removes one segment file that is no longer needed. Returns `false` if there is none.
+  public func removeReplacedSegment() throws(StorageError) -> Bool {
+    guard let path = segments.takeRemovable() else { return false }
+    try LinuxDisk().removeGradually(path)
+    options.reached(.fileRemoved)
+    return true
+  }
+
+  /// Does all due merges, expiry and removal of files on the calling thread.
+  public func maintainSegments() throws(StorageError) {
+    try expireSegments()
+    while let merge = try mergeSegments() { while try merge.step() {} }
+    if replacedSegmentBytes > 0 { try flush() }
+    while try removeReplacedSegment() {}
+  }
+
+  /// Returns the smallest key that is not deleted.
+  private static func firstKey(in files: [SegmentEntry]) throws(StorageError) -> [UInt8]? {
+    var cursors: [RowCursor] = []
+    for entry in files.reversed() { cursors.append(try entry.cursor(KeyRange(), nil)) }
+    var rows = MergedRows(newestFirst: cursors)
+    while let row = try rows.next() {
+      if row.value != nil { return Array(row.key) }
+    }
+    return nil
+  }
+}

@@ -1,0 +1,229 @@
+// SegmentTests: reads across memory, segment files and RocksDB; merges, expiry, debt and corruption.
+//
+// Not here: crashes (SegmentCrashTests).
+
+import Raft
+import TestSupport
+import Testing
+import Wire
+
+@testable import Storage
+
+@Suite struct SegmentTests {
+  private let folder = TemporaryDirectory("segments")
+  private var path: String { folder.file("state") }
+
+  private func open(segmentBytes: Int = 32 << 20) throws -> StoreBuffer {
+    var options = StateStoreOptions()
+    (options.mergeWidth, options.segmentBytes) = (3, segmentBytes)
+    let buffer = StoreBuffer(try StateStore.open(path: path, options: options), writtenUpTo: 0)
+    (buffer.writesFiles, buffer.onSeal) = (true, {})
+    return buffer
+  }
+
+  /// Writes and commits batches. A batch's timestamp is its index.
+  private func commit(_ count: Int, _ model: inout SegmentModel, _ buffer: StoreBuffer) throws {
+    for _ in 0..<count {
+      try buffer.write(model.next(), upTo: model.index, at: Int64(model.index))
+    }
+    try buffer.writeOut()
+  }
+
+  private func files(_ series: FileSeries, _ store: StateStore) -> [SegmentEntry] {
+    store.segments.entries.filter { $0.series == series }
+  }
+
+  private func names() throws -> [String] { try LinuxDisk().list(path).filter(SegmentFile.isName) }
+
+  private func expectSame(_ reader: any RowReader, _ model: SegmentModel) throws {
+    let isSame = try SegmentModel.read(reader) == SegmentModel.read(model.rows)
+    #expect(isSame, "at index \(model.index)")
+  }
+
+  @Test(arguments: [1, 2] as [UInt64])
+  func `reads match a reference store wherever the rows are`(seed: UInt64) throws {
+    let buffer = try open()
+    let store = buffer.sealed.store
+    var (model, random) = (SegmentModel(seed: seed), SeededRandom(seed))
+    var merge: SegmentMerge?
+    for round in 1...300 {
+      // The first rows go to RocksDB, as before behaviour version 8.
+      buffer.writesFiles = round > 40
+      try buffer.write(model.next(), upTo: model.index, at: Int64(round))
+      switch random.next() % 40 {
+      case 0...3: buffer.seal()
+      case 4...8: try buffer.sealed.commitNext()
+      case 9: try store.expireSegments()
+      case 10...12:
+        if try merge?.step() == false { merge = nil }
+        merge = try merge ?? store.mergeSegments()
+      case 13:
+        buffer.remove([model.expireEvents(before: model.index / 2)])
+        try buffer.writeOut()
+      case 14:
+        let move = try store.moveSegmentsToHistory(before: Int64(round / 2))
+        while try move?.step() == true {}
+      default: break
+      }
+      let kind = [0x02, 0x15, 0x45, 0x46, 0x50][Int(random.next() % 5)] as UInt8
+      let ends = (0..<2).map { _ in
+        kind == 0x45
+          ? SegmentModel.key(kind, random.next() % 2, random.next() % (8 * model.index))
+          : SegmentModel.key(kind, random.next() % (model.index + 1))
+      }.sorted { $0.lexicographicallyPrecedes($1) }
+      #expect(try buffer.row(ends[0]) == model.rows.row(ends[0]), "round \(round)")
+      for reverse in [false, true] {
+        let found = try [buffer as any RowReader, model.rows].map {
+          try SegmentModel.read($0, from: ends[0], upTo: ends[1], reverse: reverse, limit: 60)
+        }
+        #expect(found[0] == found[1], "round \(round)")
+      }
+    }
+    try expectSame(buffer, model)
+    merge = nil
+    try buffer.writeOut()
+    try store.maintainSegments()
+    #expect(try names().count == store.segments.entries.count)
+    #expect(try !store.hasOwnRows(kind: 0x02), "the outcomes in RocksDB were deleted")
+    store.close()
+    try StateStore.withReadOnly(path: path) { try expectSame($0, model) }
+  }
+
+  @Test func `a file with several index blocks is read in both directions`() throws {
+    let buffer = try open()
+    var batch = RowBatch()
+    let value = [UInt8](repeating: 7, count: SegmentWriter.blockBytes / 2)
+    for id in 0..<1000 as Range<UInt64> { batch.put(SegmentModel.key(0x42, 2 * id), value) }
+    try buffer.write(batch, upTo: 1)
+    try buffer.writeOut()
+    #expect(files(.history, buffer.sealed.store)[0].file.root.count > 2)
+    let keys = batch.changes.map(\.key)
+    #expect(try SegmentModel.read(buffer).map(\.key) == keys)
+    #expect(try SegmentModel.read(buffer, reverse: true).map(\.key) == keys.reversed())
+    for id in 1..<400 {
+      let between = SegmentModel.key(0x42, UInt64(2 * id - 1))
+      #expect(try SegmentModel.read(buffer, from: between, limit: 1).first?.key == keys[id])
+      let before = try SegmentModel.read(buffer, upTo: keys[id], reverse: true, limit: 1)
+      #expect(before.first?.key == keys[id - 1])
+    }
+  }
+
+  @Test func `a store has no segment files until it is told to write them, and then always`() throws
+  {
+    var (model, buffer) = (SegmentModel(seed: 3), try open())
+    buffer.writesFiles = false
+    try commit(5, &model, buffer)
+    #expect(try names().isEmpty && buffer.sealed.store.ownRow(SegmentCatalog.key) == nil)
+    buffer.writesFiles = true
+    try commit(5, &model, buffer)
+    buffer.sealed.store.close()
+    buffer = try open()
+    buffer.writesFiles = false
+    try commit(5, &model, buffer)
+    #expect(files(.history, buffer.sealed.store).count == 2)
+    try expectSame(buffer, model)
+  }
+
+  @Test func `history is merged in tiers, and outcomes and events expire as whole files`() throws {
+    let buffer = try open()
+    var model = SegmentModel(seed: 4)
+    let store = buffer.sealed.store
+    for _ in 0..<14 {
+      try commit(10, &model, buffer)
+      try store.maintainSegments()
+    }
+    #expect(files(.history, store).map(\.tier) == [2, 1, 0, 0])
+    #expect(files(.outcomes, store).map(\.tier) == [0, 0, 0])
+    buffer.remove([model.expireEvents(before: 100)])
+    try buffer.writeOut()
+    try store.maintainSegments()
+    #expect(files(.events, store).map(\.tier) == [1, 0, 0])
+    #expect(try names().count == 10)
+    try expectSame(store, model)
+  }
+
+  @Test func `a merge does not bring back events that expired while it ran`() throws {
+    let buffer = try open()
+    var model = SegmentModel(seed: 5)
+    let store = buffer.sealed.store
+    for _ in 0..<3 { try commit(10, &model, buffer) }
+    let merges = [try #require(try store.mergeSegments()), try #require(try store.mergeSegments())]
+    #expect(try store.mergeSegments() == nil)
+    buffer.remove([model.expireEvents(before: 5)])
+    try buffer.writeOut()
+    for merge in merges { while try merge.step() {} }
+    try expectSame(store, model)
+  }
+
+  @Test func `debt rises steadily with uncommitted segments, and memory stays bounded`() throws {
+    let buffer = try open(segmentBytes: 1 << 20)
+    var debts: [Int] = []
+    for index in 1...200 as ClosedRange<UInt64> where buffer.writtenIndex == 0 {
+      debts.append(buffer.compactionDebt)
+      var batch = RowBatch()
+      batch.put(SegmentModel.key(0x50, index), [UInt8](repeating: 1, count: 50_000))
+      try buffer.write(batch, upTo: index)
+    }
+    #expect(buffer.writtenIndex > 0 && buffer.bytes <= 4 << 20)
+    #expect(debts[40] == 0 && debts.last == 1000)
+    #expect(zip(debts, debts.dropFirst()).allSatisfy { (0...70).contains($1 - $0) })
+  }
+
+  @Test func `debt rises with unmerged files and falls when they are merged`() throws {
+    let buffer = try open()
+    var model = SegmentModel(seed: 6)
+    for _ in 0..<9 { try commit(1, &model, buffer) }
+    #expect(buffer.sealed.store.mergeDebt == 0)
+    for _ in 0..<6 { try commit(1, &model, buffer) }
+    #expect(buffer.sealed.store.mergeDebt == 250 && buffer.compactionDebt >= 250)
+    try buffer.sealed.store.maintainSegments()
+    #expect(buffer.sealed.store.mergeDebt == 0)
+  }
+
+  @Test func `a snapshot does not read segment files, and the scrubber finds their corruption`()
+    throws
+  {
+    let buffer = try open()
+    var model = SegmentModel(seed: 7)
+    let store = buffer.sealed.store
+    try commit(100, &model, buffer)
+    let snapshots = try SnapshotStore.open(directory: folder.file("snapshots"))
+    let contents = SnapshotContents(
+      applied: .zero, configuration: nil, stateHash: 0, genesisHash: [], behaviour: 8)
+    let intact = try snapshots.make(of: store) { _ in contents }
+    #expect(snapshots.verify(intact).isEmpty, "the recorded checksums are those of the files")
+    try StateStore.withReadOnly(path: intact.directory) { try expectSame($0, model) }
+
+    let damaged = files(.history, store)[0]
+    let handle = try LinuxDisk().open(damaged.file.path, writable: true)
+    let offset = damaged.bytes / 2
+    try handle.write([try handle.read(at: offset, count: 1)[0] ^ 1], at: offset)
+    let snapshot = try snapshots.make(of: store) { _ in contents }
+    #expect(snapshots.verify(snapshot).count == 1)
+    #expect(throws: StorageError.self) {
+      try StateStore.withReadOnly(path: snapshot.directory) { _ in }
+    }
+    var cursor = StateScrubCursor()
+    let error = #expect(throws: StorageError.self) {
+      while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 4096) }
+    }
+    #expect(error?.path == damaged.file.path && store.damage == error)
+    #expect(throws: StorageError.self) { try SegmentModel.read(store) }
+    store.close()
+    #expect(throws: StorageError.self) { try StateStore.open(path: path) }
+  }
+
+  @Test(arguments: [false, true])
+  func `a missing or truncated segment file prevents opening`(isMissing: Bool) throws {
+    let buffer = try open()
+    var model = SegmentModel(seed: 8)
+    try commit(5, &model, buffer)
+    let file = files(.events, buffer.sealed.store)[0].file.path
+    buffer.sealed.store.close()
+    let start = try LinuxDisk().open(file, writable: false).read(at: 0, count: 100)
+    try LinuxDisk().remove(file)
+    if !isMissing { try LinuxDisk().create(file).write(start, at: 0) }
+    let error = #expect(throws: StorageError.self) { try StateStore.open(path: path) }
+    #expect(error?.path == file)
+  }
+}
