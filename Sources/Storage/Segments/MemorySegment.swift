@@ -16,6 +16,18 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
     var first: RowRecord
     var records: UnsafeMutablePointer<RowRecord>
     var count: Int
+    /// The slot after the last insertion. Ids grow, so the next one often goes there.
+    var hint = 0
+
+    /// Returns the slot of the first record that is not less than `key`, or else `count`.
+    @inline(__always) func find(_ key: RawBytes) -> Int {
+      if hint > 0, hint <= count, compareKeys(records[hint - 1].key, key) < 0,
+        hint == count || compareKeys(records[hint].key, key) >= 0
+      {
+        return hint
+      }
+      return lowerBound(key, count: count) { records[$0].key }
+    }
   }
 
   fileprivate struct Tree {
@@ -31,8 +43,7 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
         let middle = (low &+ high) >> 1
         if compareKeys(leaves[middle].first.key, key) <= 0 { low = middle } else { high = middle }
       }
-      let leaf = leaves[low]
-      return (low, lowerBound(key, count: leaf.count) { leaf.records[$0].key })
+      return (low, leaves[low].find(key))
     }
   }
 
@@ -43,6 +54,10 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
   fileprivate let trees = UnsafeMutablePointer<Tree>.allocate(capacity: 256)
   private var slabs: [UnsafeMutableRawPointer] = []
   private var free = UnsafeMutableRawBufferPointer(start: nil, count: 0)
+
+  /// Space for the leaves' bounds. Every search reads them, so they are kept together, where they stay
+  /// in the CPU's cache.
+  private var freeBounds = UnsafeMutableRawBufferPointer(start: nil, count: 0)
 
   /// The memory in use.
   private(set) var bytes = 0
@@ -141,6 +156,7 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
     memmove(place + 1, place, (leaf.pointee.count - slot) * MemoryLayout<RowRecord>.stride)
     place.initialize(to: record)
     leaf.pointee.count += 1
+    leaf.pointee.hint = slot + 1
   }
 
   /// Inserts a leaf that holds one record.
@@ -156,8 +172,19 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
     records.initialize(repeating: record, count: Self.leafRecords)
     let place = tree.pointee.leaves + index
     memmove(place + 1, place, (count - index) * MemoryLayout<Leaf>.stride)
-    place.initialize(to: Leaf(first: record, records: records, count: 1))
+    place.initialize(to: Leaf(first: bound(record.key), records: records, count: 1, hint: 1))
     tree.pointee.count += 1
+  }
+
+  private func bound(_ key: RawBytes) -> RowRecord {
+    let size = RowRecord.size(key, nil)
+    if freeBounds.count < size {
+      let count = max(size, 4096)
+      freeBounds = UnsafeMutableRawBufferPointer(start: allocate(count), count: count)
+    }
+    guard let start = freeBounds.baseAddress else { preconditionFailure("space was just added") }
+    freeBounds = UnsafeMutableRawBufferPointer(rebasing: freeBounds[size...])
+    return RowRecord.encode(key, nil, into: start)
   }
 
   private func allocate<Node>(_ type: Node.Type, _ count: Int) -> UnsafeMutablePointer<Node> {

@@ -109,14 +109,20 @@ extension StateStore {
   }
 
   private func scrubLayer(_ cursor: inout StateScrubCursor, bytes: Int) throws(StorageError) {
-    if case .segment(let number) = cursor.layer {
-      let files = segments.entries.map(\.file).filter { $0.number >= number }
-      if let file = files.min(by: { $0.number < $1.number }) {
-        let next = try file.verify(from: file.number == number ? cursor.next : [], limit: bytes)
-        cursor.layer = .segment(file.number)
-        return cursor.move(to: next, orElse: .segment(file.number + 1))
+    var left = bytes
+    while case .segment(let number) = cursor.layer {
+      let later = segments.entries.filter { $0.file.number >= number }
+      guard let entry = later.min(by: { $0.file.number < $1.file.number }) else {
+        cursor.move(to: nil, orElse: .history)
+        break
       }
-      cursor.move(to: nil, orElse: .history)
+      let file = entry.file
+      let next = try file.verify(from: file.number == number ? cursor.next : [], limit: left)
+      cursor.layer = .segment(file.number)
+      cursor.move(to: next, orElse: .segment(file.number + 1))
+      // One step covers several small files.
+      left -= entry.bytes
+      if next != nil || left <= 0 { return }
     }
     guard cursor.layer == .history else {
       return cursor.move(to: try readBlocks(from: cursor.next, bytes: bytes), orElse: .segment(0))
