@@ -42,7 +42,7 @@ public struct HTTPClientRequest: Sendable {
   /// A PEM file of trusted certificate authorities, which replaces the system's.
   public var caFile: String?
   /// The name of the flag or variable that sets `caFile`, for use in error messages.
-  var caSetting = "--ca"
+  public var caSetting = "--ca"
   /// Whether `https_proxy`, `http_proxy` and `no_proxy` apply. Loopback addresses never use a proxy.
   var allowsProxy = false
   /// Whether the request may use an idle connection. The server may be closing it, which leaves the outcome unknown.
@@ -86,4 +86,12 @@ extension NodeURL {
 func percentEncoded(_ text: String, keeping isKept: (UInt8) -> Bool) -> String {
   text.utf8.map { isKept($0) ? String(UnicodeScalar($0)) : "%" + Hex.encode($0).uppercased() }
     .joined()
+}
+
+/// Percent-encodes everything except RFC 3986's unreserved characters and those in `kept`.
+public func percentEncoded(component text: String, keeping kept: String = "") -> String {
+  percentEncoded(text) { byte in
+    (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
+      || "-._~".utf8.contains(byte) || kept.utf8.contains(byte)
+  }
 }

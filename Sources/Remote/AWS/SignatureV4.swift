@@ -51,12 +51,9 @@ struct SignatureV4 {
       .joined(separator: "&")
   }
 
-  /// Percent-encodes everything except RFC 3986's unreserved characters and those in `kept`.
+  /// Percent-encodes a name, value or path as the canonical request requires.
   static func encode(_ text: String, keeping kept: String = "") -> String {
-    percentEncoded(text) { byte in
-      (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
-        || "-._~".utf8.contains(byte) || kept.utf8.contains(byte)
-    }
+    percentEncoded(component: text, keeping: kept)
   }
 
   /// Formats seconds since 1970 as `20260131T235959Z`.
