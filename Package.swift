@@ -27,14 +27,18 @@ let unoptimised: [SwiftSetting] = [
 let strict: [SwiftSetting] =
   [.treatAllWarnings(as: .error), .enableUpcomingFeature("ExistentialAny")] + testable
 
-let nio: [Target.Dependency] = [
+let nioHTTP: [Target.Dependency] = [
   .product(name: "NIOCore", package: "swift-nio"),
   .product(name: "NIOPosix", package: "swift-nio"),
   .product(name: "NIOHTTP1", package: "swift-nio"),
-  .product(name: "NIOWebSocket", package: "swift-nio"),
-  .product(name: "NIOTLS", package: "swift-nio"),
-  .product(name: "NIOSSL", package: "swift-nio-ssl"),
 ]
+
+let nio: [Target.Dependency] =
+  nioHTTP + [
+    .product(name: "NIOWebSocket", package: "swift-nio"),
+    .product(name: "NIOTLS", package: "swift-nio"),
+    .product(name: "NIOSSL", package: "swift-nio-ssl"),
+  ]
 
 let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
@@ -68,6 +72,7 @@ let package = Package(
     .executable(name: "exnode", targets: ["exnode"]),
     .executable(name: "exctl", targets: ["exctl"]),
     .executable(name: "exbench", targets: ["exbench"]),
+    .executable(name: "excustody", targets: ["excustody"]),
     .library(name: "CastleEngine", targets: ["CastleEngine"]),
     .library(name: "castle-match", type: .dynamic, targets: ["Match"]),
     .executable(name: "exsim", targets: ["exsim"]),
@@ -128,6 +133,8 @@ let package = Package(
       ["Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Support", "Wire", "CMatch"]
         + nio
         + [arguments, histogram]),
+    executable(
+      "excustody", "Custody", ["Storage", "Remote", "Support", "Wire", arguments] + nioHTTP),
 
     .target(
       name: "TestSupport", dependencies: ["Wire", "Storage"], path: "Tests/Support",
@@ -165,6 +172,7 @@ let package = Package(
         "exctl", "Gateway", "Admin", "Replica", "Raft", "Market", "Schema", "Storage", "Remote",
         "Support", "Wire", "TestSupport",
       ]),
+    tests("Custody", ["excustody", "Remote", "Storage", "Support", "Wire", "TestSupport"]),
     tests("Tidy", []),
   ],
   swiftLanguageModes: [.v6],

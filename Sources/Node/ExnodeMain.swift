@@ -7,6 +7,7 @@ import Admin
 import ArgumentParser
 import Glibc
 import Logging
+import Support
 
 /// The root command, which provides the help text.
 struct ExnodeCommand: ParsableCommand {

@@ -3,9 +3,9 @@
 //
 // Not here: business rules (Engine, behind the admin API).
 
-import Admin
 import ArgumentParser
 import Glibc
+import Support
 
 /// The root command.
 @main struct Exctl: ParsableCommand {

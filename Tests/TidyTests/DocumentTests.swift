@@ -73,7 +73,7 @@ import Testing
     func text(_ path: String) throws -> String {
       try String(contentsOfFile: Source.root + "/" + path, encoding: .utf8)
     }
-    let source = try text("Sources/Admin/ProductVersion.swift")
+    let source = try text("Sources/Support/ProductVersion.swift")
     let version = try #require(source.split(separator: "\"").dropFirst().first)
     let expected = [
       ("CHANGELOG.md", "# Changelog\n\n## \(version)\n"),

@@ -41,6 +41,10 @@ import Testing
       "Support",
       "Glibc", "Synchronization", "Dispatch", "ArgumentParser",
     ],
+    "Custody": [
+      "Storage", "Remote", "Support", "Wire", "Glibc", "Synchronization", "ArgumentParser",
+      "NIOCore", "NIOPosix", "NIOHTTP1",
+    ],
     "Bench": [
       "Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Support", "Wire", "CMatch",
       "Glibc",

@@ -4,6 +4,7 @@
 
 import Admin
 import Replica
+import Support
 import Synchronization
 
 extension AdminService {

@@ -9,6 +9,7 @@ import Glibc
 import Raft
 import Replica
 import Schema
+import Support
 import Synchronization
 
 /// Immutable information about the process.

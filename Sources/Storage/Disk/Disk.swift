@@ -115,7 +115,7 @@ extension Disk {
 
   /// Atomically and durably replaces a small file. A crash leaves either the old or the new
   /// contents.
-  func replace(_ path: String, with bytes: [UInt8]) throws(StorageError) {
+  public func replace(_ path: String, with bytes: [UInt8]) throws(StorageError) {
     let temporary = path + ".tmp"
     if try exists(temporary) { try remove(temporary) }
     let file = try create(temporary)

@@ -13,6 +13,7 @@ import Admin
 import CWeb
 import Gateway
 import NIOHTTP1
+import Support
 import Wire
 
 /// The files of one port.

@@ -1,4 +1,4 @@
-// ProductVersion: the release number that exnode and exctl report.
+// ProductVersion: the release number that the binaries report.
 //
 // Not here: behaviour versions (Schema's ExchangeSettings) and the versions of stored formats.
 

@@ -1,0 +1,189 @@
+// CastleClient+Routes: the admin API's custody routes, for one asset on one network.
+
+import Support
+
+/// A withdrawal as Castle reports it.
+struct Withdrawal: Equatable {
+  enum State: String {
+    case requested, approved, sending, sent, confirmed, cancelled, rejected, failed
+  }
+
+  var order: PaymentOrder
+  var state: State
+  /// The reported transactions. The last is the current one.
+  var transactions: [String] = []
+
+  var id: String { order.id }
+  /// Whether it can still be paid.
+  var isOpen: Bool { [.requested, .approved, .sending, .sent].contains(state) }
+}
+
+extension Withdrawal {
+  /// Reads an entry of the work list, which has no account and fee, or of the full list.
+  init(_ json: JSONValue) throws {
+    let name = try json.string(at: "state")
+    guard let state = State(rawValue: name) else {
+      throw CustodyError("unknown withdrawal state '\(name)'; upgrade excustody")
+    }
+    let transfer = try Transfer(
+      address: json.string(at: "address"),
+      amount: json.amount(at: json["send"] == nil ? "amount" : "send"))
+    let order = PaymentOrder(
+      id: try json.string(at: "id"), transfer: transfer,
+      account: json["accountId"]?.integer.map { String($0) } ?? "", fee: json["fee"]?.units ?? 0)
+    let transactions = try json.strings(at: "replaced") + [json.string(at: "txId")]
+    self.init(order: order, state: state, transactions: transactions.filter { !$0.isEmpty })
+  }
+}
+
+extension CastleClient {
+  private var network: JSONValue { .string(settings.network) }
+  private var asset: JSONValue { .string(settings.asset) }
+
+  private func isOurs(_ json: JSONValue) -> Bool {
+    json["asset"] == asset && json["network"] == network
+  }
+
+  /// Reads all pages of the network's list `name`.
+  private func pages<Item>(_ path: String, _ name: String, _ read: (JSONValue) throws -> Item?)
+    throws -> [Item]
+  {
+    var (found, after): ([Item], String?) = ([], nil)
+    repeat {
+      let cursor = after.map { [("after", $0)] } ?? []
+      let page = try get(path, [("network", settings.network)] + cursor)
+      found += try page.list(at: name).filter(isOurs).compactMap(read)
+      after = page["next"]?.text
+    } while after != nil
+    return found
+  }
+
+  /// Returns the confirmations after which a transaction is final on this network.
+  func confirmationsNeeded() throws -> Int64 {
+    guard let terms = try get("networks").list(at: "networks").first(where: isOurs) else {
+      throw CustodyError(
+        "Castle has no network \(settings.network) for \(settings.asset); create it with "
+          + "'exctl network set'", .paused(.castle))
+    }
+    return try terms.int(at: "confirmations")
+  }
+
+  /// Throws unless Castle can represent every amount of the chain.
+  func checkScale() throws {
+    let scale = try get("assets").list(at: "assets").first { $0["name"] == asset }?.int(at: "scale")
+    guard scale == Int64(Amount.scale) else {
+      throw CustodyError(
+        "the asset \(settings.asset) must have \(Amount.scale) decimals in Castle", .paused(.castle)
+      )
+    }
+  }
+
+  // MARK: Withdrawals
+
+  /// Returns the withdrawals that can be claimed and those claimed with this token, oldest first.
+  func workList() throws -> [Withdrawal] {
+    try pages("custody/withdrawals", "withdrawals", Withdrawal.init)
+  }
+
+  func allWithdrawals() throws -> [Withdrawal] {
+    try pages("withdrawals", "withdrawals", Withdrawal.init)
+  }
+
+  func withdrawal(_ id: String) throws -> Withdrawal? {
+    try get("withdrawals", [("id", id)]).list(at: "withdrawals").first(where: isOurs)
+      .map(Withdrawal.init)
+  }
+
+  /// Returns `nil` if the withdrawal is no longer available, or withdrawals are switched off.
+  func claim(_ id: String) throws -> Withdrawal? {
+    do {
+      return try Withdrawal(post("withdrawals/claim", ["id": .string(id)]))
+    } catch let error as CustodyError where error.kind == .rejected(status: 409) {
+      return nil
+    }
+  }
+
+  func reportSent(_ id: String, _ transaction: SignedTransaction, replacing old: String?) throws {
+    let (id, new) = (JSONValue.string(id), JSONValue.string(transaction.id))
+    let output = JSONValue.int(transaction.output)
+    if let old {
+      try post(
+        "withdrawals/sent", ["id": id, "txId": new, "output": output, "replaces": .string(old)])
+    } else {
+      try post("withdrawals/sent", ["id": id, "txId": new, "output": output])
+    }
+  }
+
+  func confirm(_ id: String, _ mined: SignedTransaction) throws {
+    try post(
+      "withdrawals/confirm",
+      ["id": .string(id), "txId": .string(mined.id), "output": .int(mined.output)])
+  }
+
+  func fail(_ id: String, note: String) throws {
+    try post("withdrawals/fail", ["id": .string(id), "note": .string(String(note.prefix(128)))])
+  }
+
+  func bookFee(_ spend: Spend) throws {
+    try post(
+      "custody/fees",
+      [
+        "network": network, "asset": asset, "txId": .string(spend.transaction),
+        "amount": .amount(spend.fee),
+      ])
+  }
+
+  // MARK: Deposits
+
+  /// Reports a receipt, and returns the deposit's id and state.
+  func report(_ receipt: Receipt) throws -> (id: String, state: String) {
+    let status: (name: String, value: JSONValue) =
+      receipt.confirmations.map { ("confirmations", .int($0)) } ?? ("gone", .bool(true))
+    let deposit = try post(
+      "custody/deposits",
+      [
+        "network": network, "asset": asset, "txId": .string(receipt.transaction),
+        "output": .int(receipt.output), "address": .string(receipt.transfer.address),
+        "amount": .amount(receipt.transfer.amount), status.name: status.value,
+      ])
+    return try (deposit.string(at: "id"), deposit.string(at: "state"))
+  }
+
+  func allDeposits() throws -> [Receipt] { try pages("custody/deposits", "deposits", Receipt.init) }
+
+  /// Returns the ids of the deposits that wait for an operator.
+  func heldDeposits() throws -> Set<String> {
+    Set(
+      try get("deposits", [("review", "held")]).list(at: "deposits").compactMap { $0["id"]?.text })
+  }
+
+  func unusedAddresses() throws -> Int64 {
+    try get("custody/addresses").list(at: "stock").first { $0["network"] == network }?
+      .int(at: "unused") ?? 0
+  }
+
+  func add(addresses: [String]) throws {
+    try post("custody/addresses", ["network": network, "addresses": .strings(addresses)])
+  }
+
+  func retireUnusedAddresses() throws {
+    try post("custody/addresses/retire", ["network": network, "all": .bool(true)])
+  }
+
+  // MARK: Holdings
+
+  func report(_ holding: Holding, height: Int64) throws {
+    try post(
+      "custody/holdings",
+      [
+        "network": network, "asset": asset, "wallet": .string(holding.wallet.rawValue),
+        "amount": .amount(holding.amount), "inFlight": .amount(holding.inFlight),
+        "height": .int(height),
+      ])
+  }
+
+  /// Returns Castle's comparison of the asset's holdings with its liabilities.
+  func reserve() throws -> JSONValue? {
+    try get("custody/holdings").list(at: "holdings").first { $0["asset"] == asset }
+  }
+}

@@ -1,0 +1,50 @@
+// ConfigCommand: checks a configuration file against the chain node and Castle, without changes.
+
+import ArgumentParser
+
+struct ConfigCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "config", abstract: "Work with the configuration file.", subcommands: [Check.self])
+
+  struct Check: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Check the configuration file, the chain node and the connection to Castle.",
+      discussion: "The command changes nothing, and works while the connector is running.")
+    @OptionGroup var options: ConfigOption
+    @Flag(help: "Check only the file and the token, and contact no server.")
+    var offline = false
+
+    func run() throws {
+      let settings = try Settings(file: options.config)
+      let castle = try settings.makeClient()
+      writeLine("configuration: ok")
+      if offline { return }
+      let results = [
+        check("chain node") {
+          let chain = settings.makeChain()
+          let tip = try chain.tip()
+          return
+            "block \(tip.height) of \(settings.chain), genesis \(try chain.checkSetup(settings))"
+        },
+        check("Castle") {
+          let exchange = try castle.connect(preferring: nil)
+          let needed = try castle.confirmationsNeeded()
+          try castle.checkScale()
+          _ = try castle.workList()
+          return "exchangeId \(exchange), \(needed) confirmations"
+        },
+      ]
+      if results.contains(false) { throw ExitCode.failure }
+    }
+
+    private func check(_ name: String, _ describe: () throws -> String) -> Bool {
+      do {
+        writeLine("\(name): ok, \(try describe())")
+        return true
+      } catch {
+        writeLine("\(name): failed: \(error)")
+        return false
+      }
+    }
+  }
+}

@@ -1,0 +1,67 @@
+// Files: reads small text files, and writes log lines.
+
+import Glibc
+import Storage
+import Support
+
+/// Reads configuration files, credentials and signed transactions.
+enum InputFile {
+  private static let bytesMax = 1 << 20
+
+  static func bytes(_ path: String, what: String) throws -> [UInt8] {
+    let bytes: [UInt8]
+    do {
+      let file = try LinuxDisk().open(path, writable: false)
+      bytes = try file.read(at: 0, count: min(file.size(), bytesMax + 1))
+    } catch {
+      throw CustodyError("\(what) \(error)")
+    }
+    guard bytes.count <= bytesMax else {
+      throw CustodyError("\(what) \(path) is larger than 1 MiB")
+    }
+    return bytes
+  }
+
+  static func text(_ path: String, what: String) throws -> PlainText {
+    let bytes = try bytes(path, what: what)
+    do {
+      return try PlainText(bytes)
+    } catch {
+      throw CustodyError("\(what) \(path), \(error)")
+    }
+  }
+
+  /// Returns the first line of a file that only its owner and group can read.
+  static func secret(_ path: String, what: String) throws -> String {
+    let text = try text(path, what: what)
+    guard let line = try? text.firstNonBlankLine(), !line.isEmpty else {
+      throw CustodyError("\(what) \(path) is empty or not valid UTF-8")
+    }
+    var status = stat()
+    guard stat(path, &status) == 0, status.st_mode & 0o007 == 0 else {
+      throw CustodyError("\(what) \(path) is accessible to all users; run chmod 600 on it")
+    }
+    return line
+  }
+}
+
+/// Writes one line to a file descriptor. Control characters in foreign text become spaces.
+func writeLine(_ text: String, to descriptor: Int32 = STDOUT_FILENO) {
+  var bytes = (text.utf8.map { $0 < 0x20 || $0 == 0x7F ? 0x20 : $0 } + [0x0A])[...]
+  while !bytes.isEmpty {
+    let count = bytes.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+    guard count > 0 else { return }
+    bytes.removeFirst(count)
+  }
+}
+
+/// The connector's log, on standard error.
+enum Log {
+  static func info(_ message: String) { write("info ", message) }
+  static func warning(_ message: String) { write("warn ", message) }
+
+  private static func write(_ level: String, _ message: String) {
+    let now = CivilTime.text(Int64(time(nil)) * 1_000_000).split(separator: " ")
+    writeLine("\(now.joined(separator: "T"))Z \(level) \(message)", to: STDERR_FILENO)
+  }
+}

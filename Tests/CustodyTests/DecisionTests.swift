@@ -1,0 +1,125 @@
+// DecisionTests: the connector's decisions about payments, fees, coins, deposits and holdings.
+
+import TestSupport
+import Testing
+import Wire
+
+@testable import excustody
+
+@Suite struct DecisionTests {
+  let first = transaction("aa", "c:0")
+  let second = transaction("bb", "c:0")
+  var payment: Payment { Payment(order: order, versions: [first, second]) }
+
+  private func withdrawal(_ state: Withdrawal.State, _ transactions: String...) -> Withdrawal {
+    Withdrawal(order: order, state: state, transactions: transactions)
+  }
+
+  @Test func `the deepest version decides the status`() {
+    func status(_ depths: Int64?...) -> PaymentStatus {
+      PaymentStatus(payment.versions, depths: depths)
+    }
+    #expect(status(nil, nil) == .unseen)
+    #expect(status(-1, 0) == .waiting)
+    #expect(status(3, -3) == .mined(first, confirmations: 3))
+    #expect(status(-2, 2) == .mined(second, confirmations: 2))
+    #expect(status(-4, nil) == .conflicted(confirmations: 4))
+  }
+
+  @Test func `a withdrawal is signed only if this journal claimed it and has signed nothing`() {
+    var other = payment
+    other.order.transfer.amount += 1
+    func isHeld(_ withdrawal: Withdrawal, _ payment: Payment?) -> Bool {
+      if case .hold = WithdrawalStep(withdrawal, payment) { true } else { false }
+    }
+    #expect(WithdrawalStep(withdrawal(.approved), nil) == .claimIfFunded)
+    #expect(WithdrawalStep(withdrawal(.approved), payment) == .claim)
+    #expect(WithdrawalStep(withdrawal(.sending), Payment(order: order)) == .sign)
+    #expect(WithdrawalStep(withdrawal(.sending), payment) == .deliver)
+    #expect(WithdrawalStep(withdrawal(.sent, "aa"), payment) == .deliver)
+    #expect(isHeld(withdrawal(.sending), nil))
+    #expect(isHeld(withdrawal(.sent, "aa"), Payment(order: order)))
+    #expect(isHeld(withdrawal(.sent, "aa", "zz"), payment))
+    #expect(isHeld(withdrawal(.sent), payment))
+    #expect(isHeld(withdrawal(.approved), other))
+  }
+
+  @Test func `a payment is never broadcast for a withdrawal that was refunded`() {
+    func step(_ status: PaymentStatus, _ found: Withdrawal?, accepted: Bool = false) -> OrphanStep {
+      OrphanStep(payment, status, found, needed: 2, isAccepted: accepted)
+    }
+    let (failed, confirmed) = (withdrawal(.failed, "aa"), withdrawal(.confirmed, "aa"))
+    let mined = PaymentStatus.mined(first, confirmations: 2)
+    #expect(step(.unseen, failed) == .close(paidBy: nil))
+    #expect(step(.unseen, withdrawal(.confirmed, "zz")) == .close(paidBy: nil))
+    #expect(step(.waiting, failed) == .alert)
+    #expect(step(mined, failed) == .alert)
+    #expect(step(mined, nil, accepted: true) == .close(paidBy: "aa"))
+    #expect(step(.conflicted(confirmations: 1), failed) == .wait)
+    #expect(step(.conflicted(confirmations: 2), failed) == .close(paidBy: nil))
+    #expect(step(.waiting, confirmed) == .broadcast)
+    #expect(step(mined, confirmed) == .close(paidBy: "aa"))
+    #expect(step(.conflicted(confirmations: 9), confirmed) == .alert)
+  }
+
+  @Test func `fee rates stay within their bounds`() {
+    let policy = FeePolicy(rateMin: 2, rateMax: 100, targetBlocks: 3, bumpBlocks: 3)
+    #expect([0, 50, 900].map(policy.rate) == [2, 50, 100])
+    #expect(policy.bumpedRate(from: 2, estimate: 0, after: 2) == nil)
+    #expect(policy.bumpedRate(from: 2, estimate: 0, after: 3) == 4)
+    #expect(policy.bumpedRate(from: 40, estimate: 10, after: 3) == 50)
+    #expect(policy.bumpedRate(from: 40, estimate: 900, after: 3) == 100)
+    #expect(policy.bumpedRate(from: 99, estimate: 900, after: 3) == nil)
+  }
+
+  @Test func `coins are selected exactly when the amount is within the capacity`() {
+    for seed in 0..<UInt64(50) {
+      var random = SeededRandom(seed)
+      let coins = (0..<Int.random(in: 1...300, using: &random)).map {
+        Coin(name: "c:\($0)", amount: .random(in: 1...100_000, using: &random))
+      }
+      let selection = CoinSelection(coins, feeRate: 10)
+      #expect(selection.select(selection.capacity + 1) == nil, "seed \(seed)")
+      guard selection.capacity > 0 else { continue }
+      for amount in [selection.capacity, .random(in: 1...selection.capacity, using: &random)] {
+        let chosen = selection.select(amount) ?? []
+        let fee = 10 * (100 + 150 * Int64(chosen.count))
+        #expect(chosen.reduce(0) { $0 + $1.amount } >= amount + fee, "seed \(seed)")
+        #expect(Set(chosen.map(\.name)).count == chosen.count, "seed \(seed)")
+        #expect(chosen.count <= CoinSelection.inputsMax, "seed \(seed)")
+      }
+    }
+  }
+
+  @Test func `a credited deposit is reported again only if it loses its depth`() {
+    let credited = ReportedDeposit(confirmations: 2, outcome: .settled)
+    let later: [Int64?] = [2, 50, 1, nil]
+    #expect(later.map { credited.isOutdated(by: $0, needed: 2) } == [false, false, true, true])
+    let pending = ReportedDeposit(confirmations: 2, outcome: .pending(id: "d"))
+    #expect(later.map { pending.isOutdated(by: $0, needed: 2) } == [false, true, true, true])
+    #expect(ReportedDeposit(confirmations: 1, outcome: .settled).isOutdated(by: 2, needed: 2))
+  }
+
+  @Test func `holdings count unbooked fees and coins between the wallets`() {
+    var state = JournalState()
+    let sweep = PaymentOrder(id: "sweep ss", transfer: Transfer(address: "cold", amount: 7_000))
+    let records: [JournalRecord] = [
+      .opened(order), .signed(id: order.id, first, height: 1), .opened(sweep),
+      .signed(id: sweep.id, transaction("ss", "d:0"), height: 1),
+    ]
+    for record in records { state.apply(record) }
+    let spends = [
+      Spend(transaction: "aa", confirmations: 2, fee: 1, transfers: [transfer]),
+      Spend(transaction: "ss", confirmations: 0, fee: 20, transfers: [sweep.transfer]),
+    ]
+    let refill = Spend(transaction: "rr", confirmations: 0, fee: 300, transfers: [transfer])
+    let snapshot = Snapshot(
+      tip: ChainTip(hash: "", height: 1, work: ""), hot: Activity(spends: spends), cold: Activity(),
+      balances: [.hot: 1_000_000, .cold: 2_000_000])
+    #expect(
+      Connector.holdings(snapshot, refills: [refill], state, bookedFees: ["aa"]) == [
+        Holding(wallet: .hot, amount: 1_007_020, inFlight: 50_000),
+        Holding(wallet: .cold, amount: 2_050_300),
+      ])
+  }
+}

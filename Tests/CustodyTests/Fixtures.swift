@@ -1,0 +1,39 @@
+// Fixtures: sample transactions, payments and settings for the connector's tests.
+
+import Support
+
+@testable import excustody
+
+let transfer = Transfer(address: "destination", amount: 50_000)
+let order = PaymentOrder(id: "w1", transfer: transfer, account: "1000", fee: 10)
+let header = JournalRecord.header(asset: "LTC", network: "LTC", genesis: "00ab")
+
+func transaction(_ id: String, _ inputs: String...) -> SignedTransaction {
+  SignedTransaction(id: id, bytes: "02\(id)", inputs: inputs, output: 1, fee: 282, feeRate: 2)
+}
+
+let minimalSettings = """
+  asset = ltc
+  network = ltc
+  admin-urls = http://127.0.0.1:1, http://127.0.0.1:2
+  admin-token-file = token
+  journal = /var/journal
+  chain = regtest
+  rpc-url = http://127.0.0.1:3
+  rpc-cookie-file = cookie
+
+  """
+
+func settings(_ text: String = minimalSettings) throws -> Settings {
+  try Settings(PlainText(Array(text.utf8)), file: "/etc/custody.conf")
+}
+
+/// Returns the message of the error that `body` throws, or an empty string.
+func failure(_ body: () throws -> Any) -> String {
+  do {
+    _ = try body()
+    return ""
+  } catch {
+    return "\(error)"
+  }
+}

@@ -1,0 +1,57 @@
+// SettingsTests: the configuration file, and the choice of a Castle node.
+
+import Support
+import Testing
+
+@testable import Remote
+@testable import excustody
+
+@Suite struct SettingsTests {
+  @Test func `names are normalised, and paths start at the file`() throws {
+    let found = try settings(
+      minimalSettings + "HOT_MIN = 0.1\r\ncold-wallet = c\ncold-address = a\nhot-max = 0.30000002")
+    #expect(found.asset == "LTC" && found.adminURLs.count == 2)
+    #expect(found.adminTokenFile == "/etc/token" && found.journal == "/var/journal")
+    #expect(
+      found.cold
+        == Settings.Cold(wallet: "c", address: "a", hotMax: 30_000_002, hotTarget: 20_000_001))
+  }
+
+  @Test(arguments: [
+    ("hot-mn = 1", "line 9: unknown setting 'hot-mn' (did you mean 'hot-min'?)"),
+    ("chain = main", "line 9: chain is already set in line 6"),
+    ("hot-min = 0,5", "line 9: hot-min must be an amount"),
+    ("hot-min = 0.000000001", "at most 8 decimals"),
+    ("hot-max = 5", "cold-wallet is required; cold-address is required"),
+    ("cold-wallet = c\ncold-address = a\nhot-max = 5\nhot-min = 5", "must increase in this order"),
+    ("fee-rate-min = 300", "fee-rate-min must not exceed fee-rate-max"),
+    ("address-stock = 1001", "from 1 to 1000, got '1001'"),
+  ])
+  func `an invalid setting is named`(line: String, message: String) {
+    #expect(failure { try settings(minimalSettings + line) }.contains(message))
+  }
+
+  @Test func `a password in the RPC address is rejected and not shown`() {
+    let message = failure { try settings("rpc-url = http://ann:secret@127.0.0.1:8332") }
+    #expect(message.contains("rpc-url must be") && !message.contains("secret"))
+  }
+
+  @Test func `a request never fails over to a different exchange`() throws {
+    let client = CastleClient(try settings(), token: "token")
+    var (exchanges, posted) = ([1: "old", 2: "restored"], [Int]())
+    client.transport = { request in
+      let port = request.url.port
+      if request.method == "POST" { posted.append(port) }
+      let body = #"{"ready":true,"level":8,"exchangeId":"\#(exchanges[port] ?? "")"}"#
+      let status = request.method == "POST" && port == 1 ? 503 : 200
+      return .success(HTTPClientResponse(status: status, body: Array(body.utf8)))
+    }
+    #expect(failure { try client.connect(preferring: nil) }.contains("different exchanges"))
+    #expect(try client.connect(preferring: "old") == "old")
+    #expect(failure { try client.fail("w1", note: "") }.contains("belongs to a different exchange"))
+    #expect(posted == [1])
+    exchanges[2] = "old"
+    try client.fail("w1", note: "")
+    #expect(posted == [1, 1, 2])
+  }
+}
