@@ -21,7 +21,7 @@ build:
     - if: $CI_COMMIT_BRANCH
   script:
     - scripts/test.sh swift sim packages
-    - tar -czf binaries.tar.gz -C .build/release exnode exctl exbench
+    - tar -czf binaries.tar.gz -C .build/release exnode exctl exbench excustody
   artifacts:
     paths: [binaries.tar.gz]
     expire_in: 1 day

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# install.sh: puts programs, their Swift library, manual pages, completions, the demonstration and the systemd unit
+# install.sh: puts programs, their Swift library, manual pages, completions, the demonstration and the systemd units
 # below PREFIX (/usr/local); DESTDIR goes in front of it (make install). CASTLE_BUILD names a folder with programs that
 # were built before.
 #
@@ -13,7 +13,6 @@ prefix=${PREFIX:-/usr/local}
 [[ $prefix == /* ]] || die "PREFIX must be an absolute path, got '$prefix'"
 prefix=${prefix%/}
 root=${DESTDIR:-}$prefix
-programs=(exnode exctl exbench)
 
 # Files of mode $1 into folder $2, which is made.
 put() {
@@ -27,7 +26,7 @@ put() {
 libraries() {
   local swift
   swift=$(realpath "$(dirname "$(realpath "$(command -v swiftc)")")/../lib/swift/linux")
-  ldd "${programs[@]/#/$bin/}" | awk '$2 == "=>" { print $3 }' | sort -u |
+  ldd "${products[@]/#/$bin/}" | awk '$2 == "=>" { print $3 }' | sort -u |
     if [[ -n ${CASTLE_ALONE:-} ]]; then
       grep -vE '/(libc|libm|libpthread|libdl|librt)\.so\.[0-9]+$'
     else
@@ -39,12 +38,12 @@ install_programs() {
   local found file
   mapfile -t found < <(libraries)
   ((${#found[@]} > 0)) || die "the binaries in $bin were not built with the current Swift toolchain; rebuild them"
-  put 755 "$root/bin" "${programs[@]/#/$bin/}"
+  put 755 "$root/bin" "${products[@]/#/$bin/}"
   rm -f "$root"/lib/castle/*.so*
   put 644 "$root/lib/castle" "${found[@]}"
-  strip --strip-all --remove-section=.comment "${programs[@]/#/$root/bin/}"
+  strip --strip-all --remove-section=.comment "${products[@]/#/$root/bin/}"
   strip --strip-unneeded --remove-section=.comment "$root"/lib/castle/*.so*
-  for file in "${programs[@]}"; do patchelf --set-rpath "\$ORIGIN/../lib/castle" "$root/bin/$file"; done
+  for file in "${products[@]}"; do patchelf --set-rpath "\$ORIGIN/../lib/castle" "$root/bin/$file"; done
   for file in "$root"/lib/castle/*.so*; do patchelf --set-rpath "\$ORIGIN" "$file"; done
 }
 
@@ -54,7 +53,7 @@ install_help() {
   [[ $prefix != /usr ]] || zsh=vendor-completions # as Debian has it for packages
   version=$("$root/bin/exctl" --version)
   install -d "$share"/{man/man1,bash-completion/completions,zsh/$zsh,fish/vendor_completions.d}
-  for program in "${programs[@]}"; do
+  for program in "${products[@]}"; do
     python3 scripts/manual.py "$root/bin/$program" "$version" | gzip -9n >"$share/man/man1/$program.1.gz"
     "$root/bin/$program" --generate-completion-script bash | sed '1{/^#!/d}' \
       >"$share/bash-completion/completions/$program"
@@ -65,7 +64,7 @@ install_help() {
 
 install_demo() {
   put 755 "$root/lib/castle" demo/demo.sh demo/wallet.py
-  put 644 "$root/lib/castle" scripts/common.sh
+  put 644 "$root/lib/castle" scripts/common.sh demo/regtest.sh
   scripts/web-assets.sh .build/web-vendor
   put 644 "$root/share/castle/web" .build/web-vendor/{lightweight-charts.js,LICENSE,NOTICE}
 }
@@ -82,6 +81,6 @@ install_programs
 install_help
 install_demo
 install -d "$root/lib/systemd/system"
-for unit in castle.service castle-backup.service; do
+for unit in castle.service castle-backup.service castle-custody@.service; do
   sed "s|/usr/bin/|$prefix/bin/|" "deploy/deb/$unit" >"$root/lib/systemd/system/$unit"
 done

@@ -33,7 +33,7 @@ write_documents() {
   local folder=$1/usr/share/doc/castle
   install -d "$folder/examples"
   install -m 644 deploy/deb/copyright "$folder/copyright"
-  install -m 644 -t "$folder/examples" deploy/deb/{castle,backup}.conf
+  install -m 644 -t "$folder/examples" deploy/deb/{castle,backup,custody}.conf
   gzip -9nc CHANGELOG.md >"$folder/CHANGELOG.md.gz"
   gzip -9n >"$folder/changelog.gz" <<END
 castle ($version) bookworm; urgency=medium
@@ -61,7 +61,7 @@ Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$1" | cut -f1)
 Depends: ${depends#shlibs:Depends=}, adduser
 Recommends: ca-certificates, curl, openssl, python3
-Suggests: librdkafka1
+Suggests: librdkafka1, litecoind
 Section: net
 Priority: optional
 Description: replicated spot exchange with a Binance-compatible API
@@ -69,7 +69,8 @@ Description: replicated spot exchange with a Binance-compatible API
  history. Three nodes replicate every order and survive the loss of one node.
  .
  exctl administers a cluster, and exbench benchmarks it. "exctl demo" starts a
- complete exchange on the local machine.
+ complete exchange on the local machine. excustody connects a Bitcoin-family
+ chain for deposits and withdrawals.
 END
 }
 

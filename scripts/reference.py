@@ -118,7 +118,7 @@ def sections(path: str, command: Command, level: int) -> Iterator[str]:
         yield from sections(f"{path} {child['commandName']}", child, level + 1)
 
 
-def cli_page(exctl: Command, exbench: Command) -> Iterator[str]:
+def cli_page(exctl: Command, exbench: Command, excustody: Command) -> Iterator[str]:
     introduction, _, exit_codes = exctl["discussion"].partition("Exit codes:\n")
     common = {spelled(one): one for _, command in verbs(exctl, "exctl") for one in shown(command) if is_common(one)}
     yield from ("# Command-line reference", NOTICE, "## exctl", inline(exctl["abstract"]))
@@ -132,6 +132,7 @@ def cli_page(exctl: Command, exbench: Command) -> Iterator[str]:
     yield table(("Code", "Meaning"), re.findall(r"^ *(\d+) +(.+)$", exit_codes, re.M))
     for command in subcommands(exctl):
         yield from sections(f"exctl {command['commandName']}", command, 3)
+    yield from sections("excustody", excustody, 2)
     yield "## exbench"
     yield inline(exbench["abstract"]) + " Run `exbench help COMMAND` for the options of a command."
     yield table(("Command", "Description"), (
@@ -163,11 +164,13 @@ def main() -> None:
     build = pathlib.Path(os.environ.get("CASTLE_BUILD") or ROOT / ".build" / "release").resolve()
     folder = pathlib.Path(sys.argv[1]) if len(sys.argv) > 1 else ROOT / "docs" / "reference"
     try:
-        exctl, exbench, exnode = (read_help(build / name) for name in ("exctl", "exbench", "exnode"))
+        exctl, exbench, excustody, exnode = (
+            read_help(build / name) for name in ("exctl", "exbench", "excustody", "exnode"))
     except FileNotFoundError as error:
         sys.exit(f"{error.filename} is missing; run `make build` or set CASTLE_BUILD")
     folder.mkdir(parents=True, exist_ok=True)
-    for name, blocks in (("cli.md", cli_page(exctl, exbench)), ("configuration.md", configuration_page(exnode))):
+    pages = {"cli.md": cli_page(exctl, exbench, excustody), "configuration.md": configuration_page(exnode)}
+    for name, blocks in pages.items():
         (folder / name).write_text("\n\n".join(blocks) + "\n", encoding="utf-8")
 
 

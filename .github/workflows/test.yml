@@ -21,7 +21,7 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - run: scripts/test.sh swift sim packages
       # Artifacts lose file modes, so the binaries travel in an archive.
-      - run: tar -czf binaries.tar.gz -C .build/release exnode exctl exbench
+      - run: tar -czf binaries.tar.gz -C .build/release exnode exctl exbench excustody
       - uses: actions/upload-artifact@v4
         with:
           name: binaries

@@ -14,7 +14,7 @@ import pytest
 from castle import BUILD, ROOT, free_ports
 from test_demo import Demo
 
-PROGRAMS = ("exnode", "exctl", "exbench")
+PROGRAMS = ("exnode", "exctl", "exbench", "excustody")
 
 
 def said(*command: str | pathlib.Path, cwd: pathlib.Path = ROOT) -> str:
@@ -54,6 +54,18 @@ def test_manual_and_completions_know_every_verb(prefix):
 
 def test_the_unit_starts_the_program_that_was_installed(prefix):
     assert "\nExecStart=/opt/castle/bin/exnode " in (prefix / "lib/systemd/system/castle.service").read_text()
+
+
+def test_the_connector_has_a_unit_a_manual_and_a_valid_example(prefix, tmp_path):
+    unit = (prefix / "lib/systemd/system/castle-custody@.service").read_text()
+    assert "\nExecStart=/opt/castle/bin/excustody run --config " in unit
+    with gzip.open(prefix / "share/man/man1/excustody.1.gz", "rt") as page:
+        assert ".SS excustody reconcile" in page.read()
+    shutil.copy(ROOT / "deploy/deb/custody.conf", tmp_path)
+    (tmp_path / "btc.token").touch(0o600)
+    (tmp_path / "btc.token").write_text("token")
+    checked = said(prefix / "bin/excustody", "config", "check", "--offline", "--config", tmp_path / "custody.conf")
+    assert checked == "configuration: ok\n"
 
 
 def test_the_demonstration_starts_without_the_sources(prefix, tmp_path):

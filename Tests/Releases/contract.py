@@ -18,7 +18,7 @@ from castle import BUILD, Cluster, Unanswered, exchange, free_ports, until  # no
 from contract_users import keys, user_routes  # noqa: E402
 
 LIST = pathlib.Path(__file__).with_name("contract.txt")
-PROGRAMS = ("exnode", "exctl", "exbench")
+PROGRAMS = ("exnode", "exctl", "exbench", "excustody")
 KINDS = (*PROGRAMS, "admin", "page", "metric")
 
 # Where each verb of a withdrawal leads to: after these others.

@@ -545,3 +545,110 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle"}
             exp_annotations: {summary: "No backup has been saved outside the nodes for more than 26 hours."}
+
+  - name: healthy connector
+    interval: 1m
+    input_series:
+      - {series: 'up{job="castle-custody", instance="c1"}', values: "1+0x200"}
+      - {series: 'excustody_round_time_seconds{job="castle-custody", instance="c1", network="BTC"}', values: "0+60x200"}
+      - {series: 'excustody_paused{job="castle-custody", instance="c1", network="BTC", reason="chain_down"}', values: "0+0x200"}
+      - {series: 'excustody_findings{job="castle-custody", instance="c1", network="BTC"}', values: "0+0x200"}
+      - {series: 'excustody_wallet_balance{job="castle-custody", instance="c1", network="BTC", wallet="hot"}', values: "5+0x200"}
+      - {series: 'excustody_wallet_balance{job="castle-custody", instance="c1", network="BTC", wallet="cold"}', values: "0+0x200"}
+      - {series: 'excustody_hot_minimum{job="castle-custody", instance="c1", network="BTC"}', values: "1+0x200"}
+      - {series: 'excustody_withdrawals_unfunded{job="castle-custody", instance="c1", network="BTC"}', values: "0+0x200"}
+      - {series: 'excustody_payment_overdue_blocks{job="castle-custody", instance="c1", network="BTC"}', values: "3+0x200"}
+      - {series: 'excustody_chain_height{job="castle-custody", instance="c1", network="BTC"}', values: "100+1x200"}
+    alert_rule_test:
+      - {eval_time: 150m, alertname: CastleConnectorDown}
+      - {eval_time: 150m, alertname: CastleConnectorPaused}
+      - {eval_time: 150m, alertname: CastleConnectorFindings}
+      - {eval_time: 150m, alertname: CastleHotWalletLow}
+      - {eval_time: 150m, alertname: CastleWithdrawalsUnfunded}
+      - {eval_time: 150m, alertname: CastlePaymentStuck}
+      - {eval_time: 150m, alertname: CastleChainStalled}
+
+  - name: CastleConnectorDown
+    interval: 1m
+    input_series:
+      - {series: 'up{job="castle-custody", instance="c1"}', values: "1+0x9 0+0x50"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: CastleConnectorDown}
+      - eval_time: 30m
+        alertname: CastleConnectorDown
+        exp_alerts:
+          - exp_labels: {severity: page, job: "castle-custody", instance: "c1"}
+            exp_annotations: {summary: "The connector c1 is not running, or is stuck."}
+
+  - name: CastleConnectorPaused
+    interval: 1m
+    input_series:
+      - {series: 'excustody_paused{job="castle-custody", instance="c1", network="BTC", reason="chain_down"}', values: "0+0x9 1+0x50"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: CastleConnectorPaused}
+      - eval_time: 30m
+        alertname: CastleConnectorPaused
+        exp_alerts:
+          - exp_labels: {severity: page, job: "castle-custody", instance: "c1", network: "BTC"}
+            exp_annotations: {summary: "The connector for BTC is paused."}
+
+  - name: CastleConnectorFindings
+    interval: 1m
+    input_series:
+      - {series: 'excustody_findings{job="castle-custody", instance="c1", network="BTC"}', values: "0+0x9 1+0x50"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: CastleConnectorFindings}
+      - eval_time: 30m
+        alertname: CastleConnectorFindings
+        exp_alerts:
+          - exp_labels: {severity: page, job: "castle-custody", instance: "c1", network: "BTC"}
+            exp_annotations: {summary: "Deposits or payments on BTC need an operator."}
+
+  - name: CastleHotWalletLow
+    interval: 1m
+    input_series:
+      - {series: 'excustody_wallet_balance{job="castle-custody", instance="c1", network="BTC", wallet="hot"}', values: "5+0x9 0.5+0x50"}
+      - {series: 'excustody_hot_minimum{job="castle-custody", instance="c1", network="BTC"}', values: "1+0x60"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: CastleHotWalletLow}
+      - eval_time: 30m
+        alertname: CastleHotWalletLow
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle-custody", instance: "c1", network: "BTC"}
+            exp_annotations: {summary: "The hot wallet for BTC is below hot-min."}
+
+  - name: CastleWithdrawalsUnfunded
+    interval: 1m
+    input_series:
+      - {series: 'excustody_withdrawals_unfunded{job="castle-custody", instance="c1", network="BTC"}', values: "0+0x9 2+0x90"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: CastleWithdrawalsUnfunded}
+      - eval_time: 80m
+        alertname: CastleWithdrawalsUnfunded
+        exp_alerts:
+          - exp_labels: {severity: page, job: "castle-custody", instance: "c1", network: "BTC"}
+            exp_annotations: {summary: "Approved withdrawals on BTC wait for coins."}
+
+  - name: CastlePaymentStuck
+    interval: 1m
+    input_series:
+      - {series: 'excustody_payment_overdue_blocks{job="castle-custody", instance="c1", network="BTC"}', values: "0+0x9 13+0x50"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: CastlePaymentStuck}
+      - eval_time: 30m
+        alertname: CastlePaymentStuck
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle-custody", instance: "c1", network: "BTC"}
+            exp_annotations: {summary: "A payment on BTC is more than 12 blocks late."}
+
+  - name: CastleChainStalled
+    interval: 1m
+    input_series:
+      - {series: 'excustody_chain_height{job="castle-custody", instance="c1", network="BTC"}', values: "100+0x200"}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: CastleChainStalled}
+      - eval_time: 150m
+        alertname: CastleChainStalled
+        exp_alerts:
+          - exp_labels: {severity: page, job: "castle-custody", instance: "c1", network: "BTC"}
+            exp_annotations: {summary: "The chain node for BTC has had no new block for two hours."}

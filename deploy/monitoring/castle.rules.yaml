@@ -236,3 +236,55 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "No backup has been saved outside the nodes for more than 26 hours."
+
+  # These rules expect each excustody process in the job castle-custody.
+  - name: castle-custody
+    rules:
+      - alert: CastleConnectorDown
+        expr: up{job="castle-custody"} == 0 or time() - excustody_round_time_seconds > 600
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "The connector {{ $labels.instance }} is not running, or is stuck."
+
+      - alert: CastleConnectorPaused
+        expr: max without (reason) (excustody_paused) == 1
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The connector for {{ $labels.network }} is paused."
+
+      - alert: CastleConnectorFindings
+        expr: excustody_findings > 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "Deposits or payments on {{ $labels.network }} need an operator."
+
+      - alert: CastleHotWalletLow
+        expr: excustody_wallet_balance{wallet="hot"} < ignoring (wallet) excustody_hot_minimum
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The hot wallet for {{ $labels.network }} is below hot-min."
+
+      - alert: CastleWithdrawalsUnfunded
+        expr: excustody_withdrawals_unfunded > 0
+        for: 1h
+        labels: {severity: page}
+        annotations:
+          summary: "Approved withdrawals on {{ $labels.network }} wait for coins."
+
+      - alert: CastlePaymentStuck
+        expr: excustody_payment_overdue_blocks > 12
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A payment on {{ $labels.network }} is more than 12 blocks late."
+
+      - alert: CastleChainStalled
+        expr: changes(excustody_chain_height[2h]) == 0 and excustody_chain_height offset 2h
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The chain node for {{ $labels.network }} has had no new block for two hours."

@@ -8,3 +8,7 @@ scrape_configs:
     # tls_config: {ca_file: /etc/castle/issuer.pem}
     static_configs:
       - targets: ["10.71.0.11:7081", "10.71.1.12:7081", "10.71.2.13:7081"]
+  # Each excustody process, at its metrics-listen address:
+  # - job_name: castle-custody
+  #   static_configs:
+  #     - targets: ["10.71.0.20:7089"]
