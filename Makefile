@@ -1,10 +1,12 @@
 # Entry points for building, testing and packaging. Most targets run a script in scripts/.
 
-.PHONY: help run test test-web test-upgrade test-packages deploy-check drill soak check build docs install deb bench compat sim mutants rules fuzz clean
+.PHONY: help run test test-chain test-web test-upgrade test-packages deploy-check drill soak check build docs install deb bench compat sim mutants rules fuzz clean
 
 help:
 	@echo "make run            start a local three-node demo with funded accounts and a market maker"
+	@echo "                    CHAIN=regtest adds a Litecoin node, for deposits and withdrawals of real coins"
 	@echo "make test           install missing dependencies and run the test suite"
+	@echo "make test-chain     kill the connector, the chain node and the leader after every step of a payment"
 	@echo "make test-web       test the web pages in a browser, killing or freezing a node twenty times"
 	@echo "make test-upgrade   test a rolling upgrade from the last release under load"
 	@echo "make test-packages  test the package, archive, image and library on a clean Debian system"
@@ -12,7 +14,7 @@ help:
 	@echo "make drill          restore a backup into three new nodes and trade (PLACE=s3://... SECRET=FILE)"
 	@echo "make soak           run for 30 minutes under load with every feature on, killing nodes (MINUTES=n)"
 	@echo "make check          check formatting, lint and project rules"
-	@echo "make build          build exnode, exctl and exbench in release mode (.build/release)"
+	@echo "make build          build exnode, exctl, excustody and exbench in release mode (.build/release)"
 	@echo "make docs           regenerate docs/reference from the help output of the binaries"
 	@echo "make install        install binaries, man pages and systemd unit (PREFIX=/usr/local, DESTDIR)"
 	@echo "make deb            build a Debian package, a standalone archive and checksums in dist/"
@@ -25,10 +27,15 @@ help:
 	@echo "make clean          remove build output and .venv; data/ is kept"
 
 run:
-	@exec demo/demo.sh
+	@$(if $(CHAIN),CASTLE_CHAIN="$(CHAIN)") exec demo/demo.sh
 
 test:
 	@exec scripts/test.sh
+
+test-chain:
+	@bash -c '. scripts/common.sh && . scripts/python.sh && need_build_packages litecoind python3-venv && \
+	  build_products && need_python'
+	@CASTLE_CHAIN_MATRIX=full exec .venv/bin/python3 -m pytest -q -x Tests/Cluster/test_chain.py
 
 test-web:
 	@bash -c '. scripts/common.sh && need_build_packages && build_products'

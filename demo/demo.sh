@@ -6,7 +6,8 @@
 # Ports and folder: CASTLE_CLIENT_PORT (8081, and the next two), CASTLE_SHARED_PORT (8080, which leads to whichever node
 # runs), CASTLE_PEER_PORT (9081), CASTLE_ADMIN_PORT (7081), CASTLE_DEMO_DIR (data/demo). Everything is kept in the
 # folder; a second run finds it again. CASTLE_BUILD names a folder with programs that were built before, CASTLE_GENESIS
-# a genesis file in place of the standard one; it must have BTCUSDT and ETHUSDT.
+# a genesis file in place of the standard one; it must have BTCUSDT and ETHUSDT. CASTLE_CHAIN=regtest adds real
+# Litecoin (regtest.sh).
 #
 # `demo.sh code NAME` prints what the authenticator app of ada or ann would show now.
 set -euo pipefail
@@ -40,6 +41,15 @@ witness_pid=
 plugs_pid=
 wallet_pid=
 stopping=
+chain_pids=()
+case ${CASTLE_CHAIN:-} in
+  '') ;;
+  regtest)
+    # shellcheck source=../demo/regtest.sh
+    . "$here/regtest.sh"
+    ;;
+  *) die "unknown chain '$CASTLE_CHAIN'; use regtest, or none for the simulated wallet alone" ;;
+esac
 
 for port in "$client" "$peer" "$admin" ${CASTLE_SHARED_PORT:+"$CASTLE_SHARED_PORT"}; do
   [[ $port =~ ^[0-9]+$ ]] && ((port > 0 && port <= 65533)) ||
@@ -65,6 +75,7 @@ stop_all() {
   [[ -z $plugs_pid ]] || kill -TERM "$plugs_pid" 2>/dev/null || true
   [[ -z $witness_pid ]] || kill -TERM "$witness_pid" 2>/dev/null || true
   [[ -z $wallet_pid ]] || kill -TERM "$wallet_pid" 2>/dev/null || true
+  ((${#chain_pids[@]} == 0)) || kill -TERM "${chain_pids[@]}" 2>/dev/null || true
   for node in "${nodes[@]}"; do
     if pid=$(node_pid "$node"); then pids+=("$pid"); fi
   done
@@ -88,11 +99,11 @@ check_ports() {
       die "node $node of $folder is already running (process $(node_pid "$node")); stop it first"
     fi
   done
-  for port in {"$client","$peer","$admin"}+{0,1,2} "$shared"; do
+  for port in {"$client","$peer","$admin"}+{0,1,2} "$shared" ${CASTLE_CHAIN:+"$chain_port"}; do
     port=$((port))
     if (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
       die "port $port is in use; choose other ports with CASTLE_CLIENT_PORT, CASTLE_SHARED_PORT," \
-        "CASTLE_PEER_PORT or CASTLE_ADMIN_PORT"
+        "CASTLE_PEER_PORT or CASTLE_ADMIN_PORT${CASTLE_CHAIN:+, and CASTLE_CHAIN_PORT for litecoind}"
     fi
   done
 }
@@ -359,7 +370,7 @@ Try these commands in another terminal (for the second, run "pip install ccxt" f
   curl '$url/api/v3/depth?symbol=BTCUSDT&limit=5'
   $python -c "import ccxt; x = ccxt.binance({'options': {'fetchMarkets': {'types': ['spot']}}}); x.urls['api'] = {k: '$url' + ('/sapi/v1' if k.startswith('sapi') else '/api/v3') for k in x.urls['api']}; print(x.fetch_ticker('BTC/USDT'))"
   . $short/demo.env && exctl status
-$(introduce_money "$short")
+$(introduce_money "$short" && [[ -n ${CASTLE_CHAIN:-} ]] && introduce_chain "$short")
 Press Ctrl-C to stop the demo. Its data is kept in $short.
 Castle is ready.
 END
@@ -399,6 +410,7 @@ if [[ -z ${CASTLE_BUILD:-} ]]; then
   need_build_packages
   build_products
 fi
+[[ -z ${CASTLE_CHAIN:-} ]] || need_chain
 mkdir -p "$folder"
 folder=$(cd "$folder" && pwd)
 chmod 700 "$folder"
@@ -411,7 +423,8 @@ node_pids=()
 secret_file "$folder/cluster.secret"
 secret_file "$folder/admin.token"
 [[ -d $folder/node1 || -d $folder/node2 || -d $folder/node3 ]] ||
-  rm -f "$folder"/{demo,guest,maker,witness}.json "$folder"/{ann,ada,bob}.txt "$folder"/{wallet.token,chain}
+  rm -rf "$folder"/{demo,guest,maker,witness}.json "$folder"/{ann,ada,bob}.txt \
+    "${folder:?}"/{wallet.token,chain,custody.token,litecoin}
 CASTLE_URLS=http://127.0.0.1:$client,http://127.0.0.1:$((client + 1)),http://127.0.0.1:$((client + 2))
 CASTLE_ADMIN_URLS=http://127.0.0.1:$admin,http://127.0.0.1:$((admin + 1)),http://127.0.0.1:$((admin + 2))
 CASTLE_ADMIN_TOKEN_FILE=$folder/admin.token
@@ -437,6 +450,7 @@ for who in operator customer guest; do
     echo "Cannot create the $who login: $(tail -n 1 "$folder/people.error")"
 done
 rm -f "$folder/people.error"
+[[ -z ${CASTLE_CHAIN:-} ]] || start_chain
 make_market
 start_wallet
 bear_witness

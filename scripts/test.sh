@@ -65,6 +65,7 @@ for part in "${parts[@]}"; do
     cluster | releases | packages | compat)
       need_python ${ALL:+Tests/Compat/bots.txt}
       [[ $part != cluster ]] || need_minio
+      [[ $part != cluster ]] || need_packages litecoind
       # Tests of real clusters mostly wait: two at a time take little more than half as long.
       [[ $part == cluster ]] && side_by_side=(-n 2 --dist loadscope) || side_by_side=()
       suite "$part" .venv/bin/python3 -m pytest -q -x --tb=short "${side_by_side[@]}" "Tests/${part^}"

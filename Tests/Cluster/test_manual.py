@@ -9,13 +9,13 @@ from castle import BUILD, ROOT, free_ports
 PAGES = ("tutorial", "funds", "markets", "membership", "upgrades", "backups", "recovery")
 
 
-def commands(folder):
+def commands(folder, pages=PAGES):
     """The manual's shell blocks, with programs, folder and ports of this test."""
-    text = "".join((ROOT / "docs" / "operating" / f"{page}.md").read_text() for page in PAGES)
+    text = "".join((ROOT / "docs" / "operating" / f"{page}.md").read_text() for page in pages)
     script = "\n".join(re.findall(r"```sh\n(.*?)```", text, re.S))
     # The lines with the test wallet need an operator, so only their program is run.
     wallets = re.findall(r"(\S*wallet\.py) chain", text)
-    assert wallets
+    assert wallets or "funds" not in pages
     script += "".join(f"\n{wallet} --help >/dev/null" for wallet in wallets)
     assert "$PWD/.build/release" in script and "data/manual" in script
     script = script.replace("$PWD/.build/release", str(BUILD)).replace("data/manual", str(folder))

@@ -1,0 +1,389 @@
+"""excustody between a real litecoind and three nodes: every payment is made once, whatever is killed or restored.
+
+The tests share one exchange and build on each other. CASTLE_CHAIN_MATRIX=full kills every process at every step
+(make test-chain); the default is a selection.
+"""
+
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import threading
+from decimal import Decimal
+from types import SimpleNamespace
+
+import pytest
+
+from castle import ROOT, Cluster, Customer, free_ports, until
+from chain import ASSET, CONFIRMATIONS, Custody
+from test_demo import Demo
+from test_exctl import ok
+from test_manual import commands
+
+# Each step is named after the work that is complete, and maps to the request at which the test strikes.
+STEPS = {
+    "addresses-added": ("after", "custody/addresses"),
+    "deposit-seen": ("before", "custody/deposits"),
+    "deposit-pending": ("after", "custody/deposits"),
+    "deposit-credited": ("after", "custody/deposits"),
+    "opened": ("before", "withdrawals/claim"),
+    "claimed": ("after", "withdrawals/claim"),
+    "signed": ("after", "signrawtransactionwithwallet"),
+    "journalled": ("before", "withdrawals/sent"),
+    "reported": ("after", "withdrawals/sent"),
+    "broadcast": ("after", "sendrawtransaction"),
+    "fee-booked": ("after", "custody/fees"),
+    "confirmed": ("after", "withdrawals/confirm"),
+}
+VICTIMS = ("connector", "chain-node", "leader")
+SELECTION = [
+    *(("connector", step) for step in ("deposit-credited", "claimed", "journalled", "reported", "broadcast")),
+    ("chain-node", "reported"), ("leader", "broadcast")]
+IS_FULL = os.environ.get("CASTLE_CHAIN_MATRIX") == "full"
+MATRIX = [(victim, step) for victim in VICTIMS for step in STEPS] if IS_FULL else SELECTION
+
+
+@pytest.fixture(scope="module")
+def custody():
+    with Cluster() as cluster, Custody(cluster, tapped=True, bump_after_blocks=1000) as running:
+        running.account("anna")
+        for _ in range(3):
+            running.deposit("anna", "10")
+        running.check()
+        yield running
+
+
+def reconfigure(custody, **settings):
+    custody.connector.kill()
+    custody.connector.configure(**settings)
+    custody.connector.start()
+    custody.connector.wait_health()
+
+
+def in_mempool(custody, name, other_than=None):
+    """Waits until the withdrawal's current transaction is broadcast, and returns its id."""
+    def broadcast():
+        txid = custody.withdrawal(name)["txId"]
+        return txid != other_than and txid in custody.node.call("getrawmempool") and txid
+
+    return until(60, lambda: f"{name} is not broadcast: {custody.connector.log()[-3000:]}", broadcast)
+
+
+def wait_deposit(custody, txid, **fields):
+    """Waits until Castle's deposit has these fields. Without fields, waits until Castle has dropped it."""
+    def matches():
+        found = [one for one in custody.listed("custody/deposits") if one["txId"] == txid]
+        return any(fields.items() <= one.items() for one in found) if fields else not found
+
+    until(60, lambda: f"deposit {txid} is not {fields}: {custody.connector.log()[-3000:]}", matches)
+
+
+def reversals(custody):
+    return custody.admin("GET", "custody/reversals")["reversals"]
+
+
+def prepare(custody, step):
+    """Brings a deposit or withdrawal to the moment before the step. Returns the function that lets it happen."""
+    if step == "addresses-added":
+        return lambda: custody.post("custody/addresses/retire", network=ASSET, all=True)
+    if step in ("deposit-seen", "deposit-pending"):
+        return lambda: custody.deposit("anna", "1.00000001")
+    if step == "deposit-credited":
+        txid = custody.deposit("anna", "1.00000001")
+        custody.node.mine(CONFIRMATIONS - 1)
+        wait_deposit(custody, txid, confirmations=CONFIRMATIONS - 1)
+        return custody.node.mine
+    if step in ("fee-booked", "confirmed"):
+        in_mempool(custody, custody.withdraw("anna", "0.12345678"))
+        return lambda: custody.node.mine(CONFIRMATIONS)
+    return lambda: custody.withdraw("anna", "0.12345678")
+
+
+@pytest.mark.parametrize(("victim", "step"), MATRIX)
+def test_a_kill_after_a_step_loses_and_repeats_nothing(custody, victim, step):
+    leader, triggered = custody.cluster.leader(), threading.Event()
+    kill, restart = {
+        "connector": (custody.connector.kill, custody.connector.start),
+        "chain-node": (custody.node.kill, custody.node.start),
+        "leader": (lambda: custody.cluster.kill(leader), lambda: None)}[victim]
+    trigger = prepare(custody, step)
+    killed = custody.connector.interrupt(*STEPS[step], lambda: triggered.wait(60) and kill())
+    trigger()
+    triggered.set()
+    assert killed.wait(60), custody.connector.log()[-3000:]
+    restart()
+    # The old leader stays down, so the connector has to finish with the other nodes.
+    custody.check()
+    assert not reversals(custody)
+    if victim == "leader":
+        custody.cluster.serve(leader)
+
+
+def test_a_node_that_is_down_or_behind_pauses_the_connector(custody):
+    custody.deposit("anna", "1")
+    custody.settle()
+    address = custody.node.address()
+    custody.node.kill()
+    custody.connector.wait_health("paused: the chain node is unreachable")
+    assert custody.connector.metrics()['paused{reason="chain_down"}'] == 1
+    code, text = custody.connector.run("config", "check")
+    assert code == 1 and "chain node: failed" in text and "Castle: ok" in text, text
+    name = custody.withdraw("anna", "0.5", address)
+    custody.node.start(catch_up=False)
+    assert custody.node.call("getblockcount") < len(custody.node.blocks)
+    # One block short, the node no longer says that it is syncing, and the deposit has lost a confirmation.
+    for block in custody.node.blocks[:-1]:
+        custody.node.call("submitblock", block)
+    custody.connector.wait_health("paused: the chain node is behind block")
+    assert custody.withdrawal(name)["state"] == "approved"
+    custody.node.catch_up()
+    custody.check()
+    assert not reversals(custody)
+
+
+def test_a_wrong_setup_is_named(custody):
+    connector = custody.connector
+    assert "another excustody process" in connector.run("run")[1]
+    settings = dict(connector.settings)
+    for change, words in [
+        ({"chain": "main"}, "on the chain 'regtest'"), ({"genesis_block": "0" * 64}, "genesis block is"),
+        ({"hot_wallet": "other"}, "has not loaded the wallet 'other'"), ({"network": "DOGE"}, "has no network DOGE"),
+        ({"cold_address": custody.node.address()}, "must be in the wallet 'cold'"),
+    ]:
+        connector.configure(**change)
+        code, text = connector.run("config", "check")
+        assert code == 1 and words in text, text
+        connector.settings = dict(settings)
+    connector.kill()
+    connector.configure(hot_wallet="world")
+    connector.start()
+    connector.wait_health("lacks the deposit address")
+    reconfigure(custody, hot_wallet="hot")
+
+
+def test_a_withdrawal_that_the_chain_cannot_carry_is_refunded(custody):
+    for name in (custody.withdraw("anna", "1", "not-an-address"), custody.withdraw("anna", "0.00000001")):
+        until(60, custody.connector.log, lambda name=name: custody.withdrawal(name)["state"] == "failed")
+        custody.withdrawals.pop(("anna", name))
+    custody.check()
+
+
+def test_nothing_is_broadcast_if_castle_rejects_the_report(custody):
+    address, created = custody.node.address(), threading.Event()
+    failed = custody.connector.interrupt(
+        "before", "withdrawals/sent", lambda: created.wait(60) and custody.post("withdrawals/fail", id=name))
+    name = custody.withdraw("anna", "1", address)
+    created.set()
+    assert failed.wait(60)
+    custody.withdrawals.pop(("anna", name))
+    until(60, custody.connector.log, lambda: f"withdrawal {name}: not paid" in custody.connector.log())
+    custody.check()
+    assert not custody.node.mined_outputs()[address] and not custody.node.call("listlockunspent", wallet="hot")
+
+
+def test_a_reorganisation_and_a_double_spend_credit_nothing_twice(custody):
+    node = custody.node
+    lost, kept = custody.deposit("anna", "3"), custody.deposit("anna", "2")
+    conflict = node.double_spend(lost)
+    node.mine()
+    name = custody.withdraw("anna", "1")
+    wait_deposit(custody, lost, confirmations=1)
+    node.reorganise(1, [conflict])
+    del custody.deposits["anna", lost]
+    wait_deposit(custody, lost)
+    in_mempool(custody, name)
+    node.mine()
+    # The payment leaves the chain, too, before it is final.
+    node.reorganise(1)
+    assert custody.withdrawal(name)["state"] == "sent"
+    custody.check()
+    wait_deposit(custody, kept, state="credited")
+    assert not reversals(custody)
+
+
+@pytest.mark.parametrize("winner", ["replacement", "original"])
+def test_a_fee_bump_pays_once_whichever_version_is_mined(custody, winner):
+    node = custody.node
+    reconfigure(custody, bump_after_blocks=2)
+    name = custody.withdraw("anna", "0.7")
+    original = in_mempool(custody, name)
+    until(60, "the payment is not in flight", lambda: custody.reserve()["inFlight"] == Decimal("0.7"))
+    custody.check_books()
+    first = node.call("gettransaction", original, wallet="hot")
+    killed = custody.connector.interrupt("after", "withdrawals/sent", custody.connector.kill)
+    node.mine(2, only=[])
+    assert killed.wait(60), custody.connector.log()[-3000:]
+    custody.connector.configure(bump_after_blocks=1000)
+    custody.connector.start()
+    replacement = in_mempool(custody, name, other_than=original)
+    second = node.call("gettransaction", replacement, wallet="hot")
+    assert second["fee"] < first["fee"] < 0
+    mined = first if winner == "original" else second
+    node.mine(only=[mined["hex"]])
+    custody.check()
+    assert custody.withdrawal(name)["txId"] == mined["txid"]
+    fees = {one["txId"]: Decimal(one["amount"]) for one in custody.listed("custody/fees")}
+    assert [fees[txid] for txid in (original, replacement) if txid in fees] == [-mined["fee"]]
+
+
+def test_coins_go_to_the_cold_wallet_and_come_back_through_a_psbt(custody, tmp_path):
+    node, connector = custody.node, custody.connector
+    reconfigure(custody, hot_min=1, hot_target=2, hot_max=3)
+    custody.mine_until("nothing is swept", lambda: connector.metrics().get('wallet_balance{wallet="cold"}'))
+    custody.check()
+    assert Decimal("1.99") < connector.metrics()['wallet_balance{wallet="hot"}'] <= 2
+    reconfigure(custody, hot_min=5, hot_target=500, hot_max=1000)
+    assert "below hot-min" in connector.log()
+    name = custody.withdraw("anna", "4")
+    until(60, "no withdrawal waits", lambda: connector.metrics()["withdrawals_unfunded"] == 1)
+    assert custody.withdrawal(name)["state"] == "approved"
+
+    def send(psbt):
+        (tmp_path / "psbt").write_text(psbt)
+        return connector.run("refill", "send", tmp_path / "psbt")
+
+    unsigned = re.search(r"^cHNidP\S+", connector.run("refill", "prepare", "20", "--coins", 4)[1], re.M)[0]
+    assert "not fully signed" in send(unsigned)[1]
+    foreign = node.call("walletcreatefundedpsbt", [], [{node.address(): 1}], wallet="vault")["psbt"]
+    assert "neither the hot nor the cold" in send(node.call("walletprocesspsbt", foreign, wallet="vault")["psbt"])[1]
+    code, txid = send(node.call("walletprocesspsbt", unsigned, wallet="vault")["psbt"])
+    assert code == 0, txid
+    custody.check()
+    assert txid.strip() in {one["txId"] for one in custody.listed("custody/fees")}
+
+
+def test_an_old_wallet_and_an_old_or_lost_journal_are_reconciled(custody, tmp_path):
+    node, connector = custody.node, custody.connector
+    node.call("backupwallet", str(tmp_path / "wallet.dat"), wallet="hot")
+    shutil.copy(connector.journal, tmp_path / "journal")
+    custody.post("custody/addresses/retire", network=ASSET, all=True)
+    custody.deposit(custody.account("ben"), "2")
+    custody.withdraw("anna", "0.3")
+    custody.settle()
+    name = custody.withdraw("ben", "0.4")
+    in_mempool(custody, name)
+    connector.kill()
+
+    node.call("unloadwallet", "hot")
+    shutil.copy(tmp_path / "wallet.dat", next(node.folder.glob("regtest/**/hot/wallet.dat")))
+    node.call("loadwallet", "hot")
+    shutil.copy(tmp_path / "journal", connector.journal)
+    connector.start()
+    connector.wait_health(f"withdrawal {name}: its transaction is not in the journal")
+    connector.kill()
+    code, text = connector.run("reconcile")
+    assert code == 0 and f"withdrawal {name}: added" in text, text
+
+    connector.journal.unlink()
+    connector.start()
+    connector.wait_health("is new, but payments were made")
+    connector.kill()
+    code, text = connector.run("reconcile")
+    assert code == 0, text
+    connector.start()
+    custody.check()
+
+
+def restore(cluster, backup):
+    """Replaces the cluster with one node that is restored from the backup."""
+    for node in cluster.alive():
+        cluster.kill(node)
+        shutil.rmtree(cluster.folder / f"node{node + 1}")
+    ok(cluster, "snapshot", "restore", str(backup), "--data-dir", str(cluster.folder / "node1"), "--id", "1")
+    cluster.serve(0, seconds=60, **{"--peers": f"1=127.0.0.1:{cluster.peer_ports[0]}"})
+
+
+def test_a_restored_exchange_pays_nothing_twice(custody):
+    cluster, connector = custody.cluster, custody.connector
+    # Less than half of the stock is used below, so the next address is already in the backup.
+    custody.post("custody/addresses/retire", network=ASSET, all=True)
+    custody.wait_stock()
+    connector.kill()
+    custody.withdraw("anna", "0.21")
+    ok(cluster, "backup", "once", "--to", str(cluster.folder / "backup"))
+    connector.start()
+    forgotten = custody.withdraw("anna", "0.22")
+    custody.deposit("anna", "1.5")
+    stray = custody.deposit(custody.account("carl"), "0.9")
+    custody.check()
+
+    restore(cluster, cluster.folder / "backup")
+    connector.wait_health("Castle was restored")
+    connector.kill()
+    code, text = connector.run("reconcile")
+    assert code == 1 and f"deposit {stray}" in text and text.count("finding: ") == 2, text
+    connector.start()
+    connector.wait_health("Castle was restored")
+    connector.kill()
+    for verb in ("request", "approve"):
+        ok(cluster, *shlex.split(re.search(rf"run: exctl (withdrawal {verb} .*)", text)[1]))
+        code, text = connector.run("reconcile")
+        assert code == 1
+    code, text = connector.run("reconcile", "--accept", stray)
+    assert code == 0, text
+    lost_address = custody.addresses.pop("carl")
+    custody.own_funds += custody.deposits.pop(("carl", stray))
+    connector.start()
+    custody.check()
+    assert custody.withdrawal(forgotten)["state"] == "confirmed"
+    assert custody.addresses[custody.account("dora")] != lost_address
+
+
+def test_a_double_spend_of_a_credited_deposit_stops_withdrawals(custody):
+    node = custody.node
+    txid = custody.deposit("anna", "5")
+    conflict = node.double_spend(txid)
+    node.mine(CONFIRMATIONS)
+    wait_deposit(custody, txid, state="credited")
+    # The wallet does not list a double-spent deposit, so only the journal remembers it.
+    custody.connector.kill()
+    node.reorganise(CONFIRMATIONS, [conflict])
+    custody.connector.start()
+    until(60, "no reversal", lambda: [one["status"] for one in reversals(custody)] == ["gone"])
+    custody.own_funds -= 5
+    custody.check_books()
+    assert custody.reserve()["missing"] == -custody.own_funds
+    assert not custody.admin("GET", "networks")["networks"][0]["withdrawals"]
+
+
+def test_the_alert_rules_name_existing_metrics(custody):
+    named = set(re.findall(r"excustody_(\w+)", (ROOT / "deploy/monitoring/castle.rules.yaml").read_text()))
+    assert named and named <= {name.partition("{")[0] for name in custody.connector.metrics()}
+
+
+def test_the_guide_connects_a_chain(tmp_path):
+    script = "trap 'kill $(jobs -p); wait' EXIT\n" + commands(tmp_path, ("tutorial", "chains"))
+    done = subprocess.run(
+        ["timeout", "240", "bash", "-eu", "-o", "pipefail", "-c", script], cwd=ROOT, capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-3000:]
+    assert "\n0.25000000\n" in done.stdout, done.stdout
+    assert re.search(r"^LTC: held (\S+), inFlight 0.00000000, owed \1, missing 0.00000000$", done.stdout, re.M)
+
+
+def test_the_demo_takes_and_pays_real_coins(tmp_path, monkeypatch):
+    monkeypatch.setenv("CASTLE_CHAIN_PORT", str(free_ports(1)[0]))
+    ports = [free_ports(4)[1] for _ in range(3)]
+    demo = Demo(tmp_path, ports, command=("make", "-s", "run", "CHAIN=regtest"))
+
+    def shell(command):
+        return subprocess.run(
+            ["bash", "-ec", f". ./demo.env; {command}"], cwd=tmp_path, check=True, capture_output=True,
+            text=True).stdout.strip()
+
+    try:
+        demo.wait("Castle is ready.", seconds=180)
+        key = json.loads((tmp_path / "demo.json").read_text())
+        nodes = SimpleNamespace(client_ports=[ports[0]], tls=None)
+        ada = Customer(nodes, "demo", key["apiKey"], key["secretKey"], None)
+        shell(f"./litecoin-cli sendtoaddress {ada.get('/sapi/v1/capital/deposit/address', coin=ASSET)['address']} 5")
+        until(60, "the deposit is not credited", lambda: ada.balances().get(ASSET, ["0"])[0] == "5.00000000")
+        assert ada.order("LTCUSDT", "SELL", "MARKET", quantity="1")["status"] == "FILLED"
+        address = shell("./litecoin-cli getnewaddress")
+        shell(f"exctl withdrawal request demo LTC 2 --network LTC --address {address} --id out; "
+              "exctl withdrawal approve out")
+        until(60, "nothing arrives", lambda: shell(f"./litecoin-cli getreceivedbyaddress {address} 0") == "2.00000000")
+    finally:
+        if demo.process.poll() is None:
+            demo.stop()
