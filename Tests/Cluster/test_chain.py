@@ -125,6 +125,7 @@ def test_a_node_that_is_down_or_behind_pauses_the_connector(custody):
     custody.deposit("anna", "1")
     custody.settle()
     address = custody.node.address()
+    until(60, "a block is not seen", lambda: custody.connector.metrics()["chain_height"] == len(custody.node.blocks))
     custody.node.kill()
     custody.connector.wait_health("paused: the chain node is unreachable")
     assert custody.connector.metrics()['paused{reason="chain_down"}'] == 1
@@ -133,7 +134,7 @@ def test_a_node_that_is_down_or_behind_pauses_the_connector(custody):
     name = custody.withdraw("anna", "0.5", address)
     custody.node.start(catch_up=False)
     assert custody.node.call("getblockcount") < len(custody.node.blocks)
-    # One block short, the node no longer says that it is syncing, and the deposit has lost a confirmation.
+    # One block short, the node no longer says that it is syncing, but its confirmations are too low.
     for block in custody.node.blocks[:-1]:
         custody.node.call("submitblock", block)
     custody.connector.wait_health("paused: the chain node is behind block")
@@ -349,6 +350,7 @@ def test_a_double_spend_of_a_credited_deposit_stops_withdrawals(custody):
 
 
 def test_the_alert_rules_name_existing_metrics(custody):
+    until(60, "no round is complete", lambda: "payments_open" in custody.connector.metrics())
     named = set(re.findall(r"excustody_(\w+)", (ROOT / "deploy/monitoring/castle.rules.yaml").read_text()))
     assert named and named <= {name.partition("{")[0] for name in custody.connector.metrics()}
 

@@ -1,6 +1,6 @@
 // BitcoinChain: reads the state of a Bitcoin-family node and its wallets.
 //
-// Invariant: every call and parameter exists in both Bitcoin Core 30 and Litecoin Core 0.21.
+// Invariant: every call and parameter exists in both current Bitcoin Core and Litecoin Core 0.21.
 // Not here: building and broadcasting transactions (BitcoinChain+Payments, BitcoinChain+Refill).
 
 import Support
