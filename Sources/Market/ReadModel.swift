@@ -23,6 +23,8 @@ public final class ReadModel {
 
   /// Audit records up to this number have been deleted from the store.
   var removed: UInt64 = 0
+  var search = SearchIndex()
+  private var operatorRows: OperatorRows
 
   /// Rebuilds the model from rows stored at `appliedIndex`. `eventDays` is the event retention in
   /// whole days. `accounts` is the engine's register, if it can be shared. Throws if a row cannot
@@ -35,6 +37,7 @@ public final class ReadModel {
     self.appliedIndex = appliedIndex
     self.stamp = stamp
     catalog = try Catalog(rows: rows, accounts: accounts)
+    operatorRows = try OperatorRows(rows: rows, catalog: catalog)
     market = try MarketState(rows: rows, catalog: catalog)
     market.events.daysMax = eventDays
   }
@@ -47,9 +50,12 @@ public final class ReadModel {
     var changed = false
     for event in events.events {
       if catalog.fold(event) { changed = true }
+      search.note(event)
+      operatorRows.note(event, behaviour: catalog.behaviour, into: &batch)
       if case .settingsChanged(let settings) = event { listWithdrawals(settings, into: &batch) }
       if case .people(.recorded) = event { removeOldRecords(into: &batch) }
     }
+    operatorRows.store(into: &batch)
     market.fold(events, into: &batch, updates: &updates)
     for entry in events.entries {
       if entry.stamp / DepthWindow.length > stamp / DepthWindow.length {

@@ -80,6 +80,11 @@ public final class Directory: Sendable {
     list.withLock { $0.persons(after: after, limit: limit) }
   }
 
+  /// Returns a page of the customers who await approval, in id order, and their total number.
+  public func pending(after: PersonID?, limit: Int) -> (persons: [Person], total: Int) {
+    list.withLock { $0.pending(after: after, limit: limit) }
+  }
+
   /// Returns a session that has not been ended. The caller must check `Session.end` for expiry.
   public func session(_ id: KeyID) -> Session? { list.withLock { $0.session(id) } }
 

@@ -35,6 +35,29 @@ extension ReadModel {
     return try rows.collect(prefix: prefix, limit: limit, EngineRows.decodeOpenOrder)
   }
 
+  /// Returns up to `limit` open orders of one or all accounts, starting at the cursor `from`, which is
+  /// empty for the first page. `next` is `nil` at the end. Examines at most 2,000 orders.
+  public func openOrderPage(
+    _ account: AccountID?, _ symbol: SymbolID?, from: [UInt8], limit: Int
+  ) throws -> (orders: [OrderView], next: [UInt8]?) {
+    let prefix = account.map { EngineRows.openOrderPrefix(account: $0) } ?? EngineRows.openOrders
+    let most = symbol == nil ? limit : max(limit, 2_000)
+    let examined = try rows.collect(
+      from: prefix + from, upTo: RowKey.after(prefix), reverse: false, limit: most + 1
+    ) { key, value throws(WireError) in
+      (key: key, order: try EngineRows.decodeOpenOrder(key: key, value: value))
+    }
+    var orders: [OrderView] = []
+    for (count, row) in examined.enumerated() {
+      let isWanted = symbol == nil || row.order.symbol == symbol
+      if count == most || isWanted && orders.count == limit {
+        return (orders, Array(row.key.dropFirst(prefix.count)))
+      }
+      if isWanted { orders.append(row.order) }
+    }
+    return (orders, nil)
+  }
+
   /// Returns orders of any status in id (creation) order, selected by the rules of `HistoryWindow`.
   public func allOrders(
     _ account: AccountID, _ symbol: SymbolID, fromID: OrderID?, start: Int64?, end: Int64?,
@@ -45,6 +68,18 @@ extension ReadModel {
       decode: { _, value throws(WireError) in try Self.orderView(value) },
       time: { $0.createdAt })
     return try window.select(fromID: fromID?.value, start: start, end: end, limit: limit)
+  }
+
+  /// Returns up to `limit` orders of any status, newest first, starting below id `before` if it is
+  /// given.
+  public func orders(
+    _ account: AccountID, _ symbol: SymbolID, before: OrderID?, limit: Int
+  ) throws -> [OrderView] {
+    try rows.collect(
+      from: MarketRows.key(MarketRows.orderPrefix, account, symbol).bytes,
+      upTo: MarketRows.key(MarketRows.orderPrefix, account, symbol, before?.value ?? .max),
+      reverse: true, limit: limit
+    ) { _, value throws(WireError) in try Self.orderView(value) }
   }
 
   /// Returns the account's trades in id order, for one order or by the rules of `HistoryWindow`. A

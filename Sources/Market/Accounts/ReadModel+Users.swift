@@ -64,6 +64,25 @@ extension ReadModel {
     try storedRecords(after: max(after, firstRecord - 1), limit: limit)
   }
 
+  /// Returns up to `limit` audit records below number `before`, newest first.
+  public func records(before: UInt64, limit: Int) throws -> [AuditRecord] {
+    guard before > firstRecord else { return [] }
+    let count = min(UInt64(limit), before - firstRecord)
+    return try records(after: before - count - 1, limit: Int(count)).reversed()
+  }
+
+  /// Returns the number of the first audit record at or after `time`, or the next number if there is
+  /// none.
+  public func firstRecord(from time: Int64) throws -> UInt64 {
+    var (low, high) = (firstRecord, (catalog.directory.auditHead?.number ?? 0) + 1)
+    guard time <= stamp else { return high }
+    while low < high {
+      let middle = low + (high - low) / 2
+      if try record(middle)?.stamp ?? 0 < time { low = middle + 1 } else { high = middle }
+    }
+    return low
+  }
+
   func storedRecords(after: UInt64, limit: Int) throws -> [AuditRecord] {
     guard after < .max else { return [] }
     return try rows.collect(

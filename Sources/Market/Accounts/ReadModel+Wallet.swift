@@ -78,6 +78,16 @@ extension ReadModel {
       .prefix(limit).compactMap { try withdrawal($0.id) }
   }
 
+  /// Returns a page of the withdrawals in these open states, oldest first, and their total number.
+  public func withdrawalQueue(
+    _ states: [WithdrawalState], offset: Int, limit: Int
+  ) throws -> (page: [Withdrawal], total: Int) {
+    let all = try open(RowKey.start(MarketRows.openWithdrawalPrefix).bytes)
+      .filter { row in states.contains { $0.rawValue == row.state } }
+      .sorted { ($0.time, $0.id) < ($1.time, $1.id) }
+    return (try all.dropFirst(offset).prefix(limit).compactMap { try withdrawal($0.id) }, all.count)
+  }
+
   /// Returns, for each open state, the number of withdrawals and the earliest time at which one
   /// entered it.
   public func waitingWithdrawals() throws -> [WithdrawalState: (count: Int, since: Int64)] {

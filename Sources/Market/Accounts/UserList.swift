@@ -34,6 +34,8 @@ struct UserList: ~Copyable {
   private(set) var secret = SecretName.first
   /// The indexes of users with roles, so that listing them needs no full scan.
   private var staff: [Int32] = []
+  /// The indexes of customers who await approval, in ascending order.
+  private var waiting: [Int32] = []
   var auditHead: AuditLogHead?
   var auditCut: AuditLogHead?
 
@@ -68,6 +70,12 @@ struct UserList: ~Copyable {
     let start = min(Int(clamping: after?.value ?? 0), entries.count)
     let end = start + min(max(0, limit), entries.count - start)
     return (start..<end).map { entries[$0].person }
+  }
+
+  func pending(after: PersonID?, limit: Int) -> (persons: [Person], total: Int) {
+    let start = Int32(clamping: after?.value ?? 0)
+    let page = waiting.drop { $0 < start }.prefix(limit)
+    return (page.map { entries[Int($0)].person }, waiting.count)
   }
 
   private func login(_ id: KeyID) -> Int32? {
@@ -110,9 +118,18 @@ struct UserList: ~Copyable {
       let at = Int32(entries.count)
       entries.append(Entry(person: person))
       if person.isOperator { staff.append(at) }
+      if person.state == .pending { waiting.append(at) }
       if person.name != .none { byName.insert(person.name.word, at) }
       if person.account != .operator { byAccount.insert(person.account.value, at) }
       return
+    }
+    if (entries[at].person.state == .pending) != (person.state == .pending) {
+      let position = waiting.firstIndex { $0 >= at } ?? waiting.count
+      if person.state == .pending {
+        waiting.insert(Int32(at), at: position)
+      } else {
+        waiting.remove(at: position)
+      }
     }
     let old = entries[at].person.name
     entries[at].person = person
