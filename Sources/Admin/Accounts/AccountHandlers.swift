@@ -12,7 +12,7 @@ struct AccountHandlers: AdminHandlers {
   let context: AdminContext
 
   private static let accountsPerPageMax: Int64 = 10_000
-  private static let transfersMax = 1000
+  private static let transfersMax: Int64 = 1000
 
   // MARK: Writes
 
@@ -142,10 +142,12 @@ struct AccountHandlers: AdminHandlers {
   }
 
   /// Lists the latest 1,000 deposits (positive) and withdrawals (negative), oldest first.
+  /// `?limit=N` selects fewer.
   func listTransfers(_ name: String) throws(AdminRequestError) -> Action {
     let account = try context.fundsAccount(name)
+    let limit = try context.queryInteger("limit", in: 1...Self.transfersMax) ?? Self.transfersMax
     return .read(linearizable: true) { model in
-      guard let transfers = try? model.transfers(account.id, limit: Self.transfersMax) else {
+      guard let transfers = try? model.transfers(account.id, limit: Int(limit)) else {
         return AdminResponse.unreadable
       }
       return AdminResponse.list("transfers", transfers, at: model.appliedIndex) {

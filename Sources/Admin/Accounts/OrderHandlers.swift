@@ -1,4 +1,4 @@
-// OrderHandlers: admin routes that list and cancel customers' open orders.
+// OrderHandlers: admin routes that list and cancel customers' open orders, and that delist a symbol.
 //
 // Locking a customer leaves their orders in the book until they are cancelled.
 // Not here: permission to cancel (Engine), customers' own order routes (BinanceAPI).
@@ -7,12 +7,15 @@ import Gateway
 import Market
 import Schema
 import Support
+import Wire
 
 /// The routes for customers' open orders.
 struct OrderHandlers: AdminHandlers {
   let context: AdminContext
 
   private static let ordersPerPageMax: Int64 = 1_000
+  /// The number of orders after which a delisting request ends, so that it meets its deadline.
+  private static let ordersPerDelisting = 100
 
   /// Lists open orders: `?account=A&symbol=S&after=ID&limit=N`. Each has its account and the format
   /// of `GET /api/v3/order`. `next` is the account id to pass as `after` for the next page.
@@ -37,70 +40,170 @@ struct OrderHandlers: AdminHandlers {
             w.key("next")
             if let next = found.next { w.int(next.value) } else { w.null() }
           }
-        ) { order, w in
-          w.field("accountId", order.account.value)
-          w.field("account", model.catalog.directory.account(order.account)?.name ?? "")
-          w.key("order")
-          OperatorOrderJSON.write(order, model.catalog, into: &w)
-        }
+        ) { Self.write($0, model.catalog, to: &$1) }
       } catch {
         return AdminResponse.unreadable
       }
     }
   }
 
-  /// `{account, symbol?}`: cancels all open orders of an account, on one symbol or on all ->
-  /// `{account, cancelled}`.
+  /// Like `listOrders`, but a page can end within an account: `?account=A&symbol=S&from=CURSOR&limit=N`.
+  /// A page may be short or empty; only a null `next` marks the end.
+  func listPage() throws(AdminRequestError) -> Action {
+    let (accountName, symbolName) = (context.queryText("account"), context.queryText("symbol"))
+    let account = accountName == nil ? nil : try context.account(accountName ?? "").id
+    let symbol = symbolName == nil ? nil : try context.symbol(symbolName ?? "").id
+    guard let from = Hex.decode((context.queryText("from") ?? "").utf8), from.count <= 64 else {
+      throw .failure(AdminFailure(400, "from must be the value of next from the previous page"))
+    }
+    let limit = try context.pageSize()
+    return .read(linearizable: true) { model in
+      guard let page = try? model.openOrderPage(account, symbol, from: from, limit: limit) else {
+        return AdminResponse.unreadable
+      }
+      return AdminResponse.list(
+        "orders", page.orders, at: model.appliedIndex,
+        rest: { $0.field("next", optional: page.next.map { Hex.encode($0) }) }
+      ) { Self.write($0, model.catalog, to: &$1) }
+    }
+  }
+
+  private static func write(_ order: OrderView, _ catalog: Catalog, to w: inout JSONWriter) {
+    w.field("accountId", order.account.value)
+    w.field("account", catalog.accountName(order.account))
+    w.key("order")
+    OperatorOrderJSON.write(order, catalog, into: &w)
+  }
+
+  /// `{account, symbol?, orderId?}`: cancels one order, or all open orders of an account on one symbol
+  /// or on all -> `{account, cancelled}`.
   func cancelOrders() throws(AdminRequestError) -> Action {
-    let (accountName, symbolName) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.accountName("account"), try fields.optionalText("symbol"))
+    let (accountName, symbolName, order) = try context.readBody { fields throws(AdminFailure) in
+      let symbol = try fields.optionalText("symbol")
+      let order = try fields.optionalInteger("orderId", in: 1...Int64.max)
+      guard order == nil || symbol != nil else {
+        throw fields.invalid("orderId", "requires symbol")
+      }
+      return (try fields.accountName("account"), symbol, order)
     }
     let account = try context.account(accountName)
-    if let symbolName { return cancel(account, [try context.symbol(symbolName).id], count: 0) }
+    let respond: @Sendable (Int) -> Action = { Self.cancelled($0, of: account) }
+    if let symbolName {
+      let symbol = try context.symbol(symbolName).id
+      if let order { return cancel(OrderID(order), symbol, of: account) }
+      return cancel([Target(account: account.id, symbol: symbol)], then: respond)
+    }
     return .readState(
       then: { model in
         guard let orders = try? model.openOrders(account.id, nil, limit: Int.max) else {
           return .respond(AdminResponse.unreadable)
         }
-        // The orders are sorted by symbol.
-        var symbols: [SymbolID] = []
-        for order in orders where symbols.last != order.symbol { symbols.append(order.symbol) }
-        return cancel(account, symbols[...], count: 0)
+        return cancel(Self.targets(orders), then: respond)
       },
       failure: AdminResponse.error(
         AdminFailure(503, "not executed: the open orders could not be read")))
   }
 
-  /// Cancels the account's orders one symbol at a time.
-  private func cancel(
-    _ account: AccountInfo, _ symbols: ArraySlice<SymbolID>, count: Int
-  ) -> Action {
-    guard let symbol = symbols.first else {
-      return .respond(
-        .json { w in
-          w.object { w in
-            w.field("account", account.name)
-            w.field("cancelled", count)
-          }
-        })
+  /// `{after?}`: sets the symbol's status to BREAK, then cancels a batch of its open orders ->
+  /// `{name, cancelled, next}`. Repeat the request with `next` as `after` until `next` is null.
+  func delist(_ name: String) throws(AdminRequestError) -> Action {
+    let after = try context.readBody { fields throws(AdminFailure) in
+      try fields.optionalInteger("after", in: 0...Int64.max).map { AccountID(UInt64($0)) }
     }
+    try context.requireFreshCatalog()
+    let symbol = try context.symbol(name)
+    let sweep = Action.withState { model in
+      let (orders, next) = try model.openOrders(
+        on: symbol.id, after: after, limit: Self.ordersPerDelisting)
+      return cancel(Self.targets(orders)) { count in
+        .respond(
+          .json { w in
+            w.object { w in
+              w.field("name", symbol.name)
+              w.field("cancelled", count)
+              w.field("next", optional: next?.value)
+            }
+          })
+      }
+    }
+    guard symbol.status != .break else { return sweep }
+    guard after == nil else {
+      throw .failure(
+        AdminFailure(409, "\(symbol.name) was reopened during the delisting; delist it again"))
+    }
+    let close = SetSymbolStatus(symbol: symbol.id, status: .break)
+    return context.submit(.setSymbolStatus(close)) { _, _ in sweep }
+  }
+
+  // MARK: Cancelling
+
+  /// The orders of one account on one symbol.
+  private struct Target: Equatable {
+    let account: AccountID
+    let symbol: SymbolID
+  }
+
+  /// Returns the targets of orders that are sorted by account and symbol.
+  private static func targets(_ orders: [OrderView]) -> ArraySlice<Target> {
+    orders.reduce(into: []) { targets, order in
+      let target = Target(account: order.account, symbol: order.symbol)
+      if targets.last != target { targets.append(target) }
+    }
+  }
+
+  private static func cancelled(_ count: Int, of account: AccountInfo) -> Action {
+    .respond(
+      .json { w in
+        w.object { w in
+          w.field("account", account.name)
+          w.field("cancelled", count)
+        }
+      })
+  }
+
+  /// Below `Behaviour.people`, only API keys can cancel orders.
+  private static var behaviourTooOld: Action {
+    .respond(
+      AdminResponse.error(
+        AdminFailure(
+          409,
+          "cancelling orders requires behaviour version \(Behaviour.people); see 'exctl settings behaviour'"
+        )))
+  }
+
+  /// Cancels one order. The engine also cancels the other orders of its list.
+  private func cancel(_ order: OrderID, _ symbol: SymbolID, of account: AccountInfo) -> Action {
+    let cancel = CancelOrder(
+      account: account.id, symbol: symbol, orderID: order, originalClientOrderID: .empty,
+      cancelClientOrderID: ShortText(Random.alphanumeric(22)) ?? .empty, restriction: .none)
+    let closed = AdminFailure(
+      404, "\(account.name) has no open order \(order.value) on this symbol")
+    return context.submit(
+      .cancelOrder(cancel),
+      rejected: { rejection in
+        switch rejection {
+        case .orderUnknown: .respond(AdminResponse.error(closed))
+        case .keyUnknown: Self.behaviourTooOld
+        default: nil
+        }
+      }, then: { _, _ in Self.cancelled(1, of: account) })
+  }
+
+  /// Cancels one target at a time, and continues with the number of cancelled orders.
+  private func cancel(
+    _ targets: ArraySlice<Target>, count: Int = 0, then: @escaping @Sendable (Int) -> Action
+  ) -> Action {
+    guard let target = targets.first else { return then(count) }
     let cancel = CancelAllOrders(
-      account: account.id, symbol: symbol,
+      account: target.account, symbol: target.symbol,
       cancelClientOrderID: ShortText(Random.alphanumeric(22)) ?? .empty)
     return context.submit(
       .cancelAllOrders(cancel),
       rejected: { rejection in
         switch rejection {
         // The orders were filled or cancelled in the meantime.
-        case .noOpenOrders: self.cancel(account, symbols.dropFirst(), count: count)
-        // Below `Behaviour.people`, only API keys can cancel orders.
-        case .keyUnknown:
-          .respond(
-            AdminResponse.error(
-              AdminFailure(
-                409,
-                "cancelling orders requires behaviour version \(Behaviour.people); see 'exctl settings behaviour'"
-              )))
+        case .noOpenOrders: self.cancel(targets.dropFirst(), count: count, then: then)
+        case .keyUnknown: Self.behaviourTooOld
         default: nil
         }
       },
@@ -108,7 +211,7 @@ struct OrderHandlers: AdminHandlers {
         guard case .cancelledAll(let orders, _) = reply else {
           return .respond(AdminResponse.unreadable)
         }
-        return self.cancel(account, symbols.dropFirst(), count: count + orders.count)
+        return self.cancel(targets.dropFirst(), count: count + orders.count, then: then)
       })
   }
 }

@@ -1,5 +1,5 @@
 // MarketHandlers: admin routes for listing new assets and symbols (trading pairs), and for setting
-// a symbol's status. A symbol cannot be removed; to delist it, halt it.
+// a symbol's status. A symbol cannot be removed; OrderHandlers delists it.
 //
 // Not here: parsing definitions (SymbolDefinition), exchangeInfo (BinanceAPI).
 
@@ -92,7 +92,8 @@ struct MarketHandlers: AdminHandlers {
     }
   }
 
-  /// Lists the symbols in id order, as `{"symbols": [...]}`.
+  /// Lists the symbols in id order, as `{"symbols": [...]}`. `commission` holds the rates of accounts
+  /// that have none of their own.
   func listSymbols() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       let catalog = model.catalog
@@ -103,6 +104,8 @@ struct MarketHandlers: AdminHandlers {
       }
       return AdminResponse.list("symbols", symbols, at: model.appliedIndex) { known, w in
         Self.write(known.0, base: known.1, quote: known.2, to: &w)
+        w.key("commission")
+        w.object { SymbolHandlers.write(nil, catalog.commission(.operator, known.0), to: &$0) }
       }
     }
   }

@@ -41,13 +41,17 @@ public struct AdminAPI: Sendable {
   /// Returns whether the request carries the admin token, comparing in constant time. The `Bearer`
   /// scheme is case-insensitive.
   public func authorizes(_ request: HTTPRequest) -> Bool {
-    guard let token = Self.bearer(request) else { return false }
-    return ConstantTime.equal(SHA256.of(token.utf8), tokenHash)
+    isAdminToken(Self.credentials(request, scheme: "bearer"))
   }
 
-  private static func bearer(_ request: HTTPRequest) -> Substring? {
+  private func isAdminToken(_ token: Substring?) -> Bool {
+    token.map { ConstantTime.equal(SHA256.of($0.utf8), tokenHash) } ?? false
+  }
+
+  /// Returns the value of the `Authorization` header if it has this lower-case scheme.
+  static func credentials(_ request: HTTPRequest, scheme: String) -> Substring? {
     let parts = request.authorization?.split(separator: " ", omittingEmptySubsequences: true) ?? []
-    return parts.count == 2 && parts[0].lowercased() == "bearer" ? parts[1] : nil
+    return parts.count == 2 && parts[0].lowercased() == scheme ? parts[1] : nil
   }
 
   /// Returns the action for a request. `time` is cluster time in microseconds. `isRetry` is true
@@ -60,9 +64,11 @@ public struct AdminAPI: Sendable {
       return .exchange(action)
     }
     var caller = AdminCaller.token
-    if !authorizes(request) {
-      guard let authenticator, let token = Self.bearer(request).flatMap({ SessionToken($0) })
-      else {
+    let bearer =
+      Self.credentials(request, scheme: "bearer")
+      ?? ConsoleTicket.token(of: request, secrets, at: time)
+    if !isAdminToken(bearer) {
+      guard let authenticator, let token = bearer.flatMap({ SessionToken($0) }) else {
         return .exchange(.respond(Self.unauthorized("the admin token is missing or invalid")))
       }
       guard token.admits(request.address.ip) else {

@@ -39,6 +39,7 @@ extension AdminRoute {
     route("POST", "mail/test", [.operateCluster], MailHandlers.testMail),
     route("GET", "events", [.viewEvents], EventHandlers.listEvents),
     route("GET", "audit", [.viewAudit], AuditHandlers.listRecords),
+    route("GET", "audit/search", [.viewAudit], AuditSearchHandlers.search),
   ]
 
   private static let markets: [AdminRoute] = [
@@ -53,9 +54,11 @@ extension AdminRoute {
     route("POST", "symbols", [.configureMarkets], MarketHandlers.addSymbol),
     route("GET", "symbols/{symbol}", [.viewStatus], SymbolHandlers.showSymbol),
     route("POST", "symbols/{symbol}/status", [.haltMarkets], MarketHandlers.setSymbolStatus),
+    route("POST", "symbols/{symbol}/delist", [.configureMarkets], OrderHandlers.delist),
     route("POST", "symbols/{symbol}/filters", [.configureMarkets], SymbolHandlers.setFilters),
     route("POST", "symbols/{symbol}/self-trade", [.configureMarkets], SymbolHandlers.setSelfTrade),
     route("POST", "symbols/{symbol}/commission", [.setCommission], SymbolHandlers.setCommission),
+    route("GET", "reports/market-fees", [.viewCustomers], MarketFeeHandlers.listFees),
     route(
       "POST", "symbols/{symbol}/discount", [.configureMarkets], SymbolHandlers.setSymbolDiscount),
     route("GET", "notice", [.viewStatus], NoticeHandlers.showNotice),
@@ -74,9 +77,17 @@ extension AdminRoute {
       "POST", "accounts/{account}/trade-group", [.limitCustomer], AccountHandlers.setTradeGroup),
     route("GET", "accounts/{account}/statement", [.viewCustomers], ReportHandlers.showStatement),
     route("GET", "accounts/{account}/transfers", [.viewCustomers], AccountHandlers.listTransfers),
+    route("GET", "search", [.viewCustomers], CustomerHandlers.search),
+    route("GET", "customers", [.viewCustomers], CustomerHandlers.listCustomers),
+    route("GET", "customers/{account}", [.viewCustomers], CustomerHandlers.showCustomer),
+    route("GET", "customers/{account}/orders", [.viewCustomers], CustomerHandlers.listOrders),
+    route("GET", "customers/{account}/deposits", [.viewCustomers], CustomerHandlers.listDeposits),
+    route(
+      "GET", "customers/{account}/withdrawals", [.viewCustomers], CustomerHandlers.listWithdrawals),
     route("POST", "keys", [.createKey], KeyHandlers.createKey),
     route("POST", "keys/revoke", [.revokeKey], KeyHandlers.revokeKey),
     route("GET", "orders", [.viewCustomers], OrderHandlers.listOrders),
+    route("GET", "orders/page", [.viewCustomers], OrderHandlers.listPage),
     route("POST", "orders/cancel", [.cancelOrders], OrderHandlers.cancelOrders),
   ]
 
@@ -88,8 +99,11 @@ extension AdminRoute {
     route("POST", "deposits/merge", [.releaseDeposit], DepositReviewHandlers.merge),
     route("POST", "deposits/discard", [.releaseDeposit], DepositReviewHandlers.discard),
     route("POST", "deposits/return", [.returnDeposit], DepositReviewHandlers.payBack),
+    route("POST", "deposits/assign", [.bookFunds], UntaggedDepositHandlers.assign),
     route("GET", "withdrawals", [.viewFunds], FundsHandlers.listWithdrawals),
     route("POST", "withdrawals", [.bookFunds], FundsHandlers.bookWithdrawal),
+    route("GET", "withdrawals/queue", [.viewFunds], QueueHandlers.listWithdrawals),
+    route("GET", "deposits/queue", [.viewFunds], QueueHandlers.listDeposits),
     route("POST", "transfers", [.transfer], FundsHandlers.transfer),
     route("POST", "withdrawals/request", [.requestWithdrawal], FundsHandlers.requestWithdrawal),
     route("POST", "withdrawals/approve", [.approveWithdrawal], FundsHandlers.approve),
@@ -133,6 +147,8 @@ extension AdminRoute {
       access: .anonymous({ try LoginHandlers.accept($0, $1, at: $2) })),
     route("GET", "whoami", [.viewStatus], UserHandlers.showCaller),
     route("POST", "logout", [.viewStatus], UserHandlers.logout),
+    route("POST", "tickets", [.viewStatus], TicketHandlers.issue),
+    route("POST", "tickets/end", [.viewStatus], TicketHandlers.end),
     route("GET", "people", [.viewCustomers], UserHandlers.listUsers),
     route(
       "POST", "people",

@@ -29,7 +29,7 @@ public enum AuditLine {
   }
 
   /// Describes who performed an action: `token`, `node`, or the session or API key with its number.
-  private static func actor(_ key: KeyID) -> String {
+  static func actor(_ key: KeyID) -> String {
     switch key {
     case .admin: "token"
     case .edge: "node"

@@ -17,15 +17,17 @@ struct ProposalHandlers: AdminHandlers {
   /// Lists the pending proposals as
   /// `{"proposals": [{number, person, action, details, command, fields, agreed, ends}]}`, oldest
   /// first. `fields` holds `{name, value}`, and `current` where the command replaces a different
-  /// value. `details` holds the same fields on one line.
+  /// value. `details` holds the same fields on one line, and `named` has names instead of ids.
   func listProposals() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       do {
         let found = try model.proposals().filter { $0.end > context.time }.map {
           ($0, try model.record($0.number)?.note, try fields(of: $0.command, model))
         }
+        var names = CustomerNames(model, context.authenticator)
         return AdminResponse.list("proposals", found, at: model.appliedIndex) { item, w in
           Self.write(item.0, item.1, item.2, model.catalog, to: &w)
+          w.field("named", names.named(item.2.appended(to: "")))
         }
       } catch {
         return AdminResponse.unreadable

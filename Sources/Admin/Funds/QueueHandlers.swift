@@ -1,0 +1,98 @@
+// QueueHandlers: pages through open withdrawals and deposits without reading finished ones.
+//
+// Not here: listing all withdrawals, and deciding on one (FundsHandlers).
+
+import Gateway
+import Market
+import Schema
+
+/// The routes for the queues of open withdrawals and deposits.
+struct QueueHandlers: AdminHandlers {
+  let context: AdminContext
+
+  /// The number of pending deposits that one request examines, oldest first.
+  private static let depositsMax = 10_000
+
+  /// Lists the withdrawals that await review, or with `stage=payment` the approved ones that are not
+  /// confirmed yet. `?offset=N&limit=N` -> `{withdrawals, next, total}`, oldest first.
+  func listWithdrawals() throws(AdminRequestError) -> Action {
+    let states: [WithdrawalState]
+    switch context.queryText("stage") {
+    case nil, "review": states = [.requested]
+    case "payment": states = [.approved, .sending, .sent]
+    default: throw .failure(AdminFailure(400, "stage must be review or payment"))
+    }
+    let (offset, limit) = (try offset(), try context.pageSize())
+    return .read(linearizable: true) { model in
+      guard let (page, total) = try? model.withdrawalQueue(states, offset: offset, limit: limit),
+        let reversals = try? model.openReversals()
+      else { return AdminResponse.unreadable }
+      let reversed = Set(reversals.map { model.catalog.mainAccount(of: $0.account) })
+      return AdminResponse.list(
+        "withdrawals", page, at: model.appliedIndex,
+        rest: { w in
+          w.field("next", optional: offset + limit < total ? offset + limit : nil)
+          w.field("total", total)
+        }
+      ) { withdrawal, w in
+        let isReversed = reversed.contains(model.catalog.mainAccount(of: withdrawal.account))
+        FundsHandlers.write(withdrawal, model.catalog, to: &w)
+        w.field("depositReversed", isReversed)
+        w.key("causes")
+        w.array { w in
+          for cause in Self.causes(withdrawal, isReversed, model.catalog) { w.string(cause) }
+        }
+      }
+    }
+  }
+
+  /// Lists the pending deposits that are not held, or with `review=held` those that are.
+  /// `?offset=N&limit=N` -> `{deposits, next, total}`, oldest first.
+  func listDeposits() throws(AdminRequestError) -> Action {
+    let review = context.queryText("review")
+    guard review == nil || review == "held" else {
+      throw .failure(AdminFailure(400, "review must be held, or omitted for the other deposits"))
+    }
+    let (offset, limit) = (try offset(), try context.pageSize())
+    return .read(linearizable: true) { model in
+      guard let pending = try? model.pendingDeposits(limit: Self.depositsMax) else {
+        return AdminResponse.unreadable
+      }
+      let all = pending.filter { ($0.review.state == .held) == (review != nil) }
+      return AdminResponse.list(
+        "deposits", Array(all.dropFirst(offset).prefix(limit)), at: model.appliedIndex,
+        rest: { w in
+          w.field("next", optional: offset + limit < all.count ? offset + limit : nil)
+          w.field("total", all.count)
+        }
+      ) { FundsHandlers.write($0, model.catalog, to: &$1) }
+    }
+  }
+
+  private func offset() throws(AdminRequestError) -> Int {
+    Int(try context.queryInteger("offset", in: 0...Int64(Int32.max)) ?? 0)
+  }
+
+  /// Returns why a withdrawal awaits review. The engine stores only the number of approvals, so the
+  /// causes follow from that and from the current state of the customer and the network.
+  private static func causes(
+    _ withdrawal: Withdrawal, _ isReversed: Bool, _ catalog: Catalog
+  ) -> [String] {
+    guard withdrawal.state == .requested else { return [] }
+    var causes = isReversed ? ["depositReversed"] : []
+    guard withdrawal.isCounted else { return causes + ["manual"] }
+    if let owner = catalog.directory.person(owning: withdrawal.account) {
+      if owner.isWatched { causes.append("watched") }
+      if !owner.hasWithdrawn { causes.append("first") }
+    }
+    let limit = catalog.network(withdrawal.asset, withdrawal.network)?.autoApprovalMax ?? .max
+    if withdrawal.needed > 1 {
+      causes.append("aboveOneMax")
+    } else if withdrawal.amount + withdrawal.fee > limit {
+      causes.append("aboveAloneMax")
+    } else if causes.isEmpty, !withdrawal.review.isHeld {
+      causes.append("dailyTotal")
+    }
+    return causes
+  }
+}

@@ -1,0 +1,66 @@
+// UntaggedDepositHandlers: assigns a deposit that arrived at a shared address without a valid tag.
+//
+// Castle rejects the connector's report of such a deposit, so an operator books it from the wallet's
+// record.
+// Invariant: the booking has the id of the on-chain deposit, so one output is assigned at most once.
+// Not here: reported deposits (CustodyHandlers), other manual bookings (FundsHandlers).
+
+import Gateway
+import Market
+import Schema
+import Support
+import Wire
+
+/// The route for deposits with a missing tag.
+struct UntaggedDepositHandlers: AdminHandlers {
+  let context: AdminContext
+
+  /// `{account, asset, network, txId, output?, amount}` -> `{id, account, repeated}`.
+  func assign() throws(AdminRequestError) -> Action {
+    try context.requireFreshCatalog()
+    let (name, asset, amount, ids) = try context.readBody { fields throws(AdminFailure) in
+      let (asset, network) = (try context.asset(in: &fields), try fields.networkName())
+      guard context.catalog.network(asset.id, network) != nil else {
+        throw fields.invalid("network", "is not a network of \(asset.name): \(network)")
+      }
+      let transaction = PastedText.word(try fields.text("txId"))
+      guard isPrintable(transaction, 1...CommandCodec.Limit.address) else {
+        throw fields.invalid("txId", "must be 1 to 128 printable ASCII characters")
+      }
+      let output = UInt32(try fields.optionalInteger("output", in: 0...Int64(UInt32.max)) ?? 0)
+      // A reported deposit's id depends on how the connector spelled the transaction id.
+      let plain = TransactionID.normalised(transaction)
+      let ids = [plain, transaction, "0x" + plain, plain.uppercased()].map {
+        Hex.encode(ReportDeposit.hash(network: network, transaction: $0, output: output).prefix(16))
+      }
+      return (try fields.accountName("account"), asset, try fields.amount(of: asset), ids)
+    }
+    let account = try context.account(name)
+    let funds = Funds(account: account.id, asset: asset.id, amount: amount, id: ids[0])
+    return Action.withState { model in
+      if let known = try ids.compactMap({ try model.deposit($0) }).first {
+        let owner = model.catalog.accountName(known.account)
+        return .respond(
+          AdminResponse.error(
+            AdminFailure(409, "txId was already reported as a deposit of \(owner)")))
+      }
+      let assigned = AdminFailure(409, "txId was already assigned to another account or amount")
+      return context.submit(
+        .deposit(funds),
+        rejected: { $0 == .fundsIDReused ? .respond(AdminResponse.error(assigned)) : nil },
+        then: { reply, index in
+          guard case .funds(_, let repeated) = reply else {
+            return .respond(AdminResponse.unreadable)
+          }
+          let response = Response.json { w in
+            w.object { w in
+              w.field("id", funds.id)
+              w.field("account", account.name)
+              w.field("repeated", repeated)
+            }
+          }
+          return .respond(AdminResponse.at(index, response))
+        })
+    }
+  }
+}

@@ -1,0 +1,103 @@
+// ConsoleTicket: keeps an operator logged in across a reload without storing their token in the
+// browser.
+//
+// The console exchanges its token for two parts. A random key stays in the tab's session storage. An
+// HttpOnly cookie holds the token and an expiry, encrypted with that key and with the cluster's
+// secret. Scripts cannot read the cookie. Other servers on the same host receive it, because cookies
+// ignore ports, but they lack the key. The key travels in a header, which also prevents cross-site
+// request forgery.
+// Invariant: a ticket grants nothing by itself. The token inside is checked like any other.
+// Not here: checking tokens (AdminAPI).
+
+import Gateway
+import Support
+import Wire
+
+/// Issues and opens the console's tickets.
+enum ConsoleTicket {
+  static let cookiePrefix = "castle-console-"
+  /// The lifetime in microseconds, which equals that of an operator's session.
+  static let life: Int64 = 12 * 3_600_000_000
+  private static let keyBytes = 32
+
+  /// Returns a new key, and the name and value of its cookie.
+  static func issue(
+    for token: some StringProtocol, _ secrets: SecretBox, at time: Int64
+  ) -> (key: String, cookie: String) {
+    let key = Random.bytes(keyBytes)
+    let inner = SecretBox(clusterKey: key).seal(Array("\(time + life) \(token)".utf8))
+    return (Base64URL.encode(key), "\(cookieName(key))=\(Base64URL.encode(secrets.seal(inner)))")
+  }
+
+  /// Returns the token inside the request's ticket, or `nil` if it has no valid one.
+  static func token(of request: HTTPRequest, _ secrets: SecretBox, at time: Int64) -> Substring? {
+    guard let key = key(of: request),
+      let cookie = cookies(of: request).first(where: { $0.name == cookieName(key) }),
+      let inner = Base64URL.decode(cookie.value).flatMap(secrets.open),
+      let plain = SecretBox(clusterKey: key).open(inner)
+    else { return nil }
+    let parts = String(decoding: plain, as: UTF8.self).split(separator: " ")
+    guard parts.count == 2, let end = Int64(parts[0]), time < end else { return nil }
+    return parts[1]
+  }
+
+  /// Returns the key in `Authorization: Ticket KEY`.
+  static func key(of request: HTTPRequest) -> [UInt8]? {
+    AdminAPI.credentials(request, scheme: "ticket").flatMap { Base64URL.decode($0) }
+      .flatMap { $0.count == keyBytes ? $0 : nil }
+  }
+
+  /// Each key has its own cookie, so that several tabs and nodes on one host can be logged in.
+  static func cookieName(_ key: [UInt8]) -> String {
+    cookiePrefix + Hex.encode(SHA256.of(Array("cookie".utf8) + key).prefix(6))
+  }
+
+  /// Returns the request's ticket cookies. Browsers send the oldest first.
+  static func cookies(of request: HTTPRequest) -> [(name: Substring, value: Substring)] {
+    (request.browser?.cookies ?? []).flatMap { $0.split(separator: ";") }.compactMap { pair in
+      let halves = pair.drop { $0 == " " }.split(separator: "=", maxSplits: 1)
+      guard halves.count == 2, halves[0].hasPrefix(cookiePrefix),
+        halves[0].dropFirst(cookiePrefix.count).allSatisfy(\.isHexDigit)
+      else { return nil }
+      return (halves[0], halves[1])
+    }
+  }
+}
+
+/// The routes for the console's tickets.
+struct TicketHandlers: AdminHandlers {
+  let context: AdminContext
+
+  /// Closed tabs leave their cookies behind, and request headers are limited.
+  private static let cookiesMax = 8
+
+  /// Exchanges the caller's token for `{key}` and a cookie. A ticket cannot renew itself.
+  func issue() throws(AdminRequestError) -> Action {
+    guard let token = AdminAPI.credentials(context.request, scheme: "bearer") else {
+      throw .failure(AdminFailure(400, "a ticket cannot be renewed: log in again"))
+    }
+    let ticket = ConsoleTicket.issue(for: token, context.secrets, at: context.time)
+    var response = Response.json { w in w.object { $0.field("key", ticket.key) } }
+    for old in ConsoleTicket.cookies(of: context.request).dropLast(Self.cookiesMax - 1) {
+      response.headers.append(header("\(old.name)=; Max-Age=0"))
+    }
+    response.headers += [header(ticket.cookie), ("Cache-Control", "no-store")]
+    return .respond(response)
+  }
+
+  /// Deletes the cookie of the request's ticket.
+  func end() throws(AdminRequestError) -> Action {
+    guard let key = ConsoleTicket.key(of: context.request) else {
+      throw .failure(AdminFailure(400, "this request has no ticket to end"))
+    }
+    var response = Response.json { w in w.object { $0.field("ended", true) } }
+    response.headers.append(header("\(ConsoleTicket.cookieName(key))=; Max-Age=0"))
+    return .respond(response)
+  }
+
+  private func header(_ cookie: String) -> (String, String) {
+    // The origin also reveals TLS that ends at a proxy.
+    let secure = context.request.browser?.origin?.hasPrefix("https:") == true ? "; Secure" : ""
+    return ("Set-Cookie", "\(cookie); Path=\(AdminAPI.prefix); HttpOnly; SameSite=Strict\(secure)")
+  }
+}

@@ -1,0 +1,183 @@
+// CustomerHandlers: admin routes that list and find customers, and page through one customer's
+// history.
+//
+// A customer is an account together with its owner, if it has one.
+// Invariant: email addresses are masked, and display names are never returned.
+// Not here: matching a search (CustomerSearch), changes (UserChangeHandlers).
+
+import CustomerAPI
+import Gateway
+import Market
+import Schema
+import Support
+
+/// The routes for viewing customers.
+struct CustomerHandlers: AdminHandlers {
+  let context: AdminContext
+
+  /// Lists customers in id order: `?after=ID&limit=N`. `state=pending` selects the sign-ups that await
+  /// approval, and adds their `total`. `next` is the `after` value for the next page, or null.
+  func listCustomers() throws(AdminRequestError) -> Action {
+    let state = context.queryText("state")
+    guard state == nil || state == "pending" else {
+      throw .failure(AdminFailure(400, "state must be pending, or omitted for all customers"))
+    }
+    let after = try context.queryInteger("after", in: 0...Int64.max).map { UInt64($0) }
+    let limit = try context.pageSize()
+    return .read(linearizable: true) { model in
+      let directory = model.catalog.directory
+      var (page, next, total): ([AccountInfo], UInt64?, Int?)
+      if state == nil {
+        page = directory.accounts(after: after.map { AccountID($0) }, limit: limit + 1)
+        (next, total) = (page.count > limit ? page[limit - 1].id.value : nil, nil)
+      } else {
+        let pending = directory.pending(after: after.map { PersonID($0) }, limit: limit + 1)
+        page = pending.persons.compactMap { directory.account($0.account) }
+        (next, total) = (
+          page.count > limit ? pending.persons[limit - 1].id.value : nil, pending.total
+        )
+      }
+      page = Array(page.prefix(limit))
+      return AdminResponse.list(
+        "customers", page, at: model.appliedIndex,
+        rest: { w in
+          w.field("next", optional: next)
+          if let total { w.field("total", total) }
+        }
+      ) { write($0, model, to: &$1) }
+    }
+  }
+
+  /// Finds customers by `?q=TEXT`. Returns `{customers, complete}`, where each customer has `matched`.
+  /// While `complete` is false, the node is still building its index, and the caller should repeat
+  /// the request.
+  func search() throws(AdminRequestError) -> Action {
+    let text = PlainText.trimmed(context.queryText("q") ?? "")
+    guard text.utf8.count <= LoginName.bytesMax else {
+      throw .failure(AdminFailure(400, "q must have at most \(LoginName.bytesMax) bytes"))
+    }
+    // A match confirms a guessed name, so it needs the privilege that shows names.
+    let findsNames = (try? context.require(anyOf: [.openProfile])) != nil
+    return .read(linearizable: true) { model in
+      let search = CustomerSearch(model: model, authenticator: context.authenticator)
+      do {
+        let isComplete = try model.extendSearchIndex(names: search.terms)
+        let found = try search.matches(text, includingNames: findsNames)
+        return AdminResponse.list(
+          "customers", found, at: model.appliedIndex, rest: { $0.field("complete", isComplete) }
+        ) { match, w in
+          write(match.account, model, to: &w)
+          w.field("matched", match.reason)
+        }
+      } catch {
+        return AdminResponse.unreadable
+      }
+    }
+  }
+
+  /// Returns a customer's list entry with the `addresses` assigned for deposits.
+  func showCustomer(_ name: String) throws(AdminRequestError) -> Action {
+    let account = try context.account(name)
+    return .read(linearizable: true) { model in
+      let networks = Set(model.catalog.networks.map(\.name)).sorted()
+      guard
+        let addresses = try? networks.compactMap({
+          try model.depositAddress(account.id, network: $0)
+        })
+      else { return AdminResponse.unreadable }
+      return AdminResponse.list(
+        "addresses", addresses, at: model.appliedIndex, rest: { write(account, model, to: &$0) }
+      ) { address, w in
+        w.field("network", address.network)
+        w.field("address", address.address)
+        w.field("tag", address.tag)
+      }
+    }
+  }
+
+  // MARK: History, newest first. `next` is the `before` value for the next page, or null.
+
+  /// Lists the orders of any status on one symbol: `?symbol=S&before=ID&limit=N`.
+  func listOrders(_ name: String) throws(AdminRequestError) -> Action {
+    let account = try context.account(name).id
+    guard let symbolName = context.queryText("symbol") else {
+      throw .failure(AdminFailure(400, "symbol is missing"))
+    }
+    let symbol = try context.symbol(symbolName).id
+    return try page(
+      "orders", cursor: { $0.id.value },
+      read: { model, before, limit in
+        try model.orders(account, symbol, before: before.map { OrderID($0) }, limit: limit)
+      },
+      write: { (order: OrderView, catalog, w) in
+        w.key("order")
+        OperatorOrderJSON.write(order, catalog, into: &w)
+      })
+  }
+
+  /// Lists the on-chain deposits: `?before=TIME&limit=N`.
+  func listDeposits(_ name: String) throws(AdminRequestError) -> Action {
+    let account = try context.account(name).id
+    return try page(
+      "deposits", cursor: { $0.seenAt },
+      read: { model, before, limit in
+        try model.deposits(account, before: before, limit: limit)
+      },
+      write: { (deposit: Deposit, catalog, w) in
+        FundsHandlers.write(deposit, catalog, to: &w)
+      })
+  }
+
+  /// Lists the two-phase withdrawals: `?before=TIME&limit=N`.
+  func listWithdrawals(_ name: String) throws(AdminRequestError) -> Action {
+    let account = try context.account(name).id
+    return try page(
+      "withdrawals", cursor: { $0.requestedAt },
+      read: { model, before, limit in
+        try model.withdrawals(account, before: before, limit: limit)
+      },
+      write: { (withdrawal: Withdrawal, catalog, w) in
+        FundsHandlers.write(withdrawal, catalog, to: &w)
+      })
+  }
+
+  private func page<Item>(
+    _ name: StaticString, cursor: @escaping @Sendable (Item) -> Int64,
+    read: @escaping @Sendable (ReadModel, Int64?, Int) throws -> [Item],
+    write: @escaping @Sendable (Item, Catalog, inout JSONWriter) -> Void
+  ) throws(AdminRequestError) -> Action where Item: SendableMetatype {
+    let before = try context.queryInteger("before", in: 1...Int64.max)
+    let limit = try context.pageSize()
+    return .read(linearizable: true) { model in
+      do {
+        let items = try read(model, before, limit)
+        var next = items.count < limit ? nil : items.last.map(cursor)
+        if next != nil, try read(model, next, 1).isEmpty { next = nil }
+        return AdminResponse.list(
+          name, items, at: model.appliedIndex, rest: { $0.field("next", optional: next) }
+        ) { write($0, model.catalog, &$1) }
+      } catch {
+        return AdminResponse.unreadable
+      }
+    }
+  }
+
+  // MARK: Writing
+
+  /// Writes `{accountId, account, createdAt, parent, person, email, state, level}`. The last four are
+  /// null if the account has no owner. A sub-account has the owner of its parent.
+  private func write(_ account: AccountInfo, _ model: ReadModel, to w: inout JSONWriter) {
+    let person = model.catalog.directory.person(owning: model.catalog.mainAccount(of: account.id))
+    let email = person.flatMap { person in
+      context.authenticator.flatMap { try? UserHandlers.displayName(of: person, model, $0) }
+    }
+    w.field("accountId", account.id.value)
+    w.field("account", account.name)
+    w.field("createdAt", account.createdAt)
+    w.field("parent", optional: model.catalog.directory.account(account.parent)?.name)
+    w.field("person", optional: person?.id.value)
+    w.field("email", optional: email)
+    w.field("state", optional: person?.state.text)
+    w.field("level", optional: person?.level(at: model.stamp))
+  }
+}

@@ -1,0 +1,56 @@
+// CustomerNames: gives each user one name in everything that operators read.
+//
+// A customer goes by the name of their account, which is not personal data. An operator goes by
+// their login name.
+// Not here: customers' masked email addresses (UserHandlers).
+
+import CustomerAPI
+import Market
+import Schema
+
+/// Replaces user and account ids with names.
+struct CustomerNames {
+  let model: ReadModel
+  let authenticator: OperatorAuthenticator?
+  /// Operators' names are encrypted, and a page of records repeats a few of them.
+  private var known: [PersonID: String] = [:]
+
+  init(_ model: ReadModel, _ authenticator: OperatorAuthenticator?) {
+    self.model = model
+    self.authenticator = authenticator
+  }
+
+  /// Returns a customer's account name, or `nil` for anybody else.
+  func customer(_ id: PersonID) -> String? {
+    guard let person = model.catalog.directory.person(id), person.account != .operator else {
+      return nil
+    }
+    return model.catalog.accountName(person.account)
+  }
+
+  /// Returns the name of a customer or operator, or `nil` if it is unknown or erased.
+  mutating func user(_ id: PersonID) -> String? {
+    if let name = customer(id) ?? known[id] { return name }
+    guard let person = model.catalog.directory.person(id), let authenticator else { return nil }
+    known[id] = (try? UserHandlers.profile(of: person, model, authenticator))?.login
+    return known[id]
+  }
+
+  /// Returns `name=value` pairs with the ids of accounts and users replaced by their names.
+  mutating func named(_ details: String) -> String {
+    var pairs: [String] = []
+    for pair in details.split(separator: " ") {
+      let halves = pair.split(separator: "=", maxSplits: 1)
+      var name: String?
+      if halves.count == 2, let id = UInt64(halves[1]) {
+        if ["account", "from", "to", "parent"].contains(halves[0]) {
+          name = model.catalog.accountName(AccountID(id))
+        } else if halves[0] == "person" {
+          name = user(PersonID(id))
+        }
+      }
+      pairs.append(name.flatMap { $0.isEmpty ? nil : "\(halves[0])=\($0)" } ?? String(pair))
+    }
+    return pairs.joined(separator: " ")
+  }
+}

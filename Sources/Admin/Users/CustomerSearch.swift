@@ -1,0 +1,84 @@
+// CustomerSearch: finds the customers that a pasted identifier refers to.
+//
+// Every kind of identifier is looked up in an index, so the cost does not grow with the number of
+// customers. Only whole values and whole words of a name match: a search for fragments would let an
+// operator spell out masked email addresses.
+// Not here: the index of names, addresses and transactions (Market's SearchIndex).
+
+import CustomerAPI
+import Gateway
+import Market
+import Schema
+import Support
+
+/// One search of the read model.
+struct CustomerSearch {
+  struct Match {
+    let account: AccountInfo
+    /// The kind of identifier that matched. For an order it includes the symbol: `order BTCUSDT`.
+    let reason: String
+  }
+
+  let model: ReadModel
+  let authenticator: OperatorAuthenticator?
+
+  /// Returns the terms under which a customer's display name is found: each word, and all of them.
+  func terms(of person: Person) throws -> [String] {
+    guard let authenticator,
+      let name = try UserHandlers.profile(of: person, model, authenticator)?.name
+    else { return [] }
+    let words = Self.words(name)
+    return words.count > 1 ? words + [words.joined(separator: " ")] : words
+  }
+
+  /// Sorting makes "Lovelace, Ada" match "Ada Lovelace".
+  private static func words(_ text: String) -> [String] {
+    text.lowercased().split { !$0.isLetter && !$0.isNumber }.map(String.init).sorted()
+  }
+
+  /// Returns the matching accounts. Each is listed once, with the first reason that applies.
+  func matches(_ text: String, includingNames: Bool) throws -> [Match] {
+    let directory = model.catalog.directory
+    var found: [Match] = []
+    func add(_ id: AccountID?, _ reason: String) {
+      guard let account = id.flatMap(directory.account),
+        !found.contains(where: { $0.account.id == id })
+      else { return }
+      found.append(Match(account: account, reason: reason))
+    }
+    var word = PastedText.word(text)
+    for prefix in ["mailto:", "#"] where word.hasPrefix(prefix) { word.removeFirst(prefix.count) }
+    // Mail programs copy an address as `Name <address>`.
+    if word.hasSuffix(">"), let start = word.lastIndex(of: "<") {
+      word = String(word[start...].dropFirst().dropLast())
+    }
+    guard !word.isEmpty else { return [] }
+    if let name = LoginName(word) {
+      add(authenticator?.vault.person(named: name, in: directory)?.account, "email")
+    }
+    add(
+      (directory.account(named: word) ?? directory.account(named: word.lowercased()))?.id, "account"
+    )
+    if let number = Int64(word.filter { $0 != "," }), number >= 0 {
+      add(AccountID(UInt64(number)), "account")
+      for symbol in model.catalog.symbols {
+        add(try model.account(ofOrder: OrderID(number), symbol.id), "order \(symbol.name)")
+      }
+    }
+    add(directory.key(named: word)?.account, "key")
+    add(DepositTag.account(of: word), "tag")
+    add(try model.withdrawal(word)?.account, "withdrawal")
+    add(try model.deposit(word.lowercased())?.account, "deposit")
+    for account in model.accounts(matching: .address, word) { add(account, "address") }
+    for account in model.accounts(matching: .transaction, word) { add(account, "transaction") }
+    guard includingNames else { return found }
+    let name = Self.words(text).joined(separator: " ")
+    for account in model.accounts(matching: .name, name) {
+      // The index keeps the fingerprints of names that were since changed or erased.
+      guard let owner = directory.person(owning: account), try terms(of: owner).contains(name)
+      else { continue }
+      add(account, "name")
+    }
+    return found
+  }
+}
