@@ -121,23 +121,47 @@ static const unsigned char js_net_socket_js[] = {
 static const unsigned char js_operator_api_js[] = {
 #embed "../../web/js/operator/api.js"
 };
-static const unsigned char js_operator_decisions_js[] = {
-#embed "../../web/js/operator/decisions.js"
+static const unsigned char js_operator_customer_js[] = {
+#embed "../../web/js/operator/customer.js"
+};
+static const unsigned char js_operator_customers_js[] = {
+#embed "../../web/js/operator/customers.js"
+};
+static const unsigned char js_operator_deposits_js[] = {
+#embed "../../web/js/operator/deposits.js"
+};
+static const unsigned char js_operator_finance_js[] = {
+#embed "../../web/js/operator/finance.js"
+};
+static const unsigned char js_operator_forms_js[] = {
+#embed "../../web/js/operator/forms.js"
 };
 static const unsigned char js_operator_health_js[] = {
 #embed "../../web/js/operator/health.js"
 };
+static const unsigned char js_operator_list_js[] = {
+#embed "../../web/js/operator/list.js"
+};
 static const unsigned char js_operator_main_js[] = {
 #embed "../../web/js/operator/main.js"
 };
-static const unsigned char js_operator_money_js[] = {
-#embed "../../web/js/operator/money.js"
+static const unsigned char js_operator_markets_js[] = {
+#embed "../../web/js/operator/markets.js"
+};
+static const unsigned char js_operator_operators_js[] = {
+#embed "../../web/js/operator/operators.js"
+};
+static const unsigned char js_operator_orders_js[] = {
+#embed "../../web/js/operator/orders.js"
 };
 static const unsigned char js_operator_overview_js[] = {
 #embed "../../web/js/operator/overview.js"
 };
 static const unsigned char js_operator_parts_js[] = {
 #embed "../../web/js/operator/parts.js"
+};
+static const unsigned char js_operator_settings_js[] = {
+#embed "../../web/js/operator/settings.js"
 };
 static const unsigned char js_operator_signin_js[] = {
 #embed "../../web/js/operator/signin.js"
@@ -151,8 +175,14 @@ static const unsigned char js_operator_together_js[] = {
 static const unsigned char js_operator_trail_js[] = {
 #embed "../../web/js/operator/trail.js"
 };
+static const unsigned char js_operator_values_js[] = {
+#embed "../../web/js/operator/values.js"
+};
 static const unsigned char js_operator_watch_js[] = {
 #embed "../../web/js/operator/watch.js"
+};
+static const unsigned char js_operator_withdrawals_js[] = {
+#embed "../../web/js/operator/withdrawals.js"
 };
 static const unsigned char js_pages_balances_js[] = {
 #embed "../../web/js/pages/balances.js"
@@ -216,6 +246,9 @@ static const unsigned char js_text_change_js[] = {
 };
 static const unsigned char js_text_en_js[] = {
 #embed "../../web/js/text/en.js"
+};
+static const unsigned char js_text_operator_desk_js[] = {
+#embed "../../web/js/text/operator-desk.js"
 };
 static const unsigned char js_text_operator_js[] = {
 #embed "../../web/js/text/operator.js"
@@ -342,17 +375,27 @@ static const cweb_file files[] = {
   {"js/net/signer.js", js_net_signer_js, sizeof js_net_signer_js},
   {"js/net/socket.js", js_net_socket_js, sizeof js_net_socket_js},
   {"js/operator/api.js", js_operator_api_js, sizeof js_operator_api_js},
-  {"js/operator/decisions.js", js_operator_decisions_js, sizeof js_operator_decisions_js},
+  {"js/operator/customer.js", js_operator_customer_js, sizeof js_operator_customer_js},
+  {"js/operator/customers.js", js_operator_customers_js, sizeof js_operator_customers_js},
+  {"js/operator/deposits.js", js_operator_deposits_js, sizeof js_operator_deposits_js},
+  {"js/operator/finance.js", js_operator_finance_js, sizeof js_operator_finance_js},
+  {"js/operator/forms.js", js_operator_forms_js, sizeof js_operator_forms_js},
   {"js/operator/health.js", js_operator_health_js, sizeof js_operator_health_js},
+  {"js/operator/list.js", js_operator_list_js, sizeof js_operator_list_js},
   {"js/operator/main.js", js_operator_main_js, sizeof js_operator_main_js},
-  {"js/operator/money.js", js_operator_money_js, sizeof js_operator_money_js},
+  {"js/operator/markets.js", js_operator_markets_js, sizeof js_operator_markets_js},
+  {"js/operator/operators.js", js_operator_operators_js, sizeof js_operator_operators_js},
+  {"js/operator/orders.js", js_operator_orders_js, sizeof js_operator_orders_js},
   {"js/operator/overview.js", js_operator_overview_js, sizeof js_operator_overview_js},
   {"js/operator/parts.js", js_operator_parts_js, sizeof js_operator_parts_js},
+  {"js/operator/settings.js", js_operator_settings_js, sizeof js_operator_settings_js},
   {"js/operator/signin.js", js_operator_signin_js, sizeof js_operator_signin_js},
   {"js/operator/state.js", js_operator_state_js, sizeof js_operator_state_js},
   {"js/operator/together.js", js_operator_together_js, sizeof js_operator_together_js},
   {"js/operator/trail.js", js_operator_trail_js, sizeof js_operator_trail_js},
+  {"js/operator/values.js", js_operator_values_js, sizeof js_operator_values_js},
   {"js/operator/watch.js", js_operator_watch_js, sizeof js_operator_watch_js},
+  {"js/operator/withdrawals.js", js_operator_withdrawals_js, sizeof js_operator_withdrawals_js},
   {"js/pages/balances.js", js_pages_balances_js, sizeof js_pages_balances_js},
   {"js/pages/credentials.js", js_pages_credentials_js, sizeof js_pages_credentials_js},
   {"js/pages/deposit.js", js_pages_deposit_js, sizeof js_pages_deposit_js},
@@ -374,6 +417,7 @@ static const cweb_file files[] = {
   {"js/text/account.js", js_text_account_js, sizeof js_text_account_js},
   {"js/text/change.js", js_text_change_js, sizeof js_text_change_js},
   {"js/text/en.js", js_text_en_js, sizeof js_text_en_js},
+  {"js/text/operator-desk.js", js_text_operator_desk_js, sizeof js_text_operator_desk_js},
   {"js/text/operator.js", js_text_operator_js, sizeof js_text_operator_js},
   {"js/text/reserves.js", js_text_reserves_js, sizeof js_text_reserves_js},
   {"js/text/trail.js", js_text_trail_js, sizeof js_text_trail_js},

@@ -160,7 +160,7 @@ def test_a_statement_is_a_table_of_every_change(wallet: Page) -> None:
 
 def test_what_operators_close_is_closed(wallet: Page, venue: Venue, browser: Browser) -> None:
     console = browser.new_page()
-    console.goto(f"http://127.0.0.1:{venue.cluster.admin_ports[0]}/#money")
+    console.goto(f"http://127.0.0.1:{venue.cluster.admin_ports[0]}/#settings")
     console.get_by_label("Admin token").fill(venue.cluster.token)
     console.get_by_role("button", name="Log in").click()
     for verb in ("Close", "Open"):

@@ -15,6 +15,6 @@ test('a record is a sentence, whatever stands in it', () => {
   );
   assert.equal(told('notice.set', 'text=Back%20at%20six'), 'Announcement published: Back at six');
   assert.equal(told('person.password', ''), 'Password set');
-  assert.equal(told('person.add', 'state=active roles=admin,risk'), 'User invited: active, admin,risk');
+  assert.equal(told('person.add', 'state=active roles=admin,risk'), 'User added: active, admin,risk');
   assert.equal(told('of.later', 'x=<b>=1'), 'of.later: x <b>=1', 'what later programs write is shown as it is');
 });

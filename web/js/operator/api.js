@@ -1,15 +1,19 @@
-// api: asks the admin port. The token stays in the memory of this module: a reload forgets it.
-// Not here: what is asked.
+// api: sends requests to the admin port.
+//
+// The operator's token is exchanged for a ticket at login and then forgotten. This module keeps only the ticket's
+// key, which is useless without the HttpOnly cookie (see docs/operating/console.md).
+// Not here: which requests are sent.
 
 import { words } from '../text/operator.js';
 
-let token = '';
+const STORED = 'castle.console';
+let key = sessionStorage.getItem(STORED) ?? '';
 /** @type {() => Promise<string | undefined>} */
 let askCode = async () => undefined;
 
-/** An answer that says no, in one sentence. */
+/** A request that failed, with the reason in one sentence. */
 export class Refused extends Error {
-  /** @param {number} status 0: nobody answered @param {string} message @param {string} [code] */
+  /** @param {number} status 0 if there was no response @param {string} message @param {string} [code] */
   constructor(status, message, code) {
     super(message);
     this.status = status;
@@ -17,60 +21,75 @@ export class Refused extends Error {
   }
 }
 
-/** @param {string} text */
-export const setToken = (text) => void (token = text);
-export const hasToken = () => token !== '';
+export const hasTicket = () => key !== '';
 
-/** @param {() => Promise<string | undefined>} ask what gets a fresh code from who is logged in */
+export function dropTicket() {
+  key = '';
+  sessionStorage.removeItem(STORED);
+}
+
+/** @param {string} token the admin token or a session token */
+export async function takeTicket(token) {
+  key = JSON.parse(await request('POST', 'tickets', {}, { Authorization: `Bearer ${token}` })).key;
+  sessionStorage.setItem(STORED, key);
+}
+
+/** @param {() => Promise<string | undefined>} ask prompts the operator for a new authenticator code */
 export const onCode = (ask) => void (askCode = ask);
 
 /**
- * @param {string} method @param {string} path @param {unknown} [body] @param {string} [code]
+ * @param {string} method @param {string} path @param {unknown} [body] @param {Record<string, string>} [headers]
  * @returns {Promise<string>}
  */
-async function request(method, path, body, code) {
-  /** @type {Record<string, string>} */
-  const headers = { Authorization: `Bearer ${token}` };
-  if (code) headers['X-Castle-Code'] = code;
+async function request(method, path, body, headers) {
   const patience = new AbortController();
   const timer = setTimeout(() => patience.abort(), 12_000);
-  const answer = await fetch(`/admin/v1/${path}`, {
-    method,
-    headers,
-    body: body === undefined ? undefined : JSON.stringify(body),
-    signal: patience.signal,
-  }).catch(() => undefined);
-  clearTimeout(timer);
-  if (!answer) throw new Refused(0, words.noAnswer);
-  const text = await answer.text();
-  if (answer.ok) return text;
+  let response, text;
+  try {
+    response = await fetch(`/admin/v1/${path}`, {
+      method,
+      headers: { Authorization: `Ticket ${key}`, ...headers },
+      body: body === undefined ? undefined : JSON.stringify(body),
+      cache: 'no-store',
+      signal: patience.signal,
+    });
+    text = await response.text();
+  } catch {
+    throw new Refused(0, words.noAnswer);
+  } finally {
+    clearTimeout(timer);
+  }
+  if (response.ok) return text;
   let failure;
   try {
     failure = JSON.parse(text);
   } catch {
     failure = { error: text.slice(0, 200) };
   }
-  throw new Refused(answer.status, failure.error ?? words.noAnswer, failure.code);
+  throw new Refused(response.status, failure.error ?? words.noAnswer, failure.code);
 }
 
 /** The node's figures as text, for Prometheus. */
 export const metrics = () => request('GET', '../../metrics');
 
-/** @param {string} path @returns {Promise<any>} */
-export const read = async (path) => JSON.parse(await request('GET', path));
+/** @typedef {Record<string, string | number | null | undefined>} Query */
 
 /**
- * The trail is lines of JSON.
- * @param {string} path @returns {Promise<any[]>}
+ * Returns a response's text. Empty parameters are left out.
+ * @param {string} path @param {Query} [query]
  */
-export const lines = async (path) =>
-  (await request('GET', path))
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line));
+export function readText(path, query = {}) {
+  const given = Object.entries(query).filter(([, value]) => (value ?? '') !== '');
+  // URLSearchParams would write a space as "+", which the admin API takes literally.
+  const text = given.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&');
+  return request('GET', text ? `${path}?${text}` : path);
+}
+
+/** @param {string} path @param {Query} [query] @returns {Promise<any>} */
+export const read = async (path, query) => JSON.parse(await readText(path, query));
 
 /**
- * Changes something; a fresh code is asked for where one is needed.
+ * Makes a change, and asks for an authenticator code if it needs one.
  * @param {string} path @param {unknown} [body] @returns {Promise<any>}
  */
 export async function write(path, body = {}) {
@@ -80,12 +99,12 @@ export async function write(path, body = {}) {
     if (!(error instanceof Refused) || error.status !== 401 || error.code !== 'code' || path === 'login') throw error;
     const code = await askCode();
     if (!code) throw error;
-    return JSON.parse((await request('POST', path, body, code)) || '{}');
+    return JSON.parse((await request('POST', path, body, { 'X-Castle-Code': code })) || '{}');
   }
 }
 
 /**
- * The admin port writes its reasons in small letters.
+ * Turns the admin API's lower-case reason into a sentence.
  * @param {string} text
  */
 export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? '' : '.');

@@ -1,116 +1,137 @@
-// main: the operators' console: who may come in, and which page is shown.
-// Not here: what the pages hold.
+// main: the operator console: the navigation, and the choice between the login form and a page.
+// Not here: the contents of the pages.
 
 import { el, mood, say } from '../core/dom.js';
-import { words } from '../text/operator.js';
-import { onCode } from './api.js';
-import * as decisions from './decisions.js';
-import * as money from './money.js';
-import * as overview from './overview.js';
-import { field } from './parts.js';
 import { castle } from '../core/shape.js';
+import { words } from '../text/operator.js';
+import { hasTicket, onCode } from './api.js';
+import { customerPage } from './customer.js';
+import * as customers from './customers.js';
+import * as deposits from './deposits.js';
+import * as finance from './finance.js';
+import { askCode, toast } from './forms.js';
+import { group } from './list.js';
+import * as markets from './markets.js';
+import { people } from './operators.js';
+import { openOrders } from './orders.js';
+import * as overview from './overview.js';
+import * as settings from './settings.js';
 import { signIn } from './signin.js';
 import { store } from './state.js';
 import * as together from './together.js';
-import { audit } from './trail.js';
-import { logOut } from './watch.js';
+import * as trail from './trail.js';
+import * as watch from './watch.js';
+import * as withdrawals from './withdrawals.js';
 
 const { state } = store;
-const orders = decisions.orders();
-/** @param {keyof typeof words.pages} name @param {...HTMLElement} panels */
-const page = (name, ...panels) => el('div', {}, el('h1', { class: 'hidden' }, words.pages[name]), ...panels);
-/** @type {Record<keyof typeof words.pages, HTMLElement>} */
+
+/** @typedef {import('./list.js').Part} Part */
+
+/** @param {keyof typeof words.pages} name @param {...(Part | HTMLElement)} parts */
+const page = (name, ...parts) => group('page', el('h1', { class: 'hidden' }, words.pages[name]), ...parts);
+
+/** @type {Record<keyof typeof words.pages, Required<Part>>} */
 const pages = {
-  overview: el(
-    'div',
-    { class: 'overview' },
+  overview: group(
+    'overview',
     overview.health(),
     overview.demo(),
-    overview.figures(),
+    { element: overview.figures(), refresh: watch.figures },
     overview.nodes(),
-    decisions.withdrawals(),
-    decisions.markets(),
-    money.summary(),
-    together.notice(),
-    audit(8),
+    withdrawals.queue(true),
+    markets.markets(true),
+    finance.summary(),
+    { element: together.notice(), refresh: watch.notice },
+    trail.recentActivity(),
   ),
-  money: page('money', money.holdings(), money.reversals(), money.payments(), money.deposits(), money.networks()),
-  orders: page('orders', orders.element),
-  people: page('people', together.proposals(), decisions.people()),
-  audit: page('audit', audit()),
+  customers: page('customers', customers.signUps(), customers.directory()),
+  reviews: page(
+    'reviews',
+    withdrawals.queue(),
+    deposits.held(),
+    deposits.reversals(),
+    withdrawals.payments(),
+    deposits.pending(),
+  ),
+  markets: page('markets', markets.markets(), markets.assets()),
+  orders: page('orders', openOrders()),
+  money: page('money', finance.holdings(), finance.wallets(), finance.fees()),
+  settings: page('settings', settings.networks(), settings.allowances(), settings.rules()),
+  people: page('people', together.proposals(), { element: people(), refresh: watch.people }),
+  audit: page('audit', trail.auditLog()),
 };
 const names = /** @type {(keyof typeof pages)[]} */ (Object.keys(pages));
 
 const live = el('span', { class: 'soft', role: 'status' });
-const links = names.map((name) => el('a', { href: `#${name}` }, words.pages[name]));
-const waiting = el('span', { class: 'count', hidden: true });
-links[0].append(waiting);
-const who = el('span');
+const counts = names.map(() => el('span', { class: 'count', hidden: true }));
+const links = names.map((name, at) => el('a', { href: `#${name}` }, words.pages[name], counts[at]));
+const who = el('span', { class: 'soft who' });
 const header = el(
   'header',
   { class: 'top' },
   castle(),
   el('strong', {}, 'Castle'),
-  el('span', { class: 'soft' }, who),
+  who,
   el('nav', {}, ...links),
   live,
-  el('button', { class: 'button quiet', onclick: logOut }, words.logOut),
+  el('button', { class: 'button quiet', onclick: watch.logOut }, words.logOut),
 );
-const main = el('main', {}, ...Object.values(pages));
+const main = el('main');
+let shown = pages.overview;
 
+const refresh = () => Promise.all([shown.refresh(), watch.queues(), watch.markets()]);
+
+/** Shows the page that the URL names: `#markets`, or `#customers/ACCOUNT`. */
 function turn() {
-  const shown = names.find((name) => location.hash === `#${name}`) ?? 'overview';
-  names.forEach((name, at) => {
-    pages[name].hidden = name !== shown;
-    if (name === shown) links[at].setAttribute('aria-current', 'page');
-    else links[at].removeAttribute('aria-current');
-  });
-  if (shown === 'orders' && state.isIn) void orders.look();
+  if (!state.isIn) return;
+  const [first, account] = location.hash.slice(1).split('/');
+  const name = names.find((one) => one === first) ?? 'overview';
+  shown = name === 'customers' && account ? customerPage(account) : pages[name];
+  main.replaceChildren(shown.element, toast);
+  links.forEach((link, at) => link.setAttribute('aria-current', names[at] === name ? 'page' : 'false'));
+  document.title = words.title(words.pages[name]);
+  void refresh();
 }
-addEventListener('hashchange', turn);
-
-/**
- * Asks for a fresh code, for what needs one.
- * @returns {Promise<string | undefined>}
- */
-const askCode = () =>
-  new Promise((resolve) => {
-    const { element, input } = field(words.code.name, { autocomplete: 'one-time-code', inputmode: 'numeric' });
-    /** @type {string | undefined} */
-    let code;
-    const dialog = el(
-      'dialog',
-      { 'aria-label': words.code.title, onclose: () => (dialog.remove(), resolve(code)) },
-      el('h2', {}, words.code.title),
-      el('p', { class: 'soft' }, words.code.text),
-      el(
-        'form',
-        {
-          onsubmit: (/** @type {Event} */ event) => {
-            event.preventDefault();
-            code = input.value.replace(/\s/g, '');
-            dialog.close();
-          },
-        },
-        element,
-        el('div', { class: 'choice' }, el('button', { class: 'button' }, words.code.yes)),
-      ),
-    );
-    document.body.append(dialog);
-    dialog.showModal();
-  });
-onCode(askCode);
-
-const entry = signIn();
-store.on(['session'], () => {
-  say(who, state.who || words.operator);
-  document.body.replaceChildren(...(state.isIn ? [header, main] : [entry]));
+addEventListener('hashchange', () => {
+  // A link in a dialog leads away from it.
+  for (const dialog of document.querySelectorAll('dialog')) dialog.close();
+  scrollTo(0, 0);
   turn();
 });
-store.on(['nodes', 'withdrawals', 'proposals'], () => {
+onCode(askCode);
+store.watch('changed', () => void refresh());
+void watch.repeat(5000, refresh);
+
+/**
+ * The dialogs that were open when the session expired. They return after the login.
+ * @type {HTMLDialogElement[]}
+ */
+let suspended = [];
+if (hasTicket()) watch.resume();
+let wasIn = !state.isIn;
+store.on(['session'], () => {
+  if (wasIn === state.isIn) return;
+  wasIn = state.isIn;
+  say(who, state.who || words.operator);
+  if (!state.isIn) {
+    suspended = [...document.querySelectorAll('dialog')];
+    return document.body.replaceChildren(signIn());
+  }
+  document.body.replaceChildren(header, main, ...suspended);
+  turn();
+  for (const dialog of suspended.splice(0)) {
+    dialog.removeAttribute('open');
+    dialog.showModal();
+  }
+  void customers.prepareSearch();
+});
+store.on(['nodes', 'queues', 'proposals'], () => {
   say(live, state.silentSince ? words.gone : words.live);
   mood(live, { sell: state.silentSince > 0 });
-  const count = state.withdrawals.length + state.proposals.length;
-  say(waiting, String(count));
-  waiting.hidden = count === 0;
+  /** @type {Record<string, number>} */
+  const waiting = { customers: state.signUps, reviews: state.withdrawals + state.held, people: state.proposals.length };
+  names.forEach((name, at) => {
+    say(counts[at], waiting[name] ? String(waiting[name]) : '');
+    counts[at].hidden = !waiting[name];
+  });
 });

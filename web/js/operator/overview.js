@@ -1,12 +1,13 @@
 // overview: how things are: one sentence, the figures, the nodes, and in a demo what a pulled plug costs.
-// Not here: the sentence itself (health), decisions (decisions).
+// Not here: the sentence itself (health), the other panels of the overview (main).
 
 import { el, mood, say } from '../core/dom.js';
 import { clock, span } from '../core/time.js';
 import { short, size, words } from '../text/operator.js';
 import { write } from './api.js';
+import { confirm } from './forms.js';
 import { answers, healthOf } from './health.js';
-import { confirm, panel, texts } from './parts.js';
+import { panel, texts } from './parts.js';
 import { line } from '../core/shape.js';
 import { store } from './state.js';
 

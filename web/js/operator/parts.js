@@ -1,28 +1,26 @@
-// parts: what the console's panels are made of: tables, and the question before each change.
-// Not here: what they show.
+// parts: the elements that the console's panels are made of.
+// Not here: dialogs (forms), paged tables (list).
 
 import { text, units } from '../core/decimal.js';
 import { el, rows, say } from '../core/dom.js';
+import { recent } from '../core/time.js';
 import { words } from '../text/operator.js';
-import { Refused, sentence } from './api.js';
 import { store } from './state.js';
 
+/** @typedef {import('../core/dom.js').Child} Child */
+
 /**
- * A panel with a table. Columns whose name ends with `>` stand on the right.
- * @template Item
- * @param {{ title: string, name: string, columns: string[], topics: string[], none?: string,
- *   key: (item: Item) => string, items: () => Item[],
- *   make: () => { cells: (Node | string)[], update: (item: Item) => void }, tools?: Node }} table
+ * An empty panel with a table. A column whose name ends with `>` is aligned right, and one that ends with `*` wraps.
+ * @param {string} title @param {string} name @param {string[]} columns @param {Node} [tools]
  */
-export function panel({ title, name, columns, topics, none = '', key, items, make, tools }) {
+export function frame(title, name, columns, tools) {
   const body = el('tbody');
   const note = el('p', { class: 'panel-none soft' });
   const head = el('tr', {}, ...columns.map(headCell));
-  const side = el('span', { class: 'soft' });
   const element = el(
     'section',
     { class: `panel list ${name}`, 'aria-label': title },
-    el('header', {}, el('h2', {}, title), tools ?? side),
+    el('header', {}, el('h2', {}, title), tools),
     el(
       'div',
       { class: 'list-scroll', tabindex: 0, role: 'group', 'aria-label': title },
@@ -30,65 +28,52 @@ export function panel({ title, name, columns, topics, none = '', key, items, mak
     ),
     note,
   );
+  return { element, body, note };
+}
+
+/** @param {string} [column] */
+const styleOf = (column = '') =>
+  column === ' >' ? 'number last' : column.endsWith('>') ? 'number' : column.endsWith('*') ? 'wraps' : '';
+
+/** @param {string} name */
+const headCell = (name) =>
+  name === ' >'
+    ? el('td', { class: 'last' })
+    : el('th', { scope: 'col', class: name.endsWith('>') ? 'number' : '' }, name.replace(/[>*]$/, ''));
+
+/** @param {string[]} columns @param {Child[]} cells */
+export const tableRow = (columns, cells) =>
+  el('tr', {}, ...cells.map((cell, at) => el('td', { class: styleOf(columns[at]) }, cell)));
+
+/**
+ * A panel with a table that shows a list in the shared state.
+ * @template Item
+ * @param {{ title: string, name: string, columns: string[], topics: string[], none?: string,
+ *   key: (item: Item) => string, items: () => Item[],
+ *   make: () => { cells: (Node | string)[], update: (item: Item) => void }, tools?: Node }} table
+ */
+export function panel({ title, name, columns, topics, none = '', key, items, make, tools }) {
+  const side = el('span', { class: 'soft' });
+  const { element, body, note } = frame(title, name, columns, tools ?? side);
   store.on([...topics, 'reasons'], () => {
     const list = items();
     rows(body, list, key, () => {
       const row = make();
-      const cells = row.cells.map((cell, at) => el('td', { class: columns[at]?.endsWith('>') ? 'number' : '' }, cell));
-      return Object.assign(el('tr', {}, ...cells), { update: row.update });
+      return Object.assign(tableRow(columns, row.cells), { update: row.update });
     });
     const reason = store.state.reasons[name];
     say(note, reason ?? none);
     note.hidden = list.length > 0 && !reason;
+    element.classList.toggle('empty', list.length === 0);
   });
   return { element, side };
 }
-
-/** @param {string} name */
-const headCell = (name) =>
-  name.trim() === '' || name === ' >'
-    ? el('td')
-    : el('th', { scope: 'col', class: name.endsWith('>') ? 'number' : '' }, name.replace(/>$/, ''));
 
 /**
  * Texts that a row changes.
  * @param {number} count
  */
 export const texts = (count) => Array.from({ length: count }, () => el('span'));
-
-/**
- * Says what a change will do, and makes it when somebody agrees. A refusal stays in the question, with its reason.
- * @param {{ title: string, text: string, yes: string, isBad?: boolean, body?: Node[],
- *   change: () => Promise<unknown> }} question `body`: what else has to be said
- */
-export function confirm({ title, text, yes, isBad = false, body = [], change }) {
-  const wrong = el('p', { class: 'sell', role: 'alert' });
-  const go = el('button', { class: `button ${isBad ? 'selling' : ''}` }, yes);
-  const no = el('button', { class: 'button quiet', onclick: () => dialog.close() }, words.back);
-  const dialog = el(
-    'dialog',
-    { 'aria-label': title, onclose: () => dialog.remove() },
-    el('h2', {}, title),
-    el('p', { class: 'soft' }, text),
-    ...body,
-    wrong,
-    el('div', { class: 'choice' }, no, go),
-  );
-  go.addEventListener('click', async () => {
-    go.disabled = true;
-    try {
-      await change();
-      dialog.close();
-    } catch (error) {
-      if (!(error instanceof Refused)) throw error;
-      say(wrong, sentence(error.message));
-    } finally {
-      go.disabled = false;
-    }
-  });
-  document.body.append(dialog);
-  dialog.showModal();
-}
 
 /**
  * A field with its name.
@@ -105,13 +90,90 @@ export function field(name, properties = {}) {
  * @param {string} name @param {Record<string, string>} options texts by their values
  */
 export function choice(name, options) {
-  const select = el('select', {}, ...Object.entries(options).map(([value, text]) => el('option', { value }, text)));
+  const entries = Object.entries(options).map(([value, text]) => el('option', { value }, text));
+  const select = el('select', { 'aria-label': name }, ...entries);
   const box = el('span', { class: 'box' }, select);
   return { element: el('label', { class: 'field' }, el('span', { class: 'name' }, name), box), select };
 }
 
+/**
+ * A choice of the markets, which follows the list of markets.
+ * @param {() => unknown} onchange @param {string} [all] the text of an entry that selects every market
+ */
+export function marketChoice(onchange, all) {
+  const made = choice(words.orders.market, {});
+  made.select.addEventListener('change', onchange);
+  const fill = () => {
+    const names = [...(all ? [''] : []), ...store.state.markets.map((market) => market.name)];
+    rows(made.select, names, String, (value) => el('option', { value }, value || all));
+  };
+  return { ...made, fill };
+}
+
+/**
+ * A form of filters above a table.
+ * @param {() => unknown} apply @param {...Child} children
+ */
+export const filters = (apply, ...children) =>
+  el(
+    'form',
+    { class: 'filter', onsubmit: (/** @type {Event} */ event) => (event.preventDefault(), void apply()) },
+    ...children,
+  );
+
+/**
+ * A button that looks like a link.
+ * @param {string} label @param {() => unknown} onclick @param {boolean} [isBad]
+ */
+export const action = (label, onclick, isBad = false) =>
+  el('button', { class: isBad ? 'link danger' : 'link', type: 'button', onclick }, label);
+
+/** @param {string} label @param {() => unknown} onclick @param {string} [style] */
+export const button = (label, onclick, style = 'quiet') =>
+  el('button', { class: `button ${style}`, type: 'button', onclick }, label);
+
+/** @param {...Child} children */
+export const actions = (...children) => el('span', { class: 'actions' }, ...children);
+
+/**
+ * Names and their values.
+ * @param {([string, Child] | false | '' | null | undefined)[]} lines
+ */
+export const facts = (lines) =>
+  el(
+    'dl',
+    { class: 'facts' },
+    ...lines.flatMap((line) => (line ? [el('dt', { class: 'soft' }, line[0]), el('dd', {}, line[1])] : [])),
+  );
+
+/** @param {string} label @param {boolean} [needsAttention] */
+export const badge = (label, needsAttention = true) => el('span', { class: needsAttention ? 'badge' : '' }, label);
+
+/**
+ * A link to a customer's page. The fee and custody accounts have none.
+ * @param {string} account @param {number} [id]
+ */
+export const customer = (account, id = Infinity) =>
+  id < 1000 ? account || words.none : el('a', { href: `#customers/${encodeURIComponent(account)}` }, account);
+
 /** @param {string} amount as the exchange writes it */
 export const number = (amount) => text(units(amount));
 
-/** @param {string} address */
-export const brief = (address) => (address.length > 24 ? `${address.slice(0, 10)}…${address.slice(-6)}` : address);
+/** @param {{ amount: string, asset: string }} one */
+export const sum = ({ amount, asset }) => `${number(amount)} ${asset}`;
+
+/** @param {number} microseconds */
+export const when = (microseconds) => recent(microseconds / 1000);
+
+/**
+ * An address or id in full, which one click selects.
+ * @param {string} value
+ */
+export const whole = (value) => el('code', {}, value);
+
+/**
+ * An address or id without its middle.
+ * @param {string} value
+ */
+export const brief = (value) =>
+  el('span', { title: value }, value.length > 24 ? `${value.slice(0, 10)}…${value.slice(-6)}` : value);

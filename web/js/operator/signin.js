@@ -1,11 +1,13 @@
 // signin: who operates the exchange says so, with the admin token or as a person.
-// Not here: what is kept (api: the token, in memory).
+// Not here: what is kept (api: the ticket).
 
 import { el, mood, say } from '../core/dom.js';
 import { words } from '../text/operator.js';
-import { Refused, read, sentence, setToken, write } from './api.js';
+import { Refused, sentence, takeTicket, write } from './api.js';
 import { field } from './parts.js';
 import { castle } from '../core/shape.js';
+import { store } from './state.js';
+import { word } from './values.js';
 import { enter } from './watch.js';
 
 export function signIn() {
@@ -36,17 +38,18 @@ export function signIn() {
 
   async function come() {
     if (isByToken) {
-      const text = token.input.value.trim();
+      const text = word(token.input.value);
       if (!text) return say(wrong, say_.missing);
-      setToken(text);
-      await read('nodes');
-      return enter(text, '');
+      // A header cannot carry other characters.
+      if (/[^!-~]/.test(text)) return say(wrong, say_.wrongToken);
+      await takeTicket(text);
+      return enter('');
     }
     const [name, password, code] = person.map((one) => one.input.value);
     if (!name.trim() || !password) return say(wrong, say_.missing);
-    setToken('');
-    const opened = await write('login', { name: name.trim(), password, code: code.replace(/\s/g, '') });
-    enter(opened.token, name.trim());
+    const opened = await write('login', { name: name.trim(), password, code: word(code) });
+    await takeTicket(opened.token);
+    enter(name.trim().toLowerCase());
   }
 
   const form = el(
@@ -61,7 +64,6 @@ export function signIn() {
           await come();
         } catch (error) {
           if (!(error instanceof Refused)) throw error;
-          setToken('');
           say(wrong, isByToken && error.status === 401 ? say_.wrongToken : sentence(error.message));
         } finally {
           go.disabled = false;
@@ -77,6 +79,9 @@ export function signIn() {
     wrong,
     go,
   );
-  turn(true);
+  const { isExpired, who } = store.state;
+  turn(!who);
+  person[0].input.value = who;
+  if (isExpired) say(wrong, say_.expired);
   return el('main', { class: 'gate' }, form);
 }

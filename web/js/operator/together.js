@@ -6,9 +6,9 @@ import { moment, recent } from '../core/time.js';
 import { words } from '../text/operator.js';
 import { told } from '../text/trail.js';
 import { write } from './api.js';
-import { confirm, field, panel, texts } from './parts.js';
+import { confirm } from './forms.js';
+import { facts, field, panel, texts } from './parts.js';
 import { store } from './state.js';
-import * as watch from './watch.js';
 
 const { state } = store;
 
@@ -16,22 +16,34 @@ const { state } = store;
 
 /** @param {number} id @returns {string} */
 const nameOf = (id) => state.people.find((one) => one.person === id)?.name ?? words.audit.person(id);
+/** Fields that repeat a name which the console already shows in place of the id. */
+const REPEATED = /^(account|to|parent)Name$/;
+
+/**
+ * Returns the fields with names in place of ids.
+ * @param {Proposal} one
+ */
+function namedFields({ fields, named }) {
+  const pairs = named.split(' ');
+  return fields
+    .map((one, at) => ({ ...one, value: pairs[at]?.slice(one.name.length + 1) ?? one.value }))
+    .filter(({ name }) => !REPEATED.test(name));
+}
+
 /** @param {Proposal} one */
-const whatOf = (one) => told(one.command, one.fields.map(({ name, value }) => `${name}=${value}`).join(' '));
+const whatOf = (one) => told(one.command, namedFields(one).map(({ name, value }) => `${name}=${value}`).join(' '));
 
 /**
  * Lists every field in full, and marks those that replace another value.
  * @param {Proposal} one
  */
 const fieldsOf = (one) =>
-  el(
-    'dl',
-    { class: 'proposal-fields' },
-    ...one.fields.flatMap(({ name, value, current }) => [
-      el('dt', { class: 'soft' }, name),
+  facts(
+    namedFields(one).map(({ name, value, current }) => [
+      name,
       current === undefined
-        ? el('dd', {}, value || words.none)
-        : el('dd', {}, el('strong', {}, value || words.none), words.proposals.current(current || words.none)),
+        ? value || words.none
+        : el('span', {}, el('strong', {}, value || words.none), words.proposals.current(current || words.none)),
     ]),
   );
 
@@ -44,7 +56,7 @@ function decide(one, isYes) {
     body: [fieldsOf(one)],
     yes: isYes ? w.agree : w.refuse,
     isBad: !isYes,
-    change: () => write(`proposals/${one.number}/${isYes ? 'approve' : 'refuse'}`).finally(watch.proposals),
+    change: () => write(`proposals/${one.number}/${isYes ? 'approve' : 'refuse'}`),
   });
 }
 
@@ -107,7 +119,7 @@ function announce() {
         from: from.input.value,
         until: until.input.value,
         stops: stops.checked,
-      }).finally(watch.notice),
+      }),
   });
 }
 
@@ -120,7 +132,7 @@ export function notice() {
       text: w.endText,
       yes: w.end,
       isBad: true,
-      change: () => write('notice', { text: null }).finally(watch.notice),
+      change: () => write('notice', { text: null }),
     });
   const away = el('button', { class: 'link danger', onclick: end }, w.end);
   store.on(['notice', 'reasons'], () => {

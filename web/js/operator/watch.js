@@ -1,30 +1,30 @@
-// watch: asks the admin port again and again, and puts into the state what it says.
+// watch: polls the admin port for the state that several pages share, and starts and ends the login.
 //
-// Invariant: one question of each kind at a time; what is shown stays, with its age, while nobody answers.
-// Not here: the port itself (api), elements.
+// Invariant: data stays on the screen while the node does not respond.
+// Not here: requests (api), the lists of single pages (list).
 
 import { words } from '../text/operator.js';
-import { Refused, hasToken, lines, metrics, read, sentence, setToken, write } from './api.js';
+import { Refused, dropTicket, metrics, read, sentence, write } from './api.js';
 import { store } from './state.js';
 
 const { state, mark } = store;
-const RECORDS = 200;
+const WHO = 'castle.operator';
 
 /**
- * Asks for a list; a refusal is kept in place of it.
- * @param {string} name @param {string} topic @param {() => Promise<void>} ask
+ * Runs a request, and keeps the reason if it is rejected.
+ * @param {string} name the topic to mark @param {() => Promise<unknown>} ask
  */
-async function keep(name, topic, ask) {
+async function keep(name, ask) {
   try {
     await ask();
     if (state.reasons[name]) {
       delete state.reasons[name];
       mark('reasons');
     }
-    mark(topic);
+    mark(name);
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
-    if (error.status === 401) return leave();
+    if (error.status === 401) return;
     const reason = error.status === 404 ? words.missing : sentence(error.message);
     if (error.status === 0 || state.reasons[name] === reason) return;
     state.reasons[name] = reason;
@@ -39,89 +39,70 @@ async function nodes() {
     if (state.nodes?.demo) state.count = await read('demo');
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
-    if (error.status === 401) return leave();
+    if (error.status === 401) return expire();
     state.silentSince ||= Date.now();
   }
   mark('nodes');
 }
 
-export const figures = () =>
-  keep('figures', 'figures', async () => void (state.figures = (await read('figures')).figures));
-export const withdrawals = () =>
-  keep('withdrawals', 'withdrawals', async () => {
-    /** @type {import('./state.js').Withdrawal[]} */
-    const found = (await read('withdrawals?state=requested&limit=100')).withdrawals;
-    state.withdrawals = found.sort((a, b) => a.requestedAt - b.requestedAt);
-  });
-export const markets = () =>
-  keep('markets', 'markets', async () => void (state.markets = (await read('symbols')).symbols));
-export const records = () =>
-  keep('audit', 'audit', async () => void (state.records = (await lines(`audit?last=${RECORDS}`)).reverse()));
-export const people = () =>
-  keep('people', 'people', async () => void (state.people = (await read('people?roles=yes&limit=200')).people));
-
-const UNDERWAY = ['approved', 'sending', 'sent'];
-export const payments = () =>
-  keep('payments', 'payments', async () => {
-    const found = await Promise.all(UNDERWAY.map((name) => read(`withdrawals?state=${name}&limit=100`)));
-    state.payments = found.flatMap((one) => one.withdrawals);
-  });
-export const deposits = () =>
-  keep('deposits', 'deposits', async () => void (state.deposits = (await read('deposits?state=pending')).deposits));
-export const holdings = () =>
-  keep('holdings', 'holdings', async () => void (state.holdings = (await read('custody/holdings')).holdings));
-export const reversals = () =>
-  keep('reversals', 'reversals', async () => void (state.reversals = (await read('custody/reversals')).reversals));
-export const networks = () =>
-  keep('networks', 'networks', async () => void (state.networks = (await read('networks')).networks));
-export const proposals = () =>
-  keep('proposals', 'proposals', async () => void (state.proposals = (await read('proposals')).proposals));
-export const notice = () => keep('notice', 'notice', async () => void (state.notice = (await read('notice')).notice));
-const backups = () =>
-  keep('backups', 'backups', async () => {
+export const figures = () => keep('figures', async () => (state.figures = (await read('figures')).figures));
+export const markets = () => keep('markets', async () => (state.markets = (await read('symbols')).symbols));
+export const notice = () => keep('notice', async () => (state.notice = (await read('notice')).notice));
+export const people = () => keep('people', async () => (state.people = (await read('people?roles=yes')).people));
+export const backups = () =>
+  keep('backups', async () => {
     const line = (await metrics()).match(/^castle_snapshot_saved_time_seconds ([\d.]+)/m);
     state.savedAt = Number(line?.[1] ?? 0);
   });
 
-/** @param {string} query */
-export const orders = (query) =>
-  keep('orders', 'orders', async () => void (state.orders = (await read(`orders?limit=200&${query}`)).orders));
-
-/** @type {(() => Promise<void>)[]} */
-const SLOW = [
-  ...[figures, withdrawals, markets, records, people],
-  ...[payments, deposits, holdings, reversals, networks, proposals, notice, backups],
-];
+/** Reads the lengths of the queues, for the badges. */
+export const queues = () =>
+  Promise.all([
+    keep('proposals', async () => (state.proposals = (await read('proposals')).proposals)),
+    keep('queues', async () => (state.signUps = (await read('customers?state=pending&limit=1')).total)),
+    keep('queues', async () => (state.withdrawals = (await read('withdrawals/queue?limit=1')).total)),
+    keep('queues', async () => (state.held = (await read('deposits/queue?review=held&limit=1')).total)),
+  ]);
 
 /**
- * Runs `ask` again and again while somebody is logged in.
+ * Runs `ask` again and again while an operator is logged in and the tab is visible.
  * @param {number} pause @param {() => Promise<unknown>} ask
  */
-async function repeat(pause, ask) {
-  while (hasToken()) {
-    if (!document.hidden) await ask().catch(reportError);
+export async function repeat(pause, ask) {
+  for (;;) {
     await new Promise((resolve) => setTimeout(resolve, pause));
+    if (state.isIn && !document.hidden) await ask().catch(reportError);
   }
 }
+void repeat(1000, nodes);
 
-/** @param {string} token @param {string} who */
-export function enter(token, who) {
-  setToken(token);
-  state.isIn = true;
-  state.who = who;
+/**
+ * Shows the console to the holder of the ticket.
+ * @param {string} who the operator's name; empty for the admin token
+ */
+export function enter(who) {
+  sessionStorage.setItem(WHO, who);
+  // Another operator must not see the pages or the unfinished forms of the previous one.
+  if (state.isExpired && who !== state.who) return location.reload();
+  Object.assign(state, { isIn: true, isExpired: false, who });
   mark('session');
-  void repeat(1000, nodes);
-  void repeat(5000, () => Promise.all(SLOW.map((ask) => ask())));
+  void nodes();
 }
 
-/** Ends a person's login on every node; the admin token has none. */
+/** Continues the login of this tab after a reload. The first request ends it if it has expired. */
+export const resume = () => enter(sessionStorage.getItem(WHO) ?? '');
+
+function expire() {
+  dropTicket();
+  Object.assign(state, { isIn: false, isExpired: true });
+  mark('session');
+}
+
+/** Ends the session on every node, and forgets everything that was shown. The admin token has no session. */
 export async function logOut() {
-  if (state.who) await write('logout').catch(() => undefined);
-  leave();
-}
-
-/** Forgets the token and all that was shown. */
-export function leave() {
-  setToken('');
+  // Ending the session also invalidates the ticket.
+  await write(state.who ? 'logout' : 'tickets/end').catch(() => undefined);
+  dropTicket();
+  sessionStorage.removeItem(WHO);
   location.reload();
 }

@@ -1,5 +1,5 @@
-// operator: every word of the operators' console.
-// Not here: names and sentences that come from the exchange.
+// operator: the words of the operator console's frame, overview and tables.
+// Not here: the other pages (operator-desk), names and sentences that come from the exchange.
 
 import { span } from '../core/time.js';
 
@@ -7,7 +7,7 @@ import { span } from '../core/time.js';
 const list = (names, word = 'and') =>
   names.length < 2 ? String(names[0] ?? '') : `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`;
 /** @param {number} count @param {string} one */
-const many = (count, one) => `${count.toLocaleString('en')} ${one}${count === 1 ? '' : 's'}`;
+export const many = (count, one) => `${count.toLocaleString('en')} ${one}${count === 1 ? '' : 's'}`;
 const NUMBERS = ['no', 'one', 'two', 'three', 'four'];
 
 /**
@@ -17,7 +17,7 @@ const NUMBERS = ['no', 'one', 'two', 'three', 'four'];
 const MARKET_STATES = {
   TRADING: 'Trading',
   HALT: 'Halted',
-  BREAK: 'Break',
+  BREAK: 'Delisted',
   END_OF_DAY: 'End of day',
   CANCEL_ONLY: 'Cancel only',
 };
@@ -40,7 +40,34 @@ export const words = {
   logOut: 'Log out',
   back: 'Back',
   none: '–',
-  pages: { overview: 'Overview', money: 'Funds', orders: 'Orders', people: 'Users', audit: 'Audit' },
+  loading: 'Loading…',
+  title: /** @param {string} page */ (page) => `${page} · Castle operator console`,
+  pages: {
+    overview: 'Overview',
+    customers: 'Customers',
+    reviews: 'Reviews',
+    markets: 'Markets',
+    orders: 'Orders',
+    money: 'Finance',
+    settings: 'Settings',
+    people: 'Operators',
+    audit: 'Audit',
+  },
+  pager: { previous: 'Previous', next: 'Next', page: /** @param {number} count */ (count) => `Page ${count}` },
+  form: {
+    review: 'Review',
+    missing: 'Enter a value.',
+    number: 'Enter a number, such as 1500.25.',
+    integer: 'Enter a whole number.',
+    twofold: /** @param {string} one @param {string} other */ (one, other) => `Write either ${one} or ${other}.`,
+    decimals: /** @param {number} most */ (most) => `Use at most ${most} decimals.`,
+    same: 'Nothing has changed.',
+    note: 'Optional. Saved in the audit log, so leave out personal data.',
+    unknown: 'No response came, so the change may or may not have been made. Check before you repeat it.',
+    done: /** @param {string} title */ (title) => `Done. ${title.replace(/\?$/, '')}`,
+    proposed: /** @param {number} number */ (number) =>
+      `Proposal ${number} was created. It takes effect once other operators approve it under Operators.`,
+  },
 
   signIn: {
     title: 'Operator console',
@@ -52,6 +79,7 @@ export const words = {
     password: 'Password',
     code: 'Authenticator code',
     missing: 'Enter your credentials.',
+    expired: 'Your session has ended. Log in again to continue where you left off.',
     wrongToken: 'Invalid admin token for this node.',
   },
   code: { title: 'Verification', text: 'Enter a new authenticator code to continue.', name: 'Code', yes: 'Continue' },
@@ -138,13 +166,13 @@ export const words = {
 
   withdrawals: {
     title: 'Withdrawals awaiting approval',
-    columns: ['Age', 'Account', 'Amount', 'To'],
+    columns: ['Requested', 'Customer', 'Amount>'],
+    to: 'To*',
+    why: 'Held because*',
     none: 'No pending withdrawals.',
     approve: 'Approve',
     reject: 'Reject',
     agreed: /** @param {number} count @param {number} needed */ (count, needed) => `${count} of ${needed} approvals`,
-    reversed: /** @param {string} account */ (account) => `${account} (deposit reversed)`,
-    reversedText: 'A deposit of this account was reversed. Its balance may include funds that never arrived.',
     reason: 'Reason',
     /** What stands in the trail, and what it means. */
     reasons: {
@@ -153,8 +181,6 @@ export const words = {
       'address-refused': 'Address not allowed',
       'asked-by-customer': 'Cancelled at the customer’s request',
     },
-    approveText: /** @param {string} amount @param {string} account @param {string} to */ (amount, account, to) =>
-      `Send ${amount} from ${account} to ${to}. The funds stay locked until the withdrawal is confirmed or fails.`,
     rejectText: /** @param {string} amount @param {string} account */ (amount, account) =>
       `${amount} and the fee will return to the available balance of ${account}.`,
   },
@@ -170,16 +196,16 @@ export const words = {
     coming: 'Pending deposits',
     backup: 'Latest snapshot on this node',
     noBackup: 'None since startup',
-    ago: /** @param {number} seconds */ (seconds) => `${span(seconds)} ago`,
+    ago: /** @param {string} time */ (time) => `${time} ago`,
   },
   holdings: {
-    title: 'Reserves',
-    columns: ['Asset', 'In wallets', 'In flight', 'Owed', 'Of which fees', 'Surplus', 'Last report'],
+    title: 'Liabilities and holdings',
+    columns: ['Asset', 'Owed>', 'Of which fees>', 'Under review>', 'In wallets>', 'In flight>', 'Surplus>', 'As of>'],
     none: 'No balances and no wallet reports.',
   },
   reversals: {
     title: 'Reversed deposits',
-    columns: ['Age', 'Account', 'Credited', 'Transaction', 'Chain status'],
+    columns: ['Reported', 'Customer', 'Credited>', 'Transaction', 'Chain status'],
     none: 'No reversed deposits.',
     states: /** @type {Record<string, string>} */ ({
       gone: 'Dropped by the network',
@@ -193,13 +219,8 @@ export const words = {
   },
   payments: {
     title: 'Withdrawals in progress',
-    columns: ['Age', 'Account', 'Amount', 'To', 'Status'],
+    columns: ['Requested', 'Customer', 'Amount>', 'To', 'Status'],
     none: 'No withdrawals in progress.',
-    states: /** @type {Record<string, string>} */ ({
-      approved: 'Waiting for a wallet',
-      sending: 'Sending',
-      sent: 'Broadcast',
-    }),
     release: 'Release',
     releaseText: /** @param {string} amount */ (amount) =>
       `Another wallet can then send the ${amount}. First check that the wallet that claimed it has not sent it, ` +
@@ -207,14 +228,14 @@ export const words = {
   },
   deposits: {
     title: 'Pending deposits',
-    columns: ['Age', 'Account', 'Amount', 'Transaction', 'Confirmations'],
+    columns: ['Seen', 'Customer', 'Amount>', 'Transaction'],
     none: 'No pending deposits.',
   },
   networks: {
     title: 'Networks',
-    columns: ['Asset', 'Network', 'Fee', 'Auto-approval limit', 'Single-approver limit', 'Confirmations'],
+    columns: ['Asset', 'Network', 'Fee>', 'Auto-approval limit>', 'Single-approver limit>', 'Confirmations>'],
     ways: { deposits: 'Deposits', withdrawals: 'Withdrawals' },
-    none: 'No networks are configured, so deposits and withdrawals are manual. Add one with exctl network set.',
+    none: 'No networks are configured, so deposits and withdrawals are manual.',
     isOpen: 'Open',
     closed: 'Closed',
     open: 'Open',
@@ -262,16 +283,24 @@ export const words = {
 
   orders: {
     title: 'Open orders',
-    columns: ['Time', 'Account', 'Market', 'Side', 'Type', 'Price', 'Amount', 'Filled'],
+    history: 'Order history',
+    columns: ['Order', 'Market', 'Side', 'Type', 'Price>', 'Amount>', 'Filled>'],
+    time: 'Time',
+    status: 'Status',
+    states: /** @type {Record<string, string>} */ ({ NEW: 'Open', CANCELED: 'Cancelled' }),
     market: 'Market',
-    account: 'Account',
+    allMarkets: 'All markets',
+    account: 'Customer',
     show: 'Show',
     none: 'No open orders.',
+    noHistory: 'No orders on this market.',
     cancel: 'Cancel',
-    ask: /** @param {string} account @param {string} market */ (account, market) =>
-      `Cancel all orders of ${account} on ${market}?`,
-    askText: /** @param {number} count */ (count) =>
-      `This cancels ${many(count, 'open order')} listed here and any placed since. Existing fills are not affected.`,
+    cancelOne: 'Cancel order',
+    cancelAll: 'Cancel all orders',
+    ask: /** @param {number} id @param {string} account */ (id, account) => `Cancel order ${id} of ${account}`,
+    askText: 'Only this order is cancelled. Its fills stay, and its remaining funds are unlocked.',
+    listText: 'This order belongs to a linked list, so the other orders of that list are cancelled too.',
+    allText: 'Every open order of this customer is cancelled, on all markets. Existing fills are not affected.',
   },
 
   people: {
@@ -300,8 +329,8 @@ export const words = {
     title: 'Recent operator activity',
     all: 'Audit log',
     actors: /** @type {Record<string, string>} */ ({ token: 'Admin token', node: 'Exchange' }),
-    columns: ['Time', 'User', 'Action', 'Record no.'],
-    none: 'Nothing yet.',
+    columns: ['Time', 'By', 'Action*', 'Concerns', 'Record>'],
+    none: 'No records found.',
     person: /** @param {number} id */ (id) => `User ${id}`,
   },
 };

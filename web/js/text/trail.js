@@ -13,13 +13,19 @@ const DONE = {
   'account.group': 'Account trade group set',
   'account.limits': 'Account order limits set',
   'address.add': 'Deposit addresses added',
+  'address.retire': 'Deposit addresses retired',
   'allowance.set': 'Daily withdrawal limit set',
   'asset.add': 'Asset added',
   'asset.limit': 'Asset order limit set',
   'deposit.book': 'Manual deposit',
   'deposit.clear': 'Deposit reversal cleared',
   'deposit.credited': 'Deposit credited',
+  'deposit.discard': 'Held deposit discarded',
   'deposit.gone': 'Deposit dropped by the network',
+  'deposit.hold': 'Deposit held',
+  'deposit.merge': 'Held deposit merged with a manual one',
+  'deposit.release': 'Held deposit released',
+  'deposit.return': 'Held deposit returned',
   'deposit.reconfirmed': 'Reversed deposit confirmed again',
   'deposit.vanished': 'Credited deposit reversed',
   'key.create': 'API key created',
@@ -31,10 +37,11 @@ const DONE = {
   'order.cancel': 'Orders cancelled',
   'payee.add': 'Withdrawal address added',
   'payee.remove': 'Withdrawal address deleted',
-  'person.add': 'User invited',
+  'person.add': 'User added',
   'person.codes': 'Recovery codes regenerated',
   'person.erase': 'User data erased',
   'person.factor': '2FA changed',
+  'person.factorEnds': '2FA reset',
   'person.factorSetup': '2FA setup started',
   'person.hold': 'Withdrawal hold set',
   'person.level': 'Verification level set',
@@ -44,6 +51,7 @@ const DONE = {
   'person.roles': 'User roles set',
   'person.state': 'User status changed',
   'policy.set': 'User policy changed',
+  'profile.open': 'Personal data viewed',
   'proposal.agree': 'Proposal approved',
   'proposal.drop': 'Proposal dropped: its proposer lost access',
   'proposal.make': 'Proposal created',
@@ -67,11 +75,20 @@ const DONE = {
   'withdrawal.claim': 'Withdrawal claimed by a wallet',
   'withdrawal.confirmed': 'Withdrawal confirmed',
   'withdrawal.failed': 'Withdrawal failed',
+  'withdrawal.hold': 'Withdrawal held',
   'withdrawal.rejected': 'Withdrawal rejected',
   'withdrawal.release': 'Withdrawal claim released',
   'withdrawal.request': 'Withdrawal requested',
   'withdrawal.sent': 'Withdrawal sent',
 };
+
+/**
+ * Returns the actions whose description contains the text.
+ * @param {string} typed
+ */
+export const actionsNamed = (typed) =>
+  Object.keys(DONE).filter((action) => typed.length > 2 && DONE[action].toLowerCase().includes(typed.toLowerCase()));
+
 /** What needs no name before it. */
 const PLAIN = ['amount', 'id', 'name', 'roles', 'state', 'status', 'symbol', 'text', 'words'];
 

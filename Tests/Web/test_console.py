@@ -1,0 +1,370 @@
+"""A day's work in the operator console, done in Chromium alone, and a picture of each of its views."""
+
+import csv
+import io
+import os
+import subprocess
+from collections.abc import Iterator
+
+import pytest
+from axe_playwright_python.sync_playwright import Axe
+from browser import PASSWORD as CUSTOMER_PASSWORD
+from browser import Browser as CustomerBrowser
+from castle import BUILD, Cluster, until
+from desk import PAINTED, PICTURES, resize
+from money import COLD, open_money
+from people import PASSWORD, App, Operator
+from playwright.sync_api import Browser, Locator, Page, expect
+
+EMAIL, NAME = "ada@example.com", "<b>Ada</b> Lovelace"
+
+
+@pytest.fixture(scope="module")
+def cluster() -> Iterator[Cluster]:
+    """Three nodes with a trade, open orders, a held deposit and a network with a shared address."""
+    with Cluster() as cluster:
+        def post(path: str, **body):
+            return cluster.admin("POST", f"/admin/v1/{path}", body)
+
+        maker, taker = (cluster.customer(name, BTC=10, ETH=10, USDT=500_000) for name in ("maker", "taker"))
+        for price in ("59990", "59980", "59970"):
+            maker.order("BTCUSDT", "BUY", price=price, quantity="1")
+        taker.order("BTCUSDT", "SELL", price="59990", quantity="0.25")
+        open_money(cluster)
+        post("policy", signUp="approval")
+        post("networks", asset="ETH", network="ETH", deposits=True, withdrawals=True, sharedAddress="shared",
+             creditMax="5", confirmations=1, tagPattern="C[0-9]+")
+        tag = cluster.admin("GET", "/admin/v1/customers/taker")["addresses"][0]["tag"]
+        for digit, amount in (("a", "7"), ("b", "8"), ("c", "9")):
+            post("custody/deposits", network="ETH", txId=digit * 64, address="shared", tag=tag, asset="ETH",
+                 amount=amount, confirmations=3)
+        post("custody/holdings", asset="BTC", amount="21", network="BTC", wallet="cold")
+        yield cluster
+
+
+class Console:
+    """A tab with the console of one node."""
+
+    def __init__(self, browser: Browser, cluster: Cluster, node: int = 0, **options) -> None:
+        self.context = browser.new_context(viewport={"width": 1440, "height": 900}, **options)
+        self.page, self.complaints, self.codes = self.context.new_page(), [], []
+        self.page.on("pageerror", lambda error: self.complaints.append(str(error)))
+        self.page.on("console", lambda line: "Content Security" in line.text and self.complaints.append(line.text))
+        self.page.goto(f"http://127.0.0.1:{cluster.admin_ports[node]}/")
+        self.dialog = self.page.get_by_role("dialog").first
+
+    def with_token(self, token: str) -> "Console":
+        self.page.get_by_label("Admin token").fill(token)
+        return self.enter()
+
+    def as_operator(self, operator: Operator) -> "Console":
+        # Recovery codes stand in for authenticator codes, which would each take 30 seconds.
+        self.codes = operator.recovery
+        self.page.get_by_role("tab", name="Personal login").click()
+        self.page.get_by_label("Username").fill(operator.name)
+        self.page.get_by_label("Password").fill(PASSWORD)
+        self.page.get_by_label("Authenticator code").fill(self.codes.pop())
+        return self.enter()
+
+    def enter(self) -> "Console":
+        self.page.get_by_role("button", name="Log in").click()
+        expect(self.page.get_by_role("button", name="Log out")).to_be_visible()
+        return self
+
+    def go(self, name: str) -> None:
+        self.page.locator("nav").get_by_role("link", name=name).click()
+        expect(self.page.locator("nav [aria-current=page]")).to_contain_text(name)
+
+    def row(self, panel: str, text: str) -> Locator:
+        return self.page.locator(f"main .{panel} tbody tr", has_text=text)
+
+    def fill(self, **fields: str) -> None:
+        for label, value in fields.items():
+            self.dialog.get_by_label(label.replace("_", " ")).fill(value)
+
+    def press(self, name: str, within: Locator | Page | None = None) -> None:
+        (within or self.dialog).get_by_role("button", name=name, exact=True).click()
+
+    def confirm(self, name: str, code: bool = False) -> None:
+        self.press(name)
+        if code:
+            prompt = self.page.get_by_role("dialog", name="Verification")
+            prompt.get_by_label("Code").fill(self.codes.pop())
+            self.press("Continue", prompt)
+        dialogs = self.page.locator("dialog")
+        until(30, dialogs.all_inner_texts, lambda: not dialogs.count())
+
+    def search(self, text: str) -> None:
+        self.go("Customers")
+        self.page.get_by_label("Find a customer").fill(text)
+        self.page.keyboard.press("Enter")
+
+    def close(self) -> None:
+        self.context.close()
+        assert not self.complaints, self.complaints
+
+
+@pytest.fixture
+def console(browser: Browser, cluster: Cluster) -> Iterator[Console]:
+    one = Console(browser, cluster).with_token(cluster.token)
+    yield one
+    one.close()
+
+
+def sign_up(cluster: Cluster, email: str) -> CustomerBrowser:
+    customer = CustomerBrowser(cluster)
+    customer.send("POST", "signup", {"name": email, "password": CUSTOMER_PASSWORD})
+    customer.login(email, CUSTOMER_PASSWORD)
+    return customer
+
+
+def withdraw(cluster: Cluster, customer: CustomerBrowser, account: str, amount: str) -> None:
+    """Funds the customer, who then withdraws for the first time."""
+    cluster.admin("POST", "/admin/v1/deposits", {"account": account, "asset": "BTC", "amount": "3", "id": account})
+    payee = customer.send("POST", "payees", {"asset": "BTC", "address": COLD, "password": CUSTOMER_PASSWORD})
+    setup = customer.send("POST", "factor", {"password": CUSTOMER_PASSWORD})
+    app = App(setup["secret"])
+    customer.send("POST", "factor/confirm", {"setup": setup["setup"], "code": app.code()})
+    customer.send("POST", "withdrawals", {"payee": payee["number"], "amount": amount, "code": app.code()})
+
+
+def list_market(console: Console) -> None:
+    console.go("Markets")
+    console.press("List asset", console.page)
+    console.fill(Ticker=" dot\n")
+    console.press("Review")
+    console.confirm("List asset")
+    console.press("List market", console.page)
+    console.fill(Tick_size="0", Step_size="1,234", Taker_fee="0,2 %")
+    console.press("Review")
+    expect(console.dialog.locator(".control", has_text="Step size")).to_contain_text("Write either 1234 or 1.234.")
+    console.fill(Step_size="0,01")
+    console.press("Review")
+    console.press("List market")
+    # The node's error appears beside its field, and the other fields keep their text.
+    expect(console.dialog.locator(".control", has_text="Tick size")).to_contain_text("Tick size must be above 0.")
+    expect(console.dialog.get_by_label("Taker fee")).to_have_value("0,2 %")
+    console.fill(Tick_size="0.001")
+    console.press("Review")
+    expect(console.dialog).to_contain_text("DOTUSDT appears to customers as halted.")
+    console.confirm("List market")
+    expect(console.row("markets", "DOT/USDT")).to_contain_text("Halted")
+
+
+def test_two_operators_run_the_venue_while_a_node_dies(browser: Browser, cluster: Cluster, tmp_path) -> None:
+    def admin(path: str):
+        return cluster.admin("GET", f"/admin/v1/{path}")
+
+    def operator(name: str, *roles: str) -> Operator:
+        invited = cluster.admin("POST", "/admin/v1/people", {"name": name, "roles": roles})
+        return Operator(cluster, name, invited["link"])
+
+    operators = operator("maria", "admin", "risk"), operator("jonas", "admin", "treasury")
+    cluster.admin("POST", "/admin/v1/policy", {"others": 1})
+    ada = sign_up(cluster, EMAIL)
+    ada.send("PUT", "profile", {"name": NAME})
+    account = admin(f"people/{EMAIL}")["account"]
+    maria, jonas = (Console(browser, cluster, node).as_operator(one) for node, one in enumerate(operators))
+
+    list_market(maria)
+    maria.press("Fees", maria.row("markets", "DOT/USDT"))
+    maria.fill(Maker_fee="0.05")
+    maria.press("Review")
+    expect(maria.dialog).to_contain_text("0.1 % → 0.05 %")
+    maria.confirm("Save", code=True)
+    expect(maria.page.locator(".toast")).to_contain_text("Proposal")
+    assert admin("symbols/DOTUSDT")["commissions"] == []
+    jonas.go("Operators")
+    jonas.press("Approve", jonas.row("proposals", "maria"))
+    jonas.confirm("Approve", code=True)
+    jonas.go("Markets")
+    expect(jonas.row("markets", "DOT/USDT")).to_contain_text("0.05 %0.2 %")
+    jonas.press("Resume", jonas.row("markets", "DOT/USDT"))
+    jonas.confirm("Resume")
+    assert admin("symbols/DOTUSDT")["status"] == "TRADING"
+
+    maria.go("Customers")
+    expect(maria.page.locator("nav a", has_text="Customers").locator(".count")).to_have_text("1")
+    maria.press("Approve", maria.row("signups", account))
+    maria.confirm("Approve", code=True)
+    expect(maria.page.locator(".signups")).to_contain_text("No pending sign-ups.")
+    withdraw(cluster, ada, account, "0.5")
+
+    # The leader dies, and neither operator's console is served by it.
+    if cluster.leader() != 2:
+        cluster.admin("POST", "/admin/v1/leader/transfer", {"to": 3})
+    until(30, "node 3 does not lead", lambda: cluster.leader() == 2)
+    cluster.kill(2)
+    jonas.page.reload()
+    jonas.go("Overview")
+    expect(jonas.page.locator(".health")).to_contain_text("No response from node 3")
+    expect(jonas.page.locator(".nodes")).to_contain_text("Leader")
+
+    jonas.go("Reviews")
+    jonas.press("Review", jonas.row("withdrawals", account))
+    for text in (COLD, "First withdrawal", "Manual deposit: 3 BTC", "Never"):
+        expect(jonas.dialog).to_contain_text(text)
+    jonas.confirm("Approve", code=True)
+    assert [one["state"] for one in admin(f"withdrawals?account={account}")["withdrawals"]] == ["approved"]
+
+    maria.search(f" {COLD.upper()}\n")
+    maria.row("customers", "Address").get_by_role("link", name=account).click()
+    maria.press("Show personal data", maria.page)
+    maria.confirm("Show personal data")
+    expect(maria.page.locator(".customer")).to_contain_text(NAME)
+    maria.press("Set level", maria.page)
+    maria.dialog.get_by_label("Verification level").select_option("2")
+    maria.press("Review")
+    expect(maria.dialog).to_contain_text("from 0 to 2")
+    maria.confirm("Set level")
+    maria.press("Reset 2FA", maria.page)
+    maria.confirm("Reset 2FA", code=True)
+    assert admin(f"people/{EMAIL}")["level"] == 2
+    assert f"person={account}" in admin("proposals")["proposals"][0]["named"]
+    maria.press("Lock", maria.page)
+    maria.fill(Reason='=1+1,"odd" case')
+    maria.confirm("Lock")
+    expect(maria.page.locator(".customer")).to_contain_text("Locked")
+    assert ada.refusal("GET", "me") == "login"
+
+    maria.go("Audit")
+    maria.page.get_by_label("User").fill(EMAIL)
+    with maria.page.expect_download() as table:
+        maria.press("Export CSV", maria.page)
+    rows = list(csv.DictReader(io.StringIO(table.value.path().read_text(encoding="utf-8-sig"))))
+    assert {row["Concerns"] for row in rows} == {account}
+    assert ("jonas", "withdrawal.approved") in [(row["By"], row["Action"]) for row in rows]
+    assert [row["By"] for row in rows if '=1+1,"odd"-case' in row["Details"]] == ["maria"]
+    with maria.page.expect_download() as chain:
+        maria.press("Export verifiable log", maria.page)
+    chain.value.save_as(tmp_path / "audit.jsonl")
+    assert '"action":"symbol.add"' in (tmp_path / "audit.jsonl").read_text()
+    subprocess.run([BUILD / "exctl", "audit", "verify", tmp_path / "audit.jsonl"], check=True)
+
+    # After an expired session, the form comes back with its text.
+    maria.go("Markets")
+    maria.press("List asset", maria.page)
+    maria.fill(Ticker="KEPT")
+    cluster.admin("POST", "/admin/v1/people/maria/end-sessions", {})
+    expect(maria.page.get_by_role("alert")).to_contain_text("Your session has ended.")
+    expect(maria.as_operator(operators[0]).dialog.get_by_label("Ticker")).to_have_value("KEPT")
+    cluster.admin("POST", "/admin/v1/policy", {"others": 0})
+    cluster.serve(2)
+    maria.close()
+    jonas.close()
+
+
+def test_a_reload_keeps_the_login_and_no_script_can_read_the_token(console: Console, cluster: Cluster) -> None:
+    page = console.page
+    page.reload()
+    expect(page.locator(".nodes tbody tr")).to_have_count(3)
+    assert cluster.token not in page.evaluate("JSON.stringify([localStorage, sessionStorage])")
+    assert page.evaluate("document.cookie") == ""
+    assert [(one["httpOnly"], one["sameSite"]) for one in console.context.cookies()] == [(True, "Strict")]
+    other = console.context.new_page()
+    other.goto(page.url)
+    expect(other.get_by_label("Admin token")).to_be_visible()
+    page.bring_to_front()
+    console.press("Log out", page)
+    expect(page.get_by_label("Admin token")).to_be_visible()
+    assert console.context.cookies() == []
+
+
+def test_one_order_is_cancelled_and_a_delisting_cancels_the_rest(console: Console, cluster: Cluster) -> None:
+    seller = cluster.customer("seller", ETH=10)
+    ids = [seller.order("ETHUSDT", "SELL", price=price, quantity="1")["orderId"] for price in ("3100", "3200", "3300")]
+    console.go("Orders")
+    console.press("Cancel", console.row("orders", "3,200"))
+    console.confirm("Cancel order")
+    assert [one["orderId"] for one in seller.get("/api/v3/openOrders")] == [ids[0], ids[2]]
+    console.go("Markets")
+    console.press("Delist", console.row("markets", "ETH/USDT"))
+    expect(console.dialog).to_contain_text("2 orders of 1 customer")
+    console.confirm("Delist")
+    expect(console.row("markets", "ETH/USDT")).to_contain_text("Delisted")
+    assert seller.get("/api/v3/openOrders") == []
+
+
+def test_deposits_are_released_returned_and_assigned(console: Console, cluster: Cluster) -> None:
+    console.go("Reviews")
+    console.press("Release", console.row("held", "7 ETH"))
+    console.confirm("Release")
+    console.press("Return", console.row("held", "8 ETH"))
+    console.fill(Return_address=" the sender\n")
+    console.press("Review")
+    console.confirm("Return")
+    expect(console.row("payments", "thesender")).to_contain_text("Waiting for a wallet")
+    console.press("Assign a deposit without a tag", console.page)
+    console.fill(Customer="nobody", Transaction="0x" + "D" * 64, Amount="1,5")
+    console.press("Review")
+    console.press("Credit customer")
+    expect(console.dialog.locator(".control", has_text="Customer")).to_contain_text("No such account: nobody.")
+    console.fill(Customer="taker")
+    console.press("Review")
+    console.confirm("Credit customer")
+    console.search("a" * 64)
+    console.row("customers", "Transaction").get_by_role("link", name="taker").click()
+    expect(console.row("balances", "ETH")).to_contain_text("18.5")
+
+
+def test_settings_change_only_what_was_edited(console: Console, cluster: Cluster) -> None:
+    before = [cluster.admin("GET", f"/admin/v1/{path}") for path in ("policy", "networks")]
+    console.go("Settings")
+    for place, label, value in (
+        (console.page.locator(".policy"), "Hours", "48"), (console.row("networks", "BTC"), "Withdrawal_fee", "0,0002"),
+        (console.row("allowances", "BTC"), "Level_2", "1 500"), (console.page.locator(".limits"), "Stop", "1,000"),
+    ):
+        console.press("Edit", place)
+        console.fill(**{label: value})
+        console.press("Review")
+        expect(console.dialog.locator(".effect dt")).to_have_count(1)
+        console.confirm("Save")
+    before[0]["newAddressHours"], before[1]["networks"][0]["fee"] = 48, "0.00020000"
+    assert [cluster.admin("GET", f"/admin/v1/{path}") for path in ("policy", "networks")] == before
+    expect(console.row("allowances", "BTC")).to_contain_text("301,5000")
+    assert cluster.admin("GET", "/admin/v1/settings")["limits"]["maxAlgoOrders"] == 1000
+    cluster.admin("POST", "/admin/v1/policy", {"newAddressHours": 0})
+
+
+def test_every_view_fits_and_is_accessible(browser: Browser, cluster: Cluster) -> None:
+    grace = sign_up(cluster, "grace@example.com")
+    sign_up(cluster, "waiting@example.org")
+    cluster.admin("POST", "/admin/v1/people/grace@example.com/unlock", {})
+    account = cluster.admin("GET", "/admin/v1/people/grace@example.com")["account"]
+    withdraw(cluster, grace, account, "2")
+    console = Console(browser, cluster, bypass_csp=True).with_token(cluster.token)
+    page, findings = console.page, []
+    # Only `make test-web` takes the time for pictures.
+    takes_pictures = "CASTLE_WEB_ROUNDS" in os.environ
+    looks = [(1440, "dark"), (768, "dark"), (390, "light")]
+    if takes_pictures:
+        looks += [(390, "dark"), (768, "light"), (1440, "light")]
+
+    def look(name: str) -> None:
+        expect(page.get_by_text("Loading…")).to_have_count(0)
+        for width, theme in looks:
+            resize(page, width)
+            page.emulate_media(color_scheme=theme)
+            assert page.evaluate("document.documentElement.scrollWidth") <= width, f"{name} {width} scrolls sideways"
+            if (width, theme) in ((1440, "dark"), (390, "light")):
+                page.evaluate(PAINTED)
+                found = Axe().run(page).response["violations"]
+                findings.extend(f"{name} {width} {one['id']}: {at['html']}" for one in found for at in one["nodes"])
+            if takes_pictures:
+                page.screenshot(path=PICTURES / f"console-{width}-{name}-{theme}.png", animations="disabled",
+                                full_page=not console.dialog.count())
+
+    for name in ("overview", "customers", f"customers/{account}", "orders", "money", "people", "audit", "settings",
+                 "markets", "reviews"):
+        page.evaluate(f"async () => {{ location.hash = '{name}'; await new Promise((go) => onhashchange = go) }}")
+        look("customer" if "/" in name else name)
+    console.press("Review", console.row("withdrawals", account))
+    look("review")
+    page.keyboard.press("Escape")
+    console.go("Settings")
+    console.press("Edit", console.row("networks", "BTC"))
+    console.fill(Withdrawal_fee="much")
+    console.press("Review")
+    look("form")
+    console.close()
+    assert not findings, "\n".join(findings)

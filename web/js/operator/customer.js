@@ -1,0 +1,242 @@
+// customer: one customer's page: status and actions, balances, orders, funds, keys, sessions and audit records.
+// Not here: finding a customer (customers).
+
+import { text, units } from '../core/decimal.js';
+import { el } from '../core/dom.js';
+import { desk } from '../text/operator-desk.js';
+import { words } from '../text/operator.js';
+import { read, write } from './api.js';
+import { change, stateOf } from './customers.js';
+import { depositState } from './deposits.js';
+import { NOTE, confirm } from './forms.js';
+import { card, group, list } from './list.js';
+import { openOrders, orderHistory } from './orders.js';
+import { action, badge, brief, button, customer, facts, number, sum, when, whole } from './parts.js';
+import { records } from './trail.js';
+
+const w = desk.customer;
+const ROWS = 10;
+
+/** @typedef {import('./customers.js').Customer} Customer */
+
+/** @param {Customer} one */
+function setLevel(one) {
+  confirm({
+    title: `${w.setLevel}: ${one.account}`,
+    text: w.levelText,
+    yes: w.setLevel,
+    review: 'all',
+    effect: ({ level, until }) => w.levelEffect(one.level ?? 0, level, until),
+    fields: [
+      { name: 'level', label: w.level, kind: 'integer', value: one.level, options: w.levels },
+      { name: 'until', label: w.levelUntil, kind: 'date', isOptional: true, hint: w.levelHint },
+      NOTE,
+    ],
+    change: (values) => write(`people/${one.person}/level`, values),
+  });
+}
+
+/** @param {Customer} one @param {boolean} watched */
+function setWatched(one, watched) {
+  const label = watched ? w.watch : w.unwatch;
+  confirm({
+    title: `${label}: ${one.account}`,
+    text: watched ? w.watchText : w.unwatchText,
+    yes: label,
+    fields: [NOTE],
+    change: (values) => write(`people/${one.person}/watch`, { ...values, watched }),
+  });
+}
+
+/** @param {Customer} one */
+function endSessions(one) {
+  confirm({
+    title: `${w.endSessions}: ${one.account}`,
+    text: w.endSessionsText,
+    yes: w.endSessions,
+    isBad: true,
+    change: () => write(`people/${one.person}/end-sessions`),
+  });
+}
+
+/** @param {string} apiKey */
+function revoke(apiKey) {
+  confirm({
+    title: `${w.revoke} ${apiKey.slice(0, 8)}…`,
+    text: w.revokeText,
+    yes: w.revoke,
+    isBad: true,
+    change: () => write('keys/revoke', { apiKey }),
+  });
+}
+
+/**
+ * The actions that apply in the customer's current state.
+ * @param {Customer} one @param {any} person @param {(() => unknown) | undefined} reveal
+ */
+function tools(one, person, reveal) {
+  if (!person || person.state === 'erased') return [];
+  const { changes } = desk.customers;
+  /** @param {keyof typeof changes} name @param {string} [style] */
+  const offer = (name, style) => button(changes[name].label, () => change(one, name), style);
+  const isOpen = person.state !== 'closed';
+  return [
+    person.state === 'pending' && offer('approve', ''),
+    reveal && button(w.reveal, reveal),
+    isOpen && button(w.setLevel, () => setLevel(one)),
+    isOpen && button(person.watched ? w.unwatch : w.watch, () => setWatched(one, !person.watched)),
+    isOpen && person.factor && offer(person.factorEnds ? 'keepFactor' : 'resetFactor'),
+    isOpen && person.heldUntil > Date.now() * 1000 && offer('liftHold'),
+    person.state === 'locked' && offer('unlock'),
+    ['active', 'pending'].includes(person.state) && offer('lock', 'quiet danger'),
+  ];
+}
+
+/** @param {Customer & { addresses: any[] }} one @param {any} person @param {any} profile */
+function status(one, person, profile) {
+  const factor = person?.factorEnds ? w.factorEnds(when(person.factorEnds)) : person?.factor ? w.on : w.off;
+  return facts([
+    [w.status, stateOf(one)],
+    one.email && [w.email, profile?.name ?? one.email],
+    profile && [w.name, profile.calledName || words.none],
+    one.parent && [w.parent, customer(one.parent)],
+    [w.id, String(one.accountId)],
+    [w.created, when(one.createdAt)],
+    person && [w.level, person.levelEnds ? w.until(person.level, when(person.levelEnds)) : String(person.level)],
+    person && [w.factor, factor],
+    person?.watched && [w.withdrawals, badge(w.watched)],
+    person?.heldUntil > Date.now() * 1000 && [w.hold, badge(w.heldUntil(when(person.heldUntil)))],
+    ...one.addresses.map(
+      ({ network, address, tag }) =>
+        /** @type {[string, Node]} */ ([w.address(network), el('span', {}, whole(address), tag && w.tag(tag))]),
+    ),
+  ]);
+}
+
+/** @param {string} name the account, as it is written in a URL */
+function fundsHistory(name) {
+  /** @param {'deposits' | 'withdrawals'} kind @returns {(before: any) => Promise<{ items: any[], next: unknown }>} */
+  const load = (kind) => async (before) => {
+    const page = await read(`customers/${name}/${kind}`, { before, limit: ROWS });
+    return { items: page[kind], next: page.next };
+  };
+  const withdrawals = list({
+    ...w.withdrawalList,
+    name: 'sent',
+    load: load('withdrawals'),
+    cells: (one) => [
+      when(one.requestedAt),
+      sum(one),
+      one.network || words.none,
+      whole(one.address),
+      brief(one.txId || words.none),
+      badge(desk.withdrawalStates[one.state] ?? one.state, one.state === 'requested'),
+    ],
+  });
+  const deposits = list({
+    ...w.depositList,
+    name: 'received',
+    load: load('deposits'),
+    cells: (one) => [when(one.seenAt), sum(one), one.network, whole(one.txId), depositState(one)],
+  });
+  const movements = list({
+    ...w.movementList,
+    name: 'movements',
+    /** @returns {Promise<{ items: any[] }>} */
+    load: async () => ({ items: (await read(`accounts/${name}/transfers`, { limit: ROWS })).transfers.reverse() }),
+    cells: (one) => [when(one.time), sum(one), brief(one.id)],
+  });
+  return { withdrawals, deposits, movements };
+}
+
+/**
+ * Shares one request between the panels that are refreshed together.
+ * @template T
+ * @param {() => Promise<T>} load
+ */
+function shared(load) {
+  /** @type {Promise<T> | undefined} */
+  let running;
+  return () => (running ??= load().finally(() => (running = undefined)));
+}
+
+/** @param {string} name the account, as it is written in a URL */
+export function customerPage(name) {
+  /**
+   * The personal data, once the operator has asked for it.
+   * @type {any}
+   */
+  let profile;
+  const account = shared(() => read(`accounts/${name}`));
+  const owner = shared(async () => {
+    const one = await read(`customers/${name}`);
+    return { one, person: one.person && (await read(`people/${one.person}`)), profile };
+  });
+  /** @param {Customer} one */
+  const reveal = (one) =>
+    confirm({
+      title: `${w.reveal}: ${one.account}`,
+      text: w.revealText,
+      yes: w.reveal,
+      change: async () => (profile = await write(`people/${one.person}/profile`)),
+    });
+  const title = el('h1', {}, name);
+  const summary = card({
+    title: w.title,
+    name: 'customer',
+    load: owner,
+    show: ({ one, person, profile }) => ((title.textContent = one.account), [status(one, person, profile)]),
+    tools: ({ one, person, profile }) => tools(one, person, profile ? undefined : () => reveal(one)),
+  });
+  const balances = list({
+    ...w.balanceList,
+    name: 'balances',
+    /** @returns {Promise<{ items: any[] }>} */
+    load: async () => ({ items: (await account()).balances }),
+    cells: ({ asset, free, locked }) => [asset, number(free), number(locked), text(units(free) + units(locked))],
+  });
+  const keys = list({
+    ...w.keyList,
+    name: 'keys',
+    /** @returns {Promise<{ items: any[] }>} */
+    load: async () => ({ items: (await account()).keys }),
+    cells: (key) => [
+      `${key.apiKey.slice(0, 8)}…`,
+      key.label || words.none,
+      ['read', ...key.permissions].join(', '),
+      key.addresses.join(', ') || w.anyAddress,
+      when(key.createdAt),
+      key.revoked ? el('span', { class: 'soft' }, w.revoked) : action(w.revoke, () => revoke(key.apiKey), true),
+    ],
+  });
+  const logOut = action(w.endSessions, async () => endSessions((await owner()).one), true);
+  const sessions = list({
+    ...w.sessionList,
+    name: 'sessions',
+    tools: logOut,
+    async load() {
+      const { person, profile } = await owner();
+      /** @type {any[]} */
+      const all = person?.sessions ?? [];
+      logOut.hidden = all.length === 0;
+      /** @param {any} one */
+      const device = (one) => profile?.sessions.find((/** @type {any} */ known) => known.session === one.session);
+      return { items: all.map((one) => ({ ...device(one), ...one })) };
+    },
+    cells: (one) => [when(one.openedAt), when(one.usedAt), one.address ?? w.hidden, one.program ?? w.hidden],
+  });
+  const { withdrawals, deposits, movements } = fundsHistory(name);
+  return group(
+    'page',
+    el('div', { class: 'crumbs' }, el('a', { href: '#customers' }, words.pages.customers), '/', title),
+    summary,
+    group('pair', balances, movements),
+    openOrders(name),
+    orderHistory(name),
+    withdrawals,
+    deposits,
+    keys,
+    sessions,
+    records(w.audit, () => ({ user: name }), ROWS),
+  );
+}

@@ -1,0 +1,119 @@
+// customers: the sign-up queue, and the list of customers with its search.
+// Not here: one customer's page (customer).
+
+import { el } from '../core/dom.js';
+import { desk } from '../text/operator-desk.js';
+import { words } from '../text/operator.js';
+import { Refused, read, write } from './api.js';
+import { NOTE, confirm } from './forms.js';
+import { PAGE, list } from './list.js';
+import { action, actions, badge, customer, field, filters, when } from './parts.js';
+
+const w = desk.customers;
+
+/**
+ * @typedef {{ accountId: number, account: string, createdAt: number, parent: string | null, person: number | null,
+ *   email: string | null, state: string | null, level: number | null, matched?: string }} Customer
+ */
+
+/**
+ * Describes and then makes one of the changes that need only a reason.
+ * @param {Customer} one @param {keyof typeof w.changes} name
+ */
+export function change(one, name) {
+  const { path, label, text, isBad } = w.changes[name];
+  confirm({
+    title: `${label}: ${one.account}`,
+    text,
+    yes: label,
+    isBad,
+    fields: [NOTE],
+    change: (values) => write(`people/${one.person}/${path}`, values),
+  });
+}
+
+/** @param {Customer} one */
+export const stateOf = ({ state }) =>
+  badge(state ? (w.states[state] ?? state) : w.unowned, state === 'pending' || state === 'locked');
+
+export function signUps() {
+  return list({
+    title: w.signUps,
+    name: 'signups',
+    columns: [...w.signUpColumns, ' >'],
+    none: w.noSignUps,
+    async load(after) {
+      const { customers, next } = await read('customers', { state: 'pending', after, limit: 10 });
+      return { items: /** @type {Customer[]} */ (customers), next };
+    },
+    cells: (one) => [
+      customer(one.account),
+      one.email,
+      when(one.createdAt),
+      actions(
+        action(w.changes.approve.label, () => change(one, 'approve')),
+        action(w.changes.decline.label, () => change(one, 'decline'), true),
+      ),
+    ],
+  });
+}
+
+/**
+ * Repeats a search until the node has built its index.
+ * @param {string} q @param {() => boolean} isWanted @returns {Promise<Customer[]>}
+ */
+async function search(q, isWanted) {
+  for (;;) {
+    const { customers, complete } = await read('search', { q });
+    // An email address or an API key needs no index, and has one owner.
+    const isExact = ['email', 'key'].includes(customers[0]?.matched);
+    if (complete || isExact || !isWanted()) return customers;
+  }
+}
+
+/** Has the node build its index before the first search needs it. */
+export const prepareSearch = () =>
+  search('', () => true).catch((error) => {
+    if (!(error instanceof Refused)) throw error;
+  });
+
+/** @param {string} matched such as "address" or "order BTCUSDT" */
+function reason(matched) {
+  const [kind, symbol] = matched.split(' ');
+  return symbol ? w.orderOn(symbol) : (w.matches[kind] ?? kind);
+}
+
+export function directory() {
+  const { element, input } = field(w.search, { type: 'search', placeholder: w.searchHint });
+  let wanted = '';
+  const apply = () => {
+    wanted = input.value.trim();
+    table.element.classList.toggle('searched', wanted !== '');
+    return table.restart();
+  };
+  input.addEventListener('input', () => input.value === '' && apply());
+  const table = list({
+    title: w.title,
+    name: 'customers',
+    columns: w.columns,
+    none: w.none,
+    tools: filters(apply, element, el('button', { class: 'button' }, w.go)),
+    async load(after, isWanted) {
+      if (wanted) {
+        const items = await search(wanted, isWanted);
+        return { items, note: items.length ? (items.length >= 50 ? w.many : '') : w.notFound };
+      }
+      const { customers, next } = await read('customers', { after, limit: PAGE });
+      return { items: /** @type {Customer[]} */ (customers), next };
+    },
+    cells: (one) => [
+      customer(one.account),
+      one.email ?? words.none,
+      stateOf(one),
+      String(one.level ?? words.none),
+      when(one.createdAt),
+      reason(one.matched ?? ''),
+    ],
+  });
+  return table;
+}

@@ -1,0 +1,127 @@
+// finance: fee revenue, and liabilities against holdings.
+// Not here: single deposits and withdrawals (deposits, withdrawals).
+
+import { download } from '../core/csv.js';
+import { text, units } from '../core/decimal.js';
+import { el } from '../core/dom.js';
+import { span } from '../core/time.js';
+import { desk } from '../text/operator-desk.js';
+import { words } from '../text/operator.js';
+import { read } from './api.js';
+import { prepare } from './forms.js';
+import { PAGE, card, group, list } from './list.js';
+import { button, choice, facts, filters, number, when } from './parts.js';
+import { store } from './state.js';
+import * as watch from './watch.js';
+
+const w = desk.finance;
+
+/**
+ * @typedef {{ network: string, wallet: string, amount: string, toldAt: number }} Wallet
+ * @typedef {{ asset: string, held: string, owed: string, fees: string, inFlight: string, uncredited: string,
+ *   missing: string, short: boolean, reported: boolean, toldAt: number, wallets: Wallet[] }} Holding
+ */
+
+/** @returns {Promise<Holding[]>} */
+const readHoldings = async () => (await read('custody/holdings')).holdings;
+
+/** @param {string} value @param {boolean} isBad */
+const marked = (value, isBad) => el('span', { class: isBad ? 'sell' : '' }, value);
+
+/** The few facts that an operator checks each morning. */
+export function summary() {
+  const m = words.money;
+  return card({
+    title: m.title,
+    name: 'summary',
+    async load() {
+      const paths = ['custody/reversals', 'withdrawals/queue?stage=payment&limit=1', 'deposits/queue?limit=1'];
+      const [holdings, , ...rest] = await Promise.all([readHoldings(), watch.backups(), ...paths.map((p) => read(p))]);
+      const { savedAt } = store.state;
+      return { holdings, rest, backup: savedAt ? m.ago(span(Date.now() / 1000 - savedAt)) : m.noBackup };
+    },
+    show({ holdings, rest: [{ reversals }, payments, deposits], backup }) {
+      const missing = holdings.filter((one) => one.short).map((one) => `${number(one.missing)} ${one.asset}`);
+      const cover = missing.length ? m.short(missing) : holdings.length ? m.enough : m.untold;
+      return [
+        facts([
+          [m.held, marked(cover, missing.length > 0)],
+          [m.reversed, marked(String(reversals.length), reversals.length > 0)],
+          [m.underway, String(payments.total)],
+          [m.coming, String(deposits.total)],
+          [m.backup, backup],
+        ]),
+      ];
+    },
+  });
+}
+
+export function holdings() {
+  return list({
+    ...words.holdings,
+    name: 'holdings',
+    load: async () => ({ items: await readHoldings() }),
+    cells: (one) => [
+      el('strong', {}, one.asset),
+      ...[one.owed, one.fees, one.uncredited].map(number),
+      one.reported ? number(one.held) : words.none,
+      number(one.inFlight),
+      marked(text(units(one.held) + units(one.inFlight) - units(one.owed) - units(one.uncredited)), one.short),
+      one.reported ? when(one.toldAt) : words.money.untold,
+    ],
+  });
+}
+
+export function wallets() {
+  return list({
+    ...w.wallets,
+    name: 'wallets',
+    async load() {
+      const all = await readHoldings();
+      return { items: all.flatMap(({ asset, wallets }) => wallets.map((wallet) => ({ ...wallet, asset }))) };
+    },
+    cells: (one) => [one.asset, one.network, one.wallet, number(one.amount), when(one.toldAt)],
+  });
+}
+
+/** @param {string} days */
+async function exportFees(days) {
+  const lines = [w.byMarket.columns.map((name) => name.replace('>', ''))];
+  for (let before = ''; before !== null; ) {
+    const page = await read('reports/market-fees', { days, before, limit: 500 });
+    for (const { day, symbol, asset, amount } of page.fees) lines.push([day, symbol, asset, amount]);
+    before = page.next;
+  }
+  download(`fees-${new Date().toISOString().slice(0, 10)}.csv`, lines);
+}
+
+export function fees() {
+  const period = choice(w.period, w.periods);
+  const apply = () => Promise.all([byDay.restart(), byMarket.restart()]);
+  period.select.addEventListener('change', apply);
+  const byDay = list({
+    ...w.byDay,
+    name: 'fees',
+    tools: filters(apply, period.element),
+    /** @returns {Promise<{ items: any[] }>} */
+    load: async () => ({ items: (await read('reports/fees', { days: period.select.value })).fees.reverse() }),
+    cells: ({ day, asset, trades, withdrawals }) => [
+      day,
+      asset,
+      number(trades),
+      number(withdrawals),
+      text(units(trades) + units(withdrawals)),
+    ],
+  });
+  const byMarket = list({
+    ...w.byMarket,
+    name: 'market-fees',
+    tools: button(desk.exportCSV, () => prepare(() => exportFees(period.select.value))),
+    async load(before) {
+      const { fees, next } = await read('reports/market-fees', { days: period.select.value, before, limit: PAGE });
+      return { items: /** @type {any[]} */ (fees), next };
+    },
+    cells: ({ day, symbol, asset, amount }) => [day, symbol, asset, number(amount)],
+  });
+  return group('pair', byDay, byMarket);
+}

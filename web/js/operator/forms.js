@@ -1,0 +1,217 @@
+// forms: the dialogs that describe a change before they make it.
+//
+// Invariant: an error never closes a dialog or clears a field. It appears beside the field that it names.
+// Not here: parsing (values), the changes themselves.
+
+import { el, say } from '../core/dom.js';
+import { words } from '../text/operator.js';
+import { Refused, sentence } from './api.js';
+import { choice, facts, field, number } from './parts.js';
+import { store } from './state.js';
+import { editable, parse, percent } from './values.js';
+
+/**
+ * @typedef {{ name: string, label: string, kind?: import('./values.js').Kind, value?: any, unit?: string,
+ *   hint?: string, options?: Record<string, string>, isOptional?: boolean }} Spec `name` is that of the API's field
+ * @typedef {Record<string, any>} Values
+ */
+
+let hints = 0;
+
+/** @param {Spec} spec */
+function control(spec) {
+  const { label, kind = 'text', value, unit, hint, options } = spec;
+  const wrong = el('span', { class: 'wrong', id: `wrong-${(hints += 1)}` });
+  let element, input;
+  if (kind === 'flag') {
+    input = el('input', { type: 'checkbox', checked: value === true });
+    element = el('label', { class: 'check' }, input, label);
+  } else if (options) {
+    ({ element, select: input } = choice(label, options));
+    input.value = String(value ?? Object.keys(options)[0] ?? '');
+  } else {
+    ({ element, input } = field(label, { type: kind === 'date' ? 'date' : 'text', value: editable(kind, value) }));
+    const suffix = kind === 'percent' ? '%' : unit;
+    if (suffix) input.after(el('span', { class: 'unit', 'aria-hidden': 'true' }, suffix));
+  }
+  input.setAttribute('aria-describedby', wrong.id);
+  /** @type {HTMLInputElement | HTMLSelectElement} */
+  const box = input;
+  return {
+    spec,
+    element: el('div', { class: `control ${kind}` }, element, hint && el('span', { class: 'hint' }, hint), wrong),
+    focus: () => box.focus(),
+    /** @param {string} problem */
+    blame(problem) {
+      say(wrong, problem);
+      box.setAttribute('aria-invalid', String(problem !== ''));
+    },
+    /** @returns {{ value?: unknown, problem?: string }} */
+    read() {
+      if (box instanceof HTMLInputElement && kind === 'flag') return { value: box.checked };
+      const found = parse(kind, box.value, unit);
+      return found.value === undefined && !found.problem && !spec.isOptional ? { problem: words.form.missing } : found;
+    },
+  };
+}
+
+/**
+ * Returns a value as an operator reads it.
+ * @param {Spec} spec @param {any} value
+ */
+export function shown({ kind, unit, options }, value) {
+  if (kind === 'flag') return value ? words.people.yes : words.people.no;
+  if ((value ?? '') === '') return words.none;
+  if (kind === 'percent') return percent(value);
+  const isNumber = kind === 'amount' || kind === 'integer';
+  return options?.[value] ?? [isNumber ? number(String(value)) : String(value), unit].filter(Boolean).join(' ');
+}
+
+/**
+ * Opens the dialog for a change. With `review`, a second step lists the new values before they are sent: all of them,
+ * or only those that differ from the current ones.
+ * @param {{ title: string, text: string, yes: string, isBad?: boolean, isWide?: boolean, body?: Node[],
+ *   fields?: Spec[], review?: 'all' | 'changes', effect?: (values: Values) => string, other?: HTMLElement,
+ *   change: (values: Values, changed: Values) => Promise<any> }} question
+ */
+export function confirm(question) {
+  const { title, text, yes, isBad = false, isWide = false, body = [], fields = [], review, change } = question;
+  const controls = fields.map(control);
+  const form = el('div', { class: 'controls' }, ...controls.map((one) => one.element));
+  const summary = el('div', { class: 'effect', tabindex: -1 });
+  const wrong = el('p', { class: 'sell', role: 'alert' });
+  const go = el('button', { class: 'button' });
+  const back = () => (review && form.hidden ? step(false) : dialog.close());
+  const no = el('button', { class: 'button quiet', type: 'button', onclick: back }, words.back);
+  const onsubmit = (/** @type {Event} */ event) => (event.preventDefault(), void submit());
+  const dialog = el(
+    'dialog',
+    { 'aria-label': title, class: isWide || fields.length > 4 ? 'wide' : '', onclose: () => dialog.remove() },
+    el('h2', { tabindex: -1, autofocus: fields.length === 0 || isWide }, title),
+    el('p', { class: 'soft' }, text),
+    el('form', { onsubmit }, ...body, form, summary, wrong, el('div', { class: 'choice' }, question.other, no, go)),
+  );
+
+  /** @param {boolean} isReview */
+  function step(isReview) {
+    [form.hidden, summary.hidden] = [isReview, !isReview];
+    const isLast = isReview || !review;
+    say(go, isLast ? yes : words.form.review);
+    go.classList.toggle('selling', isLast && isBad);
+    say(wrong, '');
+    if (isReview) summary.focus();
+  }
+
+  /** @param {Values} values @param {Spec[]} changed */
+  function summarise(values, changed) {
+    if (review === 'changes' && !changed.length) return say(wrong, words.form.same);
+    const lines = (review === 'all' ? fields : changed).map((spec) => {
+      const now = el('strong', {}, shown(spec, values[spec.name]));
+      const old = review === 'changes' && el('span', { class: 'soft' }, `${shown(spec, spec.value)} → `);
+      return /** @type {[string, Node]} */ ([spec.label, el('span', {}, old, now)]);
+    });
+    summary.replaceChildren(facts(lines), el('p', {}, question.effect?.(values)));
+    step(true);
+  }
+
+  /** @param {Refused} error */
+  function report({ message, status }) {
+    // The admin API starts a message with the name of the field that it rejects.
+    const named = controls.find(({ spec }) => message.startsWith(`${spec.name} `));
+    const unknown = controls.find(({ spec }) => message.startsWith(`no such ${spec.name}`));
+    const one = named ?? unknown;
+    if (!one) return say(wrong, status === 0 || status === 504 ? words.form.unknown : sentence(message));
+    step(false);
+    one.blame(sentence(named ? one.spec.label + message.slice(one.spec.name.length) : message));
+    one.focus();
+  }
+
+  async function submit() {
+    const results = controls.map((one) => one.read());
+    controls.forEach((one, at) => one.blame(results[at].problem ?? ''));
+    const invalid = controls.find((_, at) => results[at].problem);
+    if (invalid) return invalid.focus();
+    /** @type {Values} */
+    const values = Object.fromEntries(fields.map(({ name }, at) => [name, results[at].value]));
+    const changed = fields.filter((spec) => shown(spec, values[spec.name]) !== shown(spec, spec.value));
+    if (review && !form.hidden) return summarise(values, changed);
+    go.disabled = true;
+    say(wrong, '');
+    try {
+      const result = await change(values, Object.fromEntries(changed.map(({ name }) => [name, values[name] ?? ''])));
+      dialog.close();
+      tell(result?.proposal ? words.form.proposed(result.proposal) : (result?.told ?? words.form.done(title)));
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error;
+      report(error);
+    } finally {
+      go.disabled = false;
+      store.mark('changed');
+    }
+  }
+
+  step(false);
+  document.body.append(dialog);
+  dialog.showModal();
+  return dialog;
+}
+
+/**
+ * Reads what a dialog needs before it opens, and reports a failure.
+ * @param {() => Promise<unknown>} open
+ */
+export const prepare = (open) =>
+  open().catch((error) => {
+    if (!(error instanceof Refused)) throw error;
+    tell(sentence(error.message));
+  });
+
+/**
+ * The optional reason that the audit log records.
+ * @type {Spec}
+ */
+export const NOTE = { name: 'note', label: words.withdrawals.reason, isOptional: true, hint: words.form.note };
+
+export const toast = el('p', { class: 'toast', 'aria-live': 'polite' });
+let timer = 0;
+
+/**
+ * Reports the result of a change for a few seconds.
+ * @param {string} text
+ */
+export function tell(text) {
+  toast.textContent = text;
+  clearTimeout(timer);
+  timer = setTimeout(() => toast.replaceChildren(), 8000);
+}
+
+/**
+ * Prompts for a new authenticator code.
+ * @returns {Promise<string | undefined>}
+ */
+export const askCode = () =>
+  new Promise((resolve) => {
+    const { element, input } = field(words.code.name, { autocomplete: 'one-time-code', inputmode: 'numeric' });
+    /** @type {string | undefined} */
+    let code;
+    const onsubmit = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      code = input.value.normalize('NFKC').replace(/[^!-~]/g, '');
+      dialog.close();
+    };
+    const buttons = el(
+      'div',
+      { class: 'choice' },
+      el('button', { class: 'button quiet', type: 'button', onclick: () => dialog.close() }, words.back),
+      el('button', { class: 'button' }, words.code.yes),
+    );
+    const dialog = el(
+      'dialog',
+      { 'aria-label': words.code.title, onclose: () => (dialog.remove(), resolve(code)) },
+      el('h2', {}, words.code.title),
+      el('p', { class: 'soft' }, words.code.text),
+      el('form', { onsubmit }, element, buttons),
+    );
+    document.body.append(dialog);
+    dialog.showModal();
+  });

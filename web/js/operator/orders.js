@@ -1,0 +1,133 @@
+// orders: open orders with their cancellation, and a customer's order history.
+// Not here: cancelling a whole market's orders (markets).
+
+import { units } from '../core/decimal.js';
+import { el } from '../core/dom.js';
+import { words } from '../text/operator.js';
+import { read, write } from './api.js';
+import { confirm } from './forms.js';
+import { PAGE, list } from './list.js';
+import { action, customer, facts, field, filters, marketChoice, number, when } from './parts.js';
+import { store } from './state.js';
+import { word } from './values.js';
+import * as watch from './watch.js';
+
+const w = words.orders;
+
+/**
+ * @typedef {{ orderId: number, orderListId: number, symbol: string, side: string, type: string, status: string,
+ *   price: string, stopPrice: string, origQty: string, executedQty: string, time: number }} Order
+ */
+
+/** @param {string} constant such as "STOP_LOSS" */
+const spoken = (constant) => constant[0] + constant.slice(1).toLowerCase().replaceAll('_', ' ');
+
+/** @param {Order} order */
+function cellsOf(order) {
+  const amount = units(order.origQty);
+  return [
+    String(order.orderId),
+    order.symbol,
+    el('span', { class: order.side === 'BUY' ? 'buy' : 'sell' }, spoken(order.side)),
+    spoken(order.type),
+    units(order.price) ? number(order.price) : words.none,
+    number(order.origQty),
+    `${amount ? (units(order.executedQty) * 100n) / amount : 0} %`,
+  ];
+}
+
+/** @param {string} account @param {Order} order */
+function cancel(account, order) {
+  const cells = cellsOf(order);
+  confirm({
+    title: w.ask(order.orderId, account),
+    text: order.orderListId >= 0 ? w.listText : w.askText,
+    body: [facts(w.columns.map((name, at) => [name.replace('>', ''), cells[at]]))],
+    yes: w.cancelOne,
+    isBad: true,
+    change: () => write('orders/cancel', { account, symbol: order.symbol, orderId: order.orderId }),
+  });
+}
+
+/** @param {string} account */
+function cancelAll(account) {
+  confirm({
+    title: `${w.cancelAll}: ${account}`,
+    text: w.allText,
+    yes: w.cancelAll,
+    isBad: true,
+    change: () => write('orders/cancel', { account }),
+  });
+}
+
+/**
+ * Reads a full page of open orders. The node examines a bounded number per request, so this may take several.
+ * @param {import('./api.js').Query} query @param {string | undefined} from @param {number} limit
+ */
+export async function readOrders(query, from, limit) {
+  /** @type {{ account: string, order: Order }[]} */
+  const items = [];
+  /** @type {string | null | undefined} */
+  let next = from;
+  do {
+    /** @type {any} */
+    const page = await read('orders/page', { ...query, from: next, limit: limit - items.length });
+    items.push(...page.orders);
+    next = page.next;
+  } while (next !== null && items.length < limit);
+  return { items, next };
+}
+
+/** @param {string} [only] the account whose orders are shown; without it, the operator chooses */
+export function openOrders(only) {
+  const account = field(w.account);
+  let wanted = only;
+  const apply = () => ((wanted = word(account.input.value)), table.restart());
+  const market = marketChoice(apply, w.allMarkets);
+  const all = action(w.cancelAll, () => cancelAll(only ?? ''), true);
+  const show = el('button', { class: 'button quiet' }, w.show);
+  /** @type {import('./list.js').Table} */
+  const table = list({
+    title: w.title,
+    name: 'orders',
+    columns: [w.time, ...(only ? [] : [w.account]), ...w.columns, ' >'],
+    none: w.none,
+    tools: only ? all : filters(apply, account.element, market.element, show),
+    async load(from) {
+      const page = await readOrders({ account: wanted, symbol: market.select.value }, from, only ? 10 : PAGE);
+      market.fill();
+      all.hidden = page.items.length === 0;
+      return page;
+    },
+    cells: ({ account, order }) => [
+      when(order.time),
+      ...(only ? [] : [customer(account)]),
+      ...cellsOf(order),
+      action(w.cancel, () => cancel(account, order), true),
+    ],
+  });
+  return table;
+}
+
+/** @param {string} account as it is written in a URL */
+export function orderHistory(account) {
+  const market = marketChoice(() => table.restart());
+  /** @type {import('./list.js').Table} */
+  const table = list({
+    title: w.history,
+    name: 'history',
+    columns: [w.time, ...w.columns, w.status],
+    none: w.noHistory,
+    tools: filters(() => table.restart(), market.element),
+    async load(before) {
+      if (!store.state.markets.length) await watch.markets();
+      market.fill();
+      if (!market.select.value) return { items: [] };
+      const query = { symbol: market.select.value, before, limit: 10 };
+      const { orders, next } = await read(`customers/${account}/orders`, query);
+      return { items: /** @type {{ order: Order }[]} */ (orders), next };
+    },
+    cells: ({ order }) => [when(order.time), ...cellsOf(order), w.states[order.status] ?? spoken(order.status)],
+  });
+  return table;
+}

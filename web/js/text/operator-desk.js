@@ -1,0 +1,422 @@
+// operator-desk: the words of the console's pages for customers, reviews, markets, finance, settings and audit.
+// Not here: the console's frame and overview (operator).
+
+import { many } from './operator.js';
+
+/**
+ * @typedef {{ name: string, label: string, hint?: string, isOptional?: boolean, options?: Record<string, string>,
+ *   kind?: 'word' | 'amount' | 'integer' | 'flag' }} Setting
+ */
+
+/** @type {Record<string, string>} */
+const HOLD_REASONS = {
+  creditMax: 'Above the daily limit for automatic credit',
+  bookedByHand: 'Already booked manually',
+  'screening-unavailable': 'The screening service did not respond',
+  'return-failed': 'The return failed',
+  'return-cancelled': 'The return was cancelled',
+  'return-rejected': 'The return was rejected',
+};
+
+const customers = {
+  title: 'Customers',
+  columns: ['Customer', 'Email', 'Status', 'Level', 'Created', 'Found by'],
+  none: 'No customers yet.',
+  search: 'Find a customer',
+  searchHint: 'Email, name, account, order id, address or transaction',
+  go: 'Search',
+  notFound: 'No customer matches. Enter a whole email address, id or address, or a whole word of a name.',
+  many: 'More customers may match. Enter the full name or the email address.',
+  signUps: 'Sign-ups awaiting approval',
+  signUpColumns: ['Customer', 'Email', 'Signed up'],
+  noSignUps: 'No pending sign-ups.',
+  unowned: 'API keys only',
+  states: /** @type {Record<string, string>} */ ({
+    invited: 'Invited',
+    pending: 'Pending',
+    active: 'Active',
+    locked: 'Locked',
+    closed: 'Closed',
+    erased: 'Erased',
+  }),
+  orderOn: /** @param {string} symbol */ (symbol) => `Order on ${symbol}`,
+  matches: /** @type {Record<string, string>} */ ({
+    email: 'Email',
+    account: 'Account',
+    name: 'Name',
+    key: 'API key',
+    tag: 'Deposit tag',
+    withdrawal: 'Withdrawal id',
+    deposit: 'Deposit id',
+    address: 'Address',
+    transaction: 'Transaction',
+  }),
+  changes: {
+    approve: {
+      path: 'unlock',
+      label: 'Approve',
+      text: 'The customer can then deposit, trade and withdraw within the limits of their level.',
+      isBad: false,
+    },
+    decline: {
+      path: 'close',
+      label: 'Decline',
+      text: 'The account is closed permanently, and the customer can no longer log in.',
+      isBad: true,
+    },
+    lock: {
+      path: 'lock',
+      label: 'Lock',
+      text:
+        'The customer is logged out everywhere and cannot log in, place orders or move funds. ' +
+        'Open orders stay in the book until they are cancelled.',
+      isBad: true,
+    },
+    unlock: {
+      path: 'unlock',
+      label: 'Unlock',
+      text: 'The customer can log in, trade and withdraw again.',
+      isBad: false,
+    },
+    resetFactor: {
+      path: 'end-factors',
+      label: 'Reset 2FA',
+      text:
+        'The second factor is removed in 24 hours, unless the customer logs in with it first. ' +
+        'Withdrawals are blocked for four days.',
+      isBad: true,
+    },
+    keepFactor: {
+      path: 'keep-factors',
+      label: 'Cancel 2FA reset',
+      text: 'The second factor stays in place. The withdrawal hold is not lifted.',
+      isBad: false,
+    },
+    liftHold: {
+      path: 'lift-hold',
+      label: 'Lift hold',
+      text: 'The customer can withdraw again immediately. The hold protects an account after its credentials change.',
+      isBad: true,
+    },
+  },
+};
+
+const customer = {
+  title: 'Account',
+  status: 'Status',
+  email: 'Email',
+  name: 'Name',
+  parent: 'Sub-account of',
+  id: 'Account id',
+  created: 'Created',
+  level: 'Verification level',
+  levels: { 0: '0', 1: '1', 2: '2', 3: '3' },
+  until: /** @param {number} level @param {string} time */ (level, time) => `${level}, until ${time}`,
+  factor: 'Second factor',
+  on: 'On',
+  off: 'Off',
+  factorEnds: /** @param {string} time */ (time) => `Removed at ${time}`,
+  withdrawals: 'Withdrawals',
+  watched: 'Always reviewed',
+  hold: 'Withdrawal hold',
+  heldUntil: /** @param {string} time */ (time) => `Until ${time}`,
+  address: /** @param {string} network */ (network) => `${network} deposit address`,
+  tag: /** @param {string} tag */ (tag) => `, tag ${tag}`,
+  reveal: 'Show personal data',
+  revealText: 'This shows the email address, name and devices. The audit log records that you viewed them.',
+  hidden: 'Hidden',
+  setLevel: 'Set level',
+  levelText: 'The level determines the customer’s daily withdrawal limits.',
+  levelEffect: /** @param {number} old @param {number} level @param {string} [until] */ (old, level, until) =>
+    `The level changes from ${old} to ${level}, ${until ? `until ${until}` : 'with no expiry'}.`,
+  levelUntil: 'Valid until',
+  levelHint: 'Optional. After this day (UTC), the level drops by one.',
+  watch: 'Watch',
+  watchText: 'Every withdrawal of this customer will need a review, whatever its amount.',
+  unwatch: 'Stop watching',
+  unwatchText: 'Withdrawals within the auto-approval limit will no longer need a review.',
+  endSessions: 'End sessions',
+  endSessionsText: 'The customer is logged out on every device, and can log in again. API keys keep working.',
+  revoke: 'Revoke',
+  revoked: 'Revoked',
+  revokeText: 'Requests with this key are rejected immediately. This cannot be undone. Open orders stay in the book.',
+  anyAddress: 'Any',
+  audit: 'Audit records',
+  balanceList: { title: 'Balances', columns: ['Asset', 'Available>', 'Locked>', 'Total>'], none: 'No balances.' },
+  movementList: { title: 'Latest funds movements', columns: ['Time', 'Amount>', 'Id'], none: 'No movements.' },
+  withdrawalList: {
+    title: 'Withdrawals',
+    columns: ['Requested', 'Amount>', 'Network', 'Address*', 'Transaction', 'Status'],
+    none: 'No withdrawals.',
+  },
+  depositList: {
+    title: 'On-chain deposits',
+    columns: ['Seen', 'Amount>', 'Network', 'Transaction*', 'Status'],
+    none: 'No on-chain deposits.',
+  },
+  keyList: {
+    title: 'API keys',
+    columns: ['Key', 'Label*', 'Permissions', 'IP addresses*', 'Created', ' >'],
+    none: 'No API keys.',
+  },
+  sessionList: { title: 'Sessions', columns: ['Opened', 'Last used', 'IP address', 'Browser*'], none: 'No sessions.' },
+};
+
+const review = {
+  open: 'Review',
+  title: /** @param {string} amount */ (amount) => `Review withdrawal of ${amount}`,
+  approveText: 'Approving releases it for payment. It cannot be recalled once a wallet has claimed it.',
+  firstText: 'Your approval is recorded. The withdrawal is paid only after another operator also approves it.',
+  recorded: /** @param {number} count @param {number} needed */ (count, needed) =>
+    `Approval recorded: ${count} of ${needed}. Another operator must also approve.`,
+  customer: 'Customer',
+  amount: 'Amount',
+  fee: 'Fee',
+  network: 'Network',
+  address: 'Address',
+  tag: 'Tag',
+  requested: 'Requested',
+  approvals: 'Approvals',
+  standing: 'Customer',
+  level: /** @param {number} level */ (level) => `, level ${level}`,
+  left: 'Balance afterwards',
+  paidBefore: 'Paid to this address',
+  times: /** @param {number} count */ (count) => many(count, 'time'),
+  never: /** @param {boolean} hasMore */ (hasMore) => (hasMore ? 'Not in the last 100 withdrawals' : 'Never'),
+  movements: 'Latest movements',
+  activity: 'Recent activity',
+  flagged: 'Flagged',
+  causes: /** @type {Record<string, string[]>} */ ({
+    screening: ['Being screened', 'It cannot be approved until the screening service has responded.'],
+    depositReversed: ['Deposit reversed', 'The balance may include funds that never arrived.'],
+    manual: ['Manual request', 'It was not requested through the customer’s address book, so it needs an approval.'],
+    watched: ['Watched customer', 'All of this customer’s withdrawals are reviewed.'],
+    first: ['First withdrawal', 'The customer has not completed a withdrawal yet.'],
+    aboveOneMax: ['Above the single-approver limit', 'The total of the last 24 hours needs two approvals.'],
+    aboveAloneMax: ['Above the auto-approval limit', 'The amount exceeds the network’s limit.'],
+    dailyTotal: ['Daily total', 'No other rule applies now. The 24-hour total was probably above the limit.'],
+  }),
+};
+
+const deposits = {
+  held: 'Held deposits',
+  noneHeld: 'No held deposits.',
+  why: 'Held because',
+  transaction: 'Transaction',
+  confirmations: 'Confirmations',
+  states: /** @type {Record<string, string>} */ ({
+    pending: 'Confirming',
+    credited: 'Credited',
+    gone: 'Dropped',
+    small: 'Below the minimum',
+    returned: 'Returned',
+  }),
+  reviews: /** @type {Record<string, string>} */ ({ screening: 'Screening', held: 'Held', returning: 'Returning' }),
+  changes: {
+    hold: { label: 'Hold', text: 'The deposit is not credited until an operator releases it.', isBad: true },
+    release: { label: 'Release', text: 'The customer is credited as soon as the deposit is confirmed.', isBad: false },
+    return: { label: 'Return', text: 'The funds are sent to the return address, not credited.', isBad: true },
+    merge: { label: 'Merge', text: 'The deposit is marked as credited. No funds move a second time.', isBad: false },
+    discard: { label: 'Discard', text: 'The deposit is forgotten. Use this only if it never arrived.', isBad: true },
+  },
+  returnTo: 'Return address',
+  returnHint: 'Ask the sender for it. The sending address may belong to another exchange.',
+  assign: 'Assign a deposit without a tag',
+  assignText:
+    'A deposit to a shared address is not credited if its tag is missing or wrong. ' +
+    'Copy its details from your wallet, because Castle cannot check them.',
+  assignEffect: /** @param {string} account */ (account) =>
+    `The amount is credited to ${account}. This transaction output cannot be assigned again.`,
+  assignYes: 'Credit customer',
+  assetAndNetwork: 'Asset and network',
+  output: 'Output index',
+  repeated: 'This deposit was already assigned to the customer. Nothing was credited again.',
+  noShared: 'No network uses a shared address, so no deposit needs a tag.',
+};
+
+const markets = {
+  columns: ['Tick size>', 'Step size>', 'Minimum value>', 'Maker fee>', 'Taker fee>'],
+  add: 'List market',
+  addText: 'The market starts halted, so that you can check it before the first order arrives.',
+  addEffect: /** @param {string} name */ (name) =>
+    `${name} appears to customers as halted. Its tick and step size can change only until its first order.`,
+  base: 'Base asset',
+  quote: 'Quote asset',
+  tickHint: 'The price increment, in the quote asset.',
+  stepHint: 'The amount increment, in the base asset.',
+  notionalHint: 'Optional. In the quote asset.',
+  maker: 'Maker fee',
+  taker: 'Taker fee',
+  editFilters: 'Filters',
+  filtersText: 'New orders must meet these filters. Open orders are not affected. A limit of 0 means no limit.',
+  filters: {
+    tickSize: 'Tick size',
+    stepSize: 'Step size',
+    minPrice: 'Minimum price',
+    maxPrice: 'Maximum price',
+    minQuantity: 'Minimum amount',
+    maxQuantity: 'Maximum amount',
+    minNotional: 'Minimum order value',
+    maxNotional: 'Maximum order value',
+    marketMaxQuantity: 'Maximum market order',
+    maxOpenOrders: 'Open orders per customer',
+  },
+  editFees: 'Fees',
+  feesText: 'These rates apply to new orders of all customers who have no rates of their own.',
+  delist: 'Delist',
+  delistText: /** @param {number} orders @param {number} accounts @param {boolean} hasMore */ (
+    orders,
+    accounts,
+    hasMore,
+  ) =>
+    'The market closes and all its open orders are cancelled: ' +
+    `currently ${hasMore ? 'at least ' : ''}${many(orders, 'order')} of ${many(accounts, 'customer')}. ` +
+    'Balances and history stay. Resuming reopens the market, but does not restore the orders.',
+  delisted: /** @param {string} name @param {number} count */ (name, count) =>
+    `${name} is delisted. ${many(count, 'order')} cancelled.`,
+  assets: 'Assets',
+  noAssets: 'No assets yet.',
+  addAsset: 'List asset',
+  addAssetText: 'An asset cannot be renamed or removed, and its number of decimals cannot change.',
+  ticker: 'Ticker',
+  scale: 'Decimals',
+  limit: 'Order limit',
+  orderMax: 'Maximum per order',
+  limitText: 'Larger orders are rejected on every market of this asset. 0 means no limit.',
+};
+
+const finance = {
+  period: 'Period',
+  periods: { 7: 'Last 7 days', 31: 'Last 31 days', 92: 'Last 92 days' },
+  wallets: {
+    title: 'Wallets',
+    columns: ['Asset', 'Network', 'Wallet', 'Balance>', 'Reported>'],
+    none: 'No connector has reported a wallet.',
+  },
+  byDay: {
+    title: 'Fee revenue by day',
+    columns: ['Day (UTC)', 'Asset', 'Trades>', 'Withdrawals>', 'Total>'],
+    none: 'No fees in this period.',
+  },
+  byMarket: {
+    title: 'Trading fees by day and market',
+    columns: ['Day (UTC)', 'Market', 'Asset', 'Fees>'],
+    none: 'No trading fees in this period.',
+  },
+};
+
+const settings = {
+  addNetwork: 'Add network',
+  addNetworkText: 'The network starts with deposits and withdrawals closed. Empty fields get their defaults.',
+  replaces: 'This network already exists. Its terms will be replaced, and it will be closed.',
+  networkText: 'The new terms apply to deposits and withdrawals from now on.',
+  network: /** @type {Setting[]} */ ([
+    { name: 'fee', label: 'Withdrawal fee', kind: 'amount' },
+    { name: 'step', label: 'Withdrawal step', kind: 'amount' },
+    { name: 'min', label: 'Minimum withdrawal', kind: 'amount' },
+    { name: 'max', label: 'Maximum withdrawal', kind: 'amount', hint: '0 means no limit.' },
+    { name: 'aloneMax', label: 'Auto-approval limit', kind: 'amount', hint: 'Per customer in 24 hours.' },
+    { name: 'oneMax', label: 'Single-approver limit', kind: 'amount', hint: 'Above it, two operators approve.' },
+    { name: 'depositMin', label: 'Minimum deposit', kind: 'amount' },
+    { name: 'confirmations', label: 'Confirmations', kind: 'integer' },
+    { name: 'creditMax', label: 'Automatic credit limit', kind: 'amount', hint: 'In 24 hours. 0 means no limit.' },
+    { name: 'addressFormat', label: 'Address format', kind: 'word', isOptional: true, hint: 'Such as segwit:bc.' },
+    { name: 'addressPattern', label: 'Address pattern', isOptional: true, hint: 'A regular expression.' },
+    { name: 'tagPattern', label: 'Tag pattern', isOptional: true, hint: 'A regular expression.' },
+    { name: 'sharedAddress', label: 'Shared deposit address', kind: 'word', isOptional: true },
+    { name: 'needsTag', label: 'Withdrawals need a tag', kind: 'flag' },
+    { name: 'screening', label: 'Screen deposits and withdrawals', kind: 'flag' },
+    { name: 'default', label: 'Default network of the asset', kind: 'flag' },
+  ]),
+  allowances: 'Daily withdrawal limits',
+  allowanceText: 'A customer at each verification level can withdraw this much in 24 hours. 0 allows no withdrawals.',
+  level: /** @param {number} level */ (level) => `Level ${level}`,
+  policy: {
+    title: 'Policy',
+    text: 'The policy applies to all users immediately. Data past a retention period is deleted permanently.',
+    fields: /** @type {Setting[]} */ ([
+      { name: 'signUp', label: 'Sign-up', options: { off: 'By invitation', approval: 'With approval', open: 'Open' } },
+      { name: 'others', label: 'Approvals by other operators', kind: 'integer', options: { 0: '0', 1: '1', 2: '2' } },
+      { name: 'newAddressHours', label: 'Hours until a new address is usable', kind: 'integer' },
+      { name: 'movementsMax', label: 'Maximum stored funds movements', kind: 'integer' },
+      { name: 'keepDays', label: 'Days to keep closed customers', kind: 'integer', hint: '0 keeps them.' },
+      { name: 'auditDays', label: 'Days to keep audit records', kind: 'integer', hint: '0 keeps them.' },
+      { name: 'requiresFactor', label: 'Customers need a second factor', kind: 'flag' },
+      { name: 'requiresPeople', label: 'Restrict the admin token', kind: 'flag' },
+    ]),
+  },
+  limits: {
+    title: 'Open orders per customer',
+    text: 'These limits count across all markets, and apply to new orders. 0 means no limit.',
+    fields: /** @type {Setting[]} */ ([
+      { name: 'maxOrders', label: 'All orders', kind: 'integer' },
+      { name: 'maxAlgoOrders', label: 'Stop orders', kind: 'integer' },
+      { name: 'maxIcebergOrders', label: 'Iceberg orders', kind: 'integer' },
+      { name: 'maxOrderLists', label: 'Order lists', kind: 'integer' },
+    ]),
+  },
+  features: {
+    title: 'Enabled features',
+    text: 'A disabled feature is rejected on all markets immediately. Open orders stay, and can always be cancelled.',
+    names: /** @type {Record<string, string>} */ ({
+      limitOrders: 'Limit orders',
+      marketOrders: 'Market orders',
+      stopOrders: 'Stop orders',
+      trailingStops: 'Trailing stops',
+      icebergs: 'Iceberg orders',
+      peggedOrders: 'Pegged orders',
+      orderLists: 'Order lists',
+      cancelReplace: 'Cancel and replace',
+      amendments: 'Amendments',
+      deposits: 'Deposits',
+      withdrawals: 'Withdrawals',
+      transfers: 'Transfers',
+    }),
+  },
+};
+
+const audit = {
+  search: 'Contains',
+  user: 'User',
+  userHint: 'Customer or operator',
+  kind: 'Kind',
+  kinds: {
+    '': 'All',
+    'person.,profile.,account.,key.': 'Users and keys',
+    'session.,login.': 'Logins',
+    'deposit.': 'Deposits',
+    'withdrawal.,payee.': 'Withdrawals',
+    'symbol.,asset.,order.': 'Markets and orders',
+    'settings.,policy.,network.,allowance.,notice.': 'Settings',
+    'proposal.': 'Proposals',
+  },
+  from: 'From',
+  until: 'Until',
+  older: 'None among the latest records. Choose Next for older ones.',
+  exportChain: 'Export verifiable log',
+  exportColumns: ['Record', 'Time (UTC)', 'By', 'Action', 'Concerns', 'Details'],
+  exportMax: 200_000,
+  tooMany: 'More than 200,000 records match. Narrow the dates, or export the verifiable log.',
+  exporting: 'Exporting…',
+  exported: /** @param {number} count */ (count) => `Exported ${many(count, 'record')}.`,
+};
+
+export const desk = {
+  ...{ customers, customer, review, deposits, markets, finance, settings, audit },
+  save: 'Save',
+  edit: 'Edit',
+  noLimit: 'No limit',
+  exportCSV: 'Export CSV',
+  holdReason: /** @param {string} reason a keyword, a screening result or an operator's note */ (reason) =>
+    HOLD_REASONS[reason] ?? (reason.replace(/^screening:/, 'Screening: ').replaceAll('-', ' ') || 'Held manually'),
+  withdrawalStates: /** @type {Record<string, string>} */ ({
+    requested: 'In review',
+    approved: 'Waiting for a wallet',
+    sending: 'Sending',
+    sent: 'Broadcast',
+    confirmed: 'Confirmed',
+    cancelled: 'Cancelled',
+    rejected: 'Rejected',
+    failed: 'Failed',
+  }),
+};
