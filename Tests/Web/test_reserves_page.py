@@ -76,6 +76,24 @@ def test_a_customer_verifies_both_accounts_and_a_forged_path_fails(browser: Brow
     panel.get_by_label("Account").select_option(label="desk")
     expect(panel.locator("tbody tr")).to_have_text(["BTC1.5"])
 
+    # The main account's valid proof is served for the sub-account.
+    page.route("**/reserves/proof*", lambda route: route.fulfill(path=tmp_path / files[-1]))
+    panel.get_by_role("button", name="Verify my balances").click()
+    expect(panel.locator(".sell")).to_contain_text("belongs to another account")
+    expect(panel.locator("table")).to_have_count(0)
+    page.unroute("**/reserves/proof*")
+
+    # Another account's valid proof is served for the main account.
+    panel.get_by_role("button", name="Verify my balances").click()
+    expect(panel.locator("tbody tr")).to_have_text(["BTC1.5"])
+    with page.expect_download() as download:
+        panel.get_by_text("Download my proof", exact=True).click()
+    download.value.save_as(tmp_path / "desk.json")
+    page.route("**/reserves/proof*", lambda route: route.fulfill(path=tmp_path / "desk.json"))
+    panel.get_by_label("Account").select_option(label="This account")
+    expect(panel.locator(".sell")).to_contain_text("belongs to another account")
+    expect(panel.locator("table")).to_have_count(0)
+
     forgeries = {
         "does not lead to the published root": lambda leaves: leaves[0].update(amount="2"),
         "negative": lambda leaves: leaves[0]["path"][0].update(sum="-1"),

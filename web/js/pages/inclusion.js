@@ -14,10 +14,12 @@ const { state } = store;
 
 /** @typedef {{ sentence: string, isFailure?: boolean, balances?: Map<string, bigint> }} Verdict */
 
-/** @param {any} summary @param {any} proof @returns {Promise<Verdict>} */
-async function verdictOf(summary, proof) {
+/** @param {any} summary @param {any} proof @param {string | number} account @returns {Promise<Verdict>} */
+async function verdictOf(summary, proof, account) {
   // Two nodes can serve different files while the operator replaces them.
   if (!proof.published || proof.index !== summary.index) return { sentence: w.changing };
+  // Otherwise one account's leaves would verify for every customer with the same balances.
+  if (String(proof.accountId) !== String(account)) return { sentence: w.failed(w.otherAccount), isFailure: true };
   if (!canSign()) return { sentence: w.insecure };
   try {
     const balances = await verify(summary, proof);
@@ -78,11 +80,12 @@ export function inclusion() {
     const [own, accountId] = [(round += 1), accounts.value];
     paint({ sentence: w.invitation });
     try {
-      const [summary, { body }] = await Promise.all([
+      const [summary, { body }, expected] = await Promise.all([
         fetchSummary(),
         query('/castle/v1/reserves/proof', accountId ? { accountId } : {}),
+        accountId || query('/api/v3/account', { omitZeroBalances: 'true' }).then((answer) => answer.body.uid),
       ]);
-      const verdict = await verdictOf(summary, body);
+      const verdict = await verdictOf(summary, body, expected);
       if (own !== round) return;
       if (!accountId) offer(body.subAccounts ?? []);
       paint(verdict, body);

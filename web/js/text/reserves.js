@@ -51,6 +51,7 @@ export const reserves = {
     `The proof has no balance of account ${account}. If it held funds on ${when(time)}, contact the exchange.`,
   /** @param {string} reason */
   failed: (reason) => `Verification failed: ${reason}. Download your proof and contact the exchange.`,
+  otherAccount: 'the proof belongs to another account',
   changing: 'A new proof is being published. Try again in a minute.',
   insecure: 'Browsers can verify a proof only over HTTPS. Download your proof and use the script.',
 };
