@@ -70,15 +70,34 @@ extension NaiveExchange {
 
   /// Applies a withdrawal state change requested by the operator.
   mutating func transition(_ move: MoveWithdrawal, _ stamp: Int64) throws(Rejection) -> Reply {
+    let hasPeople = settings.behaviour >= 6
+    var afterApproval: [WithdrawalState] = [.sent, .failed]
+    if hasPeople { afterApproval.append(.cancelled) }
+    if settings.behaviour >= 7 { afterApproval.append(.rejected) }
     let moves: [WithdrawalState: [WithdrawalState]] = [
       .requested: [.approved, .cancelled, .rejected],
-      .approved: settings.behaviour >= 7 ? [.sent, .failed, .rejected] : [.sent, .failed],
+      .approved: afterApproval,
       .sent: [.confirmed, .failed],
     ]
     guard var withdrawal = withdrawals[move.id] else { throw .withdrawalUnknown }
     let isClosed = moves[withdrawal.state] == nil
     if withdrawal.account != move.account, !isClosed { throw .withdrawalUnknown }
-    if withdrawal.state == move.state { return .done }
+    if withdrawal.state == move.state {
+      guard hasPeople else { return .done }
+      guard move.state == .sent, move.note != "", move.note != withdrawal.transaction else {
+        return .withdrawal(
+          WithdrawalResult(
+            state: withdrawal.state, amount: isClosed ? 0 : withdrawal.amount,
+            fee: isClosed ? 0 : withdrawal.fee, agreed: 0, needed: isClosed ? 0 : withdrawal.needed,
+            isRepeated: true))
+      }
+      guard withdrawal.transaction == "" else { throw .fundsIDReused }
+      (withdrawal.note, withdrawal.transaction, withdrawal.updatedAt) = (
+        move.note, move.note, stamp
+      )
+      withdrawals[move.id] = withdrawal
+      return .done
+    }
     if isClosed { throw .withdrawalUnknown }
     guard moves[withdrawal.state, default: []].contains(move.state) else {
       throw .withdrawalStateRefused
@@ -86,6 +105,7 @@ extension NaiveExchange {
     withdrawal.state = move.state
     withdrawal.updatedAt = stamp
     if settings.behaviour < 4 || move.note != "" { withdrawal.note = move.note }
+    if hasPeople, move.state == .sent { withdrawal.transaction = move.note }
     withdrawals[move.id] = withdrawal
     let all = Int128(withdrawal.amount) + Int128(withdrawal.fee)
     switch move.state {

@@ -136,7 +136,7 @@ import Wire
     try compare(
       seed, filters: World.filters(step: 10), funds: seed % 3 == 0 ? 3_000 : 40_000,
       horizon: Self.horizon, limits: OrderLimits(per10Seconds: 60, perDay: 1_000_000),
-      withSettings: false, withDiscounts: false, withConditionals: true,
+      withSettings: true, withDiscounts: false, withConditionals: true,
       withAmendments: false, withBatches: true,
       activations: seed % 2 == 1 ? 1 : Exchange.activationsPerCommandMax, &reached)
     #expect(reached.mixedBatches > 0)
