@@ -19,6 +19,7 @@ private struct NaiveCustody {
 
   static let needed: UInt32 = 3
   static let creditMax: Int64 = 400
+  static let networkFeeMax: Int64 = 17
 
   var isScreened = false
   var entries: [Int: Entry] = [:]
@@ -26,7 +27,10 @@ private struct NaiveCustody {
   var automatic: [(hour: Int64, amount: Int64)] = []
   var balance: Int64 = 0
   var fees: [Int: Int64] = [:]
+  var limitedFees: [(hour: Int64, amount: Int64)] = []
   var funding: Int64 = 0
+  /// The status of each deposit's reversal.
+  var reversals: [Int: DepositReversal.Status] = [:]
 
   static func amount(_ number: Int) -> Int64 { 10 + Int64(number) * 37 % 300 }
 
@@ -60,6 +64,12 @@ private struct NaiveCustody {
 
   mutating func report(_ number: Int, _ confirmations: UInt32, isGone: Bool, _ stamp: Int64) {
     var entry = entries[number] ?? Entry(confirmations: 0)
+    let isTracked = entries[number] != nil && reversals[number] != nil
+    let isPaid = entry.state == .returned || entry.payment == .sent
+    if isTracked || (isPaid && isGone) || (entry.state == .returned && confirmations < Self.needed)
+    {
+      reversals[number] = isGone ? .gone : confirmations < Self.needed ? .unconfirmed : .confirmed
+    }
     guard entry.state == .pending else { return }
     entry.confirmations = isGone ? 0 : confirmations
     if entry.payment == .approved, entry.confirmations < Self.needed {
@@ -99,6 +109,18 @@ private struct NaiveCustody {
     guard entries[number] == nil else { return false }
     bookedByHand.insert(number)
     balance += Self.amount(number)
+    return true
+  }
+
+  mutating func bookFee(_ number: Int, _ amount: Int64, isConnector: Bool, _ stamp: Int64) -> Bool {
+    if let known = fees[number] { return known == amount }
+    if isConnector {
+      let hour = stamp / NaiveFunding.hour
+      let recent = limitedFees.filter { $0.hour > hour - 24 }.map(\.amount).reduce(0, +)
+      guard recent + amount <= Self.networkFeeMax else { return false }
+      limitedFees.append((hour, amount))
+    }
+    fees[number] = amount
     return true
   }
 
@@ -143,6 +165,7 @@ private struct NaiveCustody {
   private static func network(isScreened: Bool) -> Command {
     var network = FundingTests.network
     (network.creditMax, network.isScreened) = (NaiveCustody.creditMax, isScreened)
+    network.networkFeeMax = NaiveCustody.networkFeeMax
     return .money(.setNetwork(network))
   }
 
@@ -201,12 +224,11 @@ private struct NaiveCustody {
       return (Self.network(isScreened: naive.isScreened), true)
     case 90...96:
       let amount = random.pick(8...9)
-      let known = naive.fees[number] ?? amount
-      naive.fees[number] = known
       let fee = NetworkFee(
         network: Self.name, transaction: random.chance(50) ? "fe\(number)" : "0xFE\(number)",
         asset: World.base, amount: amount)
-      return (.money(.custody(.bookFee(fee))), known == amount)
+      let isAccepted = naive.bookFee(number, amount, isConnector: number % 4 != 0, stamp)
+      return (.money(.custody(.bookFee(fee))), isAccepted)
     default:
       naive.funding += 13
       return (.deposit(Funds(account: .fees, asset: World.base, amount: 13, id: "\(stamp)")), true)
@@ -217,6 +239,12 @@ private struct NaiveCustody {
     world.collect()
     let key = EngineRows.depositKey(id)
     return try world.rows.row(key).map { try EngineRows.decodeDeposit(key: key, value: $0) }
+  }
+
+  private func reversal(_ number: Int, _ world: inout World) throws -> DepositReversal.Status? {
+    world.collect()
+    let key = EngineRows.reversalKey(Self.report(number).id)
+    return try world.rows.row(key).map { try EngineRows.decodeReversal(key: key, value: $0).status }
   }
 
   private func free(_ account: AccountID, _ world: inout World) throws -> Int64 {
@@ -233,18 +261,23 @@ private struct NaiveCustody {
     var (naive, random) = (NaiveCustody(), SeededRandom(test: seed))
     var world = World()
     begin(&world)
+    world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
     let start = try free(Self.account, &world)
     for count in 0..<600 {
       world.stamp += random.pick(1...3_600) * 1_000_000
       let number = count / 15 + Int(random.pick(0...2))
+      let feeSender = number % 4 == 0 ? .admin : FundingTests.login(&world, 1, .service)
       let (command, isAccepted) = try step(&naive, number, &random, &world)
+      var key = KeyID.admin
+      if case .money(.custody(.bookFee)) = command { key = feeSender }
       let hash = world.collect()
-      let reply = world.run(command, key: .admin)
+      let reply = world.run(command, key: key)
       let place: Comment = "seed \(seed) step \(count): \(command) gave \(reply)"
       try #require((reply.rejection == nil) == isAccepted, place)
       if !isAccepted { #expect(world.collect() == hash, place) }
       let (found, wanted) = (try deposit(Self.report(number).id, &world), naive.entries[number])
       try #require(found?.state == wanted?.state && found?.review.state == wanted?.review, place)
+      try #require(try reversal(number, &world) == naive.reversals[number], place)
       let balances = [try free(Self.account, &world) - start, try free(.fees, &world)]
       try #require(balances == [naive.balance, max(0, naive.feeBalance)], place)
       let arrears = world.rows.row(EngineRows.arrearsKey(World.base))
@@ -260,6 +293,109 @@ private struct NaiveCustody {
       #expect(after == before, place)
     }
     #expect(naive.entries.values.contains { $0.state == .credited })
+  }
+
+  private static func move(_ id: String, _ state: WithdrawalState, _ note: String = "") -> Command {
+    .moveWithdrawal(MoveWithdrawal(account: .operator, id: id, state: state, note: note))
+  }
+
+  private static var dropped: Command {
+    var report = report(1)
+    report.isGone = true
+    return .money(.reportDeposit(report))
+  }
+
+  /// Orders the return of deposit 1, and lets a connector claim it.
+  private func claimReturn(_ world: inout World) throws -> (id: String, connector: KeyID) {
+    begin(&world)
+    world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
+    let id = Self.report(1).id
+    for command in [
+      MoneyCommand.reportDeposit(Self.report(1, 1)),
+      .custody(.reviewDeposit(ReviewDeposit(id: id, action: .hold))),
+      .reportDeposit(Self.report(1, 3)),
+      .custody(.reviewDeposit(ReviewDeposit(id: id, action: .return, address: "back"))),
+    ] {
+      #expect(world.run(.money(command), key: .admin).rejection == nil, "\(command)")
+    }
+    let payment = try deposit(id, &world)?.review.reason ?? ""
+    let connector = FundingTests.login(&world, 1, .service)
+    #expect(world.run(.money(.claim(id: payment)), key: connector).rejection == nil)
+    return (payment, connector)
+  }
+
+  @Test(arguments: [false, true], [WithdrawalState.failed, .cancelled, .confirmed])
+  func `a return is not sent while its deposit is dropped`(isRepeat: Bool, end: WithdrawalState)
+    throws
+  {
+    var world = World()
+    let (id, connector) = try claimReturn(&world)
+    if isRepeat { #expect(world.run(Self.move(id, .sent, "t1"), key: connector) == .done) }
+    world.run(Self.dropped, key: connector)
+    let payments = [
+      ReportPayment(id: id, isConfirmed: false, transaction: "t1", output: 0),
+      ReportPayment(id: id, isConfirmed: false, transaction: "t2", replaces: "t1"),
+    ]
+    let reports = payments.map { Command.money(.custody(.reportPayment($0))) }
+    for command in [Self.move(id, .sent, "t1")] + reports {
+      #expect(world.run(command, key: connector) == .rejected(.reviewRefused), "\(command)")
+    }
+    let ending: [Command] =
+      switch end {
+      case .confirmed:
+        [.money(.reportDeposit(Self.report(1, 3))), reports[0], Self.move(id, .confirmed)]
+      case .cancelled where !isRepeat: [.money(.release(id: id, note: ""))]
+      default: [Self.move(id, .failed)]
+      }
+    for command in ending { #expect(world.run(command, key: .admin).rejection == nil) }
+    let found = try deposit(Self.report(1).id, &world)
+    #expect(end == .confirmed ? found?.state == .returned : found?.review.state == .held)
+    let status = try reversal(1, &world)
+    #expect(status == (!isRepeat ? nil : end == .confirmed ? .confirmed : .gone))
+  }
+
+  @Test(arguments: [false, true])
+  func `a deposit that is dropped after its return halts the network`(isConfirmed: Bool) throws {
+    var world = World()
+    let (id, connector) = try claimReturn(&world)
+    world.run(Self.move(id, .sent, "t1"), key: connector)
+    if isConfirmed { #expect(world.run(Self.move(id, .confirmed), key: connector) == .done) }
+    let records = world.exchange.trailHead.number
+    #expect(world.run(Self.dropped, key: connector).rejection == nil)
+    #expect(try reversal(1, &world) == .gone)
+    let (audited, key) = (
+      world.exchange.trailHead.number, EngineRows.networkKey(World.base, Self.name)
+    )
+    #expect(audited >= records + 2)
+    let row = try #require(world.rows.row(key))
+    #expect(try !EngineRows.decodeNetwork(key: key, value: row).takesWithdrawals)
+    let hash = world.collect()
+    world.exchange = try Exchange(loading: world.rows)
+    world.run(Self.dropped, key: .admin)
+    #expect(world.collect() == hash)
+  }
+
+  @Test func `only an operator books network fees above the limit`() throws {
+    var world = World()
+    begin(&world)
+    world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
+    world.run(.people(UserTests.add(ShortHash(bits: 2), .none, .treasury)))
+    func book(_ transaction: String, _ amount: Int64) -> Command {
+      let fee = NetworkFee(
+        network: Self.name, transaction: transaction, asset: World.base, amount: amount)
+      return .money(.custody(.bookFee(fee)))
+    }
+    var connector = FundingTests.login(&world, 1, .service)
+    #expect(world.run(book("large", 900), key: connector) == .rejected(.allowanceExceeded))
+    let treasurer = FundingTests.login(&world, 2, .operator)
+    #expect(FundingTests.prove(&world, book("large", 900), treasurer).rejection == nil)
+    #expect(world.run(book("large", 900), key: connector) == .funds(free: 0, repeated: true))
+    let limit = NaiveCustody.networkFeeMax
+    #expect(world.run(book("first", limit), key: connector).rejection == nil)
+    #expect(world.run(book("second", 1), key: connector) == .rejected(.allowanceExceeded))
+    world.stamp += 24 * NaiveFunding.hour
+    connector = FundingTests.login(&world, 1, .service)
+    #expect(world.run(book("second", 1), key: connector).rejection == nil)
   }
 
   @Test func `custody commands and settings are rejected below their behaviour version`() {

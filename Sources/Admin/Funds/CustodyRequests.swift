@@ -61,7 +61,7 @@ extension AdminResponse {
     case .reviewRefused:
       AdminFailure(
         409,
-        "the review state does not allow this: a withdrawal must have been screened, a deposit held, and a deposit to return also confirmed",
+        "the review state does not allow this: a withdrawal must have been screened, a deposit held, and a deposit to return must stay confirmed until it is paid; see 'exctl deposit list'",
         code: "review")
     case .depositReported:
       AdminFailure(

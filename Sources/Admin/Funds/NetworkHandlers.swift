@@ -72,6 +72,7 @@ struct NetworkHandlers: AdminHandlers {
     try set("oneMax", \.singleApprovalMax)
     try set("depositMin", \.depositMin)
     try set("creditMax", \.creditMax)
+    try set("networkFeeMax", \.networkFeeMax)
     // 0 means no limit.
     network.step = max(1, network.step)
     if network.withdrawalMax == 0 { network.withdrawalMax = Amounts.amountMax }
@@ -145,6 +146,7 @@ struct NetworkHandlers: AdminHandlers {
     w.field("needsTag", network.needsTag)
     w.field("addressFormat", network.addressFormat)
     w.field("creditMax", decimal: network.creditMax, scale: scale)
+    w.field("networkFeeMax", decimal: network.networkFeeMax, scale: scale)
     w.field("screening", network.isScreened)
   }
 

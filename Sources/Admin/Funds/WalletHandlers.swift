@@ -109,12 +109,22 @@ struct WalletHandlers: AdminHandlers {
         amount: try fields.amount(of: asset))
       return (asset, fee)
     }
-    return context.write(.money(.custody(.bookFee(fee)))) { reply, w in
-      w.field("id", fee.id)
-      w.field("asset", asset.name)
-      w.field("amount", decimal: fee.amount, scale: Int(asset.scale))
-      if case .funds(_, let isRepeated) = reply { w.field("repeated", isRepeated) }
-    }
+    let overLimit = AdminFailure(
+      409,
+      "the fee exceeds the network's networkFeeMax for 24 hours; repeat it later, or have a treasury operator "
+        + "check it and run 'exctl connector book-fee'", code: "feeLimit")
+    return context.submit(
+      .money(.custody(.bookFee(fee))),
+      rejected: { $0 == .allowanceExceeded ? .respond(AdminResponse.error(overLimit)) : nil },
+      then: { reply, index in
+        .respond(
+          AdminResponse.object(at: index) { w in
+            w.field("id", fee.id)
+            w.field("asset", asset.name)
+            w.field("amount", decimal: fee.amount, scale: Int(asset.scale))
+            if case .funds(_, let isRepeated) = reply { w.field("repeated", isRepeated) }
+          })
+      })
   }
 
   /// Lists the booked network fees in id order: `?network=&after=&limit=`.

@@ -129,7 +129,7 @@ extension AdminRoute {
     route("POST", "custody/holdings", [.runConnector], WalletHandlers.reportHolding),
     route("POST", "custody/holdings/remove", [.manageWallets], WalletHandlers.removeHolding),
     route("GET", "custody/fees", [.viewFunds], WalletHandlers.listFees),
-    route("POST", "custody/fees", [.runConnector], WalletHandlers.bookFee),
+    route("POST", "custody/fees", [.bookNetworkFee], WalletHandlers.bookFee),
     route("POST", "custody/fees/address", [.manageWallets], WalletHandlers.takeFeeAddress),
     route("GET", "custody/connectors", [.viewFunds], WalletHandlers.listConnectors),
     route("POST", "custody/connectors", [.configureNetworks], WalletHandlers.bindConnector),

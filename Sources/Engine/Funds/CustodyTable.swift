@@ -1,5 +1,5 @@
-// CustodyTable: wallet holdings, connector bindings, unpaid network fees and recent credits, each
-// with its row.
+// CustodyTable: wallet holdings, connector bindings, unpaid network fees and recent credits and
+// fees, each with its row.
 //
 // Invariant: every change writes its row, so the table equals what `load` reads.
 // Not here: the rules (FundingState+Custody, FundingState+Reviews).
@@ -9,9 +9,9 @@ import Wire
 
 struct CustodyTable {
   private(set) var bindings: [ConnectorBinding] = []
-  /// Wallet holdings and recent credits, by row key.
+  /// Wallet holdings and the totals of recent credits and fees, by row key.
   private var wallets: [[UInt8]: WalletHolding] = [:]
-  private var credits: [[UInt8]: Withdrawn] = [:]
+  private var totals: [[UInt8]: Withdrawn] = [:]
   private var unpaid: [AssetID: Int64] = [:]
 
   var walletCount: Int { wallets.count }
@@ -45,20 +45,17 @@ struct CustodyTable {
       insteadOf: old.map { EngineRows.row(amount: $0) })
   }
 
-  /// Returns the sum credited on the network in the last 24 hours without an operator's release.
-  func credited(on network: Network, at stamp: Int64) -> Int64 {
-    credits[EngineRows.creditedKey(network.asset, network.name)]?.total(at: stamp) ?? 0
-  }
+  /// Returns the sum of the last 24 hours for `EngineRows.creditedKey` or `EngineRows.bookedFeesKey`.
+  func total(_ key: [UInt8], at stamp: Int64) -> Int64 { totals[key]?.total(at: stamp) ?? 0 }
 
-  mutating func addCredit(
-    _ amount: Int64, on network: Network, at stamp: Int64, _ writer: inout RowWriter
+  mutating func add(
+    _ amount: Int64, toTotal key: [UInt8], at stamp: Int64, _ writer: inout RowWriter
   ) {
-    let key = EngineRows.creditedKey(network.asset, network.name)
-    var new = credits[key] ?? Withdrawn()
+    var new = totals[key] ?? Withdrawn()
     new.add(amount, at: stamp)
     new.forget(at: stamp)
-    writer.write(key, EngineRows.row(new), insteadOf: credits[key].map { EngineRows.row($0) })
-    credits[key] = new
+    writer.write(key, EngineRows.row(new), insteadOf: totals[key].map { EngineRows.row($0) })
+    totals[key] = new
   }
 
   mutating func load(_ rows: any RowReader, _ shared: inout SharedState) throws {
@@ -74,7 +71,7 @@ struct CustodyTable {
       unpaid[asset] = amount
     }
     try shared.each(rows, RowKind.credited) { _, key, value, _ throws(WireError) in
-      credits[key] = try EngineRows.decodeCredited(value: value)
+      totals[key] = try EngineRows.decodeCredited(value: value)
     }
     // These rows only index the deposits and withdrawals for the read model.
     try shared.each(rows, RowKind.screening) { _, key, value, _ throws(WireError) in

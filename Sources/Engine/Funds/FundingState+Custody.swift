@@ -3,7 +3,7 @@
 //
 // Invariants: a network fee is booked once per transaction, whatever the fee account holds. What the
 // account cannot pay is kept as arrears, and is collected once it has funds. A connector acts only on
-// the networks that its binding allows.
+// the networks that its binding allows, and books no more fees than the network's limit.
 // Not here: payments (FundingState+Payments), held deposits and screening (FundingState+Reviews).
 
 import Schema
@@ -19,7 +19,7 @@ extension FundingState {
       return try reportPayment(payment, actor, stamp, &users, &shared, &events)
     case .bookFee(let fee):
       try checkBinding(actor, fee.network, users)
-      return try bookFee(fee, stamp, users, symbols, &shared, &events)
+      return try bookFee(fee, actor, stamp, users, symbols, &shared, &events)
     case .takeFeeAddress(let network):
       return try assignAddress(to: .fees, network, &shared, &events)
     case .reportWallet(let holding):
@@ -155,7 +155,7 @@ extension FundingState {
   // MARK: Network fees
 
   private mutating func bookFee(
-    _ reported: NetworkFee, _ stamp: Int64, _ users: borrowing UserState,
+    _ reported: NetworkFee, _ actor: Actor, _ stamp: Int64, _ users: borrowing UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     var fee = reported
@@ -164,10 +164,19 @@ extension FundingState {
     }
     let id = fee.id
     let account = try checkFunds(.fees, fee.asset, fee.amount, id, symbols, shared)
-    guard networks[fee.asset, fee.network] != nil else { throw .networkClosed }
+    guard let network = networks[fee.asset, fee.network] else { throw .networkClosed }
     if let reply = try repeated(.networkFee, id, fee.record, account, shared) { return reply }
     guard fee.amount <= Amounts.amountMax - custody.arrears(fee.asset) else { throw .amountInvalid }
     try checkMovementLimit(users)
+    if network.networkFeeMax > 0, actor.person >= 0,
+      users.table[actor.person].roles.contains(.custody)
+    {
+      let key = EngineRows.bookedFeesKey(fee.asset, fee.network)
+      guard fee.amount <= network.networkFeeMax - custody.total(key, at: stamp) else {
+        throw .allowanceExceeded
+      }
+      custody.add(fee.amount, toTotal: key, at: stamp, &shared.writer)
+    }
     fee.bookedAt = stamp
     movements.add(.networkFee, id, fee.record)
     shared.writer.write(EngineRows.networkFeeKey(id), EngineRows.row(fee), replacing: 0)

@@ -120,12 +120,15 @@ extension FundingState {
     let reply: Reply
     if let credit = compareWithCredit(deposit, settled, isGone: report.isGone, stamp) {
       try track(credit, actor, stamp, &users, symbols, &shared, &events)
-      (deposit.id, deposit.state) = (credit.id, .credited)
+      deposit.id = credit.id
+      deposit.state = movements.contains(.returned, credit.id) ? .returned : .credited
       reply = credit.status == .gone || credit.status == .changed ? .done : .deposit(deposit)
     } else {
       deposit.id = settled?.id ?? pending.first { $0 == id } ?? pending.first ?? id
+      let reversal = try compareWithReturn(deposit, isGone: report.isGone, stamp, shared)
       reply = try advance(
         deposit, network, isGone: report.isGone, actor, stamp, users, symbols, &shared, &events)
+      if let reversal { try track(reversal, actor, stamp, &users, symbols, &shared, &events) }
     }
     // Earlier behaviour versions kept one pending deposit per spelling of the transaction id. Drop
     // these duplicates, which can never be credited.
@@ -139,19 +142,18 @@ extension FundingState {
   }
 
   /// Compares a report with the earlier credit of the same deposit, and returns that credit with its
-  /// new status. Returns `nil` if the deposit was not credited under any spelling of its transaction
-  /// id.
+  /// new status. A completed return counts as a credit. Returns `nil` if the deposit was not credited
+  /// under any spelling of its transaction id.
   private func compareWithCredit(
     _ deposit: Deposit, _ settled: DepositIndex.Settled?, isGone: Bool, _ stamp: Int64
   ) -> DepositReversal? {
-    var credit = DepositReversal(
-      id: deposit.id, account: deposit.account, asset: deposit.asset, amount: deposit.amount,
-      network: deposit.network, transaction: deposit.transaction, output: deposit.output,
-      status: .confirmed, reportedAt: stamp)
-    let credited = settled.flatMap { $0.isCredited ? $0 : nil }
+    var credit = deposit.reversal(.confirmed, at: stamp)
+    let isReturned = settled.map { movements.contains(.returned, $0.id) } ?? false
+    let credited = settled.flatMap { $0.isCredited || isReturned ? $0 : nil }
+    let kind: FundsKind = isReturned ? .returned : .deposit
     // An operator may have booked a small deposit by hand, under its id.
     let booked = [deposit.id, settled?.id].compactMap { $0 }.first {
-      if case .same = movements.find(.deposit, $0, deposit.record) { true } else { false }
+      if case .same = movements.find(kind, $0, deposit.record) { true } else { false }
     }
     if let booked {
       credit.id = booked
@@ -166,6 +168,20 @@ extension FundingState {
     }
     if isGone { credit.status = .gone }
     return credit
+  }
+
+  /// Returns the new reversal status of a pending deposit that was dropped after its return was sent, or `nil` for
+  /// any other deposit.
+  private func compareWithReturn(
+    _ deposit: Deposit, isGone: Bool, _ stamp: Int64, _ shared: borrowing SharedState
+  ) throws(Rejection) -> DepositReversal? {
+    guard shared.isAt(Behaviour.chainCustody), let old = deposits[deposit.id] else { return nil }
+    if reversals.all[old.id] == nil {
+      guard isGone, isReturnSent(old) else { return nil }
+      // `track` runs after the deposit has changed, when it must no longer fail.
+      guard reversals.all.count < ReversalTable.countMax else { throw .limitReached }
+    }
+    return old.reversal(isGone ? .gone : deposit.isConfirmed ? .confirmed : .unconfirmed, at: stamp)
   }
 
   /// Creates the reported deposit, or advances its state if it already exists.
@@ -217,14 +233,11 @@ extension FundingState {
     case .other: throw .depositCredited
     case .new: break
     }
-    for (kind, state) in [(FundsKind.small, DepositState.small), (.returned, .returned)] {
-      switch movements.find(kind, id, record) {
-      case .same: return state
-      case .other: throw .depositDiffers
-      case .new: break
-      }
+    switch movements.find(.small, id, record) {
+    case .same: return .small
+    case .other: throw .depositDiffers
+    case .new: return nil
     }
-    return nil
   }
 
   /// Returns the state that a report implies. Deposits stay pending while they are disabled for the
@@ -282,7 +295,8 @@ extension FundingState {
     if let network = networks[deposit.asset, deposit.network], network.creditMax > 0,
       deposit.review.state != .released
     {
-      custody.addCredit(deposit.amount, on: network, at: deposit.updatedAt, &shared.writer)
+      let key = EngineRows.creditedKey(network.asset, network.name)
+      custody.add(deposit.amount, toTotal: key, at: deposit.updatedAt, &shared.writer)
     }
     if deposit.account == .fees {
       collectArrears(deposit.asset, deposit.updatedAt, &shared, &events)
@@ -294,6 +308,12 @@ extension FundingState {
 extension Deposit {
   var record: FundsRecord {
     FundsRecord(account: account, asset: asset, amount: amount)
+  }
+
+  fileprivate func reversal(_ status: DepositReversal.Status, at stamp: Int64) -> DepositReversal {
+    DepositReversal(
+      id: id, account: account, asset: asset, amount: amount, network: network,
+      transaction: transaction, output: output, status: status, reportedAt: stamp)
   }
 
   /// Returns whether both reports have the same account, asset, amount and destination.

@@ -21,6 +21,7 @@ extension FundingState {
     let next: WithdrawalState = payment.isConfirmed ? .confirmed : .sent
     if old.state == next {
       try checkConnector(old, actor, users)
+      try checkReturn(old, next)
     } else {
       try check(next, old, actor, users, shared)
     }

@@ -1,4 +1,4 @@
-// FundingState+Reversals: records credited deposits that the chain no longer confirms.
+// FundingState+Reversals: records credited or returned deposits that the chain no longer confirms.
 //
 // Invariants: a reversal never changes a balance. While one is open, every withdrawal of the main account and its
 // sub-accounts needs an operator's approval given after the reversal, unless a connector has already claimed it. Only

@@ -27,7 +27,8 @@ extension FundingState {
       if network.isScreened, deposit.review.state == .unreviewed {
         deposit.review = Review(.screening)
       } else if network.creditMax > 0,
-        deposit.amount > network.creditMax - custody.credited(on: network, at: stamp)
+        deposit.amount > network.creditMax
+          - custody.total(EngineRows.creditedKey(network.asset, network.name), at: stamp)
       {
         deposit.review = Review(.held, reason: "creditMax")
       }
@@ -155,6 +156,21 @@ extension FundingState {
     store(deposit, insteadOf: old, &shared, &events)
     movements.add(.request, payment.id, FundsRecord(payment))
     add(payment, &shared, &events)
+  }
+
+  /// Rejects `sent` for the return of a deposit that the chain no longer confirms. This includes repeats and
+  /// replacements, because a connector broadcasts after every accepted report.
+  func checkReturn(_ payment: Withdrawal, _ next: WithdrawalState) throws(Rejection) {
+    guard next == .sent, payment.account == .custody,
+      let deposit = payment.returnedDeposit.flatMap({ deposits[$0] })
+    else { return }
+    guard deposit.isConfirmed else { throw .reviewRefused }
+  }
+
+  /// Returns whether the deposit's return may already be on the chain.
+  func isReturnSent(_ deposit: Deposit) -> Bool {
+    deposit.review.state == .returning
+      && withdrawals.index(of: deposit.review.reason).map { withdrawals.all[$0].state } == .sent
   }
 
   /// Completes the return whose withdrawal has closed. The deposit is held again unless it was paid.

@@ -85,6 +85,7 @@ extension FundingState {
     guard withdrawal.account == move.account || (key == .admin && move.account == .operator)
     else { throw .withdrawalUnknown }
     if withdrawal.state == move.state {
+      try checkReturn(withdrawal, move.state)
       guard move.state == .sent, shared.isAt(Behaviour.people), !move.note.isEmpty,
         move.note != withdrawal.transaction,
         !shared.isAt(Behaviour.chainCustody) || !withdrawal.knows(move.note)
@@ -143,6 +144,7 @@ extension FundingState {
     else { throw .withdrawalStateRefused }
     guard next != .approved || withdrawal.review.state != .screening else { throw .reviewRefused }
     let isConnector = try checkConnector(withdrawal, actor, users)
+    try checkReturn(withdrawal, next)
     // A sent withdrawal is refunded only after an operator has checked the chain.
     guard !isConnector || withdrawal.state != .sent || next != .failed else {
       throw .withdrawalStateRefused

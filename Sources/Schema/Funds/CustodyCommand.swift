@@ -29,7 +29,8 @@ extension CustodyCommand {
   var privilege: Privilege {
     switch self {
     case .reportPayment: .settleWithdrawal
-    case .bookFee, .reportWallet: .runConnector
+    case .bookFee: .bookNetworkFee
+    case .reportWallet: .runConnector
     case .takeFeeAddress, .removeWallet: .manageWallets
     case .retireAddresses: .retireAddresses
     case .bind: .configureNetworks

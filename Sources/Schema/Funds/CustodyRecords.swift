@@ -193,6 +193,12 @@ extension EngineRows {
     RowKeys.of(RowKind.credited, asset.value) + network.utf8
   }
 
+  /// Returns the key of the recent fees that count towards `Network.networkFeeMax`. They share the row kind of the
+  /// credits; a network's name cannot contain a slash.
+  package static func bookedFeesKey(_ asset: AssetID, _ network: String) -> [UInt8] {
+    creditedKey(asset, network + "/fees")
+  }
+
   package static func decodeCredited(value: [UInt8]) throws(WireError) -> Withdrawn {
     try read(value)
   }

@@ -47,6 +47,8 @@ public struct Network: Hashable, Sendable {
   public var addressFormat = ""
   /// The sum of deposits per 24 hours that is credited without an operator's release. 0 means no limit.
   public var creditMax: Int64 = 0
+  /// The sum of network fees per 24 hours that connectors may book. 0 means no limit.
+  public var networkFeeMax: Int64 = 0
   /// Whether deposits and withdrawals wait for the verdict of the screening endpoint.
   public var isScreened = false
 
@@ -60,7 +62,9 @@ public struct Network: Hashable, Sendable {
   }
 
   /// Whether the network uses a setting that requires `Behaviour.chainCustody`.
-  package var hasCustodyTerms: Bool { !addressFormat.isEmpty || creditMax != 0 || isScreened }
+  package var hasCustodyTerms: Bool {
+    !addressFormat.isEmpty || creditMax != 0 || networkFeeMax != 0 || isScreened
+  }
 
   /// Whether all fields are in range and consistent. The minimum withdrawal must exceed the fee.
   public var isValid: Bool {
@@ -76,7 +80,8 @@ public struct Network: Hashable, Sendable {
       && (1...1_000).contains(confirmations) && (!needsTag || !tagPattern.isEmpty)
       && sharedAddress.utf8.count <= CommandCodec.Limit.address
       && addressPattern.utf8.count <= Self.patternMax && tagPattern.utf8.count <= Self.patternMax
-      && amounts.contains(creditMax) && addressFormat.utf8.count <= Self.patternMax
+      && amounts.contains(creditMax) && amounts.contains(networkFeeMax)
+      && addressFormat.utf8.count <= Self.patternMax
       && [sharedAddress, addressPattern, tagPattern, addressFormat].joined().utf8.allSatisfy {
         $0 > 0x20 && $0 < 0x7F
       }
@@ -117,6 +122,7 @@ extension Network: RowRecord {
     if c.version == 1 { return network }
     network.addressFormat = try c.text(v?.addressFormat, limit: patternMax)
     network.creditMax = try c.field(v?.creditMax)
+    network.networkFeeMax = try c.field(v?.networkFeeMax)
     network.isScreened = try c.field(v?.isScreened)
     try c.check(network.hasCustodyTerms, "network")
     return network

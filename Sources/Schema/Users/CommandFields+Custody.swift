@@ -43,6 +43,7 @@ extension CommandFields {
   package mutating func add(custodyTermsOf network: Network) {
     add("addressFormat", network.addressFormat)
     add("creditMax", network.creditMax, of: network.asset)
+    add("networkFeeMax", network.networkFeeMax, of: network.asset)
     add("screening", network.isScreened)
   }
 }

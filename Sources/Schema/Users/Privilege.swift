@@ -40,7 +40,7 @@ package enum Privilege: CaseIterable, Sendable {
   case bookFunds, transfer, requestWithdrawal, approveWithdrawal, rejectWithdrawal, cancelWithdrawal
   case settleWithdrawal, failWithdrawal, releaseWithdrawal
   case configureNetworks, addAddresses, takeAddress, runConnector, clearReversal
-  case retireAddresses, manageWallets, holdDeposit, releaseDeposit, returnDeposit
+  case retireAddresses, manageWallets, holdDeposit, releaseDeposit, returnDeposit, bookNetworkFee
 
   case manageOperators, createService, lockOperator, lockLastApprover, cancelOperatorInvitation
   case recoverAdmin, setPolicy, decide
@@ -90,7 +90,7 @@ package enum Privilege: CaseIterable, Sendable {
     case .approveWithdrawal: Permit(roles: [.risk, .treasury], operatorsProve: true)
     case .rejectWithdrawal: Permit(roles: desk.union(.treasury))
     case .settleWithdrawal: Permit(roles: [.treasury, .custody], approvalFrom: strict)
-    case .failWithdrawal, .addAddresses: Self.twoPerson([.treasury, .custody])
+    case .failWithdrawal, .addAddresses, .bookNetworkFee: Self.twoPerson([.treasury, .custody])
     case .takeAddress: Permit(roles: [.support, .treasury], customers: true)
     case .runConnector: Permit(roles: .custody)
     case .clearReversal, .releaseDeposit: Self.twoPerson([.risk, .treasury])

@@ -14,7 +14,7 @@ struct NetworkSetting {
   private static let flags = ["deposits", "withdrawals", "default", "needsTag", "screening"]
   private static let texts = [
     "fee", "min", "max", "step", "aloneMax", "oneMax", "depositMin", "sharedAddress",
-    "addressPattern", "tagPattern", "addressFormat", "creditMax",
+    "addressPattern", "tagPattern", "addressFormat", "creditMax", "networkFeeMax",
   ]
 
   private let name: String

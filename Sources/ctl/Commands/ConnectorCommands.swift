@@ -9,7 +9,9 @@ struct ConnectorCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "connector",
     abstract: "Bind custody connectors to networks, and show their wallets and network fees.",
-    subcommands: [List.self, Bind.self, Unbind.self, Wallets.self, ForgetWallet.self, Fees.self])
+    subcommands: [
+      List.self, Bind.self, Unbind.self, Wallets.self, ForgetWallet.self, Fees.self, BookFee.self,
+    ])
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -103,6 +105,26 @@ struct ConnectorCommand: ParsableCommand {
           w.field("asset", asset)
           w.field("network", network)
           w.field("wallet", wallet)
+        })
+    }
+  }
+
+  struct BookFee: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Book a network fee that exceeds the limit for connectors.")
+    @Argument(help: "The asset, for example BTC.") var asset: String
+    @Argument(help: "The network, for example BTC.") var network: String
+    @Argument(help: "The id of the transaction that paid the fee.") var transaction: String
+    @Argument(help: "The fee, for example 0.002.") var amount: String
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() throws {
+      try cluster.show(
+        .post("custody/fees") { w in
+          w.field("asset", asset)
+          w.field("network", network)
+          w.field("txId", transaction)
+          w.field("amount", amount)
         })
     }
   }

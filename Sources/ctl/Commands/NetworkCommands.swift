@@ -32,6 +32,7 @@ struct NetworkCommand: ParsableCommand {
           tagPattern             a regular expression for valid tags
           addressFormat          address kinds, such as segwit:bc,base58check:0
           creditMax              the 24-hour deposit total that needs no release
+          networkFeeMax          the 24-hour total of fees that connectors may book
           screening              on: ask the screening endpoint first
         """)
     @Argument(help: "The asset, for example BTC.") var asset: String

@@ -160,6 +160,15 @@ import Testing
     #expect(reserve("arrears") == "0.00000000" && reserve("fees") == "1.50000000")
   }
 
+  @Test func `a connector cannot book a fee above the limit, but the admin token can`() {
+    #expect(post("networks", "'asset':'BTC','network':'BTC','networkFeeMax':'0.1'").status == 200)
+    let fee = "'network':'BTC','asset':'BTC','txId':'aa','amount':'0.5'"
+    let refused = post("custody/fees", fee, as: hot)
+    #expect(refused.status == 409 && field(refused, "code") == "feeLimit")
+    #expect(field(post("custody/fees", fee), "repeated") == "false")
+    #expect(field(post("custody/fees", fee, as: hot), "repeated") == "true")
+  }
+
   @Test func `a retired address is never assigned or added again`() {
     #expect(
       post("custody/addresses/retire", "'network':'BTC','addresses':['a2','a1']").status == 409)
