@@ -16,18 +16,6 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
     var first: RowRecord
     var records: UnsafeMutablePointer<RowRecord>
     var count: Int
-    /// The slot after the last insertion. Ids grow, so the next one often goes there.
-    var hint = 0
-
-    /// Returns the slot of the first record that is not less than `key`, or else `count`.
-    @inline(__always) func find(_ key: RawBytes) -> Int {
-      if hint > 0, hint <= count, compareKeys(records[hint - 1].key, key) < 0,
-        hint == count || compareKeys(records[hint].key, key) >= 0
-      {
-        return hint
-      }
-      return lowerBound(key, count: count) { records[$0].key }
-    }
   }
 
   fileprivate struct Tree {
@@ -36,23 +24,39 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
     var capacity = 0
 
     /// Returns the position of the first record that is not less than `key`. The slot may be the
-    /// end of its leaf. The tree must not be empty.
-    @inline(__always) func find(_ key: RawBytes) -> (leaf: Int, slot: Int) {
-      var (low, high) = (0, count)
-      while high &- low > 1 {
-        let middle = (low &+ high) >> 1
-        if compareKeys(leaves[middle].first.key, key) <= 0 { low = middle } else { high = middle }
+    /// end of its leaf. The tree must not be empty. The search is fastest close to `hint`.
+    @inline(__always) func find(_ key: RawBytes, near hint: Hint? = nil) -> (leaf: Int, slot: Int) {
+      let index =
+        partitionPoint(1..<count, near: hint.map { Int($0.leaf) + 1 }) {
+          compareKeys(leaves[$0].first.key, key) <= 0
+        } - 1
+      let leaf = leaves[index]
+      let slot = partitionPoint(0..<leaf.count, near: hint.map { Int($0.slot) }) {
+        compareKeys(leaf.records[$0].key, key) < 0
       }
-      return (low, leaves[low].find(key))
+      return (index, slot)
     }
   }
 
+  /// The position of the last change to a series, such as one account's orders on one symbol.
+  ///
+  /// A series changes at its end, so a search from there reads a few records instead of twenty, most
+  /// of which would be cache misses. Later insertions shift the position, which only costs time.
+  fileprivate struct Hint {
+    var series: UInt16 = 0
+    var slot: UInt16 = 0
+    var leaf: UInt32 = 0
+  }
+
+  private static var hintBits: UInt64 { 13 }
   private static var leafRecords: Int { 64 }
-  private static var slabBytes: Int { 64 << 10 }
 
   /// One tree for each first byte of a key.
   fileprivate let trees = UnsafeMutablePointer<Tree>.allocate(capacity: 256)
+  private let hints = UnsafeMutablePointer<Hint>.allocate(capacity: 1 << Int(hintBits))
   private var slabs: [UnsafeMutableRawPointer] = []
+  /// The allocations that were too large for a slab.
+  private var blocks: [UnsafeMutableRawPointer] = []
   private var free = UnsafeMutableRawBufferPointer(start: nil, count: 0)
 
   /// Space for the leaves' bounds. Every search reads them, so they are kept together, where they stay
@@ -73,11 +77,14 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
   init() {
     let none = UnsafeMutableRawPointer(trees).assumingMemoryBound(to: Leaf.self)
     trees.initialize(repeating: Tree(leaves: none), count: 256)
+    hints.initialize(repeating: Hint(), count: 1 << Int(Self.hintBits))
   }
 
   deinit {
     trees.deallocate()
-    for slab in slabs { slab.deallocate() }
+    hints.deallocate()
+    SlabPool.give(slabs)
+    for block in blocks { block.deallocate() }
   }
 
   var isEmpty: Bool { bytes == 0 && removed.isEmpty }
@@ -131,7 +138,11 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
     var leaf = tree.pointee.leaves + index
     var slot = leaf.pointee.count
     if compareKeys(leaf.pointee.records[slot - 1].key, key) >= 0 {
-      (index, slot) = tree.pointee.find(key)
+      let hash = Self.seriesHash(key)
+      let (hint, series) = (hints + Int(hash >> (64 - Self.hintBits)), UInt16(hash >> 32 & 0xFFFF))
+      (index, slot) = tree.pointee.find(
+        key, near: hint.pointee.series == series ? hint.pointee : nil)
+      hint.pointee = Hint(series: series, slot: UInt16(slot), leaf: UInt32(index))
       leaf = tree.pointee.leaves + index
       if slot < leaf.pointee.count, compareKeys(leaf.pointee.records[slot].key, key) == 0 {
         let old = leaf.pointee.records[slot]
@@ -156,7 +167,15 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
     memmove(place + 1, place, (leaf.pointee.count - slot) * MemoryLayout<RowRecord>.stride)
     place.initialize(to: record)
     leaf.pointee.count += 1
-    leaf.pointee.hint = slot + 1
+  }
+
+  /// Hashes the start of a key, which holds its kind, account and symbol. The last byte is left out,
+  /// so that consecutive ids in short keys form a series too.
+  @inline(__always) private static func seriesHash(_ key: RawBytes) -> UInt64 {
+    guard key.count > 8 else { return UInt64(key.first ?? 0) &* 0x9E37_79B9_7F4A_7C15 }
+    let first = key.loadUnaligned(as: UInt64.self)
+    let last = key.loadUnaligned(fromByteOffset: min(15, key.count - 1) - 8, as: UInt64.self)
+    return (first &* 0xD6E8_FEB8_6659_FD93 ^ last.bigEndian) &* 0x9E37_79B9_7F4A_7C15
   }
 
   /// Inserts a leaf that holds one record.
@@ -172,7 +191,7 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
     records.initialize(repeating: record, count: Self.leafRecords)
     let place = tree.pointee.leaves + index
     memmove(place + 1, place, (count - index) * MemoryLayout<Leaf>.stride)
-    place.initialize(to: Leaf(first: bound(record.key), records: records, count: 1, hint: 1))
+    place.initialize(to: Leaf(first: bound(record.key), records: records, count: 1))
     tree.pointee.count += 1
   }
 
@@ -200,16 +219,43 @@ final class MemorySegment: @unchecked Sendable {  // changed only before it is s
   }
 
   private func allocateSlab(for size: Int) -> UnsafeMutableRawPointer {
-    // A large record gets its own slab, so that the rest of the current one is not wasted.
-    let count = size > Self.slabBytes / 16 ? size : Self.slabBytes
-    let slab = UnsafeMutableRawPointer.allocate(byteCount: count, alignment: 8)
-    slabs.append(slab)
-    bytes += count
-    if count > size {
-      free = UnsafeMutableRawBufferPointer(start: slab + size, count: count - size)
+    // A large record gets its own block, so that the rest of the current slab is not wasted.
+    if size > SlabPool.slabBytes / 16 {
+      let block = UnsafeMutableRawPointer.allocate(byteCount: size, alignment: 8)
+      blocks.append(block)
+      bytes += size
+      return block
     }
+    let slab = SlabPool.take()
+    slabs.append(slab)
+    bytes += SlabPool.slabBytes
+    free = UnsafeMutableRawBufferPointer(start: slab + size, count: SlabPool.slabBytes - size)
     return slab
   }
+}
+
+/// Returns the first position in `range` that is not before the target, or else the range's end. With
+/// a `guess`, the search takes O(log d) steps for a target at distance d.
+@inline(__always)
+private func partitionPoint(_ range: Range<Int>, near guess: Int?, isBefore: (Int) -> Bool) -> Int {
+  var (low, high) = (range.lowerBound, range.upperBound)
+  if let guess, low < high {
+    var (probe, step) = (min(max(guess, low), high - 1), 1)
+    // The probes move away from the guess until they pass the target and leave the remaining range.
+    while low <= probe, probe < high {
+      if isBefore(probe) {
+        (low, probe) = (probe + 1, probe + step)
+      } else {
+        (high, probe) = (probe, probe - step)
+      }
+      step *= 2
+    }
+  }
+  while low < high {
+    let middle = (low &+ high) >> 1
+    if isBefore(middle) { low = middle &+ 1 } else { high = middle }
+  }
+  return low
 }
 
 /// A cursor over one kind of row in a segment. The segment must not change while it is in use.
