@@ -170,7 +170,7 @@ public struct AveragePrice: Hashable, Sendable {
 
 /// An update for market data streams. Updates are ordered like the events that caused them.
 public enum MarketUpdate: Hashable, Sendable {
-  case trade(Trade)
+  indirect case trade(Trade)
   case aggregateTrade(AggregateTrade)
   /// Sent after each command that changes a best price or its quantity.
   case bookTicker(BookTicker)

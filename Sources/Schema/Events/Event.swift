@@ -99,24 +99,27 @@ public struct FundsMoved: Hashable, Sendable {
 }
 
 /// A change to the replicated state.
+///
+/// Large cases are `indirect`. Most events are level and balance changes, and matching an event
+/// against a case copies all of it.
 public enum Event: Hashable, Sendable {
   /// An order was accepted. It has not traded yet, and its status is NEW, or PENDING_NEW for a
   /// pending list leg.
-  case orderAccepted(OrderView)
-  case trade(Trade)
+  indirect case orderAccepted(OrderView)
+  indirect case trade(Trade)
   /// An order was cancelled or expired. `cancelClientOrderID` is empty for an expiry.
-  case orderClosed(OrderView, cancelClientOrderID: ShortText)
+  indirect case orderClosed(OrderView, cancelClientOrderID: ShortText)
   /// Self-trade prevention blocked a match. The event follows the command's earlier trades.
-  case matchPrevented(PreventedMatch)
+  indirect case matchPrevented(PreventedMatch)
   /// A conditional order was triggered, a pending list leg was placed, or a trailing order started
   /// tracking the price.
-  case orderTriggered(OrderView)
-  case orderAmended(Amendment)
+  indirect case orderTriggered(OrderView)
+  indirect case orderAmended(Amendment)
   /// A cancel-replace cancelled its old order and rejected the new one, whose id is -1.
-  case orderRejected(OrderView, reason: Rejection)
+  indirect case orderRejected(OrderView, reason: Rejection)
   /// An order list was placed, updated or completed. On placement, the event precedes those of the
   /// legs; otherwise it follows them.
-  case listChanged(OrderListView)
+  indirect case listChanged(OrderListView)
   /// A price level changed. This is emitted once per command for each changed level, in update id
   /// order, after the order and trade events. A level that the command removes and creates again is
   /// reported twice.
@@ -126,15 +129,15 @@ public enum Event: Hashable, Sendable {
   case balanceChanged(BalanceChange)
   case fundsMoved(FundsMoved)
   /// A two-phase withdrawal changed.
-  case withdrawalChanged(Withdrawal)
-  case commissionChanged(AccountCommission)
+  indirect case withdrawalChanged(Withdrawal)
+  indirect case commissionChanged(AccountCommission)
   case discountChanged(DiscountSettings)
   /// The exchange settings changed. A change of the discount also emits `discountChanged`.
-  case settingsChanged(ExchangeSettings)
+  indirect case settingsChanged(ExchangeSettings)
   case assetAdded(AssetInfo)
-  case symbolChanged(SymbolInfo)
-  case accountChanged(AccountInfo)
-  case keyChanged(KeyInfo)
+  indirect case symbolChanged(SymbolInfo)
+  indirect case accountChanged(AccountInfo)
+  indirect case keyChanged(KeyInfo)
   /// A change to users or sessions. It is excluded from the stored event sequence, because the
   /// audit log records changes to users.
   indirect case people(PeopleEvent)

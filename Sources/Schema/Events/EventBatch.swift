@@ -62,7 +62,7 @@ public struct EventBatch: Sendable {
     if isKnownUniquelyReferenced(&store) {
       store.columns.pointee.removeAll()
     } else {
-      store = EventStore()
+      store = EventStore(sizedLike: store)
     }
   }
 
@@ -92,6 +92,11 @@ final class EventStore: @unchecked Sendable {  // Writers call `claim` first.
   init() {
     columns = .allocate(capacity: 1)
     columns.initialize(to: EventColumns())
+  }
+
+  init(sizedLike other: EventStore) {
+    columns = .allocate(capacity: 1)
+    columns.initialize(to: EventColumns(sizedLike: other.columns.pointee))
   }
 
   @usableFromInline init(copying other: EventStore) {
@@ -134,6 +139,18 @@ struct EventColumns: ~Copyable {
   @usableFromInline var others = List<Event>()
 
   init() {}
+
+  /// Creates empty columns with space for as many events as `other` has, to avoid growing them.
+  init(sizedLike other: borrowing EventColumns) {
+    func capacity(_ count: Int) -> Int { count + count / 4 + 2 }
+    references = List(capacity: capacity(other.references.count))
+    accepted = List(capacity: capacity(other.accepted.count))
+    trades = List(capacity: capacity(other.trades.count))
+    closed = List(capacity: capacity(other.closed.count))
+    cancelIDs = List(capacity: capacity(other.cancelIDs.count))
+    levels = List(capacity: capacity(other.levels.count))
+    balances = List(capacity: capacity(other.balances.count))
+  }
 
   init(copying other: borrowing EventColumns) {
     references = List(copying: other.references)
