@@ -142,6 +142,67 @@ import Wire
     try expectSame(store, model)
   }
 
+  @Test func `long-lived outcomes do not keep the files of deleted ones`() throws {
+    var buffer = try open()
+    let (reference, value) = (MemoryStore(), [UInt8](repeating: 1, count: 1000))
+    var (swept, peak): (Set<UInt64>, Int) = ([], 0)
+    var sweptBytes = 0
+    for round in 0..<60 as Range<UInt64> {
+      // A row lives for 6 rounds. The first row of every tenth round lives for 35.
+      var batch = RowBatch()
+      for part in 0..<20 as Range<UInt64> {
+        batch.put(SegmentModel.key(0x02, round, part), value)
+        for life in [6, 35] as [UInt64] where round >= life {
+          let isLong = part == 0 && (round - life) % 10 == 0
+          if isLong == (life == 35) { batch.delete(SegmentModel.key(0x02, round - life, part)) }
+        }
+      }
+      reference.write(batch)
+      try buffer.write(batch, upTo: round + 1)
+      try buffer.writeOut()
+      let store = buffer.sealed.store
+      let committed = files(.outcomes, store).map(\.file.number)
+      try store.maintainSegments()
+      for entry in files(.outcomes, store) where !committed.contains(entry.file.number) {
+        swept.insert(entry.file.number)
+        sweptBytes += entry.bytes
+      }
+      peak = max(peak, try names().count)
+      let isSame = try SegmentModel.read(store) == SegmentModel.read(reference)
+      #expect(isSame, "round \(round)")
+      guard round == 30 else { continue }
+      store.close()
+      buffer = try open()
+    }
+    #expect(peak <= 10)
+    #expect(!swept.isEmpty && sweptBytes <= swept.count * 5 * value.count)
+  }
+
+  @Test func `live outcomes are not rewritten`() throws {
+    let buffer = try open()
+    var model = SegmentModel(seed: 9)
+    for _ in 0..<12 {
+      try commit(2, &model, buffer)
+      try buffer.sealed.store.maintainSegments()
+    }
+    #expect(files(.outcomes, buffer.sealed.store).count == 12)
+  }
+
+  @Test func `a scrub completes although files are added faster than it reads them`() throws {
+    let buffer = try open()
+    var (model, cursor) = (SegmentModel(seed: 10), StateScrubCursor())
+    for _ in 0..<3 { try commit(1, &model, buffer) }
+    // Leave RocksDB's rows in one step, and then read one file per step.
+    try buffer.sealed.store.scrub(&cursor, bytes: 1 << 20)
+    var steps = 0
+    while cursor.rounds == 0, steps < 20 {
+      try commit(1, &model, buffer)
+      try buffer.sealed.store.scrub(&cursor, bytes: 1)
+      steps += 1
+    }
+    #expect(cursor.rounds == 1 && steps >= 9)
+  }
+
   @Test func `a merge does not bring back events that expired while it ran`() throws {
     let buffer = try open()
     var model = SegmentModel(seed: 5)

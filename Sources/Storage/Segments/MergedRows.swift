@@ -87,6 +87,13 @@ struct MergedRows: ~Copyable {
     }
   }
 
+  /// Merges segment files, given oldest first, without using the block cache.
+  init(_ files: [SegmentEntry], _ range: KeyRange = KeyRange()) throws(StorageError) {
+    var cursors: [RowCursor] = []
+    for entry in files.reversed() { cursors.append(try entry.cursor(range, nil)) }
+    self.init(newestFirst: cursors)
+  }
+
   /// Returns the next change, which is valid until the next call.
   @inline(__always)
   mutating func next() throws(StorageError) -> (key: RawBytes, value: RawBytes?)? {

@@ -49,6 +49,8 @@ final class SegmentCatalog: Sendable {
     var isStored = false
     /// The numbers of the files that a merge or move is reading.
     var claimed: Set<UInt64> = []
+    /// For each series, the next file number at the time when `takeGrown` last returned it.
+    var examined: [FileSeries: UInt64] = [:]
     /// Unlisted files that the durable catalog may still list, in the order of their unlisting.
     var unlisted: [(file: SegmentFile, bytes: Int)] = []
     /// Unlisted files that only a reader may still need.
@@ -126,6 +128,18 @@ final class SegmentCatalog: Sendable {
       if cursor.current.state == .row { return .some(cursor.current.value.map { Array($0) }) }
     }
     return .none
+  }
+
+  /// Returns the files of a series if `count` of them are new since it last did.
+  func takeGrown(_ series: FileSeries, by count: Int) -> [SegmentEntry]? {
+    state.withLock { state in
+      let (files, first) = (
+        state.entries.filter { $0.series == series }, state.examined[series] ?? 0
+      )
+      guard files.count(where: { $0.file.number >= first }) >= count else { return nil }
+      state.examined[series] = state.nextNumber
+      return files
+    }
   }
 
   /// Claims the files of a series that `choose` returns. It gets `nil` in place of a claimed file.

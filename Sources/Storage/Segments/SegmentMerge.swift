@@ -3,12 +3,14 @@
 // A block that no other input overlaps is copied without being decoded. Most blocks qualify, because
 // the ids within one account and symbol grow from file to file.
 // Invariant: the output replaces its inputs in one change of the catalog.
-// Not here: pacing (Node).
+// Not here: pacing (Node), choosing the inputs of a sweep (StateStore+Expiry).
 
 /// A merge in progress. It is abandoned when it is released.
 public final class SegmentMerge {
   /// The output of one step, in bytes.
   private static let stepBytes = 1 << 20
+  /// The rows that one step of a sweep reads.
+  private static let sweptRowsPerStep = 1024
   /// Smaller blocks are decoded and joined with their neighbours.
   private static let copiedBytesMin = SegmentWriter.blockBytes / 4
 
@@ -38,20 +40,33 @@ public final class SegmentMerge {
       }
       return true
     }
+
+    /// Copies the next rows that are not deleted. Returns whether rows may remain.
+    mutating func sweep() throws(StorageError) -> Bool {
+      for _ in 0..<SegmentMerge.sweptRowsPerStep {
+        guard let row = try rows.next() else { return false }
+        if row.value != nil { try writer.add(row.key, row.value) }
+      }
+      return true
+    }
   }
 
   private let store: StateStore
   private let claim: SegmentCatalog.Claim
+  private let isSweep: Bool
   private var work: Work
 
   /// The total size of the inputs.
   public let bytes: Int
 
-  fileprivate init(_ claim: SegmentCatalog.Claim, _ store: StateStore) throws(StorageError) {
-    var cursors: [RowCursor] = []
-    for entry in claim.entries.reversed() { cursors.append(try entry.cursor(KeyRange(), nil)) }
+  /// Starts replacing the claimed files with `rows`. A sweep drops deletions, so its inputs must be
+  /// the oldest files of their series.
+  init(
+    _ claim: SegmentCatalog.Claim, _ store: StateStore, rows: consuming MergedRows, isSweep: Bool
+  ) throws(StorageError) {
     let writer = try store.makeWriter(claim.entries[0].series)
-    work = Work(rows: MergedRows(newestFirst: cursors), writer: writer)
+    work = Work(rows: rows, writer: writer)
+    self.isSweep = isSweep
     bytes = claim.entries.reduce(0) { $0 + $1.bytes }
     self.store = store
     self.claim = claim
@@ -61,12 +76,13 @@ public final class SegmentMerge {
   /// reads use the new file.
   public func step() throws(StorageError) -> Bool {
     let end = work.writer.bytes + Self.stepBytes
-    if try store.recordingCorruption({ () throws(StorageError) in try work.run(until: end) }) {
-      return true
+    let hasMore = try store.recordingCorruption { () throws(StorageError) in
+      try isSweep ? work.sweep() : work.run(until: end)
     }
+    if hasMore { return true }
     let inputs = claim.entries
     let output = try work.writer.finish(
-      tier: inputs[0].tier + 1, stamp: inputs.map(\.stamp).max() ?? 0)
+      tier: isSweep ? 0 : inputs[0].tier + 1, stamp: inputs.map(\.stamp).max() ?? 0)
     try store.changeCatalog(adding: output.map { [$0] } ?? []) { entries, _ in
       let places = inputs.compactMap { input in
         entries.firstIndex { $0.file === input.file && $0.floor == input.floor }
@@ -93,6 +109,12 @@ extension StateStore {
     _ hasCapacity: (_ bytes: Int) -> Bool = { _ in true }
   ) throws(StorageError) -> SegmentMerge? {
     let width = options.mergeWidth
+    for series in FileSeries.allCases where series.isShortLived {
+      let merge = try recordingCorruption { () throws(StorageError) in
+        try sweep(series, hasCapacity)
+      }
+      if let merge { return merge }
+    }
     for series in FileSeries.allCases {
       let bytesMax = series == .history ? options.historyFileBytes : Self.eventFileBytes
       let claim = segments.claim(series) { files in
@@ -111,7 +133,9 @@ extension StateStore {
         return []
       }
       guard let claim else { continue }
-      return try recordingCorruption { () throws(StorageError) in try SegmentMerge(claim, self) }
+      return try recordingCorruption { () throws(StorageError) in
+        try SegmentMerge(claim, self, rows: try MergedRows(claim.entries), isSweep: false)
+      }
     }
     return nil
   }
@@ -123,24 +147,6 @@ extension StateStore {
     let unmerged = newest.prefix { $0.tier == 0 }.count
     let width = options.mergeWidth
     return min(max((unmerged - 3 * width) * 1000 / (8 * width), 0), 1000)
-  }
-
-  /// Unlists the oldest short-lived files once all their rows are deleted.
-  public func expireSegments() throws(StorageError) {
-    for series in FileSeries.allCases where series.isShortLived {
-      let files = segments.entries.filter { $0.series == series }
-      let live = try recordingCorruption { () throws(StorageError) in try Self.firstKey(in: files) }
-      // Only a prefix can go, because a file's deletions hide the rows of older files.
-      let expired = files.prefix { $0.file.lastKey.lexicographicallyPrecedes(live ?? [0xFF]) }
-      guard !expired.isEmpty else { continue }
-      try changeCatalog { entries, _ in
-        // A merge may have replaced some of the files.
-        guard expired.allSatisfy({ old in entries.contains { $0.file === old.file } }) else {
-          return
-        }
-        entries.removeAll { entry in expired.contains { $0.file === entry.file } }
-      }
-    }
   }
 
   /// The size of the replaced and expired segment files that the next flush makes removable.
@@ -160,16 +166,5 @@ extension StateStore {
     while let merge = try mergeSegments() { while try merge.step() {} }
     if replacedSegmentBytes > 0 { try flush() }
     while try removeReplacedSegment() {}
-  }
-
-  /// Returns the smallest key that is not deleted.
-  private static func firstKey(in files: [SegmentEntry]) throws(StorageError) -> [UInt8]? {
-    var cursors: [RowCursor] = []
-    for entry in files.reversed() { cursors.append(try entry.cursor(KeyRange(), nil)) }
-    var rows = MergedRows(newestFirst: cursors)
-    while let row = try rows.next() {
-      if row.value != nil { return Array(row.key) }
-    }
-    return nil
   }
 }

@@ -29,6 +29,9 @@ public struct StateScrubCursor: Equatable, Sendable {
 
   fileprivate var layer = Layer.tables
   fileprivate var next: [UInt8] = []
+  /// The highest file number when the pass reached the segment files. Newer files wait for the next
+  /// pass, because a busy node writes them faster than they are scrubbed.
+  fileprivate var lastSegment: UInt64 = 0
   /// The number of completed passes.
   public fileprivate(set) var rounds = 0
 
@@ -111,7 +114,9 @@ extension StateStore {
   private func scrubLayer(_ cursor: inout StateScrubCursor, bytes: Int) throws(StorageError) {
     var left = bytes
     while case .segment(let number) = cursor.layer {
-      let later = segments.entries.filter { $0.file.number >= number }
+      let later = segments.entries.filter {
+        $0.file.number >= number && $0.file.number <= cursor.lastSegment
+      }
       guard let entry = later.min(by: { $0.file.number < $1.file.number }) else {
         cursor.move(to: nil, orElse: .history)
         break
@@ -125,6 +130,7 @@ extension StateStore {
       if next != nil || left <= 0 { return }
     }
     guard cursor.layer == .history else {
+      cursor.lastSegment = segments.entries.map(\.file.number).max() ?? 0
       return cursor.move(to: try readBlocks(from: cursor.next, bytes: bytes), orElse: .segment(0))
     }
     cursor.move(to: try history.read(from: cursor.next, bytes: bytes), orElse: .tables)
