@@ -301,15 +301,18 @@ public final class SnapshotInstall {
         candidates[size, default: []].append(candidate)
       }
     }
+    // Small segment files often have equal sizes, so remember what each candidate holds.
+    var checksums: [String: UInt128] = [:]
     for (i, file) in manifest.files.enumerated()
     where !isDone[i] && StateStore.isTable(file.name) {
       for candidate in candidates[file.bytes] ?? [] {
+        if let known = checksums[candidate], known != file.checksum { continue }
         guard let handle = try? disk.open(candidate, writable: true) else { continue }
         // Verify on the device: the page cache may still hold data that the device has lost.
         try handle.sync()
-        guard let found = try? FileChecksum.of(try handle.onDevice()),
-          found == (file.bytes, file.checksum)
-        else { continue }
+        guard let found = try? FileChecksum.of(try handle.onDevice()) else { continue }
+        checksums[candidate] = found.checksum
+        guard found == (file.bytes, file.checksum) else { continue }
         guard (try? disk.link(candidate, to: finalPath(i))) != nil else { continue }
         isDone[i] = true
         bytesReused += file.bytes
