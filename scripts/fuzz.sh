@@ -78,7 +78,7 @@ case $target in
     export CASTLE_SEEDS=$out/corpus
     ;;
   sockets)
-    need_packages librocksdb-dev
+    need_packages librocksdb-dev liblz4-dev
     build_products
     link_sockets
     ;;
