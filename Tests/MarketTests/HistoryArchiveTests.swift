@@ -161,6 +161,30 @@ private final class ArchivingStore {
     #expect((store.fetches > 100) == isArchived, "seed \(seed): \(store.fetches)")
   }
 
+  @Test func `open orders and executing lists stay local, and finished ones do not`() throws {
+    var venue = try Venue()
+    var random = SeededRandom(76)
+    let rules = SelfTradeRules(allowing: SelfTradePrevention.allCases, standard: .none)
+    _ = venue.run([
+      (.admin, .setSelfTradeRules(SetSelfTradeRules(symbol: SymbolID(1), rules: rules)))
+    ])
+    for _ in 0..<300 { Self.generateActivity(&venue, &random) }
+    var seen: Set<[Int]> = []
+    for row in venue.publisher.rows.rows {
+      var isOpen = false
+      if row.key[0] == MarketRows.orderPrefix {
+        isOpen = try ReadModel.orderView(row.value).status.isOpen
+      } else if row.key[0] == MarketRows.listPrefix {
+        isOpen = try ReadModel.list(row.value).status == .executing
+      }
+      #expect(ArchivableRows.isOpen(key: row.key, value: row.value) == isOpen)
+      seen.insert([Int(row.key[0]), isOpen ? 1 : 0])
+    }
+    for kind in [MarketRows.orderPrefix, MarketRows.listPrefix] {
+      #expect(seen.isSuperset(of: [[Int(kind), 0], [Int(kind), 1]]))
+    }
+  }
+
   @Test func `startup and queries for recent or missing data do not read the archive`() throws {
     var venue = try Venue()
     var random = SeededRandom(75)

@@ -50,9 +50,14 @@ public final class ArchivableRows {
     }
   }
 
-  /// Returns whether a row is that of an open order, which must be readable without the archive.
+  /// Returns whether a row is that of an open order or order list, which must be readable without
+  /// the archive.
   public static func isOpen(key: [UInt8], value: [UInt8]) -> Bool {
-    key.first == MarketRows.orderPrefix && (try? ReadModel.orderView(value))?.status.isOpen == true
+    switch key.first {
+    case MarketRows.orderPrefix: (try? ReadModel.orderView(value))?.status.isOpen == true
+    case MarketRows.listPrefix: (try? ReadModel.list(value))?.status == .executing
+    default: false
+    }
   }
 
   /// Returns the next batch of final rows in key order, which may be empty, or `nil` at the end.
