@@ -11,8 +11,6 @@ enum FileSeries: UInt8, CaseIterable {
   case events = 2
   /// Request outcomes. They are deleted one by one, roughly in key order.
   case outcomes = 3
-  /// The second prefix of request outcomes.
-  case packedOutcomes = 4
 
   /// The first bytes of the series' keys, in ascending order.
   var kinds: [UInt8] {
@@ -20,12 +18,11 @@ enum FileSeries: UInt8, CaseIterable {
     case .history: [0x42, 0x43, 0x45, 0x46, 0x47, 0x48, 0x4A, 0x4B, 0x4D, 0x4E, 0x4F]
     case .events: [0x50]
     case .outcomes: [0x02]
-    case .packedOutcomes: [0x05]
     }
   }
 
   /// Whether the rows live for only about a minute, so that compressing them is not worthwhile.
-  var isShortLived: Bool { self == .outcomes || self == .packedOutcomes }
+  var isShortLived: Bool { self == .outcomes }
 
   /// Returns whether the series can have keys from `low` to `high`, given as first bytes.
   func overlaps(_ low: UInt8, _ high: UInt8) -> Bool {
