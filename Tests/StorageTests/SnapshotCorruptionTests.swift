@@ -33,6 +33,19 @@ import Testing
     #expect(data.installed == InstallRun.new.applied)
   }
 
+  @Test func `a local file is examined once, however many files have its size`() throws {
+    // Tables whose seeds differ by 7 have the same size. Table 2 is local.
+    let calls = try [1, 30].map { (count: UInt64) in
+      let disk = try InstallRun.makeDisk()
+      let model = ModelSnapshot(index: 60, tables: (1...count).map { 2 + 7 * $0 } + [2])
+      let (data, before) = (try InstallRun.open(disk), disk.calls)
+      let install = try SnapshotInstall(data, manifest: try InstallRun.manifest(model))
+      #expect(install.bytesReused == 5000)
+      return disk.calls - before
+    }
+    #expect(calls[0] == calls[1])
+  }
+
   @Test func `a newer snapshot reuses the files of an abandoned download`() throws {
     let disk = try InstallRun.makeDisk()
     let abandoned = try SnapshotInstall(
