@@ -8,7 +8,7 @@ import Glibc
 /// Access to `RLIMIT_NOFILE`.
 enum FileLimit {
   private static let wanted: rlim_t = 65_536
-  /// Descriptors reserved for the log, the state store, snapshots and peers.
+  /// The minimum of descriptors reserved for the log, the state store, snapshots and peers.
   private static let reserved = 1024
 
   /// Raises the limit as far as allowed, because the usual default of 1024 is too low.
@@ -23,8 +23,12 @@ enum FileLimit {
     let isRaised = setrlimit(files, &raised) == 0
     // Cap an unlimited value so that later arithmetic cannot overflow.
     let open = min(Int(clamping: isRaised ? raised.rlim_cur : limit.rlim_cur), 1 << 30)
-    return open - min(reserved, open / 2)
+    return clientShare(of: open)
   }
+
+  /// Returns how many of `limit` descriptors clients may use. The reserve grows with the limit,
+  /// because each segment file holds a descriptor, and a second one while a snapshot is created.
+  static func clientShare(of limit: Int) -> Int { limit - min(max(reserved, limit / 8), limit / 2) }
 
   /// The current limit; 0 if it cannot be read.
   static var current: UInt64 {

@@ -122,7 +122,8 @@ extension Coordinator {
     throttle.resize(to: settings.outcomeCapacity(at: machine.behaviourVersion))
     throttle.update(
       now.monotonic, table: machine.duplicatesUsage, recorded: machine.duplicatesRecorded,
-      applied: machine.weightApplied, nodes: consensus.configuration?.members.count ?? 1, publisherDebt: applied.debt,
+      applied: machine.weightApplied, nodes: consensus.configuration?.members.count ?? 1,
+      publisherDebt: applied.debt,
       expiring: { machine.duplicates(expiringIn: $0) })
   }
 
@@ -200,7 +201,8 @@ extension Coordinator {
   /// Whether the queued requests should be proposed now, rather than wait for more to join them.
   private var hasEntryToPropose: Bool {
     let uncommitted = consensus.lastID.index.value - consensus.commit.value
-    return queue.count >= (uncommitted < settings.eagerEntriesMax ? 1 : settings.commandsPerEntryMax)
+    return queue.count
+      >= (uncommitted < settings.eagerEntriesMax ? 1 : settings.commandsPerEntryMax)
   }
 
   private mutating func proposeQueued(_ now: Moment, _ effects: inout Effects) {

@@ -105,7 +105,8 @@ struct PendingTable: ~Copyable {
     guard let item = items[slot - first].take() else {
       preconditionFailure("pending slot has no item")
     }
-    count(-1 - item.laterTickets.count, of: item.account, isCancel: item.isCancel, weight: item.weight)
+    count(
+      -1 - item.laterTickets.count, of: item.account, isCancel: item.isCancel, weight: item.weight)
     trim()
     body(item.ticket)
     for ticket in item.laterTickets { body(ticket) }
