@@ -48,7 +48,7 @@ struct Receipt: Hashable {
   var key: String { "\(transaction):\(output)" }
 }
 
-/// A transaction that spends a wallet's coins, and is mined or waiting to be mined.
+/// A transaction that spends a wallet's coins.
 struct Spend: Equatable {
   var transaction: String
   var confirmations: Int64
@@ -60,9 +60,15 @@ struct Spend: Equatable {
 /// The transactions of a wallet since a cursor.
 struct Activity {
   var receipts: [Receipt] = []
+  /// The spends that are mined or in the node's mempool.
   var spends: [Spend] = []
+  /// The unmined spends that have left the node's mempool. Another node may still mine them.
+  var evicted: [Spend] = []
   /// The cursor for the next call.
   var cursor = ""
+
+  /// Every spend that has paid or may still pay.
+  var possibleSpends: [Spend] { spends + evicted }
 }
 
 /// The coins that a new transaction may spend, and its fee rate.

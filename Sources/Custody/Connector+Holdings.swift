@@ -44,14 +44,15 @@ extension Connector {
     return isComplete
   }
 
-  func findUnknownSpends(_ spends: [Spend]) {
-    for spend in spends where journal.state.payment(of: spend.transaction) == nil {
+  func findUnknownSpends(in hot: Activity) {
+    for spend in hot.possibleSpends where journal.state.payment(of: spend.transaction) == nil {
+      let note = hot.evicted.contains(spend) ? " (it left the mempool, but can still be mined)" : ""
       let outputs = spend.transfers.map { "\(Amount.text($0.amount)) to \($0.address)" }
       findings.append(
         Finding(
           subject: spend.transaction,
           text: "transaction \(spend.transaction) paid \(outputs.joined(separator: ", ")) from the "
-            + "hot wallet, but is not in the journal; find out who made it"))
+            + "hot wallet, but is not in the journal; find out who made it\(note)"))
     }
   }
 

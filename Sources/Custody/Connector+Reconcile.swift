@@ -37,14 +37,14 @@ extension Connector {
         throw CustodyError("the hot wallet has no transaction \(transaction) that pays '\(id)'")
       }
     }
-    try rebuildJournal(from: withdrawals, snapshot.hot.spends)
+    try rebuildJournal(from: withdrawals, snapshot.hot.possibleSpends)
     for id in journal.state.payments.keys.sorted() {
       guard let payment = journal.state.payments[id], !payment.order.isSweep else { continue }
       try attempt(payment.order.name, subject: id) { try compare(payment, with: byID[id]) }
     }
     try watchMissingDeposits(snapshot.hot.receipts)
     try report(snapshot)
-    suggestAssignments(snapshot.hot.spends, withdrawals)
+    suggestAssignments(snapshot.hot.possibleSpends, withdrawals)
     try accept(resolutions.accepted)
     if openFindings.isEmpty, journal.state.exchange != exchange {
       try journal.append(.exchange(exchange))

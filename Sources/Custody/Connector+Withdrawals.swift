@@ -171,7 +171,8 @@ extension Connector {
     _ payment: Payment, _ status: PaymentStatus, estimate: Int64,
     report: (SignedTransaction) throws -> Void
   ) throws {
-    guard let latest = payment.versions.last else { return }
+    // Reconciling can add a replaced version to the journal after its replacement.
+    guard let latest = payment.versions.max(by: { $0.fee < $1.fee }) else { return }
     // The node rejects a transaction whose fee has become too low, and a replacement cures that.
     let isBroadcast = try attempt(payment.order.name, subject: payment.order.id) {
       try chain.broadcast(latest)

@@ -126,7 +126,7 @@ final class Connector {
         .paused(.reconcile))
     }
     guard try castle.workList().allSatisfy({ $0.state == .approved }),
-      try chain.activity(.hot, since: nil, depth: watchedDepth).spends.isEmpty
+      try chain.activity(.hot, since: nil, depth: watchedDepth).possibleSpends.isEmpty
     else {
       throw CustodyError(
         "the journal \(journal.path) is new, but payments were made or claimed before; restore "
@@ -163,7 +163,7 @@ final class Connector {
     let areDepositsSettled = try reportDeposits(snapshot.hot.receipts)
     let refills = try refills(in: snapshot.cold)
     let areFeesBooked = try bookFees(snapshot.hot.spends + refills)
-    findUnknownSpends(snapshot.hot.spends)
+    findUnknownSpends(in: snapshot.hot)
     try reportHoldings(snapshot, refills: refills)
     if areDepositsSettled, areFeesBooked { cursors = (snapshot.hot.cursor, snapshot.cold.cursor) }
   }

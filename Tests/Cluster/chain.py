@@ -61,11 +61,11 @@ class Litecoind:
         self.miner = self.call("decodescript", "51")["p2sh"]
         self.mine(100)
 
-    def start(self, catch_up=True):
+    def start(self, *flags, catch_up=True):
         with open(self.folder / "output.log", "ab") as log:
             # Debian's wrapper script writes to HOME. Small key pools make new wallets quick.
             self.process = subprocess.Popen(
-                ["litecoind", *FLAGS, f"-datadir={self.folder}", f"-rpcport={self.port}", "-keypool=50"],
+                ["litecoind", *FLAGS, *flags, f"-datadir={self.folder}", f"-rpcport={self.port}", "-keypool=50"],
                 env={**os.environ, "HOME": str(self.folder)}, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
         def answers():
@@ -89,6 +89,12 @@ class Litecoind:
     def kill(self):
         self.process.kill()
         self.process.wait()
+
+    def restart(self, *flags):
+        """Stops the node cleanly, and starts it with these additional flags."""
+        self.process.terminate()
+        self.process.wait(60)
+        self.start(*flags, catch_up=False)
 
     def call(self, method, *params, wallet=None):
         """Calls a method. Amounts are `Decimal` in both directions."""

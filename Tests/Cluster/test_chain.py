@@ -1,7 +1,7 @@
 """excustody between a real litecoind and three nodes: every payment is made once, whatever is killed or restored.
 
 The tests share one exchange and build on each other. CASTLE_CHAIN_MATRIX=full kills every process at every step
-(make test-chain); the default is a selection.
+and adds the slower restores (make test-chain); the default is a selection.
 """
 
 import json
@@ -43,6 +43,7 @@ SELECTION = [
     ("chain-node", "reported"), ("leader", "broadcast")]
 IS_FULL = os.environ.get("CASTLE_CHAIN_MATRIX") == "full"
 MATRIX = [(victim, step) for victim in VICTIMS for step in STEPS] if IS_FULL else SELECTION
+full_only = pytest.mark.skipif(not IS_FULL, reason="runs in make test-chain")
 
 
 @pytest.fixture(scope="module")
@@ -287,6 +288,12 @@ def test_an_old_wallet_and_an_old_or_lost_journal_are_reconciled(custody, tmp_pa
     custody.check()
 
 
+def back_up(cluster, backup):
+    # The backup may come from a follower.
+    cluster.wait_shown()
+    ok(cluster, "backup", "once", "--to", str(backup))
+
+
 def restore(cluster, backup):
     """Replaces the cluster with one node that is restored from the backup."""
     for node in cluster.alive():
@@ -303,7 +310,7 @@ def test_a_restored_exchange_pays_nothing_twice(custody):
     custody.wait_stock()
     connector.kill()
     custody.withdraw("anna", "0.21")
-    ok(cluster, "backup", "once", "--to", str(cluster.folder / "backup"))
+    back_up(cluster, cluster.folder / "backup")
     connector.start()
     forgotten = custody.withdraw("anna", "0.22")
     custody.deposit("anna", "1.5")
@@ -330,6 +337,52 @@ def test_a_restored_exchange_pays_nothing_twice(custody):
     custody.check()
     assert custody.withdrawal(forgotten)["state"] == "confirmed"
     assert custody.addresses[custody.account("dora")] != lost_address
+
+
+@full_only
+def test_an_evicted_payment_is_not_repeated_after_a_restore(custody, tmp_path):
+    cluster, node, connector = custody.cluster, custody.node, custody.connector
+    connector.kill()
+    name = custody.withdraw("anna", "0.23")
+    back_up(cluster, tmp_path / "backup")
+    shutil.copy(connector.journal, tmp_path / "journal")
+    connector.start()
+    txid = in_mempool(custody, name)
+    connector.kill()
+    node.restart("-persistmempool=0", "-walletbroadcast=0")
+    assert txid not in node.call("getrawmempool")
+    restore(cluster, tmp_path / "backup")
+    shutil.copy(tmp_path / "journal", connector.journal)
+
+    code, text = connector.run("reconcile")
+    assert code == 1 and "can still be mined" in text and f"--assign {name}={txid}" in text, text
+    for pair, words in [(name, "must have the form ID=TXID"), (f"{name}={'0' * 64}", "has no transaction")]:
+        code, text = connector.run("reconcile", "--assign", pair)
+        assert code != 0 and words in text, text
+    code, text = connector.run("reconcile", "--assign", f"{name}={txid.upper()}")
+    assert code == 0, text
+    connector.start()
+    assert in_mempool(custody, name) == txid
+    node.restart()
+    custody.check()
+
+
+@full_only
+def test_reconcile_reads_only_the_history_after_a_block(custody):
+    node, connector = custody.node, custody.connector
+    connector.kill()
+    before = node.call("getbestblockhash")
+    txid = custody.deposit("anna", "0.6")
+    node.mine(CONFIRMATIONS)
+    for block, words in [("12", "must be a block hash"), ("1" * 64, "does not know block")]:
+        code, text = connector.run("reconcile", "--since-block", block)
+        assert code != 0 and words in text, text
+    for block, states in [(node.call("getbestblockhash"), []), (before, ["credited"])]:
+        code, text = connector.run("reconcile", "--since-block", block)
+        assert code == 0, text
+        assert [one["state"] for one in custody.listed("custody/deposits") if one["txId"] == txid] == states
+    connector.start()
+    custody.check()
 
 
 def test_a_double_spend_of_a_credited_deposit_stops_withdrawals(custody):

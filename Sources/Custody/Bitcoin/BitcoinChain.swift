@@ -80,7 +80,7 @@ final class BitcoinChain: Chain {
         .paused(.chainSyncing))
     }
     var activity = Activity(cursor: try result.string(at: "lastblock"))
-    var spends: [String: Int] = [:]
+    var (spends, indexes): ([Spend], [String: Int]) = ([], [:])
     var seen: Set<String> = []
     var waiting: [String: Bool] = [:]
     for entry in try result.list(at: "transactions") + (result["removed"]?.elements ?? []) {
@@ -99,15 +99,16 @@ final class BitcoinChain: Chain {
           Receipt(
             transaction: id, output: output, transfer: transfer,
             confirmations: isAlive ? depth : nil))
-      } else if let index = spends[id] {
-        activity.spends[index].transfers.append(transfer)
-      } else if isAlive {
-        spends[id] = activity.spends.count
+      } else if let index = indexes[id] {
+        spends[index].transfers.append(transfer)
+      } else if isAlive || (depth == 0 && !entry.isTrue("abandoned")) {
+        indexes[id] = spends.count
         let fee = abs(try entry.amount(at: "fee"))
-        activity.spends.append(
-          Spend(transaction: id, confirmations: depth, fee: fee, transfers: [transfer]))
+        spends.append(Spend(transaction: id, confirmations: depth, fee: fee, transfers: [transfer]))
       }
     }
+    activity.spends = spends.filter { waiting[$0.transaction] != false }
+    activity.evicted = spends.filter { waiting[$0.transaction] == false }
     return activity
   }
 
