@@ -151,6 +151,18 @@ extension CastleClient {
 
   func allDeposits() throws -> [Receipt] { try pages("custody/deposits", "deposits", Receipt.init) }
 
+  func standing(ofDeposit id: String) throws -> DepositStanding {
+    let found = try pages("custody/deposits", "deposits") { $0["id"]?.text == id ? $0 : nil }
+    guard let deposit = found.first else { return .undecided }
+    switch try (deposit.string(at: "state"), deposit.string(at: "review")) {
+    case ("credited", _): return .credited
+    case ("returned", _): return .returned
+    case (_, "held"): return .held
+    case (_, "returning"): return .returning(try deposit.string(at: "reason"))
+    default: return .undecided
+    }
+  }
+
   /// Returns the ids of the deposits that wait for an operator.
   func heldDeposits() throws -> Set<String> {
     Set(

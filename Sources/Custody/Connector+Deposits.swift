@@ -63,7 +63,7 @@ extension Connector {
       let isAccepted = journal.state.accepted.contains(receipt.transaction)
       if reported[key]?.isOutdated(by: receipt.confirmations, needed: needed) ?? true {
         let isReported = try attempt("deposit \(key)", subject: receipt.transaction) {
-          reported[key] = try report(receipt, key)
+          reported[key] = try report(reportable(receipt), key)
         }
         if !isReported, !isAccepted { isSettled = false }
       }
@@ -107,7 +107,8 @@ extension Connector {
     } catch let error as CustodyError
       where error.kind == .rejected(status: 409) && receipt.confirmations == nil
     {
-      Log.warning("\(name) was credited, but the chain has dropped it; Castle recorded a reversal")
+      Log.warning(
+        "\(name) was credited or returned, but the chain has dropped it; Castle recorded a reversal")
     }
     return result
   }

@@ -134,6 +134,11 @@ extension Connector {
     case .waiting, .mined: if isDebited { return }
     }
     let paid = "\(Amount.text(order.transfer.amount)) was paid to \(order.transfer.address)"
+    if let deposit = order.returnedDeposit, matching?.isOpen != true {
+      let remedy = try castle.standing(ofDeposit: deposit)
+        .remedy(for: order, deposit: deposit, isIDUsed: withdrawal != nil)
+      throw CustodyError("\(paid), but Castle has lost this return of a deposit; \(remedy)")
+    }
     switch matching?.state {
     case .approved, .sending, .sent:
       if payment.paidBy != nil { try journal.append(.opened(order)) }

@@ -55,6 +55,7 @@ extension Connector {
 
   private func advance(_ withdrawal: Withdrawal, estimate: Int64) throws {
     let id = withdrawal.id
+    try checkOnlyReturn(withdrawal.order)
     switch WithdrawalStep(withdrawal, journal.state.payments[id]) {
     case .hold(let reason): throw CustodyError(reason)
     case .claim, .claimIfFunded:

@@ -3,7 +3,7 @@
 // Invariants: the process may be killed at any point, because every round starts from the journal,
 // the chain and Castle; no work is done while the chain node is behind the journal, or while Castle
 // is a different cluster than the journal names.
-// Not here: the work itself (Connector+Deposits, +Withdrawals, +Holdings, +Reconcile).
+// Not here: the work itself (Connector+Deposits, +Withdrawals, +Returns, +Holdings, +Reconcile).
 
 /// A problem that needs an operator.
 struct Finding: Hashable {

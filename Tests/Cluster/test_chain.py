@@ -385,6 +385,48 @@ def test_reconcile_reads_only_the_history_after_a_block(custody):
     custody.check()
 
 
+@full_only
+def test_a_returned_deposit_is_not_credited_after_a_restore(custody, tmp_path):
+    cluster, node, connector = custody.cluster, custody.node, custody.connector
+    back_up(cluster, tmp_path / "backup")
+    txid, address = node.pay(custody.addresses["anna"], 3), node.address()
+    wait_deposit(custody, txid, state="pending")
+    deposit = next(one["id"] for one in custody.listed("custody/deposits") if one["txId"] == txid)
+    custody.post("deposits/hold", id=deposit)
+    node.mine(CONFIRMATIONS)
+    wait_deposit(custody, txid, confirmations=CONFIRMATIONS)
+    # The first attempt fails, so the paid return has a number that the restored cluster does not start with.
+    custody.post("deposits/return", id=deposit, address="not-an-address")
+    wait_deposit(custody, txid, reason="return-failed")
+    paid = custody.post("deposits/return", id=deposit, address=address)["withdrawal"]
+    custody.mine_until("the return is not paid", lambda: custody.withdrawal(paid)["state"] == "confirmed")
+    custody.check()
+    connector.kill()
+    restore(cluster, tmp_path / "backup")
+
+    def follow(verb):
+        code, text = connector.run("reconcile")
+        assert custody.balance("anna") == custody.expected("anna"), text
+        assert code == 1, text
+        ok(cluster, *shlex.split(re.search(rf"run 'exctl (deposit {verb} .*?)'", text)[1]))
+
+    follow("hold")
+    wait_deposit(custody, txid, review="held", confirmations=0)
+    follow("return")
+    code, text = connector.run("reconcile")
+    assert code == 1 and f"return-{deposit}-1 would pay it again" in text, text
+    ok(cluster, "withdrawal", "reject", f"return-{deposit}-1")
+    follow("return")
+    code, text = connector.run("reconcile")
+    assert code == 0, text
+    connector.start()
+    wait_deposit(custody, txid, state="returned")
+    # A new process reports every recent deposit again.
+    reconfigure(custody)
+    custody.check()
+    assert node.mined_outputs()[address] == [3] and not reversals(custody)
+
+
 def test_a_double_spend_of_a_credited_deposit_stops_withdrawals(custody):
     node = custody.node
     txid = custody.deposit("anna", "5")

@@ -100,6 +100,23 @@ import Wire
     #expect(ReportedDeposit(confirmations: 1, outcome: .settled).isOutdated(by: 2, needed: 2))
   }
 
+  @Test func `a deposit counts as returned once a transaction may pay it back`() {
+    let deposit = Receipt(transaction: "aa", output: 1, transfer: transfer).depositID(network: "LTC")
+    #expect(deposit == "e4aa179609ab2e6bfbf61c1584ea2519")
+    let id = "return-\(deposit)-1"
+    var state = JournalState()
+    func isReturned(after record: JournalRecord) -> Bool {
+      state.apply(record)
+      return state.signedReturn(of: deposit) != nil
+    }
+    #expect(!isReturned(after: .opened(PaymentOrder(id: id, transfer: transfer))))
+    #expect(isReturned(after: .signed(id: id, first, height: 1)))
+    #expect(!isReturned(after: .closed(id: id, transaction: nil)))
+    #expect(isReturned(after: .opened(PaymentOrder(id: id, transfer: transfer))))
+    #expect(isReturned(after: .closed(id: id, transaction: first.id)))
+    #expect(PaymentOrder(id: "return-goods-1", transfer: transfer).returnedDeposit == nil)
+  }
+
   @Test func `holdings count unbooked fees and coins between the wallets`() {
     var state = JournalState()
     let sweep = PaymentOrder(id: "sweep ss", transfer: Transfer(address: "cold", amount: 7_000))

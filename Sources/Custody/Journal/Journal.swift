@@ -41,11 +41,20 @@ struct JournalState {
   /// The id of the payment that each transaction belongs to.
   private(set) var paymentIDs: [String: String] = [:]
   private(set) var accepted: Set<String> = []
+  /// The ids of the payments that return each deposit.
+  private var returnIDs: [String: Set<String>] = [:]
 
   var open: [Payment] { openIDs.sorted().compactMap { payments[$0] } }
 
   func payment(of transaction: String) -> Payment? {
     paymentIDs[transaction].flatMap { payments[$0] }
+  }
+
+  /// Returns a payment that has paid this deposit back, or may still do so.
+  func signedReturn(of deposit: String) -> Payment? {
+    returnIDs[deposit]?.sorted().compactMap { payments[$0] }.last {
+      $0.paidBy != nil || (openIDs.contains($0.order.id) && !$0.versions.isEmpty)
+    }
   }
 
   /// Throws if the record would break an invariant.
@@ -91,6 +100,7 @@ struct JournalState {
       payments[order.id, default: Payment(order: order)].order = order
       payments[order.id]?.paidBy = nil
       openIDs.insert(order.id)
+      if let deposit = order.returnedDeposit { returnIDs[deposit, default: []].insert(order.id) }
     case .signed(let id, let transaction, let height):
       if payments[id]?.versions.isEmpty == true { payments[id]?.firstHeight = height }
       payments[id]?.versions.append(transaction)
