@@ -47,9 +47,23 @@ build() {
   mv "$built_mark.new" "$built_mark"
 }
 
+# Installs the slowest dependencies of the selected parts.
+install_tools() {
+  for part in "${parts[@]}"; do
+    case $part in
+      cluster) need_python ${ALL:+Tests/Compat/bots.txt} && need_minio && need_packages litecoind ;;
+      web) need_browser ;;
+    esac
+  done
+}
+
 need_build_packages librdkafka1 python3 python3-venv
-if [[ -z ${CASTLE_BUILD:-} || " ${parts[*]} " =~ \ (swift|sim|packages)\  ]]; then build; fi
 mkdir -p .build/test-logs
+# The build often uses only one core, so the installation runs beside it.
+install_tools &
+installer=$!
+if [[ -z ${CASTLE_BUILD:-} || " ${parts[*]} " =~ \ (swift|sim|packages)\  ]]; then build; fi
+wait "$installer" || die "the test tools could not be installed"
 for part in "${parts[@]}"; do
   case $part in
     lint) suite lint scripts/lint.sh ;;
@@ -64,8 +78,6 @@ for part in "${parts[@]}"; do
     deploy) for name in monitoring aws kubernetes; do suite "$name" scripts/deploy-check.sh "$name"; done ;;
     cluster | releases | packages | compat)
       need_python ${ALL:+Tests/Compat/bots.txt}
-      [[ $part != cluster ]] || need_minio
-      [[ $part != cluster ]] || need_packages litecoind
       # Tests of real clusters mostly wait: two at a time take little more than half as long.
       [[ $part == cluster ]] && side_by_side=(-n 2 --dist loadscope) || side_by_side=()
       suite "$part" .venv/bin/python3 -m pytest -q -x --tb=short "${side_by_side[@]}" "Tests/${part^}"

@@ -14,3 +14,6 @@ need_minio() {
   [[ -x $tools/minio/bin/minio && -x $tools/minio/bin/mc ]] || forge minio minio-server minio-client ||
     echo "Cannot install MinIO, which requires micromamba and conda-forge. The S3 tests will use moto instead."
 }
+
+# Installs Chromium and the JavaScript checkers for the tests of the web pages.
+need_browser() { need_packages chromium eslint nodejs node-typescript; }

@@ -6,8 +6,9 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
 . scripts/python.sh
+. scripts/tools.sh
 
-need_packages chromium eslint nodejs node-typescript
+need_browser
 python3 -m pip --version >/dev/null 2>&1 || need_packages python3-pip
 need_python
 scripts/web-assets.sh
