@@ -226,6 +226,8 @@ extension Coordinator {
   ///   * recorded outcomes must expire before new writes can be accepted; or
   ///   * the log's time is ahead of all clocks, so other nodes can learn it only from entries.
   private mutating func proposeTick(_ now: Moment, _ effects: inout Effects) {
+    // Queued requests will advance the time themselves, and an empty entry would make them wait longer.
+    guard queue.count == 0 || machine.agreement.divided != nil else { return }
     let windowEnd = machine.marker.windowEnd
     let stamp = nextStamp(now)
     let closesWindow = windowEnd > 0 && lastStamp < windowEnd && stamp >= windowEnd
