@@ -51,6 +51,11 @@ public final class SecretBox: Sendable {
   /// rotation, and includes the cluster secret's fingerprint.
   public func seal(_ secret: [UInt8], isKept: Bool = true) -> [UInt8] {
     precondition(secret.count <= 451, "secrets have at most 451 bytes")
+    return seal(unbounded: secret, isKept: isKept)
+  }
+
+  /// Like `seal(_:isKept:)`, for a value that does not have to fit in a row.
+  package func seal(unbounded secret: [UInt8], isKept: Bool = true) -> [UInt8] {
     let nonce = Random.bytes(Self.nonceCount)
     let (index, isNamed) = secrets?.present ?? (0, false)
     guard let sealed = Self.encrypt(secret, key: keys[index], nonce: nonce) else {
