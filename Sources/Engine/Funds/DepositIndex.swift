@@ -54,6 +54,12 @@ struct DepositIndex: ~Copyable {
     counts[Self.key(transaction, account, asset)] ?? 0 > 0
   }
 
+  /// Returns whether a pending or credited deposit would have this id if its transaction id were normalised.
+  func contains(normalisedID id: String) -> Bool {
+    guard id.utf8.count == 32, let key = Hex.number(id.suffix(16)) else { return false }
+    return !pending(key).isEmpty || settled(key)?.isCredited == true
+  }
+
   private static func key(_ transaction: String, _ account: AccountID, _ asset: AssetID) -> UInt64 {
     key(String(account.value), transaction, asset.value)
   }

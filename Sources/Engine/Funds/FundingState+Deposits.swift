@@ -102,7 +102,7 @@ extension FundingState {
     else { throw .invalidDefinition }
     guard let network = networks[report.asset, report.network] else { throw .networkClosed }
     let account = try owner(report, shared)
-    let id = report.id
+    let id = depositID(of: report, shared)
     _ = try checkFunds(
       shared.accounts.id(account), report.asset, report.amount, id, symbols, shared)
     var deposit = Deposit(
@@ -139,6 +139,18 @@ extension FundingState {
       store(dropped, insteadOf: old, &shared, &events)
     }
     return reply
+  }
+
+  /// Returns the report's own id, unless an operator has assigned the same output to an account. That booking uses
+  /// the id of the normalised transaction id.
+  private func depositID(of report: ReportDeposit, _ shared: borrowing SharedState) -> String {
+    var plain = report
+    plain.transaction = TransactionID.normalised(report.transaction)
+    let key = DepositIndex.key(report.network, report.transaction, report.output)
+    let isAssigned =
+      shared.isAt(Behaviour.chainCustody) && depositIndex.settled(key) == nil
+      && movements.contains(.deposit, plain.id)
+    return isAssigned ? plain.id : report.id
   }
 
   /// Compares a report with the earlier credit of the same deposit, and returns that credit with its

@@ -26,6 +26,7 @@ extension FundingState {
     }
     if shared.isAt(Behaviour.chainCustody),
       depositIndex.contains(transaction: deposit.id, deposit.account, deposit.asset)
+        || depositIndex.contains(normalisedID: deposit.id)
     {
       throw .depositReported
     }
