@@ -17,6 +17,8 @@ struct UntaggedDepositHandlers: AdminHandlers {
 
   /// `{account, asset, network, txId, output?, amount}` -> `{id, account, repeated}`.
   func assign() throws(AdminRequestError) -> Action {
+    // Earlier versions do not recognise a connector's later report of the same output.
+    try context.require(behaviour: Behaviour.chainCustody, "a deposit cannot be assigned")
     try context.requireFreshCatalog()
     let (name, asset, amount, ids) = try context.readBody { fields throws(AdminFailure) in
       let (asset, network) = (try context.asset(in: &fields), try fields.networkName())

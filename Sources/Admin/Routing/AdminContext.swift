@@ -105,7 +105,11 @@ struct AdminContext {
   /// Rejects the request before it reaches the log, where a node of an older version could not
   /// decode it.
   func requireSymbolCorrections(_ problem: String) throws(AdminRequestError) {
-    let needed = Behaviour.symbolCorrections
+    try require(behaviour: Behaviour.symbolCorrections, problem)
+  }
+
+  /// Rejects the request below a behaviour version. `problem` says what is not possible there.
+  func require(behaviour needed: UInt32, _ problem: String) throws(AdminRequestError) {
     guard status.replica.behaviour < needed else { return }
     throw .failure(
       AdminFailure(

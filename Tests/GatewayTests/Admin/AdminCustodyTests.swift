@@ -2,6 +2,7 @@
 
 import Schema
 import Testing
+import Wire
 
 @testable import Admin
 @testable import Gateway
@@ -167,6 +168,19 @@ import Testing
     #expect(refused.status == 409 && field(refused, "code") == "feeLimit")
     #expect(field(post("custody/fees", fee), "repeated") == "false")
     #expect(field(post("custody/fees", fee, as: hot), "repeated") == "true")
+  }
+
+  @Test func `an output is credited once, whether it is assigned or reported first`() throws {
+    let terms = "'account':'alice','asset':'BTC','network':'BTC','amount':'2'"
+    let (first, second) = (String(repeating: "ab", count: 32), String(repeating: "cd", count: 32))
+    #expect(post("deposits/assign", "\(terms),'txId':'0x\(first)'").status == 200)
+    #expect(field(report("0x\(first)"), "state") == "credited" && balance == "12.00000000")
+    // An approved proposal books the assignment without the route's own check.
+    #expect(field(report("0x\(second)"), "state") == "credited")
+    let id = Hex.encode(
+      ReportDeposit.hash(network: "BTC", transaction: second, output: 0).prefix(16))
+    let booking = "'account':'alice','asset':'BTC','amount':'2','id':'\(id)'"
+    #expect(post("deposits", booking).status == 409 && balance == "14.00000000")
   }
 
   @Test func `a retired address is never assigned or added again`() {
