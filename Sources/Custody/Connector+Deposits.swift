@@ -108,7 +108,8 @@ extension Connector {
       where error.kind == .rejected(status: 409) && receipt.confirmations == nil
     {
       Log.warning(
-        "\(name) was credited or returned, but the chain has dropped it; Castle recorded a reversal")
+        "\(name) was credited or returned, but the chain has dropped it; Castle recorded a reversal"
+      )
     }
     return result
   }

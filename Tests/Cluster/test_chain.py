@@ -4,6 +4,7 @@ The tests share one exchange and build on each other. CASTLE_CHAIN_MATRIX=full k
 and adds the slower restores (make test-chain); the default is a selection.
 """
 
+import base64
 import json
 import os
 import re
@@ -69,7 +70,16 @@ def in_mempool(custody, name, other_than=None):
         txid = custody.withdrawal(name)["txId"]
         return txid != other_than and txid in custody.node.call("getrawmempool") and txid
 
-    return until(60, lambda: f"{name} is not broadcast: {custody.connector.log()[-3000:]}", broadcast)
+    txid = until(60, lambda: f"{name} is not broadcast: {custody.connector.log()[-3000:]}", broadcast)
+    # The wallets learn of a transaction after the mempool does.
+    custody.node.call("syncwithvalidationinterfacequeue")
+    return txid
+
+
+def wait_round(custody):
+    """Waits until the connector has completed a round at the latest block."""
+    height = len(custody.node.blocks)
+    until(60, f"block {height} is not seen", lambda: custody.connector.metrics().get("chain_height") == height)
 
 
 def wait_deposit(custody, txid, **fields):
@@ -95,6 +105,7 @@ def prepare(custody, step):
         txid = custody.deposit("anna", "1.00000001")
         custody.node.mine(CONFIRMATIONS - 1)
         wait_deposit(custody, txid, confirmations=CONFIRMATIONS - 1)
+        wait_round(custody)
         return custody.node.mine
     if step in ("fee-booked", "confirmed"):
         in_mempool(custody, custody.withdraw("anna", "0.12345678"))
@@ -126,7 +137,7 @@ def test_a_node_that_is_down_or_behind_pauses_the_connector(custody):
     custody.deposit("anna", "1")
     custody.settle()
     address = custody.node.address()
-    until(60, "a block is not seen", lambda: custody.connector.metrics()["chain_height"] == len(custody.node.blocks))
+    wait_round(custody)
     custody.node.kill()
     custody.connector.wait_health("paused: the chain node is unreachable")
     assert custody.connector.metrics()['paused{reason="chain_down"}'] == 1
@@ -243,15 +254,20 @@ def test_coins_go_to_the_cold_wallet_and_come_back_through_a_psbt(custody, tmp_p
     assert custody.withdrawal(name)["state"] == "approved"
 
     def send(psbt):
-        (tmp_path / "psbt").write_text(psbt)
+        (tmp_path / "psbt").write_bytes(psbt if isinstance(psbt, bytes) else psbt.encode())
         return connector.run("refill", "send", tmp_path / "psbt")
 
     unsigned = re.search(r"^cHNidP\S+", connector.run("refill", "prepare", "20", "--coins", 4)[1], re.M)[0]
     assert "not fully signed" in send(unsigned)[1]
     foreign = node.call("walletcreatefundedpsbt", [], [{node.address(): 1}], wallet="vault")["psbt"]
     assert "neither the hot nor the cold" in send(node.call("walletprocesspsbt", foreign, wallet="vault")["psbt"])[1]
-    code, txid = send(node.call("walletprocesspsbt", unsigned, wallet="vault")["psbt"])
-    assert code == 0, txid
+    signed = node.call("walletprocesspsbt", unsigned, wallet="vault")["psbt"]
+    binary = base64.b64decode(signed)
+    code, text = send(binary[:-9])
+    assert code == 1 and "decode failed" in text, text
+    code, txid = send(binary)
+    assert code == 0 and txid.strip() in node.call("getrawmempool"), txid
+    assert send(signed) == (0, txid)
     custody.check()
     assert txid.strip() in {one["txId"] for one in custody.listed("custody/fees")}
 

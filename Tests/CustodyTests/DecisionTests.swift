@@ -101,7 +101,8 @@ import Wire
   }
 
   @Test func `a deposit counts as returned once a transaction may pay it back`() {
-    let deposit = Receipt(transaction: "aa", output: 1, transfer: transfer).depositID(network: "LTC")
+    let deposit = Receipt(transaction: "aa", output: 1, transfer: transfer).depositID(
+      network: "LTC")
     #expect(deposit == "e4aa179609ab2e6bfbf61c1584ea2519")
     let id = "return-\(deposit)-1"
     var state = JournalState()
@@ -115,6 +116,23 @@ import Wire
     #expect(isReturned(after: .opened(PaymentOrder(id: id, transfer: transfer))))
     #expect(isReturned(after: .closed(id: id, transaction: first.id)))
     #expect(PaymentOrder(id: "return-goods-1", transfer: transfer).returnedDeposit == nil)
+  }
+
+  @Test func `a second return of a deposit is never signed`() throws {
+    let orders = (1...2).map {
+      PaymentOrder(id: "return-\(String(repeating: "a", count: 32))-\($0)", transfer: transfer)
+    }
+    let (settings, journal) = (try settings(), try Journal("/custody/journal", on: FaultDisk()))
+    let connector = Connector(
+      settings, chain: BitcoinChain(settings), castle: CastleClient(settings, token: ""),
+      journal: journal)
+    for record in [header, .opened(orders[1]), .signed(id: orders[1].id, first, height: 1)] {
+      try journal.append(record)
+    }
+    #expect(failure { try connector.checkOnlyReturn(orders[0]) }.contains("paid this deposit back"))
+    try connector.checkOnlyReturn(orders[1])
+    try journal.append(.closed(id: orders[1].id, transaction: nil))
+    try connector.checkOnlyReturn(orders[0])
   }
 
   @Test func `holdings count unbooked fees and coins between the wallets`() {
