@@ -88,6 +88,10 @@ private final class NoRows: RowReader {
   }
 
   func write(_ action: Action) throws -> (Request, (WriteOutcome) -> Response) {
+    // A write that may read the state after a rejection responds at once when it succeeds.
+    if case .submit(let request, let then) = action {
+      return (request, { (try? response(then($0))) ?? Response(status: 0, body: []) })
+    }
     guard case .write(let request, let render) = action else {
       Issue.record("not a write: \(action)")
       throw CancellationError()

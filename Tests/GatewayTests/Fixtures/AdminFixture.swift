@@ -51,12 +51,13 @@ final class AdminFixture {
       address: ClientAddress("1.2.3.4"))
     request.browser = BrowserHeaders(program: "tests")
     request.browser?.code = code
+    var replica = ReplicaStatus(id: NodeID(1), incarnation: 1)
+    replica.behaviour = venue.model.catalog.behaviour
     for isRetry in [false, true] {
       let action = api.handle(
         request, catalog: venue.model.catalog,
         secrets: SecretBox(secrets, for: "api secrets"),
-        status: NodeStatus(ReplicaStatus(id: NodeID(1), incarnation: 1)), time: venue.time,
-        isRetry: isRetry)
+        status: NodeStatus(replica), time: venue.time, isRetry: isRetry)
       guard case .exchange(let action) = action else { return Response(status: 1, body: []) }
       let response = venue.finish(action)
       // Status 0 marks a read barrier.
