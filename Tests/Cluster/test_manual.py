@@ -14,7 +14,7 @@ def commands(folder, pages=PAGES):
     text = "".join((ROOT / "docs" / "operating" / f"{page}.md").read_text() for page in pages)
     script = "\n".join(re.findall(r"```sh\n(.*?)```", text, re.S))
     # The lines with the test wallet need an operator, so only their program is run.
-    wallets = re.findall(r"(\S*wallet\.py) chain", text)
+    wallets = re.findall(r"([^\s`]*wallet\.py) chain", text)
     assert wallets or "funds" not in pages
     script += "".join(f"\n{wallet} --help >/dev/null" for wallet in wallets)
     assert "$PWD/.build/release" in script and "data/manual" in script
