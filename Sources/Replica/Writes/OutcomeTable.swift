@@ -222,11 +222,15 @@ struct OutcomeTable: ~Copyable {
   mutating func seal() {
     guard open >= 0 else { return }
     let row = rows[open]
-    let rowHash = openBytes.withBytes(0..<openBytes.count) { bytes in
-      dirty.put(
-        atMost: OutcomeRows.keyBytes + bytes.count,
-        key: { OutcomeRows.key(row.index, row.part, into: &$0) }, value: { $0.raw(bytes) })
+    // Separate parameters let the compiler borrow the buffer instead of retaining it for each row.
+    @inline(never) func put(_ value: borrowing PackedBytes, into batch: inout RowBatch) -> UInt128 {
+      value.withBytes(0..<value.count) { bytes in
+        batch.put(
+          atMost: OutcomeRows.keyBytes + bytes.count,
+          key: { OutcomeRows.key(row.index, row.part, into: &$0) }, value: { $0.raw(bytes) })
+      }
     }
+    let rowHash = put(openBytes, into: &dirty)
     rows[open].hash = rowHash
     hash &+= rowHash
     open = -1
