@@ -221,13 +221,14 @@ as_customer() {
 # Gives the account demo an owner, who logs in at the page, with an address that her money can go to. Password and
 # second factor go to ada.txt.
 let_customer_in() {
-  local file=$folder/ada.txt link password csrf=none shown address
+  local file=$folder/ada.txt link password csrf=none shown
+  # A valid address of the simulated chain. It is fixed, so that this login does not need Python.
+  local address=btc-demo1q2rsdwy9m2j6le2av6n4adcqxev6xtemshhzu0c
   [[ ! -s $file ]] || return 0
   password=$(draw_password)
   (umask 077 && : >"$folder/cookie")
   link=$(invite ada@example.com --account demo --level 1) &&
     csrf=$(as_customer signup/confirm "{\"token\":\"${link##*=}\",\"password\":\"$password\"}" | text_of csrf) &&
-    address=$("$wallet" "$folder/chain" address BTC) &&
     as_customer payees "{\"asset\":\"BTC\",\"network\":\"BTC\",\"address\":\"$address\",\"label\":\"My own wallet\",
       \"password\":\"$password\"}" >/dev/null &&
     shown=$(as_customer factor "{\"password\":\"$password\"}") &&
