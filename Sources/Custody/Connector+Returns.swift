@@ -6,7 +6,7 @@
 
 import Wire
 
-/// What Castle has decided about a deposit.
+/// A deposit's review status in Castle.
 enum DepositStanding: Equatable {
   /// The deposit is unknown or pending, so a report with enough confirmations could credit it.
   case undecided

@@ -1,4 +1,4 @@
-// PaymentStatus: what the chain says about a payment, and what follows for its withdrawal.
+// PaymentStatus: a payment's state on the chain, and the next step for its withdrawal.
 //
 // These decisions perform no I/O.
 

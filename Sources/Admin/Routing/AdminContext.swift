@@ -108,7 +108,7 @@ struct AdminContext {
     try require(behaviour: Behaviour.symbolCorrections, problem)
   }
 
-  /// Rejects the request below a behaviour version. `problem` says what is not possible there.
+  /// Rejects the request below a behaviour version. `problem` names the unavailable action.
   func require(behaviour needed: UInt32, _ problem: String) throws(AdminRequestError) {
     guard status.replica.behaviour < needed else { return }
     throw .failure(

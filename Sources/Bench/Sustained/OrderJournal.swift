@@ -1,4 +1,4 @@
-// OrderJournal: records what the exchange acknowledged, so that another process can check it.
+// OrderJournal: records acknowledged orders and cancels, so that another process can check them.
 //
 //   DIRECTORY/traders   the symbols on one line, then NAME API-KEY SECRET for each account
 //   DIRECTORY/orders    ACCOUNT SYMBOL ORDER-ID NUMBER TICKS STEPS CANCELLED for each acknowledged

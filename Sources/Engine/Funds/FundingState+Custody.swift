@@ -1,8 +1,8 @@
 // FundingState+Custody: runs and audits `CustodyCommand`: network fees, wallet holdings, connector
 // bindings and the address stock.
 //
-// Invariants: a network fee is booked once per transaction, whatever the fee account holds. What the
-// account cannot pay is kept as arrears, and is collected once it has funds. A connector acts only on
+// Invariants: a network fee is booked once per transaction, even if the fee account is empty. Any
+// unpaid amount is kept as arrears and collected when the account has funds. A connector acts only on
 // the networks that its binding allows, and books no more fees than the network's limit.
 // Not here: payments (FundingState+Payments), held deposits and screening (FundingState+Reviews).
 

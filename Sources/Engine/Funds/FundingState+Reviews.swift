@@ -44,7 +44,7 @@ extension FundingState {
     return false
   }
 
-  /// Writes the audit record of a hold that no operator asked for.
+  /// Writes the audit record of an automatic hold.
   func recordHold(
     _ deposit: Deposit, was old: Review?, _ actor: Actor, _ symbols: borrowing SymbolTable,
     _ shared: inout SharedState, _ events: inout EventBatch

@@ -2,7 +2,7 @@
 //
 // Invariants: only this thread waits for the endpoint. The queue is replicated state, so a new leader
 // continues with it and may ask about an item again. Anything but an explicit pass holds the item.
-// Not here: which items are screened, and what a verdict does (Engine's FundingState+Reviews).
+// Not here: selecting items to screen, and applying verdicts (Engine's FundingState+Reviews).
 
 import Gateway
 import Glibc

@@ -130,7 +130,7 @@ extension ReportPayment: Record {
 
 /// An operator's decision about a deposit that has not been credited.
 public struct ReviewDeposit: Hashable, Sendable {
-  /// What happens to the deposit.
+  /// The action to apply to the deposit.
   public enum Action: UInt8, Sendable, CaseIterable {
     case hold = 1
     /// Credits a held deposit, as soon as it has enough confirmations.

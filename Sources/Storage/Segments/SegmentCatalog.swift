@@ -8,7 +8,7 @@
 //   * the catalog changes in the same batch as the state, so both always describe one log index
 //   * a file is durable before it is listed, and is removed only after a flush has unlisted it
 //   * opening the store removes unlisted files, which a crash left behind
-// Not here: choosing what to write or merge (StateStore+Segments, SegmentMerge).
+// Not here: choosing the files to write or merge (StateStore+Segments, SegmentMerge).
 
 import Synchronization
 import Wire

@@ -301,7 +301,7 @@ public final class SnapshotInstall {
         candidates[size, default: []].append(candidate)
       }
     }
-    // Small segment files often have equal sizes, so remember what each candidate holds.
+    // Small segment files often have equal sizes, so cache each candidate's checksum.
     var checksums: [String: UInt128] = [:]
     for (i, file) in manifest.files.enumerated()
     where !isDone[i] && StateStore.isTable(file.name) {

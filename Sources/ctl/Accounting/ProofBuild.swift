@@ -1,6 +1,6 @@
 // ProofBuild: builds the proof of liabilities from the balances in a snapshot.
 //
-// Invariant: each tree's total equals what custody has issued, less the fee account.
+// Invariant: each tree's total equals the amount that custody has issued, less the fee account.
 // Not here: the trees and the file format (Gateway's ProofWriter), the options (ReservesCommand).
 
 import Gateway

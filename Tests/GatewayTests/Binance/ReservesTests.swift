@@ -24,7 +24,7 @@ import Wire
     var writer = ProofWriter(exchange: "x", index: index, random: SeededRandom(seed)) {
       bytes += $0
     }
-    // An asset that nobody holds comes first, so that the tested tree has an offset.
+    // An asset without holders comes first, so that the tested tree has an offset.
     _ = try writer.add(AssetInfo(id: AssetID(2), name: "ETH", scale: 2), [])
     let (root, depth) = try writer.add(asset, balances)
     try writer.finish(
