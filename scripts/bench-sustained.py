@@ -5,6 +5,7 @@ With several directories of binaries, the rounds alternate between them. CASTLE_
 """
 
 import argparse
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -95,16 +96,37 @@ class Bench:
     def with_readers(self, *options: object) -> Record:
         with self.load("--read-percent", 10, "--subscribers", self.settings.subscribers, *options) as (load, _):
             statements = {"lines": 0, "errors": 0}
-            reader = threading.Thread(target=read_statements, args=(load, statements), daemon=True)
+            reader = threading.Thread(
+                target=read_statements, args=(load, load.traders()[1][0][0], statements), daemon=True)
             reader.start()
             result = figures(load)
             reader.join()
             return result | {"statements": statements}
 
+    def queries(self) -> Record:
+        """Short reads and depth updates at 500 requests per second, without and with long queries on their node."""
+        with self.load() as (fill, quiet):
+            fill.wait()
+            symbols, ((name, key, secret), *_) = fill.traders()
+            busy, result = Customer(fill.cluster, name, key, secret, None), {}
+            for label in "alone", "beside":
+                with Load(fill.cluster, ["--seconds", self.seconds, "--rate", 500, "--subscribers", 100]) as load:
+                    load.wait_started()
+                    counts = {"lines": 0, "errors": 0, "pages": 0}
+                    with concurrent.futures.ThreadPoolExecutor() as pool:
+                        readers = [
+                            pool.submit(read_statements, load, name, counts),
+                            pool.submit(read_history, load, busy, symbols[0], counts)] if label == "beside" else []
+                        reads = short_reads_ms(load, quiet.customer)
+                        for reader in readers:
+                            reader.result()
+                    result[label] = reads | {"depth": figures(load)["depth"], "longQueries": counts}
+            return result
+
 
 PARTS: dict[str, tuple[Callable[[Bench], Record], int]] = {
     "pipelined": (Bench.pipelined, 600), "rest": (Bench.rest, 10), "light": (Bench.light, 20),
-    "wide": (Bench.wide, 10), "mixed": (Bench.mixed, 20)}
+    "wide": (Bench.wide, 10), "mixed": (Bench.mixed, 20), "queries": (Bench.queries, 10)}
 
 
 def ratio(value: float, base: float) -> float | None:
@@ -146,9 +168,32 @@ def newest_orders_ms(load: Load) -> float:
     return round(1000 * statistics.median(times), 2)
 
 
-def read_statements(load: Load, counts: dict[str, int]) -> None:
+def short_reads_ms(load: Load, customer: Customer) -> Record:
+    """Reads a customer's balances from the subscribers' node until the load ends. Returns the latencies."""
+    times = []
+    while load.reader.is_alive():
+        began = time.perf_counter()
+        customer.balances()
+        times.append(1000 * (time.perf_counter() - began))
+        time.sleep(0.01)
+    percentiles = statistics.quantiles(times, n=100)
+    return {"readP50ms": round(percentiles[49], 2), "readP99ms": round(percentiles[98], 2)}
+
+
+def read_history(load: Load, customer: Customer, symbol: str, counts: dict[str, int]) -> None:
+    """Fetches pages of 1,000 orders from the subscribers' node until the load ends."""
+    while load.reader.is_alive():
+        query = customer.sign({"symbol": symbol, "limit": 1000, "orderId": 1 + counts["pages"] * 1000 % 50_000})
+        status, _, body = exchange(
+            load.cluster.client_ports[0], "GET", f"/api/v3/allOrders?{query}", headers={"X-MBX-APIKEY": customer.key})
+        if status != 200:
+            raise RuntimeError(f"allOrders failed: {body!r}")
+        counts["pages"] += 1
+
+
+def read_statements(load: Load, name: str, counts: dict[str, int]) -> None:
     """Downloads the whole statement of a busy account from the subscribers' node, repeatedly, until the load ends."""
-    cluster, name, query = load.cluster, load.traders()[1][0][0], None
+    cluster, query = load.cluster, None
     while load.reader.is_alive():
         target = f"/admin/v1/accounts/{name}/statement?{query or 'days=1'}"
         try:
