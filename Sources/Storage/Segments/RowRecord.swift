@@ -69,17 +69,6 @@ struct RowRecord {
   }
 }
 
-/// Returns the first position below `count` whose key is not less than `key`, or else `count`.
-@inline(__always)
-func lowerBound(_ key: RawBytes, count: Int, _ keyAt: (Int) -> RawBytes) -> Int {
-  var (low, high) = (0, count)
-  while low < high {
-    let middle = (low &+ high) >> 1
-    if compareKeys(keyAt(middle), key) < 0 { low = middle &+ 1 } else { high = middle }
-  }
-  return low
-}
-
 /// A growable byte buffer whose address stays valid between changes.
 struct RawBuffer: ~Copyable {
   private(set) var base: UnsafeMutableRawPointer

@@ -83,7 +83,9 @@ final class SegmentBlock: @unchecked Sendable {  // immutable after `init`
   }
 
   /// Returns the position of the first record whose key is not less than `key`.
-  func find(_ key: RawBytes) -> Int { lowerBound(key, count: count) { self[$0].key } }
+  func find(_ key: RawBytes) -> Int {
+    (0..<count).partitionPoint { compareKeys(self[$0].key, key) < 0 }
+  }
 
   /// Returns the block that a record of a root or index block lists.
   func child(_ position: Int) -> (handle: BlockHandle, first: RawBytes, last: RawBytes) {
