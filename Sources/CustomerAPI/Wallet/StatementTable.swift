@@ -7,7 +7,14 @@ import Market
 import Schema
 
 /// A statement in CSV format.
-public struct StatementTable {
+public struct StatementTable: Sendable {
+  /// Returns an action that runs the given step on the publisher's next turn.
+  public typealias Scheduler =
+    @Sendable (@escaping @Sendable (ReadModel) throws -> Action) -> Action
+
+  /// Rendering this many lines takes about 2 ms, during which streams and other reads wait.
+  static let linesPerChunk = 250
+
   private let catalog: Catalog
   private(set) var bytes: [UInt8]
 
@@ -17,26 +24,37 @@ public struct StatementTable {
       "time,kind,asset,in,out,symbol,price,order,trade,network,address,tx,reference\r\n".utf8)
   }
 
-  /// Reads a page in chunks, yielding to other reads between them.
+  /// Reads and renders a page in chunks, yielding to other reads between them.
   ///
   /// - Parameters:
   ///   - next: returns the `X-Castle-Next` query that resumes at a given time.
-  ///   - again: schedules the next read.
+  ///   - again: schedules the next chunk.
   public static func page(
     _ reader: StatementReader, _ model: ReadModel, next: @escaping @Sendable (Int64) -> String,
-    again: @escaping @Sendable (@escaping @Sendable (ReadModel) throws -> Action) -> Action
+    again: @escaping Scheduler
   ) throws -> Action {
     var reader = reader
     guard let statement = try reader.read(model) else {
       return again { [reader] model in try page(reader, model, next: next, again: again) }
     }
-    var table = StatementTable(model.catalog)
-    for line in statement.lines { table.add(line) }
-    var response = Response(body: table.bytes)
+    var response = Response(body: [])
     response.index = model.appliedIndex
     response.type = "text/csv; charset=utf-8; header=present"
     response.headers = [("Content-Disposition", "attachment; filename=\"statement.csv\"")]
     if let time = statement.next { response.headers.append(("X-Castle-Next", next(time))) }
+    return StatementTable(model.catalog).render(statement.lines[...], into: response, again)
+  }
+
+  private func render(
+    _ lines: ArraySlice<Statement.Line>, into response: Response, _ again: @escaping Scheduler
+  ) -> Action {
+    var (table, response) = (self, response)
+    for line in lines.prefix(Self.linesPerChunk) { table.add(line) }
+    let rest = lines.dropFirst(Self.linesPerChunk)
+    guard rest.isEmpty else {
+      return again { [table, response] _ in table.render(rest, into: response, again) }
+    }
+    response.body = table.bytes
     return .respond(response)
   }
 

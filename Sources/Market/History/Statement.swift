@@ -55,7 +55,7 @@ public struct StatementReader: Sendable {
   /// balances, may exceed it.
   public static let linesMax = 5_000
   /// The maximum number of trades and funds movements scanned per chunk.
-  static let scanMax = 5_000
+  static let scanMax = 2_000
 
   private let account: AccountID
   private let (from, to): (Int64, Int64)

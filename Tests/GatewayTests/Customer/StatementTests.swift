@@ -6,6 +6,7 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import CustomerAPI
 @testable import Gateway
 
 @Suite struct StatementTests {
@@ -77,6 +78,31 @@ import Wire
       lines.filter { $0.kind == .deposit }.map(\.reference) == (0..<count).map { "many-\($0)" })
     #expect(lines.first?.kind == .opening && lines.last?.kind == .closing)
     #expect(lines.filter { $0.asset == asset }.reduce(0) { $0 + $1.amount } == 0)
+  }
+
+  @Test func `renders a long page in chunks, so that streams do not wait for it`() throws {
+    let venue = try Venue()
+    let (start, count) = (venue.time, 4 * StatementTable.linesPerChunk)
+    let asset = try #require(venue.model.catalog.asset(named: "BTC")).id
+    let alice = try #require(venue.model.catalog.directory.account(named: "alice")).id
+    venue.time += 1
+    for number in 0..<count {
+      try venue.administer(
+        .deposit(Funds(account: alice, asset: asset, amount: 1, id: "n\(number)")))
+    }
+    let reader = try StatementReader(
+      of: alice, from: start + 1, to: venue.time + 1, start: start + 1, venue.model)
+    let failure = Response(status: 500, body: [])
+    let action = try StatementTable.page(
+      reader, venue.model, next: { "\($0)" },
+      again: { step in
+        .readState(then: { (try? step($0)) ?? .respond(failure) }, failure: failure)
+      })
+    venue.steps = []
+    let rows = String(decoding: venue.finish(action).body, as: UTF8.self).split(separator: "\r\n")
+    #expect(venue.steps.count(where: { $0 == "look" }) == 4)
+    let references = rows.filter { $0.contains(",deposit,") }.map { $0.split(separator: ",").last }
+    #expect(references == (0..<count).map { "n\($0)"[...] })
   }
 
   private func move(
