@@ -26,6 +26,8 @@ struct OrderVerifier {
   /// The number of recent orders to check again after a node was unreachable.
   private static let recheckCount = 10_000
   private static let page = 1_000
+  /// The error code for a request whose `recvWindow` has passed.
+  private static let expiredCode: Int64 = -1021
 
   private let signer: Signer
   private let symbol: String
@@ -33,8 +35,8 @@ struct OrderVerifier {
   private var acknowledged: [Int64] = []
   private var isBuying = false
   private var preferred = 0
-  private var lastResponseAt = wallMilliseconds()
-  /// The longest interval between acknowledgements, in milliseconds.
+  private var lastResponseAt: Int64?
+  /// The longest interval between orders that the exchange accepted or rejected, in milliseconds.
   private var longestGap: Int64 = 0
 
   init(signer: Signer, symbol: String, clients: [Client]) {
@@ -57,11 +59,15 @@ struct OrderVerifier {
         preferred = (preferred + 1) % nodes.count
         continue
       }
-      guard reply.status == 200, let id = (try? JSONValue.parse(reply.body))?["orderId"]?.integer
+      let body = try? JSONValue.parse(reply.body)
+      // A rejection, as on a halted market, ends the wait. A rate limit or a request that expired
+      // during an outage does not.
+      guard [200, 400].contains(reply.status), body?["code"]?.integer != Self.expiredCode
       else { return }
       let now = wallMilliseconds()
-      if !acknowledged.isEmpty { longestGap = max(longestGap, now - lastResponseAt) }
+      longestGap = max(longestGap, now - (lastResponseAt ?? now))
       lastResponseAt = now
+      guard reply.status == 200, let id = body?["orderId"]?.integer else { return }
       acknowledged.append(id)
       for at in nodes.indices { nodes[at].missing.append(id) }
       return
