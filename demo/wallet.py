@@ -2,6 +2,7 @@
 """A simulated wallet and custody connector for the demo (make run) and the tests. No real money moves.
 
 CHAIN is a file that simulates a blockchain, with one transaction per line. A transaction counts once it is on disk.
+The connector keeps the payments that it has signed in CHAIN.journal.
 
     wallet.py CHAIN run                        send withdrawals and report deposits until stopped
     wallet.py CHAIN deposit BTC 0.5 ADDRESS    send 0.5 BTC to a deposit address of the exchange
@@ -119,6 +120,14 @@ class Chain:
             os.fsync(file.fileno())
         return line
 
+    def find(self, txid: str) -> Transaction | None:
+        return next((one for one in self.transactions() if one["txId"] == txid), None)
+
+    def broadcast(self, signed: Transaction) -> None:
+        """Adds a signed transaction. Like a real chain, this one ignores a transaction that it already has."""
+        if not self.find(signed["txId"]):
+            self.add(**{**signed, "time": time.time()})
+
     def confirmations(self, transaction: Transaction) -> int:
         """How many blocks came since, its own included."""
         return 1 + int((time.time() - transaction["time"]) / self.pause)
@@ -134,6 +143,8 @@ class Wallet:
 
     def __init__(self, desk: Desk, chain: Chain) -> None:
         self.desk, self.chain = desk, chain
+        # The journal has the same format as the chain.
+        self.journal = Chain(chain.file.with_name(f"{chain.file.name}.journal"))
         self.told: dict[str, str] = {}
         self.refreshed = time.monotonic()
 
@@ -151,30 +162,27 @@ class Wallet:
         self.tell_holdings()
 
     def pay(self, payment: dict[str, Any]) -> None:
-        """One step after another. What was claimed is looked for on the chain before it is sent.
-
-        This is safe only because writing the file signs, journals and broadcasts at once. A real connector must
-        journal and report a transaction before it broadcasts it (docs/operating/funds.md).
-        """
+        """Claims, journals, reports, broadcasts and confirms a payment, in that order (docs/operating/funds.md)."""
         if payment["state"] == "approved":
             # An asset that this wallet has never held belongs to another connector.
             if not any(one["asset"] == payment["asset"] for one in self.chain.transactions()):
                 return
             payment = self.desk.ask("withdrawals/claim", {"id": payment["id"]})
-        if payment["state"] == "sending":
-            sent = self.labelled(payment["id"]) or self.chain.add(
+        mined = self.chain.find(payment["txId"]) if payment["state"] == "sent" else None
+        if mined:
+            if self.chain.confirmations(mined) >= self.CONFIRMATIONS:
+                self.desk.ask("withdrawals/confirm", {"id": payment["id"]})
+            return
+        signed = next((one for one in self.journal.transactions() if one["label"] == payment["id"]), None)
+        if not signed and payment["state"] == "sending":
+            signed = self.journal.add(
                 label=payment["id"], network=payment["network"], address=payment["address"], tag=payment["tag"],
                 asset=payment["asset"], amount=payment["send"])
-            self.desk.ask("withdrawals/sent", {"id": payment["id"], "txId": sent["txId"]})
+        if signed:
+            # This raises if an operator has released or failed the withdrawal, so nothing is broadcast then.
+            self.desk.ask("withdrawals/sent", {"id": payment["id"], "txId": signed["txId"]})
+            self.chain.broadcast(signed)
             print(f"sent {payment['send']} {payment['asset']} to {payment['address']}", flush=True)
-        elif payment["state"] == "sent":
-            known = self.labelled(payment["id"])
-            if known and self.chain.confirmations(known) >= self.CONFIRMATIONS:
-                self.desk.ask("withdrawals/confirm", {"id": payment["id"]})
-
-    def labelled(self, label: str) -> Transaction | None:
-        """The payment of this withdrawal, if it was sent."""
-        return next((one for one in self.chain.transactions() if one.get("label") == label), None)
 
     def tell(self, transaction: Transaction) -> None:
         """Reports a deposit until the exchange has credited it, or wants none of it."""

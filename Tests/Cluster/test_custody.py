@@ -94,6 +94,7 @@ class Steps:
         self.count, self.fatal, self.strike = 0, fatal, strike
         target.desk.ask = self.watched(target.desk.ask)
         target.chain.add = self.watched(target.chain.add)
+        target.journal.add = self.watched(target.journal.add)
 
     def watched(self, action):
         def one(*arguments, **named):
@@ -278,6 +279,17 @@ def test_one_connector_pays_what_it_has_claimed_until_people_release_it(venue):
     with pytest.raises(wallets.Refused):
         venue.wallet.desk.ask("withdrawals/claim", {"id": payment})
     venue.post("withdrawals/release", id=payment)
+    venue.settle()
+    assert paid(venue.chain)[payment] == 1
+
+
+def test_a_withdrawal_that_is_released_before_its_report_is_not_broadcast(venue):
+    payment = venue.withdraw(venue.known("finn", "5"), "1", "released")
+    claimed = venue.wallet.desk.ask("withdrawals/claim", {"id": payment})
+    venue.post("withdrawals/release", id=payment)
+    with pytest.raises(wallets.Refused):
+        venue.wallet.pay(claimed)
+    assert payment not in paid(venue.chain)
     venue.settle()
     assert paid(venue.chain)[payment] == 1
 
