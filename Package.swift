@@ -130,8 +130,10 @@ let package = Package(
       ]),
     executable(
       "exbench", "Bench",
-      ["Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Support", "Wire", "CMatch"]
-        + nio
+      [
+        "Admin", "Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Support", "Wire",
+        "CMatch",
+      ] + nio
         + [arguments, histogram]),
     executable(
       "excustody", "Custody", ["Storage", "Remote", "Support", "Wire", arguments] + nioHTTP),

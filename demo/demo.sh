@@ -9,6 +9,8 @@
 # a genesis file in place of the standard one; it must have BTCUSDT and ETHUSDT. CASTLE_CHAIN=regtest adds real
 # Litecoin (regtest.sh).
 #
+# A new demo starts with generated trades, and sign-up is open. This script, not the nodes, funds the new customers.
+#
 # `demo.sh code NAME` prints what the authenticator app of ada or ann would show now.
 set -euo pipefail
 here=$(dirname "$(realpath -- "${BASH_SOURCE[0]}")")
@@ -39,6 +41,7 @@ nodes=(1 2 3)
 maker_pid=
 witness_pid=
 plugs_pid=
+welcome_pid=
 wallet_pid=
 stopping=
 chain_pids=()
@@ -73,6 +76,7 @@ stop_all() {
   trap '' INT TERM
   rm -rf "${folder:?}/drill"
   [[ -z $plugs_pid ]] || kill -TERM "$plugs_pid" 2>/dev/null || true
+  [[ -z $welcome_pid ]] || kill -TERM "$welcome_pid" 2>/dev/null || true
   [[ -z $witness_pid ]] || kill -TERM "$witness_pid" 2>/dev/null || true
   [[ -z $wallet_pid ]] || kill -TERM "$wallet_pid" 2>/dev/null || true
   ((${#chain_pids[@]} == 0)) || kill -TERM "${chain_pids[@]}" 2>/dev/null || true
@@ -111,6 +115,18 @@ check_ports() {
 # A new file of mode 0600 with 64 random hexadecimal digits, unless it is there.
 secret_file() {
   [[ -s $1 ]] || (umask 077 && head -c 32 /dev/urandom | od -An -tx1 | tr -d ' \n' >"$1.new" && mv "$1.new" "$1")
+}
+
+# Creates the nodes' data directories with generated trades. If that fails, the nodes bootstrap an empty cluster.
+seed_history() {
+  local problem
+  echo "Generating 90 days of trades"
+  if problem=$("$bin/exbench" seed-demo --dir "$folder/seed" ${genesis:+--genesis "$genesis"} 2>&1); then
+    mv "$folder"/seed/node{1,2,3} "$folder"
+  else
+    echo "The demo starts without past trades: ${problem#Error: }"
+  fi
+  rm -rf "${folder:?}/seed"
 }
 
 # Writes nodeN.sh, which starts node N by itself too, and starts it.
@@ -277,6 +293,50 @@ start_wallet() {
 
 fund() { "$bin/exctl" deposit "$1" "$2" "$3" --id "demo-$1-$2" >/dev/null; }
 
+# Opens sign-up once, so that an operator's later choice survives a restart.
+open_signup() {
+  [[ -e $folder/signup.opened ]] || { "$bin/exctl" people policy signup=open >/dev/null && : >"$folder/signup.opened"; }
+}
+
+# Calls the admin API on the first node that succeeds: PATH [BODY]. A loop needs curl, which starts faster than exctl.
+call_admin() {
+  local url answer
+  for url in ${CASTLE_ADMIN_URLS//,/ }; do
+    answer=$(curl -sS --fail-with-body --noproxy '*' --max-time 2 -H @- ${2:+-d "$2"} "$url/admin/v1/$1" 2>&1 \
+      <<<"Authorization: Bearer $(<"$CASTLE_ADMIN_TOKEN_FILE")") || continue
+    echo "$answer"
+    return
+  done
+  echo "$1: $answer" >&2
+  return 1
+}
+
+# Pays the demo funds to account $1. The ids make a repeat harmless. The market maker pays, so the sum that the exchange
+# owes, and that its wallets must hold, does not change.
+pay_demo_funds() {
+  local gift
+  for gift in USDT:10000 BTC:0.1 ETH:1; do
+    call_admin transfers "{\"from\":\"maker\",\"to\":\"$1\",\"asset\":\"${gift%:*}\",\"amount\":\"${gift#*:}\",
+      \"id\":\"demo-funds-$1-${gift%:*}\"}" || return
+  done
+}
+
+# Funds each customer who signs up. Without a mail server such a customer is pending, so this also approves them while
+# sign-up is open. Approval comes last: after an interruption, the customer is still on the list.
+welcome_customers() {
+  local list account person paid=() entry='"accountId":([0-9]+)[^}]*"person":([0-9]+)(.*)'
+  while sleep 0.5; do
+    list=$(call_admin 'customers?state=pending&limit=500') || continue
+    while [[ $list =~ $entry ]]; do
+      account=${BASH_REMATCH[1]} person=${BASH_REMATCH[2]} list=${BASH_REMATCH[3]}
+      [[ -n ${paid[account]:-} ]] || pay_demo_funds "$account" || continue
+      paid[account]=yes
+      [[ $(call_admin policy) == *'"signUp":"open"'* ]] || continue
+      call_admin "people/$person/level" '{"level":1}' && call_admin "people/$person/unlock" '{}' || continue
+    done
+  done
+}
+
 make_market() {
   CASTLE_API_KEY=$(member maker apiKey) CASTLE_SECRET_KEY=$(member maker secretKey) \
     "$bin/exbench" make-market --symbols BTCUSDT,ETHUSDT >"$folder/maker.log" 2>&1 &
@@ -340,6 +400,7 @@ introduce() {
 Trading page:     http://127.0.0.1:%s
 ' "$shared"
   [[ ! -s $folder/bob.txt ]] || printf '%-17s log in as bob@example.com, password %s\n' "" "$(<"$folder/bob.txt")"
+  [[ -z $welcome_pid ]] || printf '%-17s or sign up with any email address to get demo funds\n' ""
   printf "Operator console: http://127.0.0.1:%s   (log in as ann, or with the admin token: cat %s/admin.token)
 " \
     "$admin" "$short"
@@ -423,9 +484,11 @@ mkdir "$folder/drill"
 node_pids=()
 secret_file "$folder/cluster.secret"
 secret_file "$folder/admin.token"
-[[ -d $folder/node1 || -d $folder/node2 || -d $folder/node3 ]] ||
+if [[ ! -d $folder/node1 && ! -d $folder/node2 && ! -d $folder/node3 ]]; then
   rm -rf "$folder"/{demo,guest,maker,witness}.json "$folder"/{ann,ada,bob}.txt \
-    "${folder:?}"/{wallet.token,chain,custody.token,litecoin}
+    "${folder:?}"/{wallet.token,chain,chain.journal,custody.token,litecoin,seed,signup.opened}
+  seed_history
+fi
 CASTLE_URLS=http://127.0.0.1:$client,http://127.0.0.1:$((client + 1)),http://127.0.0.1:$((client + 2))
 CASTLE_ADMIN_URLS=http://127.0.0.1:$admin,http://127.0.0.1:$((admin + 1)),http://127.0.0.1:$((admin + 2))
 CASTLE_ADMIN_TOKEN_FILE=$folder/admin.token
@@ -455,6 +518,12 @@ rm -f "$folder/people.error"
 make_market
 start_wallet
 bear_witness
+if command -v curl >/dev/null && open_signup; then
+  welcome_customers >"$folder/welcome.log" 2>&1 &
+  welcome_pid=$!
+else
+  echo "Sign-up stays closed. It requires curl and the admin token."
+fi
 pull_plugs &
 plugs_pid=$!
 write_environment

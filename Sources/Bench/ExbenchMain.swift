@@ -15,6 +15,6 @@ struct ExbenchMain: ParsableCommand {
       RecordCommand.self, MakeMarketCommand.self, WitnessCommand.self, EngineCommand.self,
       SizeCommand.self, SteadyCommand.self, RaftCommand.self, MatchCommand.self,
       SocketsCommand.self, StreamsCommand.self, TLSCommand.self, HistoryCommand.self,
-      SustainCommand.self, CheckOrdersCommand.self,
+      SustainCommand.self, CheckOrdersCommand.self, SeedDemoCommand.self,
     ])
 }

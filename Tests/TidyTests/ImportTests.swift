@@ -47,7 +47,7 @@ import Testing
     ],
     "Bench": [
       "Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Support", "Wire", "CMatch",
-      "Glibc",
+      "Admin", "Glibc",
       "Synchronization", "Dispatch", "ArgumentParser", "Histogram", "NIOCore", "NIOPosix",
       "NIOHTTP1", "NIOWebSocket", "NIOSSL",
     ],

@@ -50,7 +50,12 @@ struct MarketMaker {
     self.symbol = symbol
     self.depth = depth
     random = Xorshift64(seed: UInt64(wallMilliseconds()) &+ UInt64(symbol.utf8.count))
-    middle = symbol.hasPrefix("ETH") ? 2_600_00 : 60_000_00
+    middle = Self.openingPrice(of: symbol)
+  }
+
+  /// Returns the price in ticks at which quoting starts in an empty book.
+  static func openingPrice(of symbol: String) -> Int64 {
+    symbol.hasPrefix("ETH") ? 2_600_00 : 60_000_00
   }
 
   /// The approximate spacing of quotes in ticks (40 cents for Bitcoin).
