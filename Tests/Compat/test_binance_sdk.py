@@ -84,3 +84,37 @@ def test_streams(venue):
         until(lambda: len(seen) == 4, f"only {list(seen)}")
         assert seen["trade"].q == "0.01000000"
         loop(streams.close_connection())
+
+
+def test_execution_rules_and_the_reference_price(venue):
+    node, symbol = venue.follower(), "ETHUSDT"
+    client = Spot(
+        config_rest_api=ConfigurationRestAPI(base_path=venue.http(node), timeout=TIMEOUT),
+        config_ws_api=ConfigurationWebSocketAPI(stream_url=venue.ws(node) + "/ws-api/v3", timeout=TIMEOUT),
+        config_ws_streams=ConfigurationWebSocketStreams(stream_url=venue.ws(node)))
+    rest, api, streams, prices = client.rest_api, client.websocket_api, client.websocket_streams, []
+    venue.admin("POST", f"/admin/v1/symbols/{symbol}/filters", {"executionBid": {"up": "1.1", "down": "0"}})
+
+    def buy(quantity, price):
+        venue.maker.order(symbol, "SELL", quantity=quantity, price=price)
+        return venue.alice.order(symbol, "BUY", quantity=quantity, price=price)["status"]
+
+    with Loop() as loop:
+        loop(api.create_connection())
+        loop(streams.create_connection())
+        loop(streams.reference_price(symbol=symbol.lower())).on("message", lambda message: prices.append(message.r))
+        assert until(lambda: prices, "an idle market sent no reference price")[0] is None
+        assert [buy("3", "2000"), buy("1", "2200"), buy("1", "2255.01")] == ["FILLED", "FILLED", "EXPIRED"]
+        until(lambda: prices[-1] == "2050.00000000", lambda: f"the stream sent {prices}")
+        for name, expected in {
+            "execution_rules": {"symbolRules": [
+                {"symbol": symbol, "rules": [{"ruleType": "PRICE_RANGE", "bidLimitMultUp": "1.1000"}]}]},
+            "reference_price": {"symbol": symbol, "referencePrice": "2050.00000000"},
+            "reference_price_calculation": {"calculationType": "VOLUME_WEIGHTED_MEAN", "bucketCount": 5},
+        }.items():
+            over_rest = getattr(rest, name)(symbol=symbol).data()
+            over_socket = loop(getattr(api, name)(symbol=symbol)).data().result
+            assert over_rest.to_dict().items() >= expected.items(), name
+            assert over_socket.to_dict().items() >= expected.items(), name
+        loop(api.close_connection())
+        loop(streams.close_connection())

@@ -13,6 +13,7 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   // Market data
   case depth, trades, historicalTrades, aggTrades, klines, uiKlines, avgPrice
   case ticker24h, tickerPrice, bookTicker, tickerWindow, tradingDay
+  case executionRules, referencePrice, referenceCalculation
   // Trading
   case newOrder, testOrder, cancelOrder, cancelOpenOrders, cancelReplace, amendOrder, batchOrders
   case newOCO, newOTO, newOTOCO, newOPO, newOPOCO, legacyOCO, cancelOrderList, countdownCancelAll
@@ -110,7 +111,7 @@ extension Endpoint {
     switch self {
     case .depth, .trades, .historicalTrades, .aggTrades, .avgPrice, .cancelOrder, .cancelOpenOrders,
       .cancelOrderList, .queryOrder, .allOrders, .myTrades, .accountCommission, .preventedMatches,
-      .myFilters, .batchOrders:
+      .myFilters, .batchOrders, .referencePrice, .referenceCalculation:
       ["symbol"]
     case .klines, .uiKlines: ["symbol", "interval"]
     case .newOrder, .testOrder: ["symbol", "side", "type"]
@@ -139,7 +140,7 @@ extension Endpoint {
     switch self {
     case .ping, .time, .exchangeInfo, .openAPI, .depth, .trades, .historicalTrades, .aggTrades,
       .klines, .uiKlines, .avgPrice, .ticker24h, .tickerPrice, .bookTicker, .tickerWindow,
-      .tradingDay:
+      .tradingDay, .executionRules, .referencePrice, .referenceCalculation:
       true
     default: false
     }

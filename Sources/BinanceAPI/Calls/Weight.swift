@@ -16,6 +16,8 @@ enum Weight {
     case .ticker24h: ticker(parameters)
     case .tickerPrice, .bookTicker: parameters.has("symbol") ? 2 : 4
     case .tickerWindow, .tradingDay: min(200, 4 * symbols(parameters))
+    case .executionRules:
+      parameters.has("symbol") || parameters.has("symbols") ? min(40, 2 * symbols(parameters)) : 40
     case .openOrders: parameters.has("symbol") ? 6 : 80
     case .myTrades: parameters.has("orderId") ? 5 : 20
     case .preventedMatches: parameters.has("orderId") ? 20 : 2

@@ -60,6 +60,15 @@ extension Endpoint {
     case .ticker24h, .tickerWindow, .tradingDay: Self.oneOrMore("Ticker")
     case .tickerPrice: Self.oneOrMore("Price")
     case .bookTicker: Self.oneOrMore("BookTicker")
+    case .executionRules: .object(["symbolRules": .list(.shared("SymbolRules"))])
+    case .referencePrice:
+      .object(["symbol": .text, "referencePrice": .decimal, "timestamp": .integer()])
+    case .referenceCalculation:
+      .object([
+        "symbol": .text,
+        "calculationType": .choice([ExecutionRules.volumeWeighted, ExecutionRules.lastPrice]),
+        "bucketCount?": .integer(), "bucketWidthMs?": .integer(),
+      ])
     default: nil
     }
   }

@@ -15,6 +15,11 @@ enum SharedSchemas {
     ]),
     "Filter": .object(["filterType": .text]),
     "Symbol": symbol,
+    "SymbolRules": .object(["symbol": .text, "rules": .list(.shared("ExecutionRule"))]),
+    "ExecutionRule": .object([
+      "ruleType": .choice(["PRICE_RANGE"]), "bidLimitMultUp?": .decimal,
+      "bidLimitMultDown?": .decimal, "askLimitMultUp?": .decimal, "askLimitMultDown?": .decimal,
+    ]),
     "Ticker": ticker,
     "ProofLeaf": Reserves.leafSchema,
     "Price": .object(["symbol": .text, "price": .decimal]),

@@ -60,6 +60,15 @@ private let market: [Route] = [
   Route(
     "GET", "/api/v3/ticker/tradingDay", .tradingDay, .market(MarketTickers.tradingDay), weight: 4,
     ["symbol", "symbols", "timeZone", "type", "symbolStatus"]),
+  Route(
+    "GET", "/api/v3/executionRules", .executionRules, .market(ExecutionRules.rules), weight: 2,
+    ["symbol", "symbols", "symbolStatus"]),
+  Route(
+    "GET", "/api/v3/referencePrice", .referencePrice, .market(ExecutionRules.referencePrice),
+    weight: 2, ["symbol"]),
+  Route(
+    "GET", "/api/v3/referencePrice/calculation", .referenceCalculation,
+    .market(ExecutionRules.calculation), weight: 2, ["symbol", "symbolStatus"]),
 ]
 
 private let candleParameters: [StaticString] = [
@@ -275,8 +284,4 @@ private let unavailable: [Route] =
     ["/api/v3/sor/order", "/api/v3/sor/order/test"])
   + unsupported(
     "GET",
-    [
-      "/api/v3/executionRules", "/api/v3/historicalBlockTrades", "/api/v3/referencePrice",
-      "/api/v3/referencePrice/calculation", "/api/v3/myAllocations",
-      "/sapi/v1/accountSnapshot",
-    ])
+    ["/api/v3/historicalBlockTrades", "/api/v3/myAllocations", "/sapi/v1/accountSnapshot"])

@@ -27,6 +27,8 @@ public struct StreamName: Hashable, Sendable {
     /// Statistics of an hour, four hours or a day.
     case windowTicker(Interval)
     case averagePrice
+    /// The price that the price bands and the execution range surround.
+    case referencePrice
     /// `!miniTicker@arr`: the mini tickers of all symbols that traded. It is sent once a second, whichever speed is
     /// requested.
     case allMiniTickers
@@ -53,8 +55,8 @@ public struct StreamName: Hashable, Sendable {
       case .trade, .aggregateTrade, .bookTicker: false
       // The last second's changes must be published even if the book stops changing.
       case .depth(let pace), .partialDepth(_, let pace): pace == .everySecond
-      case .candle, .miniTicker, .ticker, .windowTicker, .averagePrice, .allMiniTickers,
-        .allWindowTickers:
+      case .candle, .miniTicker, .ticker, .windowTicker, .averagePrice, .referencePrice,
+        .allMiniTickers, .allWindowTickers:
         true
       }
     }
@@ -101,6 +103,7 @@ public struct StreamName: Hashable, Sendable {
     case "ticker_4h": return .windowTicker(.hour4)
     case "ticker_1d": return .windowTicker(.day1)
     case "avgPrice": return .averagePrice
+    case "referencePrice": return .referencePrice
     default: return text.hasPrefix("kline_") ? candle(text) : book(text)
     }
   }

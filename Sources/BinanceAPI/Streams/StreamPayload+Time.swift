@@ -1,4 +1,5 @@
-// StreamPayload+Time: payloads of the time-driven streams (candles, tickers and average prices).
+// StreamPayload+Time: payloads of the time-driven streams (candles, tickers, average and reference
+// prices).
 //
 // Invariants: each candle is sent as closed exactly once, with its final values, even without
 // trades; after a gap only the latest are sent, and clients fetch the rest from `klines`.
@@ -37,6 +38,7 @@ extension StreamPayload {
       let openTime = interval.start(of: time, offset: offset)
       return candle(interval, offset, openTime, closed: false, time: time, unit)
     case .averagePrice: return averagePrice(time, unit)
+    case .referencePrice: return referencePrice(time, unit)
     case .ticker: return ticker(over: .day1, time) { full($0, time, unit, &$1) }
     case .miniTicker: return ticker(over: .day1, time) { mini($0, time, unit, &$1) }
     case .windowTicker(let window):
@@ -89,6 +91,17 @@ extension StreamPayload {
       $0.field("i", "\(average.minutes)m")
       $0.field("w", decimal: average.price, scale: quote)
       $0.time("T", average.closeTime, unit)
+    }
+  }
+
+  private func referencePrice(_ time: Int64, _ unit: TimeUnit) -> [UInt8] {
+    let reference = model.referencePrice(symbol, now: time)
+    return object {
+      $0.field("e", "referencePrice")
+      $0.field("s", symbol.name)
+      $0.key("r")
+      if let price = reference.price { $0.decimal(price, scale: quote) } else { $0.null() }
+      $0.time("t", reference.time, unit)
     }
   }
 

@@ -69,6 +69,8 @@ struct MethodTable: Sendable {
     ("trades.aggregate", .aggTrades), ("klines", .klines), ("uiKlines", .uiKlines),
     ("avgPrice", .avgPrice), ("ticker.24hr", .ticker24h), ("ticker.price", .tickerPrice),
     ("ticker.book", .bookTicker), ("ticker", .tickerWindow), ("ticker.tradingDay", .tradingDay),
+    ("executionRules", .executionRules), ("referencePrice", .referencePrice),
+    ("referencePrice.calculation", .referenceCalculation),
     ("order.place", .newOrder), ("order.test", .testOrder), ("order.cancel", .cancelOrder),
     ("order.cancelReplace", .cancelReplace), ("order.amend.keepPriority", .amendOrder),
     ("openOrders.cancelAll", .cancelOpenOrders), ("batchOrders.place", .batchOrders),
@@ -86,7 +88,6 @@ struct MethodTable: Sendable {
   ]
 
   private static let unsupported = [
-    "executionRules", "blockTrades.historical", "referencePrice", "referencePrice.calculation",
-    "sor.order.place", "sor.order.test", "myAllocations",
+    "blockTrades.historical", "sor.order.place", "sor.order.test", "myAllocations",
   ]
 }

@@ -64,7 +64,7 @@ import Testing
       }
     }
     #expect(
-      listed == Set(1...12), "docs/reference/binance-api.md needs a row for another kind of stream")
+      listed == Set(1...13), "docs/reference/binance-api.md needs a row for another kind of stream")
   }
 
   /// Numbers the stream kinds. A new kind breaks this switch as a reminder to raise the count above
@@ -83,6 +83,7 @@ import Testing
     case .averagePrice: 10
     case .allMiniTickers: 11
     case .allWindowTickers: 12
+    case .referencePrice: 13
     }
   }
 

@@ -172,6 +172,7 @@ struct APIConnection {
     .avgPrice: "symbol=BTCUSDT", .ticker24h: "symbols=[\"BTCUSDT\",\"LTCBTC\"]",
     .tickerPrice: "symbol=BTCUSDT", .tickerWindow: "symbol=BTCUSDT&windowSize=1h",
     .tradingDay: "symbol=BTCUSDT&timeZone=8", .myFilters: "symbol=BTCUSDT",
+    .referencePrice: "symbol=BTCUSDT", .referenceCalculation: "symbol=BTCUSDT",
     .newOrder: "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=1&price=100",
     .testOrder: "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=1",
     .cancelOrder: "symbol=BTCUSDT&orderId=5", .cancelOpenOrders: "symbol=BTCUSDT",
