@@ -15,7 +15,7 @@ declare -A meant_in=(
   [tracebook.sh]=SC2046
 )
 
-need_python ${ALL:+Tests/Compat/bots.txt}
+need_python
 failed=()
 swift format lint --strict --parallel --recursive Package.swift Sources Tests || failed+=(swift-format)
 .venv/bin/ruff check --quiet scripts demo web Tests || failed+=(ruff)

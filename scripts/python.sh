@@ -1,17 +1,47 @@
-# python.sh: the virtual environment in which the Python tests run. Sourced after common.sh.
+# python.sh: the Python environments in which the tests run. Sourced after common.sh.
 
-# Makes or completes .venv with what Tests/requirements.txt and the files named pin. Beside a file may stand another
-# one, NAME-alone.txt: what that pins is installed without what it depends on.
+# Creates or completes .venv with the packages pinned in Tests/requirements.txt and in the named files.
 need_python() {
-  local wanted file alone=() stamp=.venv/requirements.done files=(Tests/requirements.txt "$@")
-  for file in "${files[@]/%.txt/-alone.txt}"; do [[ ! -f $file ]] || alone+=("$file"); done
-  wanted=$(sha256sum "${files[@]}" "${alone[@]}")
+  local wanted stamp=.venv/requirements.done files=(Tests/requirements.txt "$@")
+  wanted=$(sha256sum "${files[@]}")
   [[ -f $stamp && $(cat "$stamp") == "$wanted" ]] && return
   echo "Preparing .venv"
   [[ -x .venv/bin/python3 ]] || python3 -m venv .venv || die "python3 -m venv failed"
   .venv/bin/pip install --quiet --disable-pip-version-check "${files[@]/#/--requirement=}" || die "pip install failed"
-  for file in "${alone[@]}"; do
-    .venv/bin/pip install --quiet --disable-pip-version-check --no-deps --requirement="$file" || die "pip install failed"
-  done
   echo "$wanted" >"$stamp"
+}
+
+# Creates the environments of the trading bots. They are separate because hummingbot's wheel requires Python 3.12,
+# nautilus_trader 2 requires 3.13, and nautilus_trader 1 and ccxt pin different versions of uvloop.
+need_bots() {
+  need_environment bots 3.12
+  need_environment nautilus1 3.13
+  need_environment nautilus2 3.13
+}
+
+# Creates .build/python/$1 with Python $2 and the packages pinned in Tests/Compat/$1.txt. The packages in $1-alone.txt,
+# if that file exists, are installed without their dependencies.
+need_environment() {
+  local place=$PWD/.build/python/$1 version=$2 pins=Tests/Compat/$1 wanted wheels=()
+  local install=("$place/bin/python3" -m pip install --quiet --disable-pip-version-check --no-compile --prefer-binary)
+  wanted=$(echo "$version" && sha256sum "$pins"*.txt)
+  [[ -f $place/requirements.done && $(cat "$place/requirements.done") == "$wanted" ]] && return
+  echo "Preparing .build/python/$1"
+  rm -rf "$place"
+  if command -v micromamba >/dev/null; then
+    micromamba create --quiet --yes --prefix "$place" --override-channels --channel conda-forge \
+      "python=$version" pip libstdcxx >/dev/null || die "micromamba could not install Python $version"
+    # hummingbot's wheel is tagged for glibc 2.39 only because it needs a recent libstdc++, which this environment has.
+    # On an older system, pip would otherwise compile the whole bot.
+    wheels=(--platform "manylinux_2_39_$(uname -m)" --target "$place/lib/python$version/site-packages")
+  else
+    "python$version" -m venv "$place" ||
+      die "the trading bots require Python $version; put python$version (with its venv module) or micromamba on PATH"
+  fi
+  "${install[@]}" --requirement "$pins.txt" || die "pip could not install $pins.txt"
+  if [[ -f $pins-alone.txt ]]; then
+    "${install[@]}" --no-deps "${wheels[@]}" --requirement "$pins-alone.txt" ||
+      die "pip could not install $pins-alone.txt"
+  fi
+  echo "$wanted" >"$place/requirements.done"
 }

@@ -51,9 +51,18 @@ build() {
 install_tools() {
   for part in "${parts[@]}"; do
     case $part in
-      cluster) need_python ${ALL:+Tests/Compat/bots.txt} && need_minio && need_packages litecoind ;;
+      cluster) need_python && need_minio && need_packages litecoind ;;
       web) need_browser ;;
+      compat) [[ -z ${ALL:-} ]] || need_bots ;;
     esac
+  done
+}
+
+# Runs each trading bot's test in the Python environment that contains the bot.
+test_bots() {
+  local pair
+  for pair in freqtrade:bots hummingbot:bots nautilus1:nautilus1 nautilus2:nautilus2; do
+    suite "${pair%:*}" ".build/python/${pair#*:}/bin/python3" -m pytest -q --tb=short "Tests/Compat/test_${pair%:*}.py"
   done
 }
 
@@ -77,10 +86,11 @@ for part in "${parts[@]}"; do
     web) suite web scripts/web.sh ;;
     deploy) for name in monitoring aws kubernetes; do suite "$name" scripts/deploy-check.sh "$name"; done ;;
     cluster | releases | packages | compat)
-      need_python ${ALL:+Tests/Compat/bots.txt}
+      need_python
       # Tests of real clusters mostly wait: two at a time take little more than half as long.
       [[ $part == cluster ]] && side_by_side=(-n 2 --dist loadscope) || side_by_side=()
       suite "$part" .venv/bin/python3 -m pytest -q -x --tb=short "${side_by_side[@]}" "Tests/${part^}"
+      [[ $part != compat || -z ${ALL:-} ]] || test_bots
       ;;
     *) die "unknown part '$part'; expected lint, swift, sim, cluster, web, releases, packages, compat or deploy" ;;
   esac

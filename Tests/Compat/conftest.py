@@ -1,6 +1,5 @@
 """A running venue for the client tests: one for each file."""
 
-import os
 import pathlib
 import shutil
 import sys
@@ -12,9 +11,8 @@ from castle import ended  # noqa: E402
 from venue import Venue, stay_on_loopback  # noqa: E402
 
 stay_on_loopback()
-# Whole bots take minutes to install: `make compat ALL=1`.
-collect_ignore = [] if os.environ.get("ALL") else [
-    "test_freqtrade.py", "test_hummingbot.py", "test_nautilus.py"]
+# The bots have Python environments of their own (scripts/python.sh). `make compat ALL=1` names these files explicitly.
+collect_ignore = ["test_freqtrade.py", "test_hummingbot.py", "test_nautilus1.py", "test_nautilus2.py"]
 
 
 @pytest.fixture(scope="module")

@@ -10,12 +10,9 @@ from venue import Orders, live, until
 
 
 def connect(venue, customer, node=0, **options):
-    base = venue.http(node)
     return ccxt.binance({
         "apiKey": customer.key, "secret": customer.secret, "enableRateLimit": False,
-        "urls": {"api": {
-            "public": base + "/api/v3", "private": base + "/api/v3", "v1": base + "/api/v1",
-            "sapi": base + "/sapi/v1"}},
+        "urls": venue.ccxt_urls(node),
         "options": {"fetchMarkets": {"types": ["spot"]}, **options}})
 
 

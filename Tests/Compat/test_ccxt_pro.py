@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+import re
 
 import ccxt.pro
 
@@ -10,14 +11,16 @@ from venue import Loop, live, until
 
 
 def connect(venue, customer, node):
-    base, sockets = venue.http(node), venue.ws(node)
     return ccxt.pro.binance({
         "apiKey": customer.key, "secret": customer.secret, "enableRateLimit": False,
-        "urls": {"api": {
-            "public": base + "/api/v3", "private": base + "/api/v3", "v1": base + "/api/v1",
-            "sapi": base + "/sapi/v1",
-            "ws": {"spot": sockets + "/ws", "ws-api": {"spot": sockets + "/ws-api/v3"}}}},
+        "urls": venue.ccxt_urls(node),
         "options": {"fetchMarkets": {"types": ["spot"]}}})
+
+
+def test_every_url_is_on_loopback(venue):
+    """Fails when a new version of ccxt adds a URL."""
+    hosts = re.findall(r"://([^/:]+)", str(connect(venue, venue.alice, 0).urls["api"]))
+    assert set(hosts) == {"127.0.0.1"}
 
 
 async def watch_until(client, venue, node, writes, seconds=20):

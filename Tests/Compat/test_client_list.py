@@ -1,4 +1,4 @@
-"""docs/reference/binance-api.md names the clients that are installed and tested here, and no others.
+"""docs/reference/binance-api.md names the clients that are tested here, with their pinned versions.
 
 Not here: its routes and streams (GatewayTests/Binance/CompatibilityPageTests).
 """
@@ -13,16 +13,25 @@ HERE = pathlib.Path(__file__).parent
 TRIED = {
     "ccxt": ["ccxt", "ccxt_pro"], "python-binance": ["python_binance"], "binance-sdk-spot": ["binance_sdk"],
     "binance-connector": ["binance_connector"], "unicorn-binance-websocket-api": ["unicorn"],
-    "unicorn-binance-local-depth-cache": ["unicorn"], "freqtrade": ["freqtrade"], "nautilus_trader": ["nautilus"],
-    "hummingbot": ["hummingbot"]}
+    "unicorn-binance-local-depth-cache": ["unicorn"], "freqtrade": ["freqtrade"], "hummingbot": ["hummingbot"],
+    "nautilus_trader": ["nautilus1", "nautilus2"]}
+
+
+def listed():
+    """Returns the package and version in each row of the page's table of clients."""
+    page = (ROOT / "docs" / "reference" / "binance-api.md").read_text()
+    section = page.split("\n## Clients\n")[1].split("\n#")[0]
+    return set(re.findall(r"^\| `(.*?)`.*?\| (.*?) \|", section, re.M))
 
 
 def test_the_page_lists_every_client():
-    page = (ROOT / "docs" / "reference" / "binance-api.md").read_text()
-    section = page.split("\n## Clients\n")[1].split("\n## ")[0]
-    first_column = "".join(re.findall(r"^\|(.*?)\|", section, re.M))
-    assert set(re.findall(r"`(.*?)`", first_column)) == TRIED.keys()
+    assert {package for package, _ in listed()} == TRIED.keys()
     files = {file.stem.removeprefix("test_") for file in HERE.glob("test_*.py")} - {"client_list"}
+    # The FIX clients have their own page.
+    files = {name for name in files if not name.startswith("fix_")}
     assert files == {name for names in TRIED.values() for name in names}
-    pins = "\n".join(file.read_text() for file in [HERE.parent / "requirements.txt", *HERE.glob("bots*.txt")])
-    assert TRIED.keys() <= set(re.findall(r"^(\S+)==", pins, re.M))
+
+
+def test_the_page_lists_the_pinned_versions():
+    pins = "\n".join(file.read_text() for file in [HERE.parent / "requirements.txt", *HERE.glob("*.txt")])
+    assert {pin for pin in re.findall(r"^(\S+)==(\S+)", pins, re.M) if pin[0] in TRIED} == listed()

@@ -34,7 +34,6 @@ class Eager(IStrategy):
 
 
 def configuration(venue, customer, node):
-    base = venue.http(node)
     return {
         "dry_run": False, "stake_currency": "USDT", "stake_amount": 1000, "max_open_trades": 1,
         "initial_state": "running", "internals": {"process_throttle_secs": 1},
@@ -45,11 +44,7 @@ def configuration(venue, customer, node):
         "exchange": {
             "name": "binance", "key": customer.key, "secret": customer.secret, "pair_whitelist": ["BTC/USDT"],
             "enable_ws": False, "only_from_ccxt": True,
-            "ccxt_config": {
-                "options": {"fetchMarkets": {"types": ["spot"]}},
-                "urls": {"api": {
-                    "public": base + "/api/v3", "private": base + "/api/v3", "v1": base + "/api/v1",
-                    "sapi": base + "/sapi/v1"}}}}}
+            "ccxt_config": {"options": {"fetchMarkets": {"types": ["spot"]}}, "urls": venue.ccxt_urls(node)}}}
 
 
 def test_a_live_bot_trades_across_an_outage(venue, tmp_path):

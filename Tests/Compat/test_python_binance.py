@@ -10,15 +10,23 @@ from binance.ws.streams import BinanceSocketManager
 from venue import SYMBOL, Loop, Orders, live, until
 
 
+def all_urls(base, venue, node):
+    """Points every URL of a class at the node, including those of products that Castle does not offer."""
+    return {
+        name: venue.ws(node) if url.startswith("ws") else venue.http(node)
+        for name in dir(base) if name.endswith("_URL") and isinstance(url := getattr(base, name), str)}
+
+
 def pointed(base, venue, node):
     """The client class with this venue's addresses: the library reads them from the class."""
-    return type(base.__name__, (base,), {
+    return type(base.__name__, (base,), all_urls(base, venue, node) | {
         "API_URL": venue.http(node) + "/api", "MARGIN_API_URL": venue.http(node) + "/sapi",
         "WS_API_URL": venue.ws(node) + "/ws-api/v3"})
 
 
 def sockets(venue, node, client):
-    return type("Sockets", (BinanceSocketManager,), {"STREAM_URL": venue.ws(node) + "/"})(client)
+    urls = all_urls(BinanceSocketManager, venue, node) | {"STREAM_URL": venue.ws(node) + "/"}
+    return type("Sockets", (BinanceSocketManager,), urls)(client)
 
 
 def test_orders_of_the_synchronous_client(venue):

@@ -19,6 +19,10 @@ from castle import Cluster
 SYMBOL = "BTCUSDT"
 # At least so many orders around an outage.
 ORDERS = 60
+CCXT_DERIVATIVES = [
+    "dapiPublic", "dapiPrivate", "dapiPrivateV2", "dapiData", "eapiPublic", "eapiPrivate", "fapiPublic", "fapiPublicV2",
+    "fapiPublicV3", "fapiPrivate", "fapiPrivateV2", "fapiPrivateV3", "fapiData", "papi", "papiV2"]
+CCXT_STREAMS = ["spot", "margin", "linear", "inverse", "stock", "option", "optionMarket", "optionPrivate", "papi"]
 
 
 def stay_on_loopback():
@@ -46,6 +50,15 @@ class Venue(Cluster):
 
     def ws(self, node):
         return f"ws://127.0.0.1:{self.client_ports[node]}"
+
+    def ccxt_urls(self, node):
+        """Every URL of ccxt's Binance client, including those of products that Castle does not offer."""
+        rest = {"public": "/api/v3", "private": "/api/v3", "v1": "/api/v1", "sapi": "/sapi/v1"}
+        rest |= {f"sapiV{version}": f"/sapi/v{version}" for version in (2, 3, 4)}
+        rest |= {name: f"/{name[:4]}/v1" for name in CCXT_DERIVATIVES}
+        sockets = {name: self.ws(node) + "/ws" for name in CCXT_STREAMS}
+        sockets["ws-api"] = {name: self.ws(node) + "/ws-api/v3" for name in ("spot", "linear", "inverse")}
+        return {"api": {name: self.http(node) + path for name, path in rest.items()} | {"ws": sockets}}
 
     def follower(self):
         """A node that stays when the leader is killed."""
@@ -126,10 +139,11 @@ class Orders:
             newClientOrderId=new_name, cancelOrigClientOrderId=name, cancelReplaceMode="STOP_ON_FAILURE")
 
 
-def live(venue, customer, client, reports=None):
+def live(venue, customer, client, reports=None, prefix=""):
     """Places, fills, changes and cancels orders by `client`, kills the leader in mid-run, and compares at the end.
 
     `reports` gives the execution reports that the library's user data stream has heard so far.
+    `prefix` is the text that the library puts before each client order ID.
     """
     # nautilus_trader knows its own orders by the O at the beginning.
     expected = {"O-rests": ("NEW", 0), "O-fills": ("FILLED", Decimal("0.01")), "O-goes": ("CANCELED", 0)}
@@ -167,7 +181,7 @@ def live(venue, customer, client, reports=None):
         executions = [report["I"] for report in reports()]
         assert len(set(executions)) == len(executions), "a report came twice"
     venue.serve(leader)
-    compare(venue, customer, expected)
+    compare(venue, customer, {prefix + name: state for name, state in expected.items()})
 
 
 def told(reports):

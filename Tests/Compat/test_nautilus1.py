@@ -1,6 +1,7 @@
-"""nautilus_trader: a live node with its data and execution clients, pointed here by its configuration alone."""
+"""nautilus_trader 1: a live node with its data and execution clients, pointed here by its configuration alone."""
 
 import asyncio
+import subprocess
 
 from nautilus_trader.adapters.binance import (
     BINANCE, BinanceDataClientConfig, BinanceExecClientConfig, BinanceLiveDataClientFactory,
@@ -19,15 +20,27 @@ INSTRUMENT = InstrumentId.from_str(f"{SYMBOL}.{BINANCE}")
 STATES = {OrderStatus.ACCEPTED: "NEW", OrderStatus.FILLED: "FILLED", OrderStatus.CANCELED: "CANCELED"}
 
 
+def ed25519_key(venue, customer):
+    """Returns a new API key and its private key. The adapter calls `session.logon`, which accepts no HMAC key."""
+    private = subprocess.check_output(["openssl", "genpkey", "-algorithm", "ed25519"], text=True)
+    public = subprocess.check_output(["openssl", "pkey", "-pubout"], input=private, text=True)
+    key = venue.admin("POST", "/admin/v1/keys", {"account": customer.name, "publicKey": public})["apiKey"]
+    venue.wait_shown()
+    return key, private
+
+
 def trading_node(venue, customer, node):
+    key, private = ed25519_key(venue, customer)
     place = {
-        "api_key": customer.key, "api_secret": customer.secret, "base_url_http": venue.http(node),
-        "base_url_ws": venue.ws(node), "instrument_provider": InstrumentProviderConfig(load_all=True)}
+        "api_key": key, "api_secret": private, "base_url_http": venue.http(node),
+        "instrument_provider": InstrumentProviderConfig(load_all=True)}
     trader = TradingNode(TradingNodeConfig(
         logging=LoggingConfig(log_level="WARNING"), timeout_post_stop=0.1,
         exec_engine=LiveExecEngineConfig(reconciliation_startup_delay_secs=0.1),
-        data_clients={BINANCE: BinanceDataClientConfig(**place)},
-        exec_clients={BINANCE: BinanceExecClientConfig(**place)}), asyncio.get_running_loop())
+        data_clients={BINANCE: BinanceDataClientConfig(base_url_ws=venue.ws(node), **place)},
+        exec_clients={BINANCE: BinanceExecClientConfig(
+            base_url_ws=venue.ws(node) + "/ws-api/v3", base_url_ws_stream=venue.ws(node), **place)}),
+        asyncio.get_running_loop())
     trader.add_data_client_factory(BINANCE, BinanceLiveDataClientFactory)
     trader.add_exec_client_factory(BINANCE, BinanceLiveExecClientFactory)
     trader.build()
