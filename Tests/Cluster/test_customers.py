@@ -146,8 +146,68 @@ def test_a_deposit_without_a_tag_is_credited_once(venue):
     assert get(venue, f"accounts/{owner.name}")["balances"][0]["free"] == "10.00000000"
 
 
+def test_catalogue_lists_are_paged_only_on_request(venue):
+    venue.customer("keyed")
+    made = [post(venue, "keys", account="keyed")["apiKey"] for _ in range(3)]
+    post(venue, "keys/revoke", apiKey=made[0])
+    for name in ("P1", "P2", "P3"):
+        post(venue, "assets", name=name)
+        post(venue, "symbols", base=name, quote="USDT", tickSize="0.01", stepSize="0.01", halted=name == "P3")
+        post(venue, "networks", asset=name, network=name)
+        post(venue, "allowances", asset=name, level=1, amount="1")
+    for name in ("assets", "symbols", "networks", "allowances"):
+        whole = get(venue, name)
+        assert list(whole) == [name] and pages(venue, name, name, "offset") == whole[name]
+    post(venue, "symbols/P1USDT/delist")
+    assert [one["base"] for one in pages(venue, "symbols?q=p&sort=status", "symbols", "offset")] == ["P3", "P2", "P1"]
+    assert [one["name"] for one in get(venue, "symbols?q=p2%2Fusdt")["symbols"]] == ["P2USDT"]
+    whole = get(venue, "accounts/keyed")
+    assert "next" not in whole and whole["keys"][1]["revoked"]
+    assert pages(venue, "accounts/keyed", "keys", "offset") == [whole["keys"][at] for at in (0, 2, 3, 1)]
+    assert refusal(get, venue, "assets?limit=0") == refusal(get, venue, "symbols?offset=-1") == 400
+
+
+def test_deposits_without_a_tag_are_queued_until_they_are_resolved(venue):
+    def report(tx, **more):
+        body = {"asset": "USDT", "network": "XLM", "address": "pool", "amount": "5", "confirmations": 2, **more}
+        assert refusal(post, venue, "custody/deposits", txId=tx, **body) == 404
+
+    def queue():
+        found = pages(venue, "deposits/untagged", "deposits", "offset")
+        return [(one["txId"], one["tag"], one["confirmed"]) for one in found]
+
+    venue.customer("sender")
+    post(venue, "networks", asset="USDT", network="XLM", deposits=True, sharedAddress="pool", confirmations=2,
+         depositMin="1")
+    report("0xA1", confirmations=0)
+    report("dust", amount="0.5")
+    report("refill", address="elsewhere")
+    assert queue() == [("0xA1", "", False)]
+    for _ in range(2):
+        report("0xA1")
+    assert len(get(venue, "audit/search?action=deposit.untagged")["records"]) == 2, "a repeat is not recorded"
+    for tx in ("b2", "c3", "d4"):
+        report(tx, tag="memo=1")
+    report("x" * 128, tag="y" * 128)
+    report("x" * 128, gone=True)
+    venue.kill(0)
+    venue.serve(0)
+    assert queue() == [("0xA1", "", True), *((tx, "memo=1", True) for tx in ("b2", "c3", "d4"))]
+
+    first, second = get(venue, "deposits/untagged")["deposits"][:2]
+    terms = {name: first[name] for name in ("asset", "network", "txId", "output", "amount")}
+    assert post(venue, "deposits/assign", account="sender", **terms)["id"] == first["id"]
+    post(venue, "deposits/dismiss", id=second["id"], note="sent back")
+    report("b2", confirmations=0)
+    tag = next(one["tag"] for one in get(venue, "customers/sender")["addresses"] if one["network"] == "XLM")
+    post(venue, "custody/deposits", **{**terms, "txId": "c3"}, address="pool", tag=tag, confirmations=1)
+    assert queue() == [("d4", "memo=1", True)]
+    assert refusal(post, venue, "deposits/dismiss", id=first["id"]) == 404
+    assert get(venue, "accounts/sender")["balances"][0]["free"] == "5.00000000"
+
+
 def test_many_customers_are_indexed_in_slices():
-    """Also prints the duration of searches, and of orders with and without concurrent searches."""
+    """Also prints the duration of searches after a restart, and of orders with and without concurrent searches."""
     count = int(os.environ.get("CASTLE_CUSTOMERS", "520"))
     with Cluster(nodes=1) as cluster:
         def invite(first):
@@ -175,6 +235,8 @@ def test_many_customers_are_indexed_in_slices():
             list(pool.map(invite, range(16)))
         customer(cluster, "last@example.com").send("PUT", "profile", {"name": "Zuse"})
         trader, searches, slices = cluster.customer("trader", USDT=1_000_000), [], count // 500
+        cluster.kill(0)
+        cluster.serve(0)
         quiet, busy = [order() for _ in range(50)], []
         searcher = threading.Thread(target=find, args=("zuse",))
         searcher.start()
@@ -187,6 +249,7 @@ def test_many_customers_are_indexed_in_slices():
             ("search", [took for _, took in searches[slices:]]), ("order", quiet), ("order during searches", busy),
         ):
             print(f"{count} customers, {name}: median {statistics.median(times):.1f} ms, longest {max(times):.1f} ms")
+        print(f"the index was complete after {sum(took for _, took in searches[:slices + 1]):.0f} ms")
 
 
 def test_a_ticket_needs_both_parts_and_ends(venue):
@@ -210,5 +273,12 @@ def test_a_ticket_needs_both_parts_and_ends(venue):
     assert send("POST", "tickets", **admin)[0] == 400
     assert tina.ask("POST", "logout")[0] == 200
     assert (send("GET", "whoami", **personal)[0], send("GET", "whoami", **admin)[0]) == (401, 200)
+    ended = ticket(venue.token)
+    assert send("POST", "tickets/end", **ended)[2] == {"ended": True, "revoked": True}
+    venue.wait_shown()
+    assert send("GET", "whoami", **ended)[0] == 401
+    venue.kill(0)
+    venue.serve(0)
+    assert (send("GET", "whoami", **ended)[0], send("GET", "whoami", **admin)[0]) == (401, 200)
     venue.clock.move(12 * 3600 + 10)
     assert send("GET", "whoami", **admin)[0] == 401

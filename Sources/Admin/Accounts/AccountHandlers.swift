@@ -118,13 +118,17 @@ struct AccountHandlers: AdminHandlers {
     }
   }
 
-  /// Returns an account with its balances and API keys, without their secrets.
+  /// Returns an account with its balances and API keys, without their secrets. `?offset=N&limit=N` selects a
+  /// page of the keys, in which revoked keys come last.
   func showAccount(_ name: String) throws(AdminRequestError) -> Action {
     let account = try context.fundsAccount(name)
+    let page = try context.optionalPage()
     return .read(linearizable: true) { model in
       let catalog = model.catalog
       guard let balances = try? model.balances(account.id) else { return AdminResponse.unreadable }
       let info = catalog.directory.account(account.id) ?? account
+      let keys = catalog.directory.keys(of: info.id)
+      let shown = page?.of(keys.filter { !$0.revoked } + keys.filter(\.revoked)) ?? keys
       return AdminResponse.at(
         model.appliedIndex,
         .json(capacity: 2048) { w in
@@ -133,9 +137,8 @@ struct AccountHandlers: AdminHandlers {
             w.key("balances")
             w.array { w in for balance in balances { Self.write(balance, catalog, to: &w) } }
             w.key("keys")
-            w.array { w in
-              for key in catalog.directory.keys(of: info.id) { Self.write(key, to: &w) }
-            }
+            w.array { w in for key in shown { Self.write(key, to: &w) } }
+            page?.write(total: keys.count, to: &w)
           }
         })
     }

@@ -36,10 +36,7 @@ struct OrderHandlers: AdminHandlers {
         }
         return AdminResponse.list(
           "orders", found.orders, at: model.appliedIndex,
-          rest: { w in
-            w.key("next")
-            if let next = found.next { w.int(next.value) } else { w.null() }
-          }
+          rest: { $0.field("next", optional: found.next?.value) }
         ) { Self.write($0, model.catalog, to: &$1) }
       } catch {
         return AdminResponse.unreadable
@@ -57,13 +54,10 @@ struct OrderHandlers: AdminHandlers {
       throw .failure(AdminFailure(400, "from must be the value of next from the previous page"))
     }
     let limit = try context.pageSize()
-    return .read(linearizable: true) { model in
-      guard let page = try? model.openOrderPage(account, symbol, from: from, limit: limit) else {
-        return AdminResponse.unreadable
-      }
-      return AdminResponse.list(
-        "orders", page.orders, at: model.appliedIndex,
-        rest: { $0.field("next", optional: page.next.map { Hex.encode($0) }) }
+    return .reading { model in
+      let page = try model.openOrderPage(account, symbol, from: from, limit: limit)
+      return AdminResponse.page(
+        "orders", page.orders, next: page.next.map { Hex.encode($0) }, at: model.appliedIndex
       ) { Self.write($0, model.catalog, to: &$1) }
     }
   }

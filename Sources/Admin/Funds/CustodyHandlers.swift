@@ -141,7 +141,8 @@ struct CustodyHandlers: AdminHandlers {
         confirmations: UInt32(confirmations ?? 0), isGone: isGone)
     }
     return context.submit(
-      .money(.reportDeposit(report)), rejected: { noteVanished(report, $0) },
+      .money(.reportDeposit(report)),
+      rejected: { noteVanished(report, $0) ?? noteUntagged(report, $0) },
       then: { reply, index in
         guard case .deposit(let deposit) = reply else {
           // The engine recorded a reversal.
@@ -172,6 +173,21 @@ struct CustodyHandlers: AdminHandlers {
       details: "network=\(report.network) transaction=\(report.transaction)")
     return context.submit(.people(.note(note))) { _, _ in
       .respond(AdminResponse.error(AdminResponse.failure(of: rejection)))
+    }
+  }
+
+  /// Queues a deposit without a valid tag for review. The connector gets the rejection only once it is recorded.
+  private func noteUntagged(_ report: ReportDeposit, _ rejection: Rejection) -> Action? {
+    guard rejection == .addressUnknown, context.status.replica.behaviour >= Behaviour.chainCustody
+    else { return nil }
+    let rejected = AdminResponse.error(AdminResponse.failure(of: rejection))
+    return .withState { model in
+      guard let note = try UntaggedDeposit.note(of: report, model) else {
+        return .respond(rejected)
+      }
+      return context.submit(.people(.note(note))) { _, index in
+        .respond(AdminResponse.at(index, rejected))
+      }
     }
   }
 

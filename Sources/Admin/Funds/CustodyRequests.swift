@@ -39,12 +39,7 @@ extension AdminResponse {
     _ name: StaticString, _ elements: [Element], next: String?, at index: UInt64,
     _ write: (Element, inout JSONWriter) -> Void
   ) -> Response {
-    list(
-      name, elements, at: index,
-      rest: { w in
-        w.key("next")
-        if let next { w.string(next) } else { w.null() }
-      }, write)
+    list(name, elements, at: index, rest: { $0.field("next", optional: next) }, write)
   }
 
   /// Returns the error for a rejection that only `Behaviour.chainCustody` has.
@@ -156,8 +151,7 @@ extension Withdrawal {
   /// Writes `txId`, `output` and `replaced`.
   func writeTransactions(to w: inout JSONWriter) {
     w.field("txId", transaction)
-    w.key("output")
-    if let output { w.int(output) } else { w.null() }
+    w.field("output", optional: output)
     w.key("replaced")
     w.array { w in for id in replaced { w.string(id) } }
   }

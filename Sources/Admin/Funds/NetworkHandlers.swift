@@ -14,10 +14,11 @@ struct NetworkHandlers: AdminHandlers {
 
   // MARK: Networks
 
-  /// Lists the networks, ordered by asset.
+  /// Lists the networks, ordered by asset. Accepts `?offset=N&limit=N`.
   func listNetworks() throws(AdminRequestError) -> Action {
-    .read(linearizable: true) { model in
-      AdminResponse.list("networks", model.catalog.networks, at: model.appliedIndex) {
+    let page = try context.optionalPage()
+    return .read(linearizable: true) { model in
+      AdminResponse.list("networks", model.catalog.networks, page: page, at: model.appliedIndex) {
         Self.write($0, model.catalog, to: &$1)
       }
     }
@@ -153,10 +154,13 @@ struct NetworkHandlers: AdminHandlers {
   // MARK: Daily withdrawal limits
 
   /// Lists the non-zero 24-hour withdrawal limits as `{"allowances": [{asset, level, amount}]}`.
+  /// `?offset=N&limit=N` selects a page of the assets.
   func listLimits() throws(AdminRequestError) -> Action {
-    .read(linearizable: true) { model in
+    let page = try context.optionalPage()
+    return .read(linearizable: true) { model in
       var found: [(AssetInfo, UInt8, Int64)] = []
-      for asset in model.catalog.assets {
+      let assets = model.catalog.assets
+      for asset in page?.of(assets) ?? assets {
         for level in 0...Person.levelMax {
           guard let amount = try? model.allowance(asset.id, level: level) else {
             return AdminResponse.unreadable
@@ -164,7 +168,10 @@ struct NetworkHandlers: AdminHandlers {
           if amount > 0 { found.append((asset, level, amount)) }
         }
       }
-      return AdminResponse.list("allowances", found, at: model.appliedIndex) {
+      return AdminResponse.list(
+        "allowances", found, at: model.appliedIndex,
+        rest: { page?.write(total: assets.count, to: &$0) }
+      ) {
         $1.field("asset", $0.0.name)
         $1.field("level", $0.1)
         $1.field("amount", decimal: $0.2, scale: Int($0.0.scale))

@@ -22,18 +22,16 @@ struct QueueHandlers: AdminHandlers {
     case "payment": states = [.approved, .sending, .sent]
     default: throw .failure(AdminFailure(400, "stage must be review or payment"))
     }
-    let (offset, limit) = (try offset(), try context.pageSize())
+    let page = try context.offsetPage()
     return .read(linearizable: true) { model in
-      guard let (page, total) = try? model.withdrawalQueue(states, offset: offset, limit: limit),
+      guard
+        let (items, total) = try? model.withdrawalQueue(
+          states, offset: page.offset, limit: page.limit),
         let reversals = try? model.openReversals()
       else { return AdminResponse.unreadable }
       let reversed = Set(reversals.map { model.catalog.mainAccount(of: $0.account) })
       return AdminResponse.list(
-        "withdrawals", page, at: model.appliedIndex,
-        rest: { w in
-          w.field("next", optional: offset + limit < total ? offset + limit : nil)
-          w.field("total", total)
-        }
+        "withdrawals", items, at: model.appliedIndex, rest: { page.write(total: total, to: &$0) }
       ) { withdrawal, w in
         let isReversed = reversed.contains(model.catalog.mainAccount(of: withdrawal.account))
         FundsHandlers.write(withdrawal, model.catalog, to: &w)
@@ -53,24 +51,16 @@ struct QueueHandlers: AdminHandlers {
     guard review == nil || review == "held" else {
       throw .failure(AdminFailure(400, "review must be held, or omitted for the other deposits"))
     }
-    let (offset, limit) = (try offset(), try context.pageSize())
+    let page = try context.offsetPage()
     return .read(linearizable: true) { model in
       guard let pending = try? model.pendingDeposits(limit: Self.depositsMax) else {
         return AdminResponse.unreadable
       }
       let all = pending.filter { ($0.review.state == .held) == (review != nil) }
-      return AdminResponse.list(
-        "deposits", Array(all.dropFirst(offset).prefix(limit)), at: model.appliedIndex,
-        rest: { w in
-          w.field("next", optional: offset + limit < all.count ? offset + limit : nil)
-          w.field("total", all.count)
-        }
-      ) { FundsHandlers.write($0, model.catalog, to: &$1) }
+      return AdminResponse.list("deposits", all, page: page, at: model.appliedIndex) {
+        FundsHandlers.write($0, model.catalog, to: &$1)
+      }
     }
-  }
-
-  private func offset() throws(AdminRequestError) -> Int {
-    Int(try context.queryInteger("offset", in: 0...Int64(Int32.max)) ?? 0)
   }
 
   /// Returns why a withdrawal awaits review. The engine stores only the number of approvals, so the

@@ -12,11 +12,13 @@ struct ReversalHandlers: AdminHandlers {
 
   /// Returns
   /// `{"reversals": [{id, status, accountId, account, asset, amount, network, txId, output, reportedAt}]}`:
-  /// the open reversals, oldest first.
+  /// the open reversals, oldest first. Accepts `?offset=N&limit=N`.
   func listReversals() throws(AdminRequestError) -> Action {
-    .read(linearizable: true) { model in
+    let page = try context.optionalPage()
+    return .read(linearizable: true) { model in
       guard let reversals = try? model.openReversals() else { return AdminResponse.unreadable }
-      return AdminResponse.list("reversals", reversals, at: model.appliedIndex) { reversal, w in
+      return AdminResponse.list("reversals", reversals, page: page, at: model.appliedIndex) {
+        reversal, w in
         let asset = model.catalog.asset(reversal.asset)
         w.field("id", reversal.id)
         w.field("status", "\(reversal.status)")

@@ -1,9 +1,7 @@
-// UntaggedDepositHandlers: assigns a deposit that arrived at a shared address without a valid tag.
+// UntaggedDepositHandlers: lists, assigns and dismisses deposits that arrived at a shared address without a valid tag.
 //
-// Castle rejects the connector's report of such a deposit, so an operator books it from the wallet's
-// record.
 // Invariant: the booking has the id of the on-chain deposit, so one output is assigned at most once.
-// Not here: reported deposits (CustodyHandlers), other manual bookings (FundsHandlers).
+// Not here: their audit records (UntaggedDeposit), other manual bookings (FundsHandlers).
 
 import Gateway
 import Market
@@ -11,9 +9,48 @@ import Schema
 import Support
 import Wire
 
-/// The route for deposits with a missing tag.
+/// The routes for deposits with a missing tag.
 struct UntaggedDepositHandlers: AdminHandlers {
   let context: AdminContext
+
+  /// Lists the deposits that await a decision, oldest first: `?offset=N&limit=N`.
+  func list() throws(AdminRequestError) -> Action {
+    let page = try context.offsetPage()
+    return .reading { model in
+      let all = try UntaggedDeposit.queue(model)
+      return AdminResponse.list("deposits", all, page: page, at: model.appliedIndex) { deposit, w in
+        w.field("id", deposit.id)
+        w.field("asset", deposit["asset"])
+        w.field("amount", deposit["amount"])
+        w.field("network", deposit["network"])
+        w.field("txId", deposit["transaction"])
+        w.field("output", deposit.output)
+        w.field("tag", deposit["tag"])
+        w.field("confirmed", deposit["status"] == "confirmed")
+        w.field("reportedAt", deposit.reportedAt)
+      }
+    }
+  }
+
+  /// Removes a deposit from the list without moving funds: `{id, note?}` -> `{id, dismissed}`.
+  func dismiss() throws(AdminRequestError) -> Action {
+    let (id, reason) = try context.readBody { fields throws(AdminFailure) in
+      (try fields.movementID(), try fields.note())
+    }
+    return .withState { model in
+      guard try UntaggedDeposit.queue(model).contains(where: { $0.id == id }) else {
+        let problem = "no untagged deposit has the id \(id); it may have been assigned or dismissed"
+        return .respond(AdminResponse.error(AdminFailure(404, problem)))
+      }
+      let note = AuditNote(
+        subject: .untaggedDeposits, action: UntaggedDeposit.dismissAction,
+        details: "id=\(id) note=\(reason)")
+      return context.write(.people(.note(note))) { _, w in
+        w.field("id", id)
+        w.field("dismissed", true)
+      }
+    }
+  }
 
   /// `{account, asset, network, txId, output?, amount}` -> `{id, account, repeated}`.
   func assign() throws(AdminRequestError) -> Action {
@@ -33,7 +70,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
       // A reported deposit's id depends on how the connector spelled the transaction id.
       let plain = TransactionID.normalised(transaction)
       let ids = [plain, transaction, "0x" + plain, plain.uppercased()].map {
-        Hex.encode(ReportDeposit.hash(network: network, transaction: $0, output: output).prefix(16))
+        UntaggedDeposit.id(network: network, transaction: $0, output: output)
       }
       return (try fields.accountName("account"), asset, try fields.amount(of: asset), ids)
     }

@@ -80,10 +80,12 @@ struct MarketHandlers: AdminHandlers {
 
   // MARK: Reads
 
-  /// Lists the assets in id order, as `{"assets": [...]}`.
+  /// Lists the assets in id order, as `{"assets": [...]}`. Accepts `?offset=N&limit=N`.
   func listAssets() throws(AdminRequestError) -> Action {
-    .read(linearizable: true) { model in
-      AdminResponse.list("assets", model.catalog.assets, at: model.appliedIndex) { asset, w in
+    let page = try context.optionalPage()
+    return .read(linearizable: true) { model in
+      AdminResponse.list("assets", model.catalog.assets, page: page, at: model.appliedIndex) {
+        asset, w in
         w.field("assetId", asset.id.value)
         w.field("name", asset.name)
         w.field("scale", asset.scale)
@@ -93,16 +95,28 @@ struct MarketHandlers: AdminHandlers {
   }
 
   /// Lists the symbols in id order, as `{"symbols": [...]}`. `commission` holds the rates of accounts
-  /// that have none of their own.
+  /// that have none of their own. Accepts `?q=PART&sort=status&offset=N&limit=N`; `sort` puts halted
+  /// symbols first and delisted ones last.
   func listSymbols() throws(AdminRequestError) -> Action {
-    .read(linearizable: true) { model in
+    let page = try context.optionalPage()
+    let part = PastedText.name(context.queryText("q") ?? "")
+    let isByStatus = try context.queryChoice("sort", of: ["id", "status"]) == "status"
+    return .read(linearizable: true) { model in
       let catalog = model.catalog
-      let symbols = catalog.symbols.compactMap { symbol in
+      var found = catalog.symbols.filter { part.isEmpty || $0.name.contains(part) }
+      if isByStatus {
+        func rank(_ symbol: SymbolInfo) -> Int {
+          symbol.status == .break ? 2 : symbol.status == .trading ? 1 : 0
+        }
+        found.sort { (rank($0), $0.id.value) < (rank($1), $1.id.value) }
+      }
+      let symbols = found.compactMap { symbol in
         catalog.asset(symbol.base).flatMap { base in
           catalog.asset(symbol.quote).map { (symbol, base, $0) }
         }
       }
-      return AdminResponse.list("symbols", symbols, at: model.appliedIndex) { known, w in
+      return AdminResponse.list("symbols", symbols, page: page, at: model.appliedIndex) {
+        known, w in
         Self.write(known.0, base: known.1, quote: known.2, to: &w)
         w.key("commission")
         w.object { SymbolHandlers.write(nil, catalog.commission(.operator, known.0), to: &$0) }

@@ -66,7 +66,7 @@ public struct AdminAPI: Sendable {
     var caller = AdminCaller.token
     let bearer =
       Self.credentials(request, scheme: "bearer")
-      ?? ConsoleTicket.token(of: request, secrets, at: time)
+      ?? ConsoleTicket.token(of: request, secrets, at: time, catalog.directory)
     if !isAdminToken(bearer) {
       guard let authenticator, let token = bearer.flatMap({ SessionToken($0) }) else {
         return .exchange(.respond(Self.unauthorized("the admin token is missing or invalid")))

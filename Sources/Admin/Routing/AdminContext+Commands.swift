@@ -82,9 +82,9 @@ extension AdminContext {
 
   /// Builds the request with a random id. Commands that must not run twice are themselves
   /// idempotent.
-  func request(_ command: Command) -> Request? {
+  func request(_ command: Command, as key: KeyID? = nil) -> Request? {
     let header = CommandHeader(
-      requestID: RequestID(bytes: Random.bytes(32)), key: caller.key, timestamp: 0,
+      requestID: RequestID(bytes: Random.bytes(32)), key: key ?? caller.key, timestamp: 0,
       deadline: time + AdminAPI.timeout)
     let request = Request(header: header, command: command)
     // The handlers already limit field lengths. Check again, because an undecodable command in the

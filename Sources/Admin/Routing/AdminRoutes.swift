@@ -100,6 +100,8 @@ extension AdminRoute {
     route("POST", "deposits/discard", [.releaseDeposit], DepositReviewHandlers.discard),
     route("POST", "deposits/return", [.returnDeposit], DepositReviewHandlers.payBack),
     route("POST", "deposits/assign", [.bookFunds], UntaggedDepositHandlers.assign),
+    route("GET", "deposits/untagged", [.viewFunds], UntaggedDepositHandlers.list),
+    route("POST", "deposits/dismiss", [.holdDeposit], UntaggedDepositHandlers.dismiss),
     route("GET", "withdrawals", [.viewFunds], FundsHandlers.listWithdrawals),
     route("POST", "withdrawals", [.bookFunds], FundsHandlers.bookWithdrawal),
     route("GET", "withdrawals/queue", [.viewFunds], QueueHandlers.listWithdrawals),

@@ -10,6 +10,8 @@
 // Not here: checking tokens (AdminAPI).
 
 import Gateway
+import Market
+import Schema
 import Support
 import Wire
 
@@ -31,14 +33,18 @@ enum ConsoleTicket {
   }
 
   /// Returns the token inside the request's ticket, or `nil` if it has no valid one.
-  static func token(of request: HTTPRequest, _ secrets: SecretBox, at time: Int64) -> Substring? {
+  static func token(
+    of request: HTTPRequest, _ secrets: SecretBox, at time: Int64, _ directory: Directory
+  ) -> Substring? {
     guard let key = key(of: request),
       let cookie = cookies(of: request).first(where: { $0.name == cookieName(key) }),
       let inner = Base64URL.decode(cookie.value).flatMap(secrets.open),
       let plain = SecretBox(clusterKey: key).open(inner)
     else { return nil }
     let parts = String(decoding: plain, as: UTF8.self).split(separator: " ")
-    guard parts.count == 2, let end = Int64(parts[0]), time < end else { return nil }
+    guard parts.count == 2, let end = Int64(parts[0]), time < end,
+      !directory.hasEnded(ticket: details(key), issuedAt: end - life)
+    else { return nil }
     return parts[1]
   }
 
@@ -51,6 +57,11 @@ enum ConsoleTicket {
   /// Each key has its own cookie, so that several tabs and nodes on one host can be logged in.
   static func cookieName(_ key: [UInt8]) -> String {
     cookiePrefix + Hex.encode(SHA256.of(Array("cookie".utf8) + key).prefix(6))
+  }
+
+  /// Identifies a ticket in the audit log without revealing its key.
+  static func details(_ key: [UInt8]) -> String {
+    "ticket=" + Hex.encode(SHA256.of(Array("ended".utf8) + key).prefix(16))
   }
 
   /// Returns the request's ticket cookies. Browsers send the oldest first.
@@ -86,14 +97,35 @@ struct TicketHandlers: AdminHandlers {
     return .respond(response)
   }
 
-  /// Deletes the cookie of the request's ticket.
+  /// Deletes the cookie of the request's ticket. The admin token has no session to end, so its ticket is
+  /// also revoked on every node; `revoked` says whether that succeeded.
   func end() throws(AdminRequestError) -> Action {
     guard let key = ConsoleTicket.key(of: context.request) else {
       throw .failure(AdminFailure(400, "this request has no ticket to end"))
     }
-    var response = Response.json { w in w.object { $0.field("ended", true) } }
-    response.headers.append(header("\(ConsoleTicket.cookieName(key))=; Max-Age=0"))
-    return .respond(response)
+    let respond: @Sendable (Bool) -> Response = { isRevoked in
+      var response = Response.json { w in
+        w.object {
+          $0.field("ended", true)
+          $0.field("revoked", isRevoked)
+        }
+      }
+      response.headers.append(header("\(ConsoleTicket.cookieName(key))=; Max-Age=0"))
+      return response
+    }
+    guard case .token = context.caller, context.status.replica.behaviour >= Behaviour.people else {
+      return .respond(respond(false))
+    }
+    let note = AuditNote(
+      subject: .endedTickets, action: "session.ticket", details: ConsoleTicket.details(key))
+    // The node writes the record, because a restricted admin token may not.
+    guard let request = context.request(.people(.note(note)), as: .edge) else {
+      return .respond(respond(false))
+    }
+    return .write(request) { outcome in
+      guard case .reply(.done, let index, _) = outcome else { return respond(false) }
+      return AdminResponse.at(index, respond(true))
+    }
   }
 
   private func header(_ cookie: String) -> (String, String) {

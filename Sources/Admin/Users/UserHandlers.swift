@@ -66,28 +66,17 @@ struct UserHandlers: AdminHandlers {
       try context.queryInteger("limit", in: 1...Self.usersPerPageMax) ?? Self.usersPerPageMax)
     let onlyOperators = context.queryText("roles") == "yes"
     let authenticator = try context.requireAuthenticator()
-    return .read(linearizable: true) { model in
-      var (found, next): ([(Person, String)], PersonID?) = ([], after)
-      do {
-        // Filtered-out users also cost time, so bound the scan for one page.
-        for _ in 0..<100 {
-          let wanted = limit - found.count
-          let page = model.catalog.directory.persons(after: next, limit: wanted)
-          for person in page where person.isOperator || !onlyOperators {
-            found.append((person, try Self.displayName(of: person, model, authenticator)))
-          }
-          next = page.count < wanted ? nil : page.last?.id
-          if next == nil || found.count >= limit { break }
-        }
-      } catch {
-        return AdminResponse.unreadable
-      }
+    return .reading { model in
+      let directory = model.catalog.directory
+      let page =
+        onlyOperators
+        ? Array(
+          directory.operators.filter { $0.isOperator && $0.id > (after ?? .nobody) }.prefix(limit))
+        : directory.persons(after: after, limit: limit)
+      let found = try page.map { ($0, try Self.displayName(of: $0, model, authenticator)) }
+      let next = page.count < limit ? nil : page.last?.id.value
       return AdminResponse.list(
-        "people", found, at: model.appliedIndex,
-        rest: { w in
-          w.key("next")
-          if let next { w.int(next.value) } else { w.null() }
-        }
+        "people", found, at: model.appliedIndex, rest: { $0.field("next", optional: next) }
       ) { Self.write($0.0, name: $0.1, model, to: &$1) }
     }
   }

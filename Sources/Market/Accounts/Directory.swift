@@ -93,6 +93,11 @@ public final class Directory: Sendable {
     list.withLock { $0.sessions(of: person) }
   }
 
+  /// Returns whether an audit record with these details has ended a console ticket.
+  package func hasEnded(ticket details: String, issuedAt: Int64) -> Bool {
+    list.withLock { $0.endedTickets.contains(details, issuedAt: issuedAt) }
+  }
+
   /// Operators and services, in id order.
   public var operators: [Person] { list.withLock { $0.operators } }
 
@@ -145,6 +150,9 @@ public final class Directory: Sendable {
     if let secret = try rows.row(EngineRows.secretKey) {
       fold(.secretChanged(try EngineRows.decodeSecret(value: secret)))
     }
+    let ended = try rows.auditRecords(
+      of: .endedTickets, from: 0, upTo: .max, limit: EndedTickets.countMax)
+    list.withLock { list in for record in ended.reversed() { list.endedTickets.note(record) } }
     if let trail = try rows.row(EngineRows.trailKey) {
       let (head, _, cut) = try EngineRows.decodeTrail(value: trail)
       list.withLock { list in

@@ -94,13 +94,6 @@ extension ReadModel {
   /// Returns up to `limit` audit records in which the user is the subject or actor, newest first,
   /// starting below number `before` if it is given.
   public func records(of person: PersonID, before: UInt64?, limit: Int) throws -> [AuditRecord] {
-    let first = MarketRows.personRecordKey(person, firstRecord)
-    let numbers = try rows.collect(
-      from: first, upTo: MarketRows.personRecordKey(person, before ?? .max), reverse: true,
-      limit: limit
-    ) { key, _ throws(WireError) in
-      UInt64(bitPattern: try MarketRows.number(key, at: first.count - 8))
-    }
-    return try numbers.compactMap { try record($0) }
+    try rows.auditRecords(of: person, from: firstRecord, upTo: before ?? .max, limit: limit)
   }
 }

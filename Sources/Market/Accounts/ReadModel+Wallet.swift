@@ -40,6 +40,12 @@ extension ReadModel {
       prefix: EngineRows.addressPrefix(account, network), limit: 1, EngineRows.decodeAddress
     ).first
   }
+
+  /// Returns the current and former shared addresses of a network.
+  package func sharedAddresses(network: String) throws -> [String] {
+    try rows.collect(prefix: EngineRows.addressPrefix(.custody, network), EngineRows.decodeAddress)
+      .map(\.address)
+  }
 }
 
 // Deposits and withdrawals.
@@ -48,6 +54,11 @@ extension ReadModel {
   public func deposit(_ id: String) throws -> Deposit? {
     let key = EngineRows.depositKey(id)
     return try rows.row(key).map { try EngineRows.decodeDeposit(key: key, value: $0) }
+  }
+
+  /// Returns whether a deposit with this id was credited, by a connector's report or by hand.
+  package func isDepositBooked(_ id: String) throws -> Bool {
+    try rows.row(RowKeys.funds(.deposit, id: id)) != nil
   }
 
   /// Returns the account's on-chain deposits first seen before `before`, newest first. A page may
@@ -73,9 +84,7 @@ extension ReadModel {
   public func openWithdrawals(
     _ state: WithdrawalState, limit: Int = 1_000
   ) throws -> [Withdrawal] {
-    try open(RowKey.start(MarketRows.openWithdrawalPrefix).bytes)
-      .filter { $0.state == state.rawValue }.sorted { ($0.time, $0.id) < ($1.time, $1.id) }
-      .prefix(limit).compactMap { try withdrawal($0.id) }
+    try withdrawalQueue([state], offset: 0, limit: limit).page
   }
 
   /// Returns a page of the withdrawals in these open states, oldest first, and their total number.

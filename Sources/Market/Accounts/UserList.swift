@@ -32,6 +32,7 @@ struct UserList: ~Copyable {
   private(set) var policy = PeoplePolicy.standard
   private(set) var notice: VenueNotice?
   private(set) var secret = SecretName.first
+  var endedTickets = EndedTickets()
   /// The indexes of users with roles, so that listing them needs no full scan.
   private var staff: [Int32] = []
   /// The indexes of customers who await approval, in ascending order.
@@ -74,7 +75,7 @@ struct UserList: ~Copyable {
 
   func pending(after: PersonID?, limit: Int) -> (persons: [Person], total: Int) {
     let start = Int32(clamping: after?.value ?? 0)
-    let page = waiting.drop { $0 < start }.prefix(limit)
+    let page = waiting[waiting.partitionPoint { $0 < start }...].prefix(limit)
     return (page.map { entries[Int($0)].person }, waiting.count)
   }
 
@@ -108,7 +109,9 @@ struct UserList: ~Copyable {
     case .noticeChanged(let notice): self.notice = notice
     case .secretChanged(let name): secret = name
     case .trailCut(let cut): auditCut = cut
-    case .recorded(let record): auditHead = AuditLogHead(number: record.number, hash: record.hash)
+    case .recorded(let record):
+      auditHead = AuditLogHead(number: record.number, hash: record.hash)
+      endedTickets.note(record)
     }
   }
 
@@ -124,7 +127,7 @@ struct UserList: ~Copyable {
       return
     }
     if (entries[at].person.state == .pending) != (person.state == .pending) {
-      let position = waiting.firstIndex { $0 >= at } ?? waiting.count
+      let position = waiting.partitionPoint { $0 < at }
       if person.state == .pending {
         waiting.insert(Int32(at), at: position)
       } else {
