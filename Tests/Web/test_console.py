@@ -10,18 +10,19 @@ import pytest
 from axe_playwright_python.sync_playwright import Axe
 from browser import PASSWORD as CUSTOMER_PASSWORD
 from browser import Browser as CustomerBrowser
-from castle import BUILD, Cluster, until
+from castle import BUILD, Cluster, Refused, exchange, until
 from desk import PAINTED, PICTURES, resize
 from money import COLD, open_money
 from people import PASSWORD, App, Operator
 from playwright.sync_api import Browser, Locator, Page, expect
 
-EMAIL, NAME = "ada@example.com", "<b>Ada</b> Lovelace"
+EMAIL, NAME = "ada@example.com", "<b>Ada</b> \u202eLovelace"
+CUT_TABLES = "[...document.querySelectorAll('.list-scroll')].some((box) => box.scrollWidth > box.clientWidth)"
 
 
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[Cluster]:
-    """Three nodes with a trade, open orders, a held deposit and a network with a shared address."""
+    """Three nodes with a trade, open orders, held deposits and deposits without a valid tag."""
     with Cluster() as cluster:
         def post(path: str, **body):
             return cluster.admin("POST", f"/admin/v1/{path}", body)
@@ -38,6 +39,10 @@ def cluster() -> Iterator[Cluster]:
         for digit, amount in (("a", "7"), ("b", "8"), ("c", "9")):
             post("custody/deposits", network="ETH", txId=digit * 64, address="shared", tag=tag, asset="ETH",
                  amount=amount, confirmations=3)
+        for digit, wrong in (("e", "<i>memo</i>;=1+1"), ("f", ""), ("0", "")):
+            with pytest.raises(Refused):
+                post("custody/deposits", network="ETH", txId=digit * 64, address="shared", tag=wrong, asset="ETH",
+                     amount="0.25", confirmations=3)
         post("custody/holdings", asset="BTC", amount="21", network="BTC", wallet="cold")
         yield cluster
 
@@ -144,7 +149,7 @@ def list_market(console: Console) -> None:
     # The node's error appears beside its field, and the other fields keep their text.
     expect(console.dialog.locator(".control", has_text="Tick size")).to_contain_text("Tick size must be above 0.")
     expect(console.dialog.get_by_label("Taker fee")).to_have_value("0,2 %")
-    console.fill(Tick_size="0.001")
+    console.fill(Tick_size="0.001 usdt")
     console.press("Review")
     expect(console.dialog).to_contain_text("DOTUSDT appears to customers as halted.")
     console.confirm("List market")
@@ -211,11 +216,11 @@ def test_two_operators_run_the_venue_while_a_node_dies(browser: Browser, cluster
     maria.row("customers", "Address").get_by_role("link", name=account).click()
     maria.press("Show personal data", maria.page)
     maria.confirm("Show personal data")
-    expect(maria.page.locator(".customer")).to_contain_text(NAME)
+    expect(maria.page.locator(".customer")).to_contain_text("<b>Ada</b> \\u202eLovelace")
     maria.press("Set level", maria.page)
     maria.dialog.get_by_label("Verification level").select_option("2")
     maria.press("Review")
-    expect(maria.dialog).to_contain_text("from 0 to 2")
+    expect(maria.dialog).to_contain_text("from 0 to 2, with no expiry. This level allows no withdrawals.")
     maria.confirm("Set level")
     maria.press("Reset 2FA", maria.page)
     maria.confirm("Reset 2FA", code=True)
@@ -265,8 +270,17 @@ def test_a_reload_keeps_the_login_and_no_script_can_read_the_token(console: Cons
     other.goto(page.url)
     expect(other.get_by_label("Admin token")).to_be_visible()
     page.bring_to_front()
+    cookie = console.context.cookies()[0]
+    copy = {"Authorization": "Ticket " + page.evaluate("sessionStorage.getItem('castle.console')"),
+            "Cookie": f"{cookie['name']}={cookie['value']}"}
+
+    def status_of_copy() -> int:
+        return exchange(cluster.admin_ports[1], "GET", "/admin/v1/whoami", b"", copy)[0]
+
+    assert status_of_copy() == 200
     console.press("Log out", page)
     expect(page.get_by_label("Admin token")).to_be_visible()
+    until(30, "a copy of the ticket works on another node", lambda: status_of_copy() == 401)
     assert console.context.cookies() == []
 
 
@@ -294,17 +308,30 @@ def test_deposits_are_released_returned_and_assigned(console: Console, cluster: 
     console.press("Review")
     console.confirm("Return")
     expect(console.row("payments", "thesender")).to_contain_text("Waiting for a wallet")
-    console.press("Assign a deposit without a tag", console.page)
+    console.press("Assign", console.row("untagged", "<i>memo</i>"))
+    console.fill(Customer=" TAKER\n")
+    console.press("Review")
+    expect(console.dialog).to_contain_text("The amount is credited to taker.")
+    console.confirm("Credit customer")
+    console.press("Dismiss", console.row("untagged", "ffffff"))
+    console.fill(Reason="José’s refund – sent")
+    console.confirm("Dismiss")
+    expect(console.page.locator(".untagged tbody tr")).to_have_count(1)
+    console.press("Assign an unlisted deposit", console.page)
     console.fill(Customer="nobody", Transaction="0x" + "D" * 64, Amount="1,5")
     console.press("Review")
-    console.press("Credit customer")
     expect(console.dialog.locator(".control", has_text="Customer")).to_contain_text("No such account: nobody.")
     console.fill(Customer="taker")
     console.press("Review")
     console.confirm("Credit customer")
     console.search("a" * 64)
     console.row("customers", "Transaction").get_by_role("link", name="taker").click()
-    expect(console.row("balances", "ETH")).to_contain_text("18.5")
+    expect(console.row("balances", "ETH")).to_contain_text("18.75")
+    console.go("Audit")
+    with console.page.expect_download() as table:
+        console.press("Export CSV", console.page)
+    exported = table.value.path().read_text(encoding="utf-8-sig")
+    assert "tag=<i>memo</i>;'=1+1" in exported and "note=Jose's-refund---sent" in exported
 
 
 def test_settings_change_only_what_was_edited(console: Console, cluster: Cluster) -> None:
@@ -346,6 +373,7 @@ def test_every_view_fits_and_is_accessible(browser: Browser, cluster: Cluster) -
             resize(page, width)
             page.emulate_media(color_scheme=theme)
             assert page.evaluate("document.documentElement.scrollWidth") <= width, f"{name} {width} scrolls sideways"
+            until(30, f"{name} {width} cuts off a table", lambda: not page.evaluate(CUT_TABLES))
             if (width, theme) in ((1440, "dark"), (390, "light")):
                 page.evaluate(PAINTED)
                 found = Axe().run(page).response["violations"]

@@ -9,9 +9,9 @@ import { read, write } from './api.js';
 import { change, stateOf } from './customers.js';
 import { depositState } from './deposits.js';
 import { NOTE, confirm } from './forms.js';
-import { card, group, list } from './list.js';
+import { byOffset, card, group, list } from './list.js';
 import { openOrders, orderHistory } from './orders.js';
-import { action, badge, brief, button, customer, facts, number, sum, when, whole } from './parts.js';
+import { action, badge, brief, button, customer, facts, number, sum, untrusted, when, whole } from './parts.js';
 import { records } from './trail.js';
 
 const w = desk.customer;
@@ -26,7 +26,12 @@ function setLevel(one) {
     text: w.levelText,
     yes: w.setLevel,
     review: 'all',
-    effect: ({ level, until }) => w.levelEffect(one.level ?? 0, level, until),
+    async effect({ level, until }) {
+      /** @type {{ level: number, asset: string, amount: string }[]} */
+      const all = (await read('allowances')).allowances;
+      const limits = all.filter((limit) => limit.level === level).map(sum);
+      return `${w.levelEffect(one.level ?? 0, level, until)} ${w.levelLimits(limits)}`;
+    },
     fields: [
       { name: 'level', label: w.level, kind: 'integer', value: one.level, options: w.levels },
       { name: 'until', label: w.levelUntil, kind: 'date', isOptional: true, hint: w.levelHint },
@@ -82,6 +87,7 @@ function tools(one, person, reveal) {
   const isOpen = person.state !== 'closed';
   return [
     person.state === 'pending' && offer('approve', ''),
+    person.state === 'pending' && offer('decline', 'quiet danger'),
     reveal && button(w.reveal, reveal),
     isOpen && button(w.setLevel, () => setLevel(one)),
     isOpen && button(person.watched ? w.unwatch : w.watch, () => setWatched(one, !person.watched)),
@@ -97,8 +103,8 @@ function status(one, person, profile) {
   const factor = person?.factorEnds ? w.factorEnds(when(person.factorEnds)) : person?.factor ? w.on : w.off;
   return facts([
     [w.status, stateOf(one)],
-    one.email && [w.email, profile?.name ?? one.email],
-    profile && [w.name, profile.calledName || words.none],
+    one.email && [w.email, untrusted(profile?.name ?? one.email)],
+    profile && [w.name, untrusted(profile.calledName || words.none)],
     one.parent && [w.parent, customer(one.parent)],
     [w.id, String(one.accountId)],
     [w.created, when(one.createdAt)],
@@ -167,7 +173,6 @@ export function customerPage(name) {
    * @type {any}
    */
   let profile;
-  const account = shared(() => read(`accounts/${name}`));
   const owner = shared(async () => {
     const one = await read(`customers/${name}`);
     return { one, person: one.person && (await read(`people/${one.person}`)), profile };
@@ -192,20 +197,20 @@ export function customerPage(name) {
     ...w.balanceList,
     name: 'balances',
     /** @returns {Promise<{ items: any[] }>} */
-    load: async () => ({ items: (await account()).balances }),
+    load: async () => ({ items: (await read(`accounts/${name}`, { limit: 1 })).balances }),
     cells: ({ asset, free, locked }) => [asset, number(free), number(locked), text(units(free) + units(locked))],
   });
   const keys = list({
     ...w.keyList,
     name: 'keys',
-    /** @returns {Promise<{ items: any[] }>} */
-    load: async () => ({ items: (await account()).keys }),
+    load: byOffset(`accounts/${name}`, 'keys', { limit: ROWS }),
     cells: (key) => [
       `${key.apiKey.slice(0, 8)}…`,
-      key.label || words.none,
+      untrusted(key.label || words.none),
       ['read', ...key.permissions].join(', '),
       key.addresses.join(', ') || w.anyAddress,
       when(key.createdAt),
+      key.until ? when(key.until) : w.noExpiry,
       key.revoked ? el('span', { class: 'soft' }, w.revoked) : action(w.revoke, () => revoke(key.apiKey), true),
     ],
   });
@@ -223,7 +228,7 @@ export function customerPage(name) {
       const device = (one) => profile?.sessions.find((/** @type {any} */ known) => known.session === one.session);
       return { items: all.map((one) => ({ ...device(one), ...one })) };
     },
-    cells: (one) => [when(one.openedAt), when(one.usedAt), one.address ?? w.hidden, one.program ?? w.hidden],
+    cells: (one) => [when(one.openedAt), when(one.usedAt), one.address ?? w.hidden, untrusted(one.program ?? w.hidden)],
   });
   const { withdrawals, deposits, movements } = fundsHistory(name);
   return group(

@@ -7,7 +7,8 @@ import { words } from '../text/operator.js';
 import { Refused, read, write } from './api.js';
 import { NOTE, confirm } from './forms.js';
 import { PAGE, list } from './list.js';
-import { action, actions, badge, customer, field, filters, when } from './parts.js';
+import { action, actions, badge, customer, field, filters, untrusted, when } from './parts.js';
+import { store } from './state.js';
 
 const w = desk.customers;
 
@@ -48,7 +49,7 @@ export function signUps() {
     },
     cells: (one) => [
       customer(one.account),
-      one.email,
+      untrusted(one.email ?? ''),
       when(one.createdAt),
       actions(
         action(w.changes.approve.label, () => change(one, 'approve')),
@@ -58,24 +59,38 @@ export function signUps() {
   });
 }
 
+/** The kinds of match that need the node's index. */
+const INDEXED = ['name', 'address', 'transaction'];
+
 /**
- * Repeats a search until the node has built its index.
+ * Repeats a search until the node has built its index, unless it matches an identifier that needs none.
  * @param {string} q @param {() => boolean} isWanted @returns {Promise<Customer[]>}
  */
 async function search(q, isWanted) {
   for (;;) {
     const { customers, complete } = await read('search', { q });
-    // An email address or an API key needs no index, and has one owner.
-    const isExact = ['email', 'key'].includes(customers[0]?.matched);
+    const isExact = customers.length > 0 && !INDEXED.includes(customers[0].matched);
     if (complete || isExact || !isWanted()) return customers;
   }
 }
 
 /** Has the node build its index before the first search needs it. */
 export const prepareSearch = () =>
-  search('', () => true).catch((error) => {
+  search('', () => store.state.isIn).catch((error) => {
     if (!(error instanceof Refused)) throw error;
   });
+
+/**
+ * Finds the customer with this account name or id, email address or deposit tag.
+ * @param {string} text @returns {Promise<Customer>}
+ */
+export async function identify(text) {
+  /** @type {Customer[]} */
+  const found = (await read('search', { q: text })).customers;
+  const one = found.find(({ matched = '' }) => ['email', 'account', 'tag'].includes(matched));
+  if (!one) throw new Refused(404, `no such account: ${text}`);
+  return one;
+}
 
 /** @param {string} matched such as "address" or "order BTCUSDT" */
 function reason(matched) {
@@ -108,7 +123,7 @@ export function directory() {
     },
     cells: (one) => [
       customer(one.account),
-      one.email ?? words.none,
+      untrusted(one.email ?? words.none),
       stateOf(one),
       String(one.level ?? words.none),
       when(one.createdAt),

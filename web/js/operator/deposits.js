@@ -1,12 +1,13 @@
-// deposits: deposits that are held, pending or reversed, and the assignment of one without a tag.
+// deposits: deposits that are held, pending, reversed or without a valid tag.
 // Not here: a customer's past deposits (customer).
 
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { read, write } from './api.js';
+import { identify } from './customers.js';
 import { NOTE, confirm, prepare, tell } from './forms.js';
-import { PAGE, list } from './list.js';
+import { byOffset, list } from './list.js';
 import { action, actions, badge, brief, customer, facts, sum, when, whole } from './parts.js';
 
 const w = desk.deposits;
@@ -56,38 +57,113 @@ function offer(one, name) {
   return action(label, open, isBad);
 }
 
-async function assign() {
+/**
+ * @typedef {{ id: string, asset: string, amount: string, network: string, txId: string, output: number, tag: string,
+ *   confirmed: boolean, reportedAt: number }} Untagged
+ */
+
+/** @type {import('./forms.js').Spec} */
+const OWNER = { name: 'account', label: desk.review.customer, hint: w.ownerHint };
+
+/** @param {import('./forms.js').Values} values */
+async function assignEffect(values) {
+  const one = await identify(values.account);
+  return w.assignEffect(one.email ? `${one.account} (${one.email})` : one.account);
+}
+
+/** @param {import('./forms.js').Values} values */
+async function book({ account, asset, network, txId, output, amount }) {
+  const owner = (await identify(account)).account;
+  const result = await write('deposits/assign', { account: owner, asset, network, txId, output, amount });
+  return result.repeated ? { told: w.repeated } : result;
+}
+
+/** @param {Untagged} one */
+const reported = (one) =>
+  facts([
+    [desk.review.amount, el('strong', {}, sum(one))],
+    [desk.review.network, one.network],
+    [w.transaction, whole(one.txId)],
+    [w.output, String(one.output)],
+    [desk.review.tag, one.tag ? whole(one.tag) : w.noTag],
+    [w.lastReport, badge(one.confirmed ? w.confirmed : w.unconfirmed, !one.confirmed)],
+  ]);
+
+/** @param {Untagged} one */
+function assign(one) {
+  confirm({
+    title: `${w.assign}: ${sum(one)}`,
+    text: one.confirmed ? w.assignText : `${w.assignText} ${w.unconfirmedText}`,
+    body: [reported(one)],
+    fields: [OWNER],
+    review: 'all',
+    effect: assignEffect,
+    yes: w.assignYes,
+    change: ({ account }) => book({ ...one, account }),
+  });
+}
+
+/** @param {Untagged} one */
+function dismiss(one) {
+  confirm({
+    title: `${w.dismiss}: ${sum(one)}`,
+    text: w.dismissText,
+    body: [reported(one)],
+    fields: [NOTE],
+    yes: w.dismiss,
+    isBad: true,
+    change: ({ note }) => write('deposits/dismiss', { id: one.id, note }),
+  });
+}
+
+async function assignUnlisted() {
   /** @type {{ asset: string, network: string, sharedAddress: string }[]} */
   const networks = (await read('networks')).networks;
   const shared = networks.filter((one) => one.sharedAddress).map((one) => `${one.asset} ${one.network}`);
   if (!shared.length) return tell(w.noShared);
   const options = Object.fromEntries(shared.map((pair) => [pair, pair.replace(' ', ', ')]));
   confirm({
-    title: w.assign,
-    text: w.assignText,
+    title: w.unlisted,
+    text: w.unlistedText,
     fields: [
       { name: 'network', label: w.assetAndNetwork, options },
-      { name: 'account', label: desk.review.customer, kind: 'word' },
+      OWNER,
       { name: 'txId', label: w.transaction, kind: 'word' },
       { name: 'output', label: w.output, kind: 'integer', value: 0 },
-      { name: 'amount', label: desk.review.amount, kind: 'amount' },
+      { name: 'amount', label: desk.review.amount, kind: 'amount', unitFrom: 'network' },
     ],
     review: 'all',
-    effect: ({ account }) => w.assignEffect(account),
+    effect: assignEffect,
     yes: w.assignYes,
-    async change(values) {
+    change(values) {
       const [asset, network] = values.network.split(' ');
-      const result = await write('deposits/assign', { ...values, asset, network });
-      return result.repeated ? { told: w.repeated } : result;
+      return book({ ...values, asset, network });
     },
   });
 }
 
+export function untagged() {
+  return list({
+    ...w.untagged,
+    name: 'untagged',
+    tools: action(w.unlisted, () => prepare(assignUnlisted)),
+    load: byOffset('deposits/untagged', 'deposits'),
+    cells: (/** @type {Untagged} */ one) => [
+      when(one.reportedAt),
+      sum(one),
+      el('span', {}, `${one.network}, `, brief(one.txId)),
+      brief(one.tag || w.noTag),
+      badge(one.confirmed ? w.confirmed : w.unconfirmed, !one.confirmed),
+      actions(
+        action(w.assign, () => assign(one)),
+        action(w.dismiss, () => dismiss(one), true),
+      ),
+    ],
+  });
+}
+
 /** @param {string} [review] */
-const loader = (review) => async (/** @type {number | undefined} */ offset) => {
-  const { deposits, next } = await read('deposits/queue', { review, offset, limit: PAGE });
-  return { items: /** @type {Deposit[]} */ (deposits), next };
-};
+const loader = (review) => byOffset('deposits/queue', 'deposits', { review });
 
 /** @param {Deposit} one */
 const start = (one) => [
@@ -103,7 +179,6 @@ export function held() {
     name: 'held',
     columns: [...words.deposits.columns, `${w.why}*`, ' >'],
     none: w.noneHeld,
-    tools: action(w.assign, () => prepare(assign)),
     load: loader('held'),
     cells: (one) => [
       ...start(one),
@@ -153,8 +228,7 @@ export function reversals() {
     name: 'reversals',
     columns: [...columns, ' >'],
     none,
-    /** @returns {Promise<{ items: any[] }>} */
-    load: async () => ({ items: (await read('custody/reversals')).reversals }),
+    load: byOffset('custody/reversals', 'reversals'),
     cells: (one) => [
       ...start({ ...one, seenAt: one.reportedAt }),
       states[one.status] ?? one.status,

@@ -35,18 +35,18 @@ export function summary() {
     title: m.title,
     name: 'summary',
     async load() {
-      const paths = ['custody/reversals', 'withdrawals/queue?stage=payment&limit=1', 'deposits/queue?limit=1'];
+      const paths = ['custody/reversals?limit=1', 'withdrawals/queue?stage=payment&limit=1', 'deposits/queue?limit=1'];
       const [holdings, , ...rest] = await Promise.all([readHoldings(), watch.backups(), ...paths.map((p) => read(p))]);
       const { savedAt } = store.state;
       return { holdings, rest, backup: savedAt ? m.ago(span(Date.now() / 1000 - savedAt)) : m.noBackup };
     },
-    show({ holdings, rest: [{ reversals }, payments, deposits], backup }) {
+    show({ holdings, rest: [reversals, payments, deposits], backup }) {
       const missing = holdings.filter((one) => one.short).map((one) => `${number(one.missing)} ${one.asset}`);
       const cover = missing.length ? m.short(missing) : holdings.length ? m.enough : m.untold;
       return [
         facts([
           [m.held, marked(cover, missing.length > 0)],
-          [m.reversed, marked(String(reversals.length), reversals.length > 0)],
+          [m.reversed, marked(String(reversals.total), reversals.total > 0)],
           [m.underway, String(payments.total)],
           [m.coming, String(deposits.total)],
           [m.backup, backup],

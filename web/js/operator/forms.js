@@ -12,7 +12,8 @@ import { editable, parse, percent } from './values.js';
 
 /**
  * @typedef {{ name: string, label: string, kind?: import('./values.js').Kind, value?: any, unit?: string,
- *   hint?: string, options?: Record<string, string>, isOptional?: boolean }} Spec `name` is that of the API's field
+ *   unitFrom?: string, hint?: string, options?: Record<string, string>, isOptional?: boolean }} Spec
+ * `name` is that of the API's field. `unitFrom` names the field in which the amount's asset is chosen.
  * @typedef {Record<string, any>} Values
  */
 
@@ -30,7 +31,8 @@ function control(spec) {
     ({ element, select: input } = choice(label, options));
     input.value = String(value ?? Object.keys(options)[0] ?? '');
   } else {
-    ({ element, input } = field(label, { type: kind === 'date' ? 'date' : 'text', value: editable(kind, value) }));
+    const type = kind === 'date' ? 'date' : kind === 'time' ? 'datetime-local' : 'text';
+    ({ element, input } = field(label, { type, value: editable(kind, value) }));
     const suffix = kind === 'percent' ? '%' : unit;
     if (suffix) input.after(el('span', { class: 'unit', 'aria-hidden': 'true' }, suffix));
   }
@@ -46,10 +48,11 @@ function control(spec) {
       say(wrong, problem);
       box.setAttribute('aria-invalid', String(problem !== ''));
     },
-    /** @returns {{ value?: unknown, problem?: string }} */
-    read() {
+    typed: () => box.value,
+    /** @param {string} [asset] @returns {{ value?: unknown, problem?: string }} */
+    read(asset) {
       if (box instanceof HTMLInputElement && kind === 'flag') return { value: box.checked };
-      const found = parse(kind, box.value, unit);
+      const found = parse(kind, box.value, asset ?? unit);
       return found.value === undefined && !found.problem && !spec.isOptional ? { problem: words.form.missing } : found;
     },
   };
@@ -63,16 +66,17 @@ export function shown({ kind, unit, options }, value) {
   if (kind === 'flag') return value ? words.people.yes : words.people.no;
   if ((value ?? '') === '') return words.none;
   if (kind === 'percent') return percent(value);
+  if (kind === 'time') return value.replace('T', ' ');
   const isNumber = kind === 'amount' || kind === 'integer';
   return options?.[value] ?? [isNumber ? number(String(value)) : String(value), unit].filter(Boolean).join(' ');
 }
 
 /**
  * Opens the dialog for a change. With `review`, a second step lists the new values before they are sent: all of them,
- * or only those that differ from the current ones.
+ * or only those that differ from the current ones. `effect` adds a sentence to that step, and may reject the values.
  * @param {{ title: string, text: string, yes: string, isBad?: boolean, isWide?: boolean, body?: Node[],
- *   fields?: Spec[], review?: 'all' | 'changes', effect?: (values: Values) => string, other?: HTMLElement,
- *   change: (values: Values, changed: Values) => Promise<any> }} question
+ *   fields?: Spec[], review?: 'all' | 'changes', effect?: (values: Values) => string | Promise<string>,
+ *   other?: HTMLElement, change: (values: Values, changed: Values) => Promise<any> }} question
  */
 export function confirm(question) {
   const { title, text, yes, isBad = false, isWide = false, body = [], fields = [], review, change } = question;
@@ -103,50 +107,53 @@ export function confirm(question) {
   }
 
   /** @param {Values} values @param {Spec[]} changed */
-  function summarise(values, changed) {
+  async function summarise(values, changed) {
     if (review === 'changes' && !changed.length) return say(wrong, words.form.same);
     const lines = (review === 'all' ? fields : changed).map((spec) => {
       const now = el('strong', {}, shown(spec, values[spec.name]));
       const old = review === 'changes' && el('span', { class: 'soft' }, `${shown(spec, spec.value)} → `);
       return /** @type {[string, Node]} */ ([spec.label, el('span', {}, old, now)]);
     });
-    summary.replaceChildren(facts(lines), el('p', {}, question.effect?.(values)));
+    summary.replaceChildren(facts(lines), el('p', {}, await question.effect?.(values)));
     step(true);
   }
 
-  /** @param {Refused} error */
-  function report({ message, status }) {
+  /** @param {Refused} error @param {boolean} wasSent */
+  function report({ message, status }, wasSent) {
     // The admin API starts a message with the name of the field that it rejects.
     const named = controls.find(({ spec }) => message.startsWith(`${spec.name} `));
     const unknown = controls.find(({ spec }) => message.startsWith(`no such ${spec.name}`));
     const one = named ?? unknown;
-    if (!one) return say(wrong, status === 0 || status === 504 ? words.form.unknown : sentence(message));
+    if (!one) return say(wrong, wasSent && [0, 504].includes(status) ? words.form.unknown : sentence(message));
     step(false);
     one.blame(sentence(named ? one.spec.label + message.slice(one.spec.name.length) : message));
     one.focus();
   }
 
   async function submit() {
-    const results = controls.map((one) => one.read());
+    /** @param {Spec} spec */
+    const assetOf = ({ unitFrom }) => controls.find(({ spec }) => spec.name === unitFrom)?.typed().split(' ')[0];
+    const results = controls.map((one) => one.read(assetOf(one.spec)));
     controls.forEach((one, at) => one.blame(results[at].problem ?? ''));
     const invalid = controls.find((_, at) => results[at].problem);
     if (invalid) return invalid.focus();
     /** @type {Values} */
     const values = Object.fromEntries(fields.map(({ name }, at) => [name, results[at].value]));
     const changed = fields.filter((spec) => shown(spec, values[spec.name]) !== shown(spec, spec.value));
-    if (review && !form.hidden) return summarise(values, changed);
-    go.disabled = true;
+    const isPreview = review && !form.hidden;
+    go.disabled = !isPreview;
     say(wrong, '');
     try {
+      if (isPreview) return await summarise(values, changed);
       const result = await change(values, Object.fromEntries(changed.map(({ name }) => [name, values[name] ?? ''])));
       dialog.close();
       tell(result?.proposal ? words.form.proposed(result.proposal) : (result?.told ?? words.form.done(title)));
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
-      report(error);
+      report(error, !isPreview);
     } finally {
       go.disabled = false;
-      store.mark('changed');
+      if (!isPreview) store.mark('changed');
     }
   }
 
@@ -170,7 +177,13 @@ export const prepare = (open) =>
  * The optional reason that the audit log records.
  * @type {Spec}
  */
-export const NOTE = { name: 'note', label: words.withdrawals.reason, isOptional: true, hint: words.form.note };
+export const NOTE = {
+  name: 'note',
+  label: words.withdrawals.reason,
+  kind: 'note',
+  isOptional: true,
+  hint: words.form.note,
+};
 
 export const toast = el('p', { class: 'toast', 'aria-live': 'polite' });
 let timer = 0;

@@ -6,8 +6,8 @@
 
 import { el, rows, say } from '../core/dom.js';
 import { words } from '../text/operator.js';
-import { Refused, sentence } from './api.js';
-import { frame, tableRow } from './parts.js';
+import { Refused, read, sentence } from './api.js';
+import { fitTables, frame, tableRow } from './parts.js';
 
 /** The number of rows per page. */
 export const PAGE = 25;
@@ -17,6 +17,16 @@ export const PAGE = 25;
  * @typedef {Required<Part> & { restart: () => Promise<void> }} Table `restart` returns to the first page
  * @typedef {import('../core/dom.js').Child} Child
  */
+
+/**
+ * Returns the `load` function of a list that the admin API pages by offset.
+ * @param {string} path @param {string} name the list's key in the response @param {import('./api.js').Query} [query]
+ * @returns {(offset: number | undefined) => Promise<{ items: any[], next: unknown }>}
+ */
+export const byOffset = (path, name, query) => async (offset) => {
+  const page = await read(path, { limit: PAGE, ...query, offset });
+  return { items: page[name], next: page.next };
+};
 
 /**
  * `load` receives the `next` of the previous page, and a function that says whether its result is still wanted.
@@ -58,6 +68,7 @@ export function list({ title, name, columns, none, tools, load, cells }) {
     say(note, remark || (items.length ? '' : none));
     note.hidden = !note.textContent;
     element.classList.toggle('empty', items.length === 0);
+    fitTables();
   }
 
   /** @returns {Promise<void>} */

@@ -49,6 +49,7 @@ const pages = {
     'reviews',
     withdrawals.queue(),
     deposits.held(),
+    deposits.untagged(),
     deposits.reversals(),
     withdrawals.payments(),
     deposits.pending(),
@@ -79,7 +80,7 @@ const header = el(
 const main = el('main');
 let shown = pages.overview;
 
-const refresh = () => Promise.all([shown.refresh(), watch.queues(), watch.markets()]);
+const refresh = () => Promise.all([shown.refresh(), watch.queues()]);
 
 /** Shows the page that the URL names: `#markets`, or `#customers/ACCOUNT`. */
 function turn() {
@@ -90,6 +91,7 @@ function turn() {
   main.replaceChildren(shown.element, toast);
   links.forEach((link, at) => link.setAttribute('aria-current', names[at] === name ? 'page' : 'false'));
   document.title = words.title(words.pages[name]);
+  void watch.markets();
   void refresh();
 }
 addEventListener('hashchange', () => {
@@ -125,11 +127,21 @@ store.on(['session'], () => {
   }
   void customers.prepareSearch();
 });
+let wasSilent = false;
+store.on(['nodes'], () => {
+  // A node that has restarted has lost its search index.
+  if (wasSilent && !state.silentSince) void customers.prepareSearch();
+  wasSilent = state.silentSince > 0;
+});
 store.on(['nodes', 'queues', 'proposals'], () => {
   say(live, state.silentSince ? words.gone : words.live);
   mood(live, { sell: state.silentSince > 0 });
   /** @type {Record<string, number>} */
-  const waiting = { customers: state.signUps, reviews: state.withdrawals + state.held, people: state.proposals.length };
+  const waiting = {
+    customers: state.signUps,
+    reviews: state.withdrawals + state.held + state.untagged,
+    people: state.proposals.length,
+  };
   names.forEach((name, at) => {
     say(counts[at], waiting[name] ? String(waiting[name]) : '');
     counts[at].hidden = !waiting[name];

@@ -6,12 +6,14 @@ import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { read, write } from './api.js';
 import { confirm, prepare } from './forms.js';
-import { list } from './list.js';
+import { PAGE, byOffset, list } from './list.js';
 import { readOrders } from './orders.js';
 import { action, actions, badge, button, field, filters, number } from './parts.js';
-import { percent, word } from './values.js';
+import { percent } from './values.js';
 
 const w = desk.markets;
+/** The number of rows in the overview. A longer list gets a search field. */
+const SHORT = 8;
 
 /**
  * @typedef {import('./forms.js').Spec} Spec
@@ -115,11 +117,18 @@ async function addMarket() {
     fields: [
       { name: 'base', label: w.base, options, value: Object.keys(options).at(-1) },
       { name: 'quote', label: w.quote, options, value: options.USDT },
-      { name: 'tickSize', label: w.filters.tickSize, kind: 'amount', hint: w.tickHint },
-      { name: 'stepSize', label: w.filters.stepSize, kind: 'amount', hint: w.stepHint },
+      { name: 'tickSize', label: w.filters.tickSize, kind: 'amount', unitFrom: 'quote', hint: w.tickHint },
+      { name: 'stepSize', label: w.filters.stepSize, kind: 'amount', unitFrom: 'base', hint: w.stepHint },
       { name: 'makerFee', label: w.maker, kind: 'percent', value: '0.001' },
       { name: 'takerFee', label: w.taker, kind: 'percent', value: '0.001' },
-      { name: 'minNotional', label: w.filters.minNotional, kind: 'amount', isOptional: true, hint: w.notionalHint },
+      {
+        name: 'minNotional',
+        label: w.filters.minNotional,
+        kind: 'amount',
+        unitFrom: 'quote',
+        isOptional: true,
+        hint: w.notionalHint,
+      },
     ],
     review: 'all',
     effect: ({ base, quote }) => w.addEffect(base + quote),
@@ -139,14 +148,11 @@ export function markets(isShort = false) {
     columns: [...words.markets.columns, ...(isShort ? [] : w.columns), ' >'],
     none: words.markets.none,
     tools: filters(() => table.restart(), search.element, add),
-    async load() {
-      /** @type {Market[]} */
-      const all = (await read('symbols')).symbols;
-      search.element.hidden = all.length <= 8;
-      const typed = word(search.input.value).replace(/[/_-]/g, '').toUpperCase();
-      // Halted markets come first, and delisted ones last.
-      const rank = (/** @type {Market} */ one) => ['TRADING', 'BREAK'].indexOf(one.status);
-      return { items: all.filter((one) => one.name.includes(typed)).sort((a, b) => rank(a) - rank(b)) };
+    async load(offset) {
+      const q = search.input.value.trim();
+      const page = await read('symbols', { q, sort: 'status', offset, limit: isShort ? SHORT : PAGE });
+      if (page.total > SHORT) search.element.hidden = false;
+      return { items: /** @type {Market[]} */ (page.symbols), next: page.next };
     },
     cells(market) {
       const isOpen = market.status === 'TRADING';
@@ -203,8 +209,7 @@ export function assets() {
     columns: [w.ticker, `${w.scale}>`, `${w.orderMax}>`, ' >'],
     none: w.noAssets,
     tools: button(w.addAsset, addAsset),
-    /** @returns {Promise<{ items: any[] }>} */
-    load: async () => ({ items: (await read('assets')).assets }),
+    load: byOffset('assets', 'assets'),
     cells: (asset) => [
       el('strong', {}, asset.name),
       String(asset.scale),

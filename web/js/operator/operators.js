@@ -2,6 +2,7 @@
 // Not here: customers (customers), proposals (together).
 
 import { el, mood, say } from '../core/dom.js';
+import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { write } from './api.js';
 import { NOTE, confirm } from './forms.js';
@@ -64,7 +65,8 @@ export function people() {
         update(person) {
           shown = person;
           const factor = person.factor ? words.people.yes : words.people.no;
-          [person.name, person.roles.join(', '), person.state, factor].forEach((value, at) => say(cells[at], value));
+          const status = desk.customers.states[person.state] ?? person.state;
+          [person.name, person.roles.join(', '), status, factor].forEach((value, at) => say(cells[at], value));
           say(button, person.state === 'active' ? words.people.lock : words.people.unlock);
           mood(button, { danger: person.state === 'active' });
           button.hidden = !['active', 'locked'].includes(person.state);

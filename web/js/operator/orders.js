@@ -5,11 +5,11 @@ import { units } from '../core/decimal.js';
 import { el } from '../core/dom.js';
 import { words } from '../text/operator.js';
 import { read, write } from './api.js';
+import { identify } from './customers.js';
 import { confirm } from './forms.js';
 import { PAGE, list } from './list.js';
 import { action, customer, facts, field, filters, marketChoice, number, when } from './parts.js';
 import { store } from './state.js';
-import { word } from './values.js';
 import * as watch from './watch.js';
 
 const w = words.orders;
@@ -81,8 +81,8 @@ export async function readOrders(query, from, limit) {
 /** @param {string} [only] the account whose orders are shown; without it, the operator chooses */
 export function openOrders(only) {
   const account = field(w.account);
-  let wanted = only;
-  const apply = () => ((wanted = word(account.input.value)), table.restart());
+  let typed = '';
+  const apply = () => ((typed = account.input.value.trim()), table.restart());
   const market = marketChoice(apply, w.allMarkets);
   const all = action(w.cancelAll, () => cancelAll(only ?? ''), true);
   const show = el('button', { class: 'button quiet' }, w.show);
@@ -94,8 +94,10 @@ export function openOrders(only) {
     none: w.none,
     tools: only ? all : filters(apply, account.element, market.element, show),
     async load(from) {
-      const page = await readOrders({ account: wanted, symbol: market.select.value }, from, only ? 10 : PAGE);
+      if (!only && !store.state.markets.length) await watch.markets();
       market.fill();
+      const wanted = only ?? (typed && (await identify(typed)).account);
+      const page = await readOrders({ account: wanted, symbol: market.select.value }, from, only ? 10 : PAGE);
       all.hidden = page.items.length === 0;
       return page;
     },

@@ -35,15 +35,39 @@ export function frame(title, name, columns, tools) {
 const styleOf = (column = '') =>
   column === ' >' ? 'number last' : column.endsWith('>') ? 'number' : column.endsWith('*') ? 'wraps' : '';
 
+/** @param {string} [column] */
+const labelOf = (column = '') => column.replace(/[>*]$/, '').trim();
+
 /** @param {string} name */
 const headCell = (name) =>
   name === ' >'
     ? el('td', { class: 'last' })
-    : el('th', { scope: 'col', class: name.endsWith('>') ? 'number' : '' }, name.replace(/[>*]$/, ''));
+    : el('th', { scope: 'col', class: name.endsWith('>') ? 'number' : '' }, labelOf(name));
 
 /** @param {string[]} columns @param {Child[]} cells */
 export const tableRow = (columns, cells) =>
-  el('tr', {}, ...cells.map((cell, at) => el('td', { class: styleOf(columns[at]) }, cell)));
+  el(
+    'tr',
+    {},
+    ...cells.map((cell, at) => el('td', { class: styleOf(columns[at]), 'data-label': labelOf(columns[at]) }, cell)),
+  );
+
+/**
+ * The width that each stacked table needs to show its columns side by side.
+ * @type {WeakMap<Element, number>}
+ */
+const needed = new WeakMap();
+
+/** Stacks the cells of every table that is too wide, because a number cut off at the edge reads as another number. */
+export function fitTables() {
+  for (const box of document.querySelectorAll('.list-scroll')) {
+    if (box.clientWidth >= (needed.get(box) ?? 0)) box.classList.remove('stacked');
+    if (box.classList.contains('stacked') || box.scrollWidth <= box.clientWidth) continue;
+    needed.set(box, box.scrollWidth);
+    box.classList.add('stacked');
+  }
+}
+addEventListener('resize', fitTables);
 
 /**
  * A panel with a table that shows a list in the shared state.
@@ -65,6 +89,7 @@ export function panel({ title, name, columns, topics, none = '', key, items, mak
     say(note, reason ?? none);
     note.hidden = list.length > 0 && !reason;
     element.classList.toggle('empty', list.length === 0);
+    fitTables();
   });
   return { element, side };
 }
@@ -170,6 +195,16 @@ export const when = (microseconds) => recent(microseconds / 1000);
  * @param {string} value
  */
 export const whole = (value) => el('code', {}, value);
+
+/**
+ * Text that a customer wrote. Control characters and direction overrides are spelled out, so that it cannot pose as
+ * other text.
+ * @param {string} value
+ */
+export function untrusted(value) {
+  const spelled = (/** @type {string} */ one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return el('bdi', {}, value.replace(/[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu, spelled));
+}
 
 /**
  * An address or id without its middle.

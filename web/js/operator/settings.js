@@ -6,7 +6,7 @@ import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { read, write } from './api.js';
 import { confirm, prepare, shown } from './forms.js';
-import { card, group, list } from './list.js';
+import { PAGE, byOffset, card, group, list } from './list.js';
 import { assetOptions } from './markets.js';
 import { action, actions, badge, button, facts, number } from './parts.js';
 
@@ -62,7 +62,7 @@ async function addNetwork() {
     fields: [
       { name: 'asset', label: n.columns[0], options },
       { name: 'network', label: n.columns[1], kind: 'name' },
-      ...terms({}).map((spec) => ({ ...spec, isOptional: true })),
+      ...terms({}).map((spec) => ({ ...spec, unitFrom: 'asset', isOptional: true })),
     ],
     review: 'all',
     effect: ({ asset, network }) =>
@@ -79,8 +79,7 @@ export function networks() {
     columns: [...n.columns, `${n.ways.deposits}>`, `${n.ways.withdrawals}>`, ' >'],
     none: n.none,
     tools: button(w.addNetwork, () => prepare(addNetwork)),
-    /** @returns {Promise<{ items: Values[] }>} */
-    load: async () => ({ items: (await read('networks')).networks }),
+    load: byOffset('networks', 'networks'),
     cells: (one) => [
       el('strong', {}, one.asset),
       one.network,
@@ -115,12 +114,15 @@ export function allowances() {
     name: 'allowances',
     columns: [n.columns[0], ...LEVELS.map((level) => `${w.level(level)}>`), ' >'],
     none: desk.markets.noAssets,
-    async load() {
-      const [assets, { allowances }] = await Promise.all([assetOptions(), read('allowances')]);
+    async load(offset) {
+      const pages = ['assets', 'allowances'].map((path) => read(path, { offset, limit: PAGE }));
+      const [{ assets, next }, { allowances }] = await Promise.all(pages);
       /** @param {string} asset @param {number} level @returns {string} */
       const amount = (asset, level) =>
         allowances.find((/** @type {Values} */ one) => one.asset === asset && one.level === level)?.amount ?? '0';
-      return { items: Object.keys(assets).map((asset) => ({ asset, amounts: LEVELS.map((at) => amount(asset, at)) })) };
+      /** @type {string[]} */
+      const names = assets.map((/** @type {Values} */ one) => one.name);
+      return { items: names.map((asset) => ({ asset, amounts: LEVELS.map((at) => amount(asset, at)) })), next };
     },
     cells: ({ asset, amounts }) => [
       el('strong', {}, asset),
@@ -132,7 +134,8 @@ export function allowances() {
 
 /**
  * A panel that shows a group of settings and edits them.
- * @param {{ title: string, text: string }} texts @param {string} name @param {() => Promise<Spec[]>} load
+ * @param {{ title: string, text: string }} texts @param {string} name
+ * @param {() => Promise<(Spec & { zero?: string })[]>} load `zero` is the meaning of 0
  * @param {(values: Values, changed: Values) => Promise<unknown>} change
  */
 function editable({ title, text }, name, load, change) {
@@ -140,7 +143,7 @@ function editable({ title, text }, name, load, change) {
     title,
     name,
     load,
-    show: (fields) => [facts(fields.map((spec) => [spec.label, shown(spec, spec.value)]))],
+    show: (fields) => [facts(fields.map((one) => [one.label, (!one.value && one.zero) || shown(one, one.value)]))],
     tools: (fields) => [
       action(desk.edit, () => confirm({ title, text, fields, review: 'changes', yes: desk.save, change })),
     ],

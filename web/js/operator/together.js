@@ -7,7 +7,7 @@ import { words } from '../text/operator.js';
 import { told } from '../text/trail.js';
 import { write } from './api.js';
 import { confirm } from './forms.js';
-import { facts, field, panel, texts } from './parts.js';
+import { facts, panel, texts } from './parts.js';
 import { store } from './state.js';
 
 const { state } = store;
@@ -51,7 +51,7 @@ const fieldsOf = (one) =>
 function decide(one, isYes) {
   const w = words.proposals;
   confirm({
-    title: isYes ? w.agree : w.refuse,
+    title: w.ask(isYes ? w.agree : w.refuse, one.number),
     text: isYes ? w.agreeText(told(one.command, '')) : w.refuseText(told(one.command, '')),
     body: [fieldsOf(one)],
     yes: isYes ? w.agree : w.refuse,
@@ -103,23 +103,17 @@ function announce() {
    * @param {number} time
    */
   const local = (time) => new Date(time).toISOString().slice(0, 16);
-  const text = field(w.text, { maxlength: 300 });
-  const [from, until] = [w.from, w.until].map((name, at) =>
-    field(name, { type: 'datetime-local', value: local(Date.now() + at * hour) }),
-  );
-  const stops = el('input', { type: 'checkbox' });
   confirm({
     title: w.set,
     text: w.setText,
     yes: w.set,
-    body: [text.element, from.element, until.element, el('label', { class: 'check' }, stops, w.stops)],
-    change: () =>
-      write('notice', {
-        text: text.input.value.trim(),
-        from: from.input.value,
-        until: until.input.value,
-        stops: stops.checked,
-      }),
+    fields: [
+      { name: 'text', label: w.text },
+      { name: 'from', label: w.from, kind: 'time', value: local(Date.now()) },
+      { name: 'until', label: w.until, kind: 'time', value: local(Date.now() + hour) },
+      { name: 'stops', label: w.stops, kind: 'flag' },
+    ],
+    change: (values) => write('notice', values),
   });
 }
 

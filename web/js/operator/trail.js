@@ -91,7 +91,9 @@ async function exportTable(query) {
   if (next !== null) return tell(w.tooMany);
   const lines = items.reverse().map((one) => {
     const time = new Date(one.time / 1000).toISOString();
-    return [String(one.number), time, whoDid(one), one.action, one.subject ?? '', one.details];
+    // Spreadsheets in many countries also split a line at semicolons, which customers can put in an address or tag.
+    const details = one.details.replace(/;(?=["\s]*[=+\-@])/g, ";'");
+    return [String(one.number), time, whoDid(one), one.action, one.subject ?? '', details];
   });
   download(fileName('csv'), [w.exportColumns, ...lines]);
   tell(w.exported(lines.length));

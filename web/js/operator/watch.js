@@ -62,6 +62,7 @@ export const queues = () =>
     keep('queues', async () => (state.signUps = (await read('customers?state=pending&limit=1')).total)),
     keep('queues', async () => (state.withdrawals = (await read('withdrawals/queue?limit=1')).total)),
     keep('queues', async () => (state.held = (await read('deposits/queue?review=held&limit=1')).total)),
+    keep('queues', async () => (state.untagged = (await read('deposits/untagged?limit=1')).total)),
   ]);
 
 /**
@@ -98,7 +99,7 @@ function expire() {
   mark('session');
 }
 
-/** Ends the session on every node, and forgets everything that was shown. The admin token has no session. */
+/** Ends the session or the admin token's ticket on every node, and forgets everything that was shown. */
 export async function logOut() {
   // Ending the session also invalidates the ticket.
   await write(state.who ? 'logout' : 'tickets/end').catch(() => undefined);

@@ -7,7 +7,7 @@ import { words } from '../text/operator.js';
 import { read, write } from './api.js';
 import { stateOf } from './customers.js';
 import { NOTE, confirm } from './forms.js';
-import { PAGE, card, group, list } from './list.js';
+import { PAGE, byOffset, card, group, list } from './list.js';
 import { action, actions, badge, brief, button, customer, facts, number, sum, when, whole } from './parts.js';
 import { records } from './trail.js';
 
@@ -59,7 +59,7 @@ function reject(one) {
  */
 function activity(one) {
   const name = encodeURIComponent(one.account);
-  const paths = [`customers/${name}`, `accounts/${name}`, `customers/${name}/withdrawals?limit=100`];
+  const paths = [`customers/${name}`, `accounts/${name}?limit=1`, `customers/${name}/withdrawals?limit=100`];
   const standing = card({
     title: r.standing,
     name: 'standing',
@@ -105,10 +105,7 @@ function review(one) {
 }
 
 /** @param {string} stage @param {number} limit */
-const loader = (stage, limit) => async (/** @type {number | undefined} */ offset) => {
-  const { withdrawals, next } = await read('withdrawals/queue', { stage, offset, limit });
-  return { items: /** @type {Withdrawal[]} */ (withdrawals), next };
-};
+const loader = (stage, limit) => byOffset('withdrawals/queue', 'withdrawals', { stage, limit });
 
 /** @param {boolean} [isShort] whether it is the overview's narrow table */
 export function queue(isShort = false) {

@@ -5,7 +5,7 @@ import { many } from './operator.js';
 
 /**
  * @typedef {{ name: string, label: string, hint?: string, isOptional?: boolean, options?: Record<string, string>,
- *   kind?: 'word' | 'amount' | 'integer' | 'flag' }} Setting
+ *   kind?: 'word' | 'amount' | 'integer' | 'flag', zero?: string }} Setting
  */
 
 /** @type {Record<string, string>} */
@@ -129,6 +129,8 @@ const customer = {
   levelText: 'The level determines the customer’s daily withdrawal limits.',
   levelEffect: /** @param {number} old @param {number} level @param {string} [until] */ (old, level, until) =>
     `The level changes from ${old} to ${level}, ${until ? `until ${until}` : 'with no expiry'}.`,
+  levelLimits: /** @param {string[]} limits */ (limits) =>
+    limits.length ? `Daily withdrawal limits: ${limits.join(', ')}.` : 'This level allows no withdrawals.',
   levelUntil: 'Valid until',
   levelHint: 'Optional. After this day (UTC), the level drops by one.',
   watch: 'Watch',
@@ -141,6 +143,7 @@ const customer = {
   revoked: 'Revoked',
   revokeText: 'Requests with this key are rejected immediately. This cannot be undone. Open orders stay in the book.',
   anyAddress: 'Any',
+  noExpiry: 'Never',
   audit: 'Audit records',
   balanceList: { title: 'Balances', columns: ['Asset', 'Available>', 'Locked>', 'Total>'], none: 'No balances.' },
   movementList: { title: 'Latest funds movements', columns: ['Time', 'Amount>', 'Id'], none: 'No movements.' },
@@ -156,7 +159,7 @@ const customer = {
   },
   keyList: {
     title: 'API keys',
-    columns: ['Key', 'Label*', 'Permissions', 'IP addresses*', 'Created', ' >'],
+    columns: ['Key', 'Label*', 'Permissions', 'IP addresses*', 'Created', 'Expires', ' >'],
     none: 'No API keys.',
   },
   sessionList: { title: 'Sessions', columns: ['Opened', 'Last used', 'IP address', 'Browser*'], none: 'No sessions.' },
@@ -221,9 +224,24 @@ const deposits = {
   },
   returnTo: 'Return address',
   returnHint: 'Ask the sender for it. The sending address may belong to another exchange.',
-  assign: 'Assign a deposit without a tag',
-  assignText:
-    'A deposit to a shared address is not credited if its tag is missing or wrong. ' +
+  untagged: {
+    title: 'Deposits without a valid tag',
+    columns: ['Reported', 'Amount>', 'Transaction', 'Tag', 'Last report', ' >'],
+    none: 'No deposits without a valid tag.',
+  },
+  noTag: 'Missing',
+  lastReport: 'Last report',
+  confirmed: 'Confirmed',
+  unconfirmed: 'Unconfirmed',
+  assign: 'Assign',
+  assignText: 'The customer is credited immediately. First ask them for proof that they sent this deposit.',
+  unconfirmedText: 'It was not confirmed when it was last reported, so check it in your wallet.',
+  ownerHint: 'Account name, email address or deposit tag.',
+  dismiss: 'Dismiss',
+  dismissText: 'The deposit leaves this list, and no funds move. You can still assign it later as an unlisted deposit.',
+  unlisted: 'Assign an unlisted deposit',
+  unlistedText:
+    'Use this for a deposit to a shared address that is not in the list. ' +
     'Copy its details from your wallet, because Castle cannot check them.',
   assignEffect: /** @param {string} account */ (account) =>
     `The amount is credited to ${account}. This transaction output cannot be assigned again.`,
@@ -305,6 +323,8 @@ const finance = {
   },
 };
 
+const KEEPS = '0 keeps them.';
+
 const settings = {
   addNetwork: 'Add network',
   addNetworkText: 'The network starts with deposits and withdrawals closed. Empty fields get their defaults.',
@@ -320,6 +340,7 @@ const settings = {
     { name: 'depositMin', label: 'Minimum deposit', kind: 'amount' },
     { name: 'confirmations', label: 'Confirmations', kind: 'integer' },
     { name: 'creditMax', label: 'Automatic credit limit', kind: 'amount', hint: 'In 24 hours. 0 means no limit.' },
+    { name: 'networkFeeMax', label: 'Network fee limit', kind: 'amount', hint: 'In 24 hours. 0 means no limit.' },
     { name: 'addressFormat', label: 'Address format', kind: 'word', isOptional: true, hint: 'Such as segwit:bc.' },
     { name: 'addressPattern', label: 'Address pattern', isOptional: true, hint: 'A regular expression.' },
     { name: 'tagPattern', label: 'Tag pattern', isOptional: true, hint: 'A regular expression.' },
@@ -339,8 +360,8 @@ const settings = {
       { name: 'others', label: 'Approvals by other operators', kind: 'integer', options: { 0: '0', 1: '1', 2: '2' } },
       { name: 'newAddressHours', label: 'Hours until a new address is usable', kind: 'integer' },
       { name: 'movementsMax', label: 'Maximum stored funds movements', kind: 'integer' },
-      { name: 'keepDays', label: 'Days to keep closed customers', kind: 'integer', hint: '0 keeps them.' },
-      { name: 'auditDays', label: 'Days to keep audit records', kind: 'integer', hint: '0 keeps them.' },
+      { name: 'keepDays', label: 'Days to keep closed customers', kind: 'integer', hint: KEEPS, zero: 'Forever' },
+      { name: 'auditDays', label: 'Days to keep audit records', kind: 'integer', hint: KEEPS, zero: 'Forever' },
       { name: 'requiresFactor', label: 'Customers need a second factor', kind: 'flag' },
       { name: 'requiresPeople', label: 'Restrict the admin token', kind: 'flag' },
     ]),
@@ -349,10 +370,10 @@ const settings = {
     title: 'Open orders per customer',
     text: 'These limits count across all markets, and apply to new orders. 0 means no limit.',
     fields: /** @type {Setting[]} */ ([
-      { name: 'maxOrders', label: 'All orders', kind: 'integer' },
-      { name: 'maxAlgoOrders', label: 'Stop orders', kind: 'integer' },
-      { name: 'maxIcebergOrders', label: 'Iceberg orders', kind: 'integer' },
-      { name: 'maxOrderLists', label: 'Order lists', kind: 'integer' },
+      { name: 'maxOrders', label: 'All orders', kind: 'integer', zero: 'No limit' },
+      { name: 'maxAlgoOrders', label: 'Stop orders', kind: 'integer', zero: 'No limit' },
+      { name: 'maxIcebergOrders', label: 'Iceberg orders', kind: 'integer', zero: 'No limit' },
+      { name: 'maxOrderLists', label: 'Order lists', kind: 'integer', zero: 'No limit' },
     ]),
   },
   features: {

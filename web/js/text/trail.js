@@ -2,6 +2,7 @@
 // Not here: the records themselves, which name things as the exchange does.
 
 import { text, units } from '../core/decimal.js';
+import { moment } from '../core/time.js';
 
 /**
  * What was done, by the record's own name.
@@ -17,20 +18,29 @@ const DONE = {
   'allowance.set': 'Daily withdrawal limit set',
   'asset.add': 'Asset added',
   'asset.limit': 'Asset order limit set',
+  'connector.bind': 'Connector’s networks set',
   'deposit.book': 'Manual deposit',
   'deposit.clear': 'Deposit reversal cleared',
   'deposit.credited': 'Deposit credited',
   'deposit.discard': 'Held deposit discarded',
+  'deposit.dismiss': 'Untagged deposit dismissed',
   'deposit.gone': 'Deposit dropped by the network',
   'deposit.hold': 'Deposit held',
   'deposit.merge': 'Held deposit merged with a manual one',
   'deposit.release': 'Held deposit released',
   'deposit.return': 'Held deposit returned',
   'deposit.reconfirmed': 'Reversed deposit confirmed again',
+  'deposit.untagged': 'Deposit without a valid tag reported',
   'deposit.vanished': 'Credited deposit reversed',
+  'fee.address': 'Fee account’s deposit address assigned',
+  'fee.book': 'Network fee booked',
+  'holding.remove': 'Wallet report removed',
   'key.create': 'API key created',
   'key.revoke': 'API key revoked',
+  'login.code': 'Login failed at the second factor',
   'login.wait': 'Login delayed after too many failed attempts',
+  'mail.refused': 'Email could not be delivered',
+  'network.halt': 'Network’s withdrawals closed automatically',
   'network.set': 'Network configured',
   'notice.end': 'Announcement removed',
   'notice.set': 'Announcement published',
@@ -38,6 +48,7 @@ const DONE = {
   'payee.add': 'Withdrawal address added',
   'payee.remove': 'Withdrawal address deleted',
   'person.add': 'User added',
+  'person.address': 'Email change requested',
   'person.codes': 'Recovery codes regenerated',
   'person.erase': 'User data erased',
   'person.factor': '2FA changed',
@@ -45,27 +56,33 @@ const DONE = {
   'person.factorSetup': '2FA setup started',
   'person.hold': 'Withdrawal hold set',
   'person.level': 'Verification level set',
+  'person.link': 'Login link issued',
   'person.name': 'Username changed',
   'person.password': 'Password set',
   'person.profile': 'Profile changed',
   'person.roles': 'User roles set',
   'person.state': 'User status changed',
+  'person.watch': 'Customer watch set',
   'policy.set': 'User policy changed',
   'profile.open': 'Personal data viewed',
   'proposal.agree': 'Proposal approved',
   'proposal.drop': 'Proposal dropped: its proposer lost access',
   'proposal.make': 'Proposal created',
   'proposal.refuse': 'Proposal rejected',
+  'secret.change': 'Cluster secret changed',
   'session.end': 'Logged out',
   'session.open': 'Logged in',
+  'session.ticket': 'Admin token logged out',
   'settings.discount': 'Exchange fee discount set',
   'settings.level': 'Behaviour version raised',
   'settings.limits': 'Exchange order limits set',
   'settings.refuse': 'Disabled order types set',
+  'snapshot.copy': 'Snapshot downloaded',
   'symbol.add': 'Market added',
   'symbol.commission': 'Market fees set',
   'symbol.discount': 'Market fee discount set',
   'symbol.filters': 'Market filters set',
+  'symbol.selfTrade': 'Market self-trade prevention set',
   'symbol.status': 'Market status changed',
   transfer: 'Internal transfer',
   'withdrawal.agree': 'Withdrawal approval added',
@@ -78,6 +95,7 @@ const DONE = {
   'withdrawal.hold': 'Withdrawal held',
   'withdrawal.rejected': 'Withdrawal rejected',
   'withdrawal.release': 'Withdrawal claim released',
+  'withdrawal.replace': 'Withdrawal transaction replaced',
   'withdrawal.request': 'Withdrawal requested',
   'withdrawal.sent': 'Withdrawal sent',
 };
@@ -91,6 +109,8 @@ export const actionsNamed = (typed) =>
 
 /** What needs no name before it. */
 const PLAIN = ['amount', 'id', 'name', 'roles', 'state', 'status', 'symbol', 'text', 'words'];
+/** The fields that can hold a time in microseconds. */
+const TIMES = ['begins', 'ends', 'from', 'until'];
 
 /**
  * Decodes percent-encoded free text, and returns it unchanged if it is not valid.
@@ -126,6 +146,7 @@ export function told(action, details) {
       if (name === 'note') return value.replaceAll('-', ' ');
       if (name === 'action') return DONE[value] ?? value;
       if (name === 'text') return unescaped(value);
+      if (TIMES.includes(name) && /^\d{16}$/.test(value)) return `${name} ${moment(Number(value) / 1000)}`;
       return PLAIN.includes(name) ? value : `${name} ${value}`;
     });
   if (amount && asset) parts.unshift(`${text(units(amount))} ${asset}`);
