@@ -244,6 +244,9 @@ def test_many_customers_are_indexed_in_slices():
             busy.append(order())
         assert [(found["complete"], len(found["customers"])) for found, _ in searches[:slices + 1]] == (
             [(False, 0)] * slices + [(True, 1)])
+        # One page reaches an operator, however many customers came before.
+        post(cluster, "people", name="late", roles=["auditor"])
+        assert [one["name"] for one in get(cluster, "people?roles=yes&limit=1")["people"]] == ["late"]
         for name, times in (
             ("search while indexing", [took for _, took in searches[:slices]]),
             ("search", [took for _, took in searches[slices:]]), ("order", quiet), ("order during searches", busy),
