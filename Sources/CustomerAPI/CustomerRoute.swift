@@ -75,6 +75,7 @@ struct CustomerRoute: RouteRow {
   ]
 
   private static let wallet: [CustomerRoute] = [
+    open("GET", "rates", isAttempt: false) { $0.showRates() },
     user("GET", "wallet") { call, user, _ in try call.wallet(user) },
     user("GET", "statement", weight: 100) { call, user, _ in try call.statement(user) },
     user("GET", "networks") { call, user, _ in call.listNetworks(user) },

@@ -21,6 +21,7 @@ public struct CustomerService: Sendable {
   let cookies: Cookies
   let site: SiteCheck
   let venue: String
+  let networkNames: NetworkNames
   /// Composes emails. It is `nil` without a mail server, in which case operators deliver links
   /// themselves.
   let composer: MailComposer?
@@ -39,6 +40,7 @@ public struct CustomerService: Sendable {
     self.venue = venue
     self.composer = composer
     site = SiteCheck(publicURL: settings.publicURL)
+    networkNames = settings.networkNames
   }
 
   /// Returns the action for a request.

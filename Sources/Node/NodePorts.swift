@@ -207,7 +207,8 @@ struct NodePorts {
   /// Creates the email composer. Returns `nil` without a mail server.
   private static func mailComposer(_ settings: NodeSettings, _ vault: Vault) -> MailComposer? {
     guard settings.mail != nil, let site = settings.publicURL else { return nil }
-    return MailComposer(venue: settings.web.name, site: site, vault: vault)
+    return MailComposer(
+      venue: settings.web.name, site: site, vault: vault, networkNames: settings.web.networkNames)
   }
 
   private static func gatewaySettings(_ settings: NodeSettings) -> GatewaySettings {
@@ -218,6 +219,7 @@ struct NodePorts {
     gateway.messagesPerSecond = settings.limits.streamMessagesPerSecond
     gateway.login = settings.clientLogin
     gateway.publicURL = settings.publicURL
+    gateway.networkNames = settings.web.networkNames
     return gateway
   }
 }

@@ -76,6 +76,34 @@ import Testing
     #expect(get("/", try site("web-dir = \(folder.path)", for: .operators))?.body == script)
   }
 
+  @Test func `the page receives the operator's links and network names`() throws {
+    let site = try site(
+      """
+      web-support-url = MAILTO:help@example.com?subject=Hello
+      web-privacy-url = https://example.com/privacy
+      network-names = trx = Tron (TRC20) ; BTC=Bitcoin,
+      """)
+    let about = string(try #require(get("/castle/v1/web", site)).body)
+    #expect(
+      about.contains(
+        #""links":{"support":"MAILTO:help@example.com?subject=Hello","#
+          + #""privacy":"https://example.com/privacy"}"#))
+    #expect(about.contains(#""networkNames":{"BTC":"Bitcoin","TRX":"Tron (TRC20)"}"#))
+  }
+
+  @Test(arguments: [
+    "web-terms-url = javascript:alert(1)", "web-terms-url = data:text/html,https://example.com",
+    "web-terms-url = example.com/terms", "web-terms-url = https://", "web-terms-url = https:///a",
+    "web-support-url = mailto:help", "web-privacy-url = https://example.com/a b",
+    "web-privacy-url = https://example.com/" + String(repeating: "a", count: 2000),
+    "network-names = Bitcoin", "network-names = BTC=", "network-names = B C=Bitcoin",
+    "network-names = BTC=Bitcoin TRX=Tron", "network-names = BTC=One,btc=Two",
+    "network-names = BTC=" + String(repeating: "a", count: 41),
+  ])
+  func `an invalid link or network name is rejected`(line: String) {
+    #expect(throws: SettingError.self) { try parseSettings(line) }
+  }
+
   @Test func `the web interface can be turned off`() throws {
     #expect(WebSite(try parseSettings("web = off").web, for: .customers, .loopback) == nil)
   }

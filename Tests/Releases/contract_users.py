@@ -117,7 +117,8 @@ def funds(r):
     r.admin("POST", "orders/cancel", {"account": login["account"]})
 
     key = r.page(ada, "POST", "keys", {"label": "bot", "addresses": ["127.0.0.0/8"], "code": codes.pop()})["apiKey"]
-    for path in ("venue", "web", "me", "keys", "activity", "wallet", "networks", "payees", "deposits", "withdrawals"):
+    for path in ("venue", "web", "me", "keys", "activity", "wallet", "networks", "payees", "deposits", "withdrawals",
+                 "rates"):
         r.page(ada, "GET", path)
     assert ada.raw("GET", "/castle/v1/statement")[0] == 200
     r.record("page", "GET", "statement", None)

@@ -124,7 +124,7 @@ struct RequestPipeline: Sendable {
         throw .keyRejected
       }
     }
-    return Caller(account: account, key: key)
+    return Caller(account: account, key: key, networkNames: settings.networkNames)
   }
 
   private func key(_ call: Call, _ catalog: Catalog) throws(APIError) -> KeyInfo? {

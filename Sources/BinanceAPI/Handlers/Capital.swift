@@ -94,6 +94,7 @@ enum Capital {
   }
 
   /// Returns the account's deposit address (`deposit/address`). The first call assigns an address.
+  /// A customer who awaits approval gets none.
   static func depositAddress(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> HandlerResult {
@@ -114,6 +115,9 @@ enum Capital {
       }
     }
     return .readState { model in
+      guard model.catalog.directory.owner(of: account)?.state != .pending else {
+        return .respond(.error(FundsRejection.awaitsApproval.error))
+      }
       if let known = try model.depositAddress(account, network: network.name) {
         return .respond(response(known))
       }

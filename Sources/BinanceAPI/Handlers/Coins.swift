@@ -18,7 +18,8 @@ enum Coins {
       return .json(capacity: 16 + 320 * model.catalog.assets.count + 640 * networks.count) {
         $0.array { json in
           for asset in model.catalog.assets {
-            write(asset, holdings[asset.id], networks.filter { $0.asset == asset.id }, into: &json)
+            let own = networks.filter { $0.asset == asset.id }
+            write(asset, holdings[asset.id], own, caller.networkNames, into: &json)
           }
         }
       }
@@ -26,7 +27,7 @@ enum Coins {
   }
 
   private static func write(
-    _ asset: AssetInfo, _ held: Holdings.Amounts, _ networks: [Network],
+    _ asset: AssetInfo, _ held: Holdings.Amounts, _ networks: [Network], _ names: NetworkNames,
     into json: inout JSONWriter
   ) {
     let scale = Int(asset.scale)
@@ -45,18 +46,18 @@ enum Coins {
       $0.field("isLegalMoney", false)
       $0.field("trading", true)
       $0.key("networkList")
-      $0.array { json in for network in networks { write(network, asset, into: &json) } }
+      $0.array { json in for network in networks { write(network, asset, names, into: &json) } }
     }
   }
 
   private static func write(
-    _ network: Network, _ asset: AssetInfo, into json: inout JSONWriter
+    _ network: Network, _ asset: AssetInfo, _ names: NetworkNames, into json: inout JSONWriter
   ) {
     let scale = Int(asset.scale)
     json.object {
       $0.field("network", network.name)
       $0.field("coin", asset.name)
-      $0.field("name", network.name)
+      $0.field("name", names[network.name])
       $0.field("isDefault", network.isDefault)
       $0.field("depositEnable", network.takesDeposits)
       $0.field("withdrawEnable", network.takesWithdrawals)

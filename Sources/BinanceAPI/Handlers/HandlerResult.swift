@@ -13,6 +13,8 @@ import Schema
 struct Caller: Sendable {
   var account: AccountInfo
   var key: KeyInfo
+  /// The names under which the account sees networks.
+  var networkNames: NetworkNames
 }
 
 /// A handler's result. RequestPipeline adds signature verification, headers and error handling.

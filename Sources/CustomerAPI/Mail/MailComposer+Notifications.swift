@@ -25,7 +25,7 @@ extension MailComposer {
     else { return [] }
     let (profile, device) = (seal.profile(sealed), seal.device(record.note.sealed))
     guard let event = Self.event(record.note, device) else { return [] }
-    var text = "\(event).\n\n\(Self.destination(record.note))"
+    var text = "\(event).\n\n\(destination(record.note))"
     text += "When: \(CivilTime.text(record.stamp)) UTC\n"
     if !device.address.isEmpty {
       text += "From: \(device.address), using \"\(Self.unlinked(device.program))\"\n"
@@ -48,11 +48,12 @@ extension MailComposer {
   }
 
   /// Returns the lines that show where a new payee or a withdrawal sends money, so that the owner can recognise it.
-  private static func destination(_ note: AuditNote) -> String {
+  private func destination(_ note: AuditNote) -> String {
     guard note.action == "payee.add" || note.action == "withdrawal.request" else { return "" }
-    let details = details(of: note)
+    var details = Self.details(of: note)
+    details["network"] = details["network"].map { networkNames[$0] }
     return [("Network", "network"), ("Address", "address"), ("Tag", "tag")].compactMap {
-      title, name in details[name].map { "\(title): \(defanged($0))\n" }
+      title, name in details[name].map { "\(title): \(Self.defanged($0))\n" }
     }.joined()
   }
 

@@ -14,12 +14,16 @@ public struct MailComposer: Sendable {
   /// The exchange's public URL.
   public let site: PublicURL
   let vault: Vault
+  let networkNames: NetworkNames
 
-  public init(venue: String, site: PublicURL, vault: Vault) {
+  public init(
+    venue: String, site: PublicURL, vault: Vault, networkNames: NetworkNames = NetworkNames()
+  ) {
     // The name appears in subject lines, so keep only printable ASCII.
     self.venue = String(venue.unicodeScalars.filter { (0x20..<0x7F).contains($0.value) })
     self.site = site
     self.vault = vault
+    self.networkNames = networkNames
   }
 
   func address(of link: Link) -> String {

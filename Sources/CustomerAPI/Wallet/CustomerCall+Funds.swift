@@ -84,7 +84,7 @@ extension CustomerCall {
 
   /// Returns the customer's deposit address: `?asset=&network=` ->
   /// `{asset, network, address, tag, qr}`, where `qr` is `QRCode.rows`. The first call assigns an
-  /// address.
+  /// address. A customer who awaits approval gets none.
   func depositAddress(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let names: (asset: String?, network: String?)
@@ -95,7 +95,9 @@ extension CustomerCall {
     }
     guard let name = names.asset else { throw .input("The parameter 'asset' is missing.") }
     let (asset, network) = try terms(of: name, over: names.network)
-    guard network.takesDeposits else { throw .money(.depositsClosed(asset, network.name)) }
+    guard network.takesDeposits else {
+      throw .money(.depositsClosed(asset, api.networkNames[network.name]))
+    }
     let response: @Sendable (DepositAddress) -> Response = { address in
       .json {
         $0.object {
@@ -108,8 +110,9 @@ extension CustomerCall {
         }
       }
     }
-    return steps.readState { [self] model in
-      let account = user.person.account
+    return readState(user) { [self] model, person in
+      guard person.state != .pending else { throw UserError.money(.awaitsApproval) }
+      let account = person.account
       if let known = try model.depositAddress(account, network: network.name) {
         return read(user) { _, _ in response(known) }
       }

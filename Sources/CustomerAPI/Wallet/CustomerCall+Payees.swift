@@ -102,7 +102,10 @@ extension CustomerCall {
         try Self.line("label", Self.labelMax, &fields) ?? "", try ProofFields(&fields)
       )
     }
-    do throws(FundsRejection) { try network.check(newAddress: address, tag: tag) } catch {
+    // The check uses the name only in its messages.
+    var shown = network
+    shown.name = api.networkNames[network.name]
+    do throws(FundsRejection) { try shown.check(newAddress: address, tag: tag) } catch {
       throw .money(error)
     }
     return try prove(sent, user) { [self] proof, person, secrets throws(UserError) in

@@ -103,6 +103,8 @@ extension FundsRejection {
 extension FundsRejection {
   static let noDepositAddress = FundsRejection(
     -4042, "closed", "No deposit address is available. Try again later.")
+  package static let awaitsApproval = FundsRejection(
+    -4042, "pending", "You can deposit once the exchange has approved your account.")
   package static let known = FundsRejection(
     -4007, "taken", "This address is already in your address book.")
 

@@ -23,6 +23,8 @@ public struct GatewaySettings: Sendable {
   public var login = LoginAccess.refused
   /// The exchange's public URL, if configured.
   public var publicURL: PublicURL?
+  /// The names under which customers see networks.
+  public var networkNames = NetworkNames()
 
   public init(
     weightPerMinute: Int = 6000, rawRequestsPer5Minutes: Int = 300_000, addressesMax: Int = 10_000,

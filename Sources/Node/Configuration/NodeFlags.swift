@@ -259,6 +259,19 @@ struct WebFlags: ParsableArguments {
   @Option(
     help: "An SVG file to show as the exchange's logo (default: the Castle logo).")
   var webLogo: String?
+  @Option(help: "The page's link to customer support: an http(s) or mailto URL (default: none).")
+  var webSupportUrl: String?
+  @Option(
+    help: "The page's link to the terms of service: an http(s) or mailto URL (default: none).")
+  var webTermsUrl: String?
+  @Option(help: "The page's link to the privacy policy: an http(s) or mailto URL (default: none).")
+  var webPrivacyUrl: String?
+  @Option(
+    help: """
+      The names under which customers see networks, such as 'BTC=Bitcoin,TRX=Tron (TRC20)' \
+      (default: the networks' codes).
+      """)
+  var networkNames: String?
   @Option(
     help: """
       A comma-separated list of the nodes' direct URLs, which the page shows when it cannot reach \
@@ -276,6 +289,8 @@ struct WebFlags: ParsableArguments {
     [
       (.web, web), (.webFolder, webDir), (.webVendorFolder, webVendorDir), (.webName, webName),
       (.webLogo, webLogo), (.nodeURLs, nodeUrls), (.reservesFile, reservesFile),
+      (.webSupportURL, webSupportUrl), (.webTermsURL, webTermsUrl), (.webPrivacyURL, webPrivacyUrl),
+      (.networkNames, networkNames),
     ]
   }
 }

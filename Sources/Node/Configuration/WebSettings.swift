@@ -2,6 +2,7 @@
 //
 // Not here: the pages (CWeb), serving them (Server/Web).
 
+import Gateway
 import Support
 import Wire
 
@@ -17,6 +18,10 @@ struct WebSettings {
   var name = "Castle"
   /// A custom SVG logo.
   var logo: [UInt8]?
+  /// The operator's pages that the site links to, each under its JSON key.
+  var links: [(name: String, url: String)] = []
+  /// The names under which customers see networks.
+  var networkNames = NetworkNames()
   /// The direct URL of each node, shown when the shared address does not respond.
   var nodeURLs: [String] = []
   /// The proof of liabilities. The file may be created or replaced while the node runs.
@@ -55,5 +60,60 @@ struct WebSettings {
         return url
       }
     }
+    let pages: [(String, SettingName)] = [
+      ("support", .webSupportURL), ("terms", .webTermsURL), ("privacy", .webPrivacyURL),
+    ]
+    for (name, setting) in pages {
+      guard let value = sources[setting] else { continue }
+      links.append((name, try Self.link(value.text, "\(value.origin)")))
+    }
+    if let value = sources[.networkNames] {
+      networkNames = try Self.networkNames(value.text, "\(value.origin)")
+    }
+  }
+
+  /// Returns a URL that is safe as a link's target. Other schemes, such as `javascript:`, could run
+  /// code in the page.
+  private static func link(_ text: String, _ origin: String) throws(SettingError) -> String {
+    let url = PlainText.trimmed(text)
+    guard url.utf8.count <= 2000 else {
+      throw SettingError("\(origin): the URL must be at most 2000 bytes long")
+    }
+    let shape = #/(?i)https?://[^/?#\\].*|mailto:[^@?]+@[^@?].*/#
+    guard !url.unicodeScalars.contains(where: { PlainText.isBlank($0) || isControl($0) }),
+      url.wholeMatch(of: shape) != nil
+    else {
+      throw SettingError(
+        "\(origin): '\(text)' is not a link; use https://HOST/PATH, http://HOST/PATH or "
+          + "mailto:NAME@HOST, without spaces")
+    }
+    return url
+  }
+
+  /// Parses `CODE=NAME` pairs, separated by commas, semicolons or line breaks.
+  private static func networkNames(_ text: String, _ origin: String) throws(SettingError)
+    -> NetworkNames
+  {
+    var names = NetworkNames()
+    let pairs = text.split { $0 == "," || $0 == ";" || $0.isNewline }.map { PlainText.trimmed($0) }
+    for pair in pairs where !pair.isEmpty {
+      let halves = pair.split(separator: "=").map { PlainText.trimmed($0) }
+      guard halves.count == 2, halves[0].wholeMatch(of: #/[A-Za-z0-9-]{1,20}/#) != nil else {
+        throw SettingError(
+          "\(origin): '\(pair)' is not a network's code and name, such as BTC=Bitcoin")
+      }
+      let (code, name) = (halves[0].uppercased(), halves[1])
+      guard (1...40).contains(name.count), !name.unicodeScalars.contains(where: isControl) else {
+        throw SettingError("\(origin): the name of \(code) must be 1 to 40 printable characters")
+      }
+      guard names.byCode.updateValue(name, forKey: code) == nil else {
+        throw SettingError("\(origin): \(code) is named twice; remove one of the names")
+      }
+    }
+    return names
+  }
+
+  private static func isControl(_ character: Unicode.Scalar) -> Bool {
+    character.properties.generalCategory == .control
   }
 }

@@ -53,7 +53,10 @@ struct RecoveryTests {
   private func payees() throws -> [String] { try venue.model.payees(funds.account).map(\.address) }
 
   private func notices() throws -> [Mail] {
-    let composer = MailComposer(venue: "Castle", site: CustomerFixture.site, vault: customers.vault)
+    var names = NetworkNames()
+    names.byCode["BTC"] = "Bitcoin"
+    let composer = MailComposer(
+      venue: "Castle", site: CustomerFixture.site, vault: customers.vault, networkNames: names)
     return try venue.model.records(after: 0, limit: 1000).flatMap {
       try composer.notices($0, venue.model, at: venue.time)
     }
@@ -124,7 +127,7 @@ struct RecoveryTests {
     let address = "bc1q9h6tlmm3jq4xg2kdygjrsqtzq2n0yrf2493p83"
     _ = try funds.addPayee(address)
     let mail = try #require(try notices().last)
-    #expect(mail.text.contains("Network: BTC\nAddress: \(address)\n"), "\(mail.text)")
+    #expect(mail.text.contains("Network: Bitcoin\nAddress: \(address)\n"), "\(mail.text)")
   }
 
   @Test(arguments: [

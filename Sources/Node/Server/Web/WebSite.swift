@@ -167,6 +167,20 @@ final class WebSite: Sendable {
         $0.field("login", login.isAllowed ? "people" : "key")
         $0.key("addresses")
         $0.array { for url in settings.nodeURLs { $0.string(url) } }
+        $0.key("links")
+        $0.object { json in
+          for (name, url) in settings.links {
+            json.key(dynamic: name)
+            json.string(url)
+          }
+        }
+        $0.key("networkNames")
+        $0.object { json in
+          for (code, name) in settings.networkNames.byCode.sorted(by: { $0.key < $1.key }) {
+            json.key(dynamic: code)
+            json.string(name)
+          }
+        }
       }
     }.body
   }

@@ -1,0 +1,46 @@
+// CustomerCall+Rates: the fees that a visitor can read before logging in.
+//
+// Not here: an account's own rates (`asset/tradeFee` in BinanceAPI).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+extension CustomerCall {
+  /// Returns `{markets: [{symbol, makerCommission, takerCommission}], withdrawals: [{asset, network,
+  /// fee, min}]}`. A commission is that of an account without rates of its own, on the more
+  /// expensive side. Networks that are closed for withdrawals are omitted.
+  func showRates() -> Action {
+    let networks = catalog.networks.filter(\.takesWithdrawals)
+    return .respond(
+      .json(capacity: 64 + 96 * (catalog.symbols.count + networks.count)) {
+        $0.object {
+          $0.key("markets")
+          $0.array { json in for symbol in catalog.symbols { writeRates(symbol, to: &json) } }
+          $0.key("withdrawals")
+          $0.array { json in for network in networks { writeFee(network, to: &json) } }
+        }
+      })
+  }
+
+  private func writeRates(_ symbol: SymbolInfo, to json: inout JSONWriter) {
+    let commission = catalog.commission(.operator, symbol)
+    let (buy, sell) = (commission.rates(.buy), commission.rates(.sell))
+    json.object {
+      $0.field("symbol", symbol.name)
+      $0.field("makerCommission", decimal: max(buy.maker, sell.maker), scale: 8)
+      $0.field("takerCommission", decimal: max(buy.taker, sell.taker), scale: 8)
+    }
+  }
+
+  private func writeFee(_ network: Network, to json: inout JSONWriter) {
+    guard let asset = catalog.asset(network.asset) else { return }
+    json.object {
+      $0.field("asset", asset.name)
+      $0.field("network", network.name)
+      $0.field("fee", decimal: network.fee, scale: Int(asset.scale))
+      $0.field("min", decimal: network.withdrawalMin, scale: Int(asset.scale))
+    }
+  }
+}
