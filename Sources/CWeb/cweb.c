@@ -16,6 +16,9 @@ static const unsigned char css_app_css[] = {
 static const unsigned char css_operator_css[] = {
 #embed "../../web/css/operator.css"
 };
+static const unsigned char css_pages_css[] = {
+#embed "../../web/css/pages.css"
+};
 static const unsigned char css_reserves_css[] = {
 #embed "../../web/css/reserves.css"
 };
@@ -187,6 +190,9 @@ static const unsigned char js_operator_withdrawals_js[] = {
 static const unsigned char js_pages_balances_js[] = {
 #embed "../../web/js/pages/balances.js"
 };
+static const unsigned char js_pages_consent_js[] = {
+#embed "../../web/js/pages/consent.js"
+};
 static const unsigned char js_pages_credentials_js[] = {
 #embed "../../web/js/pages/credentials.js"
 };
@@ -196,6 +202,9 @@ static const unsigned char js_pages_deposit_js[] = {
 static const unsigned char js_pages_door_js[] = {
 #embed "../../web/js/pages/door.js"
 };
+static const unsigned char js_pages_fees_js[] = {
+#embed "../../web/js/pages/fees.js"
+};
 static const unsigned char js_pages_files_js[] = {
 #embed "../../web/js/pages/files.js"
 };
@@ -204,6 +213,12 @@ static const unsigned char js_pages_history_js[] = {
 };
 static const unsigned char js_pages_inclusion_js[] = {
 #embed "../../web/js/pages/inclusion.js"
+};
+static const unsigned char js_pages_keys_js[] = {
+#embed "../../web/js/pages/keys.js"
+};
+static const unsigned char js_pages_markets_js[] = {
+#embed "../../web/js/pages/markets.js"
 };
 static const unsigned char js_pages_movements_js[] = {
 #embed "../../web/js/pages/movements.js"
@@ -241,6 +256,12 @@ static const unsigned char js_pages_withdraw_js[] = {
 static const unsigned char js_text_account_js[] = {
 #embed "../../web/js/text/account.js"
 };
+static const unsigned char js_text_alerts_js[] = {
+#embed "../../web/js/text/alerts.js"
+};
+static const unsigned char js_text_banner_js[] = {
+#embed "../../web/js/text/banner.js"
+};
 static const unsigned char js_text_change_js[] = {
 #embed "../../web/js/text/change.js"
 };
@@ -253,6 +274,9 @@ static const unsigned char js_text_operator_desk_js[] = {
 static const unsigned char js_text_operator_js[] = {
 #embed "../../web/js/text/operator.js"
 };
+static const unsigned char js_text_public_js[] = {
+#embed "../../web/js/text/public.js"
+};
 static const unsigned char js_text_reserves_js[] = {
 #embed "../../web/js/text/reserves.js"
 };
@@ -264,6 +288,9 @@ static const unsigned char js_views_alerts_js[] = {
 };
 static const unsigned char js_views_averages_js[] = {
 #embed "../../web/js/views/averages.js"
+};
+static const unsigned char js_views_banner_js[] = {
+#embed "../../web/js/views/banner.js"
 };
 static const unsigned char js_views_candles_js[] = {
 #embed "../../web/js/views/candles.js"
@@ -313,6 +340,9 @@ static const unsigned char js_views_notice_js[] = {
 static const unsigned char js_views_orders_js[] = {
 #embed "../../web/js/views/orders.js"
 };
+static const unsigned char js_views_past_js[] = {
+#embed "../../web/js/views/past.js"
+};
 static const unsigned char js_views_signin_js[] = {
 #embed "../../web/js/views/signin.js"
 };
@@ -340,6 +370,7 @@ static const cweb_file files[] = {
   {"castle.webmanifest", castle_webmanifest, sizeof castle_webmanifest},
   {"css/app.css", css_app_css, sizeof css_app_css},
   {"css/operator.css", css_operator_css, sizeof css_operator_css},
+  {"css/pages.css", css_pages_css, sizeof css_pages_css},
   {"css/reserves.css", css_reserves_css, sizeof css_reserves_css},
   {"css/tokens.css", css_tokens_css, sizeof css_tokens_css},
   {"icon.svg", icon_svg, sizeof icon_svg},
@@ -397,12 +428,16 @@ static const cweb_file files[] = {
   {"js/operator/watch.js", js_operator_watch_js, sizeof js_operator_watch_js},
   {"js/operator/withdrawals.js", js_operator_withdrawals_js, sizeof js_operator_withdrawals_js},
   {"js/pages/balances.js", js_pages_balances_js, sizeof js_pages_balances_js},
+  {"js/pages/consent.js", js_pages_consent_js, sizeof js_pages_consent_js},
   {"js/pages/credentials.js", js_pages_credentials_js, sizeof js_pages_credentials_js},
   {"js/pages/deposit.js", js_pages_deposit_js, sizeof js_pages_deposit_js},
   {"js/pages/door.js", js_pages_door_js, sizeof js_pages_door_js},
+  {"js/pages/fees.js", js_pages_fees_js, sizeof js_pages_fees_js},
   {"js/pages/files.js", js_pages_files_js, sizeof js_pages_files_js},
   {"js/pages/history.js", js_pages_history_js, sizeof js_pages_history_js},
   {"js/pages/inclusion.js", js_pages_inclusion_js, sizeof js_pages_inclusion_js},
+  {"js/pages/keys.js", js_pages_keys_js, sizeof js_pages_keys_js},
+  {"js/pages/markets.js", js_pages_markets_js, sizeof js_pages_markets_js},
   {"js/pages/movements.js", js_pages_movements_js, sizeof js_pages_movements_js},
   {"js/pages/payees.js", js_pages_payees_js, sizeof js_pages_payees_js},
   {"js/pages/proof.js", js_pages_proof_js, sizeof js_pages_proof_js},
@@ -415,14 +450,18 @@ static const cweb_file files[] = {
   {"js/pages/wallet.js", js_pages_wallet_js, sizeof js_pages_wallet_js},
   {"js/pages/withdraw.js", js_pages_withdraw_js, sizeof js_pages_withdraw_js},
   {"js/text/account.js", js_text_account_js, sizeof js_text_account_js},
+  {"js/text/alerts.js", js_text_alerts_js, sizeof js_text_alerts_js},
+  {"js/text/banner.js", js_text_banner_js, sizeof js_text_banner_js},
   {"js/text/change.js", js_text_change_js, sizeof js_text_change_js},
   {"js/text/en.js", js_text_en_js, sizeof js_text_en_js},
   {"js/text/operator-desk.js", js_text_operator_desk_js, sizeof js_text_operator_desk_js},
   {"js/text/operator.js", js_text_operator_js, sizeof js_text_operator_js},
+  {"js/text/public.js", js_text_public_js, sizeof js_text_public_js},
   {"js/text/reserves.js", js_text_reserves_js, sizeof js_text_reserves_js},
   {"js/text/trail.js", js_text_trail_js, sizeof js_text_trail_js},
   {"js/views/alerts.js", js_views_alerts_js, sizeof js_views_alerts_js},
   {"js/views/averages.js", js_views_averages_js, sizeof js_views_averages_js},
+  {"js/views/banner.js", js_views_banner_js, sizeof js_views_banner_js},
   {"js/views/candles.js", js_views_candles_js, sizeof js_views_candles_js},
   {"js/views/change.js", js_views_change_js, sizeof js_views_change_js},
   {"js/views/chart.js", js_views_chart_js, sizeof js_views_chart_js},
@@ -439,6 +478,7 @@ static const cweb_file files[] = {
   {"js/views/messages.js", js_views_messages_js, sizeof js_views_messages_js},
   {"js/views/notice.js", js_views_notice_js, sizeof js_views_notice_js},
   {"js/views/orders.js", js_views_orders_js, sizeof js_views_orders_js},
+  {"js/views/past.js", js_views_past_js, sizeof js_views_past_js},
   {"js/views/signin.js", js_views_signin_js, sizeof js_views_signin_js},
   {"js/views/slider.js", js_views_slider_js, sizeof js_views_slider_js},
   {"js/views/submit.js", js_views_submit_js, sizeof js_views_submit_js},

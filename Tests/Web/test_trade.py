@@ -82,8 +82,9 @@ def test_an_order_is_changed_in_its_place_or_anew(desk: Desk, venue: Venue) -> N
 
 
 def change(desk: Desk, price: str, amount: str) -> None:
-    desk.page.get_by_role("button", name="Change", exact=True).click()
-    desk.page.locator("dialog").get_by_label("Price").fill(price)
+    if not desk.page.locator("dialog").count():
+        desk.page.get_by_role("button", name="Change", exact=True).click()
+    desk.page.locator("dialog").get_by_label("Price", exact=True).fill(price)
     desk.page.locator("dialog").get_by_label("Amount").fill(amount)
     desk.page.locator("dialog").get_by_role("button", name="Change").click()
 
@@ -95,7 +96,7 @@ def test_a_rejected_change_keeps_the_order_or_says_that_it_is_gone(desk: Desk, v
     stop = customer.order("BTCUSDT", "SELL", "STOP_LOSS_LIMIT", timeInForce="GTC", price="50000", stopPrice="50010",
                           quantity="6")
     change(desk, "50000", "11")
-    expect(note).to_have_text("Change failedInsufficient balance.×")
+    expect(desk.page.locator("dialog .field", has_text="Amount")).to_contain_text("Insufficient balance.")
     assert [order["orderId"] for order in customer.get("/api/v3/openOrders")] == [stop["orderId"]]
     change(desk, "50000", "10")
     expect(note).to_have_text("Order changedSell 10 BTC/USDT at 50,000.00×")
@@ -104,7 +105,7 @@ def test_a_rejected_change_keeps_the_order_or_says_that_it_is_gone(desk: Desk, v
     # The order ends while the dialog is open.
     desk.page.get_by_role("button", name="Change", exact=True).click()
     customer.send("DELETE", "/api/v3/openOrders", {"symbol": "BTCUSDT"})
-    desk.page.locator("dialog").get_by_label("Price").fill("50001")
+    desk.page.locator("dialog").get_by_label("Price", exact=True).fill("50001")
     desk.answer()
     expect(note).to_contain_text("Order no longer open")
 
@@ -117,8 +118,9 @@ def test_below_version_7_a_change_asks_first_and_reports_a_lost_order(context: B
         desk = Desk(context.new_page(), venue.url).open().log_in(customer)
         customer.order("BTCUSDT", "SELL", price="70000", quantity="6")
         change(desk, "70000", "11")
-        expect(desk.page.locator("dialog")).to_contain_text("yours stays cancelled")
-        desk.answer(".quiet")
+        question = desk.page.locator("dialog", has_text="yours stays cancelled")
+        question.get_by_role("button", name="Back").click()
+        expect(question).to_have_count(0)
         assert len(customer.get("/api/v3/openOrders")) == 1
         change(desk, "70000", "11")
         desk.page.get_by_role("button", name="Cancel and replace").click()

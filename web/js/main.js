@@ -2,13 +2,14 @@
 // Not here: anything else.
 
 import { el, mood } from './core/dom.js';
-import { start } from './market/feed.js';
+import { findMarket, show, start } from './market/feed.js';
 import { store } from './market/state.js';
 import { followVenue } from './market/venue.js';
 import { words } from './text/en.js';
 import { chart } from './views/chart.js';
-import { header } from './views/header.js';
+import { footer, header } from './views/header.js';
 import { ladder } from './views/ladder.js';
+import { marketURL } from './views/lists.js';
 import { market } from './views/market.js';
 import { messages, note } from './views/messages.js';
 import { notice } from './views/notice.js';
@@ -18,8 +19,8 @@ import { tape } from './views/tape.js';
 import { ticket } from './views/ticket.js';
 
 const { state } = store;
-const PAGES = ['trade', 'wallet', 'orders'];
-const ALL = [...PAGES, 'settings', 'reserves'];
+const PAGES = ['markets', 'trade', 'wallet', 'orders'];
+const ALL = [...PAGES, 'settings', 'reserves', 'fees'];
 /** Addresses that open a question: signing up, a forgotten password, and the links that the exchange sends. */
 const DOORS = /^#(signup|recover|invitation|password|email|freeze)(?:=(.*))?$/;
 
@@ -44,7 +45,7 @@ store.on(['choices'], () => {
 const lost = el('div', { class: 'lost', role: 'alert', hidden: true });
 const main = el('main', {}, trade, messages());
 const announced = notice();
-document.body.replaceChildren(top.element, announced.element, main, lost);
+document.body.replaceChildren(top.element, announced.element, main, footer(), lost);
 
 /** @typedef {{ element: HTMLElement, show: () => void }} Page */
 
@@ -53,6 +54,8 @@ document.body.replaceChildren(top.element, announced.element, main, lost);
  * @type {Record<string, () => Promise<Page>>}
  */
 const LATER = {
+  markets: async () => (await import('./pages/markets.js')).markets(),
+  fees: async () => (await import('./pages/fees.js')).fees(),
   wallet: async () => (await import('./pages/wallet.js')).wallet(),
   orders: async () => (await import('./pages/history.js')).history(),
   settings: async () => (await import('./pages/settings.js')).settings(),
@@ -62,7 +65,33 @@ const LATER = {
 const opened = new Map();
 
 const venue = followVenue().then(announced.show);
-const wanted = () => ALL.find((name) => location.hash === `#${name}`) ?? 'trade';
+/** Returns the parts of an address such as `#trade/BTCUSDT`. Unlike decodeURIComponent, it accepts any input. */
+const address = () => (new URLSearchParams(`a=${location.hash.slice(1)}`).get('a') ?? '').trim().split('/');
+const wanted = () => ALL.find((name) => name === address()[0].toLowerCase()) ?? 'trade';
+const isMarketURL = () => /^#trade(\/|$)/i.test(location.hash);
+/** Returns the name of the market in the address. The plain address keeps its market in the history entry. */
+const sought = () => (isMarketURL() && address().slice(1).join('/')) || (history.state ?? '');
+
+/** Shows the market that the address names, and corrects the address. */
+function followAddress() {
+  if (wanted() !== 'trade' || !state.market) return;
+  const name = sought();
+  const found = findMarket(name);
+  if (found) void show(found.symbol);
+  else if (name) note('bad', words.unknownMarket(name.slice(0, 40)), '', 20_000);
+  const { symbol } = state.market;
+  history.replaceState(symbol, '', isMarketURL() ? marketURL(symbol) : undefined);
+}
+
+/** @type {Promise<unknown> | undefined} */
+let styles;
+/** Loads the style sheet of the pages that are fetched on demand. */
+const fetchStyles = () =>
+  (styles ??= new Promise((onload, reject) => {
+    const onerror = () => reject((styles = undefined));
+    const href = new URL('../css/pages.css', import.meta.url);
+    document.head.append(el('link', { rel: 'stylesheet', href, onload, onerror }));
+  }));
 
 async function turn() {
   const door = DOORS.exec(location.hash);
@@ -73,11 +102,12 @@ async function turn() {
     await venue;
     (await import('./pages/door.js')).openDoor(door[1], door[2]);
   }
+  followAddress();
   const page = wanted();
   top.show(page);
   announced.show();
   if (page !== 'trade' && !opened.has(page)) {
-    const view = await LATER[page]();
+    const [, view] = await Promise.all([fetchStyles(), LATER[page]()]);
     if (!opened.has(page)) {
       opened.set(page, view);
       main.append(view.element);
@@ -97,6 +127,8 @@ const go = () =>
   });
 addEventListener('hashchange', go);
 go();
+
+store.on(['account'], () => (state.session || state.ended) && import('./views/banner.js').catch(() => {}));
 
 store.on(['link'], () => {
   lost.hidden = !(state.link === 'lost' && state.isOld);
@@ -138,8 +170,13 @@ addEventListener('keydown', (event) => {
 /** Until somebody answers. */
 async function begin() {
   try {
-    await start();
+    await start(sought);
+    followAddress();
+    const { isPerson } = state.choices;
     await comeBack();
+    if (!isPerson || state.choices.isPerson) return;
+    state.ended = 'person';
+    store.mark('account');
   } catch (error) {
     console.warn(error);
     state.link = 'lost';

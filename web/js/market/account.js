@@ -6,9 +6,11 @@
 // Not here: placing and changing orders (market/trade), logging in (net/signer, net/person).
 
 import { units } from '../core/decimal.js';
-import { Refused, read, setClock } from '../net/cluster.js';
+import { calmly } from '../core/time.js';
+import { Refused, onDenied, read, setClock } from '../net/cluster.js';
 import { keepSocket, socketURL } from '../net/socket.js';
 import { isOpen, orderOf, reportedOrder } from './orders.js';
+import { feesOf } from './rules.js';
 import { store } from './state.js';
 
 const { state, mark } = store;
@@ -66,11 +68,17 @@ export function leave() {
   socket?.close();
   socket = undefined;
   state.session = undefined;
+  state.ended = '';
+  state.isPending = false;
+  state.ownFees = new Map();
   state.balances = new Map();
   state.orders = new Map();
   state.sent = new Map();
   mark('account', 'balances', 'orders', 'history');
 }
+
+// A missing permission has the same error code as an ended session. Reading the account tells them apart.
+onDenied(calmly(() => query('/api/v3/account').catch((error) => error.status === 401 && load()), 1000));
 
 async function subscribe() {
   const { session } = state;
@@ -104,7 +112,9 @@ export async function load() {
   known = -1;
   held = [];
   try {
-    const [account, orders] = await Promise.all([query('/api/v3/account'), query('/api/v3/openOrders')]);
+    const [account, orders, fees] = await Promise.all(
+      ['/api/v3/account', '/api/v3/openOrders', '/sapi/v1/asset/tradeFee'].map((path) => query(path)),
+    );
     if (session !== state.session) return;
     state.balances = new Map(
       account.body.balances.map((/** @type {any} */ one) => [
@@ -112,7 +122,7 @@ export async function load() {
         { free: units(one.free), locked: units(one.locked) },
       ]),
     );
-    state.fees = { maker: units(account.body.commissionRates.maker), taker: units(account.body.commissionRates.taker) };
+    state.ownFees = feesOf(fees.body);
     state.orders = new Map(orders.body.map(orderOf).map((/** @type {any} */ order) => [order.id, order]));
     // What both reflect; applying an event once more changes nothing.
     known = Math.min(...[account, orders].map(({ headers }) => Number(headers.get('X-Castle-Index') ?? 0)));
@@ -120,8 +130,10 @@ export async function load() {
     held = [];
     mark('account', 'balances', 'orders');
   } catch (error) {
-    if (error instanceof Refused && error.status === 401) return leave();
-    if (session === state.session) setTimeout(() => void load(), 1000);
+    if (!session || session !== state.session) return;
+    if (!(error instanceof Refused && error.status === 401)) return void setTimeout(load, 1000);
+    leave();
+    state.ended = session.kind;
   }
 }
 

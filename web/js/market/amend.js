@@ -1,4 +1,4 @@
-// amend: changes the price or amount of an open order. It is loaded with the dialog (views/change).
+// amend: changes the price, trigger or amount of an open order. It is loaded with the dialog (views/change).
 
 import { plain } from '../core/decimal.js';
 import { change, newID } from './trade.js';
@@ -6,34 +6,48 @@ import { change, newID } from './trade.js';
 /** @typedef {import('./orders.js').Order} Order */
 /** @typedef {import('./trade.js').Outcome} Outcome */
 
+/** @typedef {Pick<Order, 'price' | 'amount' | 'stop' | 'trail'>} Terms */
+
+/**
+ * Whether the new terms only reduce the amount, which needs no replacement.
+ * @param {Order} order @param {Terms} terms
+ */
+export const keepsPlace = (order, { price, amount, stop, trail }) =>
+  price === order.price && stop === order.stop && trail === order.trail && amount < order.amount;
+
 /**
  * Changes an order. A smaller amount alone keeps its place in the queue; any other change replaces it.
- * @param {Order} order @param {bigint} price @param {bigint} amount
+ * @param {Order} order @param {Terms} terms
  * @param {'ALL_OR_NOTHING' | 'STOP_ON_FAILURE'} mode STOP_ON_FAILURE loses the order if the new one is rejected
  */
-export function amend(order, price, amount, mode) {
+export function amend(order, terms, mode) {
   const own = { symbol: order.symbol, newClientOrderId: newID() };
-  if (price === order.price && amount < order.amount) {
+  if (keepsPlace(order, terms)) {
     return change('PUT', '/api/v3/order/amend/keepPriority', {
       ...own,
       orderId: String(order.id),
-      newQty: plain(amount),
+      newQty: plain(terms.amount),
     });
   }
-  const left = amount - order.filled;
+  const left = terms.amount - order.filled;
   /** @type {Record<string, string>} */
   const params = {
     ...own,
     side: order.side,
-    type: order.type,
+    // A stop-limit order that has triggered must not wait for its trigger again.
+    type: order.isWorking && order.type.endsWith('_LIMIT') ? 'LIMIT' : order.type,
     quantity: plain(left),
-    price: plain(price),
     cancelReplaceMode: mode,
     cancelOrderId: String(order.id),
   };
-  if (order.type !== 'LIMIT_MAKER') params.timeInForce = order.force;
-  if (order.stop > 0n) params.stopPrice = plain(order.stop);
-  if (order.trail > 0) params.trailingDelta = String(order.trail);
+  if (terms.price > 0n) params.price = plain(terms.price);
+  if (params.type.endsWith('LIMIT')) params.timeInForce = order.force;
+  if (!order.isWorking) {
+    if (terms.stop > 0n) params.stopPrice = plain(terms.stop);
+    if (terms.trail > 0) params.trailingDelta = String(terms.trail);
+    // If the order triggers and trades while this request is on its way, its whole amount must not be placed again.
+    params.cancelRestrictions = 'ONLY_NEW';
+  }
   if (order.shown > 0n) params.icebergQty = plain(order.shown < left ? order.shown : left);
   return change('POST', '/api/v3/order/cancelReplace', params);
 }

@@ -46,8 +46,11 @@ function streams() {
   return [`${name}@depth`, `${name}@aggTrade`, `${name}@kline_${state.interval}`];
 }
 
-/** Fetches all markets and begins to follow the one that was chosen last. */
-export async function start() {
+/**
+ * Fetches all markets and begins to follow one.
+ * @param {() => string} sought returns its name; the default is the market that was chosen last
+ */
+export async function start(sought) {
   const [about, info] = await Promise.all([
     read('/castle/v1/web').catch(() => undefined),
     read('/api/v3/exchangeInfo?showPermissionSets=false'),
@@ -56,12 +59,22 @@ export async function start() {
   if (about) Object.assign(state.about, about.body);
   state.markets = new Map(info.body.symbols.map((/** @type {any} */ one) => [one.symbol, marketOf(one)]));
   mark('markets');
-  const wanted = state.markets.get(state.choices.symbol) ?? state.markets.values().next().value;
+  const wanted = findMarket(sought()) ?? findMarket(state.choices.symbol) ?? state.markets.values().next().value;
   if (wanted) await show(wanted.symbol);
   await fetchTickers();
   followMarkets();
   setInterval(() => void setClock().catch(() => {}), 600_000);
 }
+
+/**
+ * Reduces a market's name to its letters and digits, so that "btc/usdt" matches BTCUSDT.
+ * @param {string} name
+ */
+export const bare = (name) => name.normalize('NFKC').toUpperCase().replace(/[^\p{L}\p{N}]/gu, '');
+
+/** @param {string} name */
+export const findMarket = (name) =>
+  state.markets.get(name) ?? [...state.markets.values()].find((one) => bare(one.symbol) === bare(name));
 
 /**
  * Follows another market.

@@ -21,7 +21,7 @@ import { store } from './state.js';
  */
 
 const nothing = () => ({
-  me: { factor: true, heldUntil: 0 },
+  me: { factor: true, heldUntil: 0, state: '' },
   /**
    * Unknown at first.
    * @type {Network[] | undefined}
@@ -54,6 +54,11 @@ store.on(['account'], () => {
 
 /** Ways that are known. */
 export const networks = () => money.state.networks ?? [];
+/**
+ * Returns the operator's display name for a network, or its code.
+ * @param {string} code
+ */
+export const networkName = (code) => store.state.about.networkNames[code] ?? code;
 const isPerson = () => store.state.session?.kind === 'person';
 
 /** Counts the questions: an answer that was overtaken is left out. */

@@ -21,6 +21,7 @@ import { units } from '../core/decimal.js';
  * @property {bigint} filled
  * @property {bigint} paid what was filled, in the quote asset
  * @property {string} status
+ * @property {boolean} isWorking false while it waits for its trigger or for another order
  * @property {number} list the list that it belongs to; -1: none
  * @property {number} time
  * @property {number} changed
@@ -47,6 +48,7 @@ export function orderOf(one) {
     filled: units(one.executedQty),
     paid: units(one.cummulativeQuoteQty),
     status: one.status,
+    isWorking: one.isWorking,
     list: one.orderListId ?? -1,
     time: one.time ?? one.transactTime,
     changed: one.updateTime ?? one.transactTime,
@@ -70,6 +72,7 @@ export function reportedOrder(report) {
     filled: units(report.z),
     paid: units(report.Z),
     status: report.X,
+    isWorking: 'W' in report,
     list: report.g,
     time: report.O,
     changed: report.T,

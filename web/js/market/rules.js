@@ -56,6 +56,10 @@ export function marketOf(one) {
   };
 }
 
+/** @param {any[]} rates in the format of `asset/tradeFee` @returns {import('./state.js').Fees} */
+export const feesOf = (rates) =>
+  new Map(rates.map((one) => [one.symbol, { maker: units(one.makerCommission), taker: units(one.takerCommission) }]));
+
 /**
  * What is wrong with a price; `undefined` if nothing.
  * @param {Market} market @param {bigint} price

@@ -1,7 +1,7 @@
 // state: everything the trade page knows. Only market/ and net/ write it; the views read it.
 //
 // Topics that are marked: link, venue, markets, market, tickers, book, tape, candles, account, balances, orders,
-// history, choices, draft, notes.
+// history, choices, draft, notes, fees.
 // Not here: what the exchange's messages mean.
 
 import { createStore } from '../core/store.js';
@@ -15,6 +15,9 @@ import { Book } from './book.js';
  * @typedef {{ id: number, price: bigint, amount: bigint, time: number, isSale: boolean }} Deal
  * @typedef {{ time: number, open: number, high: number, low: number, close: number, volume: number,
  *   last: number }} Candle
+ * @typedef {{ name: string, hasLogo: boolean, version: string, login: string, addresses: string[],
+ *   links: Record<string, string>, networkNames: Record<string, string> }} About
+ * @typedef {Map<string, { maker: bigint, taker: bigint }>} Fees by symbol, as parts of one
  * @typedef {{ free: bigint, locked: bigint }} Balance
  * @typedef {{ id: string, symbol: string, side: string, type: string, price: bigint, amount: bigint, time: number,
  *   ends: number, account: string, state: 'sending' | 'checking' | 'placed' | 'unknown' }} Sent
@@ -61,7 +64,8 @@ function storedChoices() {
 }
 
 export const store = createStore({
-  about: { name: 'Castle', hasLogo: false, version: '', login: 'key', addresses: /** @type {string[]} */ ([]) },
+  /** @type {About} */
+  about: { name: 'Castle', hasLogo: false, version: '', login: 'key', addresses: [], links: {}, networkNames: {} },
   /** What the exchange offers to who has no login, and what its operators announce. */
   venue: { signUp: 'off', mail: false, notice: /** @type {Notice | null} */ (null) },
   /** @type {import('../net/socket.js').Link} */
@@ -85,18 +89,30 @@ export const store = createStore({
   candlesLoad: 0,
   /** @type {import('../net/signer.js').Session | undefined} */
   session: undefined,
+  /** @type {'key' | 'person' | ''} the kind of session that ended without a logout */
+  ended: '',
+  /** The customer awaits approval. */
+  isPending: false,
   /** @type {Map<string, Balance>} */
   balances: new Map(),
   /** @type {Map<number, Order>} those that are open */
   orders: new Map(),
   /** @type {Map<string, Sent>} orders that the exchange has not answered yet, by their own id */
   sent: new Map(),
-  /** What the account pays at most, as parts of one. */
-  fees: { maker: 0n, taker: 0n },
+  /** @type {Fees} the standard rates */
+  fees: new Map(),
+  /** @type {Fees} the account's rates */
+  ownFees: new Map(),
   /** @type {Note[]} */
   notes: [],
   choices: { ...choices, ...storedChoices() },
 });
+
+/**
+ * Returns the rates that the visitor pays on a market, if they are known.
+ * @param {string} symbol
+ */
+export const feesOn = (symbol) => store.state.ownFees.get(symbol) ?? store.state.fees.get(symbol);
 
 /**
  * Remembers a choice in this browser. Nothing that is secret is ever one.

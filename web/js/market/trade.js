@@ -186,7 +186,19 @@ export function cancel(order) {
 export const cancelAll = (symbol) => change('DELETE', '/api/v3/openOrders', { symbol });
 
 /**
- * Whether an order can have another price: one at a price, that no other order depends on.
+ * Returns the open orders that end when this one is cancelled, including itself.
  * @param {Order} order
  */
-export const canChange = (order) => order.price > 0n && order.list < 0 && !!state.markets.get(order.symbol)?.canReplace;
+export const legsOf = (order) =>
+  order.list < 0
+    ? [order]
+    : [...state.orders.values()].filter((one) => one.list === order.list && one.symbol === order.symbol);
+
+/**
+ * Whether an order can have another price or trigger. Replacing one leg would cancel the rest of its list.
+ * @param {Order} order
+ */
+export const canChange = (order) =>
+  (order.price > 0n || !order.type.includes('LIMIT')) &&
+  legsOf(order).length === 1 &&
+  !!state.markets.get(order.symbol)?.canReplace;

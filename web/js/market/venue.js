@@ -1,8 +1,8 @@
-// venue: polls what no stream reports: sign-up options, announcements, and the status and rules of markets.
+// venue: polls what no stream reports: sign-up options, announcements, fees, and the status and rules of markets.
 // Not here: market data (market/feed).
 
 import { Refused, now, read } from '../net/cluster.js';
-import { marketOf } from './rules.js';
+import { feesOf, marketOf } from './rules.js';
 import { store } from './state.js';
 
 const { state, mark } = store;
@@ -14,6 +14,7 @@ const STATUS_MISMATCH = -1220;
 
 /** Asks now, and each minute. */
 export async function followVenue() {
+  fetchRates().catch(() => {});
   const answer = await read('/castle/v1/venue', { cache: 'no-store' }).catch(() => undefined);
   if (answer) {
     const { notice, ...rest } = answer.body;
@@ -21,6 +22,14 @@ export async function followVenue() {
     mark('venue');
   }
   setTimeout(followVenue, PAUSE);
+}
+
+/** Fetches the standard trading fees. Returns the whole response, which also has the withdrawal fees. */
+export async function fetchRates() {
+  const { body } = await read('/castle/v1/rates');
+  state.fees = feesOf(body.markets);
+  mark('fees');
+  return body;
 }
 
 /** Keeps the status and rules of the markets current. */

@@ -28,6 +28,11 @@ export class Refused extends Error {
   }
 }
 
+let denied = () => {};
+
+/** @param {() => void} listener runs after each response that may mean that the session has ended */
+export const onDenied = (listener) => void (denied = listener);
+
 /**
  * Sends copies of a request until an answer is final.
  * @param {string} url
@@ -80,6 +85,7 @@ export function repeat(url, request, patience, isFinal, pace = 1) {
         if (isOver) return;
         // This machine's clock was set while the page was open.
         if (body?.code === -1021) void setClock().catch(() => {});
+        if (body?.code === -2015 || body?.code === 'login') denied();
         if (isFinal(answer, copies === 1)) return finish(() => resolve(answer));
         failures += 1;
         later(Math.min(1000, 100 * failures));

@@ -3,7 +3,7 @@
 
 import { text } from '../core/decimal.js';
 import { el } from '../core/dom.js';
-import { networks } from '../market/money.js';
+import { networkName, networks } from '../market/money.js';
 import { store } from '../market/state.js';
 import { Refused } from '../net/cluster.js';
 import { call } from '../net/person.js';
@@ -35,7 +35,7 @@ export function deposit() {
     const first = (kept ?? all.find((one) => one.isDefault))?.network;
     setOptions(
       network.select,
-      all.map((one) => [one.network, one.network]),
+      all.map((one) => [one.network, networkName(one.network)]),
       first,
     );
     void show();
@@ -76,7 +76,7 @@ export function deposit() {
     ...(code ? [qr(code, w.qr)] : []),
     secret(w.yourAddress, address),
     ...(tag ? [secret(w.tag, tag), el('p', { class: 'doubt' }, w.tagText)] : []),
-    el('p', { class: 'soft' }, w.only(coin, chain)),
+    el('p', { class: 'soft' }, w.only(coin, networkName(chain))),
   ];
 
   /** @param {string} name @param {string} value */

@@ -13,6 +13,7 @@ import { ask } from '../views/confirm.js';
 import { textField } from '../views/field.js';
 import { openForm } from '../views/form.js';
 import { begin, codeField, signin } from '../views/signin.js';
+import { consent } from './consent.js';
 
 const w = account.door;
 
@@ -31,6 +32,7 @@ function signUp() {
   openForm({
     title: words.person.signup,
     text: mail ? w.signUpText : `${account.passwordRule} ${policy === 'approval' ? w.signUpDirect : ''}`,
+    extra: consent(),
     fields: mail ? [name] : [name, password],
     yes: mail ? w.send : words.person.signup,
     async send() {
@@ -65,6 +67,7 @@ function choosePassword(kind, token) {
   openForm({
     title: kind === 'signup' ? account.welcome : account.newPassword,
     text: account.passwordRule,
+    extra: kind === 'signup' ? consent() : [],
     fields: [password, code],
     yes: words.logIn,
     async send() {

@@ -1,5 +1,5 @@
 // history: the page of all orders and trades, with filters, and as a file.
-// Not here: the rows (views/lists, views/orders), the files (pages/files).
+// Not here: the rows (views/past, views/orders), the files (pages/files).
 
 import { el, say } from '../core/dom.js';
 import { pastFills, pastOrders } from '../market/history.js';
@@ -7,9 +7,10 @@ import { store } from '../market/state.js';
 import { account } from '../text/account.js';
 import { words } from '../text/en.js';
 import { choiceField, setOptions, textField } from '../views/field.js';
-import { fillRow, marketName, pastRow, tables } from '../views/lists.js';
+import { marketName } from '../views/lists.js';
 import { note } from '../views/messages.js';
 import { openTable } from '../views/orders.js';
+import { fillRow, pastRow, tables } from '../views/past.js';
 import { saveFills, saveOrders } from './files.js';
 
 const { state } = store;

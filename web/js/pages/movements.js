@@ -5,7 +5,7 @@ import { text } from '../core/decimal.js';
 import { download } from '../core/csv.js';
 import { el, mood, rows, say } from '../core/dom.js';
 import { moment } from '../core/time.js';
-import { canCancel, cancelWithdrawal, fetchMovements, money } from '../market/money.js';
+import { canCancel, cancelWithdrawal, fetchMovements, money, networkName } from '../market/money.js';
 import { store } from '../market/state.js';
 import { account } from '../text/account.js';
 import { words } from '../text/en.js';
@@ -80,7 +80,7 @@ export function movements() {
         say(cells[0], moment(one.time).slice(0, 16));
         say(cells[1], one.isOut ? w.withdrawal : w.deposit);
         say(cells[2], `${one.isOut ? '−' : '+'}${amountOf(one)}`);
-        say(cells[3], one.network);
+        say(cells[3], networkName(one.network));
         say(reference, referenceOf(one));
         reference.title = [one.address, one.txId].filter(Boolean).join('\n');
         say(state, w.states[one.state] ?? one.state);
@@ -97,7 +97,7 @@ export function movements() {
         moment(one.time),
         one.isOut ? w.withdrawal : w.deposit,
         `${one.isOut ? '-' : ''}${amountOf(one).replaceAll(',', '')}`,
-        one.network,
+        networkName(one.network),
         one.txId || one.address,
         w.states[one.state] ?? one.state,
       ]),

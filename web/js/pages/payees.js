@@ -2,7 +2,7 @@
 // Not here: withdrawing (pages/withdraw).
 
 import { el, rows, say } from '../core/dom.js';
-import { fetchTerms, money, networks } from '../market/money.js';
+import { fetchTerms, money, networkName, networks } from '../market/money.js';
 import { now } from '../net/cluster.js';
 import { call, newKey } from '../net/person.js';
 import { account } from '../text/account.js';
@@ -57,7 +57,7 @@ export function payees() {
           'span',
           {},
           el('b', {}, one.label || one.asset),
-          el('span', { class: 'soft' }, ` ${one.asset} · ${one.network}`),
+          el('span', { class: 'soft' }, ` ${one.asset} · ${networkName(one.network)}`),
         ),
         el('button', { class: 'link danger', onclick: () => void remove(one) }, w.remove),
         el('code', {}, one.tag ? `${one.address} · ${one.tag}` : one.address),
@@ -105,7 +105,7 @@ export function addPayee(coin) {
     const first = all.find((one) => one.isDefault)?.network;
     setOptions(
       network.select,
-      all.map((one) => [one.network, one.network]),
+      all.map((one) => [one.network, networkName(one.network)]),
       first,
     );
     turnTag();
@@ -139,6 +139,7 @@ export function addPayee(coin) {
     },
     place(error) {
       if (['code', 'used', 'wrong'].includes(String(error.code))) return code;
+      if (error.code === 'input' && /\btag\b/.test(error.message) && !tag.element.hidden) return tag;
       return ['input', 'taken'].includes(String(error.code)) ? address : undefined;
     },
   });

@@ -8,10 +8,9 @@ import { call } from '../net/person.js';
 import { account } from '../text/account.js';
 import { words } from '../text/en.js';
 import { ask } from '../views/confirm.js';
-import { textField } from '../views/field.js';
-import { openForm } from '../views/form.js';
 import { note } from '../views/messages.js';
-import { credentials, proofField, showOnce } from './credentials.js';
+import { credentials } from './credentials.js';
+import { createKey, keyText } from './keys.js';
 
 const { state } = store;
 const w = account.security;
@@ -34,7 +33,7 @@ export function security() {
       el('button', { class: 'link', onclick: () => change('DELETE', 'sessions') }, w.endOthers),
       devices,
     ),
-    panel(w.keys, el('button', { class: 'link', onclick: makeKey }, w.newKey), noKeys, keys),
+    panel(w.keys, el('button', { class: 'link', onclick: () => createKey(me, load) }, w.newKey), noKeys, keys),
     panel(w.activity, undefined, activity),
   );
 
@@ -81,7 +80,7 @@ export function security() {
       (one) =>
         line(
           one.label || `${one.apiKey.slice(0, 8)}…`,
-          [one.permissions.join(', '), one.until ? moment(one.until / 1000) : ''].filter(Boolean).join(' · '),
+          keyText(one),
           el('button', { class: 'link danger', onclick: () => endKey(one) }, w.remove),
         ),
     );
@@ -107,32 +106,6 @@ export function security() {
   async function endKey(key) {
     const isSure = await ask({ title: w.remove, body: [el('p', {}, w.removeText)], yes: w.remove, tone: 'selling' });
     if (isSure) await change('DELETE', `keys/${key.apiKey}`);
-  }
-
-  function makeKey() {
-    const label = textField(w.label, { autocomplete: 'off', maxlength: 40 });
-    const addresses = textField(w.addresses, { autocomplete: 'off', placeholder: w.anywhere });
-    const proof = proofField(me.factor);
-    openForm({
-      title: w.newKey,
-      text: w.keyText,
-      fields: [label, addresses, proof],
-      yes: w.newKey,
-      async send() {
-        const places = addresses.input.value.split(/[\s,;]+/).filter(Boolean);
-        const made = await call('POST', 'keys', {
-          label: label.input.value.trim(),
-          permissions: ['trade'],
-          ...(places.length ? { addresses: places } : {}),
-          [me.factor ? 'code' : 'password']: proof.input.value,
-        });
-        void showOnce(w.newKey, w.once, [
-          [words.key.name, made.apiKey],
-          [words.key.secret, made.secretKey],
-        ]).then(load);
-      },
-      place: (error) => (['code', 'used', 'wrong', 'password'].includes(String(error.code)) ? proof : undefined),
-    });
   }
 
   store.on(['account'], () => void load().catch(() => {}));

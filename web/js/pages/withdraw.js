@@ -3,7 +3,7 @@
 
 import { decimalsOf, plain, text } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
-import { fetchMovements, fetchTerms, money, most, reckon, networks } from '../market/money.js';
+import { fetchMovements, fetchTerms, money, most, networkName, networks, reckon } from '../market/money.js';
 import { store } from '../market/state.js';
 import { now } from '../net/cluster.js';
 import { call, newKey } from '../net/person.js';
@@ -59,7 +59,7 @@ export function withdraw() {
     const known = money.state.payees.filter((one) => ways.includes(one.network));
     setOptions(
       payee.select,
-      known.map((one) => [String(one.number), `${one.label || one.network} · ${brief(one.address)}`]),
+      known.map((one) => [String(one.number), `${one.label || networkName(one.network)} · ${brief(one.address)}`]),
       payee.select.value,
     );
     payee.select.disabled = known.length === 0;
@@ -78,6 +78,7 @@ export function withdraw() {
     const { me } = money.state;
     const [terms, to] = [termsOf(), chosen()];
     if (!asset.select.value) return '';
+    if (me.state === 'pending') return w.pending;
     if (!me.factor) return w.noFactor;
     if (me.heldUntil) return w.held(me.heldUntil);
     if (!terms?.takesWithdrawals || !terms.left) return w.closed(asset.select.value);
@@ -109,7 +110,8 @@ export function withdraw() {
     if (!terms || !to || obstacle()) return;
     const found = reckon(terms, value, free(coin));
     if (found.fault || value === undefined) {
-      amount.fault(value === undefined ? words.faults.number : w.faults[found.fault ?? 'missing'](text(found.value)));
+      if (value === undefined) amount.explain();
+      else amount.fault(w.faults[found.fault ?? 'missing'](text(found.value)));
       return amount.input.focus();
     }
     confirm(to, value, found.arrives);
@@ -123,7 +125,7 @@ export function withdraw() {
     const list = factList(3);
     list.set([
       [w.arrives, `${text(arrives, Math.max(2, decimalsOf(arrives)))} ${coin}`],
-      [w.network, to.network],
+      [w.network, networkName(to.network)],
       [to.tag && w.tag, to.tag],
     ]);
     openForm({

@@ -35,6 +35,12 @@ export const account = {
   welcome: 'Welcome. Choose a password',
   newPassword: 'New password',
   passwordRule: 'Use at least 12 characters. A passphrase of several unrelated words works well.',
+  consent: {
+    text: 'By creating an account, you accept the',
+    and: ' and the ',
+    terms: 'Terms',
+    privacy: 'Privacy Policy',
+  },
   /** Doors: what links lead to. */
   door: {
     mail: 'Email address',
@@ -88,7 +94,15 @@ export const account = {
     keys: 'API keys',
     noKeys: 'You have no API keys. Create one to trade through the API.',
     newKey: 'Create API key',
-    keyText: 'The key has trading permission. Without an IP restriction, it expires after 30 days.',
+    keyText: 'Without an IP restriction, the key expires after 30 days.',
+    permissions: 'Permissions',
+    rights: /** @type {Record<string, [string, string]>} */ ({
+      read: ['Read', 'View balances, orders and history'],
+      trade: ['Trade', 'Place and cancel orders'],
+      withdraw: ['Withdraw', 'Withdraw to saved addresses. Requires an IP restriction.'],
+    }),
+    readOnly: 'Read only',
+    expires: /** @param {string} time */ (time) => `Expires ${time}`,
     label: 'Label',
     addresses: 'Allowed IP addresses',
     anywhere: 'Unrestricted',
@@ -227,6 +241,7 @@ export const account = {
       requested: 'The exchange will review it before it is sent.',
       approved: 'It will be sent shortly.',
     }),
+    pending: 'You can withdraw once the exchange has approved your account.',
     noFactor: 'Withdrawals require two-factor authentication. Enable it in',
     held: /** @param {number} until */ (until) =>
       `Withdrawals are suspended until ${when(until)} because your security settings changed.`,

@@ -65,7 +65,7 @@ function refusal(error, market) {
     case -2014:
       return 'An API key must have 64 letters and digits.';
     case -2015:
-      return 'Invalid API key or insufficient permissions.';
+      return 'The API key or session is invalid or lacks permission.';
     default:
       return error.message;
   }
@@ -73,11 +73,14 @@ function refusal(error, market) {
 
 export const words = {
   pages: /** @type {Record<string, string>} */ ({
+    markets: 'Markets',
     trade: 'Trade',
     wallet: 'Wallet',
     orders: 'Orders',
     settings: 'Settings',
+    fees: 'Fees',
   }),
+  links: /** @type {Record<string, string>} */ ({ support: 'Support', terms: 'Terms', privacy: 'Privacy' }),
   link: { connecting: 'Connecting', live: 'Live', away: 'Reconnecting', lost: 'No connection' },
   /** What the operators announce. */
   notice: {
@@ -96,6 +99,7 @@ export const words = {
   markets: 'Markets',
   findMarket: 'Search markets',
   noMarket: 'No markets found.',
+  /** @param {string} name */ unknownMarket: (name) => `There is no market ${name}`,
   halted: 'Halted',
   /** @param {string} name */ star: (name) => `Pin ${name}`,
   /** @param {string} name */ unstar: (name) => `Unpin ${name}`,
@@ -115,12 +119,7 @@ export const words = {
   }),
   alerts: {
     title: 'Price alerts',
-    /** @param {string} market */ about: (market) => `Price alert for ${market}`,
-    text: 'Alerts work only while this page is open.',
-    add: 'Add alert',
-    forget: 'Delete',
     line: 'Alert',
-    /** @param {number} count */ most: (count) => `The limit is ${count} alerts. Delete one first.`,
     /** @param {string} market @param {string} price */ reached: (market, price) => `${market} has reached ${price}`,
   },
   credit: 'Charts by TradingView Lightweight Charts',
@@ -168,6 +167,7 @@ export const words = {
     logIn: 'Log in to trade',
     waiting: 'Waiting for prices',
     halted: 'Trading halted',
+    pending: 'Awaiting approval',
     go: {
       /** @param {string} asset */ BUY: (asset) => `Buy ${asset}`,
       /** @param {string} asset */ SELL: (asset) => `Sell ${asset}`,
@@ -175,19 +175,18 @@ export const words = {
     available: 'Available',
     market: 'Trading rules',
     rules: ['Maker / taker fee', 'Minimum order', 'Price step', 'Amount step'],
-    /** @param {string} maker @param {string} taker */ rates: (maker, taker) => `${maker} / ${taker}`,
   },
   marketHalted: 'Trading is halted. You can cancel orders.',
   faults: {
     number: 'Enter an amount such as 1234.5.',
     /** @param {string} one @param {string} other */ twofold: (one, other) =>
       `Did you mean ${one} or ${other}?`,
-    /** @param {string} amount */ filled: (amount) => `Enter more than the ${amount} already filled.`,
     /** @param {string} fault @param {string} value @param {string} field @param {Market} market */
     rule(fault, value, field, market) {
       const unit = ['amount', 'shown'].includes(field) ? market.base : market.quote;
       switch (fault) {
         case 'missing':
+          if (field === 'trail') return 'Enter a distance.';
           return field === 'amount' || field === 'shown' ? 'Enter an amount.' : 'Enter a price.';
         case 'tick':
           return `The price must be a multiple of ${value}.`;
@@ -215,6 +214,7 @@ export const words = {
   tabs: { open: 'Open orders', past: 'Order history', fills: 'Trade history' },
   columns: /** @type {Record<string, string>} */ ({
     time: 'Time',
+    id: 'ID',
     market: 'Market',
     side: 'Side',
     type: 'Type',
@@ -256,7 +256,14 @@ export const words = {
   }),
   sent: { sending: 'Sending', checking: 'Checking', placed: 'Open', unknown: 'Status unknown' },
   checkingText: 'Checking the order status. Do not place it again.',
-  /** @param {string} price */ at: (price) => `at ${price}`,
+  /** @param {string} price */ trigger: (price) => `Trigger ${price}`,
+  /** @param {number} percent */ trail: (percent) => `Trail ${percent} %`,
+  /** @param {string} amount */ visible: (amount) => `Visible ${amount}`,
+  triggered: 'Triggered',
+  legs: {
+    /** @param {number} count */ title: (count) => `Cancel ${count === 2 ? 'both' : `all ${count}`} orders`,
+    text: 'These orders are linked. Cancelling one cancels them all.',
+  },
   change: 'Change',
   cancel: 'Cancel',
   cancelAll: 'Cancel all',

@@ -6,13 +6,13 @@ import { el } from '../core/dom.js';
 import { MOST_ALERTS, addAlert, dropAlert } from '../market/alerts.js';
 import { priceFault } from '../market/rules.js';
 import { store } from '../market/state.js';
+import { alertWords as w } from '../text/alerts.js';
 import { words } from '../text/en.js';
 import { amountField } from './field.js';
 import { openForm } from './form.js';
 import { alertPrice, marketName } from './lists.js';
 
 const { state } = store;
-const w = words.alerts;
 
 /** The prices that are waited for, with a way to forget each. */
 function waiting() {
@@ -42,7 +42,7 @@ export function openAlerts() {
     yes: w.add,
     async send() {
       const at = price.value();
-      if (at === undefined) return false;
+      if (at === undefined) return price.explain(), false;
       const fault = priceFault(market, at);
       if (fault)
         price.fault(words.faults.rule(fault[0], fault[1] === undefined ? '' : text(fault[1]), 'price', market));

@@ -8,7 +8,6 @@ import { INTERVALS } from '../core/time.js';
 import { showOlder } from '../market/feed.js';
 import { store } from '../market/state.js';
 import { averageLines } from './averages.js';
-import { priceLines } from './lines.js';
 
 const { state } = store;
 
@@ -138,5 +137,11 @@ export function candleChart(library, place, legend) {
   store.on(['choices'], dye);
   matchMedia('(prefers-color-scheme: light)').addEventListener('change', dye);
   store.on(['candles'], paint);
-  priceLines(place, candles);
+  /** @type {Promise<unknown> | undefined} */
+  let lines;
+  store.on(['account', 'choices'], () => {
+    // A visitor without alerts has no lines to draw.
+    if (lines || (!state.session && !state.choices.alerts.length)) return;
+    lines = import('./lines.js').then((it) => it.priceLines(place, candles)).catch(() => (lines = undefined));
+  });
 }

@@ -1,21 +1,39 @@
-// change: gives an open order another price or amount.
+// change: gives an open order another price, trigger or amount. The dialog stays open if the change is rejected.
 // Not here: how that is done (market/amend).
 
-import { text } from '../core/decimal.js';
+import { ONE, text } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
-import { amend, lacksAllOrNothing } from '../market/amend.js';
+import { amend, keepsPlace, lacksAllOrNothing } from '../market/amend.js';
 import { amountFault, priceFault } from '../market/rules.js';
 import { store } from '../market/state.js';
+import { canChange, legsOf } from '../market/trade.js';
 import { changeWords as w } from '../text/change.js';
 import { words } from '../text/en.js';
 import { ask, doubtsOf } from './confirm.js';
 import { amountField } from './field.js';
+import { openForm } from './form.js';
 import { LONG, WARNING, clearResult, note, tellAccepted } from './messages.js';
+import { signin } from './signin.js';
 
 const { state } = store;
+/** One basis point of a trailing distance that is typed in percent. */
+const POINT = ONE / 100n;
+/**
+ * The field that a rejection is about, by a part of its message.
+ * @type {[RegExp, Name][]}
+ */
+const PLACES = [
+  [/trigger immediately/, 'stop'],
+  [/TRAILING_DELTA/, 'trail'],
+  [/PRICE|immediately match/, 'price'],
+  [/balance|LOT_SIZE|NOTIONAL|ICEBERG_PARTS|POSITION|quantity/, 'amount'],
+];
 
 /** @typedef {import('../market/orders.js').Order} Order */
 /** @typedef {import('../market/state.js').Market} Market */
+/** @typedef {import('../market/amend.js').Terms} Terms */
+/** @typedef {keyof Terms} Name */
+/** @typedef {import('../net/cluster.js').Refused} Refused */
 
 /**
  * Returns the order with the fills that arrived while a dialog was open.
@@ -24,9 +42,10 @@ const { state } = store;
 const latest = (order) => state.orders.get(order.id) ?? order;
 
 /**
- * Reports the result of changing an order. "Not changed" is shown only for an order that is still open.
- * @param {Order} order with its new price and amount
+ * Reports the result of changing an order, unless the order is still open and unchanged.
+ * @param {Order} order with its new terms
  * @param {Market} market @param {import('../market/trade.js').Outcome} outcome
+ * @returns {Refused | void} the rejection, if it was not reported
  */
 function tellChange(order, market, outcome) {
   const about = `change ${order.id}`;
@@ -35,103 +54,134 @@ function tellChange(order, market, outcome) {
   const halves = outcome.error.data;
   const isCancelled = halves?.cancelResult === 'SUCCESS';
   const failed = isCancelled ? halves.newOrderResponse : halves?.cancelResponse;
-  const error = failed ? { ...outcome.error, code: failed.code, message: failed.msg } : outcome.error;
-  const reason = words.refusal(error, market);
+  const error = Object.assign(outcome.error, failed && { code: failed.code, message: failed.msg });
   if (isCancelled) {
     clearResult();
-    note('bad', w.notReplaced.title, w.notReplaced.text(reason), LONG, about);
-  } else if (/Unknown order/.test(error.message) || !state.orders.has(order.id)) {
+    note('bad', w.notReplaced.title, w.notReplaced.text(words.refusal(error, market)), LONG, about);
+  } else if (/Unknown order/.test(error.message) || (state.session && !state.orders.has(order.id))) {
     note('bad', w.notOpen.title, w.notOpen.text, 10_000);
+  } else if (/cancel restrictions/.test(error.message)) {
+    note('bad', words.notChanged, w.triggered, 10_000);
   } else {
-    note('bad', words.notChanged, reason, 10_000);
+    return error;
   }
 }
 
 /**
- * Sends the change and reports its result. If the exchange cannot replace an order atomically, the user decides whether
- * to risk the order.
- * @param {Order} order @param {bigint} price @param {bigint} amount
- * @param {Market} market
+ * Sends the change. If the exchange cannot replace an order atomically, the user decides whether to risk the order.
+ * @param {Order} order @param {Terms} terms
+ * @returns {Promise<import('../market/trade.js').Outcome | undefined>} `undefined` if the user declines
  */
-async function apply(order, price, amount, market) {
-  let outcome = await amend(latest(order), price, amount, 'ALL_OR_NOTHING');
-  if (lacksAllOrNothing(outcome)) {
-    const body = [el('p', { class: 'doubt' }, w.twoSteps.text)];
-    if (!(await ask({ title: w.twoSteps.title, body, yes: w.twoSteps.yes }))) return;
-    outcome = await amend(latest(order), price, amount, 'STOP_ON_FAILURE');
-  }
-  tellChange({ ...order, price, amount }, market, outcome);
+async function apply(order, terms) {
+  const outcome = await amend(latest(order), terms, 'ALL_OR_NOTHING');
+  if (!lacksAllOrNothing(outcome)) return outcome;
+  const body = [el('p', { class: 'doubt' }, w.twoSteps.text)];
+  if (!(await ask({ title: w.twoSteps.title, body, yes: w.twoSteps.yes }))) return undefined;
+  return amend(latest(order), terms, 'STOP_ON_FAILURE');
 }
 
 /**
- * Asks for the new price and amount.
+ * Returns the sentence that describes the effect of a change.
+ * @param {Order} order @param {Terms} terms
+ */
+function effectOf(order, terms) {
+  if (!canChange(order)) return legsOf(order).length > 1 ? w.linked : w.keepsPlace;
+  if (keepsPlace(order, terms)) return w.keepsPlace;
+  if (!order.isWorking) return order.trail ? w.trailsAnew : w.newID;
+  const [bid, ask] = [state.book.bids.prices[0], state.book.asks.prices[0]];
+  const meets = order.side === 'BUY' ? ask && terms.price >= ask : bid && terms.price <= bid;
+  return meets && order.symbol === state.market?.symbol ? w.meetsOthers : w.losesPlace;
+}
+
+/**
+ * Returns the reason why a field cannot have a value, or an empty string.
+ * @param {Name} name @param {bigint} value @param {Order} order @param {Market} market
+ */
+function faultOf(name, value, order, market) {
+  if (name === 'trail') return value < POINT || value % POINT ? w.trailStep : '';
+  // A trailing order without a trigger price starts to follow the market at once.
+  if (name === 'stop' && order.trail && !value) return '';
+  const fault = name === 'amount' ? amountFault(market, value) : priceFault(market, value);
+  if (fault) return words.faults.rule(fault[0], fault[1] === undefined ? '' : text(fault[1]), name, market);
+  if (name !== 'amount') return '';
+  if (value <= order.filled) return w.filled(text(order.filled));
+  return value > order.amount && !canChange(order) ? w.onlyLess(text(order.amount)) : '';
+}
+
+/**
+ * Asks for the new terms. The legs of a list can only be reduced, because no request replaces a list atomically.
  * @param {Order} order @param {bigint} [at] the price that was meant, if any
  * @param {() => void} [onclose]
  */
 export function changeOrder(order, at = order.price, onclose = () => {}) {
-  const found = state.markets.get(order.symbol);
-  if (!found) return onclose();
-  /** @type {Market} */
-  const market = found;
-  const price = amountField({ name: words.price, step: () => market.tick, onchange: tell });
-  const amount = amountField({ name: words.amount, step: () => market.step, onchange: tell });
+  const market = state.markets.get(order.symbol);
+  if (!market) return onclose();
+  /** @param {Name} name @param {bigint} step @param {string} unit @param {bigint} value @param {number} [decimals] */
+  const field = (name, step, unit, value, decimals) => {
+    const made = amountField({ name: words.ticket[name], step: () => step, onchange: tell });
+    made.setUnit(unit);
+    made.set(value, decimals);
+    return made;
+  };
+  const fields = {
+    stop: field('stop', market.tick, market.quote, order.stop, market.priceDecimals),
+    trail: field('trail', 10n * POINT, '%', BigInt(order.trail) * POINT),
+    price: field('price', market.tick, market.quote, at, market.priceDecimals),
+    amount: field('amount', market.step, market.base, order.amount),
+  };
+  const isFree = canChange(order);
+  const waits = isFree && !order.isWorking;
+  const offered = { stop: waits, trail: waits && order.trail > 0, price: isFree && order.price > 0n, amount: true };
+  const names = /** @type {Name[]} */ (Object.keys(fields)).filter((name) => offered[name]);
   const effect = el('p', { class: 'soft' });
   const doubt = el('p', { class: 'doubt', hidden: true });
-  price.set(at, market.priceDecimals);
-  amount.set(order.amount);
-  price.setUnit(market.quote);
-  amount.setUnit(market.base);
+
+  /** @returns {Terms} */
+  const terms = () => ({
+    stop: fields.stop.value() ?? 0n,
+    trail: Number((fields.trail.value() ?? 0n) / POINT),
+    price: fields.price.value() ?? 0n,
+    amount: fields.amount.value() ?? 0n,
+  });
 
   function tell() {
-    const keeps = price.value() === order.price && (amount.value() ?? 0n) < order.amount;
-    const { bids, asks } = state.book;
-    const [bid, ask, at] = [bids.prices[0], asks.prices[0], price.value() ?? 0n];
-    const meets = order.symbol === state.market?.symbol && (order.side === 'BUY' ? ask && at >= ask : bid && at <= bid);
-    say(effect, keeps ? w.keepsPlace : meets && !order.stop ? w.meetsOthers : w.losesPlace);
-    const last = order.stop ? 0n : (state.tickers.get(order.symbol)?.last ?? 0n);
-    say(doubt, doubtsOf({ side: order.side, kind: 'limit', price: price.value() ?? 0n }, market, last).join(' '));
+    say(effect, effectOf(order, terms()));
+    const last = isFree && order.isWorking ? (state.tickers.get(order.symbol)?.last ?? 0n) : 0n;
+    const draft = /** @type {const} */ ({ side: order.side, kind: 'limit', price: terms().price });
+    say(doubt, doubtsOf(draft, /** @type {Market} */ (market), last).join(' '));
     doubt.hidden = !doubt.textContent;
   }
   tell();
 
-  const form = el(
-    'form',
-    {
-      novalidate: true,
-      onsubmit: async (/** @type {Event} */ event) => {
-        event.preventDefault();
-        const [at, size] = [price.value() ?? 0n, amount.value() ?? 0n];
-        for (const [field, name, fault] of /** @type {const} */ ([
-          [price, 'price', priceFault(market, at)],
-          [amount, 'amount', amountFault(market, size)],
-        ])) {
-          if (!fault) continue;
-          field.fault(words.faults.rule(fault[0], fault[1] === undefined ? '' : text(fault[1]), name, market));
-          return field.input.focus();
-        }
-        const { filled } = latest(order);
-        if (size <= filled) return amount.fault(words.faults.filled(text(filled)));
-        dialog.close();
-        if (at !== order.price || size !== order.amount) await apply(order, at, size, market);
-      },
+  const dialog = openForm({
+    title: w.changeOrder(order.side, `${market.base}/${market.quote}`),
+    fields: names.map((name) => fields[name]),
+    yes: words.change,
+    async send() {
+      for (const name of names) {
+        const value = fields[name].value();
+        const fault = value !== undefined && faultOf(name, value, latest(order), market);
+        if (fault === '') continue;
+        if (fault) fields[name].fault(fault);
+        else fields[name].explain();
+        fields[name].input.focus();
+        return false;
+      }
+      const wanted = terms();
+      if (names.every((name) => wanted[name] === order[name])) return true;
+      if (!state.session) return signin(), false;
+      if (waits && latest(order).isWorking) return note('bad', words.notChanged, w.triggered, 10_000);
+      const outcome = await apply(order, wanted);
+      if (!outcome) return false;
+      const error = tellChange({ ...order, ...wanted }, market, outcome);
+      if (error && dialog.open) throw error;
+      return error && note('bad', words.notChanged, words.refusal(error, market), 10_000);
     },
-    el('h2', {}, w.changeOrder(order.side, `${market.base}/${market.quote}`)),
-    price.element,
-    amount.element,
-    effect,
-    doubt,
-    el(
-      'div',
-      { class: 'confirm-choice' },
-      el('button', { type: 'button', class: 'button quiet', onclick: () => dialog.close() }, words.back),
-      el('button', { class: 'button' }, words.change),
-    ),
-  );
-  const dialog = el(
-    'dialog',
-    { class: 'confirm', 'aria-label': words.change, onclose: () => (dialog.remove(), onclose()) },
-    form,
-  );
-  document.body.append(dialog);
-  dialog.showModal();
+    place(error) {
+      const name = PLACES.find(([part]) => part.test(error.message))?.[1];
+      return name && offered[name] ? fields[name] : undefined;
+    },
+  });
+  fields.amount.element.after(effect, doubt);
+  dialog.addEventListener('close', onclose);
 }

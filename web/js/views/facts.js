@@ -5,7 +5,7 @@
 import { ONE, over, plain, text, times } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
 import { sizeOf } from '../market/draft.js';
-import { store } from '../market/state.js';
+import { feesOn, store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { words } from '../text/en.js';
 
@@ -48,7 +48,7 @@ export function estimate() {
       const met = draft.kind === 'market' ? state.book.meet(draft.side, sizeOf(draft, market), ONE) : undefined;
       const { amount, total } = met ?? { amount: draft.amount, total: times(draft.amount, price) };
       const [asset, decimals, all] = isBuying ? [market.base, 8, amount] : [market.quote, market.quoteDecimals, total];
-      const fee = times(all, state.fees.taker);
+      const fee = times(all, feesOn(market.symbol)?.taker ?? 0n);
       // Of a great many the smallest parts say nothing.
       const shown = all < 1000n * ONE ? decimals : Math.min(2, decimals);
       /** @param {string} value */
@@ -69,6 +69,15 @@ export function estimate() {
 export const freeText = (asset) =>
   state.session ? `${text(state.balances.get(asset)?.free ?? 0n, usual(asset))} ${asset}` : '';
 
+/** @param {bigint} rate a part of one */
+export const rateText = (rate) => `${plain(rate * 100n)} %`;
+
+/** @param {string} symbol */
+export function ratesText(symbol) {
+  const fees = feesOn(symbol);
+  return fees ? `${rateText(fees.maker)} / ${rateText(fees.taker)}` : '–';
+}
+
 /** What the account can spend here, and the rules of the market. */
 export function marketFacts() {
   const balances = factList(2);
@@ -79,11 +88,9 @@ export function marketFacts() {
     el('div', {}, el('h2', {}, words.ticket.available), balances.element),
     el('div', {}, el('h2', {}, words.ticket.market), rules.element),
   );
-  /** @param {bigint} rate */
-  const percent = (rate) => `${plain(rate * 100n)} %`;
 
-  store.on(['balances', 'market', 'account'], () => {
-    const { market, fees } = state;
+  store.on(['balances', 'market', 'account', 'fees'], () => {
+    const { market } = state;
     if (!market) return;
     /** @param {string} asset @param {number} [decimals] */
     const free = (asset, decimals) => (state.session ? text(state.balances.get(asset)?.free ?? 0n, decimals) : '–');
@@ -93,7 +100,7 @@ export function marketFacts() {
     ]);
     const [fee, least, tick, step] = words.ticket.rules;
     rules.set([
-      [fee, state.session ? words.ticket.rates(percent(fees.maker), percent(fees.taker)) : '–'],
+      [fee, ratesText(market.symbol)],
       [least, `${text(market.worth)} ${market.quote}`],
       [tick, text(market.tick)],
       [step, text(market.step)],

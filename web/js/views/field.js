@@ -55,11 +55,16 @@ export function amountField({ name, step = () => 0n, onchange, extra }) {
     return 'value' in found ? units(found.value || '0') : undefined;
   }
 
-  input.addEventListener('input', () => {
+  /** Shows why the text is not an amount, or clears the message. */
+  function explain() {
     const found = read();
     if (!('problem' in found)) fault('');
     else if (found.problem === 'twofold') fault(words.faults.twofold(found.one, found.other));
     else fault(words.faults.number);
+  }
+
+  input.addEventListener('input', () => {
+    explain();
     onchange();
   });
   input.addEventListener('change', () => {
@@ -83,6 +88,7 @@ export function amountField({ name, step = () => 0n, onchange, extra }) {
     label,
     value,
     fault,
+    explain,
     /**
      * Writes an amount; an empty one clears the field.
      * @param {bigint | undefined} amount @param {number} [decimals]

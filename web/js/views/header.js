@@ -1,4 +1,4 @@
-// header: the venue's name, the pages, whether the exchange answers, the colours, the way in and out.
+// header: the venue's name, the pages, whether the exchange answers, the colours, the way in and out; and the footer.
 // Not here: markets (views/market), logging in (views/signin).
 
 import { el, mood, say } from '../core/dom.js';
@@ -94,6 +94,22 @@ export function header({ pages, onaccount }) {
     },
   };
 }
+
+/** The links to the fees and to the operator's own pages. */
+export function footer() {
+  const element = el('footer', { class: 'footer' }, el('a', { href: '#fees' }, words.pages.fees));
+  store.on(['markets'], () => {
+    if (element.childElementCount < 2) element.append(...Object.keys(state.about.links).map((name) => pageLink(name)));
+  });
+  return element;
+}
+
+/**
+ * Links to one of the operator's pages. It opens in a new tab, which keeps the forms and an API key's session.
+ * @param {string} name @param {string} [text]
+ */
+export const pageLink = (name, text = words.links[name]) =>
+  el('a', { href: state.about.links[name], target: '_blank', rel: 'noopener' }, text);
 
 export function isDark() {
   return (state.choices.theme ?? (matchMedia('(prefers-color-scheme: light)').matches ? 'light' : 'dark')) === 'dark';

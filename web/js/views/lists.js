@@ -1,45 +1,22 @@
-// lists: tables of orders and trades, and the rows of those that are over.
-// Not here: open orders (views/orders), where the past comes from (market/history).
+// lists: the parts that tables of orders and trades share.
+// Not here: open orders (views/orders), past orders and trades (views/past).
 
-import { ONE, text, units } from '../core/decimal.js';
+import { text, units } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
-import { recent } from '../core/time.js';
-import { average } from '../market/orders.js';
 import { store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { words } from '../text/en.js';
 
 const { state } = store;
 
-/** @typedef {import('../market/orders.js').Order} Order */
-/** @typedef {import('../market/orders.js').Fill} Fill */
-
-/** Columns with their classes: `wide` ones go on phones. */
-const PAST = [
-  ['time', 'wide'],
-  ['market', ''],
-  ['side', ''],
-  ['type', 'wide'],
-  ['average', 'number'],
-  ['filled', 'number'],
-  ['total', 'number wide'],
-  ['state', 'number'],
-];
-const FILLS = [
-  ['time', 'wide'],
-  ['market', ''],
-  ['side', ''],
-  ['price', 'number'],
-  ['amount', 'number'],
-  ['fee', 'number wide'],
-  ['total', 'number'],
-];
-
 /** @param {string} symbol */
 export const marketName = (symbol) => {
   const market = state.markets.get(symbol);
   return market ? `${market.base}/${market.quote}` : symbol;
 };
+
+/** @param {string} symbol */
+export const marketURL = (symbol) => `#trade/${encodeURIComponent(symbol)}`;
 
 /** @param {import('../market/state.js').Alert} alert */
 export const alertPrice = ({ symbol, price }) => text(units(price), state.markets.get(symbol)?.priceDecimals);
@@ -81,37 +58,11 @@ export function saySide(cell, side) {
   mood(cell, { buy: side === 'BUY', sell: side === 'SELL' });
 }
 
-/** @param {Order} order */
-export function pastRow(order) {
-  const { cells, element } = row(PAST);
-  const market = state.markets.get(order.symbol);
-  const decimals = market?.priceDecimals ?? 2;
-  say(cells.time, recent(order.time));
-  say(cells.market, marketName(order.symbol));
-  saySide(cells.side, order.side);
-  say(cells.type, words.types[order.type] ?? order.type);
-  say(
-    cells.average,
-    order.filled ? text(average(order, ONE), decimals) : order.price ? text(order.price, decimals) : '–',
-  );
-  say(cells.filled, `${text(order.filled, market?.amountDecimals)} / ${text(order.amount, market?.amountDecimals)}`);
-  say(cells.total, order.paid ? totalText(order.paid, order.symbol) : '–');
-  say(cells.state, words.states[order.status] ?? order.status);
-  return element;
+/**
+ * Returns an order's type as the form names it. The API has no separate types for trailing and iceberg orders.
+ * @param {import('../market/orders.js').Order} order
+ */
+export function typeText({ type, trail, shown }) {
+  const name = trail ? words.kinds.trail + (type.endsWith('LIMIT') ? ' limit' : '') : (words.types[type] ?? type);
+  return !shown ? name : type === 'LIMIT' ? words.kinds.iceberg : `${name} iceberg`;
 }
-
-/** @param {Fill} fill */
-export function fillRow(fill) {
-  const { cells, element } = row(FILLS);
-  const market = state.markets.get(fill.symbol);
-  say(cells.time, recent(fill.time));
-  say(cells.market, marketName(fill.symbol));
-  saySide(cells.side, fill.side);
-  say(cells.price, text(fill.price, market?.priceDecimals));
-  say(cells.amount, text(fill.amount, market?.amountDecimals));
-  say(cells.fee, `${text(fill.fee)} ${fill.feeAsset}`);
-  say(cells.total, totalText(fill.total, fill.symbol));
-  return element;
-}
-
-export const tables = { past: () => table(PAST, words.tabs.past), fills: () => table(FILLS, words.tabs.fills) };

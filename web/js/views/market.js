@@ -3,9 +3,10 @@
 
 import { brief, decimalsOf, over, text } from '../core/decimal.js';
 import { el, mood, rows, say } from '../core/dom.js';
-import { show } from '../market/feed.js';
+import { bare } from '../market/feed.js';
 import { choose, store } from '../market/state.js';
 import { words } from '../text/en.js';
+import { marketURL } from './lists.js';
 import { tone } from './tape.js';
 
 const { state } = store;
@@ -15,7 +16,7 @@ const { state } = store;
  * The change of a day as people read it.
  * @param {import('../market/state.js').Ticker | undefined} ticker
  */
-function change(ticker) {
+export function change(ticker) {
   if (!ticker || ticker.open === 0n) return { text: '–', sign: 0 };
   const part = over(ticker.last - ticker.open, ticker.open) * 100n;
   const rounded = (part < 0n ? -part : part) + 500_000n;
@@ -103,12 +104,12 @@ function marketList() {
   );
 
   function wanted() {
-    const sought = search.value.toUpperCase().replace(/[^\p{L}\p{N}]/gu, '');
+    const sought = bare(search.value);
     const stars = new Set(state.choices.stars);
     /** @param {Market} one */
     const worth = (one) => state.tickers.get(one.symbol)?.turnover ?? 0n;
     return [...state.markets.values()]
-      .filter((one) => one.symbol.includes(sought))
+      .filter((one) => bare(one.symbol).includes(sought))
       .sort(
         (a, b) =>
           Number(stars.has(b.symbol)) - Number(stars.has(a.symbol)) ||
@@ -135,7 +136,7 @@ function marketList() {
         class: 'markets-pick',
         onclick: () => {
           element.hidePopover?.();
-          void show(one.symbol);
+          location.hash = marketURL(one.symbol);
         },
       },
       el('span', { class: 'markets-name' }, `${one.base}/${one.quote}`),

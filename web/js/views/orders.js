@@ -1,38 +1,70 @@
 // orders: the open orders of all markets, and the latest past ones beside the chart.
 //
 // Rows stay the same elements while their order lives, so that focus and selection last.
-// Not here: rows of the past (views/lists), the page with filters (pages/history), changing an order (views/change).
+// Not here: rows of the past (views/past), the page with filters (pages/history), changing an order (views/change).
 
 import { text, times } from '../core/decimal.js';
 import { el, rows, say } from '../core/dom.js';
 import { calmly, recent } from '../core/time.js';
-import { show } from '../market/feed.js';
-import { pastFills, pastOrders } from '../market/history.js';
 import { partText, percent } from '../market/orders.js';
 import { store } from '../market/state.js';
-import { canChange, cancel, cancelAll, dismiss } from '../market/trade.js';
+import { canChange, cancel, cancelAll, dismiss, legsOf } from '../market/trade.js';
 import { words } from '../text/en.js';
 import { ask } from './confirm.js';
-import { fillRow, marketName, pastRow, row, saySide, table, tables, totalText } from './lists.js';
+import { marketName, marketURL, row, saySide, table, totalText, typeText } from './lists.js';
 import { later, tellCancel } from './messages.js';
 
 const { state } = store;
-/** So many past ones stand beside the chart. */
-const LATEST = 50;
 
 /** @typedef {import('../market/orders.js').Order} Order */
+/** @typedef {'open' | 'past' | 'fills'} Tab */
 
 const OPEN = [
   ['time', 'wide'],
+  ['id', 'roomy soft'],
   ['market', ''],
   ['side', ''],
-  ['type', 'wide'],
+  ['type', 'roomy'],
   ['price', 'number'],
   ['amount', 'number'],
   ['filled', 'number'],
   ['total', 'number wide total'],
   ['action', 'number'],
 ];
+
+/**
+ * Names the list that links an order to others, such as "OCO 7". Orders do not report the kind, but the legs show it.
+ * @param {Order} order
+ */
+function listText(order) {
+  const legs = legsOf(order);
+  if (legs.length < 2) return '';
+  const waiting = legs.find((one) => one.status === 'PENDING_NEW');
+  const kind = !waiting ? 'OCO' : (waiting.amount ? 'OTO' : 'OPO') + (legs.length > 2 ? 'CO' : '');
+  return `${kind}\u00a0${order.list}`;
+}
+
+/** @param {...(string | number | bigint | boolean)} parts those that are false, zero or empty are omitted */
+const joined = (...parts) => parts.filter(Boolean).join(' · ');
+
+/**
+ * Whether the user accepts that the other legs of an order's list are cancelled too.
+ * @param {Order} order
+ */
+function acceptsLegs(order) {
+  const legs = legsOf(order);
+  const title = words.legs.title(legs.length);
+  const lines = legs.map((one) => {
+    const price = one.price || one.stop;
+    const at = price ? text(price, state.markets.get(one.symbol)?.priceDecimals) : '';
+    const size = one.amount ? text(one.amount) : '';
+    const terms = words.orderText(one.side, size, marketName(one.symbol), at);
+    return el('p', {}, terms, el('small', {}, joined(typeText(one), `#${one.id}`)));
+  });
+  const body = [el('p', { class: 'doubt' }, words.legs.text), ...lines];
+  return legs.length < 2 || ask({ title, body, yes: title, tone: 'selling' });
+}
+
 /**
  * An order that is open.
  * @param {Order} first
@@ -43,8 +75,14 @@ function openRow(first) {
   const bar = el('i', {});
   const part = el('span', {});
   cells.filled.append(part, el('span', { class: 'orders-bar' }, bar));
-  const name = el('button', { class: 'orders-market', onclick: () => void show(order.symbol) });
-  cells.market.append(name);
+  // Replaces the columns of the id and the type where there is no room for them.
+  const summary = el('small', { class: 'cramped' });
+  cells.market.append(el('a', { href: marketURL(order.symbol) }, marketName(order.symbol)), summary);
+  const [type, price, amount] = [cells.type, cells.price, cells.amount].map((cell) => {
+    const [value, detail] = [el('span'), el('small')];
+    cell.append(value, detail);
+    return (/** @type {string} */ one, /** @type {string} */ other) => (say(value, one), say(detail, other));
+  });
   const change = el(
     'button',
     { class: 'link', onclick: () => void later(import('./change.js').then((it) => it.changeOrder(order))) },
@@ -56,7 +94,7 @@ function openRow(first) {
       class: 'link',
       onclick: async (/** @type {MouseEvent} */ event) => {
         // The second click of a double click can land on the next row, which has moved up.
-        if (event.detail > 1) return;
+        if (event.detail > 1 || !(await acceptsLegs(order)) || !state.session) return;
         end.disabled = true;
         tellCancel(await cancel(order));
         end.disabled = false;
@@ -72,19 +110,27 @@ function openRow(first) {
       const market = state.markets.get(order.symbol);
       const decimals = market?.priceDecimals ?? 2;
       say(cells.time, recent(order.time));
-      say(name, marketName(order.symbol));
+      say(cells.id, String(order.id));
       saySide(cells.side, order.side);
-      say(cells.type, words.types[order.type] ?? order.type);
-      const trigger = order.stop ? text(order.stop, decimals) : order.trail ? `${order.trail / 100} %` : '';
-      say(
-        cells.price,
-        [trigger && words.at(trigger), order.price ? text(order.price, decimals) : ''].filter(Boolean).join(' · '),
+      const link = joined(listText(order), order.status === 'PENDING_NEW' && words.states.PENDING_NEW);
+      type(typeText(order), link);
+      say(summary, `${typeText(order)} #${order.id}\n${link}`);
+      const trigger = joined(
+        order.stop && words.trigger(text(order.stop, decimals)),
+        order.trail && words.trail(order.trail / 100),
       );
-      say(cells.amount, text(order.amount, market?.amountDecimals));
+      price(
+        order.price ? text(order.price, decimals) : words.kinds.market,
+        trigger && order.isWorking ? words.triggered : trigger,
+      );
+      amount(
+        order.amount ? text(order.amount, market?.amountDecimals) : '–',
+        order.shown ? words.visible(text(order.shown)) : '',
+      );
       say(part, partText(order));
       bar.style.transform = `scaleX(${percent(order) / 100})`;
       say(cells.total, order.price ? totalText(times(order.price, order.amount), order.symbol) : '–');
-      change.hidden = !canChange(order);
+      change.hidden = !order.amount || !(canChange(order) || market?.canAmend);
     },
   });
 }
@@ -123,6 +169,7 @@ function sentRow(first) {
  */
 export function openTable(isWanted = () => true) {
   const made = table(OPEN, words.tabs.open);
+  made.element.className = 'open';
   return {
     ...made,
     paint() {
@@ -139,14 +186,15 @@ export function openTable(isWanted = () => true) {
 
 export function orders() {
   const open = openTable();
-  const past = tables.past();
-  const fills = tables.fills();
-  const all = { open, past, fills };
-  /** @type {keyof typeof all} */
+  const past = el('div');
+  const names = /** @type {const} */ (['open', 'past', 'fills']);
+  /** @type {Tab} */
   let shown = 'open';
-  /** Which of the past ones have come. @type {Set<string>} */
-  const known = new Set();
-  const names = /** @type {(keyof typeof all)[]} */ (Object.keys(all));
+  /**
+   * The tables of the past that have arrived; `undefined` for an empty one.
+   * @type {Map<string, HTMLElement | undefined>}
+   */
+  const known = new Map();
   const tabs = names.map((name) => el('button', { role: 'tab', onclick: () => turn(name) }, words.tabs[name]));
   const everything = el('button', { class: 'link', onclick: endAll }, words.cancelAll);
   const nothing = el('p', { class: 'orders-none soft' });
@@ -154,7 +202,7 @@ export function orders() {
     'section',
     { class: 'orders', 'aria-label': words.pages.orders },
     el('div', { class: 'head' }, el('div', { class: 'tabs', role: 'tablist' }, ...tabs), everything),
-    el('div', { class: 'orders-body', tabindex: 0 }, ...names.map((name) => all[name].element), nothing),
+    el('div', { class: 'orders-body', tabindex: 0 }, open.element, past, nothing),
   );
 
   async function endAll() {
@@ -166,7 +214,7 @@ export function orders() {
     }
   }
 
-  /** @param {keyof typeof all} which */
+  /** @param {Tab} which */
   function turn(which) {
     shown = which;
     paint();
@@ -176,15 +224,11 @@ export function orders() {
   const fetchPast = calmly(async () => {
     const which = shown;
     const { session } = state;
-    if (!session || shown === 'open') return;
+    if (!session || which === 'open') return;
     try {
-      const found =
-        which === 'past'
-          ? (await pastOrders({}, LATEST)).entries.map(pastRow)
-          : (await pastFills({}, LATEST)).entries.map(fillRow);
+      const found = await (await import('./past.js')).latestTable(which);
       if (session !== state.session) return;
-      all[which].body.replaceChildren(...found);
-      known.add(which);
+      known.set(which, found);
       paint();
     } catch {
       // What is there stays; the next event asks again.
@@ -193,19 +237,16 @@ export function orders() {
 
   function paint() {
     // Who logs in next sees nothing of who was there before.
-    if (!state.session) {
-      for (const one of [past, fills]) one.body.replaceChildren();
-      known.clear();
-    }
+    if (!state.session) known.clear();
     open.paint();
-    names.forEach((name, i) => {
-      tabs[i].setAttribute('aria-selected', String(name === shown));
-      all[name].element.hidden = name !== shown || !all[name].body.childElementCount;
-    });
+    open.element.hidden = shown !== 'open' || !open.body.childElementCount;
+    const found = known.get(shown);
+    if (past.firstChild !== found) past.replaceChildren(found ?? '');
+    names.forEach((name, i) => tabs[i].setAttribute('aria-selected', String(name === shown)));
     say(tabs[0], state.orders.size ? `${words.tabs.open} (${state.orders.size})` : words.tabs.open);
     everything.hidden =
       shown !== 'open' || ![...state.orders.values()].some((order) => order.symbol === state.market?.symbol);
-    nothing.hidden = !all[shown].element.hidden;
+    nothing.hidden = !!found || !open.element.hidden;
     const none = shown !== 'open' && !known.has(shown) ? words.loading : words.none[shown];
     say(nothing, state.session ? none : words.none.account);
   }

@@ -26,16 +26,17 @@ export function submitButton(draft, followsMarket) {
   }
 
   function paint() {
-    const { market, session, isOld } = state;
+    const { market, session, isOld, isPending } = state;
     const { side } = draft();
     const isHalted = market?.isOpen === false;
     mood(element, { buying: !isHalted && side === 'BUY', selling: !isHalted && side === 'SELL', quiet: isHalted });
     if (!session || !market) say(element, words.ticket.logIn);
+    else if (isPending) say(element, words.ticket.pending);
     else if (isOld) say(element, words.ticket.waiting);
     else if (isHalted) say(element, words.ticket.halted);
     else if (latest.until === Infinity && latest.input === input()) say(element, words.sent.sending);
     else say(element, words.ticket.go[side](market.base));
-    element.disabled = !!session && (isOld || isHalted);
+    element.disabled = !!session && (isOld || isHalted || isPending);
   }
 
   return {

@@ -249,6 +249,8 @@ export function ticket({ onlogin }) {
     const doubts = doubtsOf(one, market, last());
     if ((doubts.length || (kind === 'market' && state.choices.confirm)) && !(await confirmOrder(one, market, doubts)))
       return;
+    // The session may have ended during the confirmation.
+    if (!state.session) return onlogin();
     await button.send(one, market);
   }
 
@@ -264,7 +266,7 @@ export function ticket({ onlogin }) {
     follow();
     reckon();
   });
-  store.on(['book', 'link', 'account', 'balances'], () => {
+  store.on(['book', 'link', 'account', 'balances', 'fees'], () => {
     const before = fields.price.input.value;
     follow();
     if (before !== fields.price.input.value || kind === 'market') reckon();

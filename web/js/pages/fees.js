@@ -1,0 +1,94 @@
+// fees: the public page with the trading and withdrawal fees. After a login it shows the account's own rates.
+// Not here: the fee estimate of an order (views/facts).
+
+import { text, units } from '../core/decimal.js';
+import { el, say } from '../core/dom.js';
+import { networkName } from '../market/money.js';
+import { feesOn, store } from '../market/state.js';
+import { fetchRates } from '../market/venue.js';
+import { words } from '../text/en.js';
+import { publicWords as w } from '../text/public.js';
+import { rateText } from '../views/facts.js';
+import { marketName, marketURL } from '../views/lists.js';
+
+const { state } = store;
+
+/**
+ * Further panels, placed after the trading fees. `show` runs when the page opens and when the login changes.
+ * @type {(() => { element: HTMLElement, show: () => unknown })[]}
+ */
+const PARTS = [];
+
+/**
+ * A panel with a table whose last two columns are numbers.
+ * @param {string} title @param {string[]} columns @param {string} explanation @param {Node} [remark]
+ */
+function panel(title, columns, explanation, remark) {
+  /** @param {number} i */
+  const kind = (i) => (i >= columns.length - 2 ? 'number' : undefined);
+  const heads = columns.map((name, i) => el('th', { scope: 'col', class: kind(i) }, name));
+  const body = el('tbody');
+  return {
+    element: el(
+      'section',
+      { class: 'panel' },
+      el('div', { class: 'head' }, el('h2', {}, title), remark),
+      el('table', { 'aria-label': title }, el('thead', {}, el('tr', {}, ...heads)), body),
+      el('p', { class: 'fees-text soft' }, explanation),
+    ),
+    /** @param {(Node | string)[][]} lines */
+    set: (lines) =>
+      body.replaceChildren(
+        ...lines.map((line) => el('tr', {}, ...line.map((cell, i) => el('td', { class: kind(i) }, cell)))),
+      ),
+  };
+}
+
+export function fees() {
+  /** @type {{ asset: string, network: string, fee: string, min: string }[]} */
+  let networks = [];
+  const whose = el('span', { class: 'soft' });
+  const trading = panel(w.trading, w.tradingColumns, w.tradingText, whose);
+  const withdrawals = panel(w.withdrawals, w.withdrawalColumns, w.withdrawalText);
+  const failure = el('p', { class: 'doubt', role: 'alert', hidden: true }, w.unavailable);
+  const parts = PARTS.map((make) => make());
+  const element = el(
+    'section',
+    { class: 'page fees', hidden: true, 'aria-label': words.pages.fees },
+    el('div', { class: 'page-title' }, el('h1', {}, words.pages.fees)),
+    failure,
+    trading.element,
+    ...parts.map((part) => part.element),
+    withdrawals.element,
+  );
+
+  function paint() {
+    if (element.hidden) return;
+    say(whose, state.ownFees.size ? w.own : w.standard);
+    trading.set(
+      [...state.markets.keys()].sort().map((symbol) => {
+        const rates = feesOn(symbol);
+        const link = el('a', { href: marketURL(symbol) }, marketName(symbol));
+        return [link, ...(rates ? [rates.maker, rates.taker].map(rateText) : ['–', '–'])];
+      }),
+    );
+    withdrawals.element.hidden = !networks.length;
+    withdrawals.set(
+      networks.map((one) => [one.asset, networkName(one.network), text(units(one.fee)), text(units(one.min))]),
+    );
+  }
+
+  async function show() {
+    if (element.hidden) return;
+    paint();
+    for (const part of parts) part.show();
+    const found = await fetchRates().catch(() => undefined);
+    failure.hidden = !!found || state.ownFees.size > 0;
+    networks = found?.withdrawals ?? networks;
+    paint();
+  }
+
+  store.on(['markets', 'fees'], paint);
+  store.on(['account'], () => void show());
+  return { element, show: () => void show() };
+}

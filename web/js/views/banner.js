@@ -1,0 +1,87 @@
+// banner: explains that an account awaits approval, or that a session has ended. It is loaded at the first login.
+// Not here: the operators' announcements (views/notice), detecting the end of a session (market/account).
+
+import { el } from '../core/dom.js';
+import { store } from '../market/state.js';
+import { call } from '../net/person.js';
+import { bannerWords as w } from '../text/banner.js';
+import { words } from '../text/en.js';
+import { pageLink } from './header.js';
+import { note } from './messages.js';
+import { signin } from './signin.js';
+
+const { state, mark } = store;
+/** Milliseconds between two checks of a pending account. */
+const PAUSE = 5000;
+
+const element = el('aside', { class: 'banner', 'aria-label': w.name, 'aria-live': 'polite', hidden: true });
+/** A modal dialog blocks the banner, so it gets a copy. */
+const copy = el('p', { class: 'doubt', role: 'alert' });
+/** @type {typeof state.session} */
+let session;
+/** The name of the latest session. */
+let owner = '';
+/** @type {HTMLDialogElement[]} the dialogs that were open when the session ended */
+let interrupted = [];
+let shown = '';
+
+const logIn = () => el('button', { type: 'button', class: 'link', onclick: signin }, w.logIn);
+
+function dismiss() {
+  state.ended = '';
+  paint();
+}
+
+function paint() {
+  const reason = state.ended || (state.isPending ? 'pending' : '');
+  if (reason === shown) return;
+  shown = reason;
+  element.hidden = !reason;
+  copy.remove();
+  if (!reason) return;
+  if (reason === 'pending') {
+    const support = state.about.links.support ? pageLink('support', w.support) : undefined;
+    return element.replaceChildren(el('p', {}, w.pending, ' ', support));
+  }
+  element.replaceChildren(
+    el('p', {}, w[reason], ' ', logIn()),
+    el('button', { 'aria-label': words.notice.close, onclick: dismiss }, '×'),
+  );
+  interrupted = [...document.querySelectorAll('dialog')];
+  copy.replaceChildren(w[reason], ' ', logIn());
+  interrupted[interrupted.length - 1]?.prepend(copy);
+}
+
+/**
+ * Follows a customer's state until the account is approved.
+ * @param {import('../net/signer.js').Session} own
+ */
+async function followApproval(own) {
+  if (own !== state.session) return;
+  // A hidden tab does not poll, so that its session can expire.
+  const me = document.hidden ? undefined : await call('GET', 'me').catch(() => undefined);
+  if (own !== state.session) return;
+  if (me && state.isPending !== (me.state === 'pending')) {
+    state.isPending = !state.isPending;
+    if (!state.isPending) note('good', w.approved, w.approvedText);
+    mark('account');
+  }
+  if (!me || state.isPending) setTimeout(followApproval, PAUSE, own);
+}
+
+document.querySelector('main')?.before(element);
+new ResizeObserver(() =>
+  document.documentElement.style.setProperty('--banner', `${element.offsetHeight}px`),
+).observe(element);
+
+store.on(['account'], () => {
+  if (state.session && state.session !== session) {
+    session = state.session;
+    // Another customer must not submit the previous one's forms.
+    if (session.name !== owner) for (const dialog of interrupted) dialog.close();
+    interrupted = [];
+    owner = session.name;
+    if (session.kind === 'person') void followApproval(session);
+  }
+  paint();
+});
