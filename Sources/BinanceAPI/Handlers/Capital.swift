@@ -115,12 +115,13 @@ enum Capital {
       }
     }
     return .readState { model in
-      guard model.catalog.directory.owner(of: account)?.state != .pending else {
-        return .respond(.error(FundsRejection.awaitsApproval.error))
-      }
+      let state = model.catalog.directory.owner(of: account)?.state
+      guard state != .pending else { return .respond(.error(FundsRejection.awaitsApproval.error)) }
       if let known = try model.depositAddress(account, network: network.name) {
         return .respond(response(known))
       }
+      // An API key outlives a lock or closure, which can happen before the customer is approved.
+      guard state == .active else { return .respond(.error(FundsRejection.accountInactive.error)) }
       return .write(.money(.takeAddress(account, network: network.name)), kind: .address) {
         reply in
         guard case .address(let address) = reply else { return nil }

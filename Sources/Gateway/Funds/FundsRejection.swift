@@ -105,6 +105,8 @@ extension FundsRejection {
     -4042, "closed", "No deposit address is available. Try again later.")
   package static let awaitsApproval = FundsRejection(
     -4042, "pending", "You can deposit once the exchange has approved your account.")
+  package static let accountInactive = FundsRejection(
+    -4042, "closed", "A locked or closed account gets no deposit address. Contact support.")
   package static let known = FundsRejection(
     -4007, "taken", "This address is already in your address book.")
 

@@ -160,6 +160,18 @@ import Testing
     #expect(funds.call("GET", path, "coin=BTC").failure.hasPrefix("400 -4042 "))
   }
 
+  @Test func `assigns no deposit address to a locked customer`() throws {
+    try funds.venue.administer(
+      .money(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first"]))))
+    let person = try funds.customers.person("ada@example.com").id
+    try funds.venue.administer(
+      .people(.setPerson(SetPerson(person: person, change: .state(.locked)))))
+    let response = funds.venue.send(
+      "GET", "/sapi/v1/capital/deposit/address", "coin=BTC", key: FundsFixture.tradingKey)
+    #expect(response.failure.hasPrefix("400 -4042 A locked or closed account"))
+    #expect(try funds.venue.model.depositAddress(funds.account, network: "BTC") == nil)
+  }
+
   @Test func `an account without a user cannot use the funding routes`() {
     let key = Venue.bobKey
     for (method, path) in [
