@@ -122,6 +122,12 @@ public enum Behaviour {
   /// Connectors report fee bumps, network fees and holdings per wallet, and operators review deposits.
   @inlinable public static var chainCustody: UInt32 { 8 }
 
+  /// Commission depends on an account's 30-day volume, and makers can earn a rebate.
+  @inlinable public static var feeTiers: UInt32 { 9 }
+
+  /// Customers can log in through an OpenID Connect provider.
+  @inlinable public static var openID: UInt32 { 9 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 8 }
+  @inlinable public static var newest: UInt32 { 9 }
 }
