@@ -223,6 +223,9 @@ static const unsigned char js_pages_markets_js[] = {
 static const unsigned char js_pages_movements_js[] = {
 #embed "../../web/js/pages/movements.js"
 };
+static const unsigned char js_pages_openid_js[] = {
+#embed "../../web/js/pages/openid.js"
+};
 static const unsigned char js_pages_payees_js[] = {
 #embed "../../web/js/pages/payees.js"
 };
@@ -267,6 +270,9 @@ static const unsigned char js_text_change_js[] = {
 };
 static const unsigned char js_text_en_js[] = {
 #embed "../../web/js/text/en.js"
+};
+static const unsigned char js_text_openid_js[] = {
+#embed "../../web/js/text/openid.js"
 };
 static const unsigned char js_text_operator_desk_js[] = {
 #embed "../../web/js/text/operator-desk.js"
@@ -439,6 +445,7 @@ static const cweb_file files[] = {
   {"js/pages/keys.js", js_pages_keys_js, sizeof js_pages_keys_js},
   {"js/pages/markets.js", js_pages_markets_js, sizeof js_pages_markets_js},
   {"js/pages/movements.js", js_pages_movements_js, sizeof js_pages_movements_js},
+  {"js/pages/openid.js", js_pages_openid_js, sizeof js_pages_openid_js},
   {"js/pages/payees.js", js_pages_payees_js, sizeof js_pages_payees_js},
   {"js/pages/proof.js", js_pages_proof_js, sizeof js_pages_proof_js},
   {"js/pages/qr.js", js_pages_qr_js, sizeof js_pages_qr_js},
@@ -454,6 +461,7 @@ static const cweb_file files[] = {
   {"js/text/banner.js", js_text_banner_js, sizeof js_text_banner_js},
   {"js/text/change.js", js_text_change_js, sizeof js_text_change_js},
   {"js/text/en.js", js_text_en_js, sizeof js_text_en_js},
+  {"js/text/openid.js", js_text_openid_js, sizeof js_text_openid_js},
   {"js/text/operator-desk.js", js_text_operator_desk_js, sizeof js_text_operator_desk_js},
   {"js/text/operator.js", js_text_operator_js, sizeof js_text_operator_js},
   {"js/text/public.js", js_text_public_js, sizeof js_text_public_js},

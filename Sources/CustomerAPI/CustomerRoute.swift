@@ -16,6 +16,8 @@ struct CustomerRoute: RouteRow {
   enum Access: Sendable {
     /// Needs no login.
     case open(OpenHandler)
+    /// Needs no login, and may come from another site. The handler must not change anything.
+    case crossSite(OpenHandler)
     /// Needs a customer's session cookie.
     case user(UserHandler)
   }
@@ -33,7 +35,7 @@ struct CustomerRoute: RouteRow {
   static let router = Router(all)
 
   /// Every route. Paths are relative to `HTTPRequest.castlePrefix`.
-  static let all: [CustomerRoute] = [anonymous, profile, security, wallet].flatMap { $0 }
+  static let all: [CustomerRoute] = [anonymous, openID, profile, security, wallet].flatMap { $0 }
 
   private static let anonymous: [CustomerRoute] = [
     open("GET", "venue", isAttempt: false) { $0.showVenue() },
@@ -44,6 +46,21 @@ struct CustomerRoute: RouteRow {
     open("POST", "recover/confirm") { try $0.choosePassword() },
     open("POST", "email/confirm") { try $0.confirmAddress() },
     open("POST", "freeze") { try $0.freeze() },
+  ]
+
+  private static let openID: [CustomerRoute] = [
+    open("POST", "openid/start", isAttempt: false) { try $0.startOpenID() },
+    CustomerRoute(
+      method: "GET", path: OpenIDRegistration.returnPath,
+      access: .crossSite { $0.returnFromProvider() }, weight: defaultWeight, isAttempt: false),
+    open("POST", "openid/callback") { try $0.verifyOpenID() },
+    open("POST", "openid/login") { try $0.logInWithOpenID() },
+    open("POST", "openid/signup") { try $0.signUpWithOpenID() },
+    user("POST", "openid/link/start") { call, user, _ in try call.startOpenID(for: user) },
+    user("POST", "openid/link", isAttempt: true) { call, user, _ in try call.linkIdentity(user) },
+    user("DELETE", "openid/link", isAttempt: true) { call, user, _ in
+      try call.unlinkIdentity(user)
+    },
   ]
 
   private static let profile: [CustomerRoute] = [

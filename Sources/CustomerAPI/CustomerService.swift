@@ -25,20 +25,24 @@ public struct CustomerService: Sendable {
   /// Composes emails. It is `nil` without a mail server, in which case operators deliver links
   /// themselves.
   let composer: MailComposer?
+  let openID: OpenIDClient?
 
   /// Fails if logins are disabled.
   ///
   /// - Parameters:
   ///   - venue: the issuer name shown in authenticator apps.
   ///   - composer: `nil` without a mail server.
+  ///   - openID: `nil` without an OpenID Connect provider.
   public init?(
-    _ flow: LoginFlow, settings: GatewaySettings, venue: String, composer: MailComposer? = nil
+    _ flow: LoginFlow, settings: GatewaySettings, venue: String, composer: MailComposer? = nil,
+    openID: OpenIDClient? = nil
   ) {
     guard let cookies = Cookies(settings.login) else { return nil }
     self.flow = flow
     self.cookies = cookies
     self.venue = venue
     self.composer = composer
+    self.openID = openID
     site = SiteCheck(publicURL: settings.publicURL)
     networkNames = settings.networkNames
   }
@@ -110,6 +114,7 @@ struct CustomerCall: Sendable {
     case .open(let handler):
       try api.site.check(request.method, headers, nil)
       return try handler(self)
+    case .crossSite(let handler): return try handler(self)
     case .user(let handler):
       guard let token = api.cookies.token(headers) else { throw UserError.login }
       guard let user = authenticate(token) else {

@@ -50,17 +50,11 @@ struct NodePorts {
       own: settings.ownPeerAddress, others: settings.others)
     let known = try clusterSecrets(settings, files.directory.genesisHash, shared)
     let secrets = SecretBox(known, for: "api secrets")
-    let gateway = gatewaySettings(settings)
     // Logins are disabled without a cluster secret, because user data could not be encrypted.
     let flow = settings.clusterSecrets.isEmpty ? nil : LoginFlow(vault: Vault(known))
     let venue = genesis.contents.clusterID
     let composer = flow.flatMap { Self.mailComposer(settings, $0.vault) }
-    let customers = flow.flatMap {
-      CustomerService($0, settings: gateway, venue: venue, composer: composer)
-    }
-    let client = ClientService(
-      settings: gateway, secrets: secrets, customers: customers, shared: shared, queues: queues,
-      proofs: settings.web.reservesFile.map { ProofThread(path: $0, shared: shared) })
+    let client = clientService(settings, flow, venue, composer, secrets, shared, queues)
     api.authenticator = flow.flatMap { operatorAuthenticator(settings, $0, venue) }
     api.authenticator?.composer = composer
     api.vault = flow?.vault
@@ -83,7 +77,7 @@ struct NodePorts {
           certificate: certificate, proxies: { addresses.proxies }))
     }
     let options = HTTPServer.Options(
-      service: client, site: WebSite(settings.web, for: .customers, gateway.login),
+      service: client, site: WebSite(settings.web, for: .customers, settings.clientLogin),
       certificate: certificate, proxies: { addresses.proxies })
     var clientServers: [HTTPServer] = []
     for address in [settings.clientListen, settings.sharedListen].compactMap({ $0 }) {
@@ -100,6 +94,22 @@ struct NodePorts {
       clientServers: clientServers, adminServer: adminServer, admin: admin, peers: peers,
       client: client, addresses: addresses, composer: composer,
       secretCheck: SecretCheck(Vault(known), secrets))
+  }
+
+  private static func clientService(
+    _ settings: NodeSettings, _ flow: LoginFlow?, _ venue: String, _ composer: MailComposer?,
+    _ secrets: SecretBox, _ shared: NodeShared, _ queues: NodeQueues
+  ) -> ClientService {
+    let gateway = gatewaySettings(settings)
+    let provider = settings.services.openID.map { ProviderThreads($0, log: shared.log) }
+    let customers = flow.flatMap {
+      CustomerService(
+        $0, settings: gateway, venue: venue, composer: composer, openID: provider?.client)
+    }
+    return ClientService(
+      settings: gateway, secrets: secrets, customers: customers, shared: shared, queues: queues,
+      proofs: settings.web.reservesFile.map { ProofThread(path: $0, shared: shared) },
+      provider: provider)
   }
 
   /// Applies reloaded settings without resetting the rate limit counters.

@@ -102,7 +102,7 @@ final class NodeProcess: Sendable {
       history: (settings.history, archive), secretCheck: ports.secretCheck)
     traceThread = TraceThread.start(node: settings.id, shared: shared)
     let screener = ScreeningThread(
-      settings.screening, queues: queues, shared: shared, loop: loops[0])
+      settings.services.screening, queues: queues, shared: shared, loop: loops[0])
     screening = (.start("screening") { screener.run() }, screener)
     queues.helper.post(.prepareSpare)
     for loop in loops { loop.startSweeping() }
@@ -123,7 +123,8 @@ final class NodeProcess: Sendable {
   /// blocks this method; Shutdown enforces the timeout.
   ///
   /// - Returns: whether all threads have exited. If not, the caller must use `_exit`. A snapshot in
-  ///   progress can take minutes and is abandoned as in a crash; archive threads are not joined.
+  ///   progress can take minutes and is abandoned as in a crash; archive and provider threads are not
+  ///   joined.
   func stop() -> Bool {
     let end = SystemClock.monotonic() + 4_500_000
     log.notice("stopping: transferring leadership")
@@ -156,7 +157,8 @@ final class NodeProcess: Sendable {
     log.notice(isDone ? "stopped" : "stopped; an unfinished snapshot was abandoned")
     let isExported = traceThread?.join(until: exportEnd) ?? true
     let isScreened = screening.thread.join(until: exportEnd)
-    return isDone && isExported && isScreened && settings.withLock { $0.history.archive == nil }
+    let areAllJoined = ports.admin.facts.settings.services.openID == nil && isExported && isScreened
+    return isDone && areAllJoined && settings.withLock { $0.history.archive == nil }
   }
 
   /// Waits until another node is leader. Returns immediately if no peer is connected.

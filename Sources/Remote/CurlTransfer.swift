@@ -11,7 +11,6 @@ import Wire
 
 /// The state of one request while libcurl runs it.
 final class CurlTransfer {
-  private static let bodyBytesMax = 64 << 20
   private static let headerBytesMax = 65_536
   private static let idleHandlesMax = 8
   private static let isInitialised = curl_global_init(Int(CURL_GLOBAL_SSL)) == CURLE_OK
@@ -151,7 +150,7 @@ final class CurlTransfer {
   }
 
   private func receive(body chunk: UnsafeRawBufferPointer) -> Bool {
-    guard response.body.count + chunk.count <= Self.bodyBytesMax else { return false }
+    guard response.body.count + chunk.count <= request.bodyBytesMax else { return false }
     response.body.append(contentsOf: chunk)
     return true
   }

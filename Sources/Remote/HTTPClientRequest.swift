@@ -44,7 +44,9 @@ public struct HTTPClientRequest: Sendable {
   /// The name of the flag or variable that sets `caFile`, for use in error messages.
   public var caSetting = "--ca"
   /// Whether `https_proxy`, `http_proxy` and `no_proxy` apply. Loopback addresses never use a proxy.
-  var allowsProxy = false
+  public var allowsProxy = false
+  /// The size above which a response body is rejected.
+  public var bodyBytesMax = 64 << 20
   /// Whether the request may use an idle connection. The server may be closing it, which leaves the outcome unknown.
   public var reusesConnection = true
 

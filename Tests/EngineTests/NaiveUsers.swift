@@ -34,6 +34,7 @@ struct NaiveUsers {
   var behaviour = Behaviour.people
   /// The account of each active key that can withdraw.
   var withdrawalKeys: [AccountID] = []
+  var links: [(identity: ShortHash, owner: IdentityOwner, linkedAt: Int64)] = []
 
   /// Returns the reply, or `nil` if the command is rejected and the state is unchanged.
   mutating func apply(_ command: Command, _ key: KeyID, _ stamp: Int64) -> Reply? {
@@ -93,7 +94,8 @@ struct NaiveUsers {
 
   private func isRecorded(_ command: Command, _ reply: Reply) -> Bool {
     switch command {
-    case .people(.useSession), .people(.bookMail), .people(.reseal): false
+    case .people(.useSession), .people(.bookMail), .people(.reseal), .people(.identity(.reseal)):
+      false
     case .people(.bookAttempt(let book)):
       reply == .wait(until: 0) && (tries[book.subject]?.count ?? 1) % 5 == 0
     default: true
@@ -156,13 +158,16 @@ struct NaiveUsers {
     case .setSymbolStatus: return ([.risk, .admin], false, false, false, false)
     case .deposit: return (.treasury, true, false, false, false)
     case .createKey: return (.admin, true, true, true, false)
-    case .people(.bookAttempt), .people(.bookMail), .people(.openSession):
+    case .people(.bookAttempt), .people(.bookMail), .people(.openSession),
+      .people(.identity(.signUp)), .people(.identity(.logIn)):
       return ([], false, false, false, true)
     case .people(.useSession): return (.all, false, true, false, true)
     case .people(.endSessions): return (.all, false, true, false, true)
     case .people(.addPerson(let add)):
       return add.owner == .newAccount
         ? (desk, false, false, false, true) : (.admin, true, false, false, false)
+    case .people(.identity(.link)), .people(.identity(.unlink)):
+      return ([], true, true, true, false)
     case .people(.setCredentials): return (.all, true, true, true, true)
     case .people(.erasePerson), .people(.setPolicy): return (.admin, true, false, false, false)
     case .people(.setPerson(let set)):
@@ -230,9 +235,16 @@ struct NaiveUsers {
     persons[at].heldUntil = max(persons[at].heldUntil, stamp + hours * Self.hour)
   }
 
-  /// Each revoked key gets an audit record.
-  private mutating func revokeWithdrawalKeys(_ at: Int) {
+  /// Revokes withdrawal keys and removes a suspect identity. Each change gets an audit record.
+  private mutating func recover(_ at: Int, _ stamp: Int64, isReset: Bool = false) {
     guard behaviour >= Behaviour.accountRecovery else { return }
+    if let link = link(of: persons[at].id), persons[at].hasPassword {
+      let time = links[link].linkedAt
+      if isReset || time != persons[at].createdAt && stamp - time < 168 * Self.hour {
+        links.remove(at: link)
+        records += 1
+      }
+    }
     let account = persons[at].account
     records += UInt64(withdrawalKeys.count { $0 == account })
     withdrawalKeys.removeAll { $0 == account }
@@ -274,6 +286,7 @@ struct NaiveUsers {
   ) throws -> Reply {
     switch command {
     case .setSecret, .reseal: return .done
+    case .identity(let command): return try execute(identity: command, key, actor, stamp)
     case .bookAttempt(let book): return try self.book(book, stamp)
     case .addPerson(let add): return try self.add(add, stamp)
     case .openSession(let open): return try self.open(open, stamp)
@@ -309,6 +322,7 @@ struct NaiveUsers {
       erased.keysToday = persons[at].keysToday
       erased.isWatched = persons[at].isWatched
       persons[at] = erased
+      links.removeAll { $0.owner.person == id }
       if behaviour >= Behaviour.accountRecovery {
         withdrawalKeys.removeAll { $0 == erased.account }
       }
@@ -328,6 +342,47 @@ struct NaiveUsers {
     case .addService, .setProfile, .note, .decide, .noteMailed, .setNotice: throw Rejected()
     }
     return .done
+  }
+
+  private func link(of person: PersonID) -> Int? { links.firstIndex { $0.owner.person == person } }
+
+  private mutating func execute(
+    identity command: IdentityCommand, _ key: KeyID, _ actor: Int?, _ stamp: Int64
+  ) throws -> Reply {
+    try check(behaviour >= Behaviour.openID)
+    switch command {
+    case .signUp(let person, let new):
+      try check(policy.signUp == .open || policy.signUp == .approval && person.state == .pending)
+      try check(!links.contains { $0.identity == new.proof.identity })
+      let id = PersonID(UInt64(persons.count) + 1)
+      links.append((new.proof.identity, IdentityOwner(person: id, usedAt: 0), stamp))
+      return try add(person, stamp)
+    case .logIn(let session, let proof):
+      guard let at = link(of: session.person) else { throw Rejected() }
+      try check(links[at].identity == proof.identity && links[at].owner.usedAt < proof.startedAt)
+      links[at].owner.usedAt = proof.startedAt
+      return try open(session, stamp, needsPassword: false)
+    case .link(let id, let new):
+      try check(link(of: id) == nil && !links.contains { $0.identity == new.proof.identity })
+      let owner = IdentityOwner(person: id, usedAt: new.proof.startedAt)
+      links.append((new.proof.identity, owner, stamp))
+      try changeOwnLink(id, key, actor, stamp)
+    case .unlink(let id):
+      guard let link = link(of: id), persons[try at(id)].hasPassword else { throw Rejected() }
+      links.remove(at: link)
+      try changeOwnLink(id, key, actor, stamp)
+    case .reseal: break
+    }
+    return .done
+  }
+
+  private mutating func changeOwnLink(_ id: PersonID, _ key: KeyID, _ actor: Int?, _ stamp: Int64)
+    throws
+  {
+    guard let actor, persons[actor].id == id else { throw Rejected() }
+    persons[actor].version += 1
+    hold(actor, 24, stamp)
+    sessions.removeAll { $0.person == id && $0.id != key }
   }
 
   private mutating func book(_ book: BookAttempt, _ stamp: Int64) throws -> Reply {
@@ -372,12 +427,14 @@ struct NaiveUsers {
     person.codesLeft = secrets.codes.isEmpty ? 0 : 255
   }
 
-  private mutating func open(_ open: OpenSession, _ stamp: Int64) throws -> Reply {
+  private mutating func open(_ open: OpenSession, _ stamp: Int64, needsPassword: Bool = true) throws
+    -> Reply
+  {
     let at = try at(open.person)
     let person = persons[at]
     try check(person.state == .active || person.state == .pending)
     switch open.scope {
-    case .customer: try check(person.roles.isEmpty && person.hasPassword)
+    case .customer: try check(person.roles.isEmpty && (person.hasPassword || !needsPassword))
     case .operator:
       try check(
         !person.roles.isDisjoint(with: [.support, .risk, .treasury, .admin, .auditor])
@@ -386,7 +443,7 @@ struct NaiveUsers {
     }
     try checkProof(open.proof, person, stamp)
     use(open.proof, at, stamp)
-    if case .recovery = open.proof.factor { revokeWithdrawalKeys(at) }
+    if case .recovery = open.proof.factor { recover(at, stamp) }
     if open.proof.factor != .password, person.factorEnds > stamp { persons[at].factorEnds = 0 }
     tries[open.subject] = nil
     // Whether expired sessions are removed now or later is not observable.
@@ -434,7 +491,7 @@ struct NaiveUsers {
         persons[at].state = .active
       } else {
         hold(at, key == .edge ? 72 : 24, stamp)
-        revokeWithdrawalKeys(at)
+        recover(at, stamp, isReset: key == .edge)
       }
     case .factor(let secrets):
       try check(old.roles.isEmpty || secrets.factor != [])
@@ -473,13 +530,15 @@ struct NaiveUsers {
       if isOwn, state == .closed { try check(isEmpty(old)) }
       persons[at].state = state
       if state != old.state, state == .locked || old.state == .locked && state == .active {
-        revokeWithdrawalKeys(at)
+        recover(at, stamp)
       }
       if state == .closed, old.state != .closed {
         persons[at].closedOn = UInt16(stamp / (24 * Self.hour))
       }
       // The account was never used.
-      if state == .closed, !old.hasPassword { persons[at].account = .operator }
+      if state == .closed, !old.hasPassword, link(of: old.id) == nil {
+        persons[at].account = .operator
+      }
       if state == .locked || state == .closed { sessions.removeAll { $0.person == old.id } }
     case .roles(let roles):
       try check(!old.roles.isEmpty && !isOwn)
@@ -496,7 +555,7 @@ struct NaiveUsers {
       try check(!ends || (old.hasFactor && !isOwn))
       persons[at].factorEnds = ends ? stamp + 24 * Self.hour : 0
       if ends { hold(at, 96, stamp) }
-      if persons[at].factorEnds > old.factorEnds { revokeWithdrawalKeys(at) }
+      if persons[at].factorEnds > old.factorEnds { recover(at, stamp) }
     }
   }
 }

@@ -87,6 +87,9 @@ struct RandomUserCommands {
       return (.people(add(naive.accounts)), .admin)
     }
     let person = naive.persons[Int(random.pick(0...Int64(naive.persons.count - 1)))]
+    if naive.behaviour >= Behaviour.openID, random.chance(20) {
+      return identityCommand(person, naive, stamp)
+    }
     if random.chance(35) { return (.people(login(person, stamp)), .edge) }
     if random.chance(10) {
       return (.people(.bookAttempt(BookAttempt(subject: subject(person)))), .edge)
@@ -113,6 +116,9 @@ struct RandomUserCommands {
     case 14:
       var policy = PeoplePolicy.standard
       policy.requiresPeople = random.chance(60)
+      if naive.behaviour >= Behaviour.openID {
+        policy.signUp = PeoplePolicy.SignUp.allCases[Int(random.pick(0...2))]
+      }
       command = .people(.setPolicy(policy))
     case 15: command = .setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .trading))
     case 16:
@@ -131,6 +137,31 @@ struct RandomUserCommands {
     }
     guard random.chance(75), key.isSession else { return (command, key) }
     return (.proven(ProvenCommand(proof: proof(of: own, stamp), command: command)), key)
+  }
+
+  private mutating func identityCommand(_ person: Person, _ naive: NaiveUsers, _ stamp: Int64) -> (
+    Command, KeyID
+  ) {
+    let own = naive.links.first { $0.owner.person == person.id }
+    let any = ShortHash(bits: UInt128(random.pick(1...30)))
+    let proof = IdentityProof(
+      identity: random.chance(90) ? own?.identity ?? any : any,
+      startedAt: random.chance(80) ? stamp : own?.owner.usedAt ?? 0)
+    let new = NewIdentity(proof: IdentityProof(identity: any, startedAt: stamp), sealed: [9])
+    if random.chance(15) {
+      let add = AddPerson(
+        owner: .newAccount, state: random.chance(50) ? .active : .pending, roles: [], level: 1,
+        name: name(), secrets: PersonSecrets(key: [5]), profile: [6])
+      return (.people(.identity(.signUp(add, new))), .edge)
+    }
+    if random.chance(own == nil ? 10 : 80), case .openSession(let open) = login(person, stamp) {
+      return (.people(.identity(.logIn(open, proof))), .edge)
+    }
+    let session = naive.sessions.last { $0.person == person.id } ?? naive.sessions.last
+    let command: IdentityCommand = random.chance(70) ? .link(person.id, new) : .unlink(person.id)
+    let proven = ProvenCommand(
+      proof: self.proof(of: person, stamp), command: .people(.identity(command)))
+    return (.proven(proven), session?.id ?? .admin)
   }
 
   private func subject(_ person: Person) -> ShortHash { ShortHash(bits: UInt128(person.id.value)) }
@@ -203,6 +234,18 @@ struct RandomUserCommands {
       return "\(person), not \(wanted)"
     }
     if persons.count != naive.persons.count { return "\(persons.count) persons" }
+    var linked = 0
+    world.rows.scan(prefix: RowKeys.of(RowKind.identityOwner)) { _, _ in
+      linked += 1
+      return true
+    }
+    if linked != naive.links.count { return "\(linked) linked identities" }
+    for link in naive.links
+    where world.rows.row(EngineRows.identityOwnerKey(link.identity))
+      != EngineRows.row(link.owner)
+    {
+      return "another row for \(link)"
+    }
     var sessions: [Session] = []
     world.rows.scan(prefix: EngineRows.sessionPrefix) { key, value in
       if let session = try? EngineRows.decodeSession(key: key, value: value) {

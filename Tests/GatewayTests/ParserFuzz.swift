@@ -26,7 +26,7 @@ enum ParserFuzz {
 
   static let readers: [Reader] = [
     query, signature, json, restRequest, socketRequest, streamRequest, frames, proxyHeader,
-    peerMessage,
+    peerMessage, providerResponse,
   ]
 
   /// Runs the parser that the first byte selects. Throws if a property is violated.
@@ -111,7 +111,7 @@ enum ParserFuzz {
       try check(rejection)
     case .submit(let request, _): try check(request)
     case .readState(_, let failure), .hash(_, _, let failure): try check(failure)
-    case .read, .readProof, .barrier, .mail: break
+    case .read, .readProof, .barrier, .mail, .callProvider: break
     }
   }
 
@@ -183,6 +183,28 @@ enum ParserFuzz {
     guard String(validating: input, as: UTF8.self) != nil else { return }
     var session = try StreamSession(path: "/ws", query: [])
     for case .send(let text) in session.receive(input, time: 0) { _ = try JSONValue.parse(text) }
+  }
+
+  // MARK: OpenID Connect
+
+  /// The input is a URL, a token, or the lines of a token's header, claims and signature and of a key set. No such
+  /// token has a valid signature, and accepted claims name this issuer and nonce.
+  @Sendable static func providerResponse(_ input: [UInt8]) throws {
+    let text = String(decoding: input, as: UTF8.self)
+    if let url = ProviderURL(text) {
+      try require(ProviderURL(url.description) == url, "another URL when written again")
+      try require(url.server.isSecure || url.isLoopback, "plain HTTP to another machine")
+    }
+    _ = try? IDToken(text)
+    let lines = input.split(separator: 0x0A).map(Array.init)
+    guard lines.count == 4, let issuer = ProviderURL(issuer: "https://id.example"),
+      let token = try? IDToken(lines[..<3].map(Base64URL.encode).joined(separator: "."))
+    else { return }
+    let keys = Gateway.SigningKey.all(in: (try? JSONValue.parse(lines[3])) ?? .null)
+    try require(!keys.contains { $0.hasSigned(token) }, "a forged signature")
+    if let identity = try? token.identity(issuer: issuer, client: "c", nonce: "n", at: 0) {
+      try require(!identity.subject.isEmpty && token.claims["nonce"] == .string("n"), "a bad token")
+    }
   }
 
   // MARK: Frames

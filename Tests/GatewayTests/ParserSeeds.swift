@@ -16,13 +16,24 @@ extension ParserFuzz {
         5,
         messages + ["btcusdt@depth5@100ms/%21miniTicker@arr", "a&timeUnit=MICROSECOND&after=7-0"]
       ),
-      (7, proxyLines),
+      (7, proxyLines), (9, providerResponses),
     ]
     let plain = texts.flatMap { reader, texts in texts.map { [UInt8(reader)] + $0.utf8 } }
     return plain + frames.map { [6, 3] + $0 } + proxyHeaders.map { [7] + $0 }
       + peerMessages.map { [8] + $0 }
   }
 
+  private static let providerResponses = [
+    "https://ID.example:443/tenant?p=a", "http://[::1]:9400", "eyJhbGciOiJSUzI1NiJ9.e30.AAAA",
+    """
+    {"alg":"ES256","kid":"a"}
+    {"iss":"https://id.example/","aud":["c","d"],"azp":"c","nonce":"n","sub":"s","iat":0,"exp":1e3,"email":"a@b.c"}
+    \(String(repeating: "s", count: 64))
+    {"keys":[{"kty":"EC","crv":"P-256","x":"axfR8uEsQkf4vOblY6RA8ncDfYEt6zOg9KE5RdiYwpY",\
+    "y":"T-NC4v4af5uO5-tKfA-eFivOM1drMV7Oy7ZAaDe_UfU"},{"kty":"RSA","e":"AQAB",\
+    "n":"\(String(repeating: "_", count: 344))"}]}
+    """,
+  ]
   private static let queries = [
     "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.01&price=60000.00&timestamp=1",
     "symbols=%5B%22BTCUSDT%22%5D&limit=+5&&x", "timestamp=1&signature=a0b1&recvWindow=5000",

@@ -217,6 +217,18 @@ extension Sample {
       end("all", .all), end("one", .one(V.key)), end("allBut", .allBut(V.key)),
       user("setSecret", .setSecret(SecretName(11))), user("reseal.empty", .reseal(Reseal())),
       user("reseal", .reseal(Reseal(keys: [resealedKey], logins: [login]))),
+    ] + identityCommands(open)
+  }
+
+  private static func identityCommands(_ open: OpenSession) -> [Sample] {
+    let proof = IdentityProof(identity: V.otherHash, startedAt: 9)
+    let new = NewIdentity(proof: proof, secret: SecretName(11), sealed: V.bytes("identity"))
+    return [
+      user("identity.signUp", .identity(.signUp(addPerson(.newAccount), new))),
+      user("identity.logIn", .identity(.logIn(open, proof))),
+      user("identity.link", .identity(.link(V.person, new))),
+      user("identity.unlink", .identity(.unlink(V.person))),
+      user("identity.reseal", .identity(.reseal([IdentityRehash(old: V.hash, new: V.otherHash)]))),
     ]
   }
 

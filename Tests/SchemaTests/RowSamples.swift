@@ -125,6 +125,12 @@ extension Sample {
         "row.profile", V.bytes("profile"), encode: { EngineRows.row(profile: $0) },
         decode: { try EngineRows.decodeProfile(value: $0) }),
       Sample(
+        "row.identityOwner", IdentityOwner(person: V.person, usedAt: 9),
+        encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeIdentityOwner(value: $0) }),
+      Sample(
+        "row.identityDetails", IdentityDetails(linkedAt: 9, sealed: V.bytes("identity")),
+        encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeIdentityDetails(value: $0) }),
+      Sample(
         "row.session", session, encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeSession(key: EngineRows.sessionKey(V.key), value: $0) }),
       Sample(

@@ -22,7 +22,7 @@ const { state } = store;
 const PAGES = ['markets', 'trade', 'wallet', 'orders'];
 const ALL = [...PAGES, 'settings', 'reserves', 'fees'];
 /** Addresses that open a question: signing up, a forgotten password, and the links that the exchange sends. */
-const DOORS = /^#(signup|recover|invitation|password|email|freeze)(?:=(.*))?$/;
+const DOORS = /^#(signup|recover|invitation|password|email|freeze|openid)(?:=(.*))?$/;
 
 const top = header({ pages: PAGES, onaccount: () => (state.session ? void signout() : signin()) });
 const form = ticket({ onlogin: signin });

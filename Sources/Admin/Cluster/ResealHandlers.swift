@@ -75,10 +75,11 @@ struct ResealHandlers: AdminHandlers {
                 AdminFailure(409, "another node is re-encrypting with a different secret")))
           }
           let pass = try ResealPass(after: key, person, in: model, vault, context.secrets)
-          if pass.moved == Reseal() { return .respond(Self.response(pass, secret)) }
-          return context.submit(.people(.reseal(pass.moved))) { _, _ in
-            .respond(Self.response(pass, secret))
-          }
+          let done = Action.respond(Self.response(pass, secret))
+          let rehash = Command.people(.identity(.reseal(pass.identities)))
+          let rest = pass.identities.isEmpty ? done : context.submit(rehash) { _, _ in done }
+          if pass.moved == Reseal() { return rest }
+          return context.submit(.people(.reseal(pass.moved))) { _, _ in rest }
         } catch {
           return .respond(AdminResponse.unreadable)
         }

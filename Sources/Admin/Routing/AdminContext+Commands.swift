@@ -133,7 +133,8 @@ extension Command {
   /// which nodes recognise only without a proof around it.
   fileprivate var skipsProof: Bool {
     switch self {
-    case .cancelAllOrders, .setBehaviour, .people(.note), .people(.setSecret), .people(.reseal):
+    case .cancelAllOrders, .setBehaviour, .people(.note), .people(.setSecret), .people(.reseal),
+      .people(.identity(.reseal)):
       true
     default: false
     }

@@ -75,7 +75,7 @@ struct CustomerHandlers: AdminHandlers {
     }
   }
 
-  /// Returns a customer's list entry with the `addresses` assigned for deposits.
+  /// Returns a customer's list entry with the `addresses` assigned for deposits, and the `openID` link.
   func showCustomer(_ name: String) throws(AdminRequestError) -> Action {
     let account = try context.account(name)
     return .read(linearizable: true) { model in
@@ -85,8 +85,14 @@ struct CustomerHandlers: AdminHandlers {
           try model.depositAddress(account.id, network: $0)
         })
       else { return AdminResponse.unreadable }
+      let owner = model.catalog.directory.person(owning: model.catalog.mainAccount(of: account.id))
+      let link = try? context.vault?.identity(of: owner?.id ?? .nobody, in: model)
       return AdminResponse.list(
-        "addresses", addresses, at: model.appliedIndex, rest: { write(account, model, to: &$0) }
+        "addresses", addresses, at: model.appliedIndex,
+        rest: {
+          write(account, model, to: &$0)
+          $0.field(openID: link, isPersonal: false)
+        }
       ) { address, w in
         w.field("network", address.network)
         w.field("address", address.address)

@@ -89,11 +89,13 @@ struct UserHandlers: AdminHandlers {
       guard let person = model.catalog.directory.person(id),
         let name = try? Self.displayName(of: person, model, authenticator)
       else { return AdminResponse.unreadable }
+      let link = try? authenticator.vault.identity(of: id, in: model)
       return AdminResponse.at(
         model.appliedIndex,
         .json(capacity: 1024) { w in
           w.object { w in
             Self.write(person, name: name, model, to: &w)
+            w.field(openID: link, isPersonal: false)
             Self.write(model.catalog.directory.sessions(of: id), to: &w)
           }
         })
@@ -101,7 +103,7 @@ struct UserHandlers: AdminHandlers {
   }
 
   /// Writes an audit record, then returns the decrypted profile `{person, name, calledName,
-  /// sessions}`, including each session's IP address and user agent.
+  /// openID, sessions}`, including each session's IP address and user agent.
   func openProfile(_ name: String) throws(AdminRequestError) -> Action {
     try context.readBody { _ throws(AdminFailure) in }
     let person = try context.person(name)
@@ -156,6 +158,7 @@ struct UserHandlers: AdminHandlers {
       return AdminResponse.error(AdminFailure(409, "this user's personal data has been erased"))
     }
     let profile = seal.profile(try model.profile(of: person.id) ?? [])
+    let link = try authenticator.vault.identity(of: person.id, in: model)
     let sessions = try model.catalog.directory.sessions(of: person.id).map { session in
       (session, seal.device(try model.device(of: session.id) ?? []))
     }
@@ -166,6 +169,7 @@ struct UserHandlers: AdminHandlers {
           w.field("person", person.id.value)
           w.field("name", profile.login)
           w.field("calledName", profile.name)
+          w.field(openID: link, isPersonal: true)
           w.key("sessions")
           w.array { w in
             for (session, device) in sessions {

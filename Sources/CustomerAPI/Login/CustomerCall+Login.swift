@@ -37,7 +37,7 @@ extension CustomerCall {
     return entry
   }
 
-  private var loginResponse: @Sendable (LoginFlow.Opened) -> Response {
+  var loginResponse: @Sendable (LoginFlow.Opened) -> Response {
     { [cookies = api.cookies] opened in
       var response = Response.json {
         $0.object {

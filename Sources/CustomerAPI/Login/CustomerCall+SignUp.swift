@@ -14,7 +14,7 @@ extension CustomerCall {
   /// The response whether or not an email was sent.
   private static let accepted = Response(status: 202, body: Array("{}".utf8))
 
-  /// Returns `{signUp, mail, notice}`, which the page needs before login.
+  /// Returns `{signUp, mail, openID, notice}`, which the page needs before login.
   func showVenue() -> Action {
     let (policy, notice) = (catalog.directory.policy, catalog.directory.notice)
     return .respond(
@@ -22,6 +22,8 @@ extension CustomerCall {
         $0.object {
           $0.field("signUp", "\(policy.signUp)")
           $0.field("mail", api.composer != nil)
+          $0.key("openID")
+          if let provider { $0.string(provider.registration.label) } else { $0.null() }
           $0.key("notice")
           guard let notice, time < notice.ends else { return $0.null() }
           notice.write(to: &$0)
@@ -78,7 +80,7 @@ extension CustomerCall {
     }
   }
 
-  private func checkSignUp() throws(UserError) {
+  func checkSignUp() throws(UserError) {
     guard catalog.directory.policy.signUp != .off else {
       throw .unavailable("Accounts are opened by invitation only. Contact the exchange.")
     }
@@ -103,17 +105,18 @@ extension CustomerCall {
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     let state = catalog.directory.policy.signUp == .open ? PersonState.active : .pending
     return steps.readState { [self] model in
-      // A used link must not work again once its account has moved to another address or was erased.
-      for hash in vault.hashes(of: name) {
-        if let released = try model.attempts(hash.released)?.last, link.start <= released {
-          throw UserError.link
-        }
-      }
+      guard try !wasReleased(name, since: link.start, model) else { throw UserError.link }
       return add(name, password, slot, state, level: 1) { [self] person in
         guard let person else { return UserSteps.fail(.link) }
         return enter(person, entry(name, "", nil), .none)
       }
     }
+  }
+
+  /// Returns whether an account has given up `name` since `start`. A used sign-up must not work again once its account
+  /// has moved to another address or was erased.
+  func wasReleased(_ name: LoginName, since start: Int64, _ model: ReadModel) throws -> Bool {
+    try vault.hashes(of: name).contains { try model.attempts($0.released)?.last ?? .min >= start }
   }
 
   /// Adds a customer and an account. `then` receives `nil` if the name is taken.
@@ -234,9 +237,11 @@ extension CustomerCall {
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     return steps.book(BookAttempt(subject: link.subject)) { [steps, vault] in
       steps.readState { model in
-        guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
-          let verifier = PasswordVerifier(stored: try model.secrets(of: person.id)?.verifier ?? [])
+        guard let person = model.catalog.directory.person(link.person), link.isValid(for: person)
         else { throw UserError.link }
+        // A customer without a password confirms the address from a session.
+        let stored = try model.secrets(of: person.id)?.verifier ?? []
+        guard let verifier = PasswordVerifier(stored: stored) else { throw UserError.login }
         return steps.hash(PasswordJob(password, against: verifier, slot)) { hash in
           verifier.matches(hash, vault) ? then() : UserSteps.fail(.wrong)
         }

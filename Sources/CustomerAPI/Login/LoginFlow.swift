@@ -33,6 +33,8 @@ public struct LoginFlow: Sendable {
     var deviceCookie: String?
     /// The browser's previous session, if any.
     var before: SessionToken?
+    /// Replaces the password in a login through the OpenID Connect provider.
+    var identity: IdentityProof?
 
     public init(
       name: LoginName, password: String, code: LoginCode?, scope: SessionScope, device: Device
@@ -75,27 +77,57 @@ public struct LoginFlow: Sendable {
         let secrets = try model.secrets(of: person?.id ?? .nobody)
         let verifier = secrets.flatMap { PasswordVerifier(stored: $0.verifier) }
         let job = PasswordJob(entry.password, against: verifier ?? .nobody, slot)
-        let before = entry.before.flatMap { token in
-          directory.session(token.session).flatMap { token.matches($0) ? $0.id : nil }
-        }
+        let before = Self.previousSession(entry, in: directory)
         return steps.hash(job) { hash in
           guard let person, let secrets, let verifier, verifier.matches(hash, vault) else {
             return UserSteps.fail(.wrong)
           }
-          guard person.state == .active || person.state == .pending else {
-            return UserSteps.fail(person.state == .locked ? .locked : .wrong)
-          }
-          do throws(UserError) {
-            let proof = try proof(entry.code, of: person, secrets, at: time)
-            return open(
-              person, secrets, proof, entry, subject: subject, replaced: before ?? .edge, steps,
-              answer)
-          } catch {
-            guard error == .wrong else { return UserSteps.fail(error) }
-            return recordWrongCode(person, secrets, entry.device, steps)
-          }
+          return admit(person, secrets, entry, subject: subject, replaced: before, steps, answer)
         }
       }
+    }
+  }
+
+  /// Logs in a customer whom the OpenID Connect provider has authenticated. The attempt shares the lockout of password
+  /// logins, so the provider gives no further guesses at the code.
+  func login(
+    _ entry: Entry, as person: Person, _ secrets: PersonSecrets, in directory: Directory,
+    at time: Int64, answer: @escaping @Sendable (Opened) -> Response
+  ) -> Action {
+    let steps = UserSteps(time: time)
+    let device = entry.deviceCookie.flatMap { DeviceCookie($0, for: entry.name, vault) }
+    var entry = entry
+    entry.device.isNew = device == nil
+    let subject = device?.subject ?? vault.hash(of: entry.name)
+    let before = Self.previousSession(entry, in: directory)
+    return steps.book(BookAttempt(subject: subject)) { [entry] in
+      admit(person, secrets, entry, subject: subject, replaced: before, steps, answer)
+    }
+  }
+
+  /// Returns the session that the login replaces, or `.edge`.
+  private static func previousSession(_ entry: Entry, in directory: Directory) -> KeyID {
+    guard let token = entry.before, let session = directory.session(token.session),
+      token.matches(session)
+    else { return .edge }
+    return session.id
+  }
+
+  /// Checks the user's state and second factor, and opens the session.
+  private func admit(
+    _ person: Person, _ secrets: PersonSecrets, _ entry: Entry, subject: ShortHash, replaced: KeyID,
+    _ steps: UserSteps, _ answer: @escaping @Sendable (Opened) -> Response
+  ) -> Action {
+    guard person.state == .active || person.state == .pending else {
+      return UserSteps.fail(person.state == .locked ? .locked : .wrong)
+    }
+    do throws(UserError) {
+      let proof = try proof(entry.code, of: person, secrets, at: steps.time)
+      return open(
+        person, secrets, proof, entry, subject: subject, replaced: replaced, steps, answer)
+    } catch {
+      guard error == .wrong else { return UserSteps.fail(error) }
+      return recordWrongCode(person, secrets, entry, steps)
     }
   }
 
@@ -139,7 +171,13 @@ public struct LoginFlow: Sendable {
     let command = OpenSession(
       person: person.id, proof: proof, scope: entry.scope, token: SessionToken.hash(of: secret),
       device: seal.seal(entry.device), subject: subject, replaced: replaced)
-    return steps.submit(.people(.openSession(command)), as: .edge) { reply, stamp in
+    let open: PeopleCommand =
+      entry.identity.map { .identity(.logIn(command, $0)) } ?? .openSession(command)
+    let refused: @Sendable (Rejection) -> Action? = {
+      let isSpent = entry.identity != nil && ($0 == .proofOutdated || $0 == .personUnknown)
+      return isSpent ? UserSteps.fail(.openID(.expired)) : nil
+    }
+    return steps.submit(.people(open), as: .edge, refused: refused) { reply, stamp in
       guard case .key(let id) = reply else { return UserSteps.fail(.unclear) }
       return .respond(
         response(
@@ -150,13 +188,13 @@ public struct LoginFlow: Sendable {
     }
   }
 
-  /// Records a correct password with a wrong code, so that the user is warned.
+  /// Records a correct password or identity with a wrong code, so that the user is warned.
   private func recordWrongCode(
-    _ person: Person, _ secrets: PersonSecrets, _ device: Device, _ steps: UserSteps
+    _ person: Person, _ secrets: PersonSecrets, _ entry: Entry, _ steps: UserSteps
   ) -> Action {
     let note = AuditNote(
-      subject: person.id, action: "login.code", details: "",
-      sealed: PersonalDataCipher(secrets, vault)?.seal(device) ?? [])
+      subject: person.id, action: "login.code", details: entry.identity == nil ? "" : "via=openid",
+      sealed: PersonalDataCipher(secrets, vault)?.seal(entry.device) ?? [])
     return steps.submit(.people(.note(note)), as: .edge) { _, _ in UserSteps.fail(.wrong) }
   }
 }

@@ -171,6 +171,10 @@ extension MailComposer {
       return details["from"] == nil
         ? nil
         : "An operator issued a password reset link that becomes valid in 24 hours"
+    case "login.code" where details["via"] != nil:
+      return "A login attempt through your sign-in provider used a wrong code"
+    case "identity.unlink" where details["cause"] != nil:
+      return "Your sign-in provider was unlinked to protect your account"
     case "key.revoke" where details["cause"] != nil:
       return "An API key that could withdraw was revoked to protect your account"
     case "payee.remove" where details["cause"] != nil:
@@ -194,6 +198,8 @@ extension MailComposer {
     "person.address": "A change of your login email address was requested",
     "person.name": "Your login email address was changed",
     "person.level": "Your verification level was changed",
+    "identity.link": "A sign-in provider was linked to your account",
+    "identity.unlink": "Your sign-in provider was unlinked",
     "key.create": "An API key was created",
     "payee.add": "A withdrawal address was added",
     "withdrawal.sent": "A withdrawal was sent",

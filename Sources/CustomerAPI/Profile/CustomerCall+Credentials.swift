@@ -29,6 +29,8 @@ struct ProofFields: Sendable {
 extension CustomerCall {
   /// Records an attempt, verifies the credentials, and continues with a single-use proof.
   ///
+  /// For a customer without a password, a recent login through the provider replaces it.
+  ///
   /// - Parameter needsPassword: require the password even if the user has a second factor.
   func prove(
     _ sent: ProofFields, _ user: AuthenticatedUser, needsPassword: Bool = false,
@@ -36,15 +38,19 @@ extension CustomerCall {
   ) throws(UserError) -> Action {
     // A missing field does not count as an attempt.
     let needsCode = user.person.needsCode(at: time)
+    if needsPassword || !needsCode, !user.person.hasPassword,
+      time - user.session.openedAt > Self.freshLoginAge
+    {
+      throw .openID(.staleLogin)
+    }
     if needsCode, sent.code == nil { throw .code }
-    let needsPassword = needsPassword || !needsCode
+    let needsPassword = (needsPassword || !needsCode) && user.person.hasPassword
     if needsPassword, sent.password == nil { throw .password }
     guard let slot = api.flow.slots.take(isKnown: true) else { throw .busy }
     return steps.book(BookAttempt(session: user.session.id)) { [self] in
       steps.readState { model in
         guard let person = model.catalog.directory.person(user.person.id),
-          person.version == user.person.version, let secrets = try model.secrets(of: person.id),
-          let verifier = PasswordVerifier(stored: secrets.verifier)
+          person.version == user.person.version, let secrets = try model.secrets(of: person.id)
         else { throw UserError.outdated }
         let proceed: @Sendable () -> Action = {
           do throws(UserError) {
@@ -56,6 +62,9 @@ extension CustomerCall {
           }
         }
         guard needsPassword else { return proceed() }
+        guard let verifier = PasswordVerifier(stored: secrets.verifier) else {
+          throw UserError.outdated
+        }
         return steps.hash(PasswordJob(sent.password ?? "", against: verifier, slot)) { hash in
           verifier.matches(hash, vault) ? proceed() : steps.fail(.wrong, in: user.session.id)
         }
@@ -82,13 +91,12 @@ extension CustomerCall {
 
   // MARK: Password
 
-  /// Changes the password: `{current, new, code?}` -> `{}`.
+  /// Changes the password: `{current, new, code?}` -> `{}`. The first password needs no `current`.
   func setPassword(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (sent, new) = try CustomerFields.read(request.body) { fields throws(UserError) in
-      (
-        ProofFields(password: try fields.text("current"), code: try fields.code()),
-        try fields.text("new")
-      )
+      let current: String? =
+        try user.person.hasPassword ? fields.text("current") : fields.optionalText("current")
+      return (ProofFields(password: current, code: try fields.code()), try fields.text("new"))
     }
     return steps.readState { [self] model in
       let name = LoginName(try profile(of: user.person, model).login)

@@ -18,11 +18,13 @@ extension CustomerCall {
   }
 
   /// Returns the logged-in user's profile and session as `{person, account, login, name,
-  /// phishingWord, quote, state, level, heldUntil, factor, codesLeft, factorRequired, csrf, ends}`.
+  /// phishingWord, quote, state, level, heldUntil, factor, codesLeft, factorRequired, hasPassword,
+  /// openID, csrf, ends}`.
   func showMe(_ user: AuthenticatedUser) -> Action {
     read(user) { [self] model, person in
       let profile = try profile(of: person, model)
       let directory = model.catalog.directory
+      let link = try vault.identity(of: person.id, in: model)
       return .json {
         $0.object {
           $0.field("person", person.id.value)
@@ -38,6 +40,8 @@ extension CustomerCall {
           $0.field("factor", person.needsCode(at: time))
           $0.field("factorRequired", directory.policy.requiresFactor)
           $0.field("codesLeft", person.codesLeft.nonzeroBitCount)
+          $0.field("hasPassword", person.hasPassword)
+          $0.field(openID: link, isPersonal: true)
           $0.field("csrf", user.token.csrf)
           $0.field("ends", user.session.openedAt + (user.session.scope.life?.most ?? 0))
         }

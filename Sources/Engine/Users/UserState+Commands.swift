@@ -36,6 +36,8 @@ extension UserState {
     case .setNotice(let notice): return try setNotice(notice, &shared, &events)
     case .setSecret(let name): return try setSecret(name, &shared, &events)
     case .reseal(let reseal): return try self.reseal(reseal, &shared, &events)
+    case .identity(let command):
+      return try apply(identity: command, actor, stamp, &funding, &shared, &events)
     }
   }
 
@@ -55,6 +57,7 @@ extension UserState {
     case .decide: .decide
     case .setNotice: .setNotice
     case .setSecret, .reseal: .operateCluster
+    case .identity(let command): privilege(forIdentity: command)
     }
   }
 
@@ -73,6 +76,7 @@ extension UserState {
     case .setPerson(let set): set.person
     case .setProfile(let person, _), .erasePerson(let person): person
     case .note(let note): note.subject
+    case .identity(let command): subject(ofIdentity: command)
     case .useSession, .setPolicy, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
       .nobody
     }
@@ -113,6 +117,7 @@ extension UserState {
     case .setSecret(let name): return note("secret.change", "secret=\(name)")
     // One secret rotation sends many of these, and their records would be identical.
     case .reseal: return nil
+    case .identity(let command): return auditNote(ofIdentity: command, reply, subject)
     case .useSession, .bookMail, .noteMailed: return nil
     case .endSessions(let end):
       return switch end.which {

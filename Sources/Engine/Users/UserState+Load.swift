@@ -39,6 +39,7 @@ extension UserState {
       else { throw .invalid("session row") }
       table.add(session)
     }
+    try identities.load(rows, userCount: table.count, &shared)
     try loadAttempts(rows, &shared)
     try loadProposals(rows, &shared)
     if let value = try rows.row(EngineRows.policyKey) {
@@ -72,6 +73,9 @@ extension UserState {
       let name = "person \(person.id.value)"
       if person.name != .none, table.find(person.name) != index {
         broken.append("\(name) is not found by name")
+      }
+      if identities[person.id] != nil, person.isOperator || person.state == .erased {
+        broken.append("\(name) must not have a linked identity")
       }
       if let account = shared.customer(person.account) {
         if shared.accounts.links[Int(account)].owner != index

@@ -36,8 +36,8 @@ extension UserState {
   /// the account lock link in the email that announces the payee.
   private static let recentPayeeAge = 7 * Attempt.day
 
-  /// Revokes the user's withdrawal keys. Except after an ordinary password change, also removes
-  /// recent payees and cancels unclaimed withdrawals to them.
+  /// Revokes the user's withdrawal keys and a suspect identity. Except after an ordinary password change,
+  /// also removes recent payees and cancels unclaimed withdrawals to them.
   mutating func secureAccount(
     of person: Int32, after cause: RecoveryCause, _ stamp: Int64, _ funding: inout FundingState,
     _ shared: inout SharedState, _ events: inout EventBatch
@@ -63,6 +63,9 @@ extension UserState {
           withdrawal.network, withdrawal.address, withdrawal.tag)
         return payees.contains { $0.fingerprint == fingerprint }
       }
+    }
+    if removeSuspectIdentity(of: table[person], after: cause, stamp, &shared) {
+      changes.append(("identity.unlink", "via=openid"))
     }
     for (action, details) in changes {
       let note = AuditNote(

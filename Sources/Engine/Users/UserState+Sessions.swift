@@ -51,9 +51,10 @@ extension UserState {
       account: account, permissions: shared.accounts.states[account].permissions, end: session.end)
   }
 
+  /// Opens a session. If `isByProvider`, a linked identity replaces the customer's password.
   mutating func openSession(
-    _ open: OpenSession, _ stamp: Int64, _ funding: inout FundingState, _ shared: inout SharedState,
-    _ events: inout EventBatch
+    _ open: OpenSession, isByProvider: Bool = false, _ stamp: Int64, _ funding: inout FundingState,
+    _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let index = table.index(of: open.person) else { throw .personUnknown }
     var person = table[index]
@@ -61,7 +62,7 @@ extension UserState {
     let isService = !person.roles.isDisjoint(with: .services)
     let isFitting: Bool =
       switch open.scope {
-      case .customer: !person.isOperator && person.hasPassword
+      case .customer: !person.isOperator && (person.hasPassword || isByProvider)
       case .operator: person.isOperator && !isService && person.hasPassword
       case .service: isService
       }

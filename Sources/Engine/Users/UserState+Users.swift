@@ -218,7 +218,9 @@ extension UserState {
       }
       // Closing a user who never accepted the invitation frees the account: its keys keep working, and
       // it can get another owner.
-      if state == .closed, !person.hasPassword { person.account = .operator }
+      if state == .closed, !person.hasPassword, identities[person.id] == nil {
+        person.account = .operator
+      }
     case .roles(let roles):
       guard roles.isValid, !roles.isEmpty, person.isOperator else { throw .invalidDefinition }
       guard !isOwn else { throw .roleMissing }
@@ -316,6 +318,7 @@ extension UserState {
     table.secretsHashes[Int(index)] = 0
     shared.writer.delete(EngineRows.profileKey(id), hash: table.profileHashes[Int(index)])
     table.profileHashes[Int(index)] = 0
+    identities.remove(id, &shared.writer)
     funding.removePayees(of: person.account, &shared)
     change(index, person, &shared, &events)
   }

@@ -1,5 +1,5 @@
-// UserState: users, sessions, login attempts, proposals, the user policy, the public notice and the
-// current cluster secret.
+// UserState: users, linked identities, sessions, login attempts, proposals, the user policy, the public
+// notice and the current cluster secret.
 //
 // Its methods receive everything else as parameters: `SharedState` for accounts and rows, and
 // `FundingState` where a lock, recovery or erasure affects withdrawals and payees.
@@ -11,6 +11,7 @@ import Schema
 /// The replicated state for authentication and authorisation.
 struct UserState: ~Copyable {
   var table = UserTable()
+  var identities = IdentityTable()
   var attempts = AttemptTable()
   var proposals = ProposalTable()
   var policy = PeoplePolicy.standard

@@ -36,6 +36,8 @@ public enum Action: Sendable {
   case mail(Mail, isAwaited: Bool, then: @Sendable (MailReceipt) -> Action)
   /// Hashes a password on the vault thread.
   case hash(PasswordJob, then: @Sendable ([UInt8]) -> Action, failure: Response)
+  /// Runs `then` on a thread that may wait for the OpenID Connect provider.
+  case callProvider(then: @Sendable () -> Action, failure: Response)
 }
 
 extension Action {
@@ -55,6 +57,8 @@ extension Action {
       .readState(then: { then($0).mapResponse(change) }, failure: change(failure))
     case .mail(let mail, let isAwaited, let then):
       .mail(mail, isAwaited: isAwaited) { then($0).mapResponse(change) }
+    case .callProvider(let then, let failure):
+      .callProvider(then: { then().mapResponse(change) }, failure: change(failure))
     case .hash(let job, let then, let failure):
       .hash(job, then: { then($0).mapResponse(change) }, failure: change(failure))
     }

@@ -78,6 +78,16 @@ package struct Cookies: Sendable {
     headers.cookie(prefix + "castle-device")
   }
 
+  package func openID(_ headers: BrowserHeaders) -> String? {
+    headers.cookie(prefix + "castle-openid")
+  }
+
+  /// Returns the header that stores an `OpenIDAttempt`, or deletes it if `text` is `nil`.
+  package func openIDHeader(_ text: String?) -> (String, String) {
+    let seconds = text == nil ? 0 : OpenIDAttempt.seconds
+    return ("Set-Cookie", "\(prefix)castle-openid=\(text ?? "")\(attributes); Max-Age=\(seconds)")
+  }
+
   /// Returns the headers that set the session and device cookies.
   package func loginHeaders(_ token: SessionToken, _ device: DeviceCookie) -> [(String, String)] {
     [

@@ -9,7 +9,7 @@ import Support
 
 /// A user's encryption key.
 public struct PersonalDataCipher: Sendable {
-  private let box: SecretBox
+  let box: SecretBox
 
   private init(key: [UInt8]) { box = SecretBox(clusterKey: key) }
 

@@ -157,7 +157,7 @@ package final class PublicKeys: Sendable {
 }
 
 /// A key parsed by libcrypto.
-private final class ParsedKey: @unchecked Sendable {  // libcrypto keys are thread-safe
+final class ParsedKey: @unchecked Sendable {  // libcrypto keys are thread-safe
   let pointer: OpaquePointer
 
   init?(_ der: [UInt8]) {

@@ -16,6 +16,8 @@ public struct ResealPass: Sendable {
   public var isLast = false
   /// The re-encrypted values.
   public var moved = Reseal()
+  /// The linked identities that need a new hash.
+  public var identities: [IdentityRehash] = []
   /// Keys and users that this node cannot decrypt. They can no longer sign requests or log in.
   public var lostKeys: [KeyID] = []
   public var lostPersons: [PersonID] = []
@@ -34,7 +36,7 @@ public struct ResealPass: Sendable {
       self.key = next.id
       scan(at: next, secrets)
     }
-    for _ in 0..<Self.scannedMax where moved.logins.count < Reseal.countMax {
+    for _ in 0..<Self.scannedMax where max(moved.logins.count, identities.count) < Reseal.countMax {
       guard let next = directory.person(PersonID(self.person.value + 1)) else { break }
       self.person = next.id
       try scan(at: next, model, vault)
@@ -55,6 +57,11 @@ public struct ResealPass: Sendable {
     guard let new = old.renewed(vault), let profile = try model.profile(of: person.id),
       let seal = PersonalDataCipher(old, vault), let name = LoginName(seal.profile(profile).login)
     else { return lostPersons.append(person.id) }
+    if let identity = try vault.identity(of: person.id, in: model)?.identity,
+      let stored = try vault.link(of: identity, in: model)?.hash, stored != vault.hash(of: identity)
+    {
+      identities.append(IdentityRehash(old: stored, new: vault.hash(of: identity)))
+    }
     let hash = vault.hash(of: name)
     guard new != old || hash != person.name else { return }
     // Another user may have registered the same name during the rotation.

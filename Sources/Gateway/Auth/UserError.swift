@@ -14,6 +14,7 @@ public enum UserError: Error, Hashable, Sendable {
   case used, outdated, taken, full, state, shown, link
   /// A withdrawal or address error.
   case money(FundsRejection)
+  case openID(OpenIDError)
   /// Rate limited for this many seconds.
   case wait(Int64)
   case busy, unclear
@@ -85,6 +86,7 @@ extension UserError {
         "This was already created, and its secret cannot be shown again. Replace it."
       )
     case .money(let funds): (funds.status, funds.name, funds.message)
+    case .openID(let error): error.details
     case .link: (410, "link", "This link was used or has expired. Request a new one.")
     case .wait(let seconds):
       (429, "wait", "Too many attempts. Try again in \(Self.duration(seconds)).")

@@ -43,6 +43,8 @@ public struct Vault: Sendable {
   let names: Codes
   let links: Codes
   let devices: Codes
+  /// Encrypts the cookie of an `OpenIDAttempt`.
+  let openID: SecretBox
 
   public init(_ secrets: ClusterSecrets) {
     self.secrets = secrets
@@ -50,6 +52,7 @@ public struct Vault: Sendable {
     names = Codes(secrets, for: "names")
     links = Codes(secrets, for: "links")
     devices = Codes(secrets, for: "devices")
+    openID = SecretBox(secrets, for: "openid")
   }
 }
 

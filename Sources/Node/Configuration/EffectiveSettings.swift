@@ -45,6 +45,7 @@ extension NodeSettings {
     case .web: "on"
     case .webName: web.name
     case .mailHeloName: mail?.server.heloName
+    case .oidcLabel: services.openID?.registration.label
     case .traceRatio: tracing.map { String($0.ratio) }
     default: nil
     }

@@ -367,8 +367,9 @@ struct LogFlags: ParsableArguments {
 struct EndpointFlags: ParsableArguments {
   @OptionGroup(title: "Tracing") var tracing: TraceFlags
   @OptionGroup(title: "Screening") var screening: ScreeningFlags
+  @OptionGroup(title: "OpenID Connect") var openID: OpenIDFlags
 
-  var values: [(SettingName, String?)] { tracing.values + screening.values }
+  var values: [(SettingName, String?)] { tracing.values + screening.values + openID.values }
 }
 
 struct TraceFlags: ParsableArguments {

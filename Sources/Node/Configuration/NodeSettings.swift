@@ -66,8 +66,9 @@ struct NodeSettings {
   var mail: MailSettings?
   /// The trace export settings; `nil` disables tracing.
   var tracing: TraceSettings?
-  /// The screening endpoint; `nil` holds every screened item for review.
-  var screening: ScreeningSettings?
+  /// External services. Without `screening`, every screened item is held for review. Without `openID`, customers log
+  /// in only with passwords.
+  var services: (screening: ScreeningSettings?, openID: OpenIDSettings?)
 
   init(_ sources: SettingSources) throws(SettingError) {
     self.sources = sources
@@ -111,7 +112,7 @@ struct NodeSettings {
     publicURL = try Self.publicURL(sources)
     mail = try MailSettings(sources, publicURL)
     tracing = try TraceSettings(sources)
-    screening = try ScreeningSettings(sources)
+    services = (try ScreeningSettings(sources), try OpenIDSettings(sources, publicURL))
     try checkExposure()
   }
 

@@ -83,6 +83,11 @@ enum SettingName: String, CaseIterable {
   case screeningURL = "screening-url"
   case screeningHeadersFile = "screening-headers-file"
   case screeningCAFile = "screening-ca-file"
+  case oidcIssuer = "oidc-issuer"
+  case oidcClientID = "oidc-client-id"
+  case oidcClientSecretFile = "oidc-client-secret-file"
+  case oidcLabel = "oidc-label"
+  case oidcCAFile = "oidc-ca-file"
 
   /// The settings that SIGHUP reloads. All others require a restart.
   static let reloaded: Set<SettingName> = [

@@ -23,6 +23,8 @@ package enum RowKind {
   package static let engineCounters: UInt8 = 0x1C
   package static let settings: UInt8 = 0x1D
   package static let notice: UInt8 = 0x1E
+  package static let identityDetails: UInt8 = 0x1F
+  package static let identityOwner: UInt8 = 0x20
   package static let wallet: UInt8 = 0x21
   package static let networkFee: UInt8 = 0x22
   package static let binding: UInt8 = 0x23
@@ -58,7 +60,7 @@ package enum RowKind {
     averagePrice, closedID, funds, engineCounters, settings, withdrawal, commission, countdown,
     orderList, person, session, attempt, policy, trail, personSecrets,
     profile, proposal, network, allowance, payee, deposit, address, withdrawn, holding, reversal,
-    notice, secret, trailDay,
+    notice, secret, trailDay, identityDetails, identityOwner,
     wallet, networkFee, binding, credited, arrears, screening,
   ]
 }

@@ -184,6 +184,7 @@ package struct CommandFields {
       add(service.person)
       let ranges = service.addresses.map(\.description).joined(separator: ",")
       add("addresses", ranges.isEmpty ? "any" : ranges)
+    case .identity(.signUp(let person, _)): add(person)
     case .setPerson(let set): add(set)
     case .erasePerson(let id): add("person", id.value)
     case .setPolicy(let policy):
@@ -203,7 +204,7 @@ package struct CommandFields {
       add("text", notice.text)
     // These commands hold only secrets, or fields that their audit record already has.
     case .bookAttempt, .setCredentials, .openSession, .useSession, .endSessions, .setProfile, .note,
-      .decide, .bookMail, .noteMailed, .setSecret, .reseal:
+      .decide, .bookMail, .noteMailed, .setSecret, .reseal, .identity:
       break
     }
   }

@@ -40,6 +40,7 @@ public enum PeopleCommand: Hashable, Sendable {
   /// Selects the cluster secret that nodes encrypt with from now on.
   case setSecret(SecretName)
   case reseal(Reseal)
+  case identity(IdentityCommand)
 }
 
 extension PeopleCommand {
@@ -48,6 +49,7 @@ extension PeopleCommand {
     switch self {
     case .setCredentials(let set) where set.confirmedStep != 0: Behaviour.accountRecovery
     case .addService: Behaviour.strictApprovals
+    case .identity: Behaviour.openID
     case .bookAttempt, .addPerson, .setCredentials, .openSession, .useSession, .endSessions,
       .setPerson, .setProfile, .erasePerson, .setPolicy, .note, .decide, .bookMail, .noteMailed,
       .setNotice, .setSecret, .reseal:
@@ -78,6 +80,7 @@ extension PeopleCommand: BinaryCodable {
     case addService = 18
     /// `setCredentials` in layout version 2.
     case setConfirmedCredentials = 21
+    case identity = 22
   }
 
   func encode(into w: inout ByteWriter) {
@@ -105,6 +108,7 @@ extension PeopleCommand: BinaryCodable {
     case .setSecret(let name): w.tagged(Tag.setSecret, name)
     case .reseal(let body): w.tagged(Tag.reseal, body)
     case .addService(let body): w.tagged(Tag.addService, body)
+    case .identity(let command): w.tagged(Tag.identity, command)
     }
   }
 
@@ -129,6 +133,7 @@ extension PeopleCommand: BinaryCodable {
     case .reseal: try .reseal(r.read())
     case .addService: try .addService(r.read())
     case .setConfirmedCredentials: try .setCredentials(.decode(&r, version: 2))
+    case .identity: try .identity(r.read())
     }
   }
 }

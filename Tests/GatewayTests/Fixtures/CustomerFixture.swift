@@ -49,7 +49,7 @@ final class CustomerFixture {
   var loginAttempts = RateLimiter(settings: GatewaySettings(weightPerMinute: 1 << 40))
 
   /// - Parameter mails: whether there is a mail server.
-  init(mails: Bool = false) throws {
+  init(mails: Bool = false, openID: OpenIDClient? = nil) throws {
     venue = try Venue()
     try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.people)))
     var settings = GatewaySettings()
@@ -57,7 +57,8 @@ final class CustomerFixture {
     api = try #require(
       CustomerService(
         LoginFlow(vault: vault), settings: settings, venue: "castle",
-        composer: mails ? MailComposer(venue: "Castle", site: Self.site, vault: vault) : nil))
+        composer: mails ? MailComposer(venue: "Castle", site: Self.site, vault: vault) : nil,
+        openID: openID))
     trading = RESTAPI(settings: settings)
   }
 

@@ -140,6 +140,7 @@ final class Venue {
       return finish(then(.reply(apply(request), index: index, stamp: time)))
     case .readState(let then, _): return finish(then(model))
     case .hash(let job, let then, _): return finish(then(job.run()))
+    case .callProvider(let then, _): return finish(then())
     case .mail(let mail, _, let then):
       mails.append(mail)
       return finish(then(MailReceipt()))
@@ -190,6 +191,7 @@ extension Action {
     case .readState: "look"
     case .hash: "hash"
     case .mail: "mail"
+    case .callProvider: "provider"
     }
   }
 }

@@ -67,7 +67,7 @@ export const store = createStore({
   /** @type {About} */
   about: { name: 'Castle', hasLogo: false, version: '', login: 'key', addresses: [], links: {}, networkNames: {} },
   /** What the exchange offers to who has no login, and what its operators announce. */
-  venue: { signUp: 'off', mail: false, notice: /** @type {Notice | null} */ (null) },
+  venue: { signUp: 'off', mail: false, openID: '', notice: /** @type {Notice | null} */ (null) },
   /** @type {import('../net/socket.js').Link} */
   link: 'connecting',
   /** Prices are older than they should be. */

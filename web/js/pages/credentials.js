@@ -17,11 +17,21 @@ const w = account.security;
 
 /** @typedef {ReturnType<typeof textField>} Field */
 
+/** False for a customer who signed up through a provider. A recent login then replaces the password. */
+let hasPassword = true;
+
+function passwordField() {
+  const properties = { type: 'password', autocomplete: 'current-password', required: true };
+  const field = textField(words.person.password, properties);
+  field.element.hidden = !hasPassword;
+  return field;
+}
+
 /** @param {boolean} hasFactor */
 export const proofField = (hasFactor) =>
   hasFactor
     ? textField(words.person.code, { inputmode: 'numeric', autocomplete: 'one-time-code', required: true })
-    : textField(words.person.password, { type: 'password', autocomplete: 'current-password', required: true });
+    : passwordField();
 
 /**
  * Shows what is told only once.
@@ -60,12 +70,13 @@ export function credentials(onchange) {
     );
   /** @param {() => void} act */
   const change = (act) => el('button', { class: 'link', onclick: act }, words.change);
+  const newPassword = change(changePassword);
   const element = el(
     'div',
     {},
     line(w.name, login, change(changeName)),
     line(w.profile, profile, change(changeProfile)),
-    line(w.password, undefined, change(changePassword)),
+    line(w.password, undefined, newPassword),
     line(w.factor, left, codes, factor),
     line(w.account, undefined, el('button', { class: 'link danger', onclick: close }, w.close)),
   );
@@ -79,7 +90,7 @@ export function credentials(onchange) {
   const proofs = (password, code) => (me.factor ? [password, code] : [password]);
   /** @param {Field} password @param {Field} code */
   const placed = (password, code) => (/** @type {{ code: string | number }} */ error) =>
-    error.code === 'wrong' || error.code === 'password' ? password : error.code === 'used' ? code : undefined;
+    ({ wrong: hasPassword ? password : code, password, used: code })[error.code];
 
   function changeName() {
     const name = textField(w.name, { type: 'email', autocomplete: 'username', required: true });
@@ -136,11 +147,11 @@ export function credentials(onchange) {
     const password = proofField(false);
     openForm({
       title: w.factor,
-      text: w.factorText,
+      text: hasPassword ? `${w.factorText} ${w.enterPassword}` : w.factorText,
       fields: [password],
       yes: w.on,
       send: async () => confirmFactor(await call('POST', 'factor', { password: password.input.value })),
-      place: () => password,
+      place: () => (hasPassword ? password : undefined),
     });
   }
 
@@ -229,6 +240,8 @@ export function credentials(onchange) {
     /** @param {any} mine the answer of `GET me` */
     set(mine) {
       me = mine;
+      hasPassword = me.hasPassword !== false;
+      say(newPassword, hasPassword ? words.change : w.setPassword);
       say(login, me.login);
       say(profile, [me.name, me.phishingWord].filter(Boolean).join(' · '));
       say(factor, me.factor ? w.off : w.on);

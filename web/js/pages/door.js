@@ -12,8 +12,9 @@ import { words } from '../text/en.js';
 import { ask } from '../views/confirm.js';
 import { textField } from '../views/field.js';
 import { openForm } from '../views/form.js';
-import { begin, codeField, signin } from '../views/signin.js';
+import { begin, codeField, providerButton, signin } from '../views/signin.js';
 import { consent } from './consent.js';
+import { returnFromProvider, visitProvider } from './openid.js';
 
 const w = account.door;
 
@@ -32,7 +33,6 @@ function signUp() {
   openForm({
     title: words.person.signup,
     text: mail ? w.signUpText : `${account.passwordRule} ${policy === 'approval' ? w.signUpDirect : ''}`,
-    extra: consent(),
     fields: mail ? [name] : [name, password],
     yes: mail ? w.send : words.person.signup,
     async send() {
@@ -41,6 +41,7 @@ function signUp() {
       void tell(mail ? w.look : w.signedUp, mail ? w.lookText(typed) : w.signUpDirect);
     },
     place: (error) => (error.code === 'input' ? (/password/i.test(error.message) ? password : name) : undefined),
+    extra: [providerButton(() => visitProvider()), ...consent()],
   });
 }
 
@@ -107,6 +108,7 @@ const DOORS = {
   signup: (token) => (token ? choosePassword('signup', token) : signUp()),
   invitation: (token) => choosePassword('signup', token),
   recover,
+  openid: (query) => (query ? returnFromProvider(query) : visitProvider()),
   password: (token) => choosePassword('recover', token),
   email: (token) =>
     agree('email/confirm', token, [w.email, w.emailText], () => void tell(w.emailDone, '').then(signin)),

@@ -11,6 +11,7 @@ import { ask } from '../views/confirm.js';
 import { note } from '../views/messages.js';
 import { credentials } from './credentials.js';
 import { createKey, keyText } from './keys.js';
+import { providerLine } from './openid.js';
 
 const { state } = store;
 const w = account.security;
@@ -20,6 +21,7 @@ export function security() {
   /** @type {any} */
   let me;
   const own = credentials(() => void load());
+  const provider = providerLine();
   const devices = el('div', {});
   const keys = el('div', {});
   const noKeys = el('p', { class: 'settings-line soft' }, w.noKeys);
@@ -27,7 +29,7 @@ export function security() {
   const element = el(
     'div',
     { hidden: true },
-    panel(w.title, undefined, own.element),
+    panel(w.title, undefined, own.element, provider.element),
     panel(
       w.devices,
       el('button', { class: 'link', onclick: () => change('DELETE', 'sessions') }, w.endOthers),
@@ -59,6 +61,7 @@ export function security() {
     );
     me = mine;
     own.set(me);
+    provider.set(me);
     noKeys.hidden = made.keys.length > 0;
     rows(
       devices,

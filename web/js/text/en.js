@@ -304,6 +304,7 @@ export const words = {
     password: 'Password',
     code: 'Authenticator code',
     byKey: 'Use an API key instead',
+    via: 'Continue with ',
     signup: 'Sign up',
     recover: 'Forgot password?',
   },

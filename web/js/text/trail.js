@@ -35,6 +35,8 @@ const DONE = {
   'fee.address': 'Fee account’s deposit address assigned',
   'fee.book': 'Network fee booked',
   'holding.remove': 'Wallet report removed',
+  'identity.link': 'Sign-in provider linked',
+  'identity.unlink': 'Sign-in provider unlinked',
   'key.create': 'API key created',
   'key.revoke': 'API key revoked',
   'login.code': 'Login failed at the second factor',

@@ -57,6 +57,15 @@ function other(text, act) {
   return el('button', { type: 'button', class: 'link', onclick: act }, text);
 }
 
+/**
+ * The button that leads to the OpenID Connect provider, if the exchange has one.
+ * @param {() => void} onclick
+ */
+export function providerButton(onclick) {
+  const name = state.venue.openID;
+  return name ? el('button', { type: 'button', class: 'button quiet', onclick }, words.person.via + name) : undefined;
+}
+
 /** Asked for where an answer says that it is needed. */
 export function codeField() {
   const field = textField(words.person.code, { inputmode: 'numeric', autocomplete: 'one-time-code', required: true });
@@ -81,6 +90,7 @@ function byName() {
     send: async () => begin(await logIn(name.input.value.trim(), password.input.value, code.input.value.trim())),
     place: (error) => (error.code === 'code' || error.code === 'used' ? code : undefined),
     extra: [
+      providerButton(() => leaveFor('openid')),
       other(w.recover, () => leaveFor('recover')),
       state.venue.signUp === 'off' ? undefined : other(w.signup, () => leaveFor('signup')),
       other(w.byKey, () => {

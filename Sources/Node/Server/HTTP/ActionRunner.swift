@@ -15,6 +15,8 @@ struct ActionRunner: Sendable {
   let metrics: Metrics
   /// Reads the proof of liabilities; `nil` if no file is configured.
   var proofs: ProofThread?
+  /// Calls the OpenID Connect provider; `nil` if none is configured.
+  var provider: ProviderThreads?
 
   /// Runs `action` and responds through `reply`. `retry` is called after a barrier.
   func run(
@@ -54,7 +56,8 @@ struct ActionRunner: Sendable {
       if !proofs.offer(answer, ticket: ticket, on: loop) {
         loop.completeUnqueued(.response(ticket, ServiceReply.overloaded))
       }
-    case .submit, .readState, .hash, .mail: runStep(action, reply, on: loop, retry: retry)
+    case .submit, .readState, .hash, .mail, .callProvider:
+      runStep(action, reply, on: loop, retry: retry)
     }
   }
 
@@ -95,6 +98,14 @@ struct ActionRunner: Sendable {
       let waiting = LoopState.Waiting.hash(reply, { resume(then($0)) }, failure: failure)
       guard let ticket = loop.issue(waiting) else { return reply.send(failure) }
       queues.vault.post(.hash(job, ticket: ticket))
+    case .callProvider(let work, let failure):
+      let waiting = LoopState.Waiting.readState(reply, resume, failure: failure)
+      guard let provider, let ticket = loop.issue(waiting, timeout: ProviderThreads.timeout) else {
+        return reply.send(failure)
+      }
+      if !provider.offer(work, ticket: ticket, on: loop) {
+        loop.completeUnqueued(.readFailed(ticket))
+      }
     default: preconditionFailure("not a step of a multi-step action")
     }
   }

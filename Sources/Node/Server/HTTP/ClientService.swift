@@ -38,7 +38,7 @@ final class ClientService: HTTPService {
 
   init(
     settings: GatewaySettings, secrets: SecretBox, customers: CustomerService?, shared: NodeShared,
-    queues: NodeQueues, proofs: ProofThread? = nil
+    queues: NodeQueues, proofs: ProofThread? = nil, provider: ProviderThreads? = nil
   ) {
     self.customers = customers
     loginAttempts = RateLimiter(settings: settings.loginAttempts)
@@ -46,7 +46,8 @@ final class ClientService: HTTPService {
     self.secrets = secrets
     limiter = RateLimiter(settings: settings)
     self.shared = shared
-    runner = ActionRunner(queues: queues, metrics: shared.metrics, proofs: proofs)
+    runner = ActionRunner(
+      queues: queues, metrics: shared.metrics, proofs: proofs, provider: provider)
   }
 
   /// Applies new limits.

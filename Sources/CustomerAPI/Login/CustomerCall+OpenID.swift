@@ -1,0 +1,241 @@
+// CustomerCall+OpenID: login, sign-up, linking and unlinking through an OpenID Connect provider.
+//
+//   POST openid/start      sets the attempt's cookie and returns the provider's URL
+//   GET  openid/return     the redirect URI; passes the provider's response to the page
+//   POST openid/callback   verifies the response and stores the identity in the cookie
+//   POST openid/login, openid/signup or openid/link   uses the identity
+//
+// Invariants: an email address never selects an account. An attempt that was started for a link cannot log in, and
+// the reverse.
+// Not here: the protocol (Gateway/OpenID), single use and the rules for links (Engine).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+extension CustomerCall {
+  /// The age up to which a login through the provider replaces the password, in microseconds.
+  static let freshLoginAge: Int64 = 300_000_000
+
+  /// The provider, once every node supports it.
+  var provider: OpenIDClient? { catalog.behaviour >= Behaviour.openID ? api.openID : nil }
+
+  private func requireProvider() throws(UserError) -> OpenIDClient {
+    if let provider { return provider }
+    guard api.openID == nil else { throw UserError(.featureRefused) }
+    throw .unavailable("This exchange has no sign-in provider. Log in with your password.")
+  }
+
+  /// Runs `work` on a provider thread, and stores the attempt that it returns in the browser's cookie.
+  private func callProvider(
+    _ work: @escaping @Sendable () throws(UserError) -> (OpenIDAttempt, Response)
+  ) -> Action {
+    .callProvider(
+      then: { [self] in
+        do throws(UserError) {
+          var (attempt, response) = try work()
+          response.headers = [api.cookies.openIDHeader(attempt.text(vault))]
+          return .respond(response)
+        } catch {
+          return UserSteps.fail(error)
+        }
+      }, failure: UserError.openID(.unavailable).response)
+  }
+
+  private func currentAttempt() throws(UserError) -> OpenIDAttempt {
+    _ = try requireProvider()
+    guard let text = api.cookies.openID(headers), let attempt = OpenIDAttempt(text, vault, at: time)
+    else { throw .openID(.expired) }
+    return attempt
+  }
+
+  /// Returns the verified identity of the attempt that `session` started. Pass `.edge` for a login.
+  private func verified(for session: KeyID) throws(UserError) -> (ProviderIdentity, Int64) {
+    let attempt = try currentAttempt()
+    guard let identity = attempt.identity, attempt.session == session else {
+      throw .openID(.expired)
+    }
+    return (identity, attempt.startedAt)
+  }
+
+  // MARK: Visiting the provider
+
+  /// `{}` -> `{url}`: starts a login, or a link for `user`.
+  func startOpenID(for user: AuthenticatedUser? = nil) throws(UserError) -> Action {
+    try CustomerFields.read(request.body) { _ throws(UserError) in }
+    let provider = try requireProvider()
+    let attempt = OpenIDAttempt(for: user?.session.id ?? .edge, at: time)
+    return callProvider { [time] () throws(UserError) in
+      let url = try provider.authorizationURL(for: attempt, at: time)
+      return (attempt, .json { $0.object { $0.field("url", url) } })
+    }
+  }
+
+  /// Redirects to the page with the query in the fragment. The provider's redirect is cross-site, so it carries no
+  /// `SameSite=Strict` cookie, but the page's next request does.
+  func returnFromProvider() -> Action {
+    var response = Response(status: 303, body: Array("{}".utf8))
+    response.headers = [
+      ("Location", "/#openid=\(formEncoded(bytes: request.query))"),
+      ("Referrer-Policy", "no-referrer"),
+    ]
+    return .respond(response)
+  }
+
+  /// `{state, code}` -> `{next, email}`, where `next` is `login` or `link`.
+  func verifyOpenID() throws(UserError) -> Action {
+    let (state, code) = try CustomerFields.read(request.body) { fields throws(UserError) in
+      (try fields.text("state"), try fields.text("code"))
+    }
+    let (provider, attempt) = (try requireProvider(), try currentAttempt())
+    guard attempt.identity == nil, attempt.matches(state: state) else { throw .openID(.expired) }
+    return callProvider { [time] () throws(UserError) in
+      let identity = try provider.redeem(code, for: attempt, at: time)
+      var verified = attempt
+      verified.identity = identity
+      let response = Response.json {
+        $0.object {
+          $0.field("next", attempt.session == .edge ? "login" : "link")
+          $0.field("email", identity.email)
+        }
+      }
+      return (verified, response)
+    }
+  }
+
+  // MARK: Login and sign-up
+
+  /// `{code?}`: logs in like `login`. Fails with `signup` if the identity is not linked but may open an account.
+  func logInWithOpenID() throws(UserError) -> Action {
+    let code = try CustomerFields.read(request.body) { fields throws(UserError) in
+      try fields.code()
+    }
+    let (identity, startedAt) = try verified(for: .edge)
+    return logIn(identity, startedAt, code)
+  }
+
+  private func logIn(_ identity: ProviderIdentity, _ startedAt: Int64, _ code: LoginCode?) -> Action
+  {
+    steps.readState { [self] model in
+      let directory = model.catalog.directory
+      guard let (hash, owner) = try vault.link(of: identity, in: model) else {
+        _ = try newLoginName(identity, startedAt, model)
+        throw UserError.openID(.noAccount)
+      }
+      guard startedAt > owner.usedAt, let person = directory.person(owner.person),
+        let secrets = try model.secrets(of: person.id),
+        let name = LoginName(try profile(of: person, model).login)
+      else { throw UserError.openID(.expired) }
+      guard person.state != .closed else { throw UserError.openID(.closed) }
+      // A missing code does not count as an attempt.
+      if person.state != .locked, person.needsCode(at: time), code == nil { throw UserError.code }
+      var entry = entry(name, "", code)
+      entry.identity = IdentityProof(identity: hash, startedAt: startedAt)
+      return api.flow.login(entry, as: person, secrets, in: directory, at: time) {
+        withoutAttempt(loginResponse($0))
+      }
+    }
+  }
+
+  private func withoutAttempt(_ response: Response) -> Response {
+    var response = response
+    response.headers.append(api.cookies.openIDHeader(nil))
+    return response
+  }
+
+  /// `{}`: opens an account for the identity's verified email address, and logs in.
+  func signUpWithOpenID() throws(UserError) -> Action {
+    try CustomerFields.read(request.body) { _ throws(UserError) in }
+    let (identity, startedAt) = try verified(for: .edge)
+    let enter: @Sendable () -> Action = { [self] in logIn(identity, startedAt, nil) }
+    return steps.readState { [self] model in
+      // A retry finds the account that the first request opened.
+      guard try vault.link(of: identity, in: model) == nil else { return enter() }
+      let name = try newLoginName(identity, startedAt, model)
+      let state: PersonState = model.catalog.directory.policy.signUp == .open ? .active : .pending
+      let (add, seal) = AddPerson.generate(name, .newAccount, state, [], level: 1, vault)
+      let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
+      return steps.submit(
+        .people(.identity(.signUp(add, new))), as: .edge,
+        refused: { $0 == .personExists ? enter() : nil }, then: { _, _ in enter() })
+    }
+  }
+
+  /// Returns the login name of a new account for the identity, or throws the reason why it cannot have one.
+  private func newLoginName(
+    _ identity: ProviderIdentity, _ startedAt: Int64, _ model: ReadModel
+  ) throws -> LoginName {
+    let name = LoginName(identity.email).flatMap {
+      identity.isEmailVerified && $0.isMailAddress ? $0 : nil
+    }
+    // Only the verified owner of an address learns whether it has an account.
+    if let name, vault.person(named: name, in: model.catalog.directory) != nil {
+      throw UserError.openID(.emailTaken)
+    }
+    try checkSignUp()
+    guard let name else { throw UserError.openID(.unverified) }
+    guard try !wasReleased(name, since: startedAt, model) else { throw UserError.openID(.expired) }
+    return name
+  }
+
+  // MARK: Links
+
+  /// `{password, code?}` -> `{}`: links the identity that this session has just verified.
+  func linkIdentity(_ user: AuthenticatedUser) throws(UserError) -> Action {
+    let sent = try CustomerFields.read(request.body, ProofFields.init)
+    let (identity, startedAt) = try verified(for: user.session.id)
+    return readState(user) { [self] model, person in
+      if let owner = try vault.link(of: identity, in: model)?.owner {
+        // A retry finds the link that the first request made.
+        guard owner.person == person.id else { throw UserError.openID(.identityTaken) }
+        return .respond(withoutAttempt(Self.done))
+      }
+      guard try model.identityDetails(of: person.id) == nil else {
+        throw UserError.openID(.alreadyLinked)
+      }
+      return try prove(sent, user, needsPassword: true) {
+        [self] proof, person, secrets throws(UserError) in
+        guard let seal = PersonalDataCipher(secrets, vault) else { throw .outdated }
+        let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
+        return steps.submit(
+          proven(.people(.identity(.link(person.id, new))), proof, secrets), as: user.session.id,
+          refused: { $0 == .personExists ? UserSteps.fail(.openID(.identityTaken)) : nil },
+          then: { _, _ in .respond(withoutAttempt(Self.done)) })
+      }
+    }
+  }
+
+  /// `{password, code?}` -> `{}`: removes the link, even if the provider is no longer configured.
+  func unlinkIdentity(_ user: AuthenticatedUser) throws(UserError) -> Action {
+    let sent = try CustomerFields.read(request.body, ProofFields.init)
+    return readState(user) { [self] model, person in
+      guard try model.identityDetails(of: person.id) != nil else {
+        throw UserError.openID(.notLinked)
+      }
+      guard person.hasPassword else { throw UserError.openID(.onlyLogin) }
+      return try prove(sent, user, needsPassword: true) {
+        [self] proof, person, secrets throws(UserError) in
+        let unlink = Command.people(.identity(.unlink(person.id)))
+        return write(proven(unlink, proof, secrets), user) { _ in Self.done }
+      }
+    }
+  }
+}
+
+extension JSONWriter {
+  /// Writes the field `openID`: null, or `{issuer, linkedAt}` and, if `isPersonal`, `subject` and `email`.
+  public mutating func field(
+    openID link: (identity: ProviderIdentity, linkedAt: Int64)?, isPersonal: Bool
+  ) {
+    key("openID")
+    guard let link else { return null() }
+    object {
+      $0.field("issuer", link.identity.issuer)
+      $0.field("linkedAt", link.linkedAt)
+      guard isPersonal else { return }
+      $0.field("subject", link.identity.subject)
+      $0.field("email", link.identity.email)
+    }
+  }
+}

@@ -1,0 +1,155 @@
+// UserState+Identities: sign-up and login through an OpenID Connect provider, and linking and unlinking identities.
+//
+// Invariants: only customers have identities, and only the customer's own session links one to an existing account.
+// A customer without a password keeps the identity until erasure. Each `IdentityProof` opens at most one session.
+// Not here: the rows (IdentityTable), verifying the provider's tokens (Gateway/OpenID).
+
+import Schema
+
+extension UserState {
+  /// How far a node's estimate of the cluster time may be ahead, in microseconds.
+  private static let clockSkewMax: Int64 = 60_000_000
+  /// The time for which a link counts as recent. It equals the lifetime of the account lock link in the email that
+  /// announces it.
+  private static let recentLinkAge = 7 * Attempt.day
+
+  mutating func apply(
+    identity command: IdentityCommand, _ actor: Actor, _ stamp: Int64,
+    _ funding: inout FundingState, _ shared: inout SharedState, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard shared.isAt(Behaviour.openID) else { throw .levelRefused }
+    switch command {
+    case .signUp(let add, let new): return try signUp(add, new, actor, stamp, &shared, &events)
+    case .logIn(let open, let proof):
+      return try logIn(open, proof, stamp, &funding, &shared, &events)
+    case .link(let person, let new):
+      try checkCustomer(person, isSender: actor)
+      guard identities[person] == nil else { throw .personStateRefused }
+      try check(new, stamp)
+      link(new, to: person, usedAt: new.proof.startedAt, stamp, &shared)
+    case .unlink(let person):
+      try checkCustomer(person, isSender: actor)
+      guard identities[person] != nil, table[actor.person].hasPassword else {
+        throw .personStateRefused
+      }
+      identities.remove(person, &shared.writer)
+    case .reseal(let hashes):
+      for hash in hashes where hash.new != .none && identities.owner(of: hash.new) == nil {
+        guard let person = identities.owner(of: hash.old) else { continue }
+        identities.update(person, &shared.writer) { $0.identity = hash.new }
+      }
+      return .done
+    }
+    // Linking and unlinking change the credentials, with the same consequences as a new second factor.
+    var person = table[actor.person]
+    person.version += 1
+    hold(&person, for: 24, stamp)
+    change(actor.person, person, &shared, &events)
+    endSessions(of: actor.person, but: actor.key, &shared, &events)
+    return .done
+  }
+
+  private mutating func signUp(
+    _ add: AddPerson, _ new: NewIdentity, _ actor: Actor, _ stamp: Int64,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard add.owner == .newAccount, add.state != .invited else { throw .invalidDefinition }
+    guard policy.signUp == .open || policy.signUp == .approval && add.state == .pending else {
+      throw .permissionMissing
+    }
+    try check(new, stamp)
+    let person = table.nextUser
+    let reply = try addPerson(add, actor, stamp, &shared, &events)
+    // The login that follows consumes the proof.
+    link(new, to: person, usedAt: 0, stamp, &shared)
+    return reply
+  }
+
+  private mutating func logIn(
+    _ open: OpenSession, _ proof: IdentityProof, _ stamp: Int64, _ funding: inout FundingState,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard let entry = identities[open.person], entry.identity == proof.identity else {
+      throw .personUnknown
+    }
+    guard proof.startedAt > entry.usedAt, proof.startedAt <= stamp + Self.clockSkewMax else {
+      throw .proofOutdated
+    }
+    let reply = try openSession(open, isByProvider: true, stamp, &funding, &shared, &events)
+    identities.update(open.person, &shared.writer) { $0.usedAt = proof.startedAt }
+    return reply
+  }
+
+  private func checkCustomer(_ person: PersonID, isSender actor: Actor) throws(Rejection) {
+    guard actor.person >= 0, actor.personID == person, !table[actor.person].isOperator else {
+      throw .permissionMissing
+    }
+  }
+
+  private func check(_ new: NewIdentity, _ stamp: Int64) throws(Rejection) {
+    guard new.proof.identity != .none, new.sealed.count <= IdentityDetails.sealedMax else {
+      throw .invalidDefinition
+    }
+    guard new.proof.startedAt <= stamp + Self.clockSkewMax else { throw .proofOutdated }
+    try secret.checkCurrent(new.secret)
+    guard identities.owner(of: new.proof.identity) == nil else { throw .personExists }
+  }
+
+  private mutating func link(
+    _ new: NewIdentity, to person: PersonID, usedAt: Int64, _ stamp: Int64,
+    _ shared: inout SharedState
+  ) {
+    identities.add(
+      new.proof.identity, IdentityOwner(person: person, usedAt: usedAt),
+      IdentityDetails(linkedAt: stamp, sealed: new.sealed), &shared.writer)
+  }
+
+  /// Removes an identity that an attacker may control: any identity after a password reset, and otherwise one that
+  /// was recently added to an existing account. Returns whether it removed one.
+  mutating func removeSuspectIdentity(
+    of person: Person, after cause: RecoveryCause, _ stamp: Int64, _ shared: inout SharedState
+  ) -> Bool {
+    guard let entry = identities[person.id], person.hasPassword else { return false }
+    let isRecent = entry.linkedAt > max(person.createdAt, stamp - Self.recentLinkAge)
+    guard cause == .reset || isRecent else { return false }
+    identities.remove(person.id, &shared.writer)
+    return true
+  }
+
+  // MARK: Authorisation and audit text
+
+  func privilege(forIdentity command: IdentityCommand) -> Privilege {
+    switch command {
+    case .signUp, .logIn: .runNode
+    case .link, .unlink: .setCredentials
+    case .reseal: .operateCluster
+    }
+  }
+
+  func subject(ofIdentity command: IdentityCommand) -> PersonID {
+    switch command {
+    case .signUp: table.nextUser
+    case .logIn(let open, _): open.person
+    case .link(let person, _), .unlink(let person): person
+    case .reseal: .nobody
+    }
+  }
+
+  func auditNote(ofIdentity command: IdentityCommand, _ reply: Reply, _ subject: PersonID)
+    -> AuditNote?
+  {
+    let note: AuditNote?
+    switch command {
+    case .signUp(let add, _): note = auditNote(of: .addPerson(add), reply, subject)
+    case .logIn(let open, _): note = auditNote(of: .openSession(open), reply, subject)
+    case .link: return AuditNote(subject: subject, action: "identity.link", details: "")
+    case .unlink: return AuditNote(subject: subject, action: "identity.unlink", details: "")
+    case .reseal: return nil
+    }
+    guard var note else { return nil }
+    // `Proof.Factor.password` means only that no code was needed.
+    let fields = note.details.split(separator: " ").filter { $0 != "proof=password" }
+    note.details = (fields + ["via=openid"]).joined(separator: " ")
+    return note
+  }
+}

@@ -1,0 +1,91 @@
+// ProviderIdentity: a user at an OpenID Connect provider, and its hashed and encrypted forms.
+//
+// Invariant: only the issuer and the subject identify a user. The email address can change or be reassigned, so it
+// never selects an account.
+// Not here: the commands and rows (Schema's IdentityCommand).
+
+import Market
+import Schema
+import Support
+import Wire
+
+/// The claims of an ID token that Castle uses.
+public struct ProviderIdentity: Hashable, Sendable {
+  /// The issuer in the form of `ProviderURL.description`.
+  public var issuer: String
+  public var subject: String
+  /// The email address in lower case, or empty.
+  public var email = ""
+  /// Whether the provider has confirmed that the user controls `email`.
+  public var isEmailVerified = false
+
+  init(issuer: String, subject: String) {
+    self.issuer = issuer
+    self.subject = subject
+  }
+
+  /// Takes the email address from an ID token's claims or a UserInfo response, if there is one.
+  mutating func readEmail(_ claims: JSONValue) {
+    guard let name = claims["email"]?.text.flatMap({ LoginName($0) }) else { return }
+    email = name.text
+    // Amazon Cognito sends the flag as a string.
+    isEmailVerified = [JSONValue.bool(true), .string("true")].contains(
+      claims["email_verified"] ?? .null)
+  }
+
+  func encode(into w: inout ByteWriter) {
+    w.u8(1)
+    for text in [issuer, subject, email] { w.text(text) }
+    w.bool(isEmailVerified)
+  }
+
+  init(decoding r: inout ByteReader) throws(WireError) {
+    try r.rowVersion()
+    (issuer, subject, email) = (try r.text(), try r.text(), try r.text())
+    isEmailVerified = try r.bool()
+  }
+
+  /// The hashed text. Login names contain no spaces, so it cannot collide with one.
+  fileprivate var name: [UInt8] { Array("openid \(issuer) \(subject)".utf8) }
+}
+
+extension Vault {
+  /// Returns the identity's hash under the current cluster secret.
+  func hash(of identity: ProviderIdentity) -> ShortHash { ShortHash(names.make(identity.name)) }
+
+  /// Returns the stored hash and the owner of a linked identity, even if it was hashed under another cluster secret.
+  package func link(
+    of identity: ProviderIdentity, in model: ReadModel
+  ) throws -> (hash: ShortHash, owner: IdentityOwner)? {
+    for hash in names.all(identity.name).map({ ShortHash($0) }) {
+      if let owner = try model.identityOwner(hash) { return (hash, owner) }
+    }
+    return nil
+  }
+
+  /// Returns the identity that is linked to a customer, or `nil` if there is none.
+  public func identity(
+    of person: PersonID, in model: ReadModel
+  ) throws -> (identity: ProviderIdentity, linkedAt: Int64)? {
+    guard let details = try model.identityDetails(of: person),
+      let seal = PersonalDataCipher(try model.secrets(of: person), self),
+      let bytes = seal.box.open(details.sealed)
+    else { return nil }
+    var reader = ByteReader(bytes)
+    return (try ProviderIdentity(decoding: &reader), details.linkedAt)
+  }
+}
+
+extension NewIdentity {
+  /// Prepares an identity for the customer whose key is `seal`.
+  package init(
+    _ identity: ProviderIdentity, startedAt: Int64, _ seal: PersonalDataCipher, _ vault: Vault
+  ) {
+    let secret = vault.secrets.named
+    var writer = ByteWriter(capacity: 256)
+    identity.encode(into: &writer)
+    self.init(
+      proof: IdentityProof(identity: vault.hash(of: identity), startedAt: startedAt),
+      secret: secret, sealed: seal.box.seal(unbounded: writer.bytes))
+  }
+}

@@ -1,0 +1,63 @@
+// ProviderURL: the URL of an OpenID Connect issuer or of one of its endpoints.
+//
+// Invariant: plain HTTP is accepted only for loopback addresses.
+// Not here: requests (OpenIDClient).
+
+import Support
+import Wire
+
+/// An `https` URL, or an `http` URL on loopback, without credentials or a fragment.
+public struct ProviderURL: Hashable, Sendable, CustomStringConvertible {
+  public let server: NodeURL
+  /// The path and the query; empty if the URL has neither.
+  public let target: String
+  /// The URL with scheme and host in lower case, and without a default port.
+  public let description: String
+
+  static let discoveryPath = "/.well-known/openid-configuration"
+
+  public init?(_ text: String) {
+    guard text.utf8.count <= 1_024,
+      text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"#\\".utf8.contains($0) }),
+      let scheme = ["https://", "http://"].first(where: text.lowercased().hasPrefix)
+    else { return nil }
+    let rest = text.dropFirst(scheme.count)
+    let authority = rest.prefix { $0 != "/" && $0 != "?" }
+    guard let origin = PublicURL(scheme + authority)?.origin,
+      let server = NodeURL(origin) ?? NodeURL(origin + ":80")
+    else { return nil }
+    let tail = String(rest.dropFirst(authority.count))
+    self.server = server
+    target = tail.hasPrefix("?") ? "/" + tail : tail
+    description = origin + target
+    guard server.isSecure || isLoopback else { return nil }
+  }
+
+  /// Parses an issuer of at most 255 bytes. Trailing slashes and the path of the discovery document are removed, so
+  /// that each issuer has one spelling.
+  public init?(issuer typed: String) {
+    var text = PlainText.trimmed(typed)[...]
+    while text.hasSuffix("/") { text.removeLast() }
+    if text.hasSuffix(Self.discoveryPath) { text.removeLast(Self.discoveryPath.count) }
+    while text.hasSuffix("/") { text.removeLast() }
+    guard text.utf8.count <= 255, !text.contains("?") else { return nil }
+    self.init(String(text))
+  }
+
+  var isLoopback: Bool { NodeAddress(host: server.host, port: server.port).isLoopback }
+}
+
+/// Encodes the fields of a query or form body.
+func formEncoded(_ fields: [(String, String)]) -> String {
+  fields.map { "\($0.0)=\(formEncoded(bytes: $0.1.utf8))" }.joined(separator: "&")
+}
+
+/// Percent-encodes everything except RFC 3986's unreserved characters.
+package func formEncoded(bytes: some Sequence<UInt8>) -> String {
+  bytes.map { byte -> String in
+    let isPlain =
+      (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
+      || "-._~".utf8.contains(byte)
+    return isPlain ? String(UnicodeScalar(byte)) : "%" + Hex.encode([byte]).uppercased()
+  }.joined()
+}

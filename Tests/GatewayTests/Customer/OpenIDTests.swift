@@ -1,0 +1,203 @@
+// OpenIDTests: the account rules of logins through an OpenID Connect provider, end to end through the engine.
+//
+// Not here: other algorithms, invalid claims and network failures (Tests/Cluster/test_openid.py).
+
+import COpenSSL
+import Schema
+import Support
+import Testing
+import Wire
+
+@testable import CustomerAPI
+@testable import Gateway
+
+/// A provider that returns the authorization code as the ID token, so that each test writes its own tokens.
+private enum EchoProvider {
+  static let issuer = "https://accounts.google.com"
+  /// The address of an RSA key. Pointers are not Sendable.
+  private static let key: Int = {
+    let context = EVP_PKEY_CTX_new_id(EVP_PKEY_RSA, nil)
+    defer { EVP_PKEY_CTX_free(context) }
+    var key: OpaquePointer?
+    precondition(EVP_PKEY_keygen_init(context) == 1 && EVP_PKEY_keygen(context, &key) == 1)
+    return Int(bitPattern: key)
+  }()
+
+  static func token(_ claims: String) -> String {
+    let text = [#"{"alg":"RS256"}"#, claims].map { Base64URL.encode(Array($0.utf8)) }
+      .joined(separator: ".")
+    let context = EVP_MD_CTX_new()
+    defer { EVP_MD_CTX_free(context) }
+    var (signature, count) = ([UInt8](repeating: 0, count: 256), 256)
+    EVP_DigestSignInit(context, nil, EVP_sha256(), nil, OpaquePointer(bitPattern: key))
+    EVP_DigestSign(context, &signature, &count, Array(text.utf8), text.utf8.count)
+    return text + "." + Base64URL.encode(signature)
+  }
+
+  static func respond(to request: ProviderRequest) -> String {
+    if let form = request.form { return #"{"id_token":"\#(field("code", in: form))"}"# }
+    guard request.url.target == "/keys" else {
+      return """
+        {"issuer":"\(issuer)","authorization_endpoint":"\(issuer)/a","token_endpoint":"\(issuer)/t",
+        "jwks_uri":"\(issuer)/keys"}
+        """
+    }
+    var der = [UInt8](repeating: 0, count: 294)
+    der.withUnsafeMutableBufferPointer {
+      var start = $0.baseAddress
+      i2d_PUBKEY(OpaquePointer(bitPattern: key), &start)
+    }
+    return #"{"keys":[{"kty":"RSA","e":"AQAB","n":"\#(Base64URL.encode(Array(der[33..<289])))"}]}"#
+  }
+
+  static func field(_ name: String, in query: String) -> String {
+    let pair = query.split(separator: "&").first { $0.hasPrefix(name + "=") }
+    return String(pair?.dropFirst(name.count + 1) ?? "")
+  }
+}
+
+@Suite struct OpenIDTests {
+  private static let password = #"{"password":"\#(CustomerFixture.password)"}"#
+  let customers: CustomerFixture
+
+  init() throws {
+    customers = try Self.fixture()
+    try customers.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.openID)))
+    try customers.open(.open)
+  }
+
+  private static func fixture() throws -> CustomerFixture {
+    let registration = OpenIDRegistration(
+      issuer: try #require(ProviderURL(issuer: EchoProvider.issuer)), clientID: "c",
+      clientSecret: "s", label: "Google", site: CustomerFixture.site)
+    let client = OpenIDClient(
+      registration,
+      send: { .success((status: 200, body: Array(EchoProvider.respond(to: $0).utf8))) },
+      report: { _ in })
+    return try CustomerFixture(openID: client)
+  }
+
+  /// Starts an attempt, and returns the provider's state and code.
+  private func visit(
+    _ subject: String, by browser: TestBrowser, start: String = "openid/start",
+    isVerified: Bool = true
+  ) -> (state: String, code: String) {
+    customers.advance(1)
+    let url = customers.send("POST", start, by: browser).json["url"]?.text ?? ""
+    let now = customers.venue.time / 1_000_000
+    // Google sometimes omits the issuer's scheme.
+    let claims = """
+      {"iss":"accounts.google.com","aud":"c","azp":"c","sub":"\(subject)","iat":\(now),"exp":\(now + 3600),
+      "nonce":"\(EchoProvider.field("nonce", in: url))","email":"\(subject)@example.com",
+      "email_verified":\(isVerified)}
+      """
+    return (EchoProvider.field("state", in: url), EchoProvider.token(claims))
+  }
+
+  private func callback(_ state: String, _ code: String, by browser: TestBrowser) -> Response {
+    customers.send(
+      "POST", "openid/callback", #"{"state":"\#(state)","code":"\#(code)"}"#, by: browser)
+  }
+
+  private func verified(
+    _ subject: String, by browser: TestBrowser = TestBrowser(), start: String = "openid/start",
+    isVerified: Bool = true
+  ) throws -> TestBrowser {
+    let (state, code) = visit(subject, by: browser, start: start, isVerified: isVerified)
+    let response = callback(state, code, by: browser)
+    try #require(response.status == 200, "\(response.text)")
+    return browser
+  }
+
+  /// Sends a POST and returns its error code.
+  private func post(_ path: String, _ body: String = "", by browser: TestBrowser) -> String? {
+    customers.send("POST", path, body, by: browser).code
+  }
+
+  private func linkedCustomer() throws -> TestBrowser {
+    let ada = try customers.customer("ada@example.com")
+    _ = try verified("ada", by: ada, start: "openid/link/start")
+    try #require(post("openid/link", Self.password, by: ada) == nil)
+    return ada
+  }
+
+  @Test func `the provider is offered only from behaviour version 9`() throws {
+    let early = try Self.fixture()
+    #expect(early.send("GET", "venue", by: TestBrowser()).json["openID"] == .null)
+    #expect(early.send("POST", "openid/start", by: TestBrowser()).code == "unavailable")
+    #expect(customers.send("GET", "venue", by: TestBrowser()).json["openID"]?.text == "Google")
+  }
+
+  @Test func `a response needs its attempt's state and the provider's signature`() {
+    let browser = TestBrowser()
+    let (state, code) = visit("ada", by: browser)
+    #expect(callback("other", code, by: browser).code == "expired")
+    let unsigned = code.split(separator: ".").dropLast().joined(separator: ".") + ".AAAA"
+    #expect(callback(state, unsigned, by: browser).code == "token")
+    #expect(callback(state, code, by: browser).status == 200)
+    customers.advance(600)
+    #expect(post("openid/signup", by: browser) == "expired")
+  }
+
+  @Test func `a sign-up follows the policy and needs a verified address`() throws {
+    #expect(post("openid/signup", by: try verified("ada", isVerified: false)) == "unverified")
+    try customers.open(.off)
+    #expect(post("openid/login", by: try verified("ada")) == "unavailable")
+    #expect(post("openid/signup", by: try verified("ada")) == "unavailable")
+    try customers.open(.approval)
+    #expect(post("openid/signup", by: try verified("ada")) == nil)
+    #expect(try customers.person("ada@example.com").state == .pending)
+  }
+
+  @Test func `a matching address gives no access, and an unverified one reveals nothing`() throws {
+    let ada = try customers.customer("ada@example.com")
+    #expect(post("openid/login", by: try verified("ada")) == "exists")
+    #expect(post("openid/signup", by: try verified("ada")) == "exists")
+    #expect(post("openid/login", by: try verified("ada", isVerified: false)) == "unverified")
+    // An attempt that was started for a login cannot link.
+    #expect(post("openid/link", Self.password, by: try verified("ada", by: ada)) == "expired")
+  }
+
+  @Test func `a link needs the password, and an identity belongs to one account`() throws {
+    _ = try linkedCustomer()
+    let ben = try customers.customer("ben@example.com")
+    _ = try verified("ada", by: ben, start: "openid/link/start")
+    #expect(post("openid/login", by: ben) == "expired")
+    #expect(post("openid/link", Self.password, by: ben) == "taken")
+    _ = try verified("ben", by: ben, start: "openid/link/start")
+    #expect(post("openid/link", by: ben) == "password")
+    #expect(post("openid/link", #"{"password":"wrong"}"#, by: ben) == "wrong")
+    #expect(try customers.person("ada@example.com").heldUntil > customers.venue.time)
+  }
+
+  @Test func `wrong codes cause a lockout, and a locked customer cannot log in`() throws {
+    let (factor, _) = try customers.addFactor(try linkedCustomer())
+    let browser = try verified("ada")
+    for _ in 0..<5 { #expect(post("openid/login", #"{"code":"000000"}"#, by: browser) == "wrong") }
+    func code() -> String { #"{"code":"\#(factor.code(at: customers.venue.time))"}"# }
+    #expect(post("openid/login", code(), by: browser) == "wait")
+    #expect(customers.login("ada@example.com", by: TestBrowser()).code == "wait")
+    customers.advance(60)
+    #expect(post("openid/login", code(), by: browser) == nil)
+
+    #expect(post("openid/signup", by: try verified("ben")) == nil)
+    let token = try customers.token(.freeze, "ben@example.com")
+    #expect(post("freeze", #"{"token":"\#(token)"}"#, by: TestBrowser()) == nil)
+    #expect(post("openid/login", by: try verified("ben")) == "locked")
+  }
+
+  @Test func `without a password, sensitive actions need a recent login`() throws {
+    let ada = try verified("ada")
+    #expect(post("openid/signup", by: ada) == nil)
+    #expect(post("keys", by: ada) == nil)
+    #expect(customers.send("DELETE", "openid/link", by: ada).code == "state")
+    #expect(customers.login("ada@example.com", "", by: TestBrowser()).code == "wrong")
+    customers.advance(301)
+    let first = #"{"new":"\#(CustomerFixture.password)"}"#
+    #expect(post("keys", by: ada) == "fresh" && post("password", first, by: ada) == "fresh")
+    #expect(post("openid/login", by: try verified("ada", by: ada)) == nil)
+    #expect(post("password", first, by: ada) == nil)
+    #expect(post("keys", by: ada) == "password")
+    #expect(customers.send("DELETE", "openid/link", Self.password, by: ada).status == 200)
+  }
+}

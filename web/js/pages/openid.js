@@ -1,0 +1,182 @@
+// openid: logging in, signing up, linking and unlinking through the exchange's OpenID Connect provider.
+//
+// Invariant: anyone can write the return URL, so none of its free text is shown.
+// Not here: verifying the provider's response, which the exchange does.
+
+import { el, say } from '../core/dom.js';
+import { choose, store } from '../market/state.js';
+import { Refused, repeat } from '../net/cluster.js';
+import { call, present } from '../net/person.js';
+import { words } from '../text/en.js';
+import { openid as w } from '../text/openid.js';
+import { ask } from '../views/confirm.js';
+import { openForm } from '../views/form.js';
+import { note } from '../views/messages.js';
+import { codeField } from '../views/signin.js';
+import { consent } from './consent.js';
+import { proofField } from './credentials.js';
+
+const { state } = store;
+/** The key in `sessionStorage` of the page to show after the login. */
+const RETURN_TO = 'castle.openid';
+
+const label = () => state.venue.openID || w.provider;
+
+/** @param {string} text */
+const showFailure = (text) => void ask({ title: w.failed, body: [el('p', {}, text)], yes: words.close });
+/** @param {unknown} error */
+const showError = (error) => showFailure(error instanceof Refused ? error.message : words.nobody);
+
+/**
+ * Sends a request that waits for the provider. Unlike `call`, it sends no copy while the response is merely slow,
+ * because an authorization code works only once.
+ * @param {string} path @param {object} body @param {string} [csrf]
+ */
+async function send(path, body, csrf = 'none') {
+  const headers = { 'X-Castle-CSRF': csrf, 'Content-Type': 'application/json' };
+  const request = { method: 'POST', headers, body: JSON.stringify(body) };
+  const answer = await repeat(`/castle/v1/openid/${path}`, request, 30_000, () => true, 50);
+  if (answer.status >= 400) throw new Refused(answer);
+  return answer.body;
+}
+
+/**
+ * Sends the browser to the provider.
+ * @param {string} [returnTo] the fragment of the page to show afterwards
+ * @param {string} [csrf] the session's token, to link an identity instead of logging in
+ */
+export function visitProvider(returnTo = '', csrf) {
+  sessionStorage.setItem(RETURN_TO, returnTo);
+  void send(csrf ? 'link/start' : 'start', {}, csrf).then(({ url }) => location.assign(url), showError);
+}
+
+/**
+ * Continues after the provider has sent the browser back.
+ * @param {string} query the provider's response
+ */
+export async function returnFromProvider(query) {
+  const response = new URLSearchParams(query);
+  const error = response.get('error');
+  if (error === 'access_denied') return showFailure(w.cancelled(label()));
+  if (error) return showFailure(w.error(label(), /^[a-z_]{1,40}$/.test(error) ? error : 'error'));
+  note('plain', w.verifying);
+  try {
+    const fields = { state: response.get('state') ?? '', code: response.get('code') ?? '' };
+    const { next, email } = await send('callback', fields);
+    await (next === 'link' ? confirmLink(email) : logIn(email));
+  } catch (failure) {
+    showError(failure);
+  }
+}
+
+/** Reloads the page, which may still be starting or hold an older session, so that it adopts the new one. */
+function enter() {
+  // The page forgets the login if it finds no session while it starts, so repeat the choice at the last moment.
+  addEventListener('pagehide', () => choose({ isPerson: true }));
+  choose({ isPerson: true });
+  history.replaceState(null, '', location.pathname + (sessionStorage.getItem(RETURN_TO) ?? ''));
+  location.reload();
+}
+
+/** @param {string} email */
+async function logIn(email) {
+  try {
+    await call('POST', 'openid/login');
+    enter();
+  } catch (error) {
+    const needed = error instanceof Refused ? error.code : undefined;
+    if (needed === 'code') askForCode();
+    else if (needed === 'signup') confirmSignUp(email);
+    else throw error;
+  }
+}
+
+function askForCode() {
+  const code = codeField();
+  code.element.hidden = false;
+  openForm({
+    title: words.logIn,
+    text: w.codeText,
+    fields: [code],
+    yes: words.logIn,
+    send: () => call('POST', 'openid/login', { code: code.input.value.trim() }).then(enter),
+    place: (error) => (['code', 'used', 'wrong', 'input'].includes(String(error.code)) ? code : undefined),
+  });
+}
+
+/** @param {string} email */
+function confirmSignUp(email) {
+  openForm({
+    title: words.person.signup,
+    text: `${w.signUpText(email)} ${state.venue.signUp === 'approval' ? w.approval : ''}`,
+    fields: [],
+    extra: consent(),
+    yes: w.create,
+    send: () => call('POST', 'openid/signup').then(enter),
+  });
+}
+
+/** @param {string} email */
+async function confirmLink(email) {
+  // The page may not have resumed its session yet, and the link needs the session's CSRF token.
+  await present();
+  const me = await call('GET', 'me');
+  location.hash = 'settings';
+  changeLink('POST', me, w.linkTitle(label()), w.linkText(email), w.link);
+}
+
+/**
+ * Asks for the password and the code, then links or unlinks.
+ * @param {'POST' | 'DELETE'} method @param {{ factor: boolean }} me
+ * @param {string} title @param {string} text @param {string} yes
+ */
+function changeLink(method, me, title, text, yes) {
+  const [password, code] = [proofField(false), proofField(true)];
+  /** @type {Record<string, typeof code>} */
+  const fields = { wrong: password, password, ...(me.factor ? { code, used: code, input: code } : {}) };
+  openForm({
+    title,
+    text: `${text} ${w.effects}`,
+    fields: me.factor ? [password, code] : [password],
+    yes,
+    async send() {
+      await call(method, 'openid/link', { password: password.input.value, code: code.input.value.trim() });
+      store.mark('account');
+    },
+    place: (error) => fields[error.code],
+  });
+}
+
+/** The line of the settings page that shows the linked identity. */
+export function providerLine() {
+  /** @type {any} the response of `GET me` */
+  let me;
+  const [name, detail] = [el('span', {}), el('span', { class: 'soft' })];
+  const button = el('button', { class: 'link', onclick: act });
+  const element = el('div', { class: 'settings-line', hidden: true }, el('span', {}, name, el('br'), detail), button);
+
+  function act() {
+    if (!me.openID) visitProvider('#settings', me.csrf);
+    else if (!me.hasPassword) visitProvider('#settings');
+    else changeLink('DELETE', me, w.unlinkTitle(label()), w.unlinkText, w.unlink);
+  }
+
+  function show() {
+    if (!me) return;
+    const linked = [w.linked, me.openID?.email].filter(Boolean).join(': ');
+    element.hidden = !state.venue.openID && !me.openID;
+    say(name, label());
+    say(detail, !me.openID ? w.notLinked : me.hasPassword ? linked : `${linked}. ${w.onlyLogin}`);
+    say(button, !me.openID ? w.link : me.hasPassword ? w.unlink : w.again);
+  }
+
+  store.on(['venue'], show);
+  return {
+    element,
+    /** @param {any} mine the response of `GET me` */
+    set(mine) {
+      me = mine;
+      show();
+    },
+  };
+}
