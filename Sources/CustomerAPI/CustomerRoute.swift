@@ -54,8 +54,9 @@ struct CustomerRoute: RouteRow {
       method: "GET", path: OpenIDRegistration.returnPath,
       access: .crossSite { $0.returnFromProvider() }, weight: defaultWeight, isAttempt: false),
     open("POST", "openid/callback") { try $0.verifyOpenID() },
-    open("POST", "openid/login") { try $0.logInWithOpenID() },
-    open("POST", "openid/signup") { try $0.signUpWithOpenID() },
+    // These two need the cookie from a callback, which has counted as an attempt.
+    open("POST", "openid/login", isAttempt: false) { try $0.logInWithOpenID() },
+    open("POST", "openid/signup", isAttempt: false) { try $0.signUpWithOpenID() },
     user("POST", "openid/link/start") { call, user, _ in try call.startOpenID(for: user) },
     user("POST", "openid/link", isAttempt: true) { call, user, _ in try call.linkIdentity(user) },
     user("DELETE", "openid/link", isAttempt: true) { call, user, _ in

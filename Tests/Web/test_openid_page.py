@@ -15,7 +15,7 @@ Site = tuple[Cluster, Independent]
 
 @pytest.fixture(scope="module")
 def site() -> Iterator[Site]:
-    # The default limit allows one address only ten login requests a minute.
+    # Both tests come from one address, and together they exceed its ten attempts a minute.
     cluster = Cluster(nodes=1, extra=["--request-weight-per-minute", "60000"])
     with Independent(f"http://127.0.0.1:{cluster.client_ports[0]}") as provider:
         cluster.extra += provider.flags(cluster.folder)
@@ -78,6 +78,8 @@ def test_a_customer_links_the_provider_and_still_needs_the_code(page: Page, site
     provider.add_user("trinity", "trinity@example.com")
     secret, codes = customer(cluster, "trinity@example.com").add_factor()
     page.goto(provider.site + "/#openid")
+    # A link alone must not start a login.
+    press(page, "Continue with Acme <ID>")
     authorize(page, "trinity")
     expect(page.get_by_role("dialog")).to_contain_text("Log in with your password, then link the provider")
 
@@ -98,6 +100,7 @@ def test_a_customer_links_the_provider_and_still_needs_the_code(page: Page, site
 
     page.context.clear_cookies()
     page.goto(provider.site + "/#openid")
+    press(page, "Continue with Acme <ID>")
     authorize(page, "trinity")
     page.get_by_label("Authenticator code").fill(totp(secret, step=1))
     press(page, "Log in")

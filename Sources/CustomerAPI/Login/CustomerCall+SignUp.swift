@@ -226,6 +226,8 @@ extension CustomerCall {
       try api.site.check(request.method, headers, token)
       return confirm()
     }
+    // A customer without a password confirms the address from a session.
+    if catalog.directory.person(link.person)?.hasPassword == false { throw .login }
     guard let password else { throw .password }
     return try compare(password, of: link, then: confirm)
   }
@@ -237,11 +239,9 @@ extension CustomerCall {
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     return steps.book(BookAttempt(subject: link.subject)) { [steps, vault] in
       steps.readState { model in
-        guard let person = model.catalog.directory.person(link.person), link.isValid(for: person)
+        guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
+          let verifier = PasswordVerifier(stored: try model.secrets(of: person.id)?.verifier ?? [])
         else { throw UserError.link }
-        // A customer without a password confirms the address from a session.
-        let stored = try model.secrets(of: person.id)?.verifier ?? []
-        guard let verifier = PasswordVerifier(stored: stored) else { throw UserError.login }
         return steps.hash(PasswordJob(password, against: verifier, slot)) { hash in
           verifier.matches(hash, vault) ? then() : UserSteps.fail(.wrong)
         }

@@ -88,8 +88,8 @@ public struct LoginFlow: Sendable {
     }
   }
 
-  /// Logs in a customer whom the OpenID Connect provider has authenticated. The attempt shares the lockout of password
-  /// logins, so the provider gives no further guesses at the code.
+  /// Logs in a customer whom the OpenID Connect provider has authenticated. A code shares the lockout of password
+  /// logins, so the provider gives no further guesses at it.
   func login(
     _ entry: Entry, as person: Person, _ secrets: PersonSecrets, in directory: Directory,
     at time: Int64, answer: @escaping @Sendable (Opened) -> Response
@@ -100,8 +100,15 @@ public struct LoginFlow: Sendable {
     entry.device.isNew = device == nil
     let subject = device?.subject ?? vault.hash(of: entry.name)
     let before = Self.previousSession(entry, in: directory)
+    // Without a code there is no secret to guess, so a stranger's wrong passwords must not block the login.
+    guard person.needsCode(at: time) else {
+      return admit(person, secrets, entry, subject: subject, replaced: before, steps, answer)
+    }
+    guard let slot = slots.take(isKnown: device != nil) else { return UserSteps.fail(.busy) }
     return steps.book(BookAttempt(subject: subject)) { [entry] in
-      admit(person, secrets, entry, subject: subject, replaced: before, steps, answer)
+      withExtendedLifetime(slot) {
+        admit(person, secrets, entry, subject: subject, replaced: before, steps, answer)
+      }
     }
   }
 

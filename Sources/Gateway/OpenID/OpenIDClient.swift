@@ -1,7 +1,7 @@
 // OpenIDClient: the relying party's side of the authorization code flow: discovery, the token request and the key set.
 //
 // Invariants: methods block on the network, so they run only in `Action.callProvider`. No lock is held during a
-// request. A token that no known key has signed triggers at most one refresh of the keys per `refreshInterval`.
+// request. Tokens that no known key has signed trigger at most `refreshesMax` refreshes per `refreshInterval`.
 // Not here: HTTP itself (the node supplies `send`), validating claims (IDToken).
 
 import Support
@@ -47,6 +47,10 @@ public final class OpenIDClient: Sendable {
   /// How long the discovery document and the keys are cached, in microseconds.
   private static let cacheLife: Int64 = 3_600_000_000
   static let refreshInterval: Int64 = 5_000_000
+  /// One for each of a node's provider threads, so that concurrent logins all succeed after a key rotation.
+  private static let refreshesMax = 4
+  /// The delay after a failed discovery. It counts from the request's arrival, so it must exceed the timeout.
+  private static let discoveryPause: Int64 = 15_000_000
 
   private struct Endpoints: Sendable {
     var authorization: ProviderURL
@@ -62,7 +66,8 @@ public final class OpenIDClient: Sendable {
     var endpointsExpire: Int64 = 0
     var keys: [SigningKey] = []
     var keysExpire: Int64 = 0
-    var nextRefresh: Int64 = 0
+    var intervalEnds: Int64 = 0
+    var refreshes = 0
   }
 
   public let registration: OpenIDRegistration
@@ -92,7 +97,10 @@ public final class OpenIDClient: Sendable {
       ("nonce", attempt.nonce), ("code_challenge", attempt.challenge),
       ("code_challenge_method", "S256"),
     ])
-    return url.description + (url.target.contains("?") ? "&" : "?") + query
+    // Google would otherwise log in its current user without showing a page. Other providers may reject this value.
+    let prompt =
+      registration.issuer.server.host == "accounts.google.com" ? "&prompt=select_account" : ""
+    return url.description + (url.target.contains("?") ? "&" : "?") + query + prompt
   }
 
   /// Exchanges an authorization code for the user's verified identity.
@@ -143,7 +151,11 @@ public final class OpenIDClient: Sendable {
       (result, life) = (.success(try discover()), Self.cacheLife)
     } catch {
       // Anonymous requests trigger discovery, so a failure is cached briefly too.
-      (result, life) = (.failure(error), Self.refreshInterval)
+      (result, life) = (.failure(error), Self.discoveryPause)
+      if case .success(let known) = cache.withLock({ $0.endpoints }) {
+        report(error)
+        result = .success(known)
+      }
     }
     cache.withLock { ($0.endpoints, $0.endpointsExpire) = (result, time + life) }
     return try result.get()
@@ -224,9 +236,11 @@ public final class OpenIDClient: Sendable {
     if cached != nil {
       // The provider may have rotated its keys.
       let isDue = cache.withLock { cache in
-        guard time >= cache.nextRefresh else { return false }
-        cache.nextRefresh = time + Self.refreshInterval
-        return true
+        if time >= cache.intervalEnds {
+          (cache.intervalEnds, cache.refreshes) = (time + Self.refreshInterval, 0)
+        }
+        cache.refreshes += 1
+        return cache.refreshes <= Self.refreshesMax
       }
       guard isDue else { throw failure }
     }

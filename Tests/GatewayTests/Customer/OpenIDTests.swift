@@ -5,6 +5,7 @@
 import COpenSSL
 import Schema
 import Support
+import Synchronization
 import Testing
 import Wire
 
@@ -66,12 +67,15 @@ private enum EchoProvider {
     try customers.open(.open)
   }
 
-  private static func fixture() throws -> CustomerFixture {
-    let registration = OpenIDRegistration(
+  private static func registration() throws -> OpenIDRegistration {
+    OpenIDRegistration(
       issuer: try #require(ProviderURL(issuer: EchoProvider.issuer)), clientID: "c",
       clientSecret: "s", label: "Google", site: CustomerFixture.site)
+  }
+
+  private static func fixture() throws -> CustomerFixture {
     let client = OpenIDClient(
-      registration,
+      try registration(),
       send: { .success((status: 200, body: Array(EchoProvider.respond(to: $0).utf8))) },
       report: { _ in })
     return try CustomerFixture(openID: client)
@@ -184,6 +188,56 @@ private enum EchoProvider {
     let token = try customers.token(.freeze, "ben@example.com")
     #expect(post("freeze", #"{"token":"\#(token)"}"#, by: TestBrowser()) == nil)
     #expect(post("openid/login", by: try verified("ben")) == "locked")
+  }
+
+  @Test func `a stranger's wrong passwords do not block a login that needs no code`() throws {
+    for _ in 0..<5 { _ = customers.login("ada@example.com", "wrong", by: TestBrowser()) }
+    #expect(customers.login("ada@example.com", "wrong", by: TestBrowser()).code == "wait")
+    #expect(post("openid/signup", by: try verified("ada")) == nil)
+  }
+
+  @Test func `one visit to the provider counts as one attempt of the IP address`() {
+    let counted = CustomerRoute.all.filter { $0.path.hasPrefix("openid/") && $0.isAttempt }
+    #expect(counted.map(\.path) == ["openid/callback", "openid/link", "openid/link"])
+  }
+
+  @Test func `a customer without a password must log in to confirm a new address`() throws {
+    #expect(post("openid/signup", by: try verified("ada")) == nil)
+    let link = Link(
+      .address, for: try customers.person("ada@example.com"), named: LoginName("new@example.com"),
+      at: customers.venue.time)
+    let body = #"{"token":"\#(link.token(customers.vault))"}"#
+    #expect(post("email/confirm", body, by: TestBrowser()) == "login")
+  }
+
+  @Test func `requests for keys and discovery are bounded, and known endpoints outlast a failure`()
+    throws
+  {
+    let provider = Mutex((isUp: false, targets: [String]()))
+    let client = OpenIDClient(
+      try Self.registration(),
+      send: { request in
+        provider.withLock { $0.targets.append(request.url.target) }
+        guard provider.withLock({ $0.isUp }) else { return .failure(.unavailable("timed out")) }
+        return .success((status: 200, body: Array(EchoProvider.respond(to: request).utf8)))
+      }, report: { _ in })
+    let attempt = OpenIDAttempt(for: .edge, at: 0)
+    func url(_ seconds: Int64) -> String? {
+      try? client.authorizationURL(for: attempt, at: seconds * 1_000_000)
+    }
+    let (early, requests) = ([url(0), url(6)], provider.withLock { $0.targets.count })
+    #expect(early == [nil, nil] && requests == 1)
+    provider.withLock { $0.isUp = true }
+    let working = url(15)
+    #expect(working?.hasSuffix("&prompt=select_account") == true)
+    for _ in 0..<10 {
+      _ = try? client.redeem("eyJhbGciOiJSUzI1NiJ9.e30.AAAA", for: attempt, at: 15_000_000)
+    }
+    // The first request fills the cache, and four more look for a rotated key.
+    let fetches = provider.withLock { $0.targets.count { $0 == "/keys" } }
+    provider.withLock { $0.isUp = false }
+    let later = url(7_200)
+    #expect(fetches == 5 && later == working)
   }
 
   @Test func `without a password, sensitive actions need a recent login`() throws {

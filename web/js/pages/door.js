@@ -12,7 +12,7 @@ import { words } from '../text/en.js';
 import { ask } from '../views/confirm.js';
 import { textField } from '../views/field.js';
 import { openForm } from '../views/form.js';
-import { begin, codeField, providerButton, signin } from '../views/signin.js';
+import { begin, codeField, providerButton, signin, wantsProvider } from '../views/signin.js';
 import { consent } from './consent.js';
 import { returnFromProvider, visitProvider } from './openid.js';
 
@@ -41,7 +41,7 @@ function signUp() {
       void tell(mail ? w.look : w.signedUp, mail ? w.lookText(typed) : w.signUpDirect);
     },
     place: (error) => (error.code === 'input' ? (/password/i.test(error.message) ? password : name) : undefined),
-    extra: [providerButton(() => visitProvider()), ...consent()],
+    extra: [providerButton(), ...consent()],
   });
 }
 
@@ -108,7 +108,7 @@ const DOORS = {
   signup: (token) => (token ? choosePassword('signup', token) : signUp()),
   invitation: (token) => choosePassword('signup', token),
   recover,
-  openid: (query) => (query ? returnFromProvider(query) : visitProvider()),
+  openid: (query) => (query ? returnFromProvider(query) : wantsProvider ? visitProvider() : signin()),
   password: (token) => choosePassword('recover', token),
   email: (token) =>
     agree('email/confirm', token, [w.email, w.emailText], () => void tell(w.emailDone, '').then(signin)),

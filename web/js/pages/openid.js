@@ -78,11 +78,24 @@ function enter() {
   location.reload();
 }
 
+/**
+ * Sends the step that opens the session.
+ * @param {'login' | 'signup'} step @param {object} [body]
+ */
+async function finish(step, body) {
+  try {
+    await call('POST', `openid/${step}`, body);
+  } catch (error) {
+    // A repeated request finds the attempt used, although the first one may have set the session cookie.
+    if (!(error instanceof Refused && error.code === 'expired' && (await present()))) throw error;
+  }
+  enter();
+}
+
 /** @param {string} email */
 async function logIn(email) {
   try {
-    await call('POST', 'openid/login');
-    enter();
+    await finish('login');
   } catch (error) {
     const needed = error instanceof Refused ? error.code : undefined;
     if (needed === 'code') askForCode();
@@ -99,7 +112,7 @@ function askForCode() {
     text: w.codeText,
     fields: [code],
     yes: words.logIn,
-    send: () => call('POST', 'openid/login', { code: code.input.value.trim() }).then(enter),
+    send: () => finish('login', { code: code.input.value.trim() }),
     place: (error) => (['code', 'used', 'wrong', 'input'].includes(String(error.code)) ? code : undefined),
   });
 }
@@ -112,7 +125,7 @@ function confirmSignUp(email) {
     fields: [],
     extra: consent(),
     yes: w.create,
-    send: () => call('POST', 'openid/signup').then(enter),
+    send: () => finish('signup'),
   });
 }
 

@@ -57,12 +57,17 @@ function other(text, act) {
   return el('button', { type: 'button', class: 'link', onclick: act }, text);
 }
 
-/**
- * The button that leads to the OpenID Connect provider, if the exchange has one.
- * @param {() => void} onclick
- */
-export function providerButton(onclick) {
+/** Whether the visitor pressed the provider's button. Another site can open `#openid`, but cannot set this. */
+export let wantsProvider = false;
+
+/** The button that leads to the OpenID Connect provider, if the exchange has one. */
+export function providerButton() {
   const name = state.venue.openID;
+  const onclick = () => {
+    wantsProvider = true;
+    document.querySelector('dialog')?.close();
+    location.hash = 'openid';
+  };
   return name ? el('button', { type: 'button', class: 'button quiet', onclick }, words.person.via + name) : undefined;
 }
 
@@ -90,7 +95,7 @@ function byName() {
     send: async () => begin(await logIn(name.input.value.trim(), password.input.value, code.input.value.trim())),
     place: (error) => (error.code === 'code' || error.code === 'used' ? code : undefined),
     extra: [
-      providerButton(() => leaveFor('openid')),
+      providerButton(),
       other(w.recover, () => leaveFor('recover')),
       state.venue.signUp === 'off' ? undefined : other(w.signup, () => leaveFor('signup')),
       other(w.byKey, () => {
