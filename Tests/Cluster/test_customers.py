@@ -206,6 +206,33 @@ def test_deposits_without_a_tag_are_queued_until_they_are_resolved(venue):
     assert get(venue, "accounts/sender")["balances"][0]["free"] == "5.00000000"
 
 
+def test_an_assignment_must_agree_with_the_latest_report(venue):
+    terms = {"asset": "USDT", "network": "XRP", "txId": "ab" * 32, "amount": "5"}
+
+    def report(**more):
+        assert refusal(post, venue, "custody/deposits", **{**terms, **more}, address="pot", confirmations=1) == 404
+
+    def assign(**more):
+        body = json.dumps({**terms, "account": "claimant", **more}).encode()
+        status, _, answer = exchange(venue.admin_ports[0], "POST", "/admin/v1/deposits/assign", body,
+                                     {"Authorization": f"Bearer {venue.token}"})
+        return status, answer.get("code", answer.get("repeated"))
+
+    venue.customer("claimant")
+    for asset in ("USDT", "ETH"):
+        post(venue, "networks", asset=asset, network="XRP", deposits=True, sharedAddress="pot", confirmations=1)
+    report(gone=True)
+    assert assign() == assign(txId="0x" + "AB" * 32, evenIfDismissed=True) == (409, "gone")
+    report(amount="4")
+    report()
+    assert assign(amount="4") == assign(asset="ETH") == (409, "mismatch")
+    post(venue, "deposits/dismiss", id=get(venue, "deposits/untagged")["deposits"][-1]["id"])
+    assert assign() == (409, "dismissed")
+    assert assign(amount="5.0", evenIfDismissed=True) == (200, False)
+    assert assign() == (200, True)
+    assert [one["free"] for one in get(venue, "accounts/claimant")["balances"]] == ["5.00000000"]
+
+
 def test_many_customers_are_indexed_in_slices():
     """Also prints the duration of searches after a restart, and of orders with and without concurrent searches."""
     count = int(os.environ.get("CASTLE_CUSTOMERS", "520"))
@@ -285,3 +312,35 @@ def test_a_ticket_needs_both_parts_and_ends(venue):
     assert (send("GET", "whoami", **ended)[0], send("GET", "whoami", **admin)[0]) == (401, 200)
     venue.clock.move(12 * 3600 + 10)
     assert send("GET", "whoami", **admin)[0] == 401
+
+
+def test_a_node_without_a_quorum_shows_a_ticket_only_its_status():
+    with Cluster() as cluster:
+        def send(node, method, path, headers):
+            return exchange(cluster.admin_ports[node], method, f"/admin/v1/{path}", b"", headers, timeout=30)
+
+        def ticket():
+            _, headers, body = send(0, "POST", "tickets", bearer)
+            cookie = {name.lower(): value for name, value in headers.items()}["set-cookie"]
+            return {"Authorization": f"Ticket {body['key']}", "Cookie": cookie.split(";")[0]}
+
+        bearer = {"Authorization": f"Bearer {cluster.token}"}
+        revoked, kept = ticket(), ticket()
+        cluster.wait_shown()
+        late = (cluster.leader() + 1) % 3
+        others = [node for node in range(3) if node != late]
+        cluster.kill(late)
+        assert send(others[0], "POST", "tickets/end", revoked)[2]["revoked"]
+        for node in others:
+            cluster.kill(node)
+        cluster.start(late)
+        cluster.wait_answers(late)
+        with ThreadPoolExecutor() as pool:
+            log = pool.submit(send, late, "GET", "node/log", revoked)
+            status, headers, _ = send(late, "POST", "tickets/end", kept)
+        assert log.result()[0] == 503
+        assert status in (503, 504) and "set-cookie" not in map(str.lower, headers)
+        assert [send(late, "GET", path, kept)[0] for path in ("status", "members", "nodes", "figures")] == [200] * 4
+        assert send(late, "GET", "node/log", bearer)[0] == 200
+        cluster.serve(*others)
+        assert send(late, "GET", "node/log", revoked)[0] == 401

@@ -11,7 +11,7 @@ import Wire
 /// The latest report of a deposit without a valid tag.
 struct UntaggedDeposit {
   /// The number of audit records that are examined, newest first.
-  private static let recordsMax = 2_000
+  static let recordsMax = 2_000
   static let reportAction = "deposit.untagged"
   static let dismissAction = "deposit.dismiss"
 
@@ -30,7 +30,7 @@ struct UntaggedDeposit {
   }
 
   /// Returns the record to write for a report, or `nil` if the address is not shared, the amount is below the
-  /// minimum deposit, or the deposit's status is already recorded.
+  /// minimum deposit, or the deposit's status and amount are already recorded.
   static func note(of report: ReportDeposit, _ model: ReadModel) throws -> AuditNote? {
     guard let network = model.catalog.network(report.asset, report.network),
       report.amount >= network.depositMin,
@@ -43,34 +43,84 @@ struct UntaggedDeposit {
     let id = id(
       network: report.network, transaction: TransactionID.normalised(report.transaction),
       output: report.output)
-    guard try all(model).first(where: { $0.id == id })?["status"] != status else { return nil }
-    let (asset, scale) = model.catalog.terms(of: report.asset)
+    let (asset, amount) = texts(report.asset, report.amount, model)
+    if let known = try latest(id, model), known["status"] == status, known.isOf(asset, amount) {
+      return nil
+    }
     // The tag is last, because it may be cut.
     let details =
       "network=\(report.network) transaction=\(report.transaction) output=\(report.output) asset=\(asset) "
-      + "amount=\(Decimal.text(report.amount, scale: scale, decimals: scale)) status=\(status) tag=\(report.tag)"
+      + "amount=\(amount) status=\(status) tag=\(report.tag)"
     return AuditNote(
       subject: .untaggedDeposits, action: reportAction,
       details: String(details.prefix(AuditNote.detailsMax)))
   }
 
-  /// Returns the deposits that await a decision, oldest first.
-  static func queue(_ model: ReadModel) throws -> [UntaggedDeposit] {
-    try all(model).reversed().filter { deposit in
+  /// Returns the reason why the deposit's records forbid this booking, or `nil` if they allow it or there are none.
+  static func conflict(with funds: Funds, evenIfDismissed: Bool, _ model: ReadModel) throws
+    -> AdminFailure?
+  {
+    // A repeated request must get the engine's answer, even if the records have changed since.
+    guard try !model.isDepositBooked(funds.id), let known = try latest(funds.id, model) else {
+      return nil
+    }
+    if known["status"] == "gone" {
+      return AdminFailure(
+        409, "the chain has dropped this deposit; wait until the connector reports it again",
+        code: "gone")
+    }
+    let (asset, amount) = texts(funds.asset, funds.amount, model)
+    if !known.isOf(asset, amount) {
+      let reported = "\(known["amount"]) \(known["asset"])"
+      return AdminFailure(
+        409, "this deposit was reported as \(reported), not \(amount) \(asset); assign that amount",
+        code: "mismatch")
+    }
+    guard known.isDismissed, !evenIfDismissed else { return nil }
+    return AdminFailure(
+      409,
+      "this deposit was dismissed and may have been refunded; check the audit log before you assign it "
+        + "as an unlisted deposit (evenIfDismissed)", code: "dismissed")
+  }
+
+  /// Returns the deposits that await a decision, oldest first, and whether older records were left unread.
+  static func queue(_ model: ReadModel) throws -> (deposits: [UntaggedDeposit], isTruncated: Bool) {
+    let (deposits, isTruncated) = try all(model)
+    let open = try deposits.reversed().filter { deposit in
       guard !deposit.isDismissed, deposit["status"] != "gone" else { return false }
       // A connector may have reported it again with a valid tag.
       let reported = id(
         network: deposit["network"], transaction: deposit["transaction"], output: deposit.output)
       return try !model.isDepositBooked(deposit.id) && model.deposit(reported) == nil
     }
+    return (open, isTruncated)
   }
 
   var output: UInt32 { UInt32(self["output"]) ?? 0 }
 
-  /// Returns the latest report of each deposit, newest first.
-  private static func all(_ model: ReadModel) throws -> [UntaggedDeposit] {
+  private func isOf(_ asset: String, _ amount: String) -> Bool {
+    self["asset"] == asset && self["amount"] == amount
+  }
+
+  /// Returns an asset and an amount as a record spells them.
+  private static func texts(_ asset: AssetID, _ amount: Int64, _ model: ReadModel) -> (
+    String, String
+  ) {
+    let (name, scale) = model.catalog.terms(of: asset)
+    return (name, Decimal.text(amount, scale: scale, decimals: scale))
+  }
+
+  private static func latest(_ id: String, _ model: ReadModel) throws -> UntaggedDeposit? {
+    try all(model).deposits.first { $0.id == id }
+  }
+
+  /// Returns the latest report of each deposit, newest first, and whether older records were left unread.
+  private static func all(_ model: ReadModel) throws -> (
+    deposits: [UntaggedDeposit], isTruncated: Bool
+  ) {
+    let records = try model.records(of: .untaggedDeposits, before: nil, limit: recordsMax + 1)
     var (found, seen, dismissed): ([UntaggedDeposit], Set<String>, Set<String>) = ([], [], [])
-    for record in try model.records(of: .untaggedDeposits, before: nil, limit: recordsMax) {
+    for record in records.prefix(recordsMax) {
       var fields: [Substring: Substring] = [:]
       for pair in record.note.details.utf8.split(separator: UInt8(ascii: " ")) {
         let halves = pair.split(separator: UInt8(ascii: "="), maxSplits: 1)
@@ -88,6 +138,6 @@ struct UntaggedDeposit {
       found.append(UntaggedDeposit(id: id, fields: fields, reportedAt: record.stamp))
     }
     for at in found.indices { found[at].isDismissed = dismissed.contains(found[at].id) }
-    return found
+    return (found, records.count > recordsMax)
   }
 }

@@ -17,8 +17,13 @@ struct UntaggedDepositHandlers: AdminHandlers {
   func list() throws(AdminRequestError) -> Action {
     let page = try context.offsetPage()
     return .reading { model in
-      let all = try UntaggedDeposit.queue(model)
-      return AdminResponse.list("deposits", all, page: page, at: model.appliedIndex) { deposit, w in
+      let (all, isTruncated) = try UntaggedDeposit.queue(model)
+      let rest: (inout JSONWriter) -> Void = { w in
+        page.write(total: all.count, to: &w)
+        w.field("truncated", isTruncated)
+      }
+      return AdminResponse.list("deposits", page.of(all), at: model.appliedIndex, rest: rest) {
+        deposit, w in
         w.field("id", deposit.id)
         w.field("asset", deposit["asset"])
         w.field("amount", deposit["amount"])
@@ -38,7 +43,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
       (try fields.movementID(), try fields.note())
     }
     return .withState { model in
-      guard try UntaggedDeposit.queue(model).contains(where: { $0.id == id }) else {
+      guard try UntaggedDeposit.queue(model).deposits.contains(where: { $0.id == id }) else {
         let problem = "no untagged deposit has the id \(id); it may have been assigned or dismissed"
         return .respond(AdminResponse.error(AdminFailure(404, problem)))
       }
@@ -52,12 +57,13 @@ struct UntaggedDepositHandlers: AdminHandlers {
     }
   }
 
-  /// `{account, asset, network, txId, output?, amount}` -> `{id, account, repeated}`.
+  /// `{account, asset, network, txId, output?, amount, evenIfDismissed?}` -> `{id, account, repeated}`.
   func assign() throws(AdminRequestError) -> Action {
     // Earlier versions do not recognise a connector's later report of the same output.
     try context.require(behaviour: Behaviour.chainCustody, "a deposit cannot be assigned")
     try context.requireFreshCatalog()
-    let (name, asset, amount, ids) = try context.readBody { fields throws(AdminFailure) in
+    let (name, asset, amount, ids, evenIfDismissed) = try context.readBody {
+      fields throws(AdminFailure) in
       let (asset, network) = (try context.asset(in: &fields), try fields.networkName())
       guard context.catalog.network(asset.id, network) != nil else {
         throw fields.invalid("network", "is not a network of \(asset.name): \(network)")
@@ -72,7 +78,10 @@ struct UntaggedDepositHandlers: AdminHandlers {
       let ids = [plain, transaction, "0x" + plain, plain.uppercased()].map {
         UntaggedDeposit.id(network: network, transaction: $0, output: output)
       }
-      return (try fields.accountName("account"), asset, try fields.amount(of: asset), ids)
+      return (
+        try fields.accountName("account"), asset, try fields.amount(of: asset), ids,
+        try fields.optionalFlag("evenIfDismissed") ?? false
+      )
     }
     let account = try context.account(name)
     let funds = Funds(account: account.id, asset: asset.id, amount: amount, id: ids[0])
@@ -82,6 +91,11 @@ struct UntaggedDepositHandlers: AdminHandlers {
         return .respond(
           AdminResponse.error(
             AdminFailure(409, "txId was already reported as a deposit of \(owner)")))
+      }
+      if let conflict = try UntaggedDeposit.conflict(
+        with: funds, evenIfDismissed: evenIfDismissed, model)
+      {
+        return .respond(AdminResponse.error(conflict))
       }
       let assigned = AdminFailure(409, "txId was already assigned to another account or amount")
       return context.submit(

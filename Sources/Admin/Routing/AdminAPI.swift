@@ -1,8 +1,8 @@
 // AdminAPI: the JSON API on the admin port, under `/admin/v1/`.
 //
 // Invariants: every route except login requires the admin token or an operator session; errors have
-// the form `{"error": "one sentence"}`; sessions are checked against state at least as new as the
-// request.
+// the form `{"error": "one sentence"}`; sessions and tickets are checked against state at least as
+// new as the request, except on status routes.
 // Not here: the routes (AdminRoutes); the listener, `/metrics` and `/health` (Node); command
 // execution (Engine).
 
@@ -89,6 +89,10 @@ public struct AdminAPI: Sendable {
         )
       }
       caller = .person(login)
+    } else if !isRetry, ConsoleTicket.key(of: request) != nil, !ConsoleTicket.skipsBarrier(request)
+    {
+      // Another node may have revoked the ticket.
+      return .exchange(.barrier)
     }
     let context = AdminContext(
       request: request, catalog: catalog, secrets: secrets, status: status, time: time,

@@ -48,6 +48,15 @@ enum ConsoleTicket {
     return parts[1]
   }
 
+  /// Returns whether the admin token's ticket is accepted for this request without a barrier, and so on a node
+  /// that has not yet applied its revocation. The console must show the nodes' health without a quorum. Ending a
+  /// ticket is harmless, and its write needs a quorum anyway.
+  static func skipsBarrier(_ request: HTTPRequest) -> Bool {
+    let paths =
+      request.method == "GET" ? ["status", "members", "nodes", "figures", "demo"] : ["tickets/end"]
+    return paths.contains { request.path == AdminAPI.prefix + $0 }
+  }
+
   /// Returns the key in `Authorization: Ticket KEY`.
   static func key(of request: HTTPRequest) -> [UInt8]? {
     AdminAPI.credentials(request, scheme: "ticket").flatMap { Base64URL.decode($0) }
@@ -98,7 +107,7 @@ struct TicketHandlers: AdminHandlers {
   }
 
   /// Deletes the cookie of the request's ticket. The admin token has no session to end, so its ticket is
-  /// also revoked on every node; `revoked` says whether that succeeded.
+  /// also revoked if the behaviour version allows it. If that write fails, the cookie stays for a retry.
   func end() throws(AdminRequestError) -> Action {
     guard let key = ConsoleTicket.key(of: context.request) else {
       throw .failure(AdminFailure(400, "this request has no ticket to end"))
@@ -113,17 +122,22 @@ struct TicketHandlers: AdminHandlers {
       response.headers.append(header("\(ConsoleTicket.cookieName(key))=; Max-Age=0"))
       return response
     }
-    guard case .token = context.caller, context.status.replica.behaviour >= Behaviour.people else {
+    guard case .token = context.caller else { return .respond(respond(false)) }
+    guard context.catalog.behaviour >= Behaviour.people else {
+      // A node that has just restarted may not have applied the current version yet.
+      try context.requireFreshCatalog()
       return .respond(respond(false))
     }
     let note = AuditNote(
       subject: .endedTickets, action: "session.ticket", details: ConsoleTicket.details(key))
     // The node writes the record, because a restricted admin token may not.
     guard let request = context.request(.people(.note(note)), as: .edge) else {
-      return .respond(respond(false))
+      throw .failure(AdminFailure(500, "internal error: the revocation cannot be encoded"))
     }
     return .write(request) { outcome in
-      guard case .reply(.done, let index, _) = outcome else { return respond(false) }
+      guard case .reply(.done, let index, _) = outcome else {
+        return AdminResponse.of(outcome) { _, _ in }
+      }
       return AdminResponse.at(index, respond(true))
     }
   }
