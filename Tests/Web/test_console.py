@@ -284,6 +284,39 @@ def test_a_reload_keeps_the_login_and_no_script_can_read_the_token(console: Cons
     assert console.context.cookies() == []
 
 
+def test_a_failed_logout_can_be_retried(console: Console) -> None:
+    page = console.page
+    page.route("**/tickets/end", lambda route: route.fulfill(status=503, json={"error": "no leader"}), times=1)
+    console.press("Log out", page)
+    expect(console.dialog).to_contain_text("No leader.")
+    console.press("Try again")
+    expect(page.get_by_label("Admin token")).to_be_visible()
+    expect(page.get_by_text("this browser only")).to_have_count(0)
+    assert console.context.cookies() == []
+
+
+def test_the_console_opens_and_logs_out_without_a_quorum(browser: Browser) -> None:
+    with Cluster() as cluster:
+        cluster.kill(1)
+        cluster.kill(2)
+        console = Console(browser, cluster).with_token(cluster.token)
+        page = console.page
+        expect(page.locator(".nodes tbody tr")).to_have_count(3, timeout=30_000)
+        console.press("Log out", page)
+        expect(console.dialog).to_contain_text("The logout was not confirmed", timeout=30_000)
+        console.press("Log out here only")
+        expect(page.get_by_role("alert")).to_contain_text("logged out of this browser only", timeout=30_000)
+        assert page.evaluate("sessionStorage.length") == 0
+        console.close()
+
+
+def test_an_incomplete_list_of_untagged_deposits_says_so(console: Console) -> None:
+    answer = {"deposits": [], "next": None, "total": 0, "truncated": True}
+    console.page.route("**/deposits/untagged?*", lambda route: route.fulfill(json=answer))
+    console.go("Reviews")
+    expect(console.page.locator(".untagged")).to_contain_text("Older deposits may be missing")
+
+
 def test_one_order_is_cancelled_and_a_delisting_cancels_the_rest(console: Console, cluster: Cluster) -> None:
     seller = cluster.customer("seller", ETH=10)
     ids = [seller.order("ETHUSDT", "SELL", price=price, quantity="1")["orderId"] for price in ("3100", "3200", "3300")]

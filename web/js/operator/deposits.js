@@ -72,9 +72,10 @@ async function assignEffect(values) {
 }
 
 /** @param {import('./forms.js').Values} values */
-async function book({ account, asset, network, txId, output, amount }) {
+async function book({ account, asset, network, txId, output, amount, evenIfDismissed }) {
   const owner = (await identify(account)).account;
-  const result = await write('deposits/assign', { account: owner, asset, network, txId, output, amount });
+  const deposit = { asset, network, txId, output, amount };
+  const result = await write('deposits/assign', { account: owner, ...deposit, evenIfDismissed });
   return result.repeated ? { told: w.repeated } : result;
 }
 
@@ -131,6 +132,7 @@ async function assignUnlisted() {
       { name: 'txId', label: w.transaction, kind: 'word' },
       { name: 'output', label: w.output, kind: 'integer', value: 0 },
       { name: 'amount', label: desk.review.amount, kind: 'amount', unitFrom: 'network' },
+      { name: 'evenIfDismissed', label: w.evenIfDismissed, kind: 'flag', hint: w.dismissedHint },
     ],
     review: 'all',
     effect: assignEffect,
@@ -147,7 +149,7 @@ export function untagged() {
     ...w.untagged,
     name: 'untagged',
     tools: action(w.unlisted, () => prepare(assignUnlisted)),
-    load: byOffset('deposits/untagged', 'deposits'),
+    load: byOffset('deposits/untagged', 'deposits', {}, w.truncated),
     cells: (/** @type {Untagged} */ one) => [
       when(one.reportedAt),
       sum(one),

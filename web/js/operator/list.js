@@ -21,11 +21,12 @@ export const PAGE = 25;
 /**
  * Returns the `load` function of a list that the admin API pages by offset.
  * @param {string} path @param {string} name the list's key in the response @param {import('./api.js').Query} [query]
- * @returns {(offset: number | undefined) => Promise<{ items: any[], next: unknown }>}
+ * @param {string} [truncated] the note to show if the response says that it is incomplete
+ * @returns {(offset: number | undefined) => Promise<{ items: any[], next: unknown, note?: string }>}
  */
-export const byOffset = (path, name, query) => async (offset) => {
+export const byOffset = (path, name, query, truncated) => async (offset) => {
   const page = await read(path, { limit: PAGE, ...query, offset });
-  return { items: page[name], next: page.next };
+  return { items: page[name], next: page.next, note: page.truncated ? truncated : undefined };
 };
 
 /**

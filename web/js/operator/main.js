@@ -16,7 +16,7 @@ import { people } from './operators.js';
 import { openOrders } from './orders.js';
 import * as overview from './overview.js';
 import * as settings from './settings.js';
-import { signIn } from './signin.js';
+import { logOut, signIn } from './signin.js';
 import { store } from './state.js';
 import * as together from './together.js';
 import * as trail from './trail.js';
@@ -75,7 +75,7 @@ const header = el(
   who,
   el('nav', {}, ...links),
   live,
-  el('button', { class: 'button quiet', onclick: watch.logOut }, words.logOut),
+  el('button', { class: 'button quiet', onclick: logOut }, words.logOut),
 );
 const main = el('main');
 let shown = pages.overview;

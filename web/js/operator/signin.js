@@ -1,14 +1,55 @@
-// signin: who operates the exchange says so, with the admin token or as a person.
+// signin: logs an operator in, with the admin token or a personal login, and out again.
 // Not here: what is kept (api: the ticket).
 
 import { el, mood, say } from '../core/dom.js';
 import { words } from '../text/operator.js';
 import { Refused, sentence, takeTicket, write } from './api.js';
+import { confirm, tell } from './forms.js';
 import { field } from './parts.js';
 import { castle } from '../core/shape.js';
 import { store } from './state.js';
 import { word } from './values.js';
-import { enter } from './watch.js';
+import { enter, leave } from './watch.js';
+
+/** Set across the reload that follows a logout which the cluster did not record. */
+const UNREVOKED = 'castle.unrevoked';
+
+function leaveUnrevoked() {
+  sessionStorage.setItem(UNREVOKED, 'yes');
+  leave();
+}
+
+/** Ends the session, which also invalidates its ticket, or revokes the admin token's ticket. */
+async function revoke() {
+  try {
+    const { revoked } = await write(store.state.who ? 'logout' : 'tickets/end');
+    if (revoked === false) return leaveUnrevoked();
+  } catch (error) {
+    // Status 401 means that the login has already ended.
+    if (!(error instanceof Refused) || error.status !== 401) throw error;
+  }
+  leave();
+}
+
+/** Logs out on every node. If that fails, the operator can retry or log out of this browser only. */
+export async function logOut() {
+  const w = words.loggingOut;
+  tell(w.waiting);
+  try {
+    await revoke();
+  } catch (error) {
+    if (!(error instanceof Refused)) throw error;
+    tell('');
+    confirm({
+      title: w.failed,
+      text: w.failedText,
+      body: [el('p', {}, sentence(error.message))],
+      other: el('button', { class: 'button quiet', type: 'button', onclick: leaveUnrevoked }, w.here),
+      yes: w.retry,
+      change: () => revoke().then(() => ({ told: '' })),
+    });
+  }
+}
 
 export function signIn() {
   const say_ = words.signIn;
@@ -83,5 +124,7 @@ export function signIn() {
   turn(!who);
   person[0].input.value = who;
   if (isExpired) say(wrong, say_.expired);
+  if (sessionStorage.getItem(UNREVOKED)) say(wrong, words.loggingOut.unrevoked);
+  sessionStorage.removeItem(UNREVOKED);
   return el('main', { class: 'gate' }, form);
 }

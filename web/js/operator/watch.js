@@ -4,7 +4,7 @@
 // Not here: requests (api), the lists of single pages (list).
 
 import { words } from '../text/operator.js';
-import { Refused, dropTicket, metrics, read, sentence, write } from './api.js';
+import { Refused, dropTicket, metrics, read, sentence } from './api.js';
 import { store } from './state.js';
 
 const { state, mark } = store;
@@ -99,10 +99,8 @@ function expire() {
   mark('session');
 }
 
-/** Ends the session or the admin token's ticket on every node, and forgets everything that was shown. */
-export async function logOut() {
-  // Ending the session also invalidates the ticket.
-  await write(state.who ? 'logout' : 'tickets/end').catch(() => undefined);
+/** Forgets the login and everything that was shown. The cookie is useless without the ticket's key. */
+export function leave() {
   dropTicket();
   sessionStorage.removeItem(WHO);
   location.reload();

@@ -229,6 +229,11 @@ const deposits = {
     columns: ['Reported', 'Amount>', 'Transaction', 'Tag', 'Last report', ' >'],
     none: 'No deposits without a valid tag.',
   },
+  truncated:
+    'Older deposits may be missing, because this list reads only the newest 2,000 reports and dismissals. ' +
+    'To find them, search the audit log for deposit.untagged.',
+  evenIfDismissed: 'Assign even if it was dismissed',
+  dismissedHint: 'First check that the deposit was not refunded.',
   noTag: 'Missing',
   lastReport: 'Last report',
   confirmed: 'Confirmed',
@@ -242,7 +247,7 @@ const deposits = {
   unlisted: 'Assign an unlisted deposit',
   unlistedText:
     'Use this for a deposit to a shared address that is not in the list. ' +
-    'Copy its details from your wallet, because Castle cannot check them.',
+    'Copy its details from your wallet, because Castle can check them only against a recent report.',
   assignEffect: /** @param {string} account */ (account) =>
     `The amount is credited to ${account}. This transaction output cannot be assigned again.`,
   assignYes: 'Credit customer',

@@ -69,6 +69,17 @@ export const words = {
       `Proposal ${number} was created. It takes effect once other operators approve it under Operators.`,
   },
 
+  loggingOut: {
+    waiting: 'Logging out…',
+    failed: 'The logout was not confirmed',
+    failedText:
+      'Logging out on every node needs a quorum. You can log out of this browser without one, ' +
+      'but a copy of this login would stay valid for up to 12 hours.',
+    retry: 'Try again',
+    here: 'Log out here only',
+    unrevoked: 'You are logged out of this browser only. A copy of that login would stay valid for up to 12 hours.',
+  },
+
   signIn: {
     title: 'Operator console',
     token: 'Admin token',
