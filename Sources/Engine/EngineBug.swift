@@ -90,6 +90,10 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   case discountUnbridged
   /// Prices older than a day are used to convert commission.
   case discountStale
+  /// A rebate is reported but not paid.
+  case rebateUnpaid
+  /// Trades within one main account or trade group count towards its fee tier.
+  case ownVolumeCounted
   /// An expired key still works.
   case keyOutlivesEnd
   /// An expired all-symbols countdown cancels orders on only one symbol.

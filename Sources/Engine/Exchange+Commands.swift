@@ -64,6 +64,7 @@ extension Exchange {
     case .setAssetLimit(let set): return try setAssetLimit(set, &events)
     case .setExchangeLimits(let limits): return setExchangeLimits(limits, &events)
     case .setCommission(let set): return try setCommission(set, &events)
+    case .setFeeSchedule(let schedule): return try setFeeSchedule(schedule, &events)
     case .setDiscount(let set): return try setDiscount(set, &events)
     case .setSymbolDiscount(let set): return try setSymbolDiscount(set, &events)
     case .setBehaviour(let set): return try setBehaviour(set, &events)
@@ -146,6 +147,7 @@ extension Exchange {
       return (
         "symbol.commission", "symbol=\(symbols.name(of: set.symbol)) account=\(set.account.value)"
       )
+    case .setFeeSchedule: return ("settings.feeTiers", "")
     case .setDiscount: return ("settings.discount", "")
     case .setSymbolDiscount(let set):
       return ("symbol.discount", "symbol=\(symbols.name(of: set.symbol)) offered=\(set.isOffered)")

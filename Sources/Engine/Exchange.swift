@@ -42,6 +42,7 @@ public struct Exchange: ~Copyable {
   public var newestBehaviour = Behaviour.newest
   var commissions = CommissionTable()
   var discount = DiscountTable()
+  var tiers = FeeTierTable()
   var countdowns = Countdowns()
   /// The policy for sign-up, authentication, approvals and retention.
   public var policy: PeoplePolicy { users.policy }

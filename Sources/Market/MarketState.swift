@@ -114,7 +114,7 @@ public struct MarketState {
     case .money(.depositChanged(let deposit)): history.changed(deposit, into: &rows)
     case .people(.recorded(let record)): history.recorded(record, into: &rows)
     case .trade, .levelChanged, .balanceChanged, .commissionChanged, .discountChanged,
-      .assetAdded, .accountChanged, .keyChanged, .money, .people:
+      .feeScheduleChanged, .assetAdded, .accountChanged, .keyChanged, .money, .people:
       break
     }
   }

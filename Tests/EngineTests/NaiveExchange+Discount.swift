@@ -7,6 +7,7 @@ import Schema
 struct NaiveFee {
   var amount: Int128
   var asset: AssetID
+  var rate: Int128
 }
 
 extension NaiveExchange {
@@ -23,20 +24,20 @@ extension NaiveExchange {
   }
 
   /// Returns the discount terms for an order accepted now.
-  func discountTerms(_ account: AccountID, _ side: Side, _ info: SymbolInfo) -> DiscountTerms {
+  func discountTerms(_ account: AccountID, _ side: Side, _ info: SymbolInfo, _ stamp: Int64)
+    -> DiscountTerms
+  {
     guard settings.discount.asset.value != 0, info.offersDiscount, discounted.contains(account)
     else { return .none }
-    let mine = commissions.last { $0.account == account && $0.symbol == info.id }
-    let all = commissions.last { $0.account == .operator && $0.symbol == info.id }
-    let plain = Commission(standard: CommissionRates(maker: info.makerRate, taker: info.takerRate))
-    let terms = (mine ?? all)?.commission ?? plain
+    let terms = layers(account, info, stamp)
     func sum(_ role: KeyPath<CommissionRates, Int64>) -> UInt32 {
       func of(_ layer: CommissionRates) -> Int128 {
         Int128(layer[keyPath: role]) + Int128(side == .buy ? layer.buyer : layer.seller)
       }
       let standard = Self.floorDivide(
         of(terms.standard) * Int128(settings.discount.factor), 100_000_000)
-      return UInt32(standard + of(terms.tax) + of(terms.special))
+      // A rebate is not discounted.
+      return UInt32(max(0, min(standard, of(terms.standard)) + of(terms.tax) + of(terms.special)))
     }
     return DiscountTerms(maker: sum(\.maker), taker: sum(\.taker))
   }
@@ -71,7 +72,9 @@ extension NaiveExchange {
       buyer, s, quantity, fee: bought.asset == info.base ? bought.amount : 0,
       isOwn: seller.account == buyer.account)
     let sold = charge(seller, isMaker: seller.id == maker.id, quantity, quote, s, stamp)
-    return taker.side == .buy ? (sold, bought) : (bought, sold)
+    let (making, taking) = taker.side == .buy ? (sold, bought) : (bought, sold)
+    countVolume(taker.account, maker.account, quantity, quote, s, stamp)
+    return (rebate(maker, from: taking) ?? making, taking)
   }
 
   private mutating func charge(
@@ -82,18 +85,19 @@ extension NaiveExchange {
     let received = view.side == .buy ? quantity : quote
     let rate = Int128(isMaker ? view.makerRate : view.takerRate)
     var fee = NaiveFee(
-      amount: Self.floorDivide(received * rate, 100_000_000),
-      asset: view.side == .buy ? info.base : info.quote)
+      amount: Self.floorDivide(received * max(0, rate), 100_000_000),
+      asset: view.side == .buy ? info.base : info.quote, rate: rate)
+    if rate < 0 { return fee }
     let asset = settings.discount.asset
     let name = NaiveName(account: view.account, asset: asset)
     let terms = view.extras.discount
     let free = balances[name]?.free ?? 0
+    let lowerRate = Int128(isMaker ? terms.maker : terms.taker)
     if asset.value != 0, terms.isOn,
-      let lower = discountValue(
-        Int128(isMaker ? terms.maker : terms.taker), quantity, quote, s, stamp),
+      let lower = value(lowerRate, in: asset, quantity, quote, s, stamp),
       lower <= free, isMaker || lower <= feeBudget ?? lower
     {
-      fee = NaiveFee(amount: lower, asset: asset)
+      fee = NaiveFee(amount: lower, asset: asset, rate: lowerRate)
       if !isMaker, let budget = feeBudget { feeBudget = budget - lower }
     }
     let payer = NaiveName(account: view.account, asset: fee.asset)
@@ -103,37 +107,35 @@ extension NaiveExchange {
     return fee
   }
 
-  /// Returns the value of a fraction of a trade in the discount asset.
-  private func discountValue(
-    _ rate: Int128, _ quantity: Int128, _ quote: Int128, _ s: Int, _ stamp: Int64
+  /// Returns the value of a fraction of a trade in `asset`.
+  func value(
+    _ rate: Int128, in asset: AssetID, _ quantity: Int128, _ quote: Int128, _ s: Int, _ stamp: Int64
   ) -> Int128? {
     let info = symbols[s].info
-    let asset = settings.discount.asset
     if info.base == asset { return Self.floorDivide(quantity * rate, 100_000_000) }
     if info.quote == asset { return Self.floorDivide(quote * rate, 100_000_000) }
     let amounts = [(info.quote, quote), (info.base, quantity)]
     for (other, amount) in amounts {
-      if let fee = direct(rate, other, amount, stamp) { return fee }
+      if let fee = direct(rate, other, amount, to: asset, stamp) { return fee }
     }
     guard settings.behaviour >= 3 else { return nil }
     for (other, amount) in amounts {
       for (place, symbol) in symbols.enumerated() where symbol.info.base == other {
         guard let price = usablePrice(place, stamp) else { continue }
-        let discountValue = Self.floorDivide(amount * price, symbol.unit)
-        if let fee = direct(rate, symbol.info.quote, discountValue, stamp) { return fee }
+        let worth = Self.floorDivide(amount * price, symbol.unit)
+        if let fee = direct(rate, symbol.info.quote, worth, to: asset, stamp) { return fee }
       }
     }
     return nil
   }
 
-  /// Converts a fraction of an amount using the direct market between its asset and the discount
-  /// asset.
+  /// Converts a fraction of an amount using the direct market between its asset and `asset`.
   private func direct(
-    _ rate: Int128, _ other: AssetID, _ amount: Int128, _ stamp: Int64
+    _ rate: Int128, _ other: AssetID, _ amount: Int128, to asset: AssetID, _ stamp: Int64
   ) -> Int128? {
-    if other == settings.discount.asset { return Self.floorDivide(amount * rate, 100_000_000) }
+    if other == asset { return Self.floorDivide(amount * rate, 100_000_000) }
     let market = symbols.firstIndex {
-      $0.info.base == settings.discount.asset && $0.info.quote == other
+      $0.info.base == asset && $0.info.quote == other
     }
     guard let market, let price = usablePrice(market, stamp) else { return nil }
     return Self.floorDivide(amount * rate * symbols[market].unit, 100_000_000 * price)

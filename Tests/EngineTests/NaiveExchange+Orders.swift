@@ -80,7 +80,7 @@ extension NaiveExchange {
 
   func newView(_ order: PlaceOrder, _ plan: NaivePlan?, _ s: Int, _ stamp: Int64) -> OrderView {
     let info = symbols[s].info
-    let rates = rates(order.account, order.side, info)
+    let rates = rates(order.account, order.side, info, stamp)
     var view = OrderView(
       symbol: order.symbol, id: OrderID(symbols[s].nextOrder), account: order.account,
       clientOrderID: order.clientOrderID, side: order.side, type: order.type,
@@ -93,7 +93,7 @@ extension NaiveExchange {
     if order.quoteOrderQuantity > 0, settings.behaviour >= 7, let plan {
       view.quantity = Int64(plan.quantity)
     }
-    view.extras.discount = discountTerms(order.account, order.side, info)
+    view.extras.discount = discountTerms(order.account, order.side, info, stamp)
     view.extras.terms = order.conditional
     if order.conditional.peg != .none { view.extras.sentPrice = order.price }
     if plan?.state == .following { view.extras.trailingSince = stamp }

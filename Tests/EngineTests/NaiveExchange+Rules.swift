@@ -19,11 +19,12 @@ extension NaiveExchange {
     case .setAssetLimit(let set): orderMax[set.asset] = set.orderMax
     case .setExchangeLimits(let limits): settings.limits = limits
     case .setCommission(let entry): commissions.append(entry)
+    case .setFeeSchedule(let schedule): return try apply(schedule: schedule)
     case .setDiscount, .setSymbolDiscount, .setAccountDiscount:
       return try applyDiscount(command)
     case .setFeatures(let features): settings.disabledFeatures = features
     case .setBehaviour(let set):
-      guard set.version >= settings.behaviour, set.version <= 8 else { throw .levelRefused }
+      guard set.version >= settings.behaviour, set.version <= 9 else { throw .levelRefused }
       settings.behaviour = set.version
     default: preconditionFailure("not a command of the naive engine")
     }
@@ -32,11 +33,9 @@ extension NaiveExchange {
 
   /// Returns the sum of the commission layers for an order on `side`.
   func rates(
-    _ account: AccountID, _ side: Side, _ info: SymbolInfo
+    _ account: AccountID, _ side: Side, _ info: SymbolInfo, _ stamp: Int64
   ) -> (maker: Int64, taker: Int64) {
-    let mine = commissions.last { $0.account == account && $0.symbol == info.id }
-    let all = commissions.last { $0.account == .operator && $0.symbol == info.id }
-    guard let terms = (mine ?? all)?.commission else { return (info.makerRate, info.takerRate) }
+    let terms = self.layers(account, info, stamp)
     let layers = [terms.standard, terms.tax, terms.special]
     let own = layers.reduce(0) { $0 + (side == .buy ? $1.buyer : $1.seller) }
     return (

@@ -152,7 +152,7 @@ extension NaiveExchange {
     settle(maker, s, stamp)
   }
 
-  private mutating func give(
+  mutating func give(
     _ amount: Int128, _ asset: AssetID, from payer: AccountID, to payee: AccountID
   ) {
     balances[NaiveName(account: payer, asset: asset), default: NaiveBalance()].free -= amount

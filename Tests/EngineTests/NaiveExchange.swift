@@ -147,6 +147,7 @@ struct NaiveExchange {
   var settings = ExchangeSettings()
   /// A later entry for the same account and symbol overrides an earlier one.
   var commissions: [AccountCommission] = []
+  var tiers = NaiveTiers()
   /// Accounts that pay in the discount asset where they can.
   var discounted: Set<AccountID> = []
   /// The commission that the current taker may still pay from the asset that it spends. `nil` means

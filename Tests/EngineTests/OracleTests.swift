@@ -277,7 +277,7 @@ import Wire
 
   // Compares orders and trades in sequence, but levels and balances as sets, because the naive
   // engine derives those by diffing its state.
-  private func expectSameEvents(
+  func expectSameEvents(
     _ events: [Event], _ naive: inout NaiveExchange, _ before: NaiveExchange, _ place: String,
     of command: Command? = nil
   ) throws {

@@ -12,6 +12,7 @@ struct PropertyRun: ~Copyable {
   var trades = 0
   /// The number of commissions paid in an asset other than the one received.
   private(set) var paidSo = 0
+  private(set) var rebates = 0
 
   private var lastTrade: [SymbolID: Int64] = [:]
   private var lastPrice: [SymbolID: Int64] = [:]
@@ -54,6 +55,9 @@ struct PropertyRun: ~Copyable {
       watch(command)
     }
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
+    let tier = FeeTier(volume: 0, maker: -1_000_000, taker: 3_000_000)
+    world.run(
+      .setFeeSchedule(FeeSchedule(asset: World.quote, tiers: [tier], symbols: [World.first])))
     world.collect()
   }
 
@@ -168,6 +172,14 @@ struct PropertyRun: ~Copyable {
     _ fee: Int64, _ asset: AssetID, _ view: OrderView, _ trade: Trade, _ isMaker: Bool
   ) {
     let received = view.side == .buy ? trade.quantity : trade.quoteQuantity
+    if trade.symbol == World.second, isMaker {
+      // The second symbol's makers earn a third of the taker's commission, in its asset.
+      if fee != -(trade.takerFee / 3) || (fee < 0 && asset != trade.takerFeeAsset) {
+        fail(42, "a rebate of \(fee) from \(trade.takerFee)")
+      }
+      if fee < 0 { rebates += 1 }
+      return
+    }
     if fee < 0 || fee > max(received, trade.quoteQuantity) { fail(17, "\(fee) on \(received)") }
     guard trade.symbol == World.first else { return }
     let pays = view.account == World.account(0) || view.account == World.account(1)

@@ -16,7 +16,7 @@ import Wire
     run.world.exchange.injectedSymbol = World.first
     var commands = RandomCommands(seed: seed)
     for step in 0..<4 * steps {
-      if step >= steps, bug != .none || run.trades >= 20 { break }
+      if step >= steps, bug != .none || run.trades >= 20 && run.rebates > 0 { break }
       run.world.stamp += commands.pause()
       run.run(commands.random.chance(movements) ? commands.movement() : commands.next())
       if commands.random.chance(4), let cancel = run.cancellation(commands.random.next()) {
@@ -24,8 +24,8 @@ import Wire
       }
       if step % 10 == 0 { try run.checkHolds() }
     }
-    if bug == .none, run.trades < 20 || run.paidSo == 0 {
-      return [0: "a stream without trades or discounts tests nothing"]
+    if bug == .none, run.trades < 20 || run.paidSo == 0 || run.rebates == 0 {
+      return [0: "a stream without trades, discounts or rebates tests nothing"]
     }
     return run.violated
   }
@@ -41,7 +41,7 @@ import Wire
     (.tradeIDSkips, 5), (.stepIgnored, 6), (.bookCrossed, 7), (.cancelReportedTwice, 9),
     (.cancelRefused, 10), (.fokPartial, 15), (.overspends, 15), (.depositForgotten, 19),
     (.rangeIgnored, 25), (.statusIgnored, 26), (.countsNotLowered, 27), (.failedIsPosted, 28),
-    (.discountUntaken, 17), (.discountOnTax, 33),
+    (.discountUntaken, 17), (.discountOnTax, 33), (.rebateUnpaid, 17),
   ])
   func `an injected bug violates its property`(bug: EngineBug, property: Int) throws {
     var found = false

@@ -190,6 +190,18 @@ extension ScenarioVenue {
     return try apply(.setDiscount(DiscountSettings(asset: asset, factor: try tokens.rate())))
   }
 
+  /// `ASSET VOLUME MAKER TAKER ...` sets fee tiers for all symbols, and `none` removes them.
+  mutating func tiers(_ tokens: inout Tokens) throws -> [String] {
+    if tokens.take("none") { return try apply(.setFeeSchedule(.none)) }
+    let asset = try assetNamed(tokens.word("an asset"), tokens)
+    var tiers: [FeeTier] = []
+    while !tokens.isEmpty {
+      tiers.append(
+        try FeeTier(volume: tokens.amount(asset.scale), maker: tokens.rate(), taker: tokens.rate()))
+    }
+    return try apply(.setFeeSchedule(FeeSchedule(asset: asset.id, tiers: tiers)))
+  }
+
   func onOrOff(_ tokens: inout Tokens) throws -> Bool {
     if tokens.take("on") { return true }
     guard tokens.take("off") else { throw tokens.fail("on or off is missing") }

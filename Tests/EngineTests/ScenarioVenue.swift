@@ -68,6 +68,7 @@ struct ScenarioVenue: ~Copyable {
       return []
     case "commission": return try commission(&tokens)
     case "discount": return try discount(&tokens)
+    case "tiers": return try tiers(&tokens)
     case "level": return try apply(.setBehaviour(SetBehaviour(version: UInt32(tokens.number()))))
     case "refuse": return try apply(.setFeatures(features(&tokens)))
     case "filters": return try changeFilters(&tokens)

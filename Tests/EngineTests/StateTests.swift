@@ -84,7 +84,7 @@ import Wire
       #expect(throws: WireError.self) { try Self.load(versioned) }
     }
     #expect(
-      kinds == Set(0x10...0x1E).union([0x24]).union(0x28...0x2C).union(0x31...0x3F),
+      kinds == Set(0x10...0x1E).union([0x24]).union(0x28...0x2E).union(0x31...0x3F),
       "a kind of row is missing from this test")
   }
 
@@ -182,6 +182,11 @@ import Wire
     world.run(.setSymbolDiscount(SetSymbolDiscount(symbol: World.first, isOffered: true)))
     world.run(.setAccountDiscount(SetAccountDiscount(account: World.account(1), isUsed: true)))
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
+    let tier = FeeTier(volume: 1, maker: -1, taker: 2)
+    world.run(.setFeeSchedule(FeeSchedule(asset: World.quote, tiers: [tier])))
+    world.run(World.limit(1, .sell, 100, at: 10_000, id: "yesterday"))
+    world.stamp += 86_400_000_000
+    world.run(World.limit(1, .sell, 100, at: 10_000, id: "today"))
     world.run(.createKey(KeyTermsTests.create(KeyTermsTests.fullTerms)))
     world.run(.endListening(EndListening(until: 5)), key: KeyID(1))
     world.run(World.countdown(0, 1_000_000))

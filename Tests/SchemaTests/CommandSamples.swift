@@ -136,6 +136,7 @@ extension Sample {
       command("setAssetLimit", .setAssetLimit(SetAssetLimit(asset: V.asset, orderMax: 9))),
       command("setExchangeLimits", .setExchangeLimits(V.exchangeLimits)),
       command("setCommission", .setCommission(V.commission)),
+      command("setFeeSchedule", .setFeeSchedule(V.feeSchedule)),
       command("setDiscount", .setDiscount(V.discount)),
       command(
         "setSymbolDiscount",

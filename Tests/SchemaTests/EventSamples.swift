@@ -33,6 +33,7 @@ extension Sample {
     return [
       event("orderAccepted", .orderAccepted(V.order)), event("trade", .trade(trade)),
       event("orderClosed", .orderClosed(V.order, cancelClientOrderID: V.clientID)),
+      event("trade.rebate", .trade(V.with(trade) { ($0.makerFee, $0.maker.makerRate) = (-6, -1) })),
       event("matchPrevented", .matchPrevented(match)),
       event("orderTriggered", .orderTriggered(V.order)),
       event("orderAmended", .orderAmended(V.amendment)),
@@ -52,6 +53,7 @@ extension Sample {
       event("withdrawalChanged.bumped", .withdrawalChanged(V.bumpedWithdrawal)),
       event("commissionChanged", .commissionChanged(V.commission)),
       event("discountChanged", .discountChanged(V.discount)),
+      event("feeScheduleChanged", .feeScheduleChanged(V.feeSchedule)),
       event("settingsChanged", .settingsChanged(V.settings)),
       event("settingsChanged.initial", .settingsChanged(ExchangeSettings())),
       event("assetAdded", .assetAdded(V.assetInfo)),

@@ -74,6 +74,13 @@ extension Sample {
       Sample(
         "row.commission", V.commission, encode: { EngineRows.row($0.commission) },
         decode: { try EngineRows.decodeCommission(key: commissionKey, value: $0) }),
+      Sample(
+        "row.feeSchedule", V.with(StoredFeeSchedule()) { $0.replace(with: V.feeSchedule) },
+        encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeFeeSchedule(value: $0) }),
+      Sample(
+        "row.pastVolumes", [DayVolume(epoch: 1, day: 2, amount: 3)],
+        encode: { EngineRows.row(pastVolumes: $0) },
+        decode: { try EngineRows.decodePastVolumes($0) }),
     ]
   }
 

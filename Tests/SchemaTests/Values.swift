@@ -48,6 +48,10 @@ enum Values {
   static let orderLimits = OrderLimits(per10Seconds: 14, perDay: 15)
   static let exchangeLimits = ExchangeLimits(
     maxOrders: 1, maxAlgoOrders: 2, maxIcebergOrders: 3, maxOrderLists: 4)
+  static let feeSchedule = FeeSchedule(
+    asset: asset,
+    tiers: [FeeTier(volume: 1, maker: 2, taker: 3), FeeTier(volume: 4, maker: -1, taker: 5)],
+    symbols: [symbol])
   static let discount = DiscountSettings(asset: asset, factor: 75)
   static let commission = AccountCommission(
     account: account, symbol: symbol,

@@ -206,6 +206,10 @@ struct AccountTable: ~Copyable {
     return states[index].isChild && states[links[Int(index)].parent].isLocked
   }
 
+  /// Returns the index of the account's parent, or `index` itself for a main account.
+  @inline(__always)
+  func main(_ index: Int32) -> Int32 { states[index].isChild ? links[Int(index)].parent : index }
+
   /// Returns the index of the user who owns the account or its parent, or -1.
   func owner(_ index: Int32) -> Int32 {
     let parent = links[Int(index)].parent
@@ -249,7 +253,9 @@ struct AccountTable: ~Copyable {
     markWindows(index)
   }
 
-  private mutating func markWindows(_ index: Int32) {
+  /// Marks the account's order counts row as out of date.
+  @inline(__always)
+  mutating func markWindows(_ index: Int32) {
     if !states[index].windowsTag.dirty {
       states[index].windowsTag.dirty = true
       dirtyWindows.append(index)

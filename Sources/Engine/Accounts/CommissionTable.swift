@@ -1,8 +1,7 @@
-// CommissionTable: commission rates that override a symbol's own, for one account or for all. There are no
-// volume-based fee tiers; an operator sets an account's maker and taker fees instead.
+// CommissionTable: commission rates that override a symbol's own, for one account or for all.
 //
 // Invariant: dictionaries are never iterated.
-// Not here: rows (State), the symbol's own rates (SymbolTable).
+// Not here: rows (State), the symbol's own rates (SymbolTable), rates by volume (FeeTiers).
 
 import Schema
 
@@ -34,26 +33,25 @@ struct CommissionTable {
 
 extension Exchange {
   /// Returns the account's rates on the symbol: its own override, else the override for all
-  /// accounts, else the symbol's rates.
-  func commission(_ account: AccountID, _ symbol: Int32) -> Commission {
+  /// accounts, else the symbol's rates. `tier` replaces the standard component of the last two.
+  func commission(_ account: AccountID, _ symbol: Int32, _ tier: FeeTier?) -> Commission {
     let state = symbols.states[symbol]
     if !commissions.isEmpty {
       if let own = commissions.find(account, state.id) { return own.commission }
-      if let all = commissions.find(.operator, state.id) { return all.commission }
+      if let all = commissions.find(.operator, state.id) { return all.commission.applying(tier) }
     }
-    return Commission(
-      standard: CommissionRates(maker: state.makerRate, taker: state.takerRate))
+    return Commission(standard: CommissionRates(maker: state.makerRate, taker: state.takerRate))
+      .applying(tier)
   }
 
   /// Returns the commission rates for a new order. The order keeps them even if the rates change later.
   @inline(__always)
   func frozenRates(
-    _ account: AccountID, _ side: Side, _ symbol: Int32
+    _ account: AccountID, _ side: Side, _ symbol: Int32, _ tier: FeeTier?
   ) -> (maker: Int64, taker: Int64) {
-    if commissions.isEmpty {
-      return (symbols.states[symbol].makerRate, symbols.states[symbol].takerRate)
-    }
-    return commission(account, symbol).rates(side)
+    guard commissions.isEmpty else { return commission(account, symbol, tier).rates(side) }
+    if let tier { return (tier.maker, tier.taker) }
+    return (symbols.states[symbol].makerRate, symbols.states[symbol].takerRate)
   }
 
   mutating func setCommission(

@@ -60,6 +60,7 @@ extension Exchange {
       filters: add.filters, makerRate: add.makerRate, takerRate: add.takerRate)
     symbols.add(info)
     openDiscount()
+    openFeeTiers()
     symbolHashes.append(
       shared.writer.write(EngineRows.symbolKey(info.id), EngineRows.row(info), replacing: 0))
     events.append(.symbolChanged(info))

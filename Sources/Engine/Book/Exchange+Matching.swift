@@ -4,7 +4,8 @@
 // Invariants: trades execute at the maker's price and are rounded by `Amounts`. A fill never
 // exceeds either order's remaining quantity. Matching cannot fail, because the taker's funds were
 // already checked (Exchange+Plan).
-// Not here: the taker's remainder (Exchange+Orders), commission in the discount asset (TradeFees).
+// Not here: the taker's remainder (Exchange+Orders), commission in the discount asset (TradeFees),
+// volume and rebates (FeeTiers).
 
 import Schema
 
@@ -48,10 +49,12 @@ extension Exchange {
     guard let quote = Amounts.scaled(price, times: quantity, over: unit) else {
       preconditionFailure("the trade's quote amount overflows")
     }
-    let fees =
+    var fees =
       isDiscounted(taker, maker)
       ? settleDiscounted(taker, admission, maker, price, quantity, quote, stamp)
       : settle(taker, admission, maker, price, quantity, quote)
+    if book.orders[detail: maker].rebateRate > 0 { payRebate(to: maker, &fees) }
+    if tiers.isOn { countVolume(admission, maker, quantity, quote, stamp) }
     let id = TradeID(symbols.states[symbol].counters.nextTrade)
     symbols.states[symbol].counters.nextTrade += injector.has(.tradeIDSkips) ? 2 : 1
     symbols.recordTrade(symbol, price: price, base: quantity, quote: quote, stamp: stamp)
@@ -104,7 +107,7 @@ extension Exchange {
     let symbol = admission.symbol
     let makerAccount = book.orders[maker].account
     let left = self.left(maker)
-    let makerRate = book.orders[view: maker].makerRate
+    let makerRate = max(0, book.orders[view: maker].makerRate)
     let base = symbols.states[symbol].base
     let money = symbols.states[symbol].quote
     if taker.side == .buy {
@@ -120,7 +123,8 @@ extension Exchange {
         keepProceeds(admission.slot, quantity, fee: takerFee, soldBy: makerAccount)
       }
       return TradeFees(
-        maker: makerFee, taker: takerFee, makerAsset: money, takerAsset: base)
+        maker: makerFee, taker: takerFee, makerAsset: money, takerAsset: base,
+        takerRate: taker.takerRate)
     }
     let takerFee = Amounts.commission(on: quote, rate: taker.takerRate)
     let makerFee = Amounts.commission(on: quantity, rate: makerRate)
@@ -137,7 +141,9 @@ extension Exchange {
     if book.orders[maker].conditional >= 0 {
       keepProceeds(maker, quantity, fee: makerFee, soldBy: admission.account)
     }
-    return TradeFees(maker: makerFee, taker: takerFee, makerAsset: base, takerAsset: money)
+    return TradeFees(
+      maker: makerFee, taker: takerFee, makerAsset: base, takerAsset: money,
+      takerRate: taker.takerRate)
   }
 }
 

@@ -2,11 +2,11 @@
 //
 // A side pays in the discount asset if its order was accepted with a discount and its free balance
 // covers the trade's entire commission. Otherwise it pays the regular rate in the asset that it
-// receives. The trade's value is converted at the reference price of the discount asset in the
-// quote asset, else in the base asset, else through a third asset.
+// receives. A maker with a rebate pays nothing.
 // Invariants: commission is rounded down once per price conversion and charged in a single asset.
 // It never uses funds that the order still needs for its own trades. Nothing here can fail.
-// Not here: trades without a discount (Exchange+Matching), eligibility (DiscountTable).
+// Not here: trades without a discount (Exchange+Matching), eligibility (DiscountTable),
+// conversion (PriceRoutes).
 
 import Schema
 
@@ -16,6 +16,8 @@ struct TradeFees {
   var taker: Int64
   var makerAsset: AssetID
   var takerAsset: AssetID
+  /// The rate at which the taker paid, after any discount.
+  var takerRate: Int64
 }
 
 /// One side of a trade.
@@ -96,7 +98,8 @@ extension Exchange {
     let seller = charge(isBuyer ? making : taking, symbol, quantity, quote, stamp)
     let (own, other) = isBuyer ? (buyer, seller) : (seller, buyer)
     return TradeFees(
-      maker: other.fee, taker: own.fee, makerAsset: other.asset, takerAsset: own.asset)
+      maker: other.fee, taker: own.fee, makerAsset: other.asset, takerAsset: own.asset,
+      takerRate: own.rate)
   }
 
   private func side(
@@ -117,78 +120,23 @@ extension Exchange {
   // self-trade, both commissions total at most a fifth of the trade.
   private mutating func charge(
     _ side: TradeSide, _ symbol: Int32, _ quantity: Int64, _ quote: Int64, _ stamp: Int64
-  ) -> (fee: Int64, asset: AssetID) {
+  ) -> (fee: Int64, asset: AssetID, rate: Int64) {
+    if side.rate < 0 { return (0, side.received, 0) }
     if let rate = side.discounted,
-      let fee = converted(rate, side, symbol, quantity, quote, stamp),
+      let fee = share(rate, ofTrade: symbol, quantity, quote, in: discount.routes, stamp),
       fee <= shared.ledger.free(side.account, discount.asset), fee <= side.budget
     {
       pay(fee, discount.asset, side.account)
       if side.budget != .max { discount.budget -= fee }
-      return (fee, discount.asset)
+      return (fee, discount.asset, rate)
     }
     let fee = Amounts.commission(on: side.amount, rate: side.rate)
     pay(fee, side.received, side.account)
-    return (fee, side.received)
+    return (fee, side.received, side.rate)
   }
 
   private mutating func pay(_ fee: Int64, _ asset: AssetID, _ account: Int32) {
     if injector.has(.discountUntaken), asset == discount.asset { return }
     if fee > 0 { shared.ledger.transfer(asset, from: account, to: AccountTable.fees, amount: fee) }
   }
-
-  // Returns the commission in the discount asset, or `nil` if no usable price exists.
-  private func converted(
-    _ rate: Int64, _ side: TradeSide, _ symbol: Int32, _ quantity: Int64, _ quote: Int64,
-    _ stamp: Int64
-  ) -> Int64? {
-    let base = symbols.states[symbol].base
-    let money = symbols.states[symbol].quote
-    if base == discount.asset { return Amounts.commission(on: quantity, rate: rate) }
-    if money == discount.asset { return Amounts.commission(on: quote, rate: rate) }
-    if let fee = converted(rate, money, quote, stamp) ?? converted(rate, base, quantity, stamp) {
-      return fee
-    }
-    guard isAt(Behaviour.bridgedDiscount) else { return nil }
-    return bridged(rate, money, quote, stamp) ?? bridged(rate, base, quantity, stamp)
-  }
-
-  private func converted(
-    _ rate: Int64, _ asset: AssetID, _ amount: Int64, _ stamp: Int64
-  ) -> Int64? {
-    let market = discount.market(for: asset)
-    guard market >= 0, let price = freshPrice(market, stamp) else { return nil }
-    return Amounts.commission(on: amount, rate: rate, unit: discount.unit, price: price)
-  }
-
-  // Converts through the first bridge symbol of `asset` for which all prices are available.
-  // O(symbols of the asset).
-  private func bridged(
-    _ rate: Int64, _ asset: AssetID, _ amount: Int64, _ stamp: Int64
-  ) -> Int64? {
-    for bridge in discount.bridges(from: asset) {
-      guard let price = freshPrice(bridge, stamp),
-        let worth = Amounts.scaled(
-          amount, times: injector.has(.discountUnbridged) ? symbols.states[bridge].baseUnit : price,
-          over: symbols.states[bridge].baseUnit), worth <= Amounts.amountMax
-      else { continue }
-      let quote = symbols.states[bridge].quote
-      if quote == discount.asset { return Amounts.commission(on: worth, rate: rate) }
-      if let fee = converted(rate, quote, worth, stamp) { return fee }
-    }
-    return nil
-  }
-
-  /// Returns the market's reference price for converting commission, or `nil` if there is none. From
-  /// `Behaviour.bridgedDiscount` on,
-  /// also returns `nil` if the last trade is known to be more than a day old.
-  private func freshPrice(_ market: Int32, _ stamp: Int64) -> Int64? {
-    guard let price = symbols.referencePrice(market, at: stamp), price > 0 else { return nil }
-    guard isAt(Behaviour.bridgedDiscount), !injector.has(.discountStale),
-      let age = symbols.priceAge(market, at: stamp), age > Self.priceMinutesMax
-    else { return price }
-    return nil
-  }
-
-  /// The maximum age in minutes of a price used to convert commission.
-  private static let priceMinutesMax: Int64 = 1_440
 }

@@ -319,7 +319,8 @@ extension Exchange {
     let id = OrderID(symbols.states[symbol].counters.nextOrder)
     symbols.states[symbol].counters.nextOrder += 1
     symbols.markCounters(symbol)
-    let rates = frozenRates(order.account, order.side, symbol)
+    let tier = symbols.states[symbol].usesTiers ? feeTier(of: order.account, at: stamp) : nil
+    let rates = frozenRates(order.account, order.side, symbol, tier)
     let hasTime = order.type == .limit || order.type.working == .limit
     view = OrderView(
       symbol: order.symbol, id: id, account: order.account, clientOrderID: order.clientOrderID,
@@ -335,7 +336,7 @@ extension Exchange {
       view.quantity = admission.quantity
     }
     if discount.isOn {
-      view.extras.discount = frozenDiscount(order.account, order.side, symbol)
+      view.extras.discount = frozenDiscount(order.account, order.side, symbol, tier)
     }
     if !order.conditional.isPlain {
       view.extras.terms = order.conditional

@@ -50,7 +50,7 @@ struct OrderDetail {
   private var selfTradePrevention: SelfTradePrevention
   private var status: OrderStatus
   private var expiryReason: ExpiryReason
-  private var makerRate: UInt32
+  private var makerRate: Int32
   private var takerRate: UInt32
   /// The index of the order's rare fields, or -1.
   var rareFields: Int32 = -1
@@ -63,6 +63,10 @@ struct OrderDetail {
   var priority: UInt64
   /// The fingerprint of the client order id (see ClientIDs).
   var fingerprint: UInt64
+
+  /// The rate of the order's maker rebate. It is zero or negative if the order has none.
+  @inline(__always)
+  var rebateRate: Int64 { -Int64(makerRate) }
 
   /// The hash of the stored row.
   var hash: UInt128 {
@@ -87,8 +91,8 @@ struct OrderDetail {
     executedQuote = view.executedQuote
     createdAt = view.createdAt
     updatedAt = view.updatedAt
-    // Rates are at most `Amounts.rateMax`.
-    makerRate = UInt32(view.makerRate)
+    // Rates and rebates are at most `Amounts.rateMax`.
+    makerRate = Int32(view.makerRate)
     takerRate = UInt32(view.takerRate)
     self.priority = priority
     self.fingerprint = fingerprint

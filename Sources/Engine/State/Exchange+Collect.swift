@@ -100,11 +100,12 @@ extension Exchange {
     for i in 0..<shared.accounts.dirtyWindows.count {
       let index = shared.accounts.dirtyWindows[i]
       let windows = shared.accounts.states[index].windows
+      let volume = tiers.latestVolume(index)
       let id = shared.accounts.id(index).value
       let hash = put(
         &batch, replacing: shared.accounts.states[index].windowsTag.hash,
         key: { $0.key(RowKind.orderCounts, id) },
-        value: { RowValues.orderCounts(windows, into: &$0) })
+        value: { RowValues.orderCounts(windows, volume, into: &$0) })
       shared.accounts.states[index].windowsTag.hash = hash
       shared.accounts.states[index].windowsTag.dirty = false
     }

@@ -19,6 +19,7 @@ extension Exchange {
   ) throws {
     self.init(horizon: horizon, accounts: accounts)
     try loadDefinitions(rows)
+    try loadFeeTiers(rows)
     try users.load(rows, &shared)
     try shared.audit.load(rows, &shared.writer)
     try loadBalances(rows)
@@ -126,7 +127,9 @@ extension Exchange {
       guard let index = exchange.shared.accounts.index(of: account) else {
         throw .invalid("counts row")
       }
-      exchange.shared.accounts.states[index].windows = try EngineRows.decodeOrderCounts(value)
+      let (windows, volume) = try EngineRows.decodeActivity(value)
+      if let volume { exchange.tiers.load(latest: volume, index) }
+      exchange.shared.accounts.states[index].windows = windows
       exchange.shared.accounts.states[index].windowsTag.hash = hash
     }
     try each(rows, RowKind.symbolCounters) { exchange, key, value, hash throws(WireError) in

@@ -47,7 +47,7 @@ extension Exchange {
       view.status.isOpen, view.executed >= 0, view.extras.prevented >= 0,
       view.quantity >= view.executed, view.quantity - view.executed >= view.extras.prevented,
       view.quantity <= Amounts.amountMax, view.extras.discount.isValid,
-      (0...Amounts.rateMax).contains(view.makerRate),
+      view.makerRate.magnitude <= Amounts.rateMax, view.makerRate >= 0 || isAt(Behaviour.feeTiers),
       (0...Amounts.rateMax).contains(view.takerRate)
     else { throw .invalid("open order row") }
     let left = view.quantity - view.executed - view.extras.prevented

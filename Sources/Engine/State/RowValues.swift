@@ -157,12 +157,18 @@ enum RowValues {
     return bucket
   }
 
-  static func orderCounts(_ windows: OrderWindows, into packer: inout Packer) {
-    packer.u8(version)
+  /// Encodes an account's order counts. Row version 2 adds its latest day of trading volume.
+  @inline(__always)
+  static func orderCounts(_ windows: OrderWindows, _ volume: DayVolume, into packer: inout Packer) {
+    packer.u8(volume.amount == 0 ? 1 : 2)
     packer.i64(windows.window10Seconds)
     packer.u32(windows.count10Seconds)
     packer.i64(windows.windowDay)
     packer.u32(windows.countDay)
+    guard volume.amount != 0 else { return }
+    packer.u32(volume.epoch)
+    packer.u32(volume.day)
+    packer.i64(volume.amount)
   }
 
   @inline(__always)

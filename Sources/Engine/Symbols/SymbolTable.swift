@@ -23,6 +23,8 @@ struct SymbolState {
   var status: SymbolStatus
   var selfTrade = SelfTradeRules.all
   var offersDiscount = false
+  /// Whether the fee schedule covers the symbol.
+  var usesTiers = false
   /// The number of untriggered orders and queued activations.
   var waitingOrders: Int32 = 0
   var counters = SymbolCounters()

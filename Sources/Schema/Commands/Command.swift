@@ -76,6 +76,8 @@ public enum Command: Hashable, Sendable {
   /// Sets commission rates, or removes them with `Commission.ended`. Resting orders keep their
   /// rates.
   indirect case setCommission(AccountCommission)
+  /// Replaces the fee tiers; `.none` removes them. Resting orders keep their rates.
+  indirect case setFeeSchedule(FeeSchedule)
   /// Sets the discount asset and factor; `.none` disables the discount. Resting orders keep their
   /// rates.
   case setDiscount(DiscountSettings)
@@ -120,6 +122,7 @@ package enum CommandKind: UInt16, CaseIterable {
   case setAssetLimit = 24
   case setExchangeLimits = 25
   case setCommission = 26
+  case setFeeSchedule = 80
   case setDiscount = 27
   case setSymbolDiscount = 28
   case setAccountDiscount = 29
@@ -187,6 +190,7 @@ extension Command {
     case .setAssetLimit(let body): (.setAssetLimit, .admin(body))
     case .setExchangeLimits(let body): (.setExchangeLimits, .admin(body))
     case .setCommission(let body): (.setCommission, .admin(body))
+    case .setFeeSchedule(let body): (.setFeeSchedule, .admin(body))
     case .setDiscount(let body): (.setDiscount, .admin(body))
     case .setSymbolDiscount(let body): (.setSymbolDiscount, .admin(body))
     case .setAccountDiscount(let body): (.setAccountDiscount, .admin(body))
@@ -232,6 +236,7 @@ extension Command {
     case .setAssetLimit: try .setAssetLimit(.decode(&r, version: version))
     case .setExchangeLimits: try .setExchangeLimits(.decode(&r, version: version))
     case .setCommission: try .setCommission(.decode(&r, version: version))
+    case .setFeeSchedule: try .setFeeSchedule(.decode(&r, version: version))
     case .setDiscount: try .setDiscount(.decode(&r, version: version))
     case .setSymbolDiscount: try .setSymbolDiscount(.decode(&r, version: version))
     case .setAccountDiscount: try .setAccountDiscount(.decode(&r, version: version))

@@ -17,7 +17,7 @@ public struct Trade: Hashable, Sendable {
   public var maker: OrderView
   public var taker: OrderView
   /// The commissions. Each side pays in the asset it receives (base for the buyer, quote for the
-  /// seller) or in the discount asset.
+  /// seller) or in the discount asset. A negative `makerFee` is a rebate, in the taker's asset.
   public var makerFee: Int64
   public var takerFee: Int64
   public var makerFeeAsset: AssetID
@@ -132,6 +132,7 @@ public enum Event: Hashable, Sendable {
   indirect case withdrawalChanged(Withdrawal)
   indirect case commissionChanged(AccountCommission)
   case discountChanged(DiscountSettings)
+  indirect case feeScheduleChanged(FeeSchedule)
   /// The exchange settings changed. A change of the discount also emits `discountChanged`.
   indirect case settingsChanged(ExchangeSettings)
   case assetAdded(AssetInfo)

@@ -34,6 +34,7 @@ public enum EventCodec {
     case payOut = 18
     /// A withdrawal with the fields added by `Behaviour.chainCustody`.
     case payment = 29
+    case feeSchedule = 30
   }
 
   /// Appends an event of the entry with timestamp `stamp`. Skips events that are not stored.

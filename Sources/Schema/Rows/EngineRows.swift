@@ -66,7 +66,8 @@ public enum EngineRows {
     RowKeys.of(RowKind.openOrder, account.value, symbol.value)
   }
 
-  /// Returns the row key of an account's order counts. The row is absent until its first order.
+  /// Returns the row key of an account's order counts. The row is absent until its first order, or a
+  /// sub-account's first trade that adds volume.
   public static func orderCounts(account: AccountID) -> [UInt8] {
     RowKeys.of(RowKind.orderCounts, account.value)
   }
@@ -234,12 +235,20 @@ public enum EngineRows {
 
   /// Reads the order counts of an account.
   public static func decodeOrderCounts(_ value: [UInt8]) throws(WireError) -> OrderWindows {
+    try decodeActivity(value).windows
+  }
+
+  /// Reads an order counts row. Version 2 adds the account's latest day of trading volume.
+  public static func decodeActivity(
+    _ value: [UInt8]
+  ) throws(WireError) -> (windows: OrderWindows, volume: DayVolume?) {
     var v = ByteReader(value)
-    try v.rowVersion()
+    let version = try v.rowVersion(upTo: 2)
     let windows = OrderWindows(
       window10Seconds: try v.i64(), count10Seconds: try v.u32(), windowDay: try v.i64(),
       countDay: try v.u32())
+    let volume = version == 2 ? try DayVolume.decode(&v) : nil
     try v.finish()
-    return windows
+    return (windows, volume)
   }
 }

@@ -37,6 +37,8 @@ package enum RowKind {
   package static let countdown: UInt8 = 0x2A
   package static let withdrawn: UInt8 = 0x2B
   package static let holding: UInt8 = 0x2C
+  package static let feeSchedule: UInt8 = 0x2D
+  package static let pastVolumes: UInt8 = 0x2E
   package static let orderList: UInt8 = 0x30
   package static let person: UInt8 = 0x31
   package static let session: UInt8 = 0x32
@@ -58,6 +60,7 @@ package enum RowKind {
   package static let all = [
     genesis, asset, symbol, account, key, balance, openOrder, orderCounts, symbolCounters,
     averagePrice, closedID, funds, engineCounters, settings, withdrawal, commission, countdown,
+    feeSchedule, pastVolumes,
     orderList, person, session, attempt, policy, trail, personSecrets,
     profile, proposal, network, allowance, payee, deposit, address, withdrawn, holding, reversal,
     notice, secret, trailDay, identityDetails, identityOwner,

@@ -306,11 +306,11 @@ package struct CommandFields {
     add("asset", assets.first { $0.id == id }?.name ?? String(id.value))
   }
 
-  mutating func add(symbol id: SymbolID) {
-    add("symbol", symbols.first { $0.id == id }?.name ?? String(id.value))
-  }
+  mutating func add(symbol id: SymbolID) { add("symbol", name(of: id)) }
 
-  private func scale(_ id: AssetID?) -> Int { Int(assets.first { $0.id == id }?.scale ?? 0) }
+  func name(of id: SymbolID) -> String { symbols.first { $0.id == id }?.name ?? String(id.value) }
+
+  func scale(_ id: AssetID?) -> Int { Int(assets.first { $0.id == id }?.scale ?? 0) }
 }
 
 extension Command {

@@ -75,6 +75,13 @@ public enum Amounts {
     return Int64(exactly: dividend / (UInt128(UInt64(rateUnit)) * UInt128(UInt64(price))))
   }
 
+  /// Returns the maker's share of a `commission` that the taker paid at `takerRate`: `commission *
+  /// rate / takerRate`, rounded down. It never exceeds `commission`.
+  @inlinable @inline(__always)
+  public static func rebate(from commission: Int64, rate: Int64, takerRate: Int64) -> Int64 {
+    scaled(commission, times: min(rate, takerRate), over: takerRate) ?? 0
+  }
+
   /// Returns the commission on `received` at `rate`. It never exceeds `received`.
   @inlinable @inline(__always)
   public static func commission(on received: Int64, rate: Int64) -> Int64 {

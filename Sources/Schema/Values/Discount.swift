@@ -47,15 +47,17 @@ public struct DiscountTerms: Hashable, Sendable {
 
 extension Commission {
   /// Returns the discounted rates for `side`: the standard rate times `factor`, rounded down, plus
-  /// the full tax and special rates.
+  /// the full tax and special rates. A rebate is not discounted, and lowers the maker rate to no less
+  /// than zero.
   package func discounted(_ side: Side, factor: Int64) -> DiscountTerms {
     let isBuyer = side == .buy
     let own = isBuyer ? standard.buyer : standard.seller
     let rest = isBuyer ? tax.buyer + special.buyer : tax.seller + special.seller
-    let maker = Amounts.commission(on: standard.maker + own, rate: factor)
+    var maker = standard.maker + own
+    if maker > 0 { maker = Amounts.commission(on: maker, rate: factor) }
     let taker = Amounts.commission(on: standard.taker + own, rate: factor)
     return DiscountTerms(
-      maker: UInt32(maker + rest + tax.maker + special.maker),
+      maker: UInt32(max(0, maker + rest + tax.maker + special.maker)),
       taker: UInt32(taker + rest + tax.taker + special.taker))
   }
 }

@@ -36,7 +36,8 @@ public struct OrderView: Hashable, Sendable {
   public var updatedAt: Int64
   /// The time at which the order started working, or -1.
   public var workingAt: Int64
-  /// Maker and taker commission rates in 10^-8, frozen when the order was accepted.
+  /// Maker and taker commission rates in 10^-8, frozen when the order was accepted. A negative maker
+  /// rate is a rebate.
   public var makerRate: Int64
   public var takerRate: Int64
   public var strategyID: Int64

@@ -1,5 +1,5 @@
 // World+Money: simulates on-chain deposits and withdrawals, and the operator and connector that
-// process them.
+// process them. The operator also changes the fee tiers.
 //
 // All identifiers come from small ranges, so deposits are often reported twice and several clients
 // often update the same withdrawal at once.
@@ -42,8 +42,17 @@ extension World {
       let states: [WithdrawalState] = [.approved, .sent, .confirmed, .failed]
       let move = MoveWithdrawal(
         account: .operator, id: withdrawal, state: states[clientRandom.below(4)], note: "x")
-      return (.moveWithdrawal(move), .admin)
+      let setsTiers = version >= Behaviour.feeTiers && operations.count % 3 == 0
+      return (setsTiers ? .setFeeSchedule(feeSchedule()) : .moveWithdrawal(move), .admin)
     }
+  }
+
+  /// Returns fee tiers whose rebates are large enough to survive rounding, or occasionally none.
+  private func feeSchedule() -> FeeSchedule {
+    let number = operations.count / 33
+    if number % 7 == 6 { return .none }
+    let tier = FeeTier(volume: 0, maker: -1_000_000 * Int64(1 + number % 5), taker: 5_000_000)
+    return FeeSchedule(asset: Venue.assets[number % 4 == 3 ? 0 : 1], tiers: [tier])
   }
 
   /// Returns the current time step of the client's authenticator code, or one slightly ahead.

@@ -1,0 +1,130 @@
+// PriceRoutes: converts the value of a trade to the discount asset or to the valuation asset of the
+// fee tiers.
+//
+// A trade is converted at the reference price of the target asset in the quote asset, else in the
+// base asset, else through a third asset. Routes are derived from the symbols, so they have no rows.
+// Invariants: `markets` covers every asset of a symbol. Each asset's bridges are contiguous and in
+// symbol order. An amount is rounded down once per price conversion.
+// Not here: charging commission (TradeFees), counting volume (FeeTiers).
+
+import Schema
+
+/// The symbols whose prices convert other assets to one target asset.
+struct PriceRoutes {
+  /// The target asset.
+  private(set) var asset = AssetID(0)
+  /// The number of units in one whole target asset.
+  private(set) var unit: Int64 = 1
+  // Indexed by quote asset: the first symbol whose base is the target asset, or -1.
+  private var markets: [Int32] = []
+  // A bridge converts its base asset to the target asset. It is a symbol quoted in the target
+  // asset, or in an asset that has a symbol in `markets`. Bridges are grouped by base asset, and
+  // `starts` holds each group's offset.
+  private var bridges: [Int32] = []
+  private var starts: [Int32] = []
+
+  /// Creates routes without a target.
+  init() {}
+
+  init(to target: AssetInfo, _ symbols: borrowing SymbolTable) {
+    asset = target.id
+    unit = Amounts.unit(scale: target.scale)
+    markets = [Int32](repeating: -1, count: symbols.assets.count + 1)
+    for index in 0..<symbols.states.count where symbols.states[index].base == asset {
+      let quote = Int(symbols.states[index].quote.value)
+      if markets[quote] < 0 { markets[quote] = index }
+    }
+    starts = [Int32](repeating: 0, count: markets.count + 1)
+    for index in 0..<symbols.states.count where isBridge(index, symbols) {
+      starts[Int(symbols.states[index].base.value) + 1] += 1
+    }
+    for asset in 1..<starts.count { starts[asset] += starts[asset - 1] }
+    bridges = [Int32](repeating: -1, count: Int(starts[markets.count]))
+    var next = starts
+    for index in 0..<symbols.states.count where isBridge(index, symbols) {
+      let base = Int(symbols.states[index].base.value)
+      bridges[Int(next[base])] = index
+      next[base] += 1
+    }
+  }
+
+  private func isBridge(_ index: Int32, _ symbols: borrowing SymbolTable) -> Bool {
+    let quote = symbols.states[index].quote
+    return symbols.states[index].base != asset && (quote == asset || market(for: quote) >= 0)
+  }
+
+  /// Returns the bridge symbols whose base is `asset`, in symbol order.
+  func bridges(from asset: AssetID) -> ArraySlice<Int32> {
+    guard Int(asset.value) < markets.count else { return [] }
+    return bridges[Int(starts[Int(asset.value)])..<Int(starts[Int(asset.value) + 1])]
+  }
+
+  /// Returns the symbol with the target asset as base and `asset` as quote, or -1.
+  func market(for asset: AssetID) -> Int32 {
+    Int(asset.value) < markets.count ? markets[Int(asset.value)] : -1
+  }
+}
+
+extension Exchange {
+  /// Returns `rate` times the value of a trade in the target asset, or `nil` if no usable price
+  /// exists. `rate` is a commission rate, or `Amounts.rateUnit` for the whole value.
+  func share(
+    _ rate: Int64, ofTrade symbol: Int32, _ quantity: Int64, _ quote: Int64,
+    in routes: PriceRoutes, _ stamp: Int64
+  ) -> Int64? {
+    let base = symbols.states[symbol].base
+    let money = symbols.states[symbol].quote
+    if base == routes.asset { return Amounts.commission(on: quantity, rate: rate) }
+    if money == routes.asset { return Amounts.commission(on: quote, rate: rate) }
+    if let share = converted(rate, money, quote, routes, stamp)
+      ?? converted(rate, base, quantity, routes, stamp)
+    {
+      return share
+    }
+    guard isAt(Behaviour.bridgedDiscount) else { return nil }
+    return bridged(rate, money, quote, routes, stamp)
+      ?? bridged(rate, base, quantity, routes, stamp)
+  }
+
+  private func converted(
+    _ rate: Int64, _ asset: AssetID, _ amount: Int64, _ routes: PriceRoutes, _ stamp: Int64
+  ) -> Int64? {
+    let market = routes.market(for: asset)
+    guard market >= 0, let price = freshPrice(market, stamp) else { return nil }
+    return rate == Amounts.rateUnit
+      ? Amounts.scaled(amount, times: routes.unit, over: price)
+      : Amounts.commission(on: amount, rate: rate, unit: routes.unit, price: price)
+  }
+
+  // Converts through the first bridge symbol of `asset` for which all prices are available.
+  // O(symbols of the asset).
+  private func bridged(
+    _ rate: Int64, _ asset: AssetID, _ amount: Int64, _ routes: PriceRoutes, _ stamp: Int64
+  ) -> Int64? {
+    for bridge in routes.bridges(from: asset) {
+      guard let price = freshPrice(bridge, stamp),
+        let worth = Amounts.scaled(
+          amount, times: injector.has(.discountUnbridged) ? symbols.states[bridge].baseUnit : price,
+          over: symbols.states[bridge].baseUnit), worth <= Amounts.amountMax
+      else { continue }
+      let quote = symbols.states[bridge].quote
+      if quote == routes.asset { return Amounts.commission(on: worth, rate: rate) }
+      if let share = converted(rate, quote, worth, routes, stamp) { return share }
+    }
+    return nil
+  }
+
+  /// Returns the market's reference price, or `nil` if there is none. From
+  /// `Behaviour.bridgedDiscount` on, also returns `nil` if the last trade is known to be more than
+  /// a day old.
+  private func freshPrice(_ market: Int32, _ stamp: Int64) -> Int64? {
+    guard let price = symbols.referencePrice(market, at: stamp), price > 0 else { return nil }
+    guard isAt(Behaviour.bridgedDiscount), !injector.has(.discountStale),
+      let age = symbols.priceAge(market, at: stamp), age > Self.priceMinutesMax
+    else { return price }
+    return nil
+  }
+
+  /// The maximum age in minutes of a price used for conversion.
+  private static let priceMinutesMax: Int64 = 1_440
+}
