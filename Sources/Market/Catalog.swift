@@ -118,7 +118,13 @@ public struct Catalog: Sendable {
     return asset(id).map { Int($0.scale) } ?? 8
   }
 
-  /// Returns the account's commission rates on the symbol.
+  /// Returns whether the account has its own rates on the symbol, which replace its fee tier.
+  public func hasOwnRates(_ account: AccountID, _ symbol: SymbolID) -> Bool {
+    commissions[Terms(account: account, symbol: symbol)] != nil
+  }
+
+  /// Returns the account's commission rates on the symbol without its fee tier, which
+  /// `FeeStanding.commission` adds.
   public func commission(_ account: AccountID, _ symbol: SymbolInfo) -> Commission {
     commissions[Terms(account: account, symbol: symbol.id)]
       ?? commissions[Terms(account: .operator, symbol: symbol.id)]

@@ -53,6 +53,8 @@ ADMIN = [
     ("POST", "symbols/BTCQUOT/commission", {"account": "anna", "standard": {"maker": "0.001", "taker": "0.001"}}),
     ("POST", "symbols/BTCQUOT/discount", {"offered": True}),
     ("POST", "discount", {"asset": "QUOT", "factor": "0.75"}),
+    ("POST", "fee-tiers", {"asset": "QUOT", "tiers": [{"volume": "0", "maker": "-0.0001", "taker": "0.001"}]}),
+    ("GET", "fee-tiers", None), ("GET", "accounts/below/fee-tier", None),
     ("POST", "features", {"refused": ["icebergs"]}),
     ("POST", "limits", {"maxOrders": 50, "maxAlgoOrders": 5, "maxIcebergOrders": 5, "maxOrderLists": 5}),
     ("GET", "settings", None), ("GET", "assets", None), ("GET", "symbols", None), ("GET", "symbols/BTCQUOT", None),

@@ -160,6 +160,9 @@ struct EventHandlers: AdminHandlers {
     case .discountChanged(let discount):
       w.field("type", "discountChanged")
       SettingsHandlers.write(catalog.asset(discount.asset)?.name, discount.factor, to: &w)
+    case .feeScheduleChanged(let schedule):
+      w.field("type", "feeTiersChanged")
+      FeeTierHandlers.write(schedule, catalog, to: &w)
     case .settingsChanged(let settings):
       w.field("type", "settingsChanged")
       w.field("level", settings.behaviour)

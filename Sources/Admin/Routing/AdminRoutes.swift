@@ -58,6 +58,9 @@ extension AdminRoute {
     route("POST", "symbols/{symbol}/filters", [.configureMarkets], SymbolHandlers.setFilters),
     route("POST", "symbols/{symbol}/self-trade", [.configureMarkets], SymbolHandlers.setSelfTrade),
     route("POST", "symbols/{symbol}/commission", [.setCommission], SymbolHandlers.setCommission),
+    route("GET", "fee-tiers", [.viewStatus], FeeTierHandlers.showSchedule),
+    route("POST", "fee-tiers", [.setCommission], FeeTierHandlers.setSchedule),
+    route("GET", "accounts/{account}/fee-tier", [.viewCustomers], FeeTierHandlers.showStanding),
     route("GET", "reports/market-fees", [.viewCustomers], MarketFeeHandlers.listFees),
     route(
       "POST", "symbols/{symbol}/discount", [.configureMarkets], SymbolHandlers.setSymbolDiscount),

@@ -23,6 +23,8 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   case pastOrders, pastTrades
   // Proof of liabilities
   case reserves, reservesProof
+  // Fee tiers
+  case feeTiers, accountFeeTier
   // SAPI
   case systemStatus, allCoins, tradeFee, marginPairs, apiRestrictions, accountStatus
   case discountSwitch, setDiscountSwitch
@@ -140,7 +142,7 @@ extension Endpoint {
     switch self {
     case .ping, .time, .exchangeInfo, .openAPI, .depth, .trades, .historicalTrades, .aggTrades,
       .klines, .uiKlines, .avgPrice, .ticker24h, .tickerPrice, .bookTicker, .tickerWindow,
-      .tradingDay, .executionRules, .referencePrice, .referenceCalculation:
+      .tradingDay, .executionRules, .referencePrice, .referenceCalculation, .feeTiers:
       true
     default: false
     }

@@ -13,10 +13,10 @@ enum AccountQueries {
   {
     let omitZero = try parameters.flag("omitZeroBalances") ?? false
     let account = caller.account
-    let unit = parameters.timeUnit
+    let (unit, now) = (parameters.timeUnit, parameters.now)
     return .read(linearizable: true) { model in
       let balances = try model.balances(account.id)
-      let rates = highestRates(account.id, model.catalog)
+      let rates = highestRates(try model.feeStanding(account.id, at: now), model.catalog)
       let changed = try model.lastChange(account.id) ?? account.createdAt
       return .json(capacity: 640 + 96 * model.catalog.assets.count) {
         $0.object {
@@ -44,10 +44,10 @@ enum AccountQueries {
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> HandlerResult {
     let known = try parameters.symbol(catalog)
-    let account = caller.account
+    let (account, now) = (caller.account, parameters.now)
     return .read(linearizable: true) { model in
       let symbol = model.catalog.symbol(known.id) ?? known
-      let terms = model.catalog.commission(account.id, symbol)
+      let terms = try model.feeStanding(account.id, at: now).commission(symbol, model.catalog)
       let discount = DiscountJSON(
         model.catalog.directory.account(account.id) ?? account, symbol, model.catalog)
       return .json {
@@ -122,10 +122,12 @@ enum AccountQueries {
 
   /// Returns the account's highest standard rates across all symbols. Rates are set per symbol, and
   /// reporting the maximum keeps clients from underestimating fees.
-  private static func highestRates(_ account: AccountID, _ catalog: Catalog) -> Rates {
+  private static func highestRates(_ standing: FeeStanding, _ catalog: Catalog) -> Rates {
     var highest = Rates(.none)
+    // The maker rate is negative if the account has a rebate on every symbol.
+    if !catalog.symbols.isEmpty { highest.maker = .min }
     for symbol in catalog.symbols {
-      let own = catalog.commission(account, symbol).standard
+      let own = standing.commission(symbol, catalog).standard
       highest.maker = max(highest.maker, own.maker)
       highest.taker = max(highest.taker, own.taker)
       highest.buyer = max(highest.buyer, own.buyer)

@@ -39,18 +39,19 @@ enum Orders {
       throw ErrorCode.error(error, kind: new.kind)
     }
     guard try parameters.flag("computeCommissionRates") == true else { return .constant("{}") }
-    let terms = catalog.commission(caller.account.id, new.symbol)
-    let discount = DiscountJSON(caller.account, new.symbol, catalog)
-    let side = new.order.side
-    return .respond(
-      .json {
+    let (account, symbol, side, now) = (caller.account, new.symbol, new.order.side, parameters.now)
+    return .read(linearizable: true) { model in
+      let terms = try model.feeStanding(account.id, at: now).commission(symbol, model.catalog)
+      let discount = DiscountJSON(account, symbol, model.catalog)
+      return .json {
         $0.object {
           Rates(terms.standard, side).write("standardCommissionForOrder", into: &$0)
           Rates(terms.special, side).write("specialCommissionForOrder", into: &$0)
           Rates(terms.tax, side).write("taxCommissionForOrder", into: &$0)
           discount.write(into: &$0)
         }
-      })
+      }
+    }
   }
 
   static func cancel(

@@ -16,13 +16,14 @@ enum SAPI {
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> HandlerResult {
     let wanted = try parameters.symbolIfSent(catalog)
-    let account = caller.account.id
+    let (account, now) = (caller.account.id, parameters.now)
     return .read(linearizable: true) { model in
+      let standing = try model.feeStanding(account, at: now)
       let symbols = wanted.map { [$0] } ?? model.catalog.symbols
       return .json(capacity: 16 + 96 * symbols.count) {
         $0.array {
           for symbol in symbols {
-            let terms = model.catalog.commission(account, symbol)
+            let terms = standing.commission(symbol, model.catalog)
             let buy = terms.rates(.buy)
             let sell = terms.rates(.sell)
             $0.object {

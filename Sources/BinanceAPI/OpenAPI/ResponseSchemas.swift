@@ -29,6 +29,8 @@ extension Endpoint {
     case .openAPI: .object(["openapi": .text, "paths": .map(.object([:]))])
     case .reserves: Reserves.summarySchema
     case .reservesProof: Reserves.proofSchema
+    case .feeTiers: FeeTiers.scheduleSchema
+    case .accountFeeTier: FeeTiers.standingSchema
     case .systemStatus: .object(["status": .integer(), "msg": .text])
     case .noSymbols: .object(["symbols": .list(.shared("Symbol"))])
     case .marginPairs, .delistSchedule: .list(.object([:]))

@@ -1,4 +1,4 @@
-// FeeDays: daily revenue per asset from trading commissions and withdrawal fees.
+// FeeDays: daily revenue per asset from trading commissions, less rebates, and withdrawal fees.
 //
 // Counting starts at `Behaviour.people`, when every node supports it.
 // Invariant: the totals depend only on the log, regardless of batching.

@@ -251,13 +251,14 @@ import Testing
     #expect(cancel.cancelClientOrderID.count == 22)
   }
 
-  @Test func `a test order validates, and returns rates on request`() {
+  @Test func `a test order validates, and returns rates on request`() throws {
     var fixture = RESTFixture()
     let order = Self.base + "&type=LIMIT&timeInForce=GTC&quantity=1&price=60000"
     #expect(fixture.signed("POST", "/api/v3/order/test", order).response?.text == "{}")
+    let model = try fixture.model()
     #expect(
-      fixture.signed("POST", "/api/v3/order/test", order + "&computeCommissionRates=true").response?
-        .text
+      fixture.signed("POST", "/api/v3/order/test", order + "&computeCommissionRates=true")
+        .result(from: model)?.text
         == "{\"standardCommissionForOrder\":{\"maker\":\"0.00100000\",\"taker\":\"0.00150000\"},"
         + "\"specialCommissionForOrder\":{\"maker\":\"0.00000000\",\"taker\":\"0.00000000\"},"
         + "\"taxCommissionForOrder\":{\"maker\":\"0.00000000\",\"taker\":\"0.00000000\"},"

@@ -1,0 +1,65 @@
+// FeeTierJSON: writes the fee schedule and an account's tier, for the public and admin APIs.
+//
+// Tiers are numbered from 1.
+// Not here: the rates of a symbol (Rates).
+
+import Market
+import Schema
+import Support
+
+/// Writes the members of fee tier objects.
+package enum FeeTierJSON {
+  /// Writes `asset`, `days`, `symbols` and `tiers`. `symbols` names every symbol that uses the tiers.
+  package static func write(_ schedule: FeeSchedule, _ catalog: Catalog, to w: inout JSONWriter) {
+    let asset = catalog.asset(schedule.asset)
+    w.key("asset")
+    if let asset { w.string(asset.name) } else { w.null() }
+    w.field("days", DayVolume.daysCounted)
+    w.key("symbols")
+    w.array { w in
+      for symbol in catalog.symbols where schedule.covers(symbol.id) { w.string(symbol.name) }
+    }
+    w.key("tiers")
+    w.array { w in
+      for (position, tier) in schedule.tiers.enumerated() {
+        w.object { w in
+          w.field("tier", position + 1)
+          w.field("volume", decimal: tier.volume, scale: Int(asset?.scale ?? 0))
+          w.field("maker", decimal: tier.maker, scale: 8)
+          w.field("taker", decimal: tier.taker, scale: 8)
+        }
+      }
+    }
+  }
+
+  /// Writes the schedule, followed by the account's tier, its volumes and its next tier.
+  package static func write(_ standing: FeeStanding, _ catalog: Catalog, to w: inout JSONWriter) {
+    let schedule = standing.schedule
+    let scale = Int(catalog.asset(schedule.asset)?.scale ?? 0)
+    let next = schedule.tiers.firstIndex { $0.volume > standing.volume }
+    write(schedule, catalog, to: &w)
+    write("tier", standing.position, to: &w)
+    w.field("volume", decimal: standing.volume, scale: scale)
+    w.field("volumeToday", decimal: standing.volumeToday, scale: scale)
+    write("tierTomorrow", schedule.position(for: standing.volumeTomorrow), to: &w)
+    write("nextTier", next, to: &w)
+    w.key("volumeToNextTier")
+    if let next {
+      w.decimal(max(0, schedule.tiers[next].volume - standing.volumeTomorrow), scale: scale)
+    } else {
+      w.null()
+    }
+    w.key("ownRates")
+    w.array { w in
+      for symbol in catalog.symbols
+      where schedule.covers(symbol.id) && catalog.hasOwnRates(standing.account, symbol.id) {
+        w.string(symbol.name)
+      }
+    }
+  }
+
+  private static func write(_ name: StaticString, _ position: Int?, to w: inout JSONWriter) {
+    w.key(name)
+    if let position { w.int(position + 1) } else { w.null() }
+  }
+}

@@ -1,0 +1,61 @@
+// ReadModel+FeeTiers: the fee schedule, and an account's volume, tier and commission rates.
+//
+// Tiers are computed from the engine's volume rows on each query, so they are current before the
+// account's first order of the day.
+// Not here: the rules (Schema's FeeSchedule), formatting (Gateway's FeeTierJSON).
+
+import Schema
+import Wire
+
+/// An account's place in the fee schedule on one day. Volumes are those of its main account.
+public struct FeeStanding: Sendable {
+  public let account: AccountID
+  public let schedule: FeeSchedule
+  /// The volume of the previous 30 complete days, which decides today's tier.
+  public fileprivate(set) var volume: Int64 = 0
+  public fileprivate(set) var volumeToday: Int64 = 0
+  /// The volume that decides tomorrow's tier, unless the account trades more today.
+  public fileprivate(set) var volumeTomorrow: Int64 = 0
+
+  /// The position of the account's tier in the schedule, or `nil` if it has none.
+  public var position: Int? { schedule.position(for: volume) }
+
+  /// Returns the rates that a new order of the account pays on the symbol.
+  public func commission(_ symbol: SymbolInfo, _ catalog: Catalog) -> Commission {
+    let terms = catalog.commission(account, symbol)
+    guard let position, schedule.covers(symbol.id), !catalog.hasOwnRates(account, symbol.id) else {
+      return terms
+    }
+    return terms.applying(schedule.tiers[position])
+  }
+}
+
+extension ReadModel {
+  /// Returns the fee schedule, which is `.none` if there are no tiers.
+  public func feeSchedule() throws -> FeeSchedule { try storedFeeSchedule().schedule }
+
+  /// Returns the account's standing at `time`, in microseconds, or at the log's time if that is
+  /// later. Reads at most three rows.
+  public func feeStanding(_ account: AccountID, at time: Int64) throws -> FeeStanding {
+    let stored = try storedFeeSchedule()
+    var standing = FeeStanding(account: account, schedule: stored.schedule)
+    guard stored.schedule != .none else { return standing }
+    let parent = catalog.directory.account(account)?.parent ?? .operator
+    let main = parent == .operator ? account : parent
+    var days = try rows.row(EngineRows.pastVolumesKey(main)).map(EngineRows.decodePastVolumes) ?? []
+    if let row = try rows.row(EngineRows.orderCounts(account: main)),
+      let latest = try EngineRows.decodeActivity(row).volume
+    {
+      days.append(latest)
+    }
+    let (today, epoch) = (DayVolume.day(of: max(time, stamp)), stored.epoch)
+    standing.volume = DayVolume.total(of: days, on: today, epoch: epoch)
+    standing.volumeToday = days.last { $0.day == today && $0.epoch == epoch }?.amount ?? 0
+    standing.volumeTomorrow = DayVolume.total(of: days, on: today + 1, epoch: epoch)
+    return standing
+  }
+
+  private func storedFeeSchedule() throws -> StoredFeeSchedule {
+    try rows.row(EngineRows.feeScheduleKey).map(EngineRows.decodeFeeSchedule) ?? StoredFeeSchedule()
+  }
+}
