@@ -10,7 +10,9 @@ extension SymbolCommand {
       discussion: """
         Write rates as MAKER:TAKER or MAKER:TAKER:BUYER:SELLER, each a fraction (0.001) or a \
         percentage (0.1%). Omitted rates are unchanged, and resting orders keep their rates. \
-        Without any rates, shows the current ones. A rate above 1% requires confirmation.
+        Without any rates, shows the current ones. A rate above 1% requires confirmation. \
+        Fee tiers ('exctl settings fee-tiers') replace the standard rates of accounts that have \
+        none of their own.
         """)
     @Argument(help: "The symbol, for example BTCUSDT.") var name: String
     @Option(help: "Apply to this account only. Default: all accounts without their own rates.")

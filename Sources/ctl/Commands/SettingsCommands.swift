@@ -12,7 +12,8 @@ struct SettingsCommand: ParsableCommand {
       unchanged.
       """,
     subcommands: [
-      Show.self, Refuse.self, Serve.self, Limits.self, Discount.self, RaiseBehaviour.self,
+      Show.self, Refuse.self, Serve.self, Limits.self, Discount.self, FeeTiers.self,
+      RaiseBehaviour.self,
     ],
     defaultSubcommand: Show.self)
 
