@@ -22,6 +22,9 @@ static const unsigned char css_pages_css[] = {
 static const unsigned char css_reserves_css[] = {
 #embed "../../web/css/reserves.css"
 };
+static const unsigned char css_tiers_css[] = {
+#embed "../../web/css/tiers.css"
+};
 static const unsigned char css_tokens_css[] = {
 #embed "../../web/css/tokens.css"
 };
@@ -172,6 +175,9 @@ static const unsigned char js_operator_signin_js[] = {
 static const unsigned char js_operator_state_js[] = {
 #embed "../../web/js/operator/state.js"
 };
+static const unsigned char js_operator_tiers_js[] = {
+#embed "../../web/js/operator/tiers.js"
+};
 static const unsigned char js_operator_together_js[] = {
 #embed "../../web/js/operator/together.js"
 };
@@ -247,6 +253,9 @@ static const unsigned char js_pages_settings_js[] = {
 static const unsigned char js_pages_statement_js[] = {
 #embed "../../web/js/pages/statement.js"
 };
+static const unsigned char js_pages_tiers_js[] = {
+#embed "../../web/js/pages/tiers.js"
+};
 static const unsigned char js_pages_transfer_js[] = {
 #embed "../../web/js/pages/transfer.js"
 };
@@ -285,6 +294,9 @@ static const unsigned char js_text_public_js[] = {
 };
 static const unsigned char js_text_reserves_js[] = {
 #embed "../../web/js/text/reserves.js"
+};
+static const unsigned char js_text_tiers_js[] = {
+#embed "../../web/js/text/tiers.js"
 };
 static const unsigned char js_text_trail_js[] = {
 #embed "../../web/js/text/trail.js"
@@ -378,6 +390,7 @@ static const cweb_file files[] = {
   {"css/operator.css", css_operator_css, sizeof css_operator_css},
   {"css/pages.css", css_pages_css, sizeof css_pages_css},
   {"css/reserves.css", css_reserves_css, sizeof css_reserves_css},
+  {"css/tiers.css", css_tiers_css, sizeof css_tiers_css},
   {"css/tokens.css", css_tokens_css, sizeof css_tokens_css},
   {"icon.svg", icon_svg, sizeof icon_svg},
   {"index.html", index_html, sizeof index_html},
@@ -428,6 +441,7 @@ static const cweb_file files[] = {
   {"js/operator/settings.js", js_operator_settings_js, sizeof js_operator_settings_js},
   {"js/operator/signin.js", js_operator_signin_js, sizeof js_operator_signin_js},
   {"js/operator/state.js", js_operator_state_js, sizeof js_operator_state_js},
+  {"js/operator/tiers.js", js_operator_tiers_js, sizeof js_operator_tiers_js},
   {"js/operator/together.js", js_operator_together_js, sizeof js_operator_together_js},
   {"js/operator/trail.js", js_operator_trail_js, sizeof js_operator_trail_js},
   {"js/operator/values.js", js_operator_values_js, sizeof js_operator_values_js},
@@ -453,6 +467,7 @@ static const cweb_file files[] = {
   {"js/pages/security.js", js_pages_security_js, sizeof js_pages_security_js},
   {"js/pages/settings.js", js_pages_settings_js, sizeof js_pages_settings_js},
   {"js/pages/statement.js", js_pages_statement_js, sizeof js_pages_statement_js},
+  {"js/pages/tiers.js", js_pages_tiers_js, sizeof js_pages_tiers_js},
   {"js/pages/transfer.js", js_pages_transfer_js, sizeof js_pages_transfer_js},
   {"js/pages/wallet.js", js_pages_wallet_js, sizeof js_pages_wallet_js},
   {"js/pages/withdraw.js", js_pages_withdraw_js, sizeof js_pages_withdraw_js},
@@ -466,6 +481,7 @@ static const cweb_file files[] = {
   {"js/text/operator.js", js_text_operator_js, sizeof js_text_operator_js},
   {"js/text/public.js", js_text_public_js, sizeof js_text_public_js},
   {"js/text/reserves.js", js_text_reserves_js, sizeof js_text_reserves_js},
+  {"js/text/tiers.js", js_text_tiers_js, sizeof js_text_tiers_js},
   {"js/text/trail.js", js_text_trail_js, sizeof js_text_trail_js},
   {"js/views/alerts.js", js_views_alerts_js, sizeof js_views_alerts_js},
   {"js/views/averages.js", js_views_averages_js, sizeof js_views_averages_js},

@@ -12,6 +12,7 @@ import { NOTE, confirm } from './forms.js';
 import { byOffset, card, group, list } from './list.js';
 import { openOrders, orderHistory } from './orders.js';
 import { action, badge, brief, button, customer, facts, number, sum, untrusted, when, whole } from './parts.js';
+import { standing } from './tiers.js';
 import { records } from './trail.js';
 
 const w = desk.customer;
@@ -240,6 +241,7 @@ export function customerPage(name) {
     orderHistory(name),
     withdrawals,
     deposits,
+    standing(name),
     keys,
     sessions,
     records(w.audit, () => ({ user: name }), ROWS),

@@ -18,6 +18,7 @@ import * as overview from './overview.js';
 import * as settings from './settings.js';
 import { logOut, signIn } from './signin.js';
 import { store } from './state.js';
+import * as tiers from './tiers.js';
 import * as together from './together.js';
 import * as trail from './trail.js';
 import * as watch from './watch.js';
@@ -54,7 +55,7 @@ const pages = {
     withdrawals.payments(),
     deposits.pending(),
   ),
-  markets: page('markets', markets.markets(), markets.assets()),
+  markets: page('markets', markets.markets(), markets.assets(), tiers.schedule()),
   orders: page('orders', openOrders()),
   money: page('money', finance.holdings(), finance.wallets(), finance.fees()),
   settings: page('settings', settings.networks(), settings.allowances(), settings.rules()),

@@ -13,6 +13,7 @@ import { words } from '../text/en.js';
 import { balances } from './balances.js';
 import { inclusion } from './inclusion.js';
 import { movements } from './movements.js';
+import { feeTiers } from './tiers.js';
 import { transfer } from './transfer.js';
 
 const { state } = store;
@@ -30,6 +31,7 @@ export function wallet() {
   const ways = transfer();
   const held = balances((kind, asset) => ways.open(kind, asset));
   const proof = inclusion();
+  const tiers = feeTiers();
   const main = el(
     'div',
     { class: 'wallet-main' },
@@ -42,6 +44,7 @@ export function wallet() {
     held.element,
     ways.element,
     movements().element,
+    tiers.element,
     proof.element,
   );
   const closed = el('p', { class: 'page-closed soft' }, words.none.account, proof.link);
@@ -109,6 +112,7 @@ export function wallet() {
     show() {
       paint();
       void refresh();
+      void tiers.show();
       proof.show().catch(() => {});
     },
   };

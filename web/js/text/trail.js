@@ -76,6 +76,7 @@ const DONE = {
   'session.open': 'Logged in',
   'session.ticket': 'Admin token logged out',
   'settings.discount': 'Exchange fee discount set',
+  'settings.feeTiers': 'Fee tiers set',
   'settings.level': 'Behaviour version raised',
   'settings.limits': 'Exchange order limits set',
   'settings.refuse': 'Disabled order types set',

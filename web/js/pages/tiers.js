@@ -1,0 +1,84 @@
+// tiers: the panel with the fee tiers and, after login, the customer's tier, volume and next tier.
+// Not here: the rates of one market (views/facts).
+
+import { text, units } from '../core/decimal.js';
+import { el } from '../core/dom.js';
+import { query } from '../market/account.js';
+import { store } from '../market/state.js';
+import { read } from '../net/cluster.js';
+import { tiers as w } from '../text/tiers.js';
+
+const { state } = store;
+
+document.head.append(el('link', { rel: 'stylesheet', href: new URL('../../css/tiers.css', import.meta.url) }));
+
+/** @param {string} fraction negative for a rebate */
+function rate(fraction) {
+  const value = units(fraction) * 100n;
+  return value < 0n ? w.rebate(`${text(-value)} %`) : `${text(value)} %`;
+}
+
+/** @param {any} standing the response of `GET /castle/v1/account/feeTier` */
+function summary({ asset, tier, volume, volumeToday, tierTomorrow, nextTier, volumeToNextTier }) {
+  const amount = (/** @type {string} */ value) => `${text(units(value))} ${asset}`;
+  let next = w.highest;
+  if (nextTier) {
+    next = tierTomorrow >= nextTier ? w.reached(tierTomorrow) : w.missing(nextTier, amount(volumeToNextTier));
+  }
+  const lines = [
+    [w.yours, w.name(tier)],
+    [w.volume, amount(volume)],
+    [w.today, amount(volumeToday)],
+    ...(tierTomorrow < tier ? [[w.tomorrow, w.name(tierTomorrow)]] : []),
+    [w.next, next],
+  ];
+  return el('dl', {}, ...lines.flatMap(([name, value]) => [el('dt', { class: 'soft' }, name), el('dd', {}, value)]));
+}
+
+/** @param {any} schedule with the customer's `tier`, if logged in */
+function table({ asset, tiers, tier }) {
+  /** @param {number} column */
+  const kind = (column) => (column ? 'number' : undefined);
+  const head = w.columns(asset).map((name, i) => el('th', { scope: 'col', class: kind(i) }, name));
+  const body = tiers.map((/** @type {any} */ one) => {
+    const cells = [String(one.tier), `≥ ${text(units(one.volume))}`, rate(one.maker), rate(one.taker)];
+    const row = el('tr', {}, ...cells.map((cell, i) => el('td', { class: kind(i) }, cell)));
+    if (one.tier === tier) row.setAttribute('aria-current', 'true');
+    return row;
+  });
+  return el('table', { 'aria-label': w.title }, el('thead', {}, el('tr', {}, ...head)), el('tbody', {}, ...body));
+}
+
+/** Returns the panel, which stays hidden while the exchange has no tiers. */
+export function feeTiers() {
+  const body = el('div', {});
+  const head = el('div', { class: 'head' }, el('h2', {}, w.title));
+  const element = el('section', { class: 'panel fee-tiers', hidden: true }, head, body);
+  /** Counts requests, so that a late response is ignored. */
+  let round = 0;
+  let owner = state.session;
+
+  async function show() {
+    const own = (round += 1);
+    try {
+      const { body: found } = await (state.session ? query('/castle/v1/account/feeTier') : read('/castle/v1/feeTiers'));
+      if (own !== round) return;
+      element.hidden = !found.asset;
+      if (!found.asset) return;
+      const note = [w.applies(found.symbols), found.ownRates?.length ? w.own(found.ownRates) : ''].join(' ');
+      const standing = 'volume' in found ? [summary(found)] : [];
+      body.replaceChildren(...standing, table(found), el('p', { class: 'soft' }, note));
+    } catch {
+      if (own === round) body.replaceChildren(el('p', { class: 'soft' }, w.unreachable));
+    }
+  }
+
+  store.on(['account'], () => {
+    if (owner === state.session) return;
+    owner = state.session;
+    // The next user of this page must not see the previous one's volume.
+    body.replaceChildren();
+    void show();
+  });
+  return { element, show };
+}
