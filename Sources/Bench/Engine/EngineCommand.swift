@@ -4,6 +4,7 @@
 // Not here: the benchmark loop (EngineRun), the workload (FlowF1).
 
 import ArgumentParser
+import Schema
 
 struct EngineCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -22,6 +23,26 @@ struct EngineCommand: ParsableCommand {
   @Option(help: "Log time between commands in microseconds. Determines when outcomes expire.")
   var pace: Int64 = 50
 
+  @Option(
+    help: """
+      Run at the newest behaviour version with fee tiers 'on' or 'off'. With tiers, every maker \
+      has a rebate rate. Default: the first behaviour version, which has no tiers.
+      """)
+  var tiers: Tiers?
+
+  enum Tiers: String, ExpressibleByArgument, CaseIterable { case on, off }
+
+  /// The commands that select the behaviour version and the fee schedule.
+  private var settings: [Command] {
+    guard let tiers else { return [] }
+    let steps = (0..<Int64(FeeSchedule.tiersMax)).map {
+      FeeTier(volume: $0 * 1_000_000_000, maker: -10_000 - $0, taker: 100_000 - $0)
+    }
+    let schedule = FeeSchedule(asset: AssetID(2), tiers: steps)
+    return [.setBehaviour(SetBehaviour(version: Behaviour.newest))]
+      + (tiers == .on ? [.setFeeSchedule(schedule)] : [])
+  }
+
   func validate() throws {
     guard commands > 0, (1...4096).contains(batch), rounds > 0, pace > 0 else {
       throw ValidationError(
@@ -33,9 +54,9 @@ struct EngineCommand: ParsableCommand {
     var parts: [String] = []
     var isValid = true
     for _ in 0..<rounds {
-      var run = try EngineRun(FlowF1(), pace: pace)
+      var run = try EngineRun(FlowF1(), pace: pace, settings: settings)
       try run.run(commands, batch: batch)
-      var single = try EngineRun(FlowF1(), pace: pace)
+      var single = try EngineRun(FlowF1(), pace: pace, settings: settings)
       try single.run(commands, batch: 1, latencies: true)
       let figures = run.figures
       if commands == FlowF1.operations {
@@ -47,7 +68,7 @@ struct EngineCommand: ParsableCommand {
           + ",\"volume\":\(figures.volume),\"p50ns\":\(single.figures.latency(0.5))"
           + ",\"p99ns\":\(single.figures.latency(0.99))"
           + ",\"p999ns\":\(single.figures.latency(0.999))"
-          + Self.counts(figures) + "}")
+          + ",\"rebates\":\(figures.rebates)" + Self.counts(figures) + "}")
     }
     print(
       "{\"commands\":\(commands),\"batch\":\(batch),\"right\":\(isValid)"

@@ -16,6 +16,8 @@ import Wire
 struct EngineFigures {
   var commands = 0
   var trades = 0
+  /// The number of trades that paid the maker a rebate.
+  var rebates = 0
   var volume: Int64 = 0
   var cpuSeconds = 0.0
   /// Per-command latencies, measured with one command per entry. They include reading the clock.
@@ -62,11 +64,13 @@ struct EngineRun<Stream: OrderStream>: ~Copyable {
   private var paid: Int64 = 0
   var figures = EngineFigures()
 
-  /// Sets up the exchange and preloads the book.
-  init(_ flow: Stream, preload: Int = FlowF1.preload, pace: Int64 = 50) throws {
+  /// Sets up the exchange and preloads the book. `settings` are applied after the accounts exist.
+  init(_ flow: Stream, preload: Int = FlowF1.preload, pace: Int64 = 50, settings: [Command] = [])
+    throws
+  {
     self.flow = flow
     self.pace = pace
-    for command in FlowRequests.setUp() {
+    for command in FlowRequests.setUp() + settings {
       try apply([requests.request(command, stamp: stamp)], timed: false)
     }
     for _ in 0..<preload {
@@ -154,6 +158,7 @@ struct EngineRun<Stream: OrderStream>: ~Copyable {
     for event in events.events {
       guard case .trade(let trade) = event else { continue }
       figures.trades += 1
+      if trade.makerFee < 0 { figures.rebates += 1 }
       figures.volume += trade.quantity / FlowRequests.lot
     }
   }
