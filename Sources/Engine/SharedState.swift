@@ -13,6 +13,8 @@ struct SharedState: ~Copyable {
   var accounts: AccountTable
   var ledger = Ledger()
   var settings = ExchangeSettings()
+  /// The hash of the fee schedule's row, or 0. Proposals use it to detect a change.
+  var feeScheduleHash: UInt128 = 0
   var writer = RowWriter()
   var audit = AuditLog()
   private(set) var injector = BugInjector<EngineBug>()

@@ -32,7 +32,8 @@ def set_tiers(cluster: Cluster) -> None:
     narrowed = ok(cluster, "settings", "fee-tiers", "--symbols", "btc/usdt")
     assert narrowed["tiers"] == first["tiers"] and narrowed["symbols"] == ["BTCUSDT"]
     assert ok(cluster, "settings", "fee-tiers", *TIERS)["symbols"] == ["BTCUSDT"]
-    assert "resets all 30-day volumes" in refused(cluster, "settings", "fee-tiers", "--asset", "BTC")
+    assert "resets all 30-day volumes" in refused(cluster, "settings", "fee-tiers", "--asset", "BTC", *TIERS)
+    assert "pass --tier" in refused(cluster, "settings", "fee-tiers", "--asset", "BTC", "--yes")
     code, table, _ = exctl(cluster, "settings", "fee-tiers")
     assert code == DONE and table.split()[-6:] == ["2", "100000.00000000", "-0.01%", "0.08%", "Symbols:", "BTCUSDT"]
 

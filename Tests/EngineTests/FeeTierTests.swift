@@ -147,6 +147,41 @@ import Wire
     #expect(venue.world.rows.row(EngineRows.feeScheduleKey) != nil)
   }
 
+  @Test func `a proposal cannot revert a schedule that changed after it was made`() throws {
+    let venue = try ApprovalVenue()
+    var approvals: [Command] = []
+    for asset in [World.quote, World.base] {
+      let schedule = FeeSchedule(asset: asset, tiers: [FeeTier(volume: 0, maker: 0, taker: 1)])
+      let reply = try venue.send(.setFeeSchedule(schedule), as: ApprovalVenue.insider)
+      guard case .proposed(let number) = reply else { continue }
+      approvals.append(.people(.decide(Decide(proposal: number, agrees: true))))
+    }
+    try #require(approvals.count == 2)
+    #expect(try venue.send(approvals[1], as: ApprovalVenue.admin) == .done)
+    #expect(try venue.send(approvals[0], as: ApprovalVenue.admin) == .rejected(.proposalOutdated))
+  }
+
+  @Test(arguments: [(7, 0), (8, 100)] as [(Int64, Int64)])
+  func `a sub-account adds no volume by trading within its main account's group`(
+    group: Int64, volume: Int64
+  ) throws {
+    var world = Self.world([FeeTier(volume: 0, maker: 0, taker: 0)])
+    let child = CreateAccount(
+      name: "child", permissions: .trade, limits: .standard, apiKey: "key3", sealedSecret: [3],
+      parent: World.account(0))
+    world.begin([
+      .createAccount(child),
+      .deposit(Funds(account: World.account(3), asset: World.base, amount: 100, id: "child")),
+      .setTradeGroup(SetTradeGroup(account: World.account(0), group: TradeGroupID(7))),
+      .setTradeGroup(SetTradeGroup(account: World.account(1), group: TradeGroupID(group))),
+      World.limit(3, .sell, 100, at: 10_000, id: "a"),
+      World.limit(1, .buy, 100, at: 10_000, id: "b"),
+    ])
+    #expect(world.exchange.openOrders == 0)
+    let row = try #require(world.rows.row(EngineRows.orderCounts(account: World.account(1))))
+    #expect((try EngineRows.decodeActivity(row).volume?.amount ?? 0) == volume)
+  }
+
   @Test func `the largest schedule fits into a proposal`() {
     let schedule = FeeSchedule(
       asset: World.quote,

@@ -49,7 +49,8 @@ extension NaiveExchange {
     _ a: AccountID, _ b: AccountID, _ quantity: Int128, _ quote: Int128, _ s: Int, _ stamp: Int64
   ) {
     let mains = [parents[a] ?? a, parents[b] ?? b]
-    guard !tiers.schedule.tiers.isEmpty, mains[0] != mains[1], !isSelf(a, b),
+    guard !tiers.schedule.tiers.isEmpty,
+      ![a, mains[0]].contains(where: { isSelf($0, b) || isSelf($0, mains[1]) }),
       let value = value(100_000_000, in: tiers.asset, quantity, quote, s, stamp)
     else { return }
     for main in mains { tiers.trades.append((main, stamp / Self.day, value)) }

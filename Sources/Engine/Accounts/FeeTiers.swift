@@ -25,8 +25,6 @@ struct FeeTierTable: ~Copyable {
   private(set) var stored = StoredFeeSchedule()
   private(set) var isOn = false
   private(set) var routes = PriceRoutes()
-  /// The hash of the schedule's row, or 0.
-  var hash: UInt128 = 0
   /// A copy of the tiers that the order path can read without reference counting.
   private var tiers = List<FeeTier>()
   private var revision: UInt32 = 0
@@ -132,7 +130,11 @@ extension Exchange {
   ) {
     let taking = shared.accounts.main(admission.account)
     let making = shared.accounts.main(book.orders[maker].account)
-    if taking == making || isSelf(admission, maker), !injector.has(.ownVolumeCounted) { return }
+    if taking == making || shareGroup(admission.account, book.orders[maker].account),
+      !injector.has(.ownVolumeCounted)
+    {
+      return
+    }
     let symbol = admission.symbol
     let value =
       symbols.states[symbol].quote == tiers.routes.asset
@@ -144,6 +146,18 @@ extension Exchange {
     tiers.add(value, to: making, on: today, &shared.writer)
     shared.accounts.markWindows(taking)
     shared.accounts.markWindows(making)
+  }
+
+  // A sub-account's volume goes to its main account, so it belongs to that account's group as well.
+  @inline(__always)
+  private func shareGroup(_ a: Int32, _ b: Int32) -> Bool {
+    let own = shared.accounts.states[b].tradeGroup
+    let main = shared.accounts.states[shared.accounts.main(b)].tradeGroup
+    if own == .none, main == .none { return false }
+    let first = shared.accounts.states[a].tradeGroup
+    let second = shared.accounts.states[shared.accounts.main(a)].tradeGroup
+    return (first != .none && (first == own || first == main))
+      || (second != .none && (second == own || second == main))
   }
 
   /// Pays the maker its share of the commission that the fee account has just received from the
@@ -172,8 +186,8 @@ extension Exchange {
     if stored.schedule == schedule { return .done }
     stored.replace(with: schedule)
     tiers.set(stored)
-    tiers.hash = shared.writer.write(
-      EngineRows.feeScheduleKey, EngineRows.row(stored), replacing: tiers.hash)
+    shared.feeScheduleHash = shared.writer.write(
+      EngineRows.feeScheduleKey, EngineRows.row(stored), replacing: shared.feeScheduleHash)
     openFeeTiers()
     events.append(.feeScheduleChanged(schedule))
     return .done
@@ -189,7 +203,7 @@ extension Exchange {
   /// Derives the symbols' flags and the price routes. Call this after the schedule or the list of
   /// symbols has changed.
   mutating func openFeeTiers() {
-    guard tiers.hash != 0 else { return }
+    guard shared.feeScheduleHash != 0 else { return }
     let schedule = tiers.stored.schedule
     for index in 0..<symbols.states.count {
       symbols.states[index].usesTiers = schedule.covers(SymbolTable.id(index))
@@ -205,7 +219,7 @@ extension Exchange {
         throw .invalid("fee schedule row")
       }
       exchange.tiers.set(stored)
-      exchange.tiers.hash = hash
+      exchange.shared.feeScheduleHash = hash
     }
     openFeeTiers()
     try each(rows, RowKind.pastVolumes) { exchange, key, value, _ throws(WireError) in

@@ -3,8 +3,8 @@
 //
 // Invariants: the proposer cannot approve, and no operator approves twice. The command runs with
 // all its checks, as if the proposer had just sent it. If it is rejected, nothing changes and the
-// approval is not recorded. A proposal that replaces a network or the policy, or that restores a
-// user's access, is rejected if that state has changed in the meantime.
+// approval is not recorded. A proposal that replaces a network, the policy or the fee schedule, or
+// that restores a user's access, is rejected if that state has changed in the meantime.
 // Not here: which commands need approval (Schema's Privilege).
 
 import Schema
@@ -67,6 +67,7 @@ extension UserState {
     // A dropped deposit can be reported again under the same id with other contents.
     case .money(.custody(.reviewDeposit(let review))):
       funding.deposits[review.id].map { ShortHash(SHA256.of($0.record.row)) } ?? .none
+    case .setFeeSchedule: ShortHash(bits: shared.feeScheduleHash)
     case .people(.setPolicy): ShortHash(SHA256.of(EngineRows.row(policy)))
     case .people(.setPerson(let set)) where shared.isAt(Behaviour.strictApprovals):
       base(ofChange: set)

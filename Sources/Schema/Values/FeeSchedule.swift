@@ -40,8 +40,8 @@ public struct FeeSchedule: Hashable, Sendable {
   public var isExclusion: Bool
 
   public static let tiersMax = 16
-  /// The most symbols that a schedule can name. It keeps the command within a proposal's size.
-  public static let symbolsMax = 64
+  /// The most symbols that a schedule can name. With more, its audit record could be truncated.
+  public static let symbolsMax = 32
 
   /// No tiers.
   public static let none = FeeSchedule(asset: AssetID(0), tiers: [], isExclusion: false)

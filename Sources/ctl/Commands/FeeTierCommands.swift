@@ -49,8 +49,12 @@ extension SettingsCommand {
         throw CtlFailure("there are no fee tiers yet; pass --asset and at least one --tier")
       }
       try Rate.confirm(tiers.flatMap { [$0.maker, $0.taker] }, isConfirmed: yes)
-      if let oldAsset, PlainText.trimmed(asset).uppercased() != oldAsset, !yes {
-        try confirmOrFail("replacing \(oldAsset) as the valuation asset resets all 30-day volumes")
+      if let oldAsset, PlainText.trimmed(asset).uppercased() != oldAsset {
+        guard !tiers.isEmpty else {
+          throw CtlFailure("the current volumes are in \(oldAsset); pass --tier for the new asset")
+        }
+        let warning = "replacing \(oldAsset) as the valuation asset resets all 30-day volumes"
+        if !yes { try confirmOrFail(warning) }
       }
       let scope = scope(current)
       try cluster.show(
