@@ -1,8 +1,8 @@
-// ExecutionReport: writes Binance's executionReport event.
+// ExecutionReport: the order changes in an event, and Binance's executionReport JSON for each.
 //
 // Invariant: `C` is empty except for cancels and amendments, because clients would otherwise use it
 // as the order's id.
-// Not here: selecting the events (UserDataRenderer).
+// Not here: selecting the accounts (UserDataRenderer).
 
 import Gateway
 import Market
@@ -10,8 +10,8 @@ import Schema
 import Support
 
 /// A change to an order.
-struct ExecutionReport {
-  enum Kind {
+package struct ExecutionReport {
+  package enum Kind {
     case new
     case canceled(by: ShortText)
     case replaced(Amendment)
@@ -34,12 +34,42 @@ struct ExecutionReport {
   }
 
   /// The order after the change.
-  let order: OrderView
-  let kind: Kind
+  package let order: OrderView
+  package let kind: Kind
 
-  init(_ order: OrderView, _ kind: Kind) {
+  package init(_ order: OrderView, _ kind: Kind) {
     self.order = order
     self.kind = kind
+  }
+
+  /// Calls `report` for each order that the event with this `number` changed. Each report has its
+  /// own number.
+  package static func forEach(
+    in event: Event, _ number: EventNumber, _ report: (ExecutionReport, EventNumber) -> Void
+  ) {
+    switch event {
+    case .orderAccepted(let order), .orderTriggered(let order):
+      report(ExecutionReport(order, .new), number)
+    case .orderClosed(let order, let cancelID):
+      // An order expired by self-trade prevention was reported with the prevented match.
+      guard order.status != .expiredInMatch else { return }
+      report(ExecutionReport(order, cancelID.isEmpty ? .expired : .canceled(by: cancelID)), number)
+    case .orderAmended(let amendment):
+      report(ExecutionReport(amendment.order, .replaced(amendment)), number)
+    case .orderRejected(let order, let reason):
+      report(ExecutionReport(order, .rejected(reason)), number)
+    case .trade(let trade):
+      report(ExecutionReport(trade.taker, .trade(trade, isMaker: false)), number)
+      report(ExecutionReport(trade.maker, .trade(trade, isMaker: true)), number.next)
+    case .matchPrevented(let match):
+      if match.takerQuantity > 0 {
+        report(ExecutionReport(match.taker, .prevented(match, isMaker: false)), number)
+      }
+      if match.makerQuantity > 0 {
+        report(ExecutionReport(match.maker, .prevented(match, isMaker: true)), number.next)
+      }
+    default: return
+    }
   }
 
   /// Writes everything after the event's time.
@@ -128,14 +158,14 @@ struct ExecutionReport {
 
   /// Whether the order is reported as on the book. A new order of any type counts as on the book
   /// until its first trade.
-  private var isOnBook: Bool {
+  package var isOnBook: Bool {
     guard order.workingAt >= 0, order.status.isOpen else { return false }
     if case .new = kind { return true }
     return order.type.working != .market && order.timeInForce == .gtc
   }
 
   /// Returns an amendment's stored execution id, or else derives one from the event number.
-  private func executionID(_ number: EventNumber) -> Int64 {
+  package func executionID(_ number: EventNumber) -> Int64 {
     if case .replaced(let amendment) = kind { return amendment.execution.value }
     return Int64(truncatingIfNeeded: number.index << 16 &+ UInt64(number.ordinal))
   }
@@ -198,7 +228,7 @@ extension PreventedMatch {
   /// The quantity that would have traded without self-trade prevention.
   ///
   /// The event does not record how much of an iceberg's slice was left, so a maker is assumed to have had a full slice.
-  fileprivate var tradableQuantity: Int64 {
+  package var tradableQuantity: Int64 {
     if mode == .decrement || mode == .transfer { return makerQuantity }
     let makerLeft = maker.quantity - maker.executed - maker.extras.prevented + makerQuantity
     let takerLeft = taker.quantity - taker.executed - taker.extras.prevented + takerQuantity

@@ -82,30 +82,10 @@ public struct UserDataRenderer {
 
   private mutating func publish(_ event: Event, _ number: EventNumber) {
     switch event {
-    case .orderAccepted(let order), .orderTriggered(let order):
-      report(ExecutionReport(order, .new), number)
-    case .orderClosed(let order, let cancelID):
-      // An order expired by self-trade prevention was reported with the prevented match.
-      guard order.status != .expiredInMatch else { return }
-      report(ExecutionReport(order, cancelID.isEmpty ? .expired : .canceled(by: cancelID)), number)
-    case .orderAmended(let amendment):
-      report(ExecutionReport(amendment.order, .replaced(amendment)), number)
-    case .orderRejected(let order, let reason):
-      report(ExecutionReport(order, .rejected(reason)), number)
-    case .trade(let trade):
-      report(ExecutionReport(trade.taker, .trade(trade, isMaker: false)), number)
-      report(ExecutionReport(trade.maker, .trade(trade, isMaker: true)), number.next)
-    case .matchPrevented(let match):
-      if match.takerQuantity > 0 {
-        report(ExecutionReport(match.taker, .prevented(match, isMaker: false)), number)
-      }
-      if match.makerQuantity > 0 {
-        report(ExecutionReport(match.maker, .prevented(match, isMaker: true)), number.next)
-      }
     case .keyChanged(let key): revoke(Revocation(key))
     case .listChanged(let list): publish(list, number)
     case .fundsMoved, .withdrawalChanged: deferred = (event, number)
-    default: return
+    default: ExecutionReport.forEach(in: event, number) { report($0, $1) }
     }
   }
 

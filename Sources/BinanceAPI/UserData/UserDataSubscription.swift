@@ -78,7 +78,28 @@ public struct UserDataSubscription: Sendable {
   /// Run it on the publisher thread after a read index. A number beyond the log is then known to be
   /// invalid, whichever node the client used before.
   public var nextPage: @Sendable (ReadModel) -> Response {
-    let (account, unit, last, claim) = (account, unit, last, claim)
+    let (account, unit) = (account, unit)
+    return readPage { entries, last, catalog in
+      var lines: [UInt8] = []
+      var renderer = UserDataRenderer(
+        catalog, units: { $0 == account ? [unit] : [] },
+        deliver: { event in
+          guard event.number > last else { return }
+          lines += event.json + [UInt8(ascii: "\n")]
+        })
+      for entry in entries {
+        renderer.render(index: entry.index, stamp: entry.stamp, entry.events.map(\.event))
+      }
+      return lines
+    }
+  }
+
+  /// Like `nextPage`, in another format. `render` returns a line for each of the account's messages
+  /// whose number is greater than `last`.
+  package func readPage(
+    _ render: @escaping @Sendable ([EntryEvents], _ last: EventNumber, Catalog) -> [UInt8]
+  ) -> @Sendable (ReadModel) -> Response {
+    let (account, last, claim) = (account, last, claim)
     return { model in
       guard last.index <= model.appliedIndex else { return .error(.eventAhead(last)) }
       // The client may have received only some of the events of its last log entry.
@@ -90,16 +111,7 @@ public struct UserDataSubscription: Sendable {
         let entries = try? model.events(from: start, of: account, limit: Self.pageEvents)
       else { return .error(.unexpected) }
       guard isKnown else { return .error(.eventReplaced(last)) }
-      var lines: [UInt8] = []
-      var renderer = UserDataRenderer(
-        model.catalog, units: { $0 == account ? [unit] : [] },
-        deliver: { event in
-          guard event.number > last else { return }
-          lines += event.json + [UInt8(ascii: "\n")]
-        })
-      for entry in entries {
-        renderer.render(index: entry.index, stamp: entry.stamp, entry.events.map(\.event))
-      }
+      let lines = render(entries, last, model.catalog)
       // Stop at the end of the log, so that even an account active in every entry catches up.
       let isLast = entries.last.map { $0.index >= model.appliedIndex } ?? true
       var response = Response(status: isLast ? 200 : 206, body: lines)
