@@ -110,6 +110,7 @@ let package = Package(
     module("Remote", ["Support", "Wire", "CCurl"]),
     module("Gateway", ["Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR"]),
     module("BinanceAPI", ["Gateway", "Market", "Schema", "Support", "Wire"]),
+    module("FIX", ["BinanceAPI", "Gateway", "Market", "Schema", "Support", "Wire"]),
     module("CustomerAPI", ["Gateway", "Market", "Schema", "Support", "Wire"]),
     module(
       "Admin", ["CustomerAPI", "Gateway", "Replica", "Raft", "Market", "Schema", "Support", "Wire"]),
@@ -120,7 +121,7 @@ let package = Package(
       "exnode", "Node",
       [
         "Replica", "Raft", "Schema", "Market", "Storage", "Gateway", "Admin", "Wire", "CLinux",
-        "CWeb", "COpenSSL", "Remote", "BinanceAPI", "CustomerAPI", "Support",
+        "CWeb", "COpenSSL", "Remote", "BinanceAPI", "CustomerAPI", "FIX", "Support",
       ] + nio + [arguments, logging]),
     executable(
       "exctl", "ctl",
@@ -156,7 +157,7 @@ let package = Package(
       [
         "Gateway", "BinanceAPI", "CustomerAPI", "Admin", "Support", "Replica", "Raft", "Market",
         "Engine", "Schema", "Storage", "Wire",
-        "COpenSSL", "TestSupport",
+        "COpenSSL", "FIX", "TestSupport",
       ]),
     tests(
       "Simulator",

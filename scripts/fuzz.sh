@@ -73,8 +73,8 @@ case $target in
     echo "module CGzip { header \"$PWD/Sources/CGzip/include/cgzip.h\" }" >"$out/module.modulemap"
     for name in Wire Support Schema Raft; do room $name "${watched[@]}"; done
     for name in Engine Market; do room $name; done
-    for name in Replica Gateway BinanceAPI; do room $name "${watched[@]}"; done
-    link Tests/GatewayTests/Parser{Fuzz,Seeds}.swift Tests/Fuzz/ParserTarget.swift
+    for name in Replica Gateway BinanceAPI FIX; do room $name "${watched[@]}"; done
+    link Tests/GatewayTests/Parser{Fuzz,Fuzz+FIX,Seeds}.swift Tests/Fuzz/ParserTarget.swift
     export CASTLE_SEEDS=$out/corpus
     ;;
   sockets)

@@ -1,9 +1,10 @@
-// Opens the client, admin and peer ports and creates their services.
+// Opens the client, admin, FIX and peer ports and creates their services.
 //
 // Not here: request handling, threads (NodeProcess).
 
 import Admin
 import CustomerAPI
+import FIX
 import Gateway
 import Glibc
 import NIOCore
@@ -19,6 +20,7 @@ import Wire
 struct NodePorts {
   /// The node's own client port and, if configured, the shared one.
   let clientServers: [HTTPServer]
+  let fixServers: [FIXServer]
   let adminServer: HTTPServer
   let admin: AdminService
   let peers: PeerNetwork
@@ -28,7 +30,7 @@ struct NodePorts {
   let composer: MailComposer?
   let secretCheck: SecretCheck
 
-  /// Binds the client, admin and peer ports.
+  /// Binds the client, admin, FIX and peer ports.
   ///
   /// - Parameter connections: the number of file descriptors available for client connections.
   /// - Throws: an error with a one-line message that names the port.
@@ -79,6 +81,10 @@ struct NodePorts {
     let options = HTTPServer.Options(
       service: client, site: WebSite(settings.web, for: .customers, settings.clientLogin),
       certificate: certificate, proxies: { addresses.proxies })
+    let fix = FIXServer.Options(
+      client: client, shared: shared, addresses: addresses, certificate: certificate,
+      connectionsMax: connections)
+    let fixServers = try openFIX(settings, fix, group: group, loops: loops)
     var clientServers: [HTTPServer] = []
     for address in [settings.clientListen, settings.sharedListen].compactMap({ $0 }) {
       let server = try bind("client", address) {
@@ -91,8 +97,8 @@ struct NodePorts {
     }
     try bind("peer", settings.peerListen) { try peers.listen($0) }
     return NodePorts(
-      clientServers: clientServers, adminServer: adminServer, admin: admin, peers: peers,
-      client: client, addresses: addresses, composer: composer,
+      clientServers: clientServers, fixServers: fixServers, adminServer: adminServer, admin: admin,
+      peers: peers, client: client, addresses: addresses, composer: composer,
       secretCheck: SecretCheck(Vault(known), secrets))
   }
 
@@ -112,9 +118,26 @@ struct NodePorts {
       provider: provider)
   }
 
+  private static func openFIX(
+    _ settings: NodeSettings, _ options: FIXServer.Options, group: any EventLoopGroup,
+    loops: [LoopState]
+  ) throws -> [FIXServer] {
+    options.client.fix.limits = settings.limits.fix
+    let ports: [(NodeAddress?, FIXSession.Port)] = [
+      (settings.optionalPorts.fix, .orders), (settings.optionalPorts.fixMarket, .marketData),
+    ]
+    return try ports.compactMap { address, port in
+      guard let address else { return nil }
+      return try bind("FIX", address) {
+        try FIXServer.bind($0, port, group: group, loops: loops, options: options)
+      }
+    }
+  }
+
   /// Applies reloaded settings without resetting the rate limit counters.
   func apply(_ settings: NodeSettings) {
     client.apply(Self.gatewaySettings(settings))
+    client.fix.limits = settings.limits.fix
     addresses.apply(Self.connectionLimits(settings))
     admin.apply(settings)
   }

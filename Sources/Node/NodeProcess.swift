@@ -130,17 +130,19 @@ final class NodeProcess: Sendable {
     log.notice("stopping: transferring leadership")
     ports.admin.beginStopping()
     screening.work.stop()
+    // FIX clients reconnect as soon as they are notified, and must not reach this node again.
+    for server in ports.fixServers { server.stop() }
     for loop in loops { loop.announceShutdown() }
     queues.core.post(.drain)
     waitForLeadershipTransfer()
     for server in ports.clientServers { server.stop() }
     for loop in loops { loop.isDraining = true }
     wait(until: min(end, SystemClock.monotonic() + Self.idleGracePeriod)) { [self] in
-      loops.allSatisfy { $0.openConnections == 0 }
+      loops.allSatisfy { $0.openConnections == 0 && $0.fix.count == 0 }
     }
     for loop in loops { loop.closeIdle() }
     queues.core.post(.rejectWrites)
-    wait(until: end) { [self] in loops.allSatisfy { $0.pendingRequests == 0 } }
+    wait(until: end) { [self] in loops.allSatisfy { $0.pendingRequests == 0 && $0.fix.count == 0 } }
     ports.adminServer.stop()
     for loop in loops { loop.failPendingRequests() }
     shared.tracer?.queue.post(.stop)

@@ -26,7 +26,7 @@ enum ParserFuzz {
 
   static let readers: [Reader] = [
     query, signature, json, restRequest, socketRequest, streamRequest, frames, proxyHeader,
-    peerMessage, providerResponse,
+    peerMessage, fixFrames, fixSession, providerResponse,
   ]
 
   /// Runs the parser that the first byte selects. Throws if a property is violated.
@@ -115,7 +115,7 @@ enum ParserFuzz {
     }
   }
 
-  private static func check(_ request: Request) throws {
+  static func check(_ request: Request) throws {
     var writer = ByteWriter()
     CommandCodec.encode(request, into: &writer)
     var reader = ByteReader(writer.bytes)
@@ -267,7 +267,7 @@ enum ParserFuzz {
 }
 
 /// An exchange with one symbol and one account.
-private enum FuzzVenue {
+enum FuzzVenue {
   static let time: Int64 = 1_790_000_000_000_000
   static let apiKey = String(repeating: "K", count: 64)
   static let secret = Array("a secret".utf8)
@@ -293,10 +293,16 @@ private enum FuzzVenue {
     let key = KeyInfo(
       id: KeyID(1), account: account.id, apiKey: apiKey, sealedSecret: secrets.seal(secret),
       permissions: [.trade], revoked: false, createdAt: 1)
+    let sessionKey = KeyInfo(
+      id: KeyID(2), account: account.id, apiKey: FIXClient.apiKey, sealedSecret: [],
+      permissions: [.trade], revoked: false, createdAt: 1,
+      terms: KeyTerms(kind: .ed25519, publicKey: [0]))
     var catalog = Catalog()
     let events: [Event] =
       assets.map { .assetAdded($0) }
-      + [.symbolChanged(symbol), .accountChanged(account), .keyChanged(key)]
+      + [
+        .symbolChanged(symbol), .accountChanged(account), .keyChanged(key), .keyChanged(sessionKey),
+      ]
     for event in events { _ = catalog.fold(event) }
     return catalog
   }()

@@ -16,11 +16,11 @@ extension ParserFuzz {
         5,
         messages + ["btcusdt@depth5@100ms/%21miniTicker@arr", "a&timeUnit=MICROSECOND&after=7-0"]
       ),
-      (7, proxyLines), (9, providerResponses),
+      (7, proxyLines), (10, fixSessions), (11, providerResponses),
     ]
     let plain = texts.flatMap { reader, texts in texts.map { [UInt8(reader)] + $0.utf8 } }
     return plain + frames.map { [6, 3] + $0 } + proxyHeaders.map { [7] + $0 }
-      + peerMessages.map { [8] + $0 }
+      + peerMessages.map { [8] + $0 } + fixBodies.map { [9, 3] + FIXClient.frame($0.utf8) }
   }
 
   private static let providerResponses = [
@@ -34,6 +34,19 @@ extension ParserFuzz {
     "n":"\(String(repeating: "_", count: 344))"}]}
     """,
   ]
+
+  private static let fixBodies = ["35=0|49=ME|56=SPOT|34=2|52=20260101-00:00:00.000|112=a|"]
+  private static let fixOrder = "11=a|55=BTCUSDT|54=2|40=2|38=0.01|44=60000"
+  /// The first character selects the port.
+  private static let fixSessions = [
+    "0|8013=Y|26001=now\nD|\(fixOrder)|59=1|25000=100.5\nF|11=b|41=a|55=BTCUSDT\n5",
+    "0|25036=2\nXCN|25033=1|37=1|\(fixOrder)|18=6\nXAK|11=b|37=1|55=BTCUSDT|38=1\nq|11=c|55=BTCUSDT|530=1",
+    "0\nE|25014=l|1385=1|73=2|11=b|55=BTCUSDT|54=2|40=3|38=0.01|1102=1|1109=D|25010=1|25011=2|25012=1|"
+      + "25013=2|\(fixOrder)|18=6|25010=1|25011=1|25012=0|25013=2",
+    "0|9406=Y|26001=7-0-1\nXLQ|6136=q\n1|112=t",
+    "1\nx|320=i|559=4\nV|262=m|263=1|264=5|146=1|55=BTCUSDT|267=2|269=0|269=1\nV|262=m|263=2",
+  ]
+
   private static let queries = [
     "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.01&price=60000.00&timestamp=1",
     "symbols=%5B%22BTCUSDT%22%5D&limit=+5&&x", "timestamp=1&signature=a0b1&recvWindow=5000",

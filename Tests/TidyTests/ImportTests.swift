@@ -27,11 +27,12 @@ import Testing
       "Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR", "Synchronization",
     ],
     "BinanceAPI": ["Gateway", "Market", "Schema", "Support", "Wire", "Synchronization"],
+    "FIX": ["BinanceAPI", "Gateway", "Market", "Schema", "Support", "Wire", "Synchronization"],
     "CustomerAPI": ["Gateway", "Market", "Schema", "Support", "Wire", "Synchronization"],
     "Admin": ["CustomerAPI", "Gateway", "Support", "Replica", "Raft", "Market", "Schema", "Wire"],
     "Node": [
       "Replica", "Raft", "Schema", "Market", "Storage", "Gateway", "Admin", "Wire", "CLinux",
-      "CWeb", "Remote", "BinanceAPI", "CustomerAPI", "Support",
+      "CWeb", "Remote", "BinanceAPI", "CustomerAPI", "FIX", "Support",
       "Glibc", "Synchronization", "Dispatch", "ArgumentParser", "Logging", "NIOCore", "NIOPosix",
       "NIOHTTP1", "NIOWebSocket", "NIOConcurrencyHelpers", "NIOTLS", "NIOSSL",
       "COpenSSL",

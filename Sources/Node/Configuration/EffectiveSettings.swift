@@ -2,6 +2,7 @@
 //
 // Secrets are never settings themselves: only the names of their files appear.
 
+import FIX
 import Gateway
 import Replica
 
@@ -47,7 +48,7 @@ extension NodeSettings {
     case .mailHeloName: mail?.server.heloName
     case .oidcLabel: services.openID?.registration.label
     case .traceRatio: tracing.map { String($0.ratio) }
-    default: nil
+    default: FIXLimits.settings[name].map { String(limits.fix[keyPath: $0]) }
     }
   }
 }

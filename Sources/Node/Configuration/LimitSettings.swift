@@ -2,6 +2,8 @@
 //
 // Not here: enforcing them (Gateway/Limits, AddressConnections).
 
+import FIX
+
 /// The validated client limits.
 struct LimitSettings {
   /// Request weight that one address may use in a minute.
@@ -16,6 +18,7 @@ struct LimitSettings {
   var streamConnectionsPerAddress: Int
   /// Messages that a WebSocket client may send in a second.
   var streamMessagesPerSecond: Int
+  var fix: FIXLimits
 
   init(_ sources: SettingSources) throws(SettingError) {
     requestWeightPerMinute = try sources.number(.requestWeight, 1...1_000_000_000)
@@ -26,5 +29,6 @@ struct LimitSettings {
     streamConnectionsPerAddress =
       try sources.number(.streamConnections, 1...1_000_000) ?? 300
     streamMessagesPerSecond = try sources.number(.streamMessages, 1...1_000_000) ?? 5
+    fix = try FIXLimits(sources)
   }
 }

@@ -123,8 +123,8 @@ struct NodeFlags: ParsableArguments {
   var sharedListen: String?
   @Option(
     help: """
-      A PEM certificate chain that enables TLS on the client and admin ports. Reloaded when the \
-      file changes (default: none).
+      A PEM certificate chain that enables TLS on the client, admin and FIX ports. Reloaded when \
+      the file changes (default: none).
       """)
   var tlsCertificate: String?
   @Option(
@@ -222,7 +222,7 @@ struct LimitFlags: ParsableArguments {
   @Option(
     help: """
       Addresses or CIDR ranges of load balancers, such as 10.0.0.0/8,192.168.1.7. They may report \
-      a client's address with the PROXY protocol on the client and admin ports, or with \
+      a client's address with the PROXY protocol on the client, admin and FIX ports, or with \
       X-Forwarded-For on the client port (default: none).
       """)
   var trustedProxies: String?
@@ -363,13 +363,16 @@ struct LogFlags: ParsableArguments {
   }
 }
 
-/// The HTTP endpoints that the node calls.
+/// The optional endpoints that the node serves or calls.
 struct EndpointFlags: ParsableArguments {
+  @OptionGroup(title: "FIX") var fix: FIXFlags
   @OptionGroup(title: "Tracing") var tracing: TraceFlags
   @OptionGroup(title: "Screening") var screening: ScreeningFlags
   @OptionGroup(title: "OpenID Connect") var openID: OpenIDFlags
 
-  var values: [(SettingName, String?)] { tracing.values + screening.values + openID.values }
+  var values: [(SettingName, String?)] {
+    fix.values + tracing.values + screening.values + openID.values
+  }
 }
 
 struct TraceFlags: ParsableArguments {

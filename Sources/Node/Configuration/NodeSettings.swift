@@ -18,9 +18,8 @@ struct NodeSettings {
   var id: NodeID
   var dataDirectory: String
   var clientListen: NodeAddress
-  /// An additional client port shared by all nodes on this machine. The kernel assigns each
-  /// connection to a running node.
-  var sharedListen: NodeAddress?
+  var optionalPorts: OptionalPorts
+  var sharedListen: NodeAddress? { optionalPorts.shared }
   var peerListen: NodeAddress
   var adminListen: NodeAddress
   /// All voters, this node included, sorted by id.
@@ -104,9 +103,7 @@ struct NodeSettings {
     eventDays = try sources.number(.eventDays, 0...3_650) ?? 7
     history = try HistorySettings(sources)
     trustedProxies = try Self.trustedProxies(sources)
-    if sources[.sharedListen] != nil {
-      sharedListen = try Self.address(.sharedListen, "", sources)
-    }
+    optionalPorts = try OptionalPorts(sources)
     web = try WebSettings(sources)
     tls = try Self.tls(sources)
     publicURL = try Self.publicURL(sources)
@@ -131,7 +128,8 @@ struct NodeSettings {
 
   /// Whether all listen and peer addresses are loopback addresses.
   var isOnLoopback: Bool {
-    let own = [clientListen, peerListen, adminListen] + (sharedListen.map { [$0] } ?? [])
+    let optional = [sharedListen, optionalPorts.fix, optionalPorts.fixMarket].compactMap { $0 }
+    let own = [clientListen, peerListen, adminListen] + optional
     return (own + peers.map(\.address)).allSatisfy(\.isLoopback)
   }
 
@@ -193,9 +191,9 @@ struct NodeSettings {
   private static func address(
     _ name: SettingName, _ fallback: String, _ sources: SettingSources
   ) throws(SettingError) -> NodeAddress {
-    let value = sources[name] ?? SettingValue(text: fallback, origin: "default")
-    guard let address = NodeAddress(value.text) else {
-      throw SettingError("\(value.origin): '\(value.text)' is not host:port")
+    let given = try sources.address(name)
+    guard let address = given ?? NodeAddress(fallback) else {
+      preconditionFailure("the default is host:port")
     }
     return address
   }

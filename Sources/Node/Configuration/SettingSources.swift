@@ -53,6 +53,16 @@ enum SettingName: String, CaseIterable {
   case historyArchiveSize = "history-archive-mib"
   case trustedProxies = "trusted-proxies"
   case sharedListen = "shared-listen"
+  case fixListen = "fix-listen"
+  case fixMarketListen = "fix-market-listen"
+  case fixMessages = "fix-messages-per-10-seconds"
+  case fixDropCopyMessages = "fix-drop-copy-messages-per-minute"
+  case fixMarketMessages = "fix-market-messages-per-minute"
+  case fixConnections = "fix-connections-per-account"
+  case fixMarketConnections = "fix-market-connections-per-account"
+  case fixLogons = "fix-logons-per-30-seconds"
+  case fixMarketLogons = "fix-market-logons-per-5-minutes"
+  case fixMarketStreams = "fix-market-streams"
   case web
   case webFolder = "web-dir"
   case webVendorFolder = "web-vendor-dir"
@@ -93,7 +103,9 @@ enum SettingName: String, CaseIterable {
   static let reloaded: Set<SettingName> = [
     .adminTokenFile, .accessLog, .logFormat, .logLevel, .slow, .requestWeight, .rawRequests,
     .connectionAttempts, .connections,
-    .streamConnections, .streamMessages, .trustedProxies,
+    .streamConnections, .streamMessages, .trustedProxies, .fixMessages, .fixDropCopyMessages,
+    .fixMarketMessages, .fixConnections, .fixMarketConnections, .fixLogons, .fixMarketLogons,
+    .fixMarketStreams,
   ]
 
   /// The environment variable, such as `EXNODE_DATA_DIR`.
@@ -225,6 +237,15 @@ struct SettingSources {
 }
 
 extension SettingSources {
+  /// Parses a `host:port` setting. Returns `nil` if it is not set.
+  func address(_ name: SettingName) throws(SettingError) -> NodeAddress? {
+    guard let value = self[name] else { return nil }
+    guard let address = NodeAddress(value.text) else {
+      throw SettingError("\(value.origin): '\(value.text)' is not host:port")
+    }
+    return address
+  }
+
   /// Parses an integer setting within `range`. Returns `nil` if it is not set.
   func number(_ name: SettingName, _ range: ClosedRange<Int>) throws(SettingError) -> Int? {
     guard let value = self[name] else { return nil }

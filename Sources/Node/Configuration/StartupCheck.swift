@@ -56,6 +56,8 @@ struct StartupCheck {
     let all: [(SettingName, NodeAddress?)] = [
       (.clientListen, settings.clientListen), (.peerListen, settings.peerListen),
       (.adminListen, settings.adminListen), (.sharedListen, settings.sharedListen),
+      (.fixListen, settings.optionalPorts.fix),
+      (.fixMarketListen, settings.optionalPorts.fixMarket),
     ]
     return all.compactMap { setting, address in address.map { Listener(setting, $0) } }
   }

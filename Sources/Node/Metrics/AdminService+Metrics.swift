@@ -13,6 +13,7 @@ extension AdminService {
     let connections = loops.reduce(0) { $0 + $1.openConnections }
     let waiting = loops.reduce(0) { $0 + $1.pendingRequests }
     let subscriptions = loops[0].streams.feed.count
+    let fixConnections = loops.reduce(0) { $0 + $1.fix.count }
     let peersConnected = peers.connected.withLock { $0.count }
     let freeBytes = shared.freeBytes.load(ordering: .relaxed)
     let spaceIsLow = shared.spaceIsLow.load(ordering: .relaxed)
@@ -36,6 +37,7 @@ extension AdminService {
         ("http_connections", "Open HTTP connections.", "\(connections)"),
         ("http_waiting", "Requests waiting for a response.", "\(waiting)"),
         ("stream_subscriptions", "Active stream subscriptions.", "\(subscriptions)"),
+        ("fix_connections", "Open FIX connections.", "\(fixConnections)"),
         ("peers_connected", "Peers that this node is connected to.", "\(peersConnected)"),
         ("suspect_log", "1 while a damaged log is being repaired.", status.isSuspect ? "1" : "0"),
         (

@@ -45,12 +45,21 @@ final class Metrics: Sendable {
     let refused = Counter()
   }
 
-  /// WebSocket clients.
+  /// FIX sessions.
+  struct FIXSessions {
+    let logons = Counter()
+    let rejects = Counter()
+    let cutSlow = Counter()
+    let cutPolicy = Counter()
+  }
+
+  /// WebSocket and FIX clients.
   struct Streams {
     let connections = Counter()
     let messages = Counter()
     let cutSlow = Counter()
     let cutPolicy = Counter()
+    let fix = FIXSessions()
   }
 
   /// Emails to users.
@@ -182,6 +191,12 @@ final class Metrics: Sendable {
     counter(
       "streams_cut_policy_total",
       "WebSocket clients rejected or disconnected by a limit or protocol rule.", streams.cutPolicy)
+    counter("fix_logons_total", "FIX logons accepted.", streams.fix.logons)
+    counter("fix_rejects_total", "FIX messages answered with a Reject.", streams.fix.rejects)
+    counter("fix_cut_slow_total", "FIX sessions ended for falling behind.", streams.fix.cutSlow)
+    counter(
+      "fix_cut_policy_total", "FIX sessions refused or ended by a limit, key or protocol rule.",
+      streams.fix.cutPolicy)
     counter("passwords_hashed_total", "Password hashes computed.", passwordsHashed)
     counter("request_lines_lost_total", "Access log and slow order lines dropped.", linesLost)
     counter("mails_sent_total", "Emails accepted by the mail server.", mails.sent)

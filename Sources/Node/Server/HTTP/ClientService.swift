@@ -4,6 +4,7 @@
 
 import BinanceAPI
 import CustomerAPI
+import FIX
 import Gateway
 import Replica
 import Schema
@@ -30,7 +31,9 @@ final class ClientService: HTTPService {
   private let secrets: SecretBox
   private let limiter: RateLimiter
   private let shared: NodeShared
-  private let runner: ActionRunner
+  let runner: ActionRunner
+  /// The state of the FIX sessions, which share this port's limits per address.
+  let fix: FIXGateway
   /// The customer API; `nil` if login is disabled.
   private let customers: CustomerService?
   /// Limits attempts to guess passwords and codes.
@@ -45,6 +48,7 @@ final class ClientService: HTTPService {
     current = Mutex(APIs(settings))
     self.secrets = secrets
     limiter = RateLimiter(settings: settings)
+    fix = FIXGateway(limits: FIXLimits(), secrets: secrets, limiter: limiter)
     self.shared = shared
     runner = ActionRunner(
       queues: queues, metrics: shared.metrics, proofs: proofs, provider: provider)

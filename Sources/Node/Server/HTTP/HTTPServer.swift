@@ -76,8 +76,7 @@ struct HTTPServer {
           guard let loop = byLoop[ObjectIdentifier(channel.eventLoop)] else {
             throw ChannelError.eof
           }
-          guard loop.openConnections < httpMax,
-            loop.openConnections + loop.streams.count < allMax
+          guard loop.openConnections < httpMax, loop.clientConnections < allMax
           else { return try reject(channel, overLimit, options) }
           guard let features else { return try configure(channel, loop, options, nil, nil) }
           guard let permit = admit(features, channel, loop) else {

@@ -93,6 +93,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   private let openCount = Atomic<Int>(0)
   private let waitingCount = Atomic<Int>(0)
   let streams: StreamHub
+  let fix: FIXHub
   private let published = StreamQueue()
   /// Bytes of user data queued for this loop.
   private let userDataBytes = Atomic<Int>(0)
@@ -109,6 +110,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     self.requests = requests
     self.tracer = tracer
     streams = StreamHub(feed: feed, metrics: metrics)
+    fix = FIXHub(loop: loop, feed: feed.fix)
   }
 
   /// Returns the index of the loop that issued a ticket.
@@ -127,6 +129,9 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   var openConnections: Int { openCount.load(ordering: .relaxed) }
 
   // MARK: Connections
+
+  /// The number of HTTP, WebSocket and FIX connections.
+  var clientConnections: Int { openConnections + streams.count + fix.count }
 
   func add(_ connection: HTTPConnection) {
     connections[ObjectIdentifier(connection)] = connection
@@ -252,16 +257,20 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
   }
 
-  /// Notifies WebSocket clients that the server is about to shut down. Thread-safe.
+  /// Notifies WebSocket and FIX clients that the server is about to shut down. Thread-safe.
   func announceShutdown() {
     let time = SystemClock.wall()
-    loop.execute { [self] in self.streams.announceShutdown(at: time) }
+    loop.execute { [self] in
+      self.streams.announceShutdown(at: time)
+      self.fix.announceShutdown()
+    }
   }
 
   /// Closes all streams because this node no longer has current data. Thread-safe.
   func endStreams() {
     loop.execute { [self] in
       self.streams.closeAll(reason: "Market data is unavailable on this server")
+      self.fix.closeAll(reason: "This server has no current data. Use another server.")
     }
   }
 
@@ -348,6 +357,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
     waitingCount.store(waiting.count, ordering: .relaxed)
     streams.sweep(now: now)
+    fix.sweep(now: now)
     flushDirty()
   }
 
@@ -364,12 +374,13 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
   }
 
-  /// Closes idle connections and all WebSockets, at the end of a shutdown.
+  /// Closes idle connections and all WebSockets and FIX sessions, at the end of a shutdown.
   func closeIdle() {
     loop.execute { [self] in
       let idle = self.connections.values.filter { !$0.isBusy }
       for connection in idle { connection.close() }
       self.streams.closeAll(reason: "Server shutdown")
+      self.fix.closeAll(reason: "This server is stopping. Use another server.")
     }
   }
 }

@@ -1,4 +1,4 @@
-// Loads and validates the TLS certificate and key of the client and admin ports.
+// Loads and validates the TLS certificate and key of the client, admin and FIX ports.
 //
 // Invariant: every instance is usable for serving; each problem with the files is reported in one
 // sentence.

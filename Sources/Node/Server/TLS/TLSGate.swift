@@ -1,4 +1,4 @@
-// Detects whether a connection starts with TLS. Other connections are rejected with a plain HTTP
+// Detects whether a connection starts with TLS. Other connections are rejected with a plaintext
 // error or passed through.
 //
 // Invariant: unless `allowsPlaintext` is set, later handlers never see unencrypted input.
@@ -18,12 +18,18 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
 
   private let allowsPlaintext: Bool
   private let context: () -> NIOSSLContext
+  private let refusal: (() -> [UInt8])?
   private var isRejected = false
 
   /// - Parameters:
   ///   - allowsPlaintext: whether connections without TLS are allowed.
+  ///   - refusal: returns the answer to a client without TLS, if the port does not speak HTTP.
   ///   - context: called when the client starts TLS, which may be long after it connects.
-  init(allowsPlaintext: Bool = false, _ context: @escaping () -> NIOSSLContext) {
+  init(
+    allowsPlaintext: Bool = false, refusal: (() -> [UInt8])? = nil,
+    _ context: @escaping () -> NIOSSLContext
+  ) {
+    self.refusal = refusal
     self.allowsPlaintext = allowsPlaintext
     self.context = context
   }
@@ -46,7 +52,7 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
     pipeline.removeHandler(self, promise: nil)
   }
 
-  /// Sends an unencrypted HTTP error and closes the connection.
+  /// Sends an unencrypted error and closes the connection.
   private func reject(_ context: ChannelHandlerContext) {
     isRejected = true
     let body = #"{"code":-1000,"msg":"This port requires TLS: use https:// or wss://."}"#
@@ -54,14 +60,15 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
       "HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\n"
       + "Content-Length: \(body.utf8.count)\r\nConnection: close\r\n\r\n\(body)"
     let channel = context.channel
-    context.writeAndFlush(Self.wrapOutboundOut(ByteBuffer(string: text))).whenComplete { _ in
+    let answer = ByteBuffer(bytes: refusal?() ?? Array(text.utf8))
+    context.writeAndFlush(Self.wrapOutboundOut(answer)).whenComplete { _ in
       LingeringClose.close(channel)
     }
   }
 }
 
-/// Suppresses the error for a missing TLS close_notify. HTTP, WebSocket and peer framing detect
-/// truncation themselves.
+/// Suppresses the error for a missing TLS close_notify. HTTP, WebSocket, FIX and peer framing
+/// detect truncation themselves.
 final class UncleanShutdownFilter: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 

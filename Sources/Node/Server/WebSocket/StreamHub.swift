@@ -17,6 +17,8 @@ final class StreamFeed: Sendable {
     var total = 0
   }
 
+  /// The subscriptions of FIX sessions.
+  let fix = FIXFeed()
   private let state = Mutex(State())
   private let subscriptions = Atomic<Int>(0)
   private let timed = Atomic<Int>(0)

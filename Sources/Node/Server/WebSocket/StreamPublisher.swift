@@ -28,6 +28,7 @@ struct StreamPublisher {
 
   /// Publishes market updates that `model` already reflects.
   mutating func publish(_ updates: [MarketUpdate], model: ReadModel) {
+    feed.fix.publish(updates, to: loops)
     guard !updates.isEmpty, feed.count > 0 else { return }
     takeChanges()
     var messages: [StreamMessage] = []
@@ -38,6 +39,7 @@ struct StreamPublisher {
 
   /// Publishes a batch's user data, ahead of any response that reflects the batch.
   mutating func publish(_ events: EventBatch, _ catalog: Catalog) {
+    feed.fix.publish(events, catalog, to: loops)
     guard feed.count > 0 else { return }
     takeChanges()
     guard !followers.isEmpty else { return }

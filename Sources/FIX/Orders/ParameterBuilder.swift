@@ -1,0 +1,98 @@
+// ParameterBuilder: presents the values of a FIX message as parameters with their REST names.
+//
+// Values stay in place; only names and translated values are appended to the message's bytes.
+// Not here: validating parameters (Gateway's CommandBuilder).
+
+import Gateway
+
+/// Collects the parameters of one request.
+struct ParameterBuilder {
+  /// Prefixes the names added next, for a leg of a list: `price` becomes `abovePrice`.
+  var prefix: StaticString = ""
+  private var text: [UInt8] = []
+  private var pairs: [Parameters.Pair] = []
+
+  init(_ message: Fields) {
+    text.reserveCapacity(message.bytes.count + 256)
+    text += message.bytes
+    pairs.reserveCapacity(12)
+  }
+
+  /// Adds a field's value, if the field is present.
+  mutating func add(_ name: StaticString, _ fields: Fields, _ tag: FIXTag) {
+    if let value = fields.range(tag) { add(name, at: value) }
+  }
+
+  /// Adds a constant, unless it is `nil`.
+  mutating func add(_ name: StaticString, word: StaticString?) {
+    guard let word else { return }
+    let start = text.count
+    append(word)
+    add(name, at: start..<text.count)
+  }
+
+  mutating func add(_ name: StaticString, text value: String) {
+    let start = text.count
+    text += value.utf8
+    add(name, at: start..<text.count)
+  }
+
+  /// Returns the parameters with the request's time window. The window starts at SendingTime if
+  /// `isTimed` or RecvWindow was sent, and otherwise `now`.
+  mutating func finish(_ message: Fields, now: Int64, isTimed: Bool = false) -> Parameters {
+    prefix = ""
+    var timestamp = now
+    if isTimed || message.has(.recvWindow), let sent = message[.sendingTime].flatMap(FIXTime.parse)
+    {
+      // Smaller timestamps would be read as milliseconds. This one is in 1973, so still expired.
+      timestamp = max(sent, 100_000_000_000_000)
+    }
+    let start = text.count
+    let width = Digits.count(timestamp.magnitude)
+    text.append(contentsOf: repeatElement(0, count: width))
+    text.withUnsafeMutableBufferPointer {
+      guard let memory = $0.baseAddress else { return }
+      Digits.write(timestamp.magnitude, width: width, to: memory + start)
+    }
+    add("timestamp", at: start..<text.count)
+    add("recvWindow", message, .recvWindow)
+    return Parameters(text: text, pairs: pairs, timeUnit: .microsecond, now: now)
+  }
+
+  private mutating func add(_ name: StaticString, at value: Range<Int>) {
+    let start = text.count
+    append(prefix)
+    append(name)
+    if prefix.utf8CodeUnitCount > 0 { text[start + prefix.utf8CodeUnitCount] &= ~0x20 }
+    pairs.append(Parameters.Pair(name: start..<text.count, value: value))
+  }
+
+  private mutating func append(_ word: StaticString) {
+    text += UnsafeBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount)
+  }
+}
+
+extension FIXError {
+  /// The endings of REST parameter names and their tags, most specific first.
+  private static let parameterTags: [(ending: String, tag: FIXTag)] = [
+    ("symbol", .symbol), ("stopprice", .triggerPrice), ("price", .price),
+    ("quoteorderqty", .cashOrderQty), ("icebergqty", .maxFloor), ("quantity", .orderQty),
+    ("newqty", .orderQty), ("timeinforce", .timeInForce),
+    ("trailingdelta", .triggerTrailingDeltaBips), ("origclientorderid", .origClOrdID),
+    ("pegpricetype", .pegPriceType), ("pegoffsettype", .pegOffsetType),
+    ("pegoffsetvalue", .pegOffsetValue), ("workingtype", .ordType), ("recvwindow", .recvWindow),
+  ]
+
+  /// Returns the error with the tag of the first REST parameter that its text names, if any.
+  var withParameterTag: FIXError {
+    guard tag == nil, (-1199)...(-1100) ~= code else { return self }
+    for name in text.lowercased().split(whereSeparator: { "'[],".contains($0) }) {
+      guard !name.contains(" "),
+        let tag = Self.parameterTags.first(where: { name.hasSuffix($0.ending) })?.tag
+      else { continue }
+      let isMissing = code == -1102 && text.contains("sent")
+      return FIXError(code, text, tag: tag, reason: isMissing ? .missingTag : .wrongValue)
+    }
+    return self
+  }
+}
