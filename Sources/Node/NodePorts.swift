@@ -66,8 +66,7 @@ struct NodePorts {
     let admin = AdminService(
       api: api, secrets: secrets, shared: shared, queues: queues,
       facts: NodeInfo(
-        settings: settings, clusterID: genesis.contents.clusterID,
-        genesisHash: files.directory.genesisHash,
+        settings: settings, clusterID: venue, genesisHash: files.directory.genesisHash,
         clientAddress: settings.clientListen.description), loops: loops, peers: peers,
       certificate: certificate)
     // Bind the admin port first, so that readiness can be checked once the client port is open.
@@ -85,15 +84,13 @@ struct NodePorts {
       client: client, shared: shared, addresses: addresses, certificate: certificate,
       connectionsMax: connections)
     let fixServers = try openFIX(settings, fix, group: group, loops: loops)
-    var clientServers: [HTTPServer] = []
-    for address in [settings.clientListen, settings.sharedListen].compactMap({ $0 }) {
-      let server = try bind("client", address) {
+    let listeners = [settings.clientListen, settings.sharedListen].compactMap { $0 }
+    let clientServers = try listeners.enumerated().map { index, address in
+      try bind("client", address) {
         try HTTPServer.bind(
           $0, group: group, loops: loops, connectionsMax: connections, options: options,
-          features: features,
-          isShared: !clientServers.isEmpty)
+          features: features, isShared: index > 0)
       }
-      clientServers.append(server)
     }
     try bind("peer", settings.peerListen) { try peers.listen($0) }
     return NodePorts(

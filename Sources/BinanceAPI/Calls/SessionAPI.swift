@@ -22,6 +22,14 @@ package struct SessionAPI: Sendable {
     self.limiter = limiter
   }
 
+  /// Returns the request weight that REST charges for a call.
+  package static func weight(_ endpoint: Endpoint, _ parameters: Parameters) -> Int {
+    operations[endpoint].map { Weight.of($0, parameters) } ?? 1
+  }
+
+  /// Returns the request weight of a successful amendment.
+  package static func weight(_ amended: Amended) -> Int { Weight.of(amended) }
+
   /// Returns the action that authenticates a session. It responds with status 200 on success.
   ///
   /// - Parameters:

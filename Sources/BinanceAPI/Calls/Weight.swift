@@ -5,6 +5,7 @@
 
 import Gateway
 import Market
+import Schema
 
 /// Request weights.
 enum Weight {
@@ -40,6 +41,11 @@ enum Weight {
 
   /// The weight of an amendment that leaves its order open.
   static let amendment = 4
+
+  /// Returns the weight of a successful amendment, which is free only if it closes the order.
+  static func of(_ amended: Amended) -> Int {
+    amended.amendment.order.status == .expired ? 0 : amendment
+  }
 
   private static func depth(_ parameters: Parameters) -> Int {
     guard let limit = try? parameters.integer("limit") else { return 5 }

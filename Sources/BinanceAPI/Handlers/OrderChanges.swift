@@ -48,8 +48,7 @@ enum OrderChanges {
           OrderListJSON(orders).status(list, amendment.order, into: &$0)
         }
       }
-      // An amendment costs no request weight only if it closes the order.
-      if amendment.order.status != .expired { response.weight = Weight.amendment }
+      response.weight = Weight.of(amended)
       return response
     }
   }

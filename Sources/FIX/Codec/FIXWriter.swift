@@ -92,6 +92,25 @@ public struct FIXWriter: Sendable {
     value?.withUnsafeBytes { text(tag, raw: $0) }
   }
 
+  /// Copies a rendered report, adding its event number if `mark` is given.
+  mutating func report(_ line: UnsafeRawBufferPointer, _ mark: EventMark?) {
+    buffer.pack(atMost: line.count) { $0.raw(line) }
+    if let mark {
+      // The format of `EventMark.description`, without its allocations.
+      field(.eventNumber, atMost: 62) { memory in
+        var count = Digits.write(mark.number.index, to: memory)
+        func add(_ part: UInt64) {
+          memory[count] = UInt8(ascii: "-")
+          count += 1 + Digits.write(part, to: memory + count + 1)
+        }
+        add(UInt64(mark.number.ordinal))
+        if let time = mark.time { add(time.magnitude) }
+        return count
+      }
+    }
+    buffer.pack(atMost: 1) { $0.u8(Byte.newline) }
+  }
+
   /// Writes ErrorCode and Text.
   mutating func error(_ error: FIXError) {
     int(.errorCode, Int64(error.code))

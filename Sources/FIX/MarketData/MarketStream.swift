@@ -69,7 +69,7 @@ final class MarketStream {
       // The first diff may overlap the snapshot. Quantities are absolute, so that is harmless.
       guard let updateID, diff.lastUpdateID > updateID else { return }
       let changes = diff.bids.map { change(.buy, $0) } + diff.asks.map { change(.sell, $0) }
-      write(changes, from: updateID + 1, to: diff.lastUpdateID, &writer)
+      write(changes, from: max(updateID + 1, diff.firstUpdateID), to: diff.lastUpdateID, &writer)
     default: return
     }
   }

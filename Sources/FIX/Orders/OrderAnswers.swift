@@ -41,20 +41,22 @@ extension FIXRequest {
     return .write(request) { [self] outcome in
       guard case .reply(let reply, let index, let stamp) = outcome else { return rest(outcome) }
       var writer = FIXWriter()
-      var weight = 0
+      var (weight, hasReports) = (0, true)
       if let catalog { writer.acknowledge(reply, catalog) }
       switch reply {
       case .rejected: return rest(outcome)
-      case .amended: weight = rest(outcome).weight
+      case .amended(let amended): weight = SessionAPI.weight(amended)
       case .cancelledAll(let all, _): massCancelReport(.success(all.count), &writer)
-      case .replaced(let replaced) where !replaced.isComplete:
+      case .replaced(let replaced) where !replaced.isCancelled || !replaced.isPlaced:
+        hasReports = replaced.isCancelled || replaced.isPlaced
         let response = rest(outcome)
         weight = response.weight
         refuse(replaced, replacement ?? .cancelReplace, response.limits, at: stamp, &writer)
       default: break
       }
       var response = Response(body: writer.count == 0 ? [] : writer.bytes)
-      response.index = index
+      // Later answers wait for the reports of this log entry, if there are any.
+      response.index = hasReports ? index : nil
       response.weight = weight
       return response
     }
@@ -168,11 +170,12 @@ extension FIXRequest {
 }
 
 extension Replaced {
-  /// Whether both halves succeeded.
-  fileprivate var isComplete: Bool {
-    if case .failed = cancel { return false }
-    if case .placed = order { return true }
-    return false
+  fileprivate var isCancelled: Bool {
+    if case .failed = cancel { false } else { true }
+  }
+
+  fileprivate var isPlaced: Bool {
+    if case .placed = order { true } else { false }
   }
 }
 

@@ -23,6 +23,8 @@ public struct ReportBatch: Sendable {
   }
 
   public private(set) var items: [Item] = []
+  /// The log index of the last entry that was rendered.
+  private(set) var lastIndex: UInt64 = 0
   private(set) var writer = FIXWriter()
   /// The last symbol looked up. Consecutive reports usually share it.
   private var symbol: Instrument?
@@ -34,6 +36,7 @@ public struct ReportBatch: Sendable {
   public init(_ events: EventBatch, _ catalog: Catalog, isWanted: (AccountID) -> Bool) {
     for position in events.entries.indices {
       let entry = events.entries[position]
+      lastIndex = entry.index
       var mark = EventMark(EventNumber(index: entry.index, ordinal: 0), time: entry.stamp)
       for event in events.events(of: position) {
         add(event, mark, catalog, isWanted)
@@ -57,19 +60,12 @@ public struct ReportBatch: Sendable {
         batch.add(event, mark, catalog) { $0 == account }
       }
     }
-    var lines: [UInt8] = []
+    var lines = FIXWriter()
     for item in batch.items {
       guard case .report(let mark, let line) = item.content, mark.number > last else { continue }
-      lines += batch.line(line, isNumbered ? mark : nil) + [Byte.newline]
+      batch.writer.buffer.withBytes(line) { lines.report($0, isNumbered ? mark : nil) }
     }
-    return lines
-  }
-
-  /// Returns a report's line, ending with its event number if `mark` is given.
-  func line(_ range: Range<Int>, _ mark: EventMark?) -> [UInt8] {
-    var line = writer.buffer[range]
-    if let mark { line += "\(FIXTag.eventNumber.rawValue)=\(mark)\u{1}".utf8 }
-    return line
+    return lines.bytes
   }
 
   private mutating func add(

@@ -25,6 +25,7 @@ extension FIXSession {
       return true
     }
     (activity.received, activity.tested) = (clock.uptime, nil)
+    countdown?.isClientAlive = true
     do throws(FIXError) {
       let rate = limits.messages(logon.kind)
       guard messages.admit(rate, at: clock.uptime) else {

@@ -1,4 +1,4 @@
-// Logon, and the countdown behind cancel on disconnect.
+// Checks a Logon and opens the session.
 //
 //   check the fields -> authenticate -> count -> find the position in the reports -> set the
 //   countdown -> answer
@@ -11,7 +11,6 @@ import BinanceAPI
 import Gateway
 import Market
 import Schema
-import Support
 
 /// The terms of a well-formed Logon.
 struct Logon {
@@ -138,13 +137,17 @@ extension FIXSession {
   }
 
   private func protect() {
-    if logon?.cancelsOnDisconnect == true { renewCountdown(.firstCountdown) } else { accept() }
+    if logon?.cancelsOnDisconnect == true { startCountdown() } else { accept() }
   }
 
   func protected(_ response: Response) {
     guard let logon else { return }
-    if response.status == 200 { return accept() }
-    refuseLogon(logon.request.message, FIXError(response))
+    guard response.status == 200 else {
+      return refuseLogon(logon.request.message, FIXError(response))
+    }
+    // Only now, so that a Logon that fails or is abandoned cancels no orders.
+    countdown = Countdown(at: clock.uptime)
+    accept()
   }
 
   private func accept() {
@@ -164,62 +167,8 @@ extension FIXSession {
   }
 
   private func refuseLogon(_ message: FIXMessage, _ error: FIXError) {
-    // A failed Logon must not cancel the account's orders.
-    countdownSetAt = nil
     writer.reject(error, of: message)
     effects.append(.rejected)
     close(error.code == -1001 ? .server : .policy, error)
-  }
-
-  // MARK: Cancel on disconnect
-
-  /// Postpones the cancellation to three heartbeat intervals from now. The countdown is replicated,
-  /// so it also expires if this node dies.
-  func renewCountdown(_ step: Step) {
-    guard let logon else { return }
-    countdownSetAt = clock.uptime
-    setCountdown(3 * logon.interval, step)
-  }
-
-  /// Stops the countdown after the client's Logout, and lets it expire now if the client is at
-  /// fault. If the server is, it keeps running, and the client has time to log on elsewhere.
-  func endCountdown(_ cause: Ending.Cause) {
-    guard countdownSetAt != nil else { return }
-    countdownSetAt = nil
-    // After News, a client leaves this session for a new one, which now relies on the countdown.
-    if let announced = activity.announced, clock.uptime - announced < 60_000_000 { return }
-    switch cause {
-    case .server: break
-    case .lost, .policy, .slowReader: setCountdown(1, .countdown)
-    case .logout:
-      // The Logout is confirmed only after the countdown has stopped, or a Reject says it has not.
-      guard let request = logoutRequest, let action = countdown(0) else { return }
-      effects.append(.run(action, number: answers.begin(request), method: nil))
-    }
-  }
-
-  private func setCountdown(_ duration: Int64, _ step: Step) {
-    if let action = countdown(duration) { run(step, action) }
-  }
-
-  /// Returns the write that sets the countdown. It bypasses the address's rate limits, because a
-  /// client that exceeds them must still be protected.
-  private func countdown(_ duration: Int64) -> Action? {
-    guard let key else { return nil }
-    let window = RequestWindow(from: clock.time)
-    let header = CommandHeader(
-      requestID: RequestID(bytes: Random.bytes(32)), key: key.id, timestamp: window.timestamp,
-      deadline: window.deadline)
-    let command = SetCountdown(account: key.account, symbol: nil, duration: duration)
-    return .write(Request(header: header, command: .setCountdown(command))) { outcome in
-      switch outcome {
-      case .reply(.rejected(let rejection), _, _):
-        .error(ErrorCode.error(rejection, kind: .setting))
-      case .reply: Response(body: [])
-      case .overloaded: .error(ErrorCode.overloaded)
-      case .expired, .refused, .noLeader: .error(ErrorCode.noLeader)
-      case .unknown: .error(ErrorCode.unknown)
-      }
-    }
   }
 }

@@ -4,6 +4,7 @@
 // falls behind is logged out rather than sent a gap.
 // Not here: the rules for subscriptions (Subscriptions), rendering (MarketStream).
 
+import BinanceAPI
 import Gateway
 import Market
 import Schema
@@ -33,7 +34,9 @@ extension FIXSession {
   }
 
   func subscribe(_ request: FIXRequest) throws(FIXError) {
-    try admit(request)
+    let hasSnapshots = request.fields.entries(.noMDEntryTypes).count > 1
+    try admit(
+      request, as: .depth, times: hasSnapshots ? request.fields.entries(.noRelatedSym).count : 0)
     let (fields, catalog) = (request.fields, catalog())
     let isAdding = fields.choice(.subscriptionRequestType) == "1"
     let symbols = try fields.entries(.noRelatedSym).map { entry throws(FIXError) in
@@ -54,13 +57,15 @@ extension FIXSession {
     }
   }
 
-  /// Applies the address's rate limits and the request's RecvWindow.
-  private func admit(_ request: FIXRequest) throws(FIXError) {
+  /// Applies the request's RecvWindow, and charges the address as for this many REST calls.
+  private func admit(_ request: FIXRequest, as endpoint: Endpoint, times: Int) throws(FIXError) {
     var builder = ParameterBuilder(request.fields)
+    builder.add("limit", request.fields, .marketDepth)
     let parameters = builder.finish(request.fields, now: clock.time)
     do throws(APIError) {
       try gateway.limiter.admit(address.group, at: clock.time)
-      try gateway.limiter.use(1, address.group, at: clock.time)
+      let weight = max(1, times * SessionAPI.weight(endpoint, parameters))
+      try gateway.limiter.use(weight, address.group, at: clock.time)
       try RequestWindow(parameters).check(at: clock.time)
     } catch {
       throw FIXError(error).withParameterTag
@@ -85,10 +90,7 @@ extension FIXSession {
     let read = Action.read(linearizable: false) { model in
       let depth = model.depth(symbol, limit: levels)
       result.depth.withLock { $0 = depth }
-      var response = Response(body: [])
-      // Deep snapshots count against the address's request weight, as they do over REST.
-      response.weight = depth.map { ($0.bids.count + $0.asks.count) / 100 } ?? 0
-      return response
+      return Response(body: [])
     }
     run(.snapshot, read)
   }
@@ -110,7 +112,7 @@ extension FIXSession {
   // MARK: Instruments
 
   func listInstruments(_ request: FIXRequest) throws(FIXError) {
-    try admit(request)
+    try admit(request, as: .exchangeInfo, times: 1)
     let (fields, catalog) = (request.fields, catalog())
     let isAll = fields.choice(.instrumentListRequestType) == "4"
     let symbols = isAll ? catalog.symbols : [try Self.symbol(fields, catalog)]

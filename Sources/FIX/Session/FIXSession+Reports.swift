@@ -44,14 +44,21 @@ extension FIXSession {
       guard reports?.start != nil,
         reports?.subscription.accepts(mark.number, hasCapacity: hasCapacity) == true
       else { return }
-      let isNumbered = logon?.isNumbered == true
-      guard isActive, !isNumbered else {
-        return send(reports: batch.line(range, isNumbered ? mark : nil) + [Byte.newline])
+      let number = logon?.isNumbered == true ? mark : nil
+      batch.writer.buffer.withBytes(range) { writer.report($0, number) }
+      if isActive {
+        // The line is known to be single, which saves searching for its end.
+        writer.buffer.withBytes(0..<writer.count - 1) { output.append($0, at: clock.time) }
+        activity.sent = clock.uptime
+      } else {
+        reports?.early += writer.bytes
       }
-      batch.writer.buffer.withBytes(range) { output.append($0, at: clock.time) }
-      activity.sent = clock.uptime
+      writer.removeAll()
     }
   }
+
+  /// Records that all items of a batch have been delivered. Call `advance` next.
+  public func finish(_ batch: ReportBatch) { reports?.published = batch.lastIndex }
 
   private func send(reports lines: [UInt8]) {
     if isActive { send(lines: lines) } else { reports?.early += lines }
@@ -146,8 +153,9 @@ extension FIXSession {
     return reports?.subscription.isBehind == true ? 0 : published
   }
 
-  /// Asks the publisher for an empty response if an answer is held. A batch reaches the publisher
-  /// before its outcomes reach this session, so the response follows the batch's reports.
+  /// Asks the publisher for an empty response if an answer is still held, as after a request that
+  /// caused no report. A batch reaches the publisher before its outcomes reach this session, so the
+  /// response follows the batch's reports.
   func requestProgress() {
     guard let published = reports?.published, reports?.awaited == nil,
       let index = answers.awaitedIndex, index > published
@@ -158,8 +166,8 @@ extension FIXSession {
 
   /// Releases the held answers, even if the read failed: late reports are better than no answer.
   func receiveProgress() {
-    guard let index = reports?.awaited else { return }
-    reports?.published = index
+    guard let index = reports?.awaited, let published = reports?.published else { return }
+    reports?.published = max(index, published)
     reports?.awaited = nil
   }
 }

@@ -5,7 +5,7 @@
 // Invariants: every session that the server ends gets a Logout with the reason; input is bounded by
 // `isPaused` and output by `bufferedBytesMax`; no input traps.
 // Not here: logon (+Logon), requests (+Input), reports (+Reports), market data (+MarketData),
-// sockets (Node).
+// cancel on disconnect (+Countdown), sockets (Node).
 
 import BinanceAPI
 import Gateway
@@ -38,11 +38,14 @@ public final class FIXSession {
 
   /// The reason why a session ends.
   public struct Ending: Sendable {
+    /// The party or event responsible. It decides whether orders are cancelled on disconnect.
     public enum Cause: Sendable {
       /// The client sent a Logout.
       case logout
-      /// The connection broke or the client fell silent.
+      /// The connection was closed without a Logout.
       case lost
+      /// The client did not answer a TestRequest.
+      case silence
       /// The client broke a rule or limit, or its key is not valid.
       case policy
       case slowReader
@@ -117,8 +120,8 @@ public final class FIXSession {
   var limits: FIXLimits
   var messages = RateWindow()
   var nextSequence: UInt32 = 1
-  /// When the cancel-on-disconnect countdown was last set; `nil` if it is not in use.
-  var countdownSetAt: Int64?
+  /// `nil` unless the session cancels on disconnect.
+  var countdown: Countdown?
   /// The client's Logout, once it has been read.
   var logoutRequest: FIXRequest?
   /// Makes request ids unique, even if two sessions send identical bytes.
@@ -200,7 +203,8 @@ public final class FIXSession {
       let isDone = response.status == 200
       let lines = isDone ? response.body : request.refusal(FIXError(response), at: clock.time)
       if lines.starts(with: "35=3\u{1}".utf8) { effects.append(.rejected) }
-      return answers.complete(number, lines, index: response.index ?? 0)
+      // A refused request has no reports to wait for.
+      return answers.complete(number, lines, index: isDone ? response.index ?? 0 : 0)
     }
     switch Step(rawValue: number) {
     case .authenticate: authenticated(response)
@@ -209,8 +213,7 @@ public final class FIXSession {
     case .page: receivePage(response)
     case .progress: receiveProgress()
     case .snapshot: receiveSnapshot(response)
-    // Retry a failed renewal at the next tick.
-    case .countdown: if response.status != 200, countdownSetAt != nil { countdownSetAt = .min / 2 }
+    case .countdown: receiveRenewal(response)
     case nil: break
     }
   }
@@ -231,6 +234,7 @@ public final class FIXSession {
   public func tick() {
     limits = gateway.limits
     reports?.isPageDelayed = false
+    requestProgress()
     if snapshot?.isDelayed == true { snapshot = nil }
     switch state {
     case .awaitingLogon:
@@ -254,11 +258,13 @@ public final class FIXSession {
     if isPaused {
       // While the server is not reading, silence proves nothing and messages accumulate.
       (activity.received, activity.tested) = (now, nil)
+      if keepsUp { countdown?.isClientAlive = true }
       messages.excuseSecond(limits.messages(logon.kind))
     }
     if let tested = activity.tested {
       guard now - tested < logon.interval else {
-        return close(.lost, FIXError(-1035, "The TestRequest was not answered within HeartBtInt."))
+        return close(
+          .silence, FIXError(-1035, "The TestRequest was not answered within HeartBtInt."))
       }
     } else if now - activity.received >= logon.interval + 500_000 {
       activity.tested = now
@@ -267,7 +273,7 @@ public final class FIXSession {
     }
     // Ticks are a second apart, so send early rather than late.
     if now - activity.sent > logon.interval - 1_000_000 { send("0") { _ in } }
-    if let last = countdownSetAt, now - last >= logon.interval { renewCountdown(.countdown) }
+    renewCountdown()
   }
 
   static func isValid(
@@ -311,7 +317,6 @@ public final class FIXSession {
   private func releaseAnswers() {
     guard !isClosed, answers.count > 0 else { return }
     while let lines = answers.next(reported: reportedIndex) { send(lines: lines) }
-    requestProgress()
     if case .leaving(let ending, _) = state, answers.count == 0 { close(ending) }
   }
 

@@ -57,6 +57,7 @@ private final class FIXVenue {
     for events in venue.runs[published...] {
       let batch = ReportBatch(events, venue.model.catalog) { $0 == RESTFixture.account }
       for item in batch.items { client.session.deliver(item, of: batch) }
+      if !batch.items.isEmpty { client.session.finish(batch) }
     }
     published = venue.runs.count
     return try client.advance()
@@ -177,20 +178,24 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
     try client.send("0")
     #expect(try client.wait(seconds: 10).map { $0[35] } == ["0", "1"])
     #expect(try client.wait(seconds: 1).map { $0[35] } == ["5"])
-    #expect(client.ending?.cause == .lost)
+    #expect(client.ending?.cause == .silence)
   }
 
   // MARK: Answers
 
   @Test func `an answer waits for the reports of earlier requests`() throws {
     let client = try fix.logOn()
-    fix.holds = { if case .read = $0 { true } else { false } }
     #expect(try client.send("D|\(order)").isEmpty)
     #expect(try client.send("D|11=incomplete").isEmpty)
     #expect(try client.send("5").isEmpty)
-    #expect(try fix.publish(to: client).map { $0[150] } == ["0"])
-    client.session.respond(try #require(client.held.first).number, Response(body: []))
-    #expect(try client.advance().map { $0[35] } == ["3", "5"])
+    #expect(try fix.publish(to: client).map { $0[35] } == ["8", "3", "5"])
+  }
+
+  @Test func `an answer is released within a second if no report arrives`() throws {
+    let client = try fix.logOn()
+    try client.send("D|\(order)")
+    #expect(try client.send("D|11=incomplete").isEmpty)
+    #expect(try client.wait(seconds: 1).map { $0[35] } == ["3"])
   }
 
   @Test func `an unknown outcome gets a Reject, and a certain failure a refusal`() throws {
@@ -284,14 +289,47 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
     #expect(client.ending?.cause == .slowReader)
   }
 
+  // MARK: Market data
+
+  @Test func `snapshots cost the request weight of REST before they are read`() throws {
+    let client = try fix.logOn("", .marketData)
+    let subscribe = "V|262=m|263=1|264=5000|146=1|55=BTCUSDT|267=2|269=0|269=1"
+    for _ in 0..<23 {
+      #expect(try client.send(subscribe).map { $0[35] } == ["W"])
+      try client.send("V|262=m|263=2")
+    }
+    #expect(try client.send(subscribe).map { $0[25016] } == ["-1003"])
+    #expect(client.subscriptions == 0)
+  }
+
   // MARK: Cancel on disconnect
 
-  @Test func `the countdown is renewed while the client lives and expires when it falls silent`()
-    throws
-  {
+  @Test func `the countdown is renewed only while the client is alive`() throws {
     let client = try fix.logOn("|8013=Y")
-    _ = try client.wait(seconds: 11)
-    #expect(fix.countdowns == [15_000_000, 15_000_000, 15_000_000, 1])
+    for _ in 0..<2 {
+      try client.send("0")
+      _ = try client.wait(seconds: 5)
+    }
+    #expect(fix.countdowns == [15_000_000, 15_000_000, 15_000_000])
+    // The client may have moved to another node, so its silence only stops the renewals.
+    _ = try client.wait(seconds: 6)
+    #expect(client.ending?.cause == .silence && fix.countdowns.count == 3)
+  }
+
+  @Test func `a client that does not read is not kept alive`() throws {
+    let client = try fix.logOn("|8013=Y")
+    client.session.unsentBytes = 2 << 20
+    #expect(try client.wait(seconds: 15).last?[58]?.contains("countdown has expired") == true)
+    #expect(fix.countdowns == [15_000_000])
+  }
+
+  @Test func `an abandoned Logon cancels nothing`() throws {
+    fix.holds = { if case .write = $0 { true } else { false } }
+    let client = fix.connect()
+    #expect(try client.send("A|\(FIXClient.logonFields)|8013=Y").isEmpty)
+    client.session.disconnected()
+    _ = try client.advance()
+    #expect(fix.countdowns == [15_000_000])
   }
 
   @Test func `the way a session ends decides the countdown`() throws {
@@ -310,9 +348,16 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
     // A drained node keeps renewing, and the Logout must not stop the next session's countdown.
     let moved = try countdowns {
       $0.session.announceShutdown()
+      try $0.send("0")
       _ = try $0.wait(seconds: 5)
       try $0.send("5")
     }
     #expect(moved == [15_000_000])
+    // A node that was frozen must not cancel the orders of the client's new session.
+    let frozen = try countdowns {
+      $0.session.clock.uptime += 60_000_000
+      $0.session.disconnected()
+    }
+    #expect(frozen == [])
   }
 }

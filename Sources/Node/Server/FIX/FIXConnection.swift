@@ -207,9 +207,11 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
     measureBacklog()
   }
 
+  /// Reading the option is slow, and the backlog of a writable channel is below every limit.
   private func measureBacklog() {
-    session.unsentBytes =
-      (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
+    session.unsentBytes = 0
+    guard let channel = context?.channel, !channel.isWritable else { return }
+    session.unsentBytes = (try? channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
   }
 
   private func close() {

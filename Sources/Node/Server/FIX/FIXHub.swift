@@ -110,9 +110,11 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except for `publish` a
           connection.flushBurst()
         }
       }
+      for connection in touched { connection.session.finish(batch) }
       finish(touched)
-    } orLose: { [self] in
-      followers.values.flatMap { $0 }
+    } orLose: {
+      let accounts = Set(batch.items.map(\.account))
+      return { [self] in accounts.flatMap { followers[$0] ?? [] } }
     }
   }
 
@@ -133,19 +135,21 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except for `publish` a
         }
       }
       finish(touched)
-    } orLose: { [self] in
-      watchers.values.flatMap(\.keys)
+    } orLose: {
+      let symbols = Set(updates.compactMap(\.symbol))
+      return { [self] in symbols.flatMap { (watchers[$0] ?? [:]).keys } }
     }
   }
 
-  /// Runs `deliver` on the loop. If too much is queued, logs out the connections that `affected`
-  /// returns instead.
+  /// Runs `deliver` on the loop. If too much is queued, calls `lose` instead, whose result lists the
+  /// connections to log out. That result must not retain the messages.
   private func enqueue(
     bytes: Int, _ deliver: @escaping @Sendable () -> Void,
-    orLose affected: @escaping @Sendable () -> [FIXConnection]
+    orLose lose: () -> @Sendable () -> [FIXConnection]
   ) {
     guard count > 0 else { return }
     guard queuedBytes.load(ordering: .relaxed) <= StreamQueue.bytesMax else {
+      let affected = lose()
       return loop.execute {
         for connection in affected() { connection.update { $0.endAfterLoss() } }
       }
