@@ -26,6 +26,10 @@ def set_tiers(cluster: Cluster) -> None:
     assert "lowest taker rate" in refused(cluster, "settings", "fee-tiers", "--asset", "USDT", "--tier", "0:-0.2%:0.1%")
     assert "--yes" in refused(cluster, "settings", "fee-tiers", "--asset", "USDT", "--tier", "0:0.1:0.1")
     refused(cluster, "settings", "fee-tiers", "--none", *TIERS, code=USAGE)
+    ok(cluster, "settings", "fee-tiers", "--asset", "USDT", "--tier", "0:0.03%:0.07%")
+    cluster.wait_shown()
+    assert {"symbol": "BTCUSDT", "makerCommission": "0.00030000", "takerCommission": "0.00070000"} in cluster.public(
+        "/castle/v1/rates")["markets"]
     first = ok(cluster, "settings", "fee-tiers", "--asset", "usdt", *TIERS)
     assert first["allSymbols"] and first["tiers"][1] == {
         "tier": 2, "volume": "100000.00000000", "maker": "-0.00010000", "taker": "0.00080000"}

@@ -8,24 +8,32 @@ import Schema
 import Support
 
 extension CustomerCall {
+  /// An id that no account has, so it has no volume and no rates of its own.
+  private static let newcomer = AccountID(.max)
+
   /// Returns `{markets: [{symbol, makerCommission, takerCommission}], withdrawals: [{asset, network,
-  /// fee, min}]}`. A commission is that of an account without rates of its own, on the more
-  /// expensive side. Networks that are closed for withdrawals are omitted.
+  /// fee, min}]}`. A commission is that of a new account, on the more expensive side. Networks that
+  /// are closed for withdrawals are omitted.
   func showRates() -> Action {
-    let networks = catalog.networks.filter(\.takesWithdrawals)
-    return .respond(
-      .json(capacity: 64 + 96 * (catalog.symbols.count + networks.count)) {
+    .read(linearizable: false) { [self] model in
+      guard let standing = try? model.feeStanding(Self.newcomer, at: time) else {
+        return UserError.busy.response
+      }
+      let networks = catalog.networks.filter(\.takesWithdrawals)
+      return .json(capacity: 64 + 96 * (catalog.symbols.count + networks.count)) {
         $0.object {
           $0.key("markets")
-          $0.array { json in for symbol in catalog.symbols { writeRates(symbol, to: &json) } }
+          $0.array { for symbol in catalog.symbols { writeRates(symbol, standing, to: &$0) } }
           $0.key("withdrawals")
           $0.array { json in for network in networks { writeFee(network, to: &json) } }
         }
-      })
+      }
+    }
   }
 
-  private func writeRates(_ symbol: SymbolInfo, to json: inout JSONWriter) {
-    let commission = catalog.commission(.operator, symbol)
+  private func writeRates(_ symbol: SymbolInfo, _ standing: FeeStanding, to json: inout JSONWriter)
+  {
+    let commission = standing.commission(symbol, catalog)
     let (buy, sell) = (commission.rates(.buy), commission.rates(.sell))
     json.object {
       $0.field("symbol", symbol.name)

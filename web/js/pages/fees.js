@@ -10,14 +10,9 @@ import { words } from '../text/en.js';
 import { publicWords as w } from '../text/public.js';
 import { rateText } from '../views/facts.js';
 import { marketName, marketURL } from '../views/lists.js';
+import { feeTiers } from './tiers.js';
 
 const { state } = store;
-
-/**
- * Further panels, placed after the trading fees. `show` runs when the page opens and when the login changes.
- * @type {(() => { element: HTMLElement, show: () => unknown })[]}
- */
-const PARTS = [];
 
 /**
  * A panel with a table whose last two columns are numbers.
@@ -51,14 +46,14 @@ export function fees() {
   const trading = panel(w.trading, w.tradingColumns, w.tradingText, whose);
   const withdrawals = panel(w.withdrawals, w.withdrawalColumns, w.withdrawalText);
   const failure = el('p', { class: 'doubt', role: 'alert', hidden: true }, w.unavailable);
-  const parts = PARTS.map((make) => make());
+  const tiers = feeTiers();
   const element = el(
     'section',
     { class: 'page fees', hidden: true, 'aria-label': words.pages.fees },
     el('div', { class: 'page-title' }, el('h1', {}, words.pages.fees)),
     failure,
     trading.element,
-    ...parts.map((part) => part.element),
+    tiers.element,
     withdrawals.element,
   );
 
@@ -81,7 +76,7 @@ export function fees() {
   async function show() {
     if (element.hidden) return;
     paint();
-    for (const part of parts) part.show();
+    void tiers.show();
     const found = await fetchRates().catch(() => undefined);
     failure.hidden = !!found || state.ownFees.size > 0;
     networks = found?.withdrawals ?? networks;
