@@ -8,10 +8,22 @@ struct FIXTime: Sendable {
   /// The last day written, and its `YYYYMMDD`. The date rarely changes.
   private var day: Int64 = -1
   private var date: UInt64 = 0
+  /// The last time written, and its text. The times in one log entry's reports are mostly equal.
+  private var last: Int64 = -1
+  private var text: (UInt64, UInt64, UInt64) = (0, 0, 0)
 
   /// Writes `Self.bytes` bytes to `memory`.
   mutating func write(_ time: Int64, to memory: UnsafeMutablePointer<UInt8>) {
     let time = max(0, time)
+    if time != last {
+      format(time, to: memory)
+      text = UnsafeRawPointer(memory).loadUnaligned(as: (UInt64, UInt64, UInt64).self)
+      last = time
+    }
+    UnsafeMutableRawPointer(memory).storeBytes(of: text, as: (UInt64, UInt64, UInt64).self)
+  }
+
+  private mutating func format(_ time: Int64, to memory: UnsafeMutablePointer<UInt8>) {
     if time / 86_400_000_000 != day {
       day = time / 86_400_000_000
       var (year, month) = (1970 + day / 366, Int64(1))
@@ -61,8 +73,8 @@ struct FIXTime: Sendable {
 /// Writes decimal digits into reserved memory.
 enum Digits {
   static func count(_ value: UInt64) -> Int {
-    var (count, rest) = (1, value)
-    while rest >= 10 { (count, rest) = (count + 1, rest / 10) }
+    var (count, power) = (1, UInt64(10))
+    while count < 20, value >= power { (count, power) = (count &+ 1, power &* 10) }
     return count
   }
 
@@ -70,11 +82,14 @@ enum Digits {
   @inline(__always)
   static func write(_ value: UInt64, width: Int, to memory: UnsafeMutablePointer<UInt8>) {
     var (rest, position) = (value, width)
-    while position > 0 {
-      position -= 1
-      memory[position] = Byte.zero &+ UInt8(truncatingIfNeeded: rest % 10)
-      rest /= 10
+    while position > 1 {
+      let pair = UInt8(truncatingIfNeeded: rest % 100)
+      rest /= 100
+      position &-= 2
+      memory[position] = Byte.zero &+ pair / 10
+      memory[position &+ 1] = Byte.zero &+ pair % 10
     }
+    if position == 1 { memory[0] = Byte.zero &+ UInt8(truncatingIfNeeded: rest % 10) }
   }
 
   /// Writes `value` without padding and returns the number of digits, at most 20.

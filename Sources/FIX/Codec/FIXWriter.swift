@@ -33,6 +33,7 @@ public struct FIXWriter: Sendable {
   }
 
   /// Writes a constant, such as an enumerated value.
+  @inline(__always)
   public mutating func code(_ tag: FIXTag, _ value: StaticString) {
     field(tag, atMost: value.utf8CodeUnitCount) {
       $0.update(from: value.utf8Start, count: value.utf8CodeUnitCount)
@@ -42,6 +43,7 @@ public struct FIXWriter: Sendable {
 
   public mutating func flag(_ tag: FIXTag, _ value: Bool) { code(tag, value ? "Y" : "N") }
 
+  @inline(__always)
   public mutating func int(_ tag: FIXTag, _ value: Int64) {
     field(tag, atMost: 21) { memory in
       memory[0] = UInt8(ascii: "-")
@@ -52,8 +54,10 @@ public struct FIXWriter: Sendable {
 
   /// Writes `units` of 10^-scale with eight decimals, like the other APIs.
   public mutating func decimal(_ tag: FIXTag, _ units: Int64, scale: Int) {
+    // Most reports have several zeros.
+    guard units != 0 else { return code(tag, "0.00000000") }
     var unit: UInt64 = 1
-    for _ in 0..<scale { unit *= 10 }
+    for _ in 0..<scale { unit &*= 10 }
     let whole = units.magnitude / unit
     var fraction = units.magnitude % unit
     for _ in min(scale, 8)..<8 { fraction *= 10 }

@@ -45,14 +45,14 @@ extension FIXSession {
         reports?.subscription.accepts(mark.number, hasCapacity: hasCapacity) == true
       else { return }
       let number = logon?.isNumbered == true ? mark : nil
-      batch.writer.buffer.withBytes(range) { writer.report($0, number) }
-      if isActive {
-        // The line is known to be single, which saves searching for its end.
-        writer.buffer.withBytes(0..<writer.count - 1) { output.append($0, at: clock.time) }
+      if number == nil, isActive {
+        batch.writer.buffer.withBytes(range) { output.append($0, at: clock.time) }
         activity.sent = clock.uptime
-      } else {
-        reports?.early += writer.bytes
+        return
       }
+      batch.writer.buffer.withBytes(range) { writer.report($0, number) }
+      if isActive { return sendWritten() }
+      reports?.early += writer.bytes
       writer.removeAll()
     }
   }

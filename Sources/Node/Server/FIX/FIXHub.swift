@@ -28,7 +28,12 @@ final class FIXFeed: Sendable {
   func publish(_ events: EventBatch, _ catalog: Catalog, to loops: [LoopState]) {
     let wanted = accounts.withLock { $0 }
     guard !wanted.isEmpty else { return }
-    let batch = ReportBatch(events, catalog) { wanted[$0] != nil }
+    // An event asks about the same account several times, and hashing is slow.
+    var last: (account: AccountID, isWanted: Bool)?
+    let batch = ReportBatch(events, catalog) { account in
+      if last?.account != account { last = (account, wanted[account] != nil) }
+      return last?.isWanted == true
+    }
     guard !batch.items.isEmpty else { return }
     for loop in loops { loop.fix.publish(batch) }
   }
@@ -103,9 +108,18 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except for `publish` a
   fileprivate func publish(_ batch: ReportBatch) {
     enqueue(bytes: batch.size) { [self] in
       var touched: Set<FIXConnection> = []
+      // Consecutive reports often belong to one account, whose sessions are looked up only once.
+      var (account, connections) = (AccountID?.none, [FIXConnection]())
       for item in batch.items {
-        for connection in followers[item.account] ?? [] {
-          if touched.insert(connection).inserted { connection.readClock() }
+        if item.account != account {
+          account = item.account
+          connections.removeAll(keepingCapacity: true)
+          connections += followers[item.account] ?? []
+          for connection in connections where touched.insert(connection).inserted {
+            connection.readClock()
+          }
+        }
+        for connection in connections {
           connection.session.deliver(item, of: batch)
           connection.flushBurst()
         }
