@@ -152,7 +152,8 @@ def test_order_lists(pair):
             *orders, status = session.settle()
             assert sorted(order.has("150=4")[41] for order in orders) == legs
             status.has("35=N|429=5|431=6")
-        refused = session.ask("E", "25014=poor|" + lists["oto"].replace("11=oto", "11=poor").replace("38=0.01", "38=8000"))
+        large = lists["oto"].replace("11=oto", "11=poor").replace("38=0.01", "38=8000")
+        refused = session.ask("E", f"25014=poor|{large}")
         assert refused.has("35=N|25014=poor|429=2|431=7").all(11) == ["poor0", "poor1"]
         session.ask("E", "25014=odd|" + lists["oto"].replace("25011=3", "25011=2")).has("35=3|371=25010")
         session.ask("E", "25014=odd|" + lists["oco"].replace("38=0.010", "38=0.02")).has("35=3|371=38")
