@@ -56,6 +56,11 @@ def test_the_unit_starts_the_program_that_was_installed(prefix):
     assert "\nExecStart=/opt/castle/bin/exnode " in (prefix / "lib/systemd/system/castle.service").read_text()
 
 
+@pytest.mark.parametrize("name", ["order-entry.xml", "market-data.xml"])
+def test_the_fix_dictionaries_are_installed(prefix, name):
+    assert (prefix / "share/castle/fix" / name).read_bytes() == (ROOT / "deploy/fix" / name).read_bytes()
+
+
 def test_the_connector_has_a_unit_a_manual_and_a_valid_example(prefix, tmp_path):
     unit = (prefix / "lib/systemd/system/castle-custody@.service").read_text()
     assert "\nExecStart=/opt/castle/bin/excustody run --config " in unit
