@@ -133,7 +133,7 @@ let package = Package(
       "exbench", "Bench",
       [
         "Admin", "Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Support", "Wire",
-        "CMatch",
+        "CMatch", "COpenSSL",
       ] + nio
         + [arguments, histogram]),
     executable(

@@ -17,7 +17,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from sustained import LIFTED_LIMITS, Load, QuietCustomer, Record, disk_bytes, running, summarise, url
+from sustained import LIFTED_LIMITS, Load, QuietCustomer, Record, disk_bytes, enable_fix, running, summarise, url
 
 # isort: split
 from castle import BUILD, ROOT, Cluster, Customer, Unanswered, connection_to, exchange
@@ -30,11 +30,13 @@ class Bench:
         self.nodes, self.seconds, self.settings = nodes, seconds, settings
 
     @contextlib.contextmanager
-    def load(self, *options: object) -> Iterator[tuple[Load, QuietCustomer]]:
+    def load(self, *options: object, fix: bool = False) -> Iterator[tuple[Load, QuietCustomer]]:
         """Starts a cluster, a quiet customer and a load. The files are kept if the body fails."""
         folder = pathlib.Path(tempfile.mkdtemp(prefix="sustained-", dir=self.settings.data_dir))
         cluster = Cluster(folder=folder, extra=LIFTED_LIMITS)
         cluster.build = lambda node: self.nodes
+        if fix:
+            options += ("--fix", enable_fix(cluster))
         try:
             with running(cluster):
                 quiet = QuietCustomer(cluster)
@@ -46,8 +48,8 @@ class Bench:
             raise
         shutil.rmtree(folder)
 
-    def measure(self, *options: object) -> Record:
-        with self.load(*options) as (load, _):
+    def measure(self, *options: object, fix: bool = False) -> Record:
+        with self.load(*options, fix=fix) as (load, _):
             return figures(load)
 
     def pipelined(self) -> Record:
@@ -78,6 +80,27 @@ class Bench:
     def light(self) -> Record:
         """500 REST requests per second."""
         return self.measure("--rest", "--connections", 64, "--window", 1, "--rate", 500)
+
+    def fix(self) -> Record:
+        """FIX against the WebSocket API at full load, and against REST at 500 requests per second.
+
+        A FIX session belongs to one account, so every load has one account per connection. By default FIX also
+        reports each fill to both sides; with acknowledgements only, it sends one response per request.
+        """
+        light = ("--pin-accounts", "--connections", 64, "--window", 1, "--rate", 500)
+        loads = {
+            "webSocket": self.measure("--pin-accounts"), "fix": self.measure(fix=True),
+            "fixAcks": self.measure("--fix-acks", fix=True), "restAt500": self.measure("--rest", *light),
+            "fixAt500": self.measure(*light, fix=True)}
+        for name, load in loads.items():
+            if load["failed"] or load["unanswered"]:
+                raise RuntimeError(f"the {name} load had errors, so its figures are not comparable: {load}")
+        cpu = {f"{name}ServerMicros": loads[name]["serverMicros"] for name in ("webSocket", "fix", "fixAcks")}
+        p99 = {f"{name}OrderP99ms": loads[f"{name}At500"]["place"]["p99ms"] for name in ("rest", "fix")}
+        return {
+            **cpu, "cpuRatio": ratio(cpu["fixServerMicros"], cpu["webSocketServerMicros"]),
+            "acksCpuRatio": ratio(cpu["fixAcksServerMicros"], cpu["webSocketServerMicros"]),
+            **p99, "p99Ratio": ratio(p99["fixOrderP99ms"], p99["restOrderP99ms"]), **loads}
 
     def wide(self) -> Record:
         """The pipelined load on ten times the accounts and symbols."""
@@ -126,7 +149,7 @@ class Bench:
 
 PARTS: dict[str, tuple[Callable[[Bench], Record], int]] = {
     "pipelined": (Bench.pipelined, 600), "rest": (Bench.rest, 10), "light": (Bench.light, 20),
-    "wide": (Bench.wide, 10), "mixed": (Bench.mixed, 20), "queries": (Bench.queries, 10)}
+    "wide": (Bench.wide, 10), "mixed": (Bench.mixed, 20), "queries": (Bench.queries, 10), "fix": (Bench.fix, 8)}
 
 
 def ratio(value: float, base: float) -> float | None:
@@ -142,7 +165,7 @@ def figures(load: Load) -> Record:
     def micros(name: str) -> float:
         return float(round((seconds[-1][name] - first[name]) / max(1, executed) * 1e6, 1))
 
-    kept = ("emptySeconds", "shed", "failed", "unanswered", "firstError", "p50ms", "p99ms", "maxms", "depth")
+    kept = ("emptySeconds", "shed", "failed", "unanswered", "firstError", "p50ms", "p99ms", "maxms", "place", "depth")
     return {
         "perSecond": round(executed / len(seconds)), "readsPerSecond": round(reads / len(seconds)),
         "serverMicros": micros("serverCpuSeconds"), "clientMicros": micros("clientCpuSeconds"),

@@ -5,10 +5,9 @@
 # minutes); tls; history; steady and repair (a quarter of an hour each); match, which wants ORDERS, a workload that the
 # public referee's generator wrote, and PEERS, libraries with its C interface.
 #
-# The parts pipelined (ten minutes), rest, light, wide, mixed and queries measure sustained load (bench-sustained.py).
-# They take DURATION, the seconds of each load; ROUNDS; and NODES, directories with an exnode to measure in alternating
-# rounds.
-# CASTLE_BUILD names a directory of prebuilt binaries.
+# The parts pipelined (ten minutes), rest, light, wide, mixed, queries and fix measure sustained load
+# (bench-sustained.py). They take DURATION, the seconds of each load; ROUNDS; and NODES, directories with an exnode to
+# measure in alternating rounds. CASTLE_BUILD names a directory of prebuilt binaries.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -43,7 +42,7 @@ part() {
       ;;
     steady) "$exbench" steady ;;
     repair) "$exbench" repair --spawn --data-dir "$dir" ;;
-    pipelined | rest | light | wide | mixed | queries)
+    pipelined | rest | light | wide | mixed | queries | fix)
       # shellcheck disable=SC2086 # NODES are several.
       python3 -B scripts/bench-sustained.py "$1" --data-dir "$dir" --rounds "${ROUNDS:-1}" \
         ${DURATION:+--seconds "$DURATION"} ${NODES:+--nodes $NODES}
@@ -55,7 +54,7 @@ part() {
       "$exbench" match --orders "$ORDERS" .build/release/libcastle-match.so ${PEERS:-}
       ;;
     *) die "unknown benchmark '$1'; expected load, rate, sockets, streams, tls, failover, stop, raft, engine, size," \
-      "history, steady, repair, match, pipelined, rest, light, wide, mixed or queries" ;;
+      "history, steady, repair, match, pipelined, rest, light, wide, mixed, queries or fix" ;;
   esac
 }
 

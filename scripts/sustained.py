@@ -19,7 +19,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Tests" / "Cluster"))
-from castle import BUILD, Cluster, connection_to
+from castle import BUILD, Cluster, connection_to, free_ports
 
 Record = dict[str, Any]
 
@@ -37,6 +37,14 @@ def running(cluster: Cluster) -> Iterator[Cluster]:
         stack.push(cluster)
         cluster.serve(*range(cluster.count), seconds=120)
         yield cluster
+
+
+def enable_fix(cluster: Cluster) -> str:
+    """Gives each node a FIX port without a message limit, from its next start. Returns the value for `--fix`."""
+    addresses = [f"127.0.0.1:{port}" for port in free_ports(cluster.count)]
+    cluster.variables = lambda node: {"EXNODE_FIX_LISTEN": addresses[node]}
+    cluster.extra += ["--fix-messages-per-10-seconds", "1000000000"]
+    return ",".join(addresses)
 
 
 def processes(cluster: Any) -> list[subprocess.Popen[bytes]]:

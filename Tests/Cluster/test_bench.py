@@ -16,7 +16,7 @@ sys.path.insert(0, str(ROOT / "scripts"))
 from soak_chart import chart
 from soak_checks import Kill, load_problems, quiet_problems
 from soak_events import check_events, page_name
-from sustained import LIFTED_LIMITS, Call, Load, summarise, url
+from sustained import LIFTED_LIMITS, Call, Load, enable_fix, summarise, url
 
 DATA = ROOT.parent / "shared" / "data"
 
@@ -157,6 +157,19 @@ def test_a_sustained_load_over_rest_has_no_failures():
     code, out, err = exbench("sustain", "--rest", "--seconds", "1", "--window", "1", "--read-percent", "10")
     assert code == 0, err
     assert json.loads(out)["placed"] > 0
+
+
+def test_a_sustained_load_over_fix_records_the_orders_that_the_node_has():
+    cluster = Cluster(nodes=1, extra=LIFTED_LIMITS)
+    options = ["--seconds", 1, "--connections", 4, "--window", 50, "--fix", enable_fix(cluster)]
+    with cluster:
+        for mode in ([], ["--fix-acks"]):
+            with Load(cluster, options + mode) as load:
+                totals, found = load.wait(), check_orders(load)
+            assert totals["failed"] == totals["unanswered"] == 0, totals
+            assert found["orders"] == totals["placed"] > 0 and found["unacknowledged"] == 0
+            assert (totals["userEvents"] == 0) == bool(mode), "only the default mode reports fills"
+            shutil.rmtree(load.journal)
 
 
 @pytest.mark.parametrize(("field", "change", "words"), [

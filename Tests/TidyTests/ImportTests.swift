@@ -48,7 +48,7 @@ import Testing
     ],
     "Bench": [
       "Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Support", "Wire", "CMatch",
-      "Admin", "Glibc",
+      "Admin", "COpenSSL", "Glibc",
       "Synchronization", "Dispatch", "ArgumentParser", "Histogram", "NIOCore", "NIOPosix",
       "NIOHTTP1", "NIOWebSocket", "NIOSSL",
     ],

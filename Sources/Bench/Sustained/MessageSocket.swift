@@ -1,5 +1,5 @@
-// MessageSocket: an HTTP or WebSocket connection that passes on messages without copying them, and
-// can reconnect.
+// MessageSocket: an HTTP, WebSocket or FIX connection that passes on messages without copying them,
+// and can reconnect.
 //
 // Invariant: it is used only on its event loop, and has at most one channel at a time.
 // Not here: the messages (SustainedRun).
@@ -11,9 +11,15 @@ import Wire
 final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // confined to its loop
   typealias InboundIn = ByteBuffer
 
+  /// The protocol that divides the stream into messages.
+  enum Framing {
+    case http, fix
+    case webSocket(path: String)
+  }
+
   private enum State { case closed, connecting, upgrading, open, closing }
 
-  /// Receives each text message, or each HTTP response with its head.
+  /// Receives each WebSocket text message or FIX message, or each HTTP response with its head.
   var onMessage: (UnsafeRawBufferPointer) -> Void = { _ in }
   /// Called after the messages that arrived together.
   var onPause: () -> Void = {}
@@ -21,16 +27,15 @@ final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // conf
   var onClose: () -> Void = {}
 
   private let address: NodeURL
-  private let path: String?
+  private let framing: Framing
   private let loop: any EventLoop
   private var state = State.closed
   private var channel: (any Channel)?
   private var received = ByteBuffer()
   private var unsent: [UInt8] = []
 
-  /// - Parameter path: the path of a WebSocket, or `nil` for HTTP.
-  init(_ address: NodeURL, webSocketPath path: String?, on loop: any EventLoop) {
-    (self.address, self.path, self.loop) = (address, path, loop)
+  init(_ address: NodeURL, _ framing: Framing, on loop: any EventLoop) {
+    (self.address, self.framing, self.loop) = (address, framing, loop)
   }
 
   var isOpen: Bool { state == .open }
@@ -51,9 +56,9 @@ final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // conf
     channel.close(promise: nil)
   }
 
-  /// Queues a WebSocket text message or an HTTP request until the next `flush`.
+  /// Queues a message until the next `flush`.
   func send(_ message: [UInt8]) {
-    if path != nil { appendFrameHeader(0x81, length: message.count) }
+    if case .webSocket = framing { appendFrameHeader(0x81, length: message.count) }
     unsent += message
   }
 
@@ -82,9 +87,12 @@ final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // conf
     guard channel == nil else { return context.close(promise: nil) }
     channel = context.channel
     received.clear()
-    unsent = path.map(upgradeRequest) ?? []
-    state = path == nil ? .open : .upgrading
-    if isOpen { onOpen() }
+    if case .webSocket(let path) = framing {
+      (unsent, state) = (upgradeRequest(path), .upgrading)
+    } else {
+      (unsent, state) = ([], .open)
+      onOpen()
+    }
     flush()
   }
 
@@ -117,10 +125,12 @@ final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // conf
 
   /// Handles the first message and returns its length, or `nil` if it is incomplete.
   private func consume(_ bytes: UnsafeRawBufferPointer) -> Int? {
-    switch state {
-    case .upgrading: consumeUpgrade(bytes)
-    case .open: path == nil ? consumeResponse(bytes) : consumeFrame(bytes)
-    case .closed, .connecting, .closing: nil
+    switch (state, framing) {
+    case (.upgrading, _): consumeUpgrade(bytes)
+    case (.open, .http): consumeResponse(bytes)
+    case (.open, .webSocket): consumeFrame(bytes)
+    case (.open, .fix): consumeFIX(bytes)
+    case (.closed, _), (.connecting, _), (.closing, _): nil
     }
   }
 
@@ -143,6 +153,16 @@ final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // conf
     var head = ByteScanner(UnsafeRawBufferPointer(rebasing: bytes[..<scanner.position]))
     let body = head.number(after: "Length: ") ?? head.number(after: "length: ") ?? 0
     let end = scanner.position + max(0, body)
+    guard end <= bytes.count else { return nil }
+    onMessage(UnsafeRawBufferPointer(rebasing: bytes[..<end]))
+    return end
+  }
+
+  private func consumeFIX(_ bytes: UnsafeRawBufferPointer) -> Int? {
+    var scanner = ByteScanner(bytes)
+    guard let length = scanner.number(after: "\u{1}9="), scanner.isAt("\u{1}") else { return nil }
+    // BodyLength excludes its own separator and the seven bytes of the checksum field.
+    let end = scanner.position + 1 + min(max(0, length), bytes.count) + 7
     guard end <= bytes.count else { return nil }
     onMessage(UnsafeRawBufferPointer(rebasing: bytes[..<end]))
     return end

@@ -17,6 +17,19 @@ struct SustainOptions: ParsableArguments {
   @Flag(help: "Use REST instead of the WebSocket API.")
   var rest = false
 
+  @Option(
+    help: """
+      Use FIX instead of the WebSocket API, at these order entry addresses (HOST:PORT, comma \
+      separated). Uses TLS if the client URLs do. Implies --pin-accounts.
+      """)
+  var fix: String?
+
+  @Flag(help: "With --fix, request acknowledgements only, instead of every execution report.")
+  var fixAcks = false
+
+  @Flag(help: "Give each connection one account of its own, as FIX does. Overrides --accounts.")
+  var pinAccounts = false
+
   @Option(help: "Number of connections, spread over the nodes.")
   var connections = 6
 
@@ -57,6 +70,9 @@ struct SustainOptions: ParsableArguments {
   @Option(help: "Seed of the order flow.")
   var seed: UInt64 = 1
 
+  var isPinned: Bool { pinAccounts || fix != nil }
+  var accountCount: Int { isPinned ? connections : accounts }
+
   func validate() throws {
     let limits: [(flag: String, value: Int, range: ClosedRange<Int>)] = [
       ("seconds", seconds, 1...604_800), ("connections", connections, 1...1000),
@@ -73,6 +89,15 @@ struct SustainOptions: ParsableArguments {
     }
     guard burstEvery.map({ rate != nil && $0 >= 1 && $0 > burstSeconds }) ?? true else {
       throw ValidationError("--burst-every needs --rate, and must exceed 1 and --burst-seconds")
+    }
+    guard !isPinned || (connections >= 2 && readPercent == 0) else {
+      throw ValidationError("--fix and --pin-accounts need 2 or more connections and no reads")
+    }
+    guard fix == nil ? !fixAcks : !rest else {
+      throw ValidationError("--fix-acks needs --fix, and --fix cannot be combined with --rest")
+    }
+    if let fix, NodeURL.list(fix) == nil {
+      throw ValidationError("invalid --fix '\(fix)'; expected HOST:PORT, comma separated")
     }
   }
 }
@@ -100,12 +125,17 @@ struct SustainCommand: ParsableCommand {
     guard (0...25_000).contains(subscribers) else {
       throw ValidationError("--subscribers must be 0 to 25000")
     }
+    guard load.fix == nil || !cluster.spawn else {
+      throw ValidationError("spawned nodes have no FIX port; use --fix with --urls")
+    }
   }
 
   func run() throws {
     let cluster = try self.cluster.open()
     defer { cluster.spawned?.stop() }
-    let traders = try Traders.create(on: cluster, accounts: load.accounts, symbols: load.symbols)
+    var traders = try Traders.create(
+      on: cluster, accounts: load.accountCount, symbols: load.symbols)
+    if load.fix != nil { try traders.addFIXKeys(on: cluster) }
     let pool = SubscriberPool(of: cluster.clients[0])
     if subscribers > 0 {
       try pool.open(subscribers, of: traders.symbols[0].lowercased() + "@depth@100ms")
@@ -134,6 +164,8 @@ struct SustainCommand: ParsableCommand {
       json.field("emptySeconds", run.emptySeconds)
       run.total.write(to: &json)
       json.percentiles(of: run.latency)
+      json.key("place")
+      json.object { $0.percentiles(of: run.orderLatency) }
       guard let depth else { return }
       json.key("depth")
       json.object { json in

@@ -49,25 +49,29 @@ struct SustainedFlow {
   private let readPercent: Int
   private var random: Xorshift64
   private var placed = 0
-  private var remote = CircularBuffer<FlowOrder>()
+  /// The remote orders of each account if accounts are pinned, or else one queue for all.
+  private var remote: [CircularBuffer<FlowOrder>]
   private var newest: FlowOrder?
 
-  init(accounts: Int, symbols: Int, readPercent: Int, seed: UInt64) {
+  /// - Parameter isPinned: whether the caller of `next` chooses each request's account.
+  init(accounts: Int, symbols: Int, readPercent: Int, isPinned: Bool, seed: UInt64) {
+    remote = Array(repeating: CircularBuffer(), count: isPinned ? accounts : 1)
     (self.accounts, self.symbols, self.readPercent) = (accounts, symbols, readPercent)
     random = Xorshift64(seed: seed)
   }
 
-  mutating func next() -> FlowRequest {
+  mutating func next(for account: Int?) -> FlowRequest {
     if let newest, random.below(100) < readPercent {
       return FlowRequest(kind: Self.reads[random.below(Self.reads.count)], order: newest)
     }
     // At most half of the requests are cancels, so that shed cancels cannot crowd out the orders.
-    if remote.count > Self.restingMax, random.below(2) == 0 {
-      return FlowRequest(kind: .cancel, order: remote.removeFirst())
+    if remote[account ?? 0].count > Self.restingMax / remote.count, random.below(2) == 0 {
+      return FlowRequest(kind: .cancel, order: remote[account ?? 0].removeFirst())
     }
     placed += 1
     let order = FlowOrder(
-      number: placed, account: Int32(random.below(accounts)), symbol: Int32(random.below(symbols)),
+      number: placed, account: Int32(account ?? random.below(accounts)),
+      symbol: Int32(random.below(symbols)),
       ticks: FlowOrder.middleTicks + Int32(random.below(101) - 50),
       steps: Int16(1 + random.below(100)))
     return FlowRequest(kind: .place, order: order)
@@ -75,11 +79,15 @@ struct SustainedFlow {
 
   mutating func recordPlaced(_ order: FlowOrder) {
     newest = order
-    if order.isRemote { remote.append(order) }
+    if order.isRemote { cancelLater(order) }
   }
 
   /// Records a request that may not have been executed. A cancel is sent again later.
   mutating func recordFailure(_ request: FlowRequest) {
-    if request.kind == .cancel { remote.append(request.order) }
+    if request.kind == .cancel { cancelLater(request.order) }
+  }
+
+  private mutating func cancelLater(_ order: FlowOrder) {
+    remote[Int(order.account) % remote.count].append(order)
   }
 }

@@ -16,13 +16,18 @@ final class SustainedRun: @unchecked Sendable {  // confined to its event loop w
   /// A connection with its outstanding requests.
   private final class Link {
     let socket: MessageSocket
+    /// The account of all its requests, if accounts are pinned.
+    let account: Int?
+    var fix: FIXClient?
     var waiting: [Int: (request: FlowRequest, due: Double)] = [:]
     var sent = 0
     var answered = 0
     /// The time of the last response, or of the request that ended an idle period.
     var activeAt = 0.0
 
-    init(_ socket: MessageSocket) { self.socket = socket }
+    var isReady: Bool { socket.isOpen && fix?.isLoggedOn != false }
+
+    init(_ socket: MessageSocket, account: Int?) { (self.socket, self.account) = (socket, account) }
   }
 
   /// The time after which a silent connection is closed, in seconds.
@@ -49,6 +54,8 @@ final class SustainedRun: @unchecked Sendable {  // confined to its event loop w
   private var tally = SustainedTally()
   private var intervalLatency = Histogram<UInt32>(numberOfSignificantValueDigits: .two)
   private(set) var latency = Histogram<UInt32>(numberOfSignificantValueDigits: .three)
+  /// The latency of new orders alone.
+  private(set) var orderLatency = Histogram<UInt32>(numberOfSignificantValueDigits: .three)
   private(set) var total = SustainedTally()
   private(set) var emptySeconds = 0
 
@@ -57,15 +64,21 @@ final class SustainedRun: @unchecked Sendable {  // confined to its event loop w
     (self.options, self.traders, self.journal, self.loop) = (options, traders, journal, loop)
     done = loop.makePromise()
     flow = SustainedFlow(
-      accounts: options.accounts, symbols: options.symbols, readPercent: options.readPercent,
-      seed: options.seed)
+      accounts: options.accountCount, symbols: options.symbols, readPercent: options.readPercent,
+      isPinned: options.isPinned, seed: options.seed)
     encoder = RequestEncoder(traders, isWebSocket: !options.rest)
   }
 
   /// Starts the run. The future succeeds when the last request has a response or has timed out.
   func begin(on nodes: [NodeURL]) -> EventLoopFuture<Void> {
     loop.execute { [self] in
-      links = (0..<options.connections).map { makeLink(to: nodes[$0 % nodes.count]) }
+      let fixNodes = options.fix.flatMap(NodeURL.list)?.map {
+        NodeURL(host: $0.host, port: $0.port, isSecure: nodes[0].isSecure)
+      }
+      let targets = fixNodes ?? nodes
+      links = (0..<options.connections).map {
+        makeLink(to: targets[$0 % targets.count], account: options.isPinned ? $0 : nil)
+      }
       watchers = (0..<options.watchers).map {
         makeWatcher(on: nodes[$0 % nodes.count], symbol: traders.symbols[$0 % options.symbols])
       }
@@ -81,16 +94,24 @@ final class SustainedRun: @unchecked Sendable {  // confined to its event loop w
     return done.futureResult
   }
 
-  private func makeLink(to node: NodeURL) -> Link {
-    let path = options.rest ? nil : "/ws-api/v3?returnRateLimits=false"
-    let link = Link(MessageSocket(node, webSocketPath: path, on: loop))
+  private func makeLink(to node: NodeURL, account: Int?) -> Link {
+    let framing: MessageSocket.Framing =
+      options.fix != nil
+      ? .fix : options.rest ? .http : .webSocket(path: "/ws-api/v3?returnRateLimits=false")
+    let link = Link(MessageSocket(node, framing, on: loop), account: account)
+    let trader = traders.accounts[account ?? 0]
+    link.fix = trader.fixKey.map {
+      FIXClient(
+        on: link.socket, key: $0, symbols: traders.symbols, acknowledgementsOnly: options.fixAcks)
+    }
     link.socket.onMessage = { self.receive($0, on: link) }
     link.socket.onPause = { self.send(freed: link) }
     link.socket.onOpen = {
       (link.sent, link.answered) = (0, 0)
+      if let fix = link.fix { return fix.logOn() }
       guard self.options.watchers > 0, !self.options.rest else { return }
       let head = #"{"id":0,"method":"userDataStream.subscribe.signature","params":"#
-      link.socket.send(head.utf8 + self.traders.accounts[0].signer.parameters("") + "}".utf8)
+      link.socket.send(head.utf8 + trader.signer.parameters("") + "}".utf8)
     }
     link.socket.onClose = {
       self.tally.unanswered += link.waiting.count
@@ -104,7 +125,7 @@ final class SustainedRun: @unchecked Sendable {  // confined to its event loop w
   private func makeWatcher(on node: NodeURL, symbol: String) -> MessageSocket {
     let streams = ["depth@100ms", "kline_1m", "ticker"].map { "\(symbol.lowercased())@\($0)" }
     let socket = MessageSocket(
-      node, webSocketPath: "/stream?streams=\(streams.joined(separator: "/"))", on: loop)
+      node, .webSocket(path: "/stream?streams=\(streams.joined(separator: "/"))"), on: loop)
     var last: Int?
     socket.onOpen = { last = nil }
     socket.onMessage = { message in
@@ -124,11 +145,12 @@ final class SustainedRun: @unchecked Sendable {  // confined to its event loop w
     let now = monotonicSeconds()
     if now >= nextMaintenance { maintainConnections(now) }
     guard let started else {
-      if links.allSatisfy(\.socket.isOpen) {
+      if links.allSatisfy(\.isReady) {
         (started, nextDue) = (now, now)
         printSample(late: 0)
       } else if now > limit {
-        throw BenchError("cannot open \(links.count) connections; check the nodes' client limits")
+        let cause = tally.firstError ?? "check the nodes' addresses and client limits"
+        throw BenchError("cannot open \(links.count) connections; \(cause)")
       }
       return
     }
@@ -219,22 +241,38 @@ final class SustainedRun: @unchecked Sendable {  // confined to its event loop w
   }
 
   private func hasCapacity(_ link: Link) -> Bool {
-    link.socket.isOpen && link.waiting.count < options.window
+    link.isReady && link.waiting.count < options.window
   }
 
   private func send(on link: Link, due: Double, now: Double, time: Int) {
-    let request = flow.next()
+    let request = flow.next(for: link.account)
     if link.waiting.isEmpty { link.activeAt = now }
-    link.sent += 1
+    if let fix = link.fix {
+      link.sent = fix.send(request, time: time)
+    } else {
+      link.sent += 1
+      encoder.encode(request, id: link.sent, time: time)
+      link.socket.send(encoder.message)
+    }
     link.waiting[link.sent] = (request, due)
     burst.left -= 1
-    encoder.encode(request, id: link.sent, time: time)
-    link.socket.send(encoder.message)
   }
 
   // MARK: Responses
 
   private func receive(_ message: UnsafeRawBufferPointer, on link: Link) {
+    switch link.fix?.receive(message) {
+    case nil: receiveJSON(message, on: link)
+    case .response(let id, let code, let orderID):
+      guard let sent = link.waiting.removeValue(forKey: id) else { return fail(message) }
+      record(sent, code: code, orderID: orderID, message, on: link)
+    case .report: tally.userEvents += 1
+    case .session: break
+    case .failure: fail(message)
+    }
+  }
+
+  private func receiveJSON(_ message: UnsafeRawBufferPointer, on link: Link) {
     var scanner = ByteScanner(message)
     guard options.rest || scanner.isAt("{\"id\":") else {
       tally.userEvents += 1
@@ -243,17 +281,27 @@ final class SustainedRun: @unchecked Sendable {  // confined to its event loop w
     link.answered += 1
     let id = options.rest ? link.answered : scanner.number(after: ":")
     let status = scanner.number(after: options.rest ? " " : "status\":")
-    guard let id, let (request, due) = link.waiting.removeValue(forKey: id) else {
+    guard let id, let sent = link.waiting.removeValue(forKey: id) else {
       // Request 0 is the subscription to user data.
       if id != 0 || status != 200 { fail(message) }
       return
     }
-    link.activeAt = monotonicSeconds()
     let code = status == 200 ? 0 : scanner.number(after: "\"code\":")
+    let orderID = sent.request.kind == .place ? scanner.number(after: "orderId\":") : nil
+    record(sent, code: code, orderID: orderID, message, on: link)
+  }
+
+  /// Counts the response to a request. `code` is 0 for success.
+  private func record(
+    _ sent: (request: FlowRequest, due: Double), code: Int?, orderID: Int?,
+    _ message: UnsafeRawBufferPointer, on link: Link
+  ) {
+    let (request, due) = sent
+    link.activeAt = monotonicSeconds()
     var order = request.order
     switch (request.kind, code) {
     case (.place, 0):
-      guard let orderID = scanner.number(after: "orderId\":") else { return fail(message) }
+      guard let orderID else { return fail(message) }
       order.id = orderID
       tally.placed += 1
       flow.recordPlaced(order)
@@ -277,10 +325,13 @@ final class SustainedRun: @unchecked Sendable {  // confined to its event loop w
     let microseconds = UInt64(max(0, link.activeAt - due) * 1e6)
     latency.record(microseconds)
     intervalLatency.record(microseconds)
+    if request.kind == .place { orderLatency.record(microseconds) }
   }
 
   private func fail(_ message: UnsafeRawBufferPointer) {
     tally.failed += 1
-    tally.firstError = tally.firstError ?? String(decoding: message.suffix(300), as: UTF8.self)
+    guard tally.firstError == nil else { return }
+    let printable = message.suffix(300).map { $0 == 1 ? UInt8(ascii: "|") : $0 }
+    tally.firstError = String(decoding: printable, as: UTF8.self)
   }
 }

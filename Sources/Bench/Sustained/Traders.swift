@@ -10,6 +10,8 @@ struct Traders {
     var name: String
     var apiKey: String
     var secret: String
+    /// Present in a run over FIX.
+    var fixKey: FIXKey?
 
     var signer: Signer { Signer(apiKey: apiKey, secret: secret) }
   }
@@ -41,6 +43,14 @@ struct Traders {
     try traders.fund(on: cluster, assets: [quote] + assets)
     try cluster.waitUntilCaughtUp(seconds: 30)
     return traders
+  }
+
+  /// Gives each account a key for FIX.
+  mutating func addFIXKeys(on cluster: Cluster) throws(BenchError) {
+    for index in accounts.indices {
+      accounts[index].fixKey = try FIXKey.create(for: accounts[index].name, on: cluster)
+    }
+    try cluster.waitUntilCaughtUp(seconds: 30)
   }
 
   /// Deposits concurrently, because there can be thousands of deposits.
