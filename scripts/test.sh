@@ -53,7 +53,7 @@ install_tools() {
     case $part in
       cluster) need_python && need_minio && need_packages litecoind ;;
       web) need_browser ;;
-      compat) [[ -z ${ALL:-} ]] || need_bots ;;
+      compat) need_packages g++ libquickfix-dev && { [[ -z ${ALL:-} ]] || need_bots; } ;;
     esac
   done
 }
