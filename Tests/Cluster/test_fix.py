@@ -15,6 +15,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from castle import BUILD, until
 from fix import FIXCluster, Key, Message, Session, frame
+from raw_socket import RawSocket, signed
+from test_exctl import ok
 from test_tls import Issuer
 
 SYMBOL = "BTCUSDT"
@@ -65,6 +67,21 @@ def pair(node):
 
 
 # -- orders
+
+
+def test_a_rebate_is_a_negative_commission_in_every_report():
+    with FIXCluster(nodes=1) as cluster:
+        anna, bert = trader(cluster), trader(cluster)
+        ok(cluster, "settings", "fee-tiers", "--asset", "USDT", "--tier", "0:-0.01%:0.08%")
+        with Session(anna.fix).log_on() as orders, RawSocket(cluster.client_ports[0]) as stream:
+            orders.ask("D", limit("a1", side=2, quantity="0.5")).has("150=0")
+            stream.ask("userDataStream.subscribe.signature", **signed(anna))
+            assert stream.answer()["status"] == 200
+            bert.order(SYMBOL, "BUY", price="50000", quantity="0.5")
+            orders.read().has("150=F|137=-0.00005000|138=BTC")
+            report, position = stream.answer()["event"], stream.answer()["event"]
+        assert (report["x"], report["n"], report["N"]) == ("TRADE", "-0.00005000", "BTC")
+        assert {"a": "BTC", "f": "999.50005000", "l": "0.00000000"} in position["B"]
 
 
 def test_reports_equal_the_rest_api_and_the_drop_copy(pair):
