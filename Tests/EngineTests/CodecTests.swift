@@ -36,8 +36,24 @@ import Wire
       .setDiscount(.none),
       .setSymbolDiscount(SetSymbolDiscount(symbol: World.second, isOffered: true)),
       .setAccountDiscount(SetAccountDiscount(account: World.account(2), isUsed: true)),
-      ApprovalVenue.service(1),
-    ] + orderCommands() + userCommands()
+      ApprovalVenue.service(1), .setFeeSchedule(.none),
+      .setFeeSchedule(
+        FeeSchedule(asset: World.quote, tiers: [FeeTier(volume: 0, maker: -1_000, taker: 80_000)])),
+    ] + orderCommands() + userCommands() + identityCommands().map { .people(.identity($0)) }
+  }
+
+  private static func identityCommands() -> [IdentityCommand] {
+    let customer = PersonID(4)
+    let proof = IdentityProof(identity: ShortHash(bits: 77), startedAt: World.start)
+    let new = NewIdentity(proof: proof, sealed: [1, 2])
+    let open = OpenSession(
+      person: customer, proof: UserTests.code(World.start), scope: .customer,
+      token: ShortHash(bits: 7), device: [8], subject: ShortHash(bits: 9))
+    return [
+      .signUp(ApprovalVenue.user(5_000, .newAccount), new), .logIn(open, proof),
+      .link(customer, new), .unlink(customer),
+      .reseal([IdentityRehash(old: proof.identity, new: ShortHash(bits: 78))]),
+    ]
   }
 
   private static func userCommands() -> [Command] {
