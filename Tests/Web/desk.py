@@ -136,7 +136,8 @@ class Desk:
 
     def answer(self, button: str = ".button:not(.quiet)") -> None:
         """Presses a button of the dialog, and waits until that is gone."""
-        self.page.locator(f"dialog {button}").click()
+        # A dialog that has just closed stays in the document until its close event.
+        self.page.locator(f"dialog[open] {button}").click()
         dialog = self.page.locator("dialog")
         until(30, dialog.all_inner_texts, lambda: not dialog.count())
 

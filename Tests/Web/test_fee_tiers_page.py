@@ -37,7 +37,7 @@ def test_an_operator_sets_tiers_and_a_customer_sees_the_next_one(browser: Browse
         taker.order("BTCUSDT", "BUY", price="60010", quantity="0.1")
         context = browser.new_context(viewport={"width": 1440, "height": 900})
         visitor = context.new_page()
-        visitor.goto(f"{venue.url}/#fees")
+        visitor.goto(f"{venue.url}#fees")
         expect(visitor.locator(".fees .fee-tiers tbody tr").last).to_contain_text("0.01 % rebate")
         visitor.close()
         desk = Desk(context.new_page(), venue.url).open().log_in(taker, "993,999.00")
