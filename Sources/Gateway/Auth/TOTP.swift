@@ -44,24 +44,9 @@ public struct TOTP: Hashable, Sendable {
 
   /// Returns the `otpauth` URI for authenticator apps, usually shown as a QR code.
   public func uri(venue: String, name: String) -> String {
-    let (venue, name) = (Self.escaped(venue), Self.escaped(name))
+    let venue = formEncoded(bytes: venue.utf8, keeping: "@")
+    let name = formEncoded(bytes: name.utf8, keeping: "@")
     return "otpauth://totp/\(venue):\(name)?secret=\(text)&issuer=\(venue)"
-  }
-
-  private static func escaped(_ text: String) -> String {
-    var escaped: [UInt8] = []
-    for byte in text.utf8 {
-      let isPlain =
-        (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte)
-        || (0x61...0x7A).contains(byte) || "-._~@".utf8.contains(byte)
-      if isPlain {
-        escaped.append(byte)
-      } else {
-        escaped.append(UInt8(ascii: "%"))
-        escaped += Hex.encode([byte]).uppercased().utf8
-      }
-    }
-    return String(decoding: escaped, as: UTF8.self)
   }
 }
 

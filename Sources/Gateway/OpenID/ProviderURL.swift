@@ -46,18 +46,3 @@ public struct ProviderURL: Hashable, Sendable, CustomStringConvertible {
 
   var isLoopback: Bool { NodeAddress(host: server.host, port: server.port).isLoopback }
 }
-
-/// Encodes the fields of a query or form body.
-func formEncoded(_ fields: [(String, String)]) -> String {
-  fields.map { "\($0.0)=\(formEncoded(bytes: $0.1.utf8))" }.joined(separator: "&")
-}
-
-/// Percent-encodes everything except RFC 3986's unreserved characters.
-package func formEncoded(bytes: some Sequence<UInt8>) -> String {
-  bytes.map { byte -> String in
-    let isPlain =
-      (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
-      || "-._~".utf8.contains(byte)
-    return isPlain ? String(UnicodeScalar(byte)) : "%" + Hex.encode([byte]).uppercased()
-  }.joined()
-}
