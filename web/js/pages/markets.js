@@ -10,7 +10,7 @@ import { words } from '../text/en.js';
 import { publicWords as w } from '../text/public.js';
 import { ratesText } from '../views/facts.js';
 import { marketName, marketURL } from '../views/lists.js';
-import { change } from '../views/market.js';
+import { change, searchField } from '../views/market.js';
 
 const { state } = store;
 
@@ -71,15 +71,8 @@ function line(market) {
 export function markets() {
   let sorted = COLUMNS[6];
   let isAscending = false;
-  const search = el('input', {
-    type: 'search',
-    class: 'markets-search',
-    placeholder: words.findMarket,
-    'aria-label': words.findMarket,
-    autocomplete: 'off',
-    spellcheck: 'false',
-    oninput: paint,
-  });
+  const search = searchField();
+  search.addEventListener('input', paint);
   const heads = COLUMNS.map((column) =>
     el(
       'th',

@@ -83,8 +83,8 @@ export function market() {
   return { element, open: () => list.toggle() };
 }
 
-function marketList() {
-  const search = el('input', {
+export function searchField() {
+  return el('input', {
     type: 'search',
     class: 'markets-search',
     placeholder: words.findMarket,
@@ -92,6 +92,10 @@ function marketList() {
     autocomplete: 'off',
     spellcheck: 'false',
   });
+}
+
+function marketList() {
+  const search = searchField();
   const body = el('div', { class: 'markets-rows' });
   const nothing = el('p', { class: 'soft markets-none' }, words.noMarket);
   /** @type {HTMLElement & { hidePopover?: () => void, togglePopover?: () => void }} */
