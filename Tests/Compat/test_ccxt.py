@@ -47,6 +47,8 @@ def test_book_ticker_trades_and_candles(venue, exchange):
     book = exchange.fetch_order_book("BTC/USDT", 5)
     assert book["bids"][0] == [59990.0, 0.5] and book["asks"][0] == [60010.0, 0.5]
     exchange.create_order("BTC/USDT", "market", "buy", 0.01)
+    # Market data follows the node's own disk, which can lag behind the response.
+    venue.wait_shown()
     trades = exchange.fetch_trades("BTC/USDT")
     assert trades[-1]["price"] == 60010.0 and trades[-1]["amount"] == 0.01
     ticker = exchange.fetch_ticker("BTC/USDT")
