@@ -91,12 +91,12 @@ class Bench:
         loads = {
             "webSocket": self.measure("--pin-accounts"), "fix": self.measure(fix=True),
             "fixAcks": self.measure("--fix-acks", fix=True), "restAt500": self.measure("--rest", *light),
-            "fixAt500": self.measure(*light, fix=True)}
+            "fixAt500": self.measure(*light, fix=True), "fixAcksAt500": self.measure("--fix-acks", *light, fix=True)}
         for name, load in loads.items():
             if load["failed"] or load["unanswered"]:
                 raise RuntimeError(f"the {name} load had errors, so its figures are not comparable: {load}")
         cpu = {f"{name}ServerMicros": loads[name]["serverMicros"] for name in ("webSocket", "fix", "fixAcks")}
-        p99 = {f"{name}OrderP99ms": loads[f"{name}At500"]["place"]["p99ms"] for name in ("rest", "fix")}
+        p99 = {f"{name}OrderP99ms": loads[f"{name}At500"]["place"]["p99ms"] for name in ("rest", "fix", "fixAcks")}
         return {
             **cpu, "cpuRatio": ratio(cpu["fixServerMicros"], cpu["webSocketServerMicros"]),
             "acksCpuRatio": ratio(cpu["fixAcksServerMicros"], cpu["webSocketServerMicros"]),
