@@ -3,11 +3,16 @@
 Not here: starting them (conftest), nodes by themselves (Tests/Cluster/castle.py).
 """
 
+import os
+
 from castle import ROOT, Cluster, Customer, until
 from people import Clock
 from playwright.sync_api import Page, expect
 
 PICTURES = ROOT / ".build" / "web-pictures"
+# Only `make test-web` takes the time to picture every view in both themes at three widths.
+ALL_PICTURES = "CASTLE_WEB_ROUNDS" in os.environ
+WIDTHS = (1440, 768, 390) if ALL_PICTURES else (1440, 390)
 MODULES = "import(`/web/${document.documentElement.dataset.build}/js/market/state.js`)"
 # Notes go away by themselves, perhaps before a test looks: each is written down as it comes.
 NOTES = """() => {

@@ -2,7 +2,6 @@
 
 import csv
 import io
-import os
 import subprocess
 from collections.abc import Iterator
 
@@ -11,7 +10,7 @@ from axe_playwright_python.sync_playwright import Axe
 from browser import PASSWORD as CUSTOMER_PASSWORD
 from browser import Browser as CustomerBrowser
 from castle import BUILD, Cluster, Refused, exchange, until
-from desk import PAINTED, PICTURES, resize
+from desk import ALL_PICTURES, PAINTED, PICTURES, resize
 from money import COLD, open_money
 from people import PASSWORD, App, Operator
 from playwright.sync_api import Browser, Locator, Page, expect
@@ -394,10 +393,8 @@ def test_every_view_fits_and_is_accessible(browser: Browser, cluster: Cluster) -
     withdraw(cluster, grace, account, "2")
     console = Console(browser, cluster, bypass_csp=True).with_token(cluster.token)
     page, findings = console.page, []
-    # Only `make test-web` takes the time for pictures.
-    takes_pictures = "CASTLE_WEB_ROUNDS" in os.environ
     looks = [(1440, "dark"), (768, "dark"), (390, "light")]
-    if takes_pictures:
+    if ALL_PICTURES:
         looks += [(390, "dark"), (768, "light"), (1440, "light")]
 
     def look(name: str) -> None:
@@ -411,7 +408,7 @@ def test_every_view_fits_and_is_accessible(browser: Browser, cluster: Cluster) -
                 page.evaluate(PAINTED)
                 found = Axe().run(page).response["violations"]
                 findings.extend(f"{name} {width} {one['id']}: {at['html']}" for one in found for at in one["nodes"])
-            if takes_pictures:
+            if ALL_PICTURES:
                 page.screenshot(path=PICTURES / f"console-{width}-{name}-{theme}.png", animations="disabled",
                                 full_page=not console.dialog.count())
 

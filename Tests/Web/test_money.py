@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 from castle import until
-from desk import PICTURES, Desk, Venue, resize
+from desk import PICTURES, WIDTHS, Desk, Venue, resize
 from money import COLD, Owner, open_money
 from playwright.sync_api import Browser, Page, StorageState, expect
 
@@ -194,7 +194,7 @@ def test_nobody_is_shut_out_of_wallet_and_settings(
         else:
             page.get_by_role("tab", name=name.capitalize()).click()
         expect(page.locator(mark).first).to_be_visible()
-        for width in (1440, 390):
+        for width in WIDTHS:
             resize(page, width)
             assert page.evaluate("document.documentElement.scrollWidth") <= width, f"{name} {width} scrolls sideways"
             page.screenshot(path=PICTURES / f"person-{name}-{width}-{theme}.png", full_page=True)

@@ -6,7 +6,7 @@ import re
 
 import pytest
 from castle import ROOT, Cluster, exchange, free_ports
-from desk import PICTURES, Desk, Venue, resize
+from desk import ALL_PICTURES, PICTURES, Desk, Venue, resize
 from playwright.sync_api import Browser, BrowserContext, expect
 
 SITE = ROOT / "web"
@@ -107,7 +107,7 @@ def test_every_width_shows_what_matters_and_nobody_is_shut_out(browser: Browser,
     for page, mark in (("trade", ".orders"), ("wallet", ".wallet-balances"), ("orders", ".history")):
         desk.page.evaluate(f"location.hash = '{page}'")
         expect(desk.page.locator(f"{mark} tbody tr").first).to_be_visible()
-        for width, height in SIZES if page == "trade" else SIZES[::4]:
+        for width, height in SIZES if page == "trade" or ALL_PICTURES else SIZES[::4]:
             desk.live()
             resize(desk.page, width, height)
             place = f"{page} {width} {theme}"
