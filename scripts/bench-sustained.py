@@ -7,6 +7,7 @@ With several directories of binaries, the rounds alternate between them. CASTLE_
 import argparse
 import concurrent.futures
 import contextlib
+import http.client
 import json
 import pathlib
 import shutil
@@ -173,6 +174,18 @@ def figures(load: Load) -> Record:
         **{name: totals[name] for name in kept if name in totals}}
 
 
+def all_orders(connection: http.client.HTTPConnection, customer: Customer, **parameters: object) -> float:
+    """Fetches a page of a customer's orders, and returns the seconds that it took."""
+    query = customer.sign(parameters)
+    began = time.perf_counter()
+    connection.request("GET", f"/api/v3/allOrders?{query}", headers={"X-MBX-APIKEY": customer.key})
+    response = connection.getresponse()
+    body = response.read()
+    if response.status != 200:
+        raise RuntimeError(f"allOrders failed: {body!r}")
+    return time.perf_counter() - began
+
+
 def newest_orders_ms(load: Load) -> float:
     """Returns the median time to fetch an account's newest 500 orders, over all accounts and symbols."""
     symbols, accounts = load.traders()
@@ -180,14 +193,8 @@ def newest_orders_ms(load: Load) -> float:
     with contextlib.closing(connection_to(load.cluster.client_ports[0], timeout=60)) as connection:
         for name, key, secret in accounts:
             for symbol in symbols:
-                query = Customer(load.cluster, name, key, secret, None).sign({"symbol": symbol, "limit": 500})
-                began = time.perf_counter()
-                connection.request("GET", f"/api/v3/allOrders?{query}", headers={"X-MBX-APIKEY": key})
-                response = connection.getresponse()
-                body = response.read()
-                times.append(time.perf_counter() - began)
-                if response.status != 200:
-                    raise RuntimeError(f"allOrders failed: {body!r}")
+                customer = Customer(load.cluster, name, key, secret, None)
+                times.append(all_orders(connection, customer, symbol=symbol, limit=500))
     return round(1000 * statistics.median(times), 2)
 
 
@@ -204,14 +211,11 @@ def short_reads_ms(load: Load, customer: Customer) -> Record:
 
 
 def read_history(load: Load, customer: Customer, symbol: str, counts: dict[str, int]) -> None:
-    """Fetches pages of 1,000 orders from the subscribers' node until the load ends."""
-    while load.reader.is_alive():
-        query = customer.sign({"symbol": symbol, "limit": 1000, "orderId": 1 + counts["pages"] * 1000 % 50_000})
-        status, _, body = exchange(
-            load.cluster.client_ports[0], "GET", f"/api/v3/allOrders?{query}", headers={"X-MBX-APIKEY": customer.key})
-        if status != 200:
-            raise RuntimeError(f"allOrders failed: {body!r}")
-        counts["pages"] += 1
+    """Fetches pages of 1,000 orders until the load ends. Parsing them would delay the thread that times the reads."""
+    with contextlib.closing(connection_to(load.cluster.client_ports[0])) as connection:
+        while load.reader.is_alive():
+            all_orders(connection, customer, symbol=symbol, limit=1000, orderId=1 + counts["pages"] * 1000 % 50_000)
+            counts["pages"] += 1
 
 
 def read_statements(load: Load, name: str, counts: dict[str, int]) -> None:
