@@ -105,13 +105,18 @@ struct Fields: Sendable {
   static func check(_ value: ArraySlice<UInt8>, _ tag: FIXTag) throws(FIXError) {
     let expected: String
     switch tag.format {
-    case .text: return
+    case .text:
+      // Other text is not interpreted, so any encoding is accepted there.
+      if tag != .symbol || String(validating: value, as: UTF8.self) != nil { return }
+      expected = "UTF-8 text"
     case .integer:
       if value.number != nil { return }
       expected = "a whole number from 0 to \(Int64.max)"
     case .decimal:
       if isDecimal(value) { return }
-      expected = "a decimal number such as 12 or 0.5, without a sign or exponent"
+      expected =
+        "a decimal number such as 12 or 0.5, without a sign or exponent, and with at most 20 digits "
+        + "on each side of the point"
     case .time:
       if FIXTime.parse(value) != nil { return }
       expected = "a UTC time such as 20260131-09:30:47.123"
@@ -132,7 +137,7 @@ struct Fields: Sendable {
   private static func isDecimal(_ value: ArraySlice<UInt8>) -> Bool {
     let point = value.firstIndex(of: UInt8(ascii: ".")) ?? value.endIndex
     func isDigits(_ part: ArraySlice<UInt8>) -> Bool {
-      !part.isEmpty && part.allSatisfy { $0 &- Byte.zero < 10 }
+      (1...20).contains(part.count) && part.allSatisfy { $0 &- Byte.zero < 10 }
     }
     return isDigits(value[..<point]) && (point == value.endIndex || isDigits(value[(point + 1)...]))
   }

@@ -134,7 +134,7 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
       ("E|25014=l|1385=2|73=2|\(order)", 73, 16), ("E|25014=l|1385=2|73=1|54=1|11=a", 54, 15),
       ("E|25014=l|1385=2|73=0|59=1", 59, 15), ("E|\(order)|25014=l|1385=2|73=0", 11, 14),
       ("2|7=1|16=0", 35, 5), ("4|36=9", 35, 5), ("ZZ", 35, 5), ("V|262=a|263=1", 35, 5),
-      ("A|\(FIXClient.logonFields)", 35, 5),
+      ("A|\(FIXClient.logonFields)", 35, 5), ("D|\(order)|111=999999999999999999999", 111, 6),
     ] as [(String, Int?, Int)])
   func `a malformed message gets a Reject and the session goes on`(
     line: String, tag: Int?, reason: Int
@@ -148,6 +148,14 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
       ])
     #expect(fix.venue.runs.count == entries)
     #expect(try client.send("1|112=alive").first?[112] == "alive")
+  }
+
+  @Test func `a symbol that is not UTF-8 gets a Reject that names its tag`() throws {
+    let client = try fix.logOn()
+    let body = "35=D|49=ME|56=SPOT|34=2|52=\(client.now)|11=a|54=1|40=1|38=1|55=?|"
+    let bytes = body.utf8.map { $0 == UInt8(ascii: "?") ? 0xE9 : $0 }
+    let answer = try client.send(bytes: FIXClient.frame(bytes))
+    #expect(answer.map { [$0[35], $0[371], $0[373]] } == [["3", "55", "6"]])
   }
 
   @Test(arguments: [
