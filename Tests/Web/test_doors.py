@@ -10,6 +10,12 @@ from mail_server import Mailbox
 from playwright.sync_api import BrowserContext, Page, expect
 
 
+def test_the_login_form_asks_for_a_password_if_the_settings_did_not_arrive(desk: Desk) -> None:
+    desk.page.route("**/castle/v1/web", lambda route: route.fulfill(json={}))
+    desk.open().page.locator(".header-account").click()
+    expect(desk.page.get_by_role("dialog").get_by_label("Password")).to_be_visible()
+
+
 def test_somebody_signs_up_and_logs_in(desk: Desk, venue: Venue) -> None:
     page = desk.page
     page.locator(".header-account").click()

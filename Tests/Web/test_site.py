@@ -120,6 +120,11 @@ def test_a_visitor_sees_markets_fees_and_links(desk: Desk, venue: Venue) -> None
     venue.change("symbols/ETHUSDT/commission", own)
     desk.log_in(trader)
     expect(page.locator(".ticket-facts")).to_contain_text("0 % / 0.05 %")
+    desk.field("Price", "2000")
+    desk.field("Amount", "1")
+    expect(page.locator(".ticket-form .facts")).to_contain_text("Max fee0.00050000 ETH")
+    page.get_by_label("Post only").check()
+    expect(page.locator(".ticket-form .facts")).to_contain_text("Max fee0.00000000 ETH")
 
 
 def test_the_depth_chart_has_an_amount_axis(desk: Desk) -> None:

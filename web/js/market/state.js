@@ -64,8 +64,8 @@ function storedChoices() {
 }
 
 export const store = createStore({
-  /** @type {About} */
-  about: { name: 'Castle', hasLogo: false, version: '', login: 'key', addresses: [], links: {}, networkNames: {} },
+  /** @type {About} the default login form also offers API keys, so it is safe to open before the settings arrive */
+  about: { name: 'Castle', hasLogo: false, version: '', login: 'people', addresses: [], links: {}, networkNames: {} },
   /** What the exchange offers to who has no login, and what its operators announce. */
   venue: { signUp: 'off', mail: false, openID: '', notice: /** @type {Notice | null} */ (null) },
   /** @type {import('../net/socket.js').Link} */

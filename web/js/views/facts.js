@@ -48,7 +48,9 @@ export function estimate() {
       const met = draft.kind === 'market' ? state.book.meet(draft.side, sizeOf(draft, market), ONE) : undefined;
       const { amount, total } = met ?? { amount: draft.amount, total: times(draft.amount, price) };
       const [asset, decimals, all] = isBuying ? [market.base, 8, amount] : [market.quote, market.quoteDecimals, total];
-      const fee = times(all, feesOn(market.symbol)?.taker ?? 0n);
+      const rate = feesOn(market.symbol)?.[draft.isPostOnly ? 'maker' : 'taker'] ?? 0n;
+      // A rebate is paid in the other asset, so it does not change the amount received.
+      const fee = rate > 0n ? times(all, rate) : 0n;
       // Of a great many the smallest parts say nothing.
       const shown = all < 1000n * ONE ? decimals : Math.min(2, decimals);
       /** @param {string} value */
