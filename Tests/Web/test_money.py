@@ -197,6 +197,7 @@ def test_nobody_is_shut_out_of_wallet_and_settings(
         for width in WIDTHS:
             resize(page, width)
             assert page.evaluate("document.documentElement.scrollWidth") <= width, f"{name} {width} scrolls sideways"
+            assert page.locator(".movements").evaluate("(one) => one.scrollWidth <= one.clientWidth"), f"{name} {width}"
             page.screenshot(path=PICTURES / f"person-{name}-{width}-{theme}.png", full_page=True)
             found = Axe().run(page).response["violations"]
             findings += [f"{name} {width}: {one['id']}: {node['html'][:150]}" for one in found for node in one["nodes"]]
