@@ -53,8 +53,7 @@ final class CastleClient {
   }
 
   func get(_ path: String, _ query: [(String, String)] = []) throws -> JSONValue {
-    let pairs = query.map { "\($0)=\(percentEncoded(component: $1))" }
-    return try send(pairs.isEmpty ? path : path + "?" + pairs.joined(separator: "&"), body: nil)
+    try send(query.isEmpty ? path : path + "?" + formEncoded(query), body: nil)
   }
 
   @discardableResult

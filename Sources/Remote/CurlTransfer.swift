@@ -80,7 +80,7 @@ final class CurlTransfer {
 
   private func configureConnection(_ handle: UnsafeMutableRawPointer) {
     func set(_ option: CURLoption, _ value: Int) { castle_curl_set_long(handle, option, value) }
-    let target = percentEncoded(request.target) { $0 > 0x20 && $0 < 0x7F && $0 != 0x23 }
+    let target = percentEncoded(request.target.utf8) { $0 > 0x20 && $0 < 0x7F && $0 != 0x23 }
     castle_curl_set_string(handle, CURLOPT_URL, "\(request.url)\(target)")
     set(CURLOPT_PATH_AS_IS, 1)
     set(CURLOPT_NOSIGNAL, 1)

@@ -5,7 +5,6 @@
 
 import Glibc
 import Support
-import Wire
 
 /// An HTTP response.
 public struct HTTPClientResponse: Sendable {
@@ -81,19 +80,5 @@ extension NodeURL {
   var authority: String {
     let name = host.contains(":") ? "[\(host)]" : host
     return port == (isSecure ? 443 : 80) ? name : "\(name):\(port)"
-  }
-}
-
-/// Percent-encodes every byte of `text` that `isKept` rejects.
-func percentEncoded(_ text: String, keeping isKept: (UInt8) -> Bool) -> String {
-  text.utf8.map { isKept($0) ? String(UnicodeScalar($0)) : "%" + Hex.encode($0).uppercased() }
-    .joined()
-}
-
-/// Percent-encodes everything except RFC 3986's unreserved characters and those in `kept`.
-public func percentEncoded(component text: String, keeping kept: String = "") -> String {
-  percentEncoded(text) { byte in
-    (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
-      || "-._~".utf8.contains(byte) || kept.utf8.contains(byte)
   }
 }

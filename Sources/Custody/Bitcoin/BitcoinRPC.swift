@@ -26,7 +26,7 @@ struct BitcoinRPC {
   /// Calls a method, of the named wallet if there is one, and returns its result.
   func call(_ method: String, _ parameters: JSONValue..., wallet: String? = nil) throws -> JSONValue
   {
-    let target = wallet.map { "/wallet/" + percentEncoded(component: $0) } ?? "/"
+    let target = wallet.map { "/wallet/" + percentEncoded(component: $0.utf8) } ?? "/"
     var request = HTTPClientRequest("POST", url, target: target, seconds: Self.seconds)
     request.headers = [
       ("Authorization", try authorization()), ("Content-Type", "application/json"),

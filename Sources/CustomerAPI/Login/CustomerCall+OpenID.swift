@@ -77,7 +77,7 @@ extension CustomerCall {
   func returnFromProvider() -> Action {
     var response = Response(status: 303, body: Array("{}".utf8))
     response.headers = [
-      ("Location", "/#openid=\(formEncoded(bytes: request.query))"),
+      ("Location", "/#openid=\(percentEncoded(component: request.query))"),
       ("Referrer-Policy", "no-referrer"),
     ]
     return .respond(response)

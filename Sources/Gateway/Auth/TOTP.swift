@@ -44,8 +44,8 @@ public struct TOTP: Hashable, Sendable {
 
   /// Returns the `otpauth` URI for authenticator apps, usually shown as a QR code.
   public func uri(venue: String, name: String) -> String {
-    let venue = formEncoded(bytes: venue.utf8, keeping: "@")
-    let name = formEncoded(bytes: name.utf8, keeping: "@")
+    let venue = percentEncoded(component: venue.utf8, keeping: "@")
+    let name = percentEncoded(component: name.utf8, keeping: "@")
     return "otpauth://totp/\(venue):\(name)?secret=\(text)&issuer=\(venue)"
   }
 }

@@ -204,7 +204,7 @@ public final class OpenIDClient: Sendable {
         ("redirect_uri", registration.redirectURI), ("code_verifier", attempt.verifier),
       ]
       if method == "client_secret_basic" {
-        let pair = formEncoded(bytes: id.utf8) + ":" + formEncoded(bytes: secret.utf8)
+        let pair = percentEncoded(component: id.utf8) + ":" + percentEncoded(component: secret.utf8)
         request.authorization = "Basic " + Base64.encode(Array(pair.utf8))
       } else {
         fields += [("client_id", id), ("client_secret", secret)]

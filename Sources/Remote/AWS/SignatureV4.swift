@@ -53,7 +53,7 @@ struct SignatureV4 {
 
   /// Percent-encodes a name, value or path as the canonical request requires.
   static func encode(_ text: String, keeping kept: String = "") -> String {
-    percentEncoded(component: text, keeping: kept)
+    percentEncoded(component: text.utf8, keeping: kept)
   }
 
   /// Formats seconds since 1970 as `20260131T235959Z`.
