@@ -1,5 +1,7 @@
 // FIXTime: reads and writes FIX timestamps, `YYYYMMDD-hh:mm:ss` with an optional fraction, in UTC.
 
+import Support
+
 /// Converts between timestamps and microseconds since 1970.
 struct FIXTime: Sendable {
   /// The size of a timestamp with microseconds.
@@ -26,10 +28,8 @@ struct FIXTime: Sendable {
   private mutating func format(_ time: Int64, to memory: UnsafeMutablePointer<UInt8>) {
     if time / 86_400_000_000 != day {
       day = time / 86_400_000_000
-      var (year, month) = (1970 + day / 366, Int64(1))
-      while Self.days(year + 1, 1) <= day { year += 1 }
-      while month < 12, Self.days(year, month + 1) <= day { month += 1 }
-      date = UInt64(year * 10_000 + month * 100 + day - Self.days(year, month) + 1)
+      let civil = CivilTime.date(afterDays: day)
+      date = UInt64(civil.year * 10_000 + civil.month * 100 + civil.day)
     }
     let seconds = UInt64(time / 1_000_000 % 86_400)
     Digits.write(date, width: 8, to: memory)
@@ -58,15 +58,11 @@ struct FIXTime: Sendable {
       var fraction = text.count == 17 ? 0 : text[(at + 18)...].number
     else { return nil }
     for _ in max(18, text.count)..<27 { fraction *= 10 }
-    let date = days(year, month) + day - 1
-    guard date < days(year + month / 12, month % 12 + 1) else { return nil }
+    let date = CivilTime.days(toYear: year, month: month) + day - 1
+    guard date < CivilTime.days(toYear: year + month / 12, month: month % 12 + 1) else {
+      return nil
+    }
     return (((date * 24 + hour) * 60 + minute) * 60 + second) * 1_000_000 + fraction / 1000
-  }
-
-  /// Returns the days from 1970 to the start of a month, counting years from March.
-  private static func days(_ year: Int64, _ month: Int64) -> Int64 {
-    let (year, month) = month > 2 ? (year, month - 3) : (year - 1, month + 9)
-    return 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 - 719_468
   }
 }
 

@@ -4,20 +4,32 @@
 
 /// Calendar time in UTC.
 public enum CivilTime {
-  /// Formats a time in microseconds as `YYYY-MM-DD hh:mm:ss`, for the years 1970 to 9999.
-  public static func text(_ microseconds: Int64) -> String {
-    let seconds = max(0, microseconds / 1_000_000)
-    // Convert the day number to a Gregorian date, using 400-year eras that start on 0000-03-01.
-    let day = seconds / 86_400 + 719_468
-    let inEra = day % 146_097
+  /// Returns the Gregorian date that is `days` days after 1970-01-01. `days` must not be negative.
+  public static func date(afterDays days: Int64) -> (year: Int64, month: Int64, day: Int64) {
+    // Count in 400-year eras that start on 0000-03-01, so that the leap day ends a year.
+    let count = days + 719_468
+    let inEra = count % 146_097
     let year = (inEra - inEra / 1_460 + inEra / 36_524 - inEra / 146_096) / 365
     let inYear = inEra - (365 * year + year / 4 - year / 100)
     let shifted = (5 * inYear + 2) / 153
     let month = shifted < 10 ? shifted + 3 : shifted - 9
-    let date = inYear - (153 * shifted + 2) / 5 + 1
-    let full = day / 146_097 * 400 + year + (month <= 2 ? 1 : 0)
+    let day = inYear - (153 * shifted + 2) / 5 + 1
+    return (count / 146_097 * 400 + year + (month <= 2 ? 1 : 0), month, day)
+  }
+
+  /// Returns the number of days from 1970-01-01 to the first day of a month.
+  public static func days(toYear year: Int64, month: Int64) -> Int64 {
+    // Count years from March, so that the leap day ends a year.
+    let (year, month) = month > 2 ? (year, month - 3) : (year - 1, month + 9)
+    return 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 - 719_468
+  }
+
+  /// Formats a time in microseconds as `YYYY-MM-DD hh:mm:ss`, for the years 1970 to 9999.
+  public static func text(_ microseconds: Int64) -> String {
+    let seconds = max(0, microseconds / 1_000_000)
+    let (year, month, day) = date(afterDays: seconds / 86_400)
     let clock = seconds % 86_400
-    return "\(full)-\(two(month))-\(two(date)) "
+    return "\(year)-\(two(month))-\(two(day)) "
       + "\(two(clock / 3600)):\(two(clock / 60 % 60)):\(two(clock % 60))"
   }
 
@@ -25,12 +37,12 @@ public enum CivilTime {
   public static func header(_ microseconds: Int64) -> String {
     let text = text(microseconds)
     // 1970-01-01 was a Thursday.
-    let day = days[Int(max(0, microseconds) / 86_400_000_000 % 7)]
+    let day = weekdays[Int(max(0, microseconds) / 86_400_000_000 % 7)]
     let month = months[(Int(text.dropFirst(5).prefix(2)) ?? 1) - 1]
     return "\(day), \(text.dropFirst(8).prefix(2)) \(month) \(text.prefix(4)) \(text.suffix(8)) GMT"
   }
 
-  private static let days = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"]
+  private static let weekdays = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"]
   private static let months = [
     "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
   ]
@@ -46,11 +58,7 @@ public enum CivilTime {
     let date = numbers(words[0], "-", lengths: [4, 2, 2])
     let clock = words.count == 1 ? [24, 0, 0] : numbers(words[1], ":", lengths: [2, 2, 2])
     guard let date, let clock, date[0] >= 1970 else { return nil }
-    // Compute the days since 1970-01-01, treating March as the first month of the year.
-    let year = date[1] <= 2 ? date[0] - 1 : date[0]
-    let inYear = (153 * (date[1] + (date[1] > 2 ? -3 : 9)) + 2) / 5 + date[2] - 1
-    let day = year * 365 + year / 4 - year / 100 + year / 400 + inYear - 719_468
-    let midnight = day * 86_400_000_000
+    let midnight = (days(toYear: date[0], month: date[1]) + date[2] - 1) * 86_400_000_000
     // A date that does not exist fails the round trip.
     guard self.text(midnight).hasPrefix("\(date[0])-\(two(date[1]))-\(two(date[2])) "),
       words.count == 1 || clock[0] < 24, clock[1] < 60, clock[2] < 60
