@@ -142,6 +142,12 @@ public struct Catalog: Sendable {
     }
   }
 
+  /// Returns the account's parent, or the account itself if it has none.
+  public func mainAccount(of account: AccountID) -> AccountID {
+    let parent = directory.account(account)?.parent ?? .operator
+    return parent == .operator ? account : parent
+  }
+
   // MARK: Changes
 
   private mutating func put(_ entry: AccountCommission) {

@@ -57,12 +57,3 @@ struct ReversalHandlers: AdminHandlers {
       }, failure: AdminResponse.unreadable)
   }
 }
-
-extension Catalog {
-  /// Returns the account's parent, or the account itself if it has none. A reversal affects all
-  /// accounts that share it.
-  func mainAccount(of account: AccountID) -> AccountID {
-    let parent = directory.account(account)?.parent ?? .operator
-    return parent == .operator ? account : parent
-  }
-}

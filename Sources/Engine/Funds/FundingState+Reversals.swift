@@ -37,8 +37,7 @@ extension FundingState {
   /// Returns the index of the account's parent, or `account` itself if it has no parent.
   func mainAccount(of account: AccountID, _ shared: borrowing SharedState) -> Int32 {
     guard let index = shared.accounts.index(of: account) else { return -1 }
-    let parent = shared.accounts.links[Int(index)].parent
-    return parent >= 0 ? parent : index
+    return shared.accounts.main(index)
   }
 
   /// Records the latest status of a credited deposit, and opens a reversal unless the deposit is confirmed.

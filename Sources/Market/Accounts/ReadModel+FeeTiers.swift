@@ -40,8 +40,7 @@ extension ReadModel {
     let stored = try storedFeeSchedule()
     var standing = FeeStanding(account: account, schedule: stored.schedule)
     guard stored.schedule != .none else { return standing }
-    let parent = catalog.directory.account(account)?.parent ?? .operator
-    let main = parent == .operator ? account : parent
+    let main = catalog.mainAccount(of: account)
     var days = try rows.row(EngineRows.pastVolumesKey(main)).map(EngineRows.decodePastVolumes) ?? []
     if let row = try rows.row(EngineRows.orderCounts(account: main)),
       let latest = try EngineRows.decodeActivity(row).volume
