@@ -1,4 +1,4 @@
-// AdminPaging: the parameters and nullable fields of the admin API's paged lists.
+// AdminPaging: the parameters and responses of the admin API's paged lists.
 
 import Gateway
 import Support
@@ -43,24 +43,5 @@ extension AdminContext {
   /// Returns `nil` if the request has neither `offset` nor `limit`, and so selects the whole list.
   func optionalPage() throws(AdminRequestError) -> OffsetPage? {
     queryText("offset") == nil && queryText("limit") == nil ? nil : try offsetPage()
-  }
-}
-
-extension JSONWriter {
-  /// Writes a string, or null.
-  mutating func field(_ name: StaticString, optional value: String?) {
-    guard let value else { return null(name) }
-    field(name, value)
-  }
-
-  /// Writes an integer, or null.
-  mutating func field(_ name: StaticString, optional value: (some FixedWidthInteger)?) {
-    guard let value else { return null(name) }
-    field(name, value)
-  }
-
-  private mutating func null(_ name: StaticString) {
-    key(name)
-    null()
   }
 }

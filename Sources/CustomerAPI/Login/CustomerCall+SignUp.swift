@@ -22,8 +22,7 @@ extension CustomerCall {
         $0.object {
           $0.field("signUp", "\(policy.signUp)")
           $0.field("mail", api.composer != nil)
-          $0.key("openID")
-          if let provider { $0.string(provider.registration.label) } else { $0.null() }
+          $0.field("openID", optional: provider?.registration.label)
           $0.key("notice")
           guard let notice, time < notice.ends else { return $0.null() }
           notice.write(to: &$0)

@@ -12,8 +12,7 @@ package enum FeeTierJSON {
   /// Writes `asset`, `days`, `symbols` and `tiers`. `symbols` names every symbol that uses the tiers.
   package static func write(_ schedule: FeeSchedule, _ catalog: Catalog, to w: inout JSONWriter) {
     let asset = catalog.asset(schedule.asset)
-    w.key("asset")
-    if let asset { w.string(asset.name) } else { w.null() }
+    w.field("asset", optional: asset?.name)
     w.field("days", DayVolume.daysCounted)
     w.key("symbols")
     w.array { w in
@@ -38,11 +37,12 @@ package enum FeeTierJSON {
     let scale = Int(catalog.asset(schedule.asset)?.scale ?? 0)
     let next = schedule.tiers.firstIndex { $0.volume > standing.volume }
     write(schedule, catalog, to: &w)
-    write("tier", standing.position, to: &w)
+    w.field("tier", optional: standing.position.map { $0 + 1 })
     w.field("volume", decimal: standing.volume, scale: scale)
     w.field("volumeToday", decimal: standing.volumeToday, scale: scale)
-    write("tierTomorrow", schedule.position(for: standing.volumeTomorrow), to: &w)
-    write("nextTier", next, to: &w)
+    w.field(
+      "tierTomorrow", optional: schedule.position(for: standing.volumeTomorrow).map { $0 + 1 })
+    w.field("nextTier", optional: next.map { $0 + 1 })
     w.key("volumeToNextTier")
     if let next {
       w.decimal(max(0, schedule.tiers[next].volume - standing.volumeTomorrow), scale: scale)
@@ -56,10 +56,5 @@ package enum FeeTierJSON {
         w.string(symbol.name)
       }
     }
-  }
-
-  private static func write(_ name: StaticString, _ position: Int?, to w: inout JSONWriter) {
-    w.key(name)
-    if let position { w.int(position + 1) } else { w.null() }
   }
 }

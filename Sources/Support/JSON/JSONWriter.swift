@@ -121,6 +121,18 @@ public struct JSONWriter: Sendable {
     decimal(units, scale: scale)
   }
 
+  /// Writes a string, or null.
+  public mutating func field(_ name: StaticString, optional value: String?) {
+    key(name)
+    if let value { string(value) } else { null() }
+  }
+
+  /// Writes an integer, or null.
+  public mutating func field(_ name: StaticString, optional value: (some FixedWidthInteger)?) {
+    key(name)
+    if let value { int(value) } else { null() }
+  }
+
   // MARK: Bytes
 
   private static var quote: UInt8 { UInt8(ascii: "\"") }
