@@ -14,8 +14,8 @@ struct FeeTierHandlers: AdminHandlers {
 
   /// Returns `{asset, days, symbols, tiers, allSymbols, exceptSymbols}`.
   func showSchedule() throws(AdminRequestError) -> Action {
-    .read(linearizable: true) { model in
-      guard let schedule = try? model.feeSchedule() else { return AdminResponse.unreadable }
+    .reading { model in
+      let schedule = try model.feeSchedule()
       return AdminResponse.at(
         model.appliedIndex, .json { $0.object { Self.write(schedule, model.catalog, to: &$0) } })
     }
@@ -24,10 +24,8 @@ struct FeeTierHandlers: AdminHandlers {
   /// Returns the schedule with the account's tier and volumes.
   func showStanding(_ name: String) throws(AdminRequestError) -> Action {
     let (account, time) = (try context.account(name), context.time)
-    return .read(linearizable: true) { model in
-      guard let standing = try? model.feeStanding(account.id, at: time) else {
-        return AdminResponse.unreadable
-      }
+    return .reading { model in
+      let standing = try model.feeStanding(account.id, at: time)
       return AdminResponse.at(
         model.appliedIndex,
         .json { w in
