@@ -23,9 +23,8 @@ struct ParameterBuilder {
     if let value = fields.range(tag) { add(name, at: value) }
   }
 
-  /// Adds a constant, unless it is `nil`.
-  mutating func add(_ name: StaticString, word: StaticString?) {
-    guard let word else { return }
+  /// Adds a constant.
+  mutating func add(_ name: StaticString, word: StaticString) {
     let start = text.count
     append(word)
     add(name, at: start..<text.count)
