@@ -8,8 +8,9 @@ import Schema
 @testable import FIX
 @testable import Gateway
 
-/// Stands in for a FIX client and for the node around its session. Messages are written with `|`
-/// as the separator. Signatures are recorded and accepted.
+/// Drives a `FIXSession` in tests: sends it messages as a client would, and answers its reads and
+/// writes in place of a node. Messages use `|` as the field separator. Every signature is recorded
+/// and accepted.
 final class FIXClient {
   static let apiKey = String(repeating: "E", count: 64)
   static let logonFields = "98=0|108=5|141=Y|25035=2|95=4|96=AAAA|553=\(apiKey)"
