@@ -450,6 +450,20 @@ def test_cancel_on_disconnect_spares_only_a_logout(pair):
         assert [(report[150], report[41]) for report in copy.take(3)] == [("0", None), ("4", "kept"), ("4", "lost")]
 
 
+def test_answers_follow_their_reports_on_a_follower_with_a_slow_disk():
+    with FIXCluster(extra=GENEROUS) as cluster:
+        anna = trader(cluster)
+        for number in range(3):
+            anna.order(SYMBOL, "BUY", price="48000", quantity="0.01", newClientOrderId=f"s{number}")
+        follower = (cluster.leader() + 1) % 3
+        cluster.kill(follower)
+        # The follower has an outcome at once, but publishes its reports only after a sync that outlasts a tick.
+        cluster.serve(follower, seconds=60, **{"--added-sync-delay-us": 1_500_000})
+        with Session(anna.fix, follower).log_on() as session:
+            session.send("q", f"11=all|55={SYMBOL}|530=1")
+            assert [message[35] for message in session.take(4)] == ["8", "8", "8", "r"]
+
+
 def test_sessions_survive_the_leader_and_resume_after_their_node():
     with FIXCluster(extra=GENEROUS) as cluster:
         anna, guarded, departed = trader(cluster), trader(cluster), trader(cluster)

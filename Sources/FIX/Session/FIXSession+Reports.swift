@@ -154,14 +154,14 @@ extension FIXSession {
   }
 
   /// Asks the publisher for an empty response if an answer is still held, as after a request that
-  /// caused no report. A batch reaches the publisher before its outcomes reach this session, so the
-  /// response follows the batch's reports.
+  /// caused no report. The read is linearizable because a follower has an outcome before its own
+  /// log is synced, and so before it publishes the reports.
   func requestProgress() {
     guard let published = reports?.published, reports?.awaited == nil,
       let index = answers.awaitedIndex, index > published
     else { return }
     reports?.awaited = index
-    run(.progress, .read(linearizable: false) { _ in Response(body: []) })
+    run(.progress, .read(linearizable: true) { _ in Response(body: []) })
   }
 
   /// Releases the held answers, even if the read failed: late reports are better than no answer.
