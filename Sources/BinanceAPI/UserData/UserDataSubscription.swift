@@ -141,22 +141,18 @@ public struct UserDataSubscription: Sendable {
 extension APIError {
   /// The requested events are outside the retention period.
   static func eventsGone(oldest: UInt64) -> APIError {
-    APIError(
-      410, -1130,
-      "Data sent for parameter 'after' is not valid: events before \(oldest)-0 are no longer kept.")
+    .invalid("after", reason: "events before \(oldest)-0 are no longer kept", status: 410)
   }
 
   /// The exchange was rolled back, and the number now identifies a different event.
   static func eventReplaced(_ number: EventNumber) -> APIError {
-    APIError(
-      400, -1130,
-      "Data sent for parameter 'after' is not valid: \(number) now identifies a different event, because the exchange was rolled back."
-    )
+    .invalid(
+      "after",
+      reason: "\(number) now identifies a different event, because the exchange was rolled back")
   }
 
   /// The exchange was rolled back, or the number never existed.
   static func eventAhead(_ number: EventNumber) -> APIError {
-    APIError(
-      400, -1130, "Data sent for parameter 'after' is not valid: \(number) has not happened.")
+    .invalid("after", reason: "\(number) has not happened")
   }
 }

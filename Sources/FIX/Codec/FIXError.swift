@@ -4,7 +4,6 @@
 // Not here: refusals of well-formed orders (OrderAnswers).
 
 import Gateway
-import Support
 
 /// A message that cannot be processed.
 public struct FIXError: Error, Equatable, Sendable {
@@ -47,19 +46,16 @@ public struct FIXError: Error, Equatable, Sendable {
     case -1121: (tag, reason) = (FIXTag.symbol.rawValue, .wrongValue)
     case -1131: (tag, reason) = (FIXTag.recvWindow.rawValue, .wrongValue)
     case -1134: (tag, reason) = (FIXTag.targetStrategy.rawValue, .wrongValue)
-    default: break
+    default:
+      guard let parameter = error.parameter, let field = FIXTag(parameter: parameter.name) else {
+        break
+      }
+      (tag, reason) = (field.rawValue, parameter.isMissing ? .missingTag : .wrongValue)
     }
   }
 
-  /// Reads the error from a response in Binance's JSON form.
-  init(_ response: Response) {
-    let json = try? JSONValue.parse(response.body)
-    guard let code = json?["code"]?.integer, let text = json?["msg"]?.text else {
-      self.init(APIError.unexpected)
-      return
-    }
-    self.init(APIError(response.status, Int(code), text))
-  }
+  /// Returns the error of a failed response.
+  init(_ response: Response) { self.init(response.error ?? .unexpected) }
 
   /// The text followed by the code, for a Logout, which has no field for the code.
   var summary: String { "\(text) (\(code))" }

@@ -63,8 +63,7 @@ extension FIXRequest {
   }
 
   /// Returns the lines that report a failure.
-  func refusal(_ failure: FIXError, at time: Int64) -> [UInt8] {
-    let error = failure.withParameterTag
+  func refusal(_ error: FIXError, at time: Int64) -> [UInt8] {
     let isUnknown = error.code == ErrorCode.unknown.code || error.code == APIError.unexpected.code
     let isMalformed = error.tag != nil && error.reason != .sendingTime
     return FIXWriter.lines { writer in

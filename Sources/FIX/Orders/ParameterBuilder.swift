@@ -71,7 +71,7 @@ struct ParameterBuilder {
   }
 }
 
-extension FIXError {
+extension FIXTag {
   /// The endings of REST parameter names and their tags, most specific first.
   private static let parameterTags: [(ending: String, tag: FIXTag)] = [
     ("symbol", .symbol), ("stopprice", .triggerPrice), ("price", .price),
@@ -82,16 +82,12 @@ extension FIXError {
     ("pegoffsetvalue", .pegOffsetValue), ("workingtype", .ordType), ("recvwindow", .recvWindow),
   ]
 
-  /// Returns the error with the tag of the first REST parameter that its text names, if any.
-  var withParameterTag: FIXError {
-    guard tag == nil, (-1199)...(-1100) ~= code else { return self }
-    for name in text.lowercased().split(whereSeparator: { "'[],".contains($0) }) {
-      guard !name.contains(" "),
-        let tag = Self.parameterTags.first(where: { name.hasSuffix($0.ending) })?.tag
-      else { continue }
-      let isMissing = code == -1102 && text.contains("sent")
-      return FIXError(code, text, tag: tag, reason: isMissing ? .missingTag : .wrongValue)
+  /// Returns the tag that carries a REST parameter, whichever leg of a list the parameter belongs to.
+  init?(parameter: String) {
+    let name = parameter.lowercased()
+    guard let entry = Self.parameterTags.first(where: { name.hasSuffix($0.ending) }) else {
+      return nil
     }
-    return self
+    self = entry.tag
   }
 }

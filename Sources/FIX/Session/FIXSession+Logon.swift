@@ -109,7 +109,7 @@ extension FIXSession {
   func authenticated(_ response: Response) {
     guard let logon else { return }
     guard response.status == 200, let key = catalog().directory.key(named: logon.apiKey) else {
-      var error = FIXError(response).withParameterTag
+      var error = FIXError(response)
       if [-2014, -2015, -1130].contains(error.code) { error.tag = FIXTag.username.rawValue }
       return refuseLogon(logon.request.message, error)
     }

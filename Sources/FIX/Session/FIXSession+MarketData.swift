@@ -68,7 +68,7 @@ extension FIXSession {
       try gateway.limiter.use(weight, address.group, at: clock.time)
       try RequestWindow(parameters).check(at: clock.time)
     } catch {
-      throw FIXError(error).withParameterTag
+      throw FIXError(error)
     }
   }
 

@@ -115,10 +115,11 @@ extension FIXSession {
 
   private func takePage(_ page: Response) throws(FIXError) {
     guard (try? reports?.subscription.take(page)) != nil else {
-      let error = FIXError(page)
-      guard error.code == -1130 else { throw error }
-      let text = error.text.replacing("parameter 'after'", with: FIXTag.resumeAfter.label)
-      throw FIXError(error.code, text, tag: .resumeAfter, reason: .wrongValue)
+      guard let parameter = page.error?.parameter, parameter.name == "after",
+        let reason = parameter.reason
+      else { throw FIXError(page) }
+      let text = "Data sent for \(FIXTag.resumeAfter.label) is not valid: \(reason)."
+      throw FIXError(-1130, text, tag: .resumeAfter, reason: .wrongValue)
     }
     send(reports: page.body)
   }

@@ -13,11 +13,28 @@ public struct APIError: Error, Equatable, Sendable {
   /// Seconds for the `Retry-After` header, if any.
   public var retryAfter: Int64?
 
+  /// The parameter at fault, so that FIX can name its own field instead.
+  package var parameter: Parameter?
+
+  /// A parameter that caused an error.
+  package struct Parameter: Equatable, Sendable {
+    package let name: String
+    package var isMissing = false
+    /// Why the value is invalid, if the error gives a reason.
+    package var reason: String?
+  }
+
   public init(_ status: Int, _ code: Int, _ message: String, retryAfter: Int64? = nil) {
     self.status = status
     self.code = code
     self.message = message
     self.retryAfter = retryAfter
+  }
+
+  /// Creates an HTTP 400 error about a parameter.
+  init(_ code: Int, about name: StaticString, isMissing: Bool = false, _ message: String) {
+    self.init(400, code, message)
+    parameter = Parameter(name: name.description, isMissing: isMissing)
   }
 }
 
@@ -45,45 +62,57 @@ extension APIError {
 
   package static func illegal(_ name: StaticString, range: String) -> APIError {
     APIError(
-      400, -1100, "Illegal characters found in parameter '\(name)'; legal range is '\(range)'.")
+      -1100, about: name,
+      "Illegal characters found in parameter '\(name)'; legal range is '\(range)'.")
   }
 
   package static func missing(_ name: StaticString) -> APIError {
     APIError(
-      400, -1102, "Mandatory parameter '\(name)' was not sent, was empty/null, or malformed.")
+      -1102, about: name, isMissing: true,
+      "Mandatory parameter '\(name)' was not sent, was empty/null, or malformed.")
   }
 
   package static func missing(_ one: StaticString, or other: StaticString) -> APIError {
     APIError(
-      400, -1102, "Param '\(one)' or '\(other)' must be sent, but both were empty/null!")
+      -1102, about: one, isMissing: true,
+      "Param '\(one)' or '\(other)' must be sent, but both were empty/null!")
   }
 
   package static func empty(_ name: StaticString) -> APIError {
-    APIError(400, -1105, "Parameter '\(name)' was empty.")
+    APIError(-1105, about: name, "Parameter '\(name)' was empty.")
   }
 
   package static func notRequired(_ name: StaticString) -> APIError {
-    APIError(400, -1106, "Parameter '\(name)' sent when not required.")
+    APIError(-1106, about: name, "Parameter '\(name)' sent when not required.")
   }
 
   static func overflowed(_ name: StaticString) -> APIError {
-    APIError(400, -1108, "Parameter '\(name)' overflowed.")
+    APIError(-1108, about: name, "Parameter '\(name)' overflowed.")
   }
 
   static func tooPrecise(_ name: StaticString) -> APIError {
-    APIError(400, -1111, "Parameter '\(name)' has too much precision.")
+    APIError(-1111, about: name, "Parameter '\(name)' has too much precision.")
   }
 
   package static func invalid(_ name: StaticString) -> APIError {
-    APIError(400, -1130, "Data sent for parameter '\(name)' is not valid.")
+    APIError(-1130, about: name, "Data sent for parameter '\(name)' is not valid.")
+  }
+
+  package static func invalid(_ name: StaticString, reason: String, status: Int = 400) -> APIError {
+    var error = APIError(
+      status, -1130, "Data sent for parameter '\(name)' is not valid: \(reason).")
+    error.parameter = Parameter(name: name.description, reason: reason)
+    return error
   }
 
   package static func tooLargeValue(_ name: StaticString, most: Int64) -> APIError {
-    APIError(400, -1102, "'\(name)' contains unexpected value. Cannot be greater than \(most).")
+    APIError(
+      -1102, about: name, "'\(name)' contains unexpected value. Cannot be greater than \(most).")
   }
 
   package static func together(_ one: StaticString, _ other: StaticString) -> APIError {
-    APIError(400, -1128, "Fields [\(one), \(other)] must be sent together or omitted entirely.")
+    APIError(
+      -1128, about: one, "Fields [\(one), \(other)] must be sent together or omitted entirely.")
   }
 
   package static let combination = APIError(

@@ -210,7 +210,7 @@ extension APIError {
 
   package static func icebergNeedsGTC(_ name: StaticString) -> APIError {
     APIError(
-      400, -1160,
+      -1160, about: name,
       "Parameter '\(name)' is not supported if aboveTimeInForce/belowTimeInForce is not GTC.")
   }
 

@@ -25,6 +25,16 @@ public struct Response: Sendable {
   public var weight = 0
   /// Additional HTTP headers, such as those on the admin port's errors.
   public var headers: [(String, String)] = []
+  private var failure: Failure?
+
+  /// Keeps the error on the heap, because every response is copied several times.
+  private indirect enum Failure: Sendable { case error(APIError) }
+
+  /// The error that `body` describes, if the response was made by `error(_:)`.
+  public var error: APIError? {
+    guard case .error(let error) = failure else { return nil }
+    return error
+  }
 
   public init(status: Int = 200, body: [UInt8]) {
     self.status = status
@@ -50,6 +60,7 @@ public struct Response: Sendable {
       }
     }
     response.retryAfter = error.retryAfter
+    response.failure = .error(error)
     return response
   }
 }

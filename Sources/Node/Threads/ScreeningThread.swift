@@ -81,12 +81,12 @@ final class ScreeningThread: Sendable {
       var request = HTTPClientRequest(
         "POST", settings.server, target: settings.path, seconds: Self.timeoutSeconds)
       request.headers = settings.headers + [("Content-Type", "application/json")]
-      (request.caFile, request.body) = (settings.caFile, question.body)
+      (request.caFile, request.caSetting) = (settings.caFile, "--screening-ca-file")
+      request.body = question.body
       // The endpoint may be closing an idle connection, which would hold the item for no reason.
       request.reusesConnection = false
       switch request.run() {
-      case .failure(let error):
-        problem = error.description.replacing("set --ca ", with: "set --screening-ca-file ")
+      case .failure(let error): problem = error.description
       case .success(let response) where response.status != 200:
         problem = "\(settings.server) returned status \(response.status)"
       case .success(let response):

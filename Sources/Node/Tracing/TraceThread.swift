@@ -55,7 +55,7 @@ struct TraceThread {
     var request = HTTPClientRequest(
       "POST", settings.collector, target: settings.path, seconds: Self.timeoutSeconds)
     request.headers = settings.headers + [("Content-Type", "application/json")]
-    request.caFile = settings.caFile
+    (request.caFile, request.caSetting) = (settings.caFile, "--trace-ca-file")
     let offset = SystemClock.wall() - SystemClock.monotonic()
     request.body = OTLPEncoder(node: node, clockOffset: offset).encode(writes)
     let total = writes.reduce(0) { $0 + $1.spanCount }
@@ -65,9 +65,7 @@ struct TraceThread {
       shared.metrics.traces.dropped.add(UInt64(dropped))
     }
     switch request.run() {
-    case .failure(let error):
-      // The HTTP client's error recommends exctl's `--ca` flag, so substitute the node's setting.
-      return error.description.replacing("set --ca ", with: "set --trace-ca-file ")
+    case .failure(let error): return error.description
     case .success(let response) where !(200..<300).contains(response.status):
       return "\(settings.collector)\(settings.path) returned status \(response.status)"
     case .success(let response):
