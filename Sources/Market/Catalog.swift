@@ -22,7 +22,6 @@ public struct Catalog: Sendable {
 
   private var symbolAt: [SymbolID: Int] = [:]
   private var symbolNamed: [String: Int] = [:]
-  private var assetAt: [AssetID: Int] = [:]
   private var assetNamed: [String: Int] = [:]
   private struct Terms: Hashable {
     var account: AccountID
@@ -36,6 +35,8 @@ public struct Catalog: Sendable {
   public private(set) var discount = DiscountSettings.none
   /// The behaviour version in force.
   public private(set) var behaviour = Behaviour.first
+  /// The features that an operator has disabled.
+  public private(set) var disabledFeatures: Features = []
 
   /// An empty catalog.
   public init() { directory = Directory(accounts: nil) }
@@ -59,7 +60,7 @@ public struct Catalog: Sendable {
     if let row = try rows.row(EngineRows.settingsKey) {
       let settings = try EngineRows.decodeSettings(value: row)
       discount = settings.discount
-      behaviour = settings.behaviour
+      (behaviour, disabledFeatures) = (settings.behaviour, settings.disabledFeatures)
     }
     try directory.load(rows)
   }
@@ -80,7 +81,8 @@ public struct Catalog: Sendable {
       return false
     case .commissionChanged(let entry): put(entry)
     case .discountChanged(let discount): self.discount = discount
-    case .settingsChanged(let settings): behaviour = settings.behaviour
+    case .settingsChanged(let settings):
+      (behaviour, disabledFeatures) = (settings.behaviour, settings.disabledFeatures)
     case .money(.networkChanged(let network)): put(network)
     default: return false
     }
@@ -94,7 +96,7 @@ public struct Catalog: Sendable {
   /// The symbol with this name, in upper case as stored.
   public func symbol(named name: String) -> SymbolInfo? { symbolNamed[name].map { symbols[$0] } }
   /// The asset with this id.
-  public func asset(_ id: AssetID) -> AssetInfo? { assetAt[id].map { assets[$0] } }
+  public func asset(_ id: AssetID) -> AssetInfo? { assets.asset(id) }
   /// The asset with this name.
   public func asset(named name: String) -> AssetInfo? { assetNamed[name].map { assets[$0] } }
 
@@ -111,11 +113,11 @@ public struct Catalog: Sendable {
   /// Returns the number of decimal places in the symbol's prices, or 8 if its quote asset is unknown.
   public func quoteScale(_ symbol: SymbolInfo) -> Int { scale(symbol.quote) }
 
-  private func scale(_ id: AssetID) -> Int {
-    // Asset ids count up from 1, so the position is usually known without hashing.
-    let guess = Int(id.value) - 1
-    if assets.indices.contains(guess), assets[guess].id == id { return Int(assets[guess].scale) }
-    return asset(id).map { Int($0.scale) } ?? 8
+  private func scale(_ id: AssetID) -> Int { asset(id).map { Int($0.scale) } ?? 8 }
+
+  /// Returns the MAX_ASSET limits of the symbol's assets.
+  package func assetLimits(_ symbol: SymbolInfo) -> AssetLimits {
+    AssetLimits(base: asset(symbol.base)?.orderMax ?? 0, quote: asset(symbol.quote)?.orderMax ?? 0)
   }
 
   /// Returns whether the account has its own rates on the symbol, which replace its fee tier.
@@ -171,8 +173,7 @@ public struct Catalog: Sendable {
   }
 
   private mutating func put(asset: AssetInfo) {
-    let at = Self.place(asset, at: assetAt[asset.id], in: &assets)
-    assetAt[asset.id] = at
+    let at = Self.place(asset, at: assets.position(of: asset.id), in: &assets)
     assetNamed[asset.name] = at
   }
 
@@ -190,5 +191,16 @@ public struct Catalog: Sendable {
     }
     list.append(value)
     return list.count - 1
+  }
+}
+
+extension [AssetInfo] {
+  /// Returns the asset with this id. The assets must be in id order.
+  package func asset(_ id: AssetID) -> AssetInfo? { position(of: id).map { self[$0] } }
+
+  fileprivate func position(of id: AssetID) -> Int? {
+    // Ids count up from 1, so a search is rarely needed.
+    let guess = Int(id.value) - 1
+    return indices.contains(guess) && self[guess].id == id ? guess : firstIndex { $0.id == id }
   }
 }

@@ -33,8 +33,7 @@ enum Orders {
   ) throws(APIError) -> HandlerResult {
     let new = try CommandBuilder(parameters, catalog, account: caller.account.id).placeOrder()
     do throws(Rejection) {
-      try OrderFilters.check(
-        new.order, new.symbol, baseScale: catalog.baseScale(new.symbol))
+      try check(new.order, on: new.symbol, catalog)
     } catch {
       throw ErrorCode.error(error, kind: new.kind)
     }
@@ -52,6 +51,20 @@ enum Orders {
         }
       }
     }
+  }
+
+  /// Applies the checks of the engine's `admit` in the same order, except those that depend on the market or the
+  /// account.
+  private static func check(
+    _ order: PlaceOrder, on symbol: SymbolInfo, _ catalog: Catalog
+  ) throws(Rejection) {
+    guard symbol.status == .trading else { throw .marketClosed }
+    try order.checkFeatures(disabled: catalog.disabledFeatures)
+    let unit = Amounts.unit(scale: UInt8(catalog.baseScale(symbol)))
+    try symbol.filters.check(order, baseUnit: unit, referencePrice: nil)
+    try catalog.assetLimits(symbol).check(
+      quantity: order.quantity, notional: order.notional(baseUnit: unit, referencePrice: nil))
+    try symbol.selfTrade.mode(of: order)
   }
 
   static func cancel(
@@ -128,13 +141,7 @@ struct CommissionAssets: Sendable {
 
   init(_ catalog: Catalog) { assets = catalog.assets }
 
-  /// Returns the asset with this id. Takes O(1) time if the assets are in id order, as they are in
-  /// the catalog.
-  func find(_ id: AssetID) -> AssetInfo? {
-    let index = Int(id.value) - 1
-    if assets.indices.contains(index), assets[index].id == id { return assets[index] }
-    return assets.first { $0.id == id }
-  }
+  func find(_ id: AssetID) -> AssetInfo? { assets.asset(id) }
 }
 
 /// Binance's `discount` object: whether commission can be paid in the discount asset, and the

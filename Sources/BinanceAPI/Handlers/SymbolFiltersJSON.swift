@@ -13,17 +13,14 @@ struct SymbolFiltersJSON {
   let filters: SymbolFilters
   let baseScale: Int
 
-  /// The engine's built-in limits.
-  static let icebergPartsMax: UInt32 = 100
+  /// The engine's built-in limit.
   static let amendmentsMax: UInt32 = 10_000
-  static let trailingDeltaMax: UInt32 = 9_999
 
   func write(into json: inout JSONWriter) {
     let openOrders = Self.bound(filters.maxOpenOrders, SymbolFilters.openOrdersMax)
     Self.count("MAX_NUM_ORDERS", "maxNumOrders", openOrders, into: &json)
     bands(into: &json)
-    let parts = Self.bound(rules.icebergParts, Self.icebergPartsMax)
-    Self.count("ICEBERG_PARTS", "limit", parts, into: &json)
+    Self.count("ICEBERG_PARTS", "limit", rules.effectiveIcebergParts, into: &json)
     Self.count("MAX_NUM_ALGO_ORDERS", "maxNumAlgoOrders", rules.maxAlgoOrders, into: &json)
     Self.count("MAX_NUM_ICEBERG_ORDERS", "maxNumIcebergOrders", rules.maxIcebergOrders, into: &json)
     Self.count("MAX_NUM_ORDER_LISTS", "maxNumOrderLists", rules.maxOrderLists, into: &json)
@@ -39,14 +36,16 @@ struct SymbolFiltersJSON {
     json.object {
       $0.field("filterType", "TRAILING_DELTA")
       $0.field("minTrailingAboveDelta", max(1, trailing.minAbove))
-      $0.field("maxTrailingAboveDelta", Self.bound(trailing.maxAbove, Self.trailingDeltaMax))
+      $0.field("maxTrailingAboveDelta", Self.bound(trailing.maxAbove, TrailingBounds.deltaMax))
       $0.field("minTrailingBelowDelta", max(1, trailing.minBelow))
-      $0.field("maxTrailingBelowDelta", Self.bound(trailing.maxBelow, Self.trailingDeltaMax))
+      $0.field("maxTrailingBelowDelta", Self.bound(trailing.maxBelow, TrailingBounds.deltaMax))
     }
   }
 
   /// Returns the effective limit, given the operator's (`own`, 0 for none) and the engine's.
-  static func bound(_ own: UInt32, _ most: UInt32) -> UInt32 { own == 0 ? most : min(own, most) }
+  private static func bound(_ own: UInt32, _ most: UInt32) -> UInt32 {
+    own == 0 ? most : min(own, most)
+  }
 
   private func bands(into json: inout JSONWriter) {
     if rules.percentPrice != .open {

@@ -90,20 +90,4 @@ extension Exchange {
   /// Returns whether the behaviour version is at least `version`.
   @inline(__always)
   func isAt(_ version: UInt32) -> Bool { shared.settings.behaviour >= version }
-
-  /// Rejects an order that uses a disabled feature.
-  @inline(__always)
-  func checkFeatures(_ order: PlaceOrder) throws(Rejection) {
-    if shared.settings.disabledFeatures.isEmpty { return }
-    var needed: Features =
-      switch order.type {
-      case .limit, .limitMaker: .limitOrders
-      case .market: .marketOrders
-      case .stopLoss, .stopLossLimit, .takeProfit, .takeProfitLimit: .stopOrders
-      }
-    if order.conditional.trailingDelta > 0 { needed.insert(.trailingStops) }
-    if order.conditional.icebergQuantity > 0 { needed.insert(.icebergs) }
-    if order.conditional.peg != .none { needed.insert(.peggedOrders) }
-    guard shared.settings.disabledFeatures.isDisjoint(with: needed) else { throw .featureRefused }
-  }
 }

@@ -161,7 +161,7 @@ extension Exchange {
     try filters.checkLot(admission.quantity)
     try filters.checkMarketLot(admission.quantity)
     guard admission.quantity <= Amounts.amountMax else { throw .quantityTooLarge }
-    try checkAssets(symbol, quantity: admission.quantity, notional: nil)
+    try symbols.assetLimits(symbol).check(quantity: admission.quantity, notional: nil)
     try checkPosition(admission.account, symbol, order.side, quantity: admission.quantity)
   }
 

@@ -21,14 +21,14 @@ extension Exchange {
     try checkShape(list)
     var conditional = ConditionalCounts(lists: 1)
     for leg in list.legs {
-      try checkFeatures(leg)
+      try leg.checkFeatures(disabled: shared.settings.disabledFeatures)
       conditional.add(ConditionalCounts(of: leg))
       if list.kind.passesProceeds, leg.side == .sell {
-        try checkWithoutQuantity(leg, symbol)
+        try symbols.states[symbol].filters.checkWithoutQuantity(leg)
       } else {
         _ = try terms(of: leg, account, symbol, stamp)
       }
-      _ = try mode(of: leg, symbol)
+      try symbols.states[symbol].selfTrade.mode(of: leg)
     }
     if list.kind == .oco { try checkRelation(list.legs[0], list.legs[1], symbol, placing: true) }
     if list.kind.legCount == 3 {

@@ -3,7 +3,7 @@
 // Invariants: `admit` is read-only. An admitted order cannot be rejected and cannot overflow,
 // because its quantity, its notional value and each asset's supply are at most `Amounts.amountMax`.
 // Not here: matching (Exchange+Matching), book walks for MARKET and FOK (Exchange+Plan), filters
-// (SymbolFilters+Checks).
+// (Schema's SymbolFilters+Checks).
 
 import Schema
 
@@ -63,11 +63,11 @@ extension Exchange {
     guard symbols.states[symbol].status == .trading || injector.has(.statusIgnored) else {
       throw .marketClosed
     }
-    try checkFeatures(order)
+    try order.checkFeatures(disabled: shared.settings.disabledFeatures)
     var admission = try terms(of: order, account, symbol, stamp)
     try checkRules(order, account, symbol, stamp)
     admission.range = executionRange(order.side, symbol, stamp)
-    admission.mode = try mode(of: order, symbol)
+    admission.mode = try symbols.states[symbol].selfTrade.mode(of: order)
     try checkCounts(account, symbol, rests: admission.rests, stamp)
     if !order.conditional.isPlain {
       try checkConditionalCounts(account, symbol, ConditionalCounts(of: order))
@@ -102,12 +102,29 @@ extension Exchange {
   func terms(
     of order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64
   ) throws(Rejection) -> OrderAdmission {
-    if !order.conditional.isPlain || order.type.waitsForPrice {
-      return try terms(ofConditional: order, account, symbol, stamp)
-    }
-    return order.type == .market
-      ? try terms(ofMarket: order, account, symbol, stamp)
-      : try terms(ofLimit: order, account, symbol)
+    let unit = symbols.states[symbol].baseUnit
+    let needed =
+      if injector.has(.stepIgnored) {
+        try checkIgnoringStep(order, symbol)
+      } else {
+        try symbols.states[symbol].filters.check(
+          order, baseUnit: unit, referencePrice: symbols.referencePrice(symbol, at: stamp))
+      }
+    let isMarket = order.type.working == .market
+    let expiry: ExpiryReason =
+      isMarket
+      ? .insufficientLiquidity
+      : order.mayRest ? .none : order.timeInForce == .fok ? .unfilledFOK : .unfilledIOC
+    return OrderAdmission(
+      account: account, symbol: symbol, quantity: order.quantity, price: isMarket ? 0 : order.price,
+      rests: order.mayRest || order.type.waitsForPrice, needed: needed, expiry: expiry)
+  }
+
+  /// Implements `EngineBug.stepIgnored`.
+  private func checkIgnoringStep(_ order: PlaceOrder, _ symbol: Int32) throws(Rejection) -> Int64 {
+    var filters = symbols.states[symbol].filters
+    filters.stepSize = 1
+    return try filters.check(order, baseUnit: symbols.states[symbol].baseUnit, referencePrice: nil)
   }
 
   /// Validates the order against the book, the last price and the account's funds.
@@ -127,18 +144,6 @@ extension Exchange {
     }
   }
 
-  /// Returns the order's self-trade prevention mode, or the symbol's default.
-  @inline(__always)
-  func mode(of order: PlaceOrder, _ symbol: Int32) throws(Rejection) -> SelfTradePrevention {
-    guard let mode = order.selfTradePrevention else {
-      return symbols.states[symbol].selfTrade.standard
-    }
-    guard symbols.states[symbol].selfTrade.allows(mode) else {
-      throw .selfTradePreventionNotAllowed
-    }
-    return mode
-  }
-
   /// Rejects a client order id that is in use.
   func checkID(
     _ order: PlaceOrder, _ fingerprint: UInt64, _ account: Int32, _ symbol: Int32, _ stamp: Int64
@@ -150,53 +155,6 @@ extension Exchange {
     {
       throw .duplicateClientOrderID
     }
-  }
-
-  func terms(
-    ofLimit order: PlaceOrder, _ account: Int32, _ symbol: Int32
-  ) throws(Rejection) -> OrderAdmission {
-    guard order.quoteOrderQuantity == 0 else { throw .orderTypeNotSupported }
-    try symbols.states[symbol].filters.checkPrice(order.price)
-    if !injector.has(.stepIgnored) || order.quantity <= 0 {
-      try symbols.states[symbol].filters.checkLot(order.quantity)
-    }
-    guard order.quantity <= Amounts.amountMax,
-      let (notional, isExact) = Amounts.scaledExactly(
-        order.price, times: order.quantity, over: symbols.states[symbol].baseUnit),
-      notional < Amounts.amountMax
-    else { throw .quantityTooLarge }
-    guard notional > 0 else { throw .priceTimesQuantityZero }
-    try symbols.states[symbol].filters.checkNotional(notional, isMarket: false)
-    let isMaker = order.type == .limitMaker
-    let rests = isMaker || order.timeInForce == .gtc
-    return OrderAdmission(
-      account: account, symbol: symbol, quantity: order.quantity, price: order.price, rests: rests,
-      needed: order.side == .sell ? order.quantity : notional + (isExact ? 0 : 1),
-      expiry: rests ? .none : order.timeInForce == .fok ? .unfilledFOK : .unfilledIOC)
-  }
-
-  func terms(
-    ofMarket order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64
-  ) throws(Rejection) -> OrderAdmission {
-    let filters = symbols.states[symbol].filters
-    if order.quoteOrderQuantity != 0 {
-      guard order.quantity == 0 else { throw .orderTypeNotSupported }
-      guard order.quoteOrderQuantity > 0 else { throw .priceTimesQuantityZero }
-      guard order.quoteOrderQuantity <= Amounts.amountMax else { throw .quantityTooLarge }
-      try filters.checkNotional(order.quoteOrderQuantity, isMarket: true)
-    } else {
-      try filters.checkLot(order.quantity)
-      try filters.checkMarketLot(order.quantity)
-      guard order.quantity <= Amounts.amountMax else { throw .quantityTooLarge }
-      if let reference = symbols.referencePrice(symbol, at: stamp) {
-        let unit = symbols.states[symbol].baseUnit
-        let notional = Amounts.scaled(reference, times: order.quantity, over: unit)
-        try filters.checkNotional(notional ?? .max, isMarket: true)
-      }
-    }
-    return OrderAdmission(
-      account: account, symbol: symbol, quantity: order.quantity, price: 0,
-      rests: false, expiry: .insufficientLiquidity)
   }
 
   func checkCounts(

@@ -20,7 +20,7 @@ extension Exchange {
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
     guard symbols.states[symbol].status == .trading else { throw .marketClosed }
     try shared.checkFeature(.cancelReplace)
-    try checkFeatures(order)
+    try order.checkFeatures(disabled: shared.settings.disabledFeatures)
     if replace.mode == .allOrNothing {
       let slot = try checkAllOrNothing(replace, account, symbol, stamp)
       return cancelAndPlace(replace, slot, overLimit: nil, account, stamp, &events)
@@ -70,7 +70,7 @@ extension Exchange {
   ) throws(Rejection) {
     let terms = try terms(of: order, account, symbol, stamp)
     try checkRules(order, account, symbol, stamp)
-    _ = try mode(of: order, symbol)
+    try symbols.states[symbol].selfTrade.mode(of: order)
     try checkCounts(account, symbol, rests: terms.rests, stamp)
     if !order.conditional.isPlain {
       try checkConditionalCounts(account, symbol, ConditionalCounts(of: order))

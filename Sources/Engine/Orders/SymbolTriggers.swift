@@ -38,12 +38,6 @@ extension Exchange {
   /// have to check all of them.
   static let trailingOrdersMax: Int32 = 10_000
 
-  /// Returns whether an order of this side and type triggers at or above its stop price.
-  static func triggersAbove(_ side: Side, _ type: OrderType) -> Bool {
-    let isStopLoss = type == .stopLoss || type == .stopLossLimit
-    return isStopLoss == (side == .buy)
-  }
-
   /// Adds an order to a stop price ladder or to the trailing list.
   mutating func park(_ slot: Int32, _ phase: OrderPhase) {
     let symbol = book.orders[slot].symbol
@@ -57,7 +51,7 @@ extension Exchange {
     let price = view.extras.terms.stopPrice
     let tick = UInt64(price / symbols.states[symbol].filters.tickSize)
     let level =
-      Self.triggersAbove(view.side, view.type)
+      view.type.triggersAbove(view.side)
       ? book.levels.findOrInsert(
         &triggers[Int(symbol)].above, tick: tick, price: price, side: .sell)
       : book.levels.findOrInsert(
@@ -75,7 +69,7 @@ extension Exchange {
       book.unlink(book.orders[slot])
       if book.levels[level].count == 0 {
         let view = book.orders[view: slot]
-        if Self.triggersAbove(view.side, view.type) {
+        if view.type.triggersAbove(view.side) {
           book.levels.remove(&triggers[Int(symbol)].above, level)
         } else {
           book.levels.remove(&triggers[Int(symbol)].below, level)

@@ -25,7 +25,7 @@ extension Exchange {
           broken.append("\(name): is queued at the wrong stop price")
         }
         let last = symbols.states[Int32(symbol)].counters.lastPrice
-        let isMet = Self.triggersAbove(view.side, view.type) ? last >= price : last <= price
+        let isMet = view.type.triggersAbove(view.side) ? last >= price : last <= price
         if last > 0, isMet { broken.append("\(name): reached its stop price but did not trigger") }
       case .following:
         watching[symbol] += 1

@@ -5,7 +5,7 @@
 // `averagePriceMinutes`, or the last price. Before the first trade, the bands do not apply. Price bands and
 // an operator's trading halt are the nearest things to a circuit breaker; there is no automatic volatility
 // halt.
-// Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (SymbolFilters+Checks), order rate limits
+// Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (Schema's SymbolFilters+Checks), order rate limits
 // (AccountTable).
 
 import Schema
@@ -40,14 +40,6 @@ extension Exchange {
       return .open
     }
     return band.range(around: reference)
-  }
-
-  /// Checks MAX_ASSET for the order's base quantity and quote value.
-  func checkAssets(_ symbol: Int32, quantity: Int64, notional: Int64?) throws(Rejection) {
-    let base = symbols.orderMax(symbols.states[symbol].base)
-    if base > 0, quantity > base { throw .filterMaxAsset }
-    let quote = symbols.orderMax(symbols.states[symbol].quote)
-    if quote > 0, let notional, notional > quote { throw .filterMaxAsset }
   }
 
   /// Checks MAX_POSITION: the free and locked base balance plus the remainder of all BUY orders,
@@ -106,40 +98,15 @@ extension Exchange {
   private func checkAllRules(
     _ order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64, excluding own: Int32
   ) throws(Rejection) {
-    let asksValue = symbols.orderMax(symbols.states[symbol].quote) > 0
-    var notional: Int64? = order.quoteOrderQuantity > 0 ? order.quoteOrderQuantity : nil
-    if order.type.working != .market {
-      // A pegged order's price is checked once it is known.
-      if order.conditional.peg == .none || order.price > 0 {
-        try checkPercentPrice(order.price, order.side, symbol, stamp)
-        if asksValue {
-          notional = Amounts.scaled(
-            order.price, times: order.quantity, over: symbols.states[symbol].baseUnit)
-        }
-      }
-    } else if asksValue, order.quoteOrderQuantity == 0,
-      let reference = symbols.referencePrice(symbol, at: stamp)
-    {
-      notional = Amounts.scaled(
-        reference, times: order.quantity, over: symbols.states[symbol].baseUnit)
+    // A pegged order's price is checked once it is known.
+    if order.type.working != .market, order.hasKnownPrice {
+      try checkPercentPrice(order.price, order.side, symbol, stamp)
     }
-    try checkAssets(symbol, quantity: order.quantity, notional: notional)
+    try symbols.assetLimits(symbol).check(
+      quantity: order.quantity,
+      notional: order.notional(
+        baseUnit: symbols.states[symbol].baseUnit,
+        referencePrice: symbols.referencePrice(symbol, at: stamp)))
     try checkPosition(account, symbol, order.side, quantity: order.quantity, excluding: own)
-  }
-}
-
-extension SymbolRules {
-  /// Checks ICEBERG_PARTS. Both quantities must be positive.
-  func checkIceberg(quantity: Int64, visible: Int64) throws(Rejection) {
-    guard icebergParts > 0 else { return }
-    let parts = quantity / visible + (quantity % visible == 0 ? 0 : 1)
-    guard parts <= Int64(icebergParts) else { throw .filterIcebergParts }
-  }
-
-  /// Checks TRAILING_DELTA. `isAbove` is true for STOP_LOSS BUY and TAKE_PROFIT SELL.
-  func checkTrailing(delta: UInt32, isAbove: Bool) throws(Rejection) {
-    let least = isAbove ? trailing.minAbove : trailing.minBelow
-    let most = isAbove ? trailing.maxAbove : trailing.maxBelow
-    guard delta >= least, most == 0 || delta <= most else { throw .filterTrailingDelta }
   }
 }

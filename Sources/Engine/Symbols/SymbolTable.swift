@@ -3,7 +3,7 @@
 //
 // Assets and symbols are numbered from 1 without gaps, and a symbol's index is its id minus 1.
 // Invariants: ids are never reused. Names are unique. Dictionaries are never iterated.
-// Not here: orders and levels (Book), filter checks (SymbolFilters+Checks).
+// Not here: orders and levels (Book), filter checks (Schema's SymbolFilters+Checks).
 
 import Schema
 import Wire
@@ -88,6 +88,10 @@ struct SymbolTable: ~Copyable {
   /// Returns the asset's MAX_ASSET limit, or 0 if it has none.
   @inline(__always)
   func orderMax(_ asset: AssetID) -> Int64 { orderMaxes[Int(asset.value) - 1] }
+
+  func assetLimits(_ index: Int32) -> AssetLimits {
+    AssetLimits(base: orderMax(states[index].base), quote: orderMax(states[index].quote))
+  }
 
   mutating func setOrderMax(_ asset: AssetID, _ most: Int64) {
     orderMaxes[Int(asset.value) - 1] = most

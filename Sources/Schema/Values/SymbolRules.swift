@@ -2,7 +2,7 @@
 // bounds.
 //
 // Each field is documented with its Binance name. 0 disables a bound.
-// Not here: checking orders (Exchange+Rules), tick size, lot size and notional filters
+// Not here: checking orders (SymbolFilters+Checks, Exchange+Rules), tick size, lot size and notional filters
 // (SymbolFilters).
 
 import Wire
@@ -81,6 +81,9 @@ public struct TrailingBounds: Hashable, Sendable {
 
   public static let none = TrailingBounds(minAbove: 0, maxAbove: 0, minBelow: 0, maxBelow: 0)
 
+  /// The largest trailing delta on any symbol.
+  package static let deltaMax: UInt32 = 9_999
+
   public var isValid: Bool {
     (maxAbove == 0 || maxAbove >= minAbove) && (maxBelow == 0 || maxBelow >= minBelow)
   }
@@ -122,6 +125,14 @@ public struct SymbolRules: Hashable, Sendable {
 
   /// All rules disabled.
   public static let none = SymbolRules()
+
+  /// The maximum number of parts of an iceberg order on any symbol. It bounds the trades that one order can cause.
+  package static let icebergPartsMax: UInt32 = 100
+
+  /// The ICEBERG_PARTS limit in force.
+  package var effectiveIcebergParts: UInt32 {
+    icebergParts == 0 ? Self.icebergPartsMax : min(icebergParts, Self.icebergPartsMax)
+  }
 
   public var isValid: Bool {
     [percentPrice, percentPriceBid, percentPriceAsk, executionBid, executionAsk].allSatisfy {

@@ -35,6 +35,11 @@ public enum OrderType: UInt8, Sendable, CaseIterable {
     }
   }
 
+  /// Returns whether an order of this type on `side` triggers when the price rises: STOP_LOSS BUY and TAKE_PROFIT SELL.
+  @inlinable package func triggersAbove(_ side: Side) -> Bool {
+    (self == .stopLoss || self == .stopLossLimit) == (side == .buy)
+  }
+
   /// The type that the order executes as once it is triggered.
   @inlinable public var working: OrderType {
     switch self {

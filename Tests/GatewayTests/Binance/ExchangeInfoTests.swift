@@ -147,10 +147,8 @@ import Testing
     }
   }
 
-  @Test func `the advertised built-in limits match the engine's`() {
-    #expect(Int64(SymbolFiltersJSON.icebergPartsMax) == Exchange.icebergPartsMax)
+  @Test func `the advertised limit on amendments matches the engine's`() {
     #expect(SymbolFiltersJSON.amendmentsMax == UInt32(Exchange.amendmentsMax))
-    #expect(SymbolFiltersJSON.trailingDeltaMax == Exchange.trailingDeltaMax)
   }
 
   @Test func `prints a disabled upper bound as the largest number, not as zero`() throws {
