@@ -196,7 +196,7 @@ public struct Coordinator: ~Copyable {
       take(refusal, from: peer, &effects)
     case .age(let age): note(age: age, of: peer, &effects)
     // Node handles these messages itself.
-    case .ask, .tell, .statusReport: break
+    case .adminRequest, .adminResponse, .statusReport: break
     case .handshake(let handshake):
       guard handshake.node == peer else { return }
       _ = greet(handshake, now, &effects)

@@ -46,9 +46,9 @@ public struct PeerMessage: Sendable {
     /// The new age of the sender's data directory (`DirectoryBoot`).
     case age(UInt64)
     /// A forwarded admin request.
-    case ask(ForwardedAdminMessage<ClusterRequest>)
+    case adminRequest(ForwardedAdminMessage<ClusterRequest>)
     /// The response to a forwarded admin request.
-    case tell(ForwardedAdminMessage<ClusterOutcome>)
+    case adminResponse(ForwardedAdminMessage<ClusterOutcome>)
     /// The sender's status report for operators. Older versions ignore it.
     case statusReport(NodeStatusReport)
   }
@@ -142,11 +142,11 @@ public enum PeerCodec {
       writer.u8(8)
       writer.i64(message.wall)
       writer.u64(age)
-    case .ask(let adminMessage):
+    case .adminRequest(let adminMessage):
       writer.u8(9)
       writer.i64(message.wall)
       adminMessage.encode(into: &writer) { $0.encode(into: &$1) }
-    case .tell(let adminMessage):
+    case .adminResponse(let adminMessage):
       writer.u8(10)
       writer.i64(message.wall)
       adminMessage.encode(into: &writer) { $0.encode(into: &$1) }
@@ -176,12 +176,12 @@ public enum PeerCodec {
     case 7: body = .refusal(try refusal(&reader))
     case 8: body = .age(try reader.u64())
     case 9:
-      body = .ask(
+      body = .adminRequest(
         try PeerMessage.ForwardedAdminMessage(&reader) { reader throws(WireError) in
           try ClusterRequest(decoding: &reader)
         })
     case 10:
-      body = .tell(
+      body = .adminResponse(
         try PeerMessage.ForwardedAdminMessage(&reader) { reader throws(WireError) in
           try ClusterOutcome(decoding: &reader)
         })

@@ -18,6 +18,16 @@ extension CommandCodec {
   public static func reads(_ request: Request) -> Bool { roundTrips(request) }
 }
 
+extension EngineRows {
+  @available(*, deprecated, message: "read a limit by its key, with allowanceKey")
+  public static let allowancePrefix = RowKeys.of(RowKind.allowance)
+
+  @available(*, deprecated, message: "read a total by its key, with withdrawnKey")
+  public static func withdrawnPrefix(_ account: AccountID) -> [UInt8] {
+    RowKeys.of(RowKind.withdrawn, account.value)
+  }
+}
+
 extension ExchangeSettings {
   @available(*, deprecated, renamed: "disabledFeatures")
   public var refused: Features {

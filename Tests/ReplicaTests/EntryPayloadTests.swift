@@ -99,11 +99,11 @@ import Wire
       .report(.init(node: NodeID(2), incarnation: 7, index: 64, hash: 1 << 100)),
       .health([.lowSpace, .draining]),
       .refusal(.init(term: Term(4), request: RequestID(1, 2, 3, 4), reason: "it is too old")),
-      .ask(.init(boot: 1, ticket: 2, content: .transferLeadership(to: nil))),
-      .ask(.init(boot: 1, ticket: 2, content: .replaceMember(NodeID(3), with: NodeID(4)))),
-      .ask(.init(boot: 1, ticket: 2, content: .drain(NodeID(3), true))),
-      .tell(.init(boot: 1, ticket: 2, content: .refused("it lags", code: "lagging"))),
-      .tell(.init(boot: 1, ticket: 2, content: .done(index: 7))),
+      .adminRequest(.init(boot: 1, ticket: 2, content: .transferLeadership(to: nil))),
+      .adminRequest(.init(boot: 1, ticket: 2, content: .replaceMember(NodeID(3), with: NodeID(4)))),
+      .adminRequest(.init(boot: 1, ticket: 2, content: .drain(NodeID(3), true))),
+      .adminResponse(.init(boot: 1, ticket: 2, content: .refused("it lags", code: "lagging"))),
+      .adminResponse(.init(boot: 1, ticket: 2, content: .done(index: 7))),
       .statusReport(Self.statusReport),
     ]
     var random = SeededRandom(6)

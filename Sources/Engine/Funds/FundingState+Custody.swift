@@ -74,8 +74,11 @@ extension FundingState {
 
   /// Returns whether the actor may act on the network. Only connectors are restricted.
   func isAllowed(_ actor: Actor, on network: String, _ users: borrowing UserState) -> Bool {
-    guard actor.person >= 0, users.table[actor.person].roles.contains(.custody) else { return true }
-    return custody.bindings.allow(actor.personID, on: network)
+    !Self.isConnector(actor, users) || custody.bindings.allow(actor.personID, on: network)
+  }
+
+  static func isConnector(_ actor: Actor, _ users: borrowing UserState) -> Bool {
+    actor.person >= 0 && users.table[actor.person].roles.contains(.custody)
   }
 
   func checkBinding(_ actor: Actor, _ network: String, _ users: borrowing UserState)
@@ -168,9 +171,7 @@ extension FundingState {
     if let reply = try repeated(.networkFee, id, fee.record, account, shared) { return reply }
     guard fee.amount <= Amounts.amountMax - custody.arrears(fee.asset) else { throw .amountInvalid }
     try checkMovementLimit(users)
-    if network.networkFeeMax > 0, actor.person >= 0,
-      users.table[actor.person].roles.contains(.custody)
-    {
+    if network.networkFeeMax > 0, Self.isConnector(actor, users) {
       let key = EngineRows.bookedFeesKey(fee.asset, fee.network)
       guard fee.amount <= network.networkFeeMax - custody.total(key, at: stamp) else {
         throw .allowanceExceeded

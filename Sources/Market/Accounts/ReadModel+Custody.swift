@@ -44,6 +44,11 @@ package struct CustodyPage<Element> {
 extension ReadModel {
   /// Returns the reserve of every asset that is owed or has a wallet report, in asset order.
   public func reserves() throws -> [Reserve] {
+    try reserves(pending: try pendingDeposits(limit: .max))
+  }
+
+  /// Like `reserves()`, for a caller that has already read all pending deposits.
+  public func reserves(pending: [Deposit]) throws -> [Reserve] {
     func totals(_ account: AccountID) throws -> [AssetID: Int64] {
       try balances(account).reduce(into: [:]) { $0[$1.asset] = $1.free + $1.locked }
     }
@@ -51,7 +56,7 @@ extension ReadModel {
     let holdings = try rows.collect(prefix: EngineRows.holdingPrefix, EngineRows.decodeHolding)
     let wallets = try rows.collect(prefix: EngineRows.walletPrefix, EngineRows.decodeWallet)
     let sent = try openWithdrawals(.sent, limit: .max)
-    let reviewed = try pendingDeposits(limit: .max).filter {
+    let reviewed = pending.filter {
       $0.isConfirmed && ($0.review.isHeld || $0.review.state == .screening)
     }
     return try catalog.assets.map(\.id).map { asset in

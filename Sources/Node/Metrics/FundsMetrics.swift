@@ -33,7 +33,8 @@ struct FundsMetrics: Sendable {
   init() {}
 
   init(_ model: ReadModel) throws {
-    for reserve in try model.reserves() {
+    let pending = try model.pendingDeposits(limit: .max)
+    for reserve in try model.reserves(pending: pending) {
       let asset = model.catalog.asset(reserve.asset)
       let (name, scale) = (asset?.name ?? "", Int(asset?.scale ?? 0))
       missing.append((name, Decimal.text(reserve.missing, scale: scale, decimals: scale)))
@@ -45,7 +46,7 @@ struct FundsMetrics: Sendable {
         reports.append(("asset=\"\(name)\",network=\"\(network)\",wallet=\"\(label)\"", time))
       }
     }
-    held = try model.pendingDeposits(limit: .max).count { $0.review.state == .held }
+    held = pending.count { $0.review.state == .held }
     let unused = try model.unusedAddresses()
     let assigning = model.catalog.networks.filter { $0.takesDeposits && $0.sharedAddress.isEmpty }
     stock = Set(assigning.map(\.name)).sorted().map { name in

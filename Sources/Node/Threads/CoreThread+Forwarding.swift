@@ -41,7 +41,7 @@ struct ForwardedRequests {
     let adminMessage = PeerMessage.ForwardedAdminMessage(
       boot: origin.boot, ticket: origin.ticket, content: outcome)
     return Outgoing(
-      to: origin.node, message: PeerMessage(wall: SystemClock.wall(), .tell(adminMessage)))
+      to: origin.node, message: PeerMessage(wall: SystemClock.wall(), .adminResponse(adminMessage)))
   }
 }
 
@@ -56,7 +56,7 @@ extension CoreThread {
     guard let target, coordinator.acceptsAdminRequests(target) else { return false }
     let adminMessage = PeerMessage.ForwardedAdminMessage(
       boot: forwardedRequests.boot, ticket: ticket, content: request)
-    send([Outgoing(to: target, message: PeerMessage(wall: now.wall, .ask(adminMessage)))])
+    send([Outgoing(to: target, message: PeerMessage(wall: now.wall, .adminRequest(adminMessage)))])
     return true
   }
 

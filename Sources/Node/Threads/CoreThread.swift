@@ -157,8 +157,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     case .message(let message, let node, let connection):
       guard inbound[node] == connection else { return }
       switch message.body {
-      case .ask(let adminMessage): take(adminMessage, from: node, now)
-      case .tell(let adminMessage): take(adminMessage)
+      case .adminRequest(let adminMessage): take(adminMessage, from: node, now)
+      case .adminResponse(let adminMessage): take(adminMessage)
       default: coordinator.receive(message, from: node, now, &effects)
       }
     case .greet(let arrival): greet(arrival, now)

@@ -10,9 +10,6 @@ import Wire
 extension EngineRows {
   /// The key prefix of all networks, ordered by asset.
   public static let networkPrefix = RowKeys.of(RowKind.network)
-  /// The key prefix of all withdrawal limits, by asset and verification level. An unset limit has
-  /// no row.
-  public static let allowancePrefix = RowKeys.of(RowKind.allowance)
 
   public static func networkKey(_ asset: AssetID, _ name: String) -> [UInt8] {
     RowKeys.of(RowKind.network, asset.value) + name.utf8
@@ -68,11 +65,6 @@ extension EngineRows {
     let (account, number) = (AccountID(try k.u64()), try k.u64())
     try k.finish()
     return try .decode(rowValue: value, id: (account, number))
-  }
-
-  /// Returns the key prefix of an account's recent withdrawal totals, ordered by asset.
-  public static func withdrawnPrefix(_ account: AccountID) -> [UInt8] {
-    RowKeys.of(RowKind.withdrawn, account.value)
   }
 
   /// Returns the key of a withdrawal total. The row is absent while the total is empty.

@@ -220,8 +220,8 @@ extension World {
     case .snapshot: return "snapshot"
     case .refusal: return "refusal"
     case .age(let age): return "age \(age)"
-    case .ask: return "ask"
-    case .tell: return "tell"
+    case .adminRequest: return "adminRequest"
+    case .adminResponse: return "adminResponse"
     case .statusReport: return "news"
     }
   }

@@ -152,15 +152,15 @@ import Wire
   private static let equivalentFiles: [(name: String, text: String)] = [
     ("the unchanged baseline", baseline),
     ("a byte-order mark", "\u{FEFF}" + baseline),
-    ("Windows' line ends", baseline.split(separator: "\n").joined(separator: "\r\n")),
-    ("empty lines at the end", baseline + "\n\n  \n"),
+    ("CRLF line endings", baseline.split(separator: "\n").joined(separator: "\r\n")),
+    ("trailing blank lines", baseline + "\n\n  \n"),
     ("no-break spaces", baseline.split(separator: " ").joined(separator: "\u{A0}")),
     (
-      "comments and spare commas",
+      "comments and trailing commas",
       """
       // The genesis of our exchange, "other"
-      { # named once
-        "clusterId": "other", // for ever
+      { # a comment
+        "clusterId": "other", // permanent
         "assets": [{"name": "BTC", "scale": 8,}, {"name": "007", "scale": 6}, ],
         "symbols": [{"name": "BTC007", "base": "BTC", "quote": "007", "tickSize": "0.01", "stepSize": "0.00001",
           "makerFee": "0.001", "discount": true, "maxOpenOrders": "100", "percentPrice": {"down": "0.5", "up": "2",}},],
@@ -169,7 +169,7 @@ import Wire
       """
     ),
     (
-      "another order, and other words for the same numbers",
+      "reordered fields and other spellings of the numbers",
       """
       {"discount":{"factor":0.750,"asset":"BTC"},"symbols":[{"percentPrice":{"up":2.0,"down":"00.5"},"maxOpenOrders":100,
       "discount":true,"makerFee":"0.0010","stepSize":"0.00001000","tickSize":0.01,"quote":"007","base":"BTC",
