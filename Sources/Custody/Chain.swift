@@ -71,8 +71,8 @@ struct Activity {
   var possibleSpends: [Spend] { spends + evicted }
 }
 
-/// The coins that a new transaction may spend, and its fee rate.
-struct Funding {
+/// The conditions for the coins that a new transaction may spend, and its fee rate.
+struct CoinCriteria {
   var feeRate: Int64
   /// The confirmations that a received coin needs, so that its sender cannot take it back.
   var confirmations: Int64
@@ -101,11 +101,11 @@ protocol Chain {
 
   /// Returns the fee rate for confirmation within `blocks`, or 0 if there is no estimate.
   func feeRate(blocks: Int64) throws -> Int64
-  /// Returns the largest amount that one transaction can pay now, after its fee.
-  func capacity(_ funding: Funding) throws -> Int64
+  /// Returns the hot wallet's coins that meet the criteria now.
+  func coins(_ criteria: CoinCriteria) throws -> CoinSelection
   /// Signs a transaction without broadcasting it. A replacement consumes all inputs of `replaced`.
-  func sign(_ transfer: Transfer, _ funding: Funding, replacing replaced: SignedTransaction?) throws
-    -> SignedTransaction
+  func sign(_ transfer: Transfer, from coins: CoinSelection, replacing replaced: SignedTransaction?)
+    throws -> SignedTransaction
   /// Publishes a transaction. Repeating the call is harmless.
   func broadcast(_ transaction: SignedTransaction) throws
   /// Returns the confirmations of a transaction, or `nil` if the hot wallet has never seen it. A

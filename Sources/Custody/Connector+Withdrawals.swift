@@ -17,23 +17,27 @@ extension Connector {
     let estimate = try chain.feeRate(blocks: settings.fees.targetBlocks)
     gauges.feeEstimate = estimate
     var (claims, unfunded) = (0, 0)
-    var capacity: Int64?
+    // The coins are listed again only after a payment may have spent some.
+    var unspent: CoinSelection?
     // Claimed withdrawals have the first choice of coins.
     for withdrawal in work.filter({ $0.state != .approved })
       + work.filter({ $0.state == .approved })
     {
       try attempt(withdrawal.order.name, subject: withdrawal.id) {
-        if WithdrawalStep(withdrawal, journal.state.payments[withdrawal.id]) == .claimIfFunded {
-          guard claims < Self.claimsPerRoundMax else { return }
-          let available = try capacity ?? chain.capacity(funding(estimate))
-          capacity = available
-          guard withdrawal.order.transfer.amount <= available else {
-            unfunded += 1
-            return
-          }
-          (claims, capacity) = (claims + 1, nil)
+        guard WithdrawalStep(withdrawal, journal.state.payments[withdrawal.id]) == .claimIfFunded
+        else {
+          unspent = nil
+          return try advance(withdrawal, estimate: estimate)
         }
-        try advance(withdrawal, estimate: estimate)
+        guard claims < Self.claimsPerRoundMax else { return }
+        let coins = try unspent ?? spendableCoins(estimate)
+        unspent = coins
+        guard withdrawal.order.transfer.amount <= coins.capacity else {
+          unfunded += 1
+          return
+        }
+        (claims, unspent) = (claims + 1, nil)
+        try advance(withdrawal, estimate: estimate, coins: coins)
       }
     }
     if claims == 0, unfunded == 0 {
@@ -53,7 +57,10 @@ extension Connector {
 
   // MARK: Withdrawals
 
-  private func advance(_ withdrawal: Withdrawal, estimate: Int64) throws {
+  /// - Parameter coins: the spendable coins, if the caller has just listed them.
+  private func advance(_ withdrawal: Withdrawal, estimate: Int64, coins: CoinSelection? = nil)
+    throws
+  {
     let id = withdrawal.id
     try checkOnlyReturn(withdrawal.order)
     switch WithdrawalStep(withdrawal, journal.state.payments[id]) {
@@ -61,12 +68,12 @@ extension Connector {
     case .claim, .claimIfFunded:
       try open(withdrawal)
       guard let claimed = try castle.claim(id), claimed.state != .approved else { return }
-      try advance(claimed, estimate: estimate)
+      try advance(claimed, estimate: estimate, coins: coins)
     case .sign:
       try open(withdrawal)
       do {
         let transaction = try chain.sign(
-          withdrawal.order.transfer, funding(estimate), replacing: nil)
+          withdrawal.order.transfer, from: coins ?? spendableCoins(estimate), replacing: nil)
         try record(transaction, for: id)
       } catch let error as CustodyError where error.kind == .unpayable {
         try castle.fail(id, note: error.description)
@@ -141,12 +148,12 @@ extension Connector {
     guard let cold = settings.cold, gauges.balances[.hot] ?? 0 > cold.hotMax,
       !journal.state.open.contains(where: \.order.isSweep)
     else { return }
-    let funding = funding(estimate)
-    let (balance, capacity) = (try chain.balance(.hot), try chain.capacity(funding))
-    let transfer = Transfer(address: cold.address, amount: min(balance - cold.hotTarget, capacity))
+    let (balance, coins) = (try chain.balance(.hot), try spendableCoins(estimate))
+    let transfer = Transfer(
+      address: cold.address, amount: min(balance - cold.hotTarget, coins.capacity))
     // Coins that are not spendable yet are swept later, rather than in many small transactions.
     guard balance > cold.hotMax, 2 * transfer.amount >= cold.hotMax - cold.hotTarget else { return }
-    let transaction = try chain.sign(transfer, funding, replacing: nil)
+    let transaction = try chain.sign(transfer, from: coins, replacing: nil)
     let order = PaymentOrder(id: PaymentOrder.sweepPrefix + transaction.id, transfer: transfer)
     try journal.append(.opened(order))
     try record(transaction, for: order.id)
@@ -182,7 +189,8 @@ extension Connector {
     guard status == .waiting || !isBroadcast, payment.versions.count < Self.versionsMax,
       let rate = settings.fees.bumpedRate(from: latest.feeRate, estimate: estimate, after: blocks)
     else { return }
-    let replacement = try chain.sign(payment.order.transfer, funding(rate), replacing: latest)
+    let replacement = try chain.sign(
+      payment.order.transfer, from: spendableCoins(rate), replacing: latest)
     try record(replacement, for: payment.order.id)
     try report(replacement)
     try chain.broadcast(replacement)
@@ -212,9 +220,10 @@ extension Connector {
 
   private var reservedInputs: Set<String> { Set(journal.state.open.flatMap(\.inputs)) }
 
-  private func funding(_ estimate: Int64) -> Funding {
-    Funding(
-      feeRate: settings.fees.rate(estimate: estimate), confirmations: needed,
-      reserved: reservedInputs, isOwn: { [journal] in journal.state.paymentIDs[$0] != nil })
+  private func spendableCoins(_ estimate: Int64) throws -> CoinSelection {
+    try chain.coins(
+      CoinCriteria(
+        feeRate: settings.fees.rate(estimate: estimate), confirmations: needed,
+        reserved: reservedInputs, isOwn: { [journal] in journal.state.paymentIDs[$0] != nil }))
   }
 }

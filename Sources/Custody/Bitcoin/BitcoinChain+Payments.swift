@@ -7,9 +7,8 @@
 import Support
 
 extension BitcoinChain {
-  func capacity(_ funding: Funding) throws -> Int64 { try selection(funding).capacity }
-
-  func sign(_ transfer: Transfer, _ funding: Funding, replacing replaced: SignedTransaction?) throws
+  func sign(_ transfer: Transfer, from coins: CoinSelection, replacing replaced: SignedTransaction?)
+    throws
     -> SignedTransaction
   {
     guard let script = try script(of: transfer.address) else {
@@ -17,12 +16,12 @@ extension BitcoinChain {
     }
     let kept = try (replaced?.inputs ?? []).map { Coin(name: $0, amount: try amount(of: $0)) }
     // The size allowance is generous, so the kept coins may be enough even if no other is free.
-    let added = try selection(funding).select(transfer.amount, keeping: kept)
+    let added = coins.select(transfer.amount, keeping: kept)
     guard added != nil || replaced != nil else {
       throw CustodyError("the hot wallet has too few confirmed coins")
     }
     let inputs = (kept + (added ?? [])).map(\.name)
-    let funded = try fund(transfer, from: inputs, feeRate: funding.feeRate)
+    let funded = try fund(transfer, from: inputs, feeRate: coins.feeRate)
     let signed = try rpc.call(
       "signrawtransactionwithwallet", .string(funded.string(at: "hex")), wallet: hot)
     guard signed.isTrue("complete") else {
@@ -97,19 +96,19 @@ extension BitcoinChain {
 
   // MARK: Coins and scripts
 
-  private func selection(_ funding: Funding) throws -> CoinSelection {
+  func coins(_ criteria: CoinCriteria) throws -> CoinSelection {
     var coins: [Coin] = []
     for entry in try rpc.call("listunspent", .int(1), wallet: hot).elements ?? [] {
       let name = try coinName(entry)
       let isSettled =
-        try entry.int(at: "confirmations") >= funding.confirmations
-        || funding.isOwn(entry.string(at: "txid"))
-      guard isSettled, entry["spendable"] != .bool(false), !funding.reserved.contains(name) else {
+        try entry.int(at: "confirmations") >= criteria.confirmations
+        || criteria.isOwn(entry.string(at: "txid"))
+      guard isSettled, entry["spendable"] != .bool(false), !criteria.reserved.contains(name) else {
         continue
       }
       coins.append(Coin(name: name, amount: try entry.amount(at: "amount")))
     }
-    return CoinSelection(coins, feeRate: funding.feeRate)
+    return CoinSelection(coins, feeRate: criteria.feeRate)
   }
 
   /// Returns the amount of a coin that no mined transaction has spent.

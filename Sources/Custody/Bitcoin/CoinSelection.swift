@@ -18,7 +18,7 @@ struct CoinSelection {
   private static let inputSize: Int64 = 150
   private static let baseSize: Int64 = 100
 
-  private let feeRate: Int64
+  let feeRate: Int64
   /// The coins that are worth more than the fee for spending them, largest first.
   private let coins: [Coin]
 
