@@ -35,11 +35,11 @@ let nioHTTP: [Target.Dependency] = [
 
 let nio: [Target.Dependency] =
   nioHTTP + [
-    .product(name: "NIOWebSocket", package: "swift-nio"),
     .product(name: "NIOTLS", package: "swift-nio"),
     .product(name: "NIOSSL", package: "swift-nio-ssl"),
   ]
 
+let webSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swift-nio")
 let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let histogram = Target.Dependency.product(name: "Histogram", package: "hdrhistogram-swift")
@@ -106,41 +106,45 @@ let package = Package(
     module("CastleEngine", ["Engine", "Schema"]),
     module("Match", ["Engine", "CMatch"]),
     module("Replica", ["Raft", "Engine", "Schema", "Wire"]),
-    module("Storage", ["Raft", "Support", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
+    module("Disk", ["Wire", "CLinux"]),
+    module("Storage", ["Disk", "Raft", "Support", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
+    module("Reserves", ["Schema", "Wire"]),
     module("Remote", ["Support", "Wire", "CCurl"]),
     module("Gateway", ["Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR"]),
-    module("BinanceAPI", ["Gateway", "Market", "Schema", "Support", "Wire"]),
+    module("BinanceAPI", ["Gateway", "Reserves", "Market", "Schema", "Support", "Wire"]),
     module("FIX", ["BinanceAPI", "Gateway", "Market", "Schema", "Support", "Wire"]),
     module("CustomerAPI", ["Gateway", "Market", "Schema", "Support", "Wire"]),
+    module("Admin", ["Gateway", "Replica", "Raft", "Market", "Schema", "Support", "Wire"]),
     module(
-      "Admin", ["CustomerAPI", "Gateway", "Replica", "Raft", "Market", "Schema", "Support", "Wire"]),
-    module(
-      "Simulator", ["Replica", "Storage", "Raft", "Engine", "Schema", "Wire"], singleThreaded),
+      "Simulator", ["Replica", "Storage", "Disk", "Raft", "Engine", "Schema", "Wire"],
+      singleThreaded),
     executable("exsim", "exsim", ["Simulator"]),
     executable(
       "exnode", "Node",
       [
         "Replica", "Raft", "Schema", "Market", "Storage", "Gateway", "Admin", "Wire", "CLinux",
-        "CWeb", "COpenSSL", "Remote", "BinanceAPI", "CustomerAPI", "FIX", "Support",
+        "CWeb", "COpenSSL", "Remote", "BinanceAPI", "CustomerAPI", "FIX", "Support", "Disk",
+        "Reserves",
       ] + nio + [arguments, logging]),
     executable(
       "exctl", "ctl",
       [
         "Storage", "Gateway", "Admin", "Market", "Replica", "Raft", "Schema", "Wire", "Remote",
-        "Support", arguments,
+        "Support", "Disk", "Reserves", arguments,
       ]),
     executable(
       "exbench", "Bench",
       [
-        "Admin", "Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Support", "Wire",
+        "Admin", "Replica", "Raft", "Storage", "Disk", "Market", "Schema", "Support", "Wire",
         "CMatch", "COpenSSL",
-      ] + nio
-        + [arguments, histogram]),
+      ] + nio + [webSocket, arguments, histogram]),
     executable(
-      "excustody", "Custody", ["Storage", "Remote", "Support", "Wire", arguments] + nioHTTP),
+      "excustody", "Custody", ["Disk", "Remote", "Support", "Wire", arguments] + nioHTTP),
 
     .target(
-      name: "TestSupport", dependencies: ["Wire", "Storage"], path: "Tests/Support",
+      name: "TestSupport", dependencies: ["Wire"], path: "Tests/Support", swiftSettings: strict),
+    .target(
+      name: "DiskSupport", dependencies: ["Disk", "Wire"], path: "Tests/DiskSupport",
       swiftSettings: strict),
     tests("Wire", ["Wire", "TestSupport"]),
     tests("Support", ["Support", "Wire", "TestSupport"]),
@@ -150,14 +154,15 @@ let package = Package(
     tests(
       "Replica",
       ["Replica", "Simulator", "Raft", "Engine", "Schema", "Storage", "Wire", "TestSupport"]),
-    tests("Storage", ["Storage", "Raft", "Wire", "TestSupport"]),
+    tests("Disk", ["Disk", "TestSupport"]),
+    tests("Storage", ["Storage", "Disk", "Raft", "Wire", "TestSupport", "DiskSupport"]),
     tests("Remote", ["Remote", "Support", "Wire"]),
     tests(
       "Gateway",
       [
         "Gateway", "BinanceAPI", "CustomerAPI", "Admin", "Support", "Replica", "Raft", "Market",
         "Engine", "Schema", "Storage", "Wire",
-        "COpenSSL", "FIX", "TestSupport",
+        "COpenSSL", "FIX", "Reserves", "TestSupport",
       ]),
     tests(
       "Simulator",
@@ -175,7 +180,8 @@ let package = Package(
         "exctl", "Gateway", "Admin", "Replica", "Raft", "Market", "Schema", "Storage", "Remote",
         "Support", "Wire", "TestSupport",
       ]),
-    tests("Custody", ["excustody", "Remote", "Storage", "Support", "Wire", "TestSupport"]),
+    tests(
+      "Custody", ["excustody", "Remote", "Disk", "Support", "Wire", "TestSupport", "DiskSupport"]),
     tests("Tidy", []),
   ],
   swiftLanguageModes: [.v6],
@@ -183,13 +189,32 @@ let package = Package(
   cxxLanguageStandard: .cxx17
 )
 
-// Dependents get only the engine, which avoids extra downloads and module name collisions.
+/// Removes every target that the named ones do not need, and the products of the removed targets.
+@MainActor func keep(_ names: [String]) {
+  var needed = Set<String>()
+  var unvisited = names
+  while let name = unvisited.popLast() {
+    guard needed.insert(name).inserted else { continue }
+    for case .byNameItem(let dependency, _) in package.targets.first(where: { $0.name == name })?
+      .dependencies ?? []
+    {
+      unvisited.append(dependency)
+    }
+  }
+  package.targets.removeAll { !needed.contains($0.name) }
+  package.products.removeAll { product in
+    let targets =
+      (product as? Product.Library)?.targets ?? (product as? Product.Executable)?.targets
+    return !needed.isSuperset(of: targets ?? [])
+  }
+}
+
 if isDependency {
-  let products = ["CastleEngine", "castle-match"]
-  let modules = [
-    "CastleEngine", "Match", "CMatch", "Engine", "Schema", "Wire", "CLinux", "COpenSSL",
-  ]
-  package.products.removeAll { !products.contains($0.name) }
-  package.targets.removeAll { !modules.contains($0.name) }
+  // Dependents get only the engine, which avoids extra downloads and module name collisions.
+  keep(["CastleEngine", "Match"])
   package.dependencies = []
+} else if let names = Context.environment["CASTLE_TARGETS"], !names.isEmpty {
+  // SwiftPM builds one product or all of them, and links all test targets into one bundle. The scripts select
+  // several products, or one test target, with this variable.
+  keep(names.split(separator: " ").map(String.init))
 }

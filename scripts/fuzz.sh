@@ -74,7 +74,8 @@ case $target in
     for name in Wire Support Schema Raft; do room $name "${watched[@]}"; done
     for name in Engine Market; do room $name; done
     for name in Replica Gateway BinanceAPI FIX; do room $name "${watched[@]}"; done
-    link Tests/GatewayTests/Parser{Fuzz,Fuzz+FIX,Seeds}.swift Tests/Fuzz/ParserTarget.swift
+    link Tests/GatewayTests/Parser{Fuzz,Fuzz+FIX,Seeds}.swift Tests/GatewayTests/Fixtures/SigningKey.swift \
+      Tests/Fuzz/ParserTarget.swift
     export CASTLE_SEEDS=$out/corpus
     ;;
   sockets)

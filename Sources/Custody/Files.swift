@@ -1,7 +1,7 @@
 // Files: reads small text files, and writes log lines.
 
+import Disk
 import Glibc
-import Storage
 import Support
 
 /// Reads configuration files, credentials and signed transactions.
@@ -9,21 +9,28 @@ enum InputFile {
   private static let bytesMax = 1 << 20
 
   static func bytes(_ path: String, what: String) throws -> [UInt8] {
-    let bytes: [UInt8]
-    do {
-      let file = try LinuxDisk().open(path, writable: false)
-      bytes = try file.read(at: 0, count: min(file.size(), bytesMax + 1))
-    } catch {
-      throw CustodyError("\(what) \(error)")
-    }
-    guard bytes.count <= bytesMax else {
-      throw CustodyError("\(what) \(path) is larger than 1 MiB")
-    }
-    return bytes
+    try contents(path, what: what).bytes
   }
 
   static func text(_ path: String, what: String) throws -> PlainText {
-    let bytes = try bytes(path, what: what)
+    try decoded(try bytes(path, what: what), path, what)
+  }
+
+  /// Returns the first line of a file that only its owner and group can read.
+  static func secret(_ path: String, what: String) throws -> String {
+    let file = try contents(path, what: what)
+    let text = try decoded(file.bytes, path, what)
+    guard let line = try? text.firstNonBlankLine(), !line.isEmpty else {
+      throw CustodyError("\(what) \(path) is empty or not valid UTF-8")
+    }
+    guard file.mode & 0o007 == 0 else {
+      throw CustodyError("\(what) \(path) is accessible to all users; run chmod 600 on it")
+    }
+    return line
+  }
+
+  private static func decoded(_ bytes: [UInt8], _ path: String, _ what: String) throws -> PlainText
+  {
     do {
       return try PlainText(bytes)
     } catch {
@@ -31,17 +38,15 @@ enum InputFile {
     }
   }
 
-  /// Returns the first line of a file that only its owner and group can read.
-  static func secret(_ path: String, what: String) throws -> String {
-    let text = try text(path, what: what)
-    guard let line = try? text.firstNonBlankLine(), !line.isEmpty else {
-      throw CustodyError("\(what) \(path) is empty or not valid UTF-8")
+  private static func contents(_ path: String, what: String) throws -> FileContents {
+    do throws(FileContents.Failure) {
+      return try FileContents(path, bytesMax: bytesMax)
+    } catch {
+      switch error {
+      case .tooLarge: throw CustodyError("\(what) \(path) is larger than 1 MiB")
+      case .unreadable(let reason): throw CustodyError("\(what) \(path): \(reason)")
+      }
     }
-    var status = stat()
-    guard stat(path, &status) == 0, status.st_mode & 0o007 == 0 else {
-      throw CustodyError("\(what) \(path) is accessible to all users; run chmod 600 on it")
-    }
-    return line
   }
 }
 

@@ -3,7 +3,7 @@
 // Invariant: every error in the file is reported at once, with its line.
 // Not here: checks that need the chain node or Castle (Connector).
 
-import Storage
+import Disk
 import Support
 import Wire
 

@@ -8,7 +8,7 @@ import Support
 
 /// Reads the fields of one JSON object. Errors name the offending field.
 struct CustomerFields {
-  private var members: [JSONValue.Field]
+  private var unread: UnreadFields
 
   /// Parses a body and passes it to `read`. An empty body counts as an empty object.
   static func read<Result>(
@@ -16,25 +16,21 @@ struct CustomerFields {
   ) throws(UserError) -> Result {
     var fields = try CustomerFields(body)
     let result = try read(&fields)
-    if let unknown = fields.members.first {
-      throw .input("Unknown field: \(unknown.name.prefix(40)).")
+    if let unknown = fields.unread.firstName {
+      throw .input("Unknown field: \(unknown.prefix(40)).")
     }
     return result
   }
 
   private init(_ body: [UInt8]) throws(UserError) {
     guard let value = body.isEmpty ? .object([]) : try? JSONValue.parse(body, depthMax: 4),
-      case .object(let members) = value
+      let unread = UnreadFields(value)
     else { throw .input("The body must be a JSON object.") }
-    self.members = members
+    self.unread = unread
   }
 
   /// Returns the field's value, or `nil` if it is absent or null.
-  mutating func value(_ name: String) -> JSONValue? {
-    guard let at = members.firstIndex(where: { $0.name == name }) else { return nil }
-    let value = members.remove(at: at).value
-    return value == .null ? nil : value
-  }
+  mutating func value(_ name: String) -> JSONValue? { unread.take(name) }
 
   /// Reads a string. Numbers are accepted too, because clients may send codes as numbers.
   mutating func optionalText(_ name: String) throws(UserError) -> String? {

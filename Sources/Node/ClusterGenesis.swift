@@ -40,7 +40,8 @@ struct ClusterGenesis {
       let file = try read(path)
       if settings.mayBootstrap, let fee = file.contents.unconfirmedFee {
         throw SettingError(
-          "\(path): \(fee) (a node that joins an existing cluster can use --cluster-state existing)"
+          "\(path): \(fee) (a node that joins an existing cluster can use --cluster-state existing)",
+          related: [.clusterState]
         )
       }
       return ClusterGenesis(
@@ -70,7 +71,8 @@ struct ClusterGenesis {
     guard settings.isOnLoopback else {
       throw SettingError(
         "\(settings.dataDirectory) is empty, and a new cluster needs a genesis: edit the output of `exctl genesis` and start"
-          + " all nodes with --genesis FILE (to join a running cluster instead, use --cluster-state existing)"
+          + " all nodes with --genesis FILE (to join a running cluster instead, use --cluster-state existing)",
+        related: [.genesis, .clusterState]
       )
     }
     let contents = try Genesis.read(Genesis.standard)

@@ -9,6 +9,7 @@
 // Not here: updating the directory (DataDirectory), admitting nodes (Replica).
 
 import Admin
+import Disk
 import Logging
 import Raft
 import Replica

@@ -20,6 +20,7 @@
 // Not here: a permanently slow disk (--added-sync-delay-us).
 
 import Admin
+import Disk
 import Glibc
 import Raft
 import Schema
@@ -86,11 +87,7 @@ enum Drills {
 
   /// Returns the words in a trigger file; empty if it does not exist.
   private static func words(_ path: String) -> [Substring] {
-    guard let file = fopen(path, "r") else { return [] }
-    defer { fclose(file) }
-    var bytes = [UInt8](repeating: 0, count: 64)
-    let count = fread(&bytes, 1, bytes.count, file)
-    return String(decoding: bytes[..<count], as: UTF8.self).split(whereSeparator: \.isWhitespace)
+    (try? FileContents(path, bytesMax: 4096))?.text.split(whereSeparator: \.isWhitespace) ?? []
   }
 
   /// Returns the demo controls for the operator console.

@@ -2,6 +2,7 @@
 //
 // Not here: file formats (Storage), interpreting the contents (Replica).
 
+import Disk
 import Logging
 import Market
 import Raft

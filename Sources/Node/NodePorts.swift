@@ -104,15 +104,14 @@ struct NodePorts {
     _ secrets: SecretBox, _ shared: NodeShared, _ queues: NodeQueues
   ) -> ClientService {
     let gateway = gatewaySettings(settings)
-    let provider = settings.services.openID.map { ProviderThreads($0, log: shared.log) }
+    let provider = settings.services.openID.map { ProviderTransport.client($0, log: shared.log) }
     let customers = flow.flatMap {
       CustomerService(
-        $0, settings: gateway, venue: venue, composer: composer, openID: provider?.client)
+        $0, settings: gateway, venue: venue, composer: composer, openID: provider)
     }
     return ClientService(
       settings: gateway, secrets: secrets, customers: customers, shared: shared, queues: queues,
-      proofs: settings.web.reservesFile.map { ProofThread(path: $0, shared: shared) },
-      provider: provider)
+      proofs: settings.web.reservesFile.map { PublishedProof(path: $0, shared: shared) })
   }
 
   private static func openFIX(

@@ -5,7 +5,6 @@
 //
 // Not here: the components themselves.
 
-import CustomerAPI
 import Gateway
 import Glibc
 import Logging
@@ -123,8 +122,7 @@ final class NodeProcess: Sendable {
   /// blocks this method; Shutdown enforces the timeout.
   ///
   /// - Returns: whether all threads have exited. If not, the caller must use `_exit`. A snapshot in
-  ///   progress can take minutes and is abandoned as in a crash; archive and provider threads are not
-  ///   joined.
+  ///   progress can take minutes and is abandoned as in a crash; archive threads are not joined.
   func stop() -> Bool {
     let end = SystemClock.monotonic() + 4_500_000
     log.notice("stopping: transferring leadership")
@@ -157,9 +155,10 @@ final class NodeProcess: Sendable {
     }
     if isDone { files.state.close() }
     log.notice(isDone ? "stopped" : "stopped; an unfinished snapshot was abandoned")
+    let areWorkersDone = threads.workers.allSatisfy { $0.join(until: exportEnd) }
     let isExported = traceThread?.join(until: exportEnd) ?? true
     let isScreened = screening.thread.join(until: exportEnd)
-    let areAllJoined = ports.admin.facts.settings.services.openID == nil && isExported && isScreened
+    let areAllJoined = areWorkersDone && isExported && isScreened
     return isDone && areAllJoined && settings.withLock { $0.history.archive == nil }
   }
 
@@ -189,8 +188,8 @@ struct NodeThreads {
   private let watch: WorkerThread
   private let snapshots: WorkerThread
   private let boots: WorkerThread
-  private let signatures: WorkerThread
-  private let vault: WorkerThread
+  /// The threads of the worker pools. They write no files, so `stop` does not wait for them.
+  let workers: [WorkerThread]
   private let mail: (thread: WorkerThread, sender: MailThread)
   private let log: WorkerThread
   private let requests: RequestLog
@@ -219,8 +218,6 @@ struct NodeThreads {
     let snapshots = SnapshotThread(
       files: files, queues: queues, shared: shared, loops: loops, history: history)
     let boots = BootThread(file: files.boots, queues: queues, shared: shared)
-    let signatures = SignatureThread(queues: queues, loops: loops)
-    let vault = PasswordHashThread(queues: queues, loops: loops, metrics: shared.metrics)
     let mail = MailThread(
       mail.settings, composer: mail.composer, queues: queues, shared: shared, loops: loops)
     let log = LogThread(shared: shared)
@@ -230,7 +227,7 @@ struct NodeThreads {
       publisher: .start("publisher") { publisher.run() },
       helper: .start("helper") { helper.run() }, watch: .start("watch") { watch.run() },
       snapshots: .start("snapshots") { snapshots.run() }, boots: .start("boots") { boots.run() },
-      signatures: .start("signatures") { signatures.run() }, vault: .start("vault") { vault.run() },
+      workers: queues.workers.start(shared.metrics),
       mail: (.start("mail") { mail.run() }, mail), log: .start("log") { log.run() },
       requests: shared.requests,
       certificate: certificate.map { watch in (.start("certificate") { watch.run() }, watch) })
@@ -245,10 +242,7 @@ struct NodeThreads {
     watch.join()
     certificate?.watch.stop()
     certificate?.thread.join()
-    queues.signatures.post(.stop)
-    signatures.join()
-    queues.vault.post(.stop)
-    vault.join()
+    queues.workers.stop()
     queues.mail.post(.stop)
     mail.sender.cancel()
     mail.thread.join()

@@ -4,6 +4,7 @@
 // RaftTests.
 // Not here: the bugs' effects (documented where each module declares them).
 
+import Disk
 import Raft
 import Replica
 import Storage

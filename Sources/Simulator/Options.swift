@@ -3,6 +3,7 @@
 // Invariant: the same options and seed produce the same history; `trace` does not affect it.
 // Not here: the command line (exsim/Arguments).
 
+import Disk
 import Raft
 import Replica
 import Storage

@@ -10,6 +10,7 @@
 //   * an age is durable before it is reported to a peer
 // Not here: the meaning of ages and boots (DirectoryBoot).
 
+import Disk
 import Raft
 import Synchronization
 import Wire

@@ -6,6 +6,7 @@
 //
 // Not here: the definition of an age (Raft.DirectoryBoot), rejection by running nodes (Replica).
 
+import Disk
 import Raft
 
 extension ClusterRecovery {

@@ -17,6 +17,7 @@
 // Not here: prompting the operator (exctl), checking whether a restart would be enough
 // (ClusterRecovery+Ages).
 
+import Disk
 import Raft
 import Wire
 

@@ -12,6 +12,7 @@
 //   * a log is discarded only if nothing was ever written to it
 // Not here: the meaning of a genesis (Admin/Genesis), deciding to switch clusters (Node).
 
+import Disk
 import Raft
 import Wire
 

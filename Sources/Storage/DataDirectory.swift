@@ -20,6 +20,7 @@
 //   * a non-empty directory without a readable identity is rejected, never reused
 // Not here: the formats of the log and the state store.
 
+import Disk
 import Glibc
 import Raft
 import Wire

@@ -7,6 +7,7 @@
 //   * the low-space flag has hysteresis: it does not change between the two thresholds
 // Not here: the response to low space (Replica), when to check (Node).
 
+import Disk
 import Synchronization
 
 /// The result of a disk space check.

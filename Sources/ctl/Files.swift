@@ -1,26 +1,18 @@
 // Files: reads input files and writes output, with errors that name the file.
 
+import Disk
 import Glibc
 
 /// Reads a file. Throws if it is larger than `bytesMax`.
 func smallFile(_ path: String, what: String, bytesMax: Int) throws(CtlFailure) -> [UInt8] {
-  let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-  guard descriptor >= 0 else { throw CtlFailure(errnoAt: "\(what) \(path)") }
-  defer { close(descriptor) }
-  var bytes = [UInt8](repeating: 0, count: bytesMax + 1)
-  var count = 0
-  while count < bytes.count {
-    let more = bytes.withUnsafeMutableBytes { p in
-      p.baseAddress.map { read(descriptor, $0 + count, p.count - count) } ?? 0
+  do throws(FileContents.Failure) {
+    return try FileContents(path, bytesMax: bytesMax).bytes
+  } catch {
+    switch error {
+    case .tooLarge: throw CtlFailure("\(what) \(path): longer than \(bytesMax) bytes")
+    case .unreadable(let reason): throw CtlFailure("\(what) \(path): \(reason)")
     }
-    guard more >= 0 else { throw CtlFailure(errnoAt: "\(what) \(path)") }
-    if more == 0 { break }
-    count += more
   }
-  guard count <= bytesMax else {
-    throw CtlFailure("\(what) \(path): longer than \(bytesMax) bytes")
-  }
-  return Array(bytes[..<count])
 }
 
 /// Writes all bytes, continuing after a partial write.

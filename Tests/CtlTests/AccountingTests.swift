@@ -2,8 +2,10 @@
 //
 // CASTLE_PROOF_ACCOUNTS=1000000 turns the proof test into a measurement of time and memory.
 
+import Disk
 import Glibc
 import Market
+import Reserves
 import Schema
 import Storage
 import Support

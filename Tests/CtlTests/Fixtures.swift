@@ -1,5 +1,6 @@
 // Fixtures: an in-memory cluster and backup destination, and helpers for errors and JSON.
 
+import Disk
 import Raft
 import Replica
 import Storage

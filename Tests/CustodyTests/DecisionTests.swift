@@ -1,5 +1,6 @@
 // DecisionTests: the connector's decisions about payments, fees, coins, deposits and holdings.
 
+import DiskSupport
 import TestSupport
 import Testing
 import Wire

@@ -1,5 +1,6 @@
 // JournalTests: the journal survives crashes, detects damage, and refuses a second payment.
 
+import DiskSupport
 import TestSupport
 import Testing
 

@@ -4,19 +4,21 @@
 
 import Market
 import Schema
+import Wire
 
 @testable import FIX
 @testable import Gateway
 
 /// Drives a `FIXSession` in tests: sends it messages as a client would, and answers its reads and
-/// writes in place of a node. Messages use `|` as the field separator. Every signature is recorded
-/// and accepted.
+/// writes in place of a node. Messages use `|` as the field separator.
 final class FIXClient {
   static let apiKey = String(repeating: "E", count: 64)
-  static let logonFields = "98=0|108=5|141=Y|25035=2|95=4|96=AAAA|553=\(apiKey)"
+  private static let key = SigningKey()
+  /// The terms of the API key.
+  static let keyTerms = KeyTerms(
+    kind: .ed25519, publicKey: (try? PublicKey(text: Array(key.pem.utf8)).der) ?? [])
 
   let session: FIXSession
-  private(set) var signatures: [PublicSignature] = []
   private(set) var ending: FIXSession.Ending?
   /// The sum of the session's subscription changes.
   private(set) var subscriptions = 0
@@ -48,6 +50,14 @@ final class FIXClient {
   var now: String {
     let line = FIXWriter.lines { $0.time(.sendingTime, session.clock.time) }
     return line.dropFirst(3).dropLast().string
+  }
+
+  /// The fields of a Logon that is the first message.
+  var logonFields: String { Self.logonFields(signing: "A|ME|SPOT|1|\(now)") }
+
+  static func logonFields(signing text: String) -> String {
+    let signature = Base64.encode(key.sign(text.replacing("|", with: "\u{1}")))
+    return "98=0|108=5|141=Y|25035=2|95=\(signature.count)|96=\(signature)|553=\(apiKey)"
   }
 
   /// Returns the next message for a type and its fields, written as `D|11=a`.
@@ -101,9 +111,7 @@ final class FIXClient {
     switch action {
     case .barrier: session.retryLogon()
     case .respond(let response): session.respond(number, response)
-    case .check(let signature, let then, _):
-      signatures.append(signature)
-      try run(then, number)
+    case .offload(.signature, let then, _): try run(then(), number)
     default:
       guard let response = try perform(action) else { return held.append((number, action)) }
       session.respond(number, response)
@@ -170,7 +178,7 @@ extension ParserFuzz {
         return render(.reply(.rejected(.insufficientBalance), index: 1, stamp: FuzzVenue.time))
       })
     var lines = input.dropFirst().split(separator: 10, omittingEmptySubsequences: false)
-    lines[0].insert(contentsOf: "A|\(FIXClient.logonFields)".utf8, at: lines[0].startIndex)
+    lines[0].insert(contentsOf: "A|\(client.logonFields)".utf8, at: lines[0].startIndex)
     var output = try lines.flatMap { try client.send(bytes: client.message($0)) }
     try require(!output.isEmpty, "a Logon without an answer")
     try require((client.ending != nil) == (output.last?[35] == "5"), "an end without a Logout")

@@ -106,12 +106,10 @@ enum ParserFuzz {
       for outcome in [WriteOutcome.unknown, .expired, .overloaded, .noLeader] {
         try check(render(outcome))
       }
-    case .check(_, let then, let rejection):
-      try check(then)
-      try check(rejection)
+    case .offload(.signature, let then, _): try check(then())
     case .submit(let request, _): try check(request)
-    case .readState(_, let failure), .hash(_, _, let failure): try check(failure)
-    case .read, .readProof, .barrier, .mail, .callProvider: break
+    case .readState(_, let failure), .offload(_, _, let failure): try check(failure)
+    case .read, .barrier, .mail: break
     }
   }
 
@@ -296,7 +294,7 @@ enum FuzzVenue {
     let sessionKey = KeyInfo(
       id: KeyID(2), account: account.id, apiKey: FIXClient.apiKey, sealedSecret: [],
       permissions: [.trade], revoked: false, createdAt: 1,
-      terms: KeyTerms(kind: .ed25519, publicKey: [0]))
+      terms: FIXClient.keyTerms)
     var catalog = Catalog()
     let events: [Event] =
       assets.map { .assetAdded($0) }

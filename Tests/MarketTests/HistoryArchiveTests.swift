@@ -4,6 +4,7 @@
 // Queries read history only through rows, so the tests compare all rows and a sample of queries.
 // Not here: when rows are moved (Tests/Cluster/test_history.py).
 
+import Disk
 import Schema
 import Storage
 import TestSupport

@@ -1,5 +1,6 @@
 // SimDiskTests: which writes the simulated disk keeps and which it loses.
 
+import Disk
 import Storage
 import Testing
 import Wire

@@ -3,6 +3,7 @@
 // Not here: query results (HistoryArchiveTests in MarketTests) and real buckets
 // (Tests/Cluster/test_history_archive.py).
 
+import Disk
 import TestSupport
 import Testing
 import Wire

@@ -2,6 +2,7 @@
 //
 // Not here: read latency (exbench history).
 
+import Disk
 import TestSupport
 import Testing
 import Wire

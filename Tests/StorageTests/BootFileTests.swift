@@ -1,5 +1,7 @@
 // BootFileTests: a data directory's age is stored durably and survives the loss of either slot.
 
+import Disk
+import DiskSupport
 import Raft
 import TestSupport
 import Testing

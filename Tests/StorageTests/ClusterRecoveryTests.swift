@@ -2,6 +2,8 @@
 //
 // Not here: the operator prompts (exctl).
 
+import Disk
+import DiskSupport
 import Raft
 import TestSupport
 import Testing

@@ -1,6 +1,8 @@
 // DataDirectoryTests: a directory belongs to one process, node and cluster, and a missing log is
 // detected.
 
+import Disk
+import DiskSupport
 import Glibc
 import Raft
 import Storage

@@ -2,6 +2,8 @@
 //
 // Not here: crashes (LogCrashTests) and bit rot (LogCorruptionTests).
 
+import Disk
+import DiskSupport
 import Raft
 import Storage
 import Synchronization

@@ -2,6 +2,7 @@
 //
 // Not here: query results (HistoryArchiveTests in MarketTests).
 
+import Disk
 import Glibc
 import TestSupport
 import Testing

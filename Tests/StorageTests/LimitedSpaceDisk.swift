@@ -1,6 +1,8 @@
 // LimitedSpaceDisk: a disk that reports a chosen amount of free space, for full-disk tests.
 // Not here: faults (FaultDisk, which handles all other calls).
 
+import Disk
+import DiskSupport
 import Storage
 import Synchronization
 import TestSupport

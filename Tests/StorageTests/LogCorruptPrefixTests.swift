@@ -3,6 +3,8 @@
 //
 // Not here: corruption in later entries (LogRepairTests, LogOverwriteTests).
 
+import Disk
+import DiskSupport
 import Raft
 import Storage
 import TestSupport

@@ -4,6 +4,8 @@
 // The only exception is a zeroed sector in the last group, which looks like a torn write.
 // Not here: unsynced bytes at a crash (LogCrashTests).
 
+import Disk
+import DiskSupport
 import Raft
 import Storage
 import TestSupport

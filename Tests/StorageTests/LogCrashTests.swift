@@ -4,6 +4,8 @@
 // To show that the check can fail, it must catch injected bugs (syncs that do nothing).
 // Not here: corruption of durable bytes (LogCorruptionTests).
 
+import Disk
+import DiskSupport
 import Glibc
 import Raft
 import Storage

@@ -3,6 +3,7 @@
 //
 // Not here: how a node with such a log behaves (the `own-damage-*` transcripts in RaftTests).
 
+import DiskSupport
 import Raft
 import Storage
 import TestSupport

@@ -3,6 +3,8 @@
 //
 // Not here: detecting corruption (LogCorruptionTests) and resets to a snapshot (LogResetTests).
 
+import Disk
+import DiskSupport
 import Raft
 import Storage
 import TestSupport

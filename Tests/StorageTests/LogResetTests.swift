@@ -2,6 +2,8 @@
 //
 // Not here: the installation (SnapshotCrashTests).
 
+import Disk
+import DiskSupport
 import Raft
 import Storage
 import TestSupport

@@ -3,6 +3,7 @@
 // Invariant: the model is independent of blocks, groups and segments.
 // Not here: crashes (LogCrashTests).
 
+import DiskSupport
 import Raft
 import Storage
 import TestSupport

@@ -2,6 +2,7 @@
 //
 // Not here: corruption found at startup (LogCorruptionTests).
 
+import DiskSupport
 import Raft
 import Storage
 import TestSupport

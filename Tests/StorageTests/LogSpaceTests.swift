@@ -3,6 +3,8 @@
 //
 // Not here: corruption (LogScrubTests).
 
+import Disk
+import DiskSupport
 import Glibc
 import Raft
 import Storage

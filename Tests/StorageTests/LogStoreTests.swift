@@ -2,6 +2,8 @@
 //
 // Not here: crashes (LogCrashTests) and corruption (LogCorruptionTests).
 
+import Disk
+import DiskSupport
 import Raft
 import Storage
 import TestSupport

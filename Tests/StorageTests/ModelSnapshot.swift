@@ -5,6 +5,7 @@
 // the value to compare with.
 // Not here: crashes (SnapshotCrashTests).
 
+import Disk
 import Raft
 import Storage
 import TestSupport

@@ -2,6 +2,7 @@
 //
 // Not here: the checks (LogCrashTests, LogRepairTests, SnapshotCrashTests, SnapshotCorruptionTests).
 
+import Disk
 import TestSupport
 import Testing
 import Wire

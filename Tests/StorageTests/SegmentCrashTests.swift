@@ -1,6 +1,7 @@
 // SegmentCrashTests: kills a process between every two steps of commits, merges and the removal of
 // files, and checks what the store holds afterwards.
 
+import Disk
 import Glibc
 import Synchronization
 import TestSupport

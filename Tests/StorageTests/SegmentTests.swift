@@ -2,6 +2,7 @@
 //
 // Not here: crashes (SegmentCrashTests).
 
+import Disk
 import Raft
 import TestSupport
 import Testing

@@ -3,6 +3,8 @@
 //
 // Not here: crashes (SnapshotCrashTests) and formats (SnapshotFormatTests).
 
+import Disk
+import DiskSupport
 import Glibc
 import Raft
 import TestSupport

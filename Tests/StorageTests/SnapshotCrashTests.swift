@@ -4,6 +4,8 @@
 // To show that the checks can fail, MutantTests injects bugs that they must catch.
 // Not here: RocksDB (SnapshotStoreTests) and corruption of durable bytes (SnapshotCorruptionTests).
 
+import Disk
+import DiskSupport
 import Raft
 import TestSupport
 import Testing

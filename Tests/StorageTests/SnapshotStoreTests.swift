@@ -2,6 +2,7 @@
 //
 // Not here: crashes (SnapshotCrashTests) and formats (SnapshotFormatTests).
 
+import Disk
 import Raft
 import Storage
 import TestSupport

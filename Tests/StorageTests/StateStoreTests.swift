@@ -5,6 +5,7 @@
 // complete, but not that they are synced.
 // Not here: the meaning of rows.
 
+import Disk
 import Glibc
 import Storage
 import TestSupport

@@ -2,6 +2,7 @@
 //
 // Not here: handling those errors (StoreCorruptionTests).
 
+import Disk
 import Testing
 
 @testable import Storage

@@ -1,6 +1,7 @@
 // StoreBufferTests: every read from a buffered store matches an unbuffered store.
 
 import CRocksDB
+import Disk
 import TestSupport
 import Testing
 import Wire

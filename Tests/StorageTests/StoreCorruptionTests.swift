@@ -5,6 +5,7 @@
 //
 // Not here: the files of finished snapshots (SnapshotCorruptionTests).
 
+import Disk
 import Glibc
 import Raft
 import Storage

@@ -1,6 +1,7 @@
 // StoredGenesisTests: a data directory keeps its bootstrap record across any crash, and can switch to
 // another cluster only while it is empty.
 
+import DiskSupport
 import Raft
 import TestSupport
 import Testing

@@ -5,7 +5,6 @@
 //
 // Not here: reserves (CustodyHandlers), computing the totals (Market).
 
-import CustomerAPI
 import Gateway
 import Market
 import Schema

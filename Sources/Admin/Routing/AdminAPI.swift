@@ -6,7 +6,6 @@
 // Not here: the routes (AdminRoutes); the listener, `/metrics` and `/health` (Node); command
 // execution (Engine).
 
-import CustomerAPI
 import Gateway
 import Market
 import Schema

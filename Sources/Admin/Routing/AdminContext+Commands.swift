@@ -4,7 +4,6 @@
 // `apply` consumes.
 // Not here: building commands (the handlers), authorising them (Engine).
 
-import CustomerAPI
 import Gateway
 import Schema
 import Support

@@ -3,7 +3,6 @@
 //
 // Not here: submitting commands (AdminContext+Commands), permissions (AdminRouting).
 
-import CustomerAPI
 import Gateway
 import Market
 import Schema

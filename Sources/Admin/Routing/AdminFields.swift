@@ -23,16 +23,16 @@ struct AdminFailure: Error, Equatable {
 /// The unread fields of a JSON object. Errors name the offending field.
 struct AdminFields {
   private let prefix: String
-  private var members: [JSONValue.Field]
+  private var unread: UnreadFields
 
   /// `prefix` prefixes field names in errors, as in `symbols[0].`. It is empty at the top level.
   init(_ value: JSONValue, prefix: String = "") throws(AdminFailure) {
-    guard case .object(let members) = value else {
+    guard let unread = UnreadFields(value) else {
       let name = prefix.isEmpty ? "the body" : String(prefix.dropLast())
       throw AdminFailure(400, "\(name) must be a JSON object")
     }
     self.prefix = prefix
-    self.members = members
+    self.unread = unread
   }
 
   /// Parses a JSON object.
@@ -48,18 +48,14 @@ struct AdminFields {
 
   /// Throws if any field has not been read.
   func finish() throws(AdminFailure) {
-    guard let unknown = members.first else { return }
-    throw AdminFailure(400, "unknown field \(label(unknown.name))")
+    guard let unknown = unread.firstName else { return }
+    throw AdminFailure(400, "unknown field \(label(unknown))")
   }
 
   // MARK: Fields
 
   /// Consumes a field. Returns `nil` if it is absent or null.
-  mutating func value(_ name: String) -> JSONValue? {
-    guard let at = members.firstIndex(where: { $0.name == name }) else { return nil }
-    let value = members.remove(at: at).value
-    return value == .null ? nil : value
-  }
+  mutating func value(_ name: String) -> JSONValue? { unread.take(name) }
 
   mutating func optionalText(_ name: String) throws(AdminFailure) -> String? {
     guard let value = value(name) else { return nil }

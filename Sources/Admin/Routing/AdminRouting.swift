@@ -5,7 +5,6 @@
 // nothing about the names in the request. The engine checks each command again on every replica.
 // Not here: the table (AdminRoutes), who holds a privilege (Schema's Privilege).
 
-import CustomerAPI
 import Gateway
 import Schema
 

@@ -5,7 +5,6 @@
 // Invariant: email addresses are masked, and display names are never returned.
 // Not here: matching a search (CustomerSearch), changes (UserChangeHandlers).
 
-import CustomerAPI
 import Gateway
 import Market
 import Schema

@@ -4,7 +4,7 @@
 // their login name.
 // Not here: customers' masked email addresses (UserHandlers).
 
-import CustomerAPI
+import Gateway
 import Market
 import Schema
 

@@ -5,7 +5,6 @@
 // operator spell out masked email addresses.
 // Not here: the index of names, addresses and transactions (Market's SearchIndex).
 
-import CustomerAPI
 import Gateway
 import Market
 import Schema

@@ -2,7 +2,6 @@
 //
 // Not here: the login steps (CustomerAPI's LoginFlow), issuing links (UserChangeHandlers).
 
-import CustomerAPI
 import Gateway
 import Schema
 

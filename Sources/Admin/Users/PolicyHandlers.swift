@@ -3,7 +3,6 @@
 //
 // Not here: enforcing the policy (Engine).
 
-import CustomerAPI
 import Gateway
 import Market
 import Schema

@@ -4,7 +4,6 @@
 // also set roles and the verification level (KYC level).
 // Not here: permissions (Engine), accepting a link (CustomerAPI).
 
-import CustomerAPI
 import Gateway
 import Market
 import Schema

@@ -4,7 +4,6 @@
 // been audited.
 // Not here: changing users (UserChangeHandlers), logins (LoginHandlers).
 
-import CustomerAPI
 import Gateway
 import Market
 import Schema

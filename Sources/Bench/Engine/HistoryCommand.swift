@@ -5,6 +5,7 @@
 // Not here: when a node moves history (Node).
 
 import ArgumentParser
+import Disk
 import Market
 import Schema
 import Storage

@@ -7,6 +7,7 @@
 
 import Gateway
 import Market
+import Reserves
 import Schema
 import Support
 
@@ -18,7 +19,7 @@ extension RequestPipeline {
   ) -> Action {
     switch result {
     case .respond(let response): return .respond(response)
-    case .readProof(let response): return .readProof(response)
+    case .readProof(let response): return readProof(response)
     case .readState(let next):
       let (key, time) = (caller.key.id, call.parameters.now)
       return .readState(
@@ -59,6 +60,14 @@ extension RequestPipeline {
       guard case .withdrawal(let pay) = kind else { return .write(request, render: render) }
       return .submit(request) { outcome in Self.explain(outcome, pay, render(outcome)) }
     }
+  }
+
+  /// Returns the action that builds a response from the proof of liabilities.
+  func readProof(_ render: @escaping @Sendable (ProofFile?) throws -> Response) -> Action {
+    guard let proofs else { return .respond((try? render(nil)) ?? .error(.unexpected)) }
+    return .offload(
+      .proof, then: { .respond(proofs.withProof(render) ?? .error(.proofUnreadable)) },
+      failure: .error(ErrorCode.overloaded))
   }
 
   /// Reads the state to add details, such as times and amounts, to a rejected withdrawal's error.

@@ -25,6 +25,8 @@ struct Call {
 /// Checks calls and dispatches them to handlers. Stateless and safe to share.
 struct RequestPipeline: Sendable {
   let settings: GatewaySettings
+  /// Opens the proof of liabilities; `nil` if this node has none.
+  var proofs: (any ProofSource)?
 
   /// Returns the action for the request that `read` parses. Parse errors are charged too.
   ///
@@ -85,7 +87,7 @@ struct RequestPipeline: Sendable {
     case .retired: throw .retired
     case .open(let handler):
       if operation.isStrict { try parameters.checkNames(operation) }
-      return try Self.unsigned(try handler(parameters, catalog, settings))
+      return try unsigned(try handler(parameters, catalog, settings))
     case .market(let handler):
       if operation.isStrict { try parameters.checkNames(operation) }
       return Self.indexed(try handler(parameters, catalog))
@@ -186,7 +188,10 @@ struct RequestPipeline: Sendable {
     guard let signature, !isHMAC else { return then }
     let claim = PublicSignature(signature, over: bytes, by: caller.key.terms, secrets.publicKeys)
     guard let claim else { throw .signature }
-    return .check(claim, then: then, failure: Self.errorResponse(.signature, failureWeight))
+    return .offload(
+      .signature,
+      then: { claim.isValid() ? then : .respond(Self.errorResponse(.signature, failureWeight)) },
+      failure: .error(ErrorCode.overloaded))
   }
 
   /// Returns the bytes that identify the request, and the signature if one is required.
@@ -205,12 +210,12 @@ struct RequestPipeline: Sendable {
   }
 
   /// Returns the action for a public handler's result, which cannot be a write.
-  private static func unsigned(_ result: HandlerResult) throws(APIError) -> Action {
+  private func unsigned(_ result: HandlerResult) throws(APIError) -> Action {
     switch result {
     case .respond(let response): return .respond(response)
     case .read(let linearizable, let response):
       return Self.indexed(.read(linearizable: linearizable, answer: Self.catchingErrors(response)))
-    case .readProof(let response): return .readProof(response)
+    case .readProof(let response): return readProof(response)
     case .write, .readState: throw .unexpected
     }
   }

@@ -7,6 +7,7 @@
 
 import Gateway
 import Market
+import Reserves
 import Schema
 
 /// The account and key that signed a request.

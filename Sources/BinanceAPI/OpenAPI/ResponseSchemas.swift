@@ -27,8 +27,8 @@ extension Endpoint {
         "exchangeFilters": .list(.shared("Filter")), "symbols": .list(.shared("Symbol")),
       ])
     case .openAPI: .object(["openapi": .text, "paths": .map(.object([:]))])
-    case .reserves: Reserves.summarySchema
-    case .reservesProof: Reserves.proofSchema
+    case .reserves: ReservesHandlers.summarySchema
+    case .reservesProof: ReservesHandlers.proofSchema
     case .feeTiers: FeeTiers.scheduleSchema
     case .accountFeeTier: FeeTiers.standingSchema
     case .systemStatus: .object(["status": .integer(), "msg": .text])

@@ -21,7 +21,7 @@ enum SharedSchemas {
       "bidLimitMultDown?": .decimal, "askLimitMultUp?": .decimal, "askLimitMultDown?": .decimal,
     ]),
     "Ticker": ticker,
-    "ProofLeaf": Reserves.leafSchema,
+    "ProofLeaf": ReservesHandlers.leafSchema,
     "Price": .object(["symbol": .text, "price": .decimal]),
     "BookTicker": .object([
       "symbol": .text, "bidPrice": .decimal, "bidQty": .decimal, "askPrice": .decimal,

@@ -12,8 +12,8 @@ public struct RESTAPI: Sendable {
   /// Authenticates browsers by session cookie; `nil` if logins are disabled.
   private let cookies: CookieAuthenticator?
 
-  public init(settings: GatewaySettings = GatewaySettings()) {
-    pipeline = RequestPipeline(settings: settings)
+  public init(settings: GatewaySettings = GatewaySettings(), proofs: (any ProofSource)? = nil) {
+    pipeline = RequestPipeline(settings: settings, proofs: proofs)
     cookies = CookieAuthenticator(settings)
   }
 

@@ -265,9 +265,10 @@ private let extensions: [Route] = [
   Route("GET", "/castle/v1/feeTiers", .feeTiers, .open(FeeTiers.schedule)),
   Route(
     "GET", "/castle/v1/account/feeTier", .accountFeeTier, .userData(FeeTiers.standing), weight: 20),
-  Route("GET", "/castle/v1/reserves", .reserves, .open(Reserves.summary), weight: 5),
+  Route("GET", "/castle/v1/reserves", .reserves, .open(ReservesHandlers.summary), weight: 5),
   Route(
-    "GET", "/castle/v1/reserves/proof", .reservesProof, .userData(Reserves.proof), weight: 20,
+    "GET", "/castle/v1/reserves/proof", .reservesProof, .userData(ReservesHandlers.proof),
+    weight: 20,
     ["accountId"]),
 ]
 

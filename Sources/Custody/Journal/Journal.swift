@@ -4,7 +4,7 @@
 // payment never forgets a transaction, and never changes its destination once one is signed.
 // Not here: the file (JournalFile), the encoding (JournalRecord).
 
-import Storage
+import Disk
 
 /// A withdrawal or sweep, with every transaction that was signed for it.
 struct Payment: Equatable {

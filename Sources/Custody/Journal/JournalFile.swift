@@ -5,7 +5,7 @@
 // so damage elsewhere is an error.
 // Not here: the meaning of records (Journal).
 
-import Storage
+import Disk
 import Support
 import Wire
 

@@ -31,7 +31,8 @@ extension CustomerCall {
   private func callProvider(
     _ work: @escaping @Sendable () throws(UserError) -> (OpenIDAttempt, Response)
   ) -> Action {
-    .callProvider(
+    .offload(
+      .provider,
       then: { [self] in
         do throws(UserError) {
           var (attempt, response) = try work()
@@ -219,23 +220,6 @@ extension CustomerCall {
         let unlink = Command.people(.identity(.unlink(person.id)))
         return write(proven(unlink, proof, secrets), user) { _ in Self.done }
       }
-    }
-  }
-}
-
-extension JSONWriter {
-  /// Writes the field `openID`: null, or `{issuer, linkedAt}` and, if `isPersonal`, `subject` and `email`.
-  public mutating func field(
-    openID link: (identity: ProviderIdentity, linkedAt: Int64)?, isPersonal: Bool
-  ) {
-    key("openID")
-    guard let link else { return null() }
-    object {
-      $0.field("issuer", link.identity.issuer)
-      $0.field("linkedAt", link.linkedAt)
-      guard isPersonal else { return }
-      $0.field("subject", link.identity.subject)
-      $0.field("email", link.identity.email)
     }
   }
 }

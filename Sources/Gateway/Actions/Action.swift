@@ -17,12 +17,6 @@ public enum Action: Sendable {
   /// This node does not know the key. Waits for a read index and a publisher pass, then calls
   /// `handle` again with `isRetry`.
   case barrier
-  /// Verifies a signature off the event loop, because it is expensive. Continues with `then` if it
-  /// is valid; otherwise responds with `failure`.
-  indirect case check(PublicSignature, then: Action, failure: Response)
-  /// Builds the response from the proof of liabilities, on the thread that reads its file. The
-  /// argument is `nil` if no proof is published.
-  case readProof(@Sendable (ProofFile?) throws -> Response)
 
   // The remaining cases are steps of a multi-step request. Each continues with the action that
   // `then` returns, or responds with `failure` if the step cannot run.
@@ -34,10 +28,20 @@ public enum Action: Sendable {
   /// Queues an email on the mail thread. `then` runs after the server replies if `isAwaited`, and
   /// otherwise immediately with an empty receipt.
   case mail(Mail, isAwaited: Bool, then: @Sendable (MailReceipt) -> Action)
-  /// Hashes a password on the vault thread.
-  case hash(PasswordJob, then: @Sendable ([UInt8]) -> Action, failure: Response)
-  /// Runs `then` on a thread that may wait for the OpenID Connect provider.
-  case callProvider(then: @Sendable () -> Action, failure: Response)
+  /// Runs `then` on a worker thread, because it is slow or may block.
+  case offload(WorkQueue, then: @Sendable () -> Action, failure: Response)
+}
+
+/// A kind of slow work. Each has its own threads, so that one kind cannot delay another.
+public enum WorkQueue: CaseIterable, Sendable {
+  /// Verifies public key signatures. Runs in request order, so that a connection's requests are never reordered.
+  case signature
+  /// Hashes passwords, at a low priority.
+  case passwordHash
+  /// Reads the proof of liabilities from the disk.
+  case proof
+  /// Waits for the OpenID Connect provider.
+  case provider
 }
 
 extension Action {
@@ -49,18 +53,13 @@ extension Action {
     case .read(let linearizable, let result):
       .read(linearizable: linearizable) { change(result($0)) }
     case .barrier: .barrier
-    case .readProof(let result): .readProof { change(try result($0)) }
-    case .check(let signature, let then, let failure):
-      .check(signature, then: then.mapResponse(change), failure: change(failure))
     case .submit(let request, let then): .submit(request) { then($0).mapResponse(change) }
     case .readState(let then, let failure):
       .readState(then: { then($0).mapResponse(change) }, failure: change(failure))
     case .mail(let mail, let isAwaited, let then):
       .mail(mail, isAwaited: isAwaited) { then($0).mapResponse(change) }
-    case .callProvider(let then, let failure):
-      .callProvider(then: { then().mapResponse(change) }, failure: change(failure))
-    case .hash(let job, let then, let failure):
-      .hash(job, then: { then($0).mapResponse(change) }, failure: change(failure))
+    case .offload(let queue, let then, let failure):
+      .offload(queue, then: { then().mapResponse(change) }, failure: change(failure))
     }
   }
 }

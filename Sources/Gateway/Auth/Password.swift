@@ -28,7 +28,7 @@ public struct PasswordVerifier: Hashable, Sendable {
   package private(set) var sealed: [UInt8]
 
   /// A placeholder for a missing verifier. No password matches it.
-  public static let nobody = PasswordVerifier(
+  public static let placeholder = PasswordVerifier(
     salt: [UInt8](repeating: 0, count: saltBytes),
     // These bytes look like a value without a fingerprint, so decryption is attempted and takes the usual time.
     sealed: [UInt8](repeating: 1, count: sealedBytes))
@@ -98,7 +98,7 @@ public struct PasswordJob: Sendable {
 
   /// Creates a job for storing `password` with a new salt.
   public static func fresh(_ password: String, _ slot: LoginSlot) -> PasswordJob {
-    var verifier = PasswordVerifier.nobody
+    var verifier = PasswordVerifier.placeholder
     verifier.salt = Random.bytes(verifier.salt.count)
     return PasswordJob(password, against: verifier, slot)
   }

@@ -1,6 +1,6 @@
 // OpenIDClient: the relying party's side of the authorization code flow: discovery, the token request and the key set.
 //
-// Invariants: methods block on the network, so they run only in `Action.callProvider`. No lock is held during a
+// Invariants: methods block on the network, so they run only in `WorkQueue.provider`. No lock is held during a
 // request. Tokens that no known key has signed trigger at most `refreshesMax` refreshes per `refreshInterval`.
 // Not here: HTTP itself (the node supplies `send`), validating claims (IDToken).
 

@@ -89,3 +89,20 @@ extension NewIdentity {
       secret: secret, sealed: seal.box.seal(unbounded: writer.bytes))
   }
 }
+
+extension JSONWriter {
+  /// Writes the field `openID`: null, or `{issuer, linkedAt}` and, if `isPersonal`, `subject` and `email`.
+  public mutating func field(
+    openID link: (identity: ProviderIdentity, linkedAt: Int64)?, isPersonal: Bool
+  ) {
+    key("openID")
+    guard let link else { return null() }
+    object {
+      $0.field("issuer", link.identity.issuer)
+      $0.field("linkedAt", link.linkedAt)
+      guard isPersonal else { return }
+      $0.field("subject", link.identity.subject)
+      $0.field("email", link.identity.email)
+    }
+  }
+}

@@ -2,6 +2,7 @@
 //
 // Not here: admitting nodes (Replica's Membership).
 
+import Disk
 import Raft
 import Storage
 import Support

@@ -4,6 +4,7 @@
 // Not here: admin commands and their JSON (Admin).
 
 import Admin
+import Disk
 import Gateway
 import Glibc
 import Raft
@@ -172,13 +173,8 @@ final class AdminService: HTTPService {
 
   /// Resident memory from /proc, 0 if it cannot be read.
   static func residentBytes() -> UInt64 {
-    guard let file = fopen("/proc/self/statm", "r") else { return 0 }
-    defer { fclose(file) }
-    var line = [CChar](repeating: 0, count: 128)
-    guard fgets(&line, Int32(line.count), file) != nil else { return 0 }
-    let bytes = line.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
-    let text = String(decoding: bytes, as: UTF8.self)
-    let fields = text.split(separator: " ")
+    let fields =
+      (try? FileContents("/proc/self/statm", bytesMax: 4096))?.text.split(separator: " ") ?? []
     guard fields.count > 1, let pages = UInt64(fields[1]) else { return 0 }
     return pages * UInt64(sysconf(Int32(_SC_PAGESIZE)))
   }

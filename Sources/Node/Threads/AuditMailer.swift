@@ -4,7 +4,6 @@
 // `progressInterval` records, so a leader change repeats at most that many, with the same Message-ID.
 // Not here: email texts (CustomerAPI's Notices), sending (MailThread).
 
-import CustomerAPI
 import Gateway
 import Glibc
 import Market

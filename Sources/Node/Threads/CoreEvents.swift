@@ -6,15 +6,13 @@
 //   core        -> helper      log fetches               helper -> core     fetched, flushed
 //                                                        watch -> core      space
 //   core        -> boots       peers' boots              boots -> core      older
-//   event loops -> signatures  public key signatures     signatures -> event loops
-//   event loops -> vault       passwords                 vault -> event loops
+//   event loops -> workers     slow work (WorkerPool)    workers -> event loops
 //   event loops -> mail        mails                     mail -> event loops
 //   event loops -> log         access log records
 //
 // Not here: the queues themselves (Inbox).
 
 import Admin
-import CustomerAPI
 import Gateway
 import Market
 import Raft
@@ -143,18 +141,6 @@ enum WatchEvent: Sendable {
   case stop
 }
 
-/// Work for the signature thread.
-enum SignatureEvent: Sendable {
-  case check(PublicSignature, ticket: UInt64)
-  case stop
-}
-
-/// Work for the password hashing thread.
-enum PasswordHashEvent: Sendable {
-  case hash(PasswordJob, ticket: UInt64)
-  case stop
-}
-
 /// Work for the mail thread.
 enum MailEvent: Sendable {
   case send(Mail)
@@ -177,10 +163,6 @@ final class NodeQueues: Sendable {
   let watch = Inbox<WatchEvent>(capacity: 1)
   /// The boot thread's inbox. The number of pending handshakes bounds its size.
   let boots = Inbox<BootEvent>(capacity: 1)
-  /// The signature thread's inbox. Its capacity is about half a second of work.
-  let signatures = Inbox<SignatureEvent>(capacity: 4096)
-  /// The password hashing thread's inbox. Its size is bounded by the login concurrency limit (Gateway's
-  /// LoginConcurrencyLimit).
-  let vault = Inbox<PasswordHashEvent>(capacity: 1)
+  let workers = WorkerPools()
   let mail = Inbox<MailEvent>(capacity: Outbox.countMax)
 }

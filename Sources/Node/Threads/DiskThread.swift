@@ -6,6 +6,7 @@
 // Not here: the log format (Storage).
 
 import Admin
+import Disk
 import Logging
 import Raft
 import Replica

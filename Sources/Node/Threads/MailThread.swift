@@ -4,7 +4,6 @@
 // Not here: notifications from the audit log (AuditMailer), queueing and retries (CustomerAPI's Outbox),
 // email texts (CustomerAPI's MailComposer).
 
-import CustomerAPI
 import Gateway
 import Glibc
 import Remote

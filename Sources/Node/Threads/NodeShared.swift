@@ -3,6 +3,7 @@
 // Invariant: locks are held only to copy or swap a value.
 // Not here: queues between threads (Inbox).
 
+import Disk
 import Gateway
 import Glibc
 import Logging

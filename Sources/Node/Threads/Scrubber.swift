@@ -5,6 +5,7 @@
 // state.
 // Not here: checksums (Storage), snapshot files (SnapshotThread).
 
+import Disk
 import Raft
 import Storage
 

@@ -4,6 +4,7 @@
 // merges keep up, they use at most a quarter of a core.
 // Not here: the files (Storage), when a segment is sealed (PublisherThread, StoreBuffer).
 
+import Disk
 import Storage
 
 /// The two threads that write the state store.

@@ -4,6 +4,7 @@
 // Not here: creating and removing snapshots (SnapshotThread), authorisation (Admin).
 
 import Admin
+import Disk
 import Raft
 import Storage
 

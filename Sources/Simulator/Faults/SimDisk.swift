@@ -8,6 +8,7 @@
 //     dropping the cache reveals what is on the device
 // Not here: latency (SimNode).
 
+import Disk
 import Glibc
 import Storage
 import Wire

@@ -5,6 +5,7 @@
 //   * a write in progress during a power failure may end up complete, torn or absent
 // Not here: when nodes crash (World+Faults).
 
+import Disk
 import Raft
 import Replica
 import Schema

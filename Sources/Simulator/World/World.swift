@@ -9,6 +9,7 @@
 // Not here: faults (World+Faults), disk I/O (World+Boots), invariant checks (Checker), clients
 // (World+Clients).
 
+import Disk
 import Raft
 import Replica
 import Schema

@@ -4,6 +4,7 @@
 // Invariant: it holds complete blocks up to a byte limit, and evicts the least recently used first.
 // Not here: fetching (Node), the block format (ArchiveBlock).
 
+import Disk
 import Synchronization
 import Wire
 

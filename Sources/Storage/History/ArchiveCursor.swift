@@ -5,6 +5,7 @@
 // newer rows satisfy does not need the archive.
 // Not here: merging several files (HistoryIterator), fetching a block (Node).
 
+import Disk
 import Wire
 
 /// A cursor over one archived file.

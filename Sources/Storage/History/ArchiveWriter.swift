@@ -10,6 +10,7 @@
 // Not here: the formats (ArchiveBlock), storing objects (Node), the definition of a series
 // (Market).
 
+import Disk
 import Wire
 
 /// An object to store permanently in the archive.

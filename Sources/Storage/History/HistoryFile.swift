@@ -6,6 +6,7 @@
 
 import CRocksCheck
 import CRocksDB
+import Disk
 import Glibc
 import Synchronization
 import Wire

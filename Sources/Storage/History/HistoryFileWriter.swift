@@ -5,6 +5,7 @@
 // Not here: the set of files (HistoryFiles), selecting the rows (StateStore+History).
 
 import CRocksDB
+import Disk
 import Wire
 
 /// A history file that is being written.

@@ -17,6 +17,7 @@
 // them (Node).
 
 import CRocksDB
+import Disk
 import Synchronization
 import Wire
 

@@ -4,6 +4,7 @@
 // Not here: single-file cursors (HistoryFile, ArchiveCursor), the store's own rows
 // (StateStore+History).
 
+import Disk
 import Wire
 
 typealias HistoryRow = (key: [UInt8], value: [UInt8])

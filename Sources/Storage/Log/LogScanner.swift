@@ -7,6 +7,7 @@
 //     were replaced
 // Not here: opening for writes (LogStore), parsing a single group (GroupScan).
 
+import Disk
 import Raft
 
 /// The result of a scan.

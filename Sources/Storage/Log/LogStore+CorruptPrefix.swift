@@ -8,6 +8,7 @@
 //     entry, so the state covers everything discarded
 // Not here: corruption beyond the state, which leaves a claim (LogStore.repair, LogClaim).
 
+import Disk
 import Raft
 
 /// The part of a log that remains after its corrupt prefix is discarded.

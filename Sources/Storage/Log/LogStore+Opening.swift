@@ -5,6 +5,7 @@
 // hold bytes that will never reach the device.
 // Not here: reading segments (LogScanner).
 
+import Disk
 import Raft
 import Wire
 

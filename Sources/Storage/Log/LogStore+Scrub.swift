@@ -4,6 +4,7 @@
 // Invariant: scrubbing never writes, and it ignores blocks past a segment's used length.
 // Not here: scheduling the scrub and handling corruption (Node).
 
+import Disk
 import Raft
 
 /// The position of a log scrub, owned by the caller. A new cursor starts at the beginning.

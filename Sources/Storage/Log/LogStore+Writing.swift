@@ -6,6 +6,7 @@
 //   * hard state is durable no later than the entries written with or after it
 // Not here: opening (LogStore+Opening), layout (LogGroup).
 
+import Disk
 import Raft
 import Wire
 

@@ -10,6 +10,7 @@
 // Not here: the format (LogFormat), interpreting corruption (LogScanner, GroupScan), the meaning of
 // entries, how far the log may be compacted (Replica/Snapshots/LogRetention).
 
+import Disk
 import Glibc
 import Raft
 import Synchronization

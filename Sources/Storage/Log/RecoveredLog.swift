@@ -3,6 +3,7 @@
 // Invariant: only the bounds are captured; entries are read on demand, so memory use is bounded.
 // Not here: scanning the log (LogScanner).
 
+import Disk
 import Raft
 
 /// The contents of a log at the moment it was opened.

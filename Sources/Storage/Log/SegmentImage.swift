@@ -3,6 +3,7 @@
 // Invariant: an unreadable block never counts as blank or intact.
 // Not here: interpreting a missing or corrupt group (LogScanner).
 
+import Disk
 import Glibc
 import Raft
 

@@ -251,11 +251,7 @@ private func partitionPoint(_ range: Range<Int>, near guess: Int?, isBefore: (In
       step *= 2
     }
   }
-  while low < high {
-    let middle = (low &+ high) >> 1
-    if isBefore(middle) { low = middle &+ 1 } else { high = middle }
-  }
-  return low
+  return (low..<high).partitionPoint(isBefore)
 }
 
 /// A cursor over one kind of row in a segment. The segment must not change while it is in use.

@@ -4,6 +4,8 @@
 // may hold the next row.
 // Not here: the cursors themselves, rows that were moved to history files (HistoryIterator).
 
+import Disk
+
 /// The keys `from <= key < upTo`, and the direction in which they are read.
 final class KeyRange {
   private let low: RawBuffer

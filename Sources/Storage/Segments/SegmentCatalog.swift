@@ -10,6 +10,7 @@
 //   * opening the store removes unlisted files, which a crash left behind
 // Not here: choosing the files to write or merge (StateStore+Segments, SegmentMerge).
 
+import Disk
 import Synchronization
 import Wire
 

@@ -10,6 +10,7 @@
 // Not here: writing files (SegmentWriter), the set of files (SegmentCatalog).
 
 import CRocksDB
+import Disk
 import Glibc
 import Synchronization
 import Wire
@@ -213,7 +214,7 @@ final class SegmentFile: Sendable {
   }
 
   private static func corruption(_ file: any DiskFile, _ problem: String) -> StorageError {
-    StorageError(file.path, "Corruption: the file \(problem)")
+    StorageError(file.path, "Corruption: the file \(problem)", isCorruption: true)
   }
 }
 

@@ -5,6 +5,8 @@
 // Invariant: the output replaces its inputs in one change of the catalog.
 // Not here: pacing (Node), choosing the inputs of a sweep (StateStore+Expiry).
 
+import Disk
+
 /// A merge in progress. It is abandoned when it is released.
 public final class SegmentMerge {
   /// The output of one step, in bytes.

@@ -5,6 +5,7 @@
 // Not here: the format (SegmentFile).
 
 import CRocksDB
+import Disk
 import Wire
 
 /// A segment file that is being written.

@@ -7,6 +7,8 @@
 //   * a sweep writes at most a quarter of the bytes that it replaces
 // Not here: writing a sweep's output (SegmentMerge).
 
+import Disk
+
 extension StateStore {
   /// The minimum ratio of a sweep's input to its output.
   private static let sweepRatio = 4

@@ -13,6 +13,7 @@
 // Not here: fetching and throttling chunks (Replica, Node); resetting the log (LogStore.reset, at
 // the next start, which finds the new store through the pointer).
 
+import Disk
 import Glibc
 import Raft
 import Wire
@@ -184,7 +185,7 @@ public final class SnapshotInstall {
     } catch let error as StorageError {
       throw error
     } catch {
-      throw StorageError(path, "the snapshot cannot be read: \(error)")
+      throw StorageError(path, "the snapshot cannot be read: \(error)", cause: error)
     }
     if let objection = manifest.objection(to: contents, path) { throw objection }
     let names = Set(manifest.files.map(\.name))

@@ -9,6 +9,7 @@
 // fails to decode.
 // Not here: creating and reading snapshots (SnapshotStore), installing them (SnapshotInstall).
 
+import Disk
 import Raft
 import Wire
 

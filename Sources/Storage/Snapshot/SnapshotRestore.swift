@@ -5,6 +5,7 @@
 // with no state, never a partial state.
 // Not here: creating the snapshot.
 
+import Disk
 import Raft
 
 /// Creates a data directory from a snapshot. Do not use it on a directory that is still a cluster
@@ -85,7 +86,7 @@ public enum SnapshotRestore {
     } catch let error as StorageError {
       throw error
     } catch {
-      throw StorageError(path, "\(error)")
+      throw StorageError(path, "\(error)", cause: error)
     }
     _ = try disk.create(DiskPath.join(path, "log-created"))
     let applied = contents.applied

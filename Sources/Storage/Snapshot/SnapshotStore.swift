@@ -11,6 +11,7 @@
 // Not here: snapshot scheduling and retention (Replica, Node); interpreting rows (the caller's
 // closures).
 
+import Disk
 import Raft
 import Synchronization
 import Wire
@@ -298,7 +299,7 @@ public final class SnapshotStore: Sendable {
     } catch let error as StorageError {
       throw error
     } catch {
-      throw StorageError(path, "the checkpoint cannot be read: \(error)")
+      throw StorageError(path, "the checkpoint cannot be read: \(error)", cause: error)
     }
   }
 

@@ -9,6 +9,7 @@
 // initial DIR/state.
 // Not here: deciding when to replace them (SnapshotInstall, DataDirectory).
 
+import Disk
 import Raft
 import Wire
 

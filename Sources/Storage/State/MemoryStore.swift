@@ -116,14 +116,8 @@ public final class MemoryStore: RowReader {
       if Self.order(chunks[middle][0].key, key) <= 0 { low = middle } else { high = middle }
     }
     let chunk = low
-    low = 0
-    high = chunks[chunk].count
-    while low < high {
-      let middle = (low + high) / 2
-      if Self.order(chunks[chunk][middle].key, key) < 0 { low = middle + 1 } else { high = middle }
-    }
-    let found = low < chunks[chunk].count && chunks[chunk][low].key == key
-    return (chunk, low, found)
+    let row = chunks[chunk].partitionPoint { Self.order($0.key, key) < 0 }
+    return (chunk, row, row < chunks[chunk].count && chunks[chunk][row].key == key)
   }
 
   /// Compares like `memcmp`: negative if `a` sorts first, zero if equal, positive otherwise.

@@ -4,6 +4,7 @@
 // Not here: the database and its errors (StateStore).
 
 import CRocksDB
+import Disk
 
 /// Changes to RocksDB's rows that are written atomically.
 struct RocksBatch: ~Copyable {

@@ -16,6 +16,7 @@
 
 import CRocksCheck
 import CRocksDB
+import Disk
 import Glibc
 
 /// The position of a state store scrub, owned by the caller. A new cursor starts at the beginning.
@@ -81,7 +82,8 @@ extension StateStore {
     let mayServe = try !disk.exists(misread) && (try? withReadOnly(path: path) { _ in }) != nil
     guard mayServe else {
       let text = try disk.open(note, writable: false).read(at: 0, count: 4096)
-      throw StorageError(path, "was found damaged (\(String(decoding: text, as: UTF8.self)))")
+      throw StorageError(
+        path, "was found damaged (\(String(decoding: text, as: UTF8.self)))", isCorruption: true)
     }
     try disk.rename(note, to: misread)
     try disk.syncDirectory(path)

@@ -4,6 +4,7 @@
 // Not here: the history files themselves (HistoryFiles), which rows are old (Market).
 
 import CRocksDB
+import Disk
 import Wire
 
 extension StateStore {

@@ -5,6 +5,7 @@
 // read opens the layers from newest to oldest, so it never misses a row that is moving.
 // Not here: moving rows (StateStore+Segments, StateStore+History).
 
+import Disk
 import Wire
 
 extension StateStore {

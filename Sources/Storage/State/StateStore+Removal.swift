@@ -7,6 +7,7 @@
 // Not here: deleting rows (StateStore.remove).
 
 import CRocksDB
+import Disk
 
 extension StateStore {
   /// Deletes the table files that lie entirely within the given, durably deleted ranges.

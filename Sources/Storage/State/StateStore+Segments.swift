@@ -6,6 +6,7 @@
 // Not here: collecting segments (StoreBuffer), merging files (SegmentMerge).
 
 import CRocksDB
+import Disk
 import Wire
 
 extension StateStore {

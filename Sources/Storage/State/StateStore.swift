@@ -13,6 +13,7 @@
 
 import CRocksCheck
 import CRocksDB
+import Disk
 import Glibc
 import Synchronization
 import Wire

@@ -14,6 +14,7 @@
 // The buffer needs no log of its own: after a crash, the rows are rebuilt from the Raft log.
 // Not here: when the store is flushed to disk (Node), the meaning of rows.
 
+import Disk
 import Synchronization
 import Wire
 

@@ -3,6 +3,7 @@
 // Invariant: accounts, keys and users are not loaded, so memory does not grow with their number.
 // Not here: choosing the snapshot (SnapshotOptions), deriving postings (Market's PostingReader).
 
+import Disk
 import Market
 import Remote
 import Replica

@@ -2,6 +2,7 @@
 //
 // Invariant: only the owner can read the file (mode 0600), because it lists customers' funds.
 
+import Disk
 import Glibc
 import Storage
 import Support

@@ -5,6 +5,7 @@
 
 import Gateway
 import Market
+import Reserves
 import Schema
 import Support
 import Wire

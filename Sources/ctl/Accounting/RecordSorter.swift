@@ -2,6 +2,7 @@
 //
 // Invariant: its temporary file has no name, so nothing is left behind after a crash.
 
+import Disk
 import Glibc
 import Storage
 import Support

@@ -5,6 +5,7 @@
 // Not here: reading the snapshot (LedgerSnapshot).
 
 import ArgumentParser
+import Disk
 import Glibc
 import Storage
 import Support

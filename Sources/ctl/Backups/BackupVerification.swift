@@ -3,6 +3,7 @@
 // Invariants: the backup is not changed; the log is read and replayed by the same code as in a restore.
 // Not here: checking one snapshot (SnapshotCatalog), the output (SnapshotText).
 
+import Disk
 import Raft
 import Storage
 import Support

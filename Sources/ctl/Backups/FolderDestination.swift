@@ -4,6 +4,7 @@
 // read it (mode 0600).
 // Not here: file names (BackupDestination).
 
+import Disk
 import Glibc
 import Storage
 import Support

@@ -6,6 +6,7 @@
 // Not here: choosing the snapshot (RestorePlan), the files of the new directory (Storage's
 // SnapshotRestore), applying entries (Replay).
 
+import Disk
 import Raft
 import Schema
 import Storage

@@ -4,6 +4,7 @@
 // Invariant: nothing at the address is modified.
 // Not here: restoring (RestoreCommand), file checksums (Storage).
 
+import Disk
 import Dispatch
 import Glibc
 import Replica

@@ -2,6 +2,7 @@
 //
 // Not here: finding and checking snapshots (SnapshotCatalog).
 
+import Disk
 import Replica
 import Storage
 import Support

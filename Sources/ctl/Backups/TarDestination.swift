@@ -4,6 +4,7 @@
 // afterwards.
 // Not here: storing several snapshots (FolderDestination).
 
+import Disk
 import Glibc
 import Storage
 import Support

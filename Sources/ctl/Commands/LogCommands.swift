@@ -1,6 +1,7 @@
 // LogCommands: inspects and verifies the log of a stopped node, without modifying it.
 
 import ArgumentParser
+import Disk
 import Raft
 import Storage
 import Support

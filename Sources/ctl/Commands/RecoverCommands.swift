@@ -4,6 +4,7 @@
 // Not here: rewriting the data directory (Storage/ClusterRecovery).
 
 import ArgumentParser
+import Disk
 import Glibc
 import Storage
 import Support

@@ -4,6 +4,7 @@
 // Not here: the restore logic (Restoration), the new data directory (Storage's SnapshotRestore).
 
 import ArgumentParser
+import Disk
 import Raft
 import Storage
 import Support

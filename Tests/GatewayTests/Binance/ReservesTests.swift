@@ -11,6 +11,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import Reserves
 
 @Suite struct ReservesTests {
   private typealias Balance = ProofWriter<SeededRandom>.Balance
@@ -128,7 +129,7 @@ import Wire
           sealedSecret: venue.secrets.seal(Array(RESTFixture.secret.utf8)), parent: alice)))
     let built = try Self.build(
       [(alice, 5), (bob, 6), (desk, 7)], seed: 1, subAccounts: [(alice, desk)])
-    venue.proof = try Self.open(built.bytes)
+    venue.publish(try Self.open(built.bytes))
     func total(_ query: String, _ key: String) throws -> Int64? {
       let response = venue.send("GET", path, query, key: key)
       guard let leaves = response.json["assets"]?.elements?.first?["leaves"]?.elements else {

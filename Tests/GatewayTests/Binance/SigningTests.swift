@@ -171,21 +171,21 @@ import Wire
       for signature in [code, escaped] {
         let request = RESTFixture.request(
           "POST", "/api/v3/order", order + "&signature=" + signature)
-        guard case .check(let claim, let then, let rejection) = fixture.handle(request) else {
+        guard case .offload(.signature, let verify, let busy) = fixture.handle(request) else {
           Issue.record("not checked aside")
           continue
         }
-        #expect(claim.isValid() && then.request != nil)
-        #expect(rejection.failure == "400 -1022 Signature for this request is not valid.")
+        #expect(verify().request != nil)
+        #expect(busy.error == ErrorCode.overloaded)
       }
       let other = RESTFixture.request(
         "POST", "/api/v3/order",
         order.replacing("price=0.1", with: "price=0.2") + "&signature=" + code)
-      guard case .check(let claim, _, _) = fixture.handle(other) else {
+      guard case .offload(.signature, let verify, _) = fixture.handle(other) else {
         Issue.record("not checked aside")
         continue
       }
-      #expect(!claim.isValid())
+      #expect(verify().response?.failure == "400 -1022 Signature for this request is not valid.")
       for wrong in [Self.whole + "=", "none!"] {
         let request = RESTFixture.request("POST", "/api/v3/order", order + "&signature=" + wrong)
         #expect(

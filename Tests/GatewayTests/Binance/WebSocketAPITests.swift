@@ -304,11 +304,11 @@ struct APIConnection {
     let signature = Base64.encode(signer.sign("apiKey=\(RESTFixture.apiKey)&timestamp=\(time)"))
     let pairs = ["apiKey=\(RESTFixture.apiKey)", "signature=\(signature)", "timestamp=\(time)"]
     let (action, number) = connection.take(APIConnection.message("session.logon", pairs))
-    guard case .check(let claim, .respond(let proven), let rejection) = action else {
+    guard case .offload(.signature, let verify, _) = action, let proven = verify().response else {
       Issue.record("no signature to check: \(action.response?.failure ?? "")")
       return
     }
-    #expect(claim.isValid() && rejection.status == 400)
+    #expect(proven.status == 200)
     #expect(connection.session.isFull, "requests after a logon wait for it")
     let logon = connection.end(number, proven)
     #expect(logon.contains("\"apiKey\":\"\(RESTFixture.apiKey)\",\"authorizedSince\":\(time),"))

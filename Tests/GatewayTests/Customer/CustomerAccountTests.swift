@@ -62,7 +62,7 @@ import Wire
         "401 {\"code\":\"wrong\",\"error\":\"The name, password or code is incorrect.\"}"
       ]
     )
-    #expect(steps == [["submit", "look", "hash", "respond"]])
+    #expect(steps == [["submit", "readState", "passwordHash", "respond"]])
   }
 
   @Test func `five wrong passwords throttle a name, except in a known browser`() throws {
@@ -75,7 +75,7 @@ import Wire
     customers.venue.steps = []
     let waits = customers.login("ada@example.com", by: stranger)
     #expect(waits.status == 429 && waits.code == "wait" && (waits.retryAfter ?? 0) <= 60)
-    #expect(!customers.venue.steps.contains("hash"))
+    #expect(!customers.venue.steps.contains("passwordHash"))
     #expect(customers.login("ada@example.com", by: known).status == 200)
     customers.advance(61)
     #expect(customers.login("ada@example.com", by: stranger).status == 200)
@@ -234,7 +234,7 @@ import Wire
     let ended = try customers.person("ada@example.com")
     let secrets = try #require(try customers.venue.model.secrets(of: ended.id))
     #expect(!secrets.factor.isEmpty)
-    let sent = secrets.with(.nobody, of: ended, at: customers.venue.time)
+    let sent = secrets.with(.placeholder, of: ended, at: customers.venue.time)
     #expect(sent.factor.isEmpty && sent.codes.isEmpty && sent.key == secrets.key)
     let change = customers.send(
       "POST", "password", #"{"current":"\#(CustomerFixture.password)","new":"\#(new)"}"#,

@@ -100,7 +100,7 @@ import Wire
       })
     venue.steps = []
     let rows = String(decoding: venue.finish(action).body, as: UTF8.self).split(separator: "\r\n")
-    #expect(venue.steps.count(where: { $0 == "look" }) == 4)
+    #expect(venue.steps.count(where: { $0 == "readState" }) == 4)
     let references = rows.filter { $0.contains(",deposit,") }.map { $0.split(separator: ",").last }
     #expect(references == (0..<count).map { "n\($0)"[...] })
   }

@@ -25,11 +25,9 @@ private final class FIXVenue {
     for version in venue.model.catalog.behaviour + 1...Behaviour.countdowns {
       try venue.administer(.setBehaviour(SetBehaviour(version: version)))
     }
-    let pem = "MCowBQYDK2VwAyEA11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo="
-    let terms = KeyTerms(kind: .ed25519, publicKey: try PublicKey(text: Array(pem.utf8)).der)
     let key = CreateKey(
       account: RESTFixture.account, permissions: [.trade], apiKey: FIXClient.apiKey,
-      sealedSecret: [], terms: terms)
+      sealedSecret: [], terms: FIXClient.keyTerms)
     try venue.administer(.createKey(key))
   }
 
@@ -47,9 +45,15 @@ private final class FIXVenue {
 
   func logOn(_ fields: String = "", _ port: FIXSession.Port = .orders) throws -> FIXClient {
     let client = connect(port)
-    try #require(try client.send("A|\(FIXClient.logonFields)\(fields)").first?[35] == "A")
+    try #require(try client.send("A|\(client.logonFields)\(fields)").first?[35] == "A")
     published = venue.runs.count
     return client
+  }
+
+  /// Logs on with ResumeAfter and returns the session's output.
+  func resume(after number: String) throws -> [FIXMessage] {
+    let client = connect()
+    return try client.send("A|\(client.logonFields)|26001=\(number)")
   }
 
   /// Passes the entries since the last call to a session, as the publisher does.
@@ -81,18 +85,20 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
   // MARK: Logon
 
   @Test func `the signature covers five header values as they were sent`() throws {
-    let client = fix.connect()
-    let body = "35=A|34=01|49=ME|52=20170712-02:41:59.5|56=SPOT|\(FIXClient.logonFields)|"
-    let answer = try client.send(bytes: FIXClient.frame(body.utf8))
-    #expect(answer.map { [$0[35], $0[56], $0[108]] } == [["A", "ME", "5"]])
-    let signed = client.signatures.map { $0.message[...].string.replacing("\u{1}", with: "|") }
-    #expect(signed == ["A|ME|SPOT|01|20170712-02:41:59.5"])
+    func logOn(signing text: String) throws -> [FIXMessage] {
+      let fields = FIXClient.logonFields(signing: text)
+      let body = "35=A|34=01|49=ME|52=20170712-02:41:59.5|56=SPOT|\(fields)|"
+      return try fix.connect().send(bytes: FIXClient.frame(body.utf8))
+    }
+    let accepted = try logOn(signing: "A|ME|SPOT|01|20170712-02:41:59.5")
+    #expect(accepted.map { [$0[35], $0[56], $0[108]] } == [["A", "ME", "5"]])
+    #expect(try logOn(signing: "A|ME|SPOT|1|20170712-02:41:59.500").first?[25016] == "-1022")
   }
 
   @Test(arguments: [
     ("35=A", "35=0", 35), ("34=1", "34=2", 34), ("56=SPOT", "56=OTHER", 56),
     ("49=ME", "49=NINE-LONG", 49), ("141=Y", "141=N", 141), ("98=0", "98=1", 98),
-    ("108=5", "108=61", 108), ("95=4", "95=5", 95), ("|25035=2", "", 25035),
+    ("108=5", "108=61", 108), ("95=88", "95=89", 95), ("|25035=2", "", 25035),
     ("52=20170712", "52=20170713", 52), ("52=20170712", "52=19700101", 52),
     ("98=0", "98=0|25000=60001", 25000), ("98=0", "98=0|26001=soon", 26001),
     ("98=0", "98=0|26001=now|25036=2", 26001), ("98=0", "98=0|9406=Y|8013=Y", 8013),
@@ -102,7 +108,7 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
     throws
   {
     let client = fix.connect()
-    let body = "35=A|49=ME|56=SPOT|34=1|52=\(client.now)|\(FIXClient.logonFields)|"
+    let body = "35=A|49=ME|56=SPOT|34=1|52=\(client.now)|\(client.logonFields)|"
     let answer = try client.send(bytes: FIXClient.frame(body.replacing(old, with: new).utf8))
     #expect(answer.map { $0[35] } == ["3", "5"])
     #expect(answer.first?[371] == "\(tag)")
@@ -114,7 +120,7 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
   {
     let early = fix.connect()
     early.session.isServing = false
-    #expect(try early.send("A|\(FIXClient.logonFields)").first?[25016] == "-1001")
+    #expect(try early.send("A|\(early.logonFields)").first?[25016] == "-1001")
     let silent = fix.connect()
     #expect(try silent.send(bytes: Array("8=FIX".utf8)).isEmpty)
     #expect(try silent.wait(seconds: 4).isEmpty)
@@ -134,7 +140,8 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
       ("E|25014=l|1385=2|73=2|\(order)", 73, 16), ("E|25014=l|1385=2|73=1|54=1|11=a", 54, 15),
       ("E|25014=l|1385=2|73=0|59=1", 59, 15), ("E|\(order)|25014=l|1385=2|73=0", 11, 14),
       ("2|7=1|16=0", 35, 5), ("4|36=9", 35, 5), ("ZZ", 35, 5), ("V|262=a|263=1", 35, 5),
-      ("A|\(FIXClient.logonFields)", 35, 5), ("D|\(order)|111=999999999999999999999", 111, 6),
+      ("A|\(FIXClient.logonFields(signing: ""))", 35, 5),
+      ("D|\(order)|111=999999999999999999999", 111, 6),
     ] as [(String, Int?, Int)])
   func `a malformed message gets a Reject and the session goes on`(
     line: String, tag: Int?, reason: Int
@@ -272,11 +279,11 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
     #expect(reports.map { $0[26002] } == live && Set(live).count == live.count)
     #expect(reports.contains { $0[150] == "F" })
     for position in reports.indices {
-      let resumed = try fix.connect().send("A|\(FIXClient.logonFields)|26001=\(live[position])")
+      let resumed = try fix.resume(after: live[position])
       #expect(resumed.first?[26002] == live[position])
       #expect(resumed.dropFirst().map { $0[17] } == reports[(position + 1)...].map { $0[17] })
     }
-    let replaced = try fix.connect().send("A|\(FIXClient.logonFields)|26001=\(live[0])1")
+    let replaced = try fix.resume(after: live[0] + "1")
     #expect(replaced.first?[25016] == "-1130")
   }
 
@@ -334,7 +341,7 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
   @Test func `an abandoned Logon cancels nothing`() throws {
     fix.holds = { if case .write = $0 { true } else { false } }
     let client = fix.connect()
-    #expect(try client.send("A|\(FIXClient.logonFields)|8013=Y").isEmpty)
+    #expect(try client.send("A|\(client.logonFields)|8013=Y").isEmpty)
     client.session.disconnected()
     _ = try client.advance()
     #expect(fix.countdowns == [15_000_000])

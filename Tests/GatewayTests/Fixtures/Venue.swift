@@ -2,6 +2,7 @@
 
 import Engine
 import Market
+import Reserves
 import Schema
 import Storage
 import Support
@@ -17,7 +18,7 @@ final class Venue {
   private var exchange = Exchange()
   private let rows = MemoryStore()
   let secrets = SecretBox(clusterKey: Array("a cluster key of the tests".utf8))
-  private let api = RESTAPI()
+  private var api = RESTAPI()
   private var limiter = RateLimiter(
     settings: GatewaySettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
   private var index: UInt64 = 0
@@ -28,8 +29,6 @@ final class Venue {
   var steps: [String] = []
   /// The emails that the gateway has sent.
   var mails: [Mail] = []
-  /// The published proof of liabilities.
-  var proof: ProofFile?
   /// The time used by the gateway and for entry timestamps.
   var time = RESTFixture.start
 
@@ -128,6 +127,9 @@ final class Venue {
         time: time, limiter: limiter))
   }
 
+  /// Publishes a proof of liabilities.
+  func publish(_ proof: ProofFile) { api = RESTAPI(proofs: FixedProof(file: proof)) }
+
   /// Executes an action and returns the response.
   func finish(_ action: Action) -> Response {
     steps.append(action.kind)
@@ -139,13 +141,11 @@ final class Venue {
     case .submit(let request, let then):
       return finish(then(.reply(apply(request), index: index, stamp: time)))
     case .readState(let then, _): return finish(then(model))
-    case .hash(let job, let then, _): return finish(then(job.run()))
-    case .callProvider(let then, _): return finish(then())
+    case .offload(_, let then, _): return finish(then())
     case .mail(let mail, _, let then):
       mails.append(mail)
       return finish(then(MailReceipt()))
-    case .readProof(let result): return (try? result(proof)) ?? Response(status: 503, body: [])
-    case .barrier, .check: return Response(status: 0, body: [])
+    case .barrier: return Response(status: 0, body: [])
     }
   }
 
@@ -159,6 +159,12 @@ final class Venue {
       catalog: model.catalog,
       secrets: secrets, time: time, limiter: limiter)
   }
+}
+
+private struct FixedProof: ProofSource, @unchecked Sendable {  // a venue has one thread
+  let file: ProofFile
+
+  func withProof(_ render: (ProofFile?) throws -> Response) -> Response? { try? render(file) }
 }
 
 /// Returns the string, number or Boolean at a path of keys and indexes in a response.
@@ -184,14 +190,11 @@ extension Action {
     case .respond: "respond"
     case .write: "write"
     case .read: "read"
-    case .readProof: "proof"
     case .barrier: "barrier"
-    case .check: "check"
     case .submit: "submit"
-    case .readState: "look"
-    case .hash: "hash"
+    case .readState: "readState"
     case .mail: "mail"
-    case .callProvider: "provider"
+    case .offload(let queue, _, _): "\(queue)"
     }
   }
 }

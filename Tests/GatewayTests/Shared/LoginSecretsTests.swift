@@ -93,7 +93,7 @@ import Wire
     #expect(!stored.matches(right, Self.stranger))
     #expect(!stored.matches(hash("correct horse, 7 Batteries", stored), Self.vault))
     #expect(!stored.matches([], Self.vault))
-    #expect(!PasswordVerifier.nobody.matches(hash("", .nobody), Self.vault))
+    #expect(!PasswordVerifier.placeholder.matches(hash("", .placeholder), Self.vault))
     #expect(PasswordVerifier(stored: []) == nil)
   }
 

@@ -13,10 +13,6 @@ import Schema
 struct ActionRunner: Sendable {
   let queues: NodeQueues
   let metrics: Metrics
-  /// Reads the proof of liabilities; `nil` if no file is configured.
-  var proofs: ProofThread?
-  /// Calls the OpenID Connect provider; `nil` if none is configured.
-  var provider: ProviderThreads?
 
   /// Runs `action` and responds through `reply`. `retry` is called after a barrier.
   func run(
@@ -39,24 +35,7 @@ struct ActionRunner: Sendable {
       startRead(answer, linearizable, .read(reply), on: loop)
     case .barrier:
       startRead(nil, true, .barrier(reply, retry), on: loop)
-    case .check(let signature, let then, let rejection):
-      let waiting = LoopState.Waiting.check(reply) { [unowned loop] isValid in
-        if !isValid { return reply.send(rejection) }
-        run(then, reply, on: loop, retry: retry)
-      }
-      guard let ticket = loop.issue(waiting) else { return loop.rejectOverloaded(waiting) }
-      if !queues.signatures.offer(.check(signature, ticket: ticket)) {
-        loop.completeUnqueued(.response(ticket, ServiceReply.overloaded))
-      }
-    case .readProof(let answer):
-      guard let proofs else { return reply.send((try? answer(nil)) ?? ProofThread.unavailable) }
-      guard let ticket = loop.issue(.read(reply)) else {
-        return loop.rejectOverloaded(.read(reply))
-      }
-      if !proofs.offer(answer, ticket: ticket, on: loop) {
-        loop.completeUnqueued(.response(ticket, ServiceReply.overloaded))
-      }
-    case .submit, .readState, .hash, .mail, .callProvider:
+    case .submit, .readState, .mail, .offload:
       runStep(action, reply, on: loop, retry: retry)
     }
   }
@@ -79,7 +58,7 @@ struct ActionRunner: Sendable {
       let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
       loop.offer(event, to: queues.core)
     case .readState(let then, let failure):
-      let waiting = LoopState.Waiting.readState(reply, resume, failure: failure)
+      let waiting = LoopState.Waiting.step(reply, resume, failure: failure)
       guard let ticket = loop.issue(waiting) else { return reply.send(failure) }
       let query = Query(
         ticket: ticket, answer: .next(then), isLinearizable: true,
@@ -94,18 +73,13 @@ struct ActionRunner: Sendable {
       if !queues.mail.offer(.sendNow(mail, ticket: ticket)) {
         loop.completeUnqueued(.mailed(ticket, MailReceipt(failure: "the email queue is full")))
       }
-    case .hash(let job, let then, let failure):
-      let waiting = LoopState.Waiting.hash(reply, { resume(then($0)) }, failure: failure)
-      guard let ticket = loop.issue(waiting) else { return reply.send(failure) }
-      queues.vault.post(.hash(job, ticket: ticket))
-    case .callProvider(let work, let failure):
-      let waiting = LoopState.Waiting.readState(reply, resume, failure: failure)
-      guard let provider, let ticket = loop.issue(waiting, timeout: ProviderThreads.timeout) else {
+    case .offload(let queue, let work, let failure):
+      let pool = queues.workers[queue]
+      let waiting = LoopState.Waiting.step(reply, resume, failure: failure)
+      guard let ticket = loop.issue(waiting, timeout: pool.settings.timeout) else {
         return reply.send(failure)
       }
-      if !provider.offer(work, ticket: ticket, on: loop) {
-        loop.completeUnqueued(.readFailed(ticket))
-      }
+      if !pool.offer(work, ticket: ticket, on: loop) { loop.completeUnqueued(.readFailed(ticket)) }
     default: preconditionFailure("not a step of a multi-step action")
     }
   }

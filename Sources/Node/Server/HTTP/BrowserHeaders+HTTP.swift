@@ -2,7 +2,6 @@
 // Not here: interpreting them (Gateway).
 
 import Admin
-import CustomerAPI
 import Gateway
 import NIOHTTP1
 

@@ -18,8 +18,8 @@ final class ClientService: HTTPService {
     let webSocketAPI: WebSocketAPI
     let settings: GatewaySettings
 
-    init(_ settings: GatewaySettings) {
-      api = RESTAPI(settings: settings)
+    init(_ settings: GatewaySettings, _ proofs: PublishedProof?) {
+      api = RESTAPI(settings: settings, proofs: proofs)
       webSocketAPI = WebSocketAPI(settings: settings)
       self.settings = settings
     }
@@ -31,6 +31,7 @@ final class ClientService: HTTPService {
   private let secrets: SecretBox
   private let limiter: RateLimiter
   private let shared: NodeShared
+  private let proofs: PublishedProof?
   let runner: ActionRunner
   /// The state of the FIX sessions, which share this port's limits per address.
   let fix: FIXGateway
@@ -41,22 +42,22 @@ final class ClientService: HTTPService {
 
   init(
     settings: GatewaySettings, secrets: SecretBox, customers: CustomerService?, shared: NodeShared,
-    queues: NodeQueues, proofs: ProofThread? = nil, provider: ProviderThreads? = nil
+    queues: NodeQueues, proofs: PublishedProof? = nil
   ) {
     self.customers = customers
     loginAttempts = RateLimiter(settings: settings.loginAttempts)
-    current = Mutex(APIs(settings))
+    self.proofs = proofs
+    current = Mutex(APIs(settings, proofs))
     self.secrets = secrets
     limiter = RateLimiter(settings: settings)
     fix = FIXGateway(limits: FIXLimits(), secrets: secrets, limiter: limiter)
     self.shared = shared
-    runner = ActionRunner(
-      queues: queues, metrics: shared.metrics, proofs: proofs, provider: provider)
+    runner = ActionRunner(queues: queues, metrics: shared.metrics)
   }
 
   /// Applies new limits.
   func apply(_ settings: GatewaySettings) {
-    let apis = APIs(settings)
+    let apis = APIs(settings, proofs)
     current.withLock { $0 = apis }
     limiter.apply(settings)
     loginAttempts.apply(settings.loginAttempts)
@@ -177,8 +178,8 @@ final class ClientService: HTTPService {
     var weight = 0
     switch action {
     case .read(linearizable: false, _): break
-    case .check(let signature, let then, let refusal):
-      return .check(signature, then: whileCatchingUp(then), failure: refusal)
+    case .offload(.signature, let then, let failure):
+      return .offload(.signature, then: { whileCatchingUp(then()) }, failure: failure)
     case .respond(let response) where response.status != 418 && response.status != 429:
       weight = response.weight
     default: return action

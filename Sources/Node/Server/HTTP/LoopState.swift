@@ -21,21 +21,16 @@ enum Delivery: Sendable {
   /// The publisher has reached the read index, so the request can be retried.
   case barrier(UInt64)
   case readFailed(UInt64)
-  /// Whether a signature is valid.
-  case checked(UInt64, Bool)
   indirect case control(UInt64, ControlOutcome)
   /// The request's next action.
   indirect case next(UInt64, Action)
-  /// The hash of a password.
-  case hashed(UInt64, [UInt8])
   case mailed(UInt64, MailReceipt)
 
   var ticket: UInt64 {
     switch self {
     case .outcome(let ticket, _), .stages(let ticket, _), .response(let ticket, _),
-      .barrier(let ticket),
-      .readFailed(let ticket), .checked(let ticket, _), .control(let ticket, _),
-      .next(let ticket, _), .hashed(let ticket, _), .mailed(let ticket, _):
+      .barrier(let ticket), .readFailed(let ticket), .control(let ticket, _), .next(let ticket, _),
+      .mailed(let ticket, _):
       ticket
     }
   }
@@ -63,14 +58,11 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case read(ReplySlot)
     /// Retries the request after the barrier.
     case barrier(ReplySlot, () -> Void)
-    /// Continues with the result of a signature check.
-    case check(ReplySlot, (Bool) -> Void)
     case control(ReplySlot)
     /// Continues with the outcome of a write in a multi-step action.
     case submit((WriteOutcome) -> Void)
-    /// Continues with the next action, or sends `failure` if the read fails.
-    indirect case readState(ReplySlot, (Action) -> Void, failure: Response)
-    indirect case hash(ReplySlot, ([UInt8]) -> Void, failure: Response)
+    /// Continues with the action that a read or a worker returns, or sends `failure`.
+    indirect case step(ReplySlot, (Action) -> Void, failure: Response)
     case mail((MailReceipt) -> Void)
   }
 
@@ -208,11 +200,11 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   func rejectOverloaded(_ continuation: Waiting) {
     switch continuation {
     case .write(let slot, let render): finishWrite(slot, render(.overloaded))
-    case .read(let slot), .barrier(let slot, _), .check(let slot, _), .control(let slot):
+    case .read(let slot), .barrier(let slot, _), .control(let slot):
       slot.send(ServiceReply.overloaded)
     case .submit(let resume): resume(.overloaded)
     case .mail(let resume): resume(MailReceipt(failure: "this node is busy"))
-    case .readState(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
+    case .step(let slot, _, let failure): slot.send(failure)
     }
   }
 
@@ -290,15 +282,12 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case (.write(let slot, _), .response(_, let response)): finishWrite(slot, response, stages)
     case (.read(let slot), .response(_, let response)): slot.send(response)
     case (.barrier(let slot, _), .response(_, let response)): slot.send(response)
-    case (.check(let slot, _), .response(_, let response)): slot.send(response)
-    case (.check(_, let resume), .checked(_, let isValid)): resume(isValid)
     case (.control(let slot), .control(_, let outcome)): slot.send(AdminAPI.response(outcome))
     case (.control(let slot), .response(_, let response)): slot.send(response)
     case (.barrier(_, let retry), .barrier): retry()
     case (.submit(let resume), .outcome(_, let outcome)): resume(outcome)
     case (.submit(let resume), .response): resume(.overloaded)
-    case (.readState(_, let resume, _), .next(_, let action)): resume(action)
-    case (.hash(_, let resume, _), .hashed(_, let hash)): resume(hash)
+    case (.step(_, let resume, _), .next(_, let action)): resume(action)
     case (.mail(let resume), .mailed(_, let receipt)): resume(receipt)
     default: fail(continuation)
     }
@@ -323,9 +312,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case .control(let slot): slot.send(AdminAPI.response(.ended(.unknown)))
     case .submit(let resume): resume(.unknown)
     case .mail(let resume): resume(MailReceipt(failure: "the mail server timed out"))
-    case .readState(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
-    case .read(let slot), .barrier(let slot, _), .check(let slot, _):
-      slot.send(ServiceReply.readFailed)
+    case .step(let slot, _, let failure): slot.send(failure)
+    case .read(let slot), .barrier(let slot, _): slot.send(ServiceReply.readFailed)
     }
   }
 

@@ -8,8 +8,8 @@
 //     saving it. Dropping the cache exposes the contents of the device.
 // Not here: the state after a power loss (FaultDiskImage).
 
+import Disk
 import Glibc
-import Storage
 import Synchronization
 import Wire
 

@@ -2,7 +2,6 @@
 //
 // Not here: routes (Admin), role permissions (Schema's Privilege).
 
-import Gateway
 import Market
 import Schema
 import Wire

@@ -5,7 +5,6 @@
 // also requires a code, because the link alone may be stolen.
 // Not here: customers' links (CustomerCall+Login), issuing links (Admin).
 
-import Gateway
 import Market
 import Schema
 import Support

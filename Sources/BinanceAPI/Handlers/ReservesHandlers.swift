@@ -1,16 +1,30 @@
-// Reserves: serves the proof of liabilities: the public summary, and each account's Merkle paths.
+// ReservesHandlers: serves the proof of liabilities: the public summary, and each account's Merkle paths.
 //
 // Invariant: a caller gets only the paths of its own account and of that account's sub-accounts.
 // Not here: reading the proof (Gateway's ProofFile), building it (exctl).
 
 import Gateway
 import Market
+import Reserves
 import Schema
 import Support
 import Wire
 
+/// The location of the published proof of liabilities.
+public protocol ProofSource: Sendable {
+  /// Passes the proof to `render`, or `nil` if none is published. Blocks on the disk.
+  ///
+  /// - Returns: the rendered response, or `nil` if the proof cannot be read.
+  func withProof(_ render: (ProofFile?) throws -> Response) -> Response?
+}
+
+extension APIError {
+  static let proofUnreadable = APIError(
+    503, -1001, "The proof of liabilities cannot be read on this server.", retryAfter: 1)
+}
+
 /// Handlers for `GET /castle/v1/reserves` and `GET /castle/v1/reserves/proof`.
-enum Reserves {
+enum ReservesHandlers {
   private static let subAccountsMax = 1_000
   private static let unpublished = Response(body: Array(#"{"published":false}"#.utf8))
 
@@ -91,7 +105,7 @@ enum Reserves {
   }
 }
 
-extension Reserves {
+extension ReservesHandlers {
   static let summarySchema = JSONSchema.object([
     "published": .flag, "index?": .integer(), "time?": .text,
     "assets?": .list(

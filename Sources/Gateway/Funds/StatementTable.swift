@@ -2,7 +2,6 @@
 //
 // Not here: computing the statement (Market's Statement), escaping (Gateway's CSV).
 
-import Gateway
 import Market
 import Schema
 

@@ -7,7 +7,6 @@
 // password.
 // Not here: cookies and bearer tokens (CustomerService, Admin), delays between attempts (Engine).
 
-import Gateway
 import Market
 import Schema
 import Support
@@ -30,11 +29,11 @@ public struct LoginFlow: Sendable {
     public var scope: SessionScope
     public var device: Device
     /// The browser's device cookie, if any.
-    var deviceCookie: String?
+    public var deviceCookie: String?
     /// The browser's previous session, if any.
-    var before: SessionToken?
+    public var before: SessionToken?
     /// Replaces the password in a login through the OpenID Connect provider.
-    var identity: IdentityProof?
+    public var identity: IdentityProof?
 
     public init(
       name: LoginName, password: String, code: LoginCode?, scope: SessionScope, device: Device
@@ -54,7 +53,7 @@ public struct LoginFlow: Sendable {
     /// The session's absolute expiry, in microseconds.
     public var end: Int64
     /// The new device cookie.
-    var device: DeviceCookie
+    package var device: DeviceCookie
   }
 
   /// Logs in, and responds with the result of `answer`.
@@ -76,7 +75,7 @@ public struct LoginFlow: Sendable {
         let person = found.flatMap { Self.belongs($0, entry.scope) ? $0 : nil }
         let secrets = try model.secrets(of: person?.id ?? .nobody)
         let verifier = secrets.flatMap { PasswordVerifier(stored: $0.verifier) }
-        let job = PasswordJob(entry.password, against: verifier ?? .nobody, slot)
+        let job = PasswordJob(entry.password, against: verifier ?? .placeholder, slot)
         let before = Self.previousSession(entry, in: directory)
         return steps.hash(job) { hash in
           guard let person, let secrets, let verifier, verifier.matches(hash, vault) else {
@@ -90,7 +89,7 @@ public struct LoginFlow: Sendable {
 
   /// Logs in a customer whom the OpenID Connect provider has authenticated. A code shares the lockout of password
   /// logins, so the provider gives no further guesses at it.
-  func login(
+  package func login(
     _ entry: Entry, as person: Person, _ secrets: PersonSecrets, in directory: Directory,
     at time: Int64, answer: @escaping @Sendable (Opened) -> Response
   ) -> Action {
@@ -169,7 +168,7 @@ public struct LoginFlow: Sendable {
   }
 
   /// Opens a session for an authenticated user.
-  func open(
+  package func open(
     _ person: Person, _ secrets: PersonSecrets, _ proof: Proof, _ entry: Entry, subject: ShortHash,
     replaced: KeyID, _ steps: UserSteps, _ response: @escaping @Sendable (Opened) -> Response
   ) -> Action {

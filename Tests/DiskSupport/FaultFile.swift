@@ -2,8 +2,8 @@
 //
 // Not here: choosing which calls fail (FaultDisk).
 
+import Disk
 import Glibc
-import Storage
 
 final class FaultFile: DiskFile {
   let path: String

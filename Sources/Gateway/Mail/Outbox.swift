@@ -5,8 +5,6 @@
 // requests are capped at `countMax` and cannot crowd out notifications.
 // Not here: sending (Node), choosing notifications (MailComposer+Notifications).
 
-import Gateway
-
 /// The result of an attempt to send an email.
 public enum MailOutcome: Sendable {
   case accepted, rejected, unavailable

@@ -2,7 +2,6 @@
 //
 // Not here: faults while running (FaultDisk).
 
-import Storage
 import Wire
 
 extension FaultDisk {

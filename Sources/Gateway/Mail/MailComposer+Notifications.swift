@@ -6,7 +6,6 @@
 // Invariant: the contents come from the audit log alone, so every node writes the same email.
 // Not here: tracking sent records (MailThread), requested links (MailComposer).
 
-import Gateway
 import Market
 import Schema
 import Support

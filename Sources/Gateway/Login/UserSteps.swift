@@ -2,7 +2,6 @@
 //
 // Not here: the flows (LoginFlow and the routes), running the steps (Node).
 
-import Gateway
 import Market
 import Schema
 import Support
@@ -62,8 +61,12 @@ public struct UserSteps: Sendable {
   public func hash(
     _ job: PasswordJob, _ then: @escaping @Sendable ([UInt8]) -> Action
   ) -> Action {
-    .hash(
-      job, then: { $0.isEmpty ? Self.fail(.busy) : then($0) }, failure: UserError.busy.response)
+    .offload(
+      .passwordHash,
+      then: {
+        let hash = job.run()
+        return hash.isEmpty ? Self.fail(.busy) : then(hash)
+      }, failure: UserError.busy.response)
   }
 
   /// Records an attempt before credentials are checked, and continues unless it is rate limited.
@@ -77,7 +80,7 @@ public struct UserSteps: Sendable {
   }
 
   /// Responds with `error` to a failed attempt within a session, after ending the session if it has no attempts left.
-  func fail(_ error: UserError, in session: KeyID) -> Action {
+  public func fail(_ error: UserError, in session: KeyID) -> Action {
     let (attempt, failure) = (BookAttempt(session: session), Self.fail(error))
     return readState { model in
       let count = try model.attempts(attempt.subject)?.count ?? 0

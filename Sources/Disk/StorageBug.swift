@@ -1,6 +1,6 @@
-// StorageBug: bugs that can be injected into this module to prove that the tests detect them.
+// StorageBug: bugs that can be injected into Storage to prove that the tests detect them.
 //
-// A test injects a bug through its Disk, because all of this module's operations use one.
+// A test injects a bug through its Disk, because all of Storage's operations use one.
 // Not here: the injection mechanism (BugInjector), which test must catch each bug
 // (Tests/StorageTests/MutantTests).
 

@@ -6,7 +6,7 @@ import Glibc
 import TestSupport
 import Testing
 
-@testable import Storage
+@testable import Disk
 
 @Suite struct LinuxDiskTests {
   private let place = TemporaryDirectory()

@@ -4,7 +4,6 @@
 // so they do not reach server logs.
 // Not here: notifications (MailComposer+Notifications), sending (Node).
 
-import Gateway
 import Schema
 
 /// Composes emails. Safe to share.
@@ -26,12 +25,12 @@ public struct MailComposer: Sendable {
     self.networkNames = networkNames
   }
 
-  func address(of link: Link) -> String {
+  public func address(of link: Link) -> String {
     "\(site.origin)/#\(link.purpose.word)=\(link.token(vault))"
   }
 
   /// Returns the sign-up email for a new address.
-  func signUp(_ name: LoginName, at time: Int64) -> Mail {
+  public func signUp(_ name: LoginName, at time: Int64) -> Mail {
     let link = Link(.signUp, named: name, at: time)
     return compose(
       to: name.text, "Open your account", end: link.end,
@@ -46,7 +45,7 @@ public struct MailComposer: Sendable {
   }
 
   /// Returns the sign-up email for an address that already has an account.
-  func known(_ name: LoginName, at time: Int64) -> Mail {
+  public func known(_ name: LoginName, at time: Int64) -> Mail {
     compose(
       to: name.text, "You already have an account", end: time + Link.Purpose.signUp.life,
       """
@@ -75,7 +74,7 @@ public struct MailComposer: Sendable {
   }
 
   /// Returns the email that confirms a new login address.
-  func address(
+  public func address(
     _ name: LoginName, _ person: Person, at time: Int64
   ) -> Mail {
     // Omit the anti-phishing word, because the address may belong to someone else.
