@@ -3,13 +3,13 @@
 //
 // Invariant: a block is requested only when it may contain the reader's next row, so a query that
 // newer rows satisfy does not need the archive.
-// Not here: merging several files (HistoryIterator), fetching a block (Node).
+// Not here: merging several files (MergedRows), fetching a block (Node).
 
 import Disk
 import Wire
 
-/// A cursor over one archived file.
-final class ArchiveCursor: HistoryRowCursor {
+/// A cursor over one archived file. It stops at a bound before each archived block.
+final class ArchiveCursor: RowCursor {
   private enum Chunk {
     case rows(ArraySlice<HistoryRow>)
     /// An archived block whose keys are all below `end`.
@@ -20,73 +20,59 @@ final class ArchiveCursor: HistoryRowCursor {
   private let entries: HistoryCursor
   /// The cache of fetched blocks. If it is `nil`, archived blocks are skipped.
   private let cache: ArchiveCache?
-  private let isReverse: Bool
-  /// The remaining key range.
-  private var from: [UInt8]
-  private var upTo: [UInt8]
+  private let from: [UInt8]
+  private let upTo: [UInt8]
   /// The unread parts of the current index entry, as a stack with the next part on top.
   private var chunks: [Chunk] = []
-  private var failure: StorageError?
-  private(set) var key: [UInt8] = []
+  /// The memory that `current` points to.
+  private var key = RawBuffer()
+  private var value = RawBuffer()
 
-  init(_ file: HistoryFile, _ cache: ArchiveCache?, from: [UInt8], upTo: [UInt8], reverse: Bool) {
-    path = file.path
-    entries = HistoryCursor(file)
-    (self.cache, self.from, self.upTo, isReverse) = (cache, from, upTo, reverse)
+  init(_ file: HistoryFile, _ cache: ArchiveCache?, _ range: KeyRange) throws(StorageError) {
+    let (from, upTo) = (Array(range.from), Array(range.upTo))
+    (path, self.cache, self.from, self.upTo) = (file.path, cache, from, upTo)
     // An entry past the end of the range may refer to a block that starts inside it.
-    entries.seek(from: reverse ? upTo : from, upTo: [0xFF], reverse: false)
-    if reverse {
-      if let entry = entry(), let gap = entry.gap { chunks = [.gap(gap, end: entry.row.key)] }
-      entries.seek(from: from, upTo: upTo, reverse: true)
+    entries = try HistoryCursor(file, range.isReverse ? range : KeyRange(from: from))
+    super.init(range)
+    if range.isReverse, let entry = try entry(at: HistoryCursor(file, KeyRange(from: upTo))),
+      let gap = entry.gap
+    {
+      chunks = [.gap(gap, end: entry.row.key)]
     }
-    settle()
+    try showNext()
   }
 
-  func row() throws(StorageError) -> HistoryRow? {
-    switch chunks.last {
-    case .rows(let rows): return isReverse ? rows.last : rows.first
-    case .gap(let gap, _):
+  /// - Throws: `StorageError` that identifies the archive block to fetch first, if it is not cached.
+  override func advance() throws(StorageError) {
+    if current.state == .bound, case .gap(let gap, _) = chunks.last {
       guard let rows = cache?.rows(of: gap.block) else {
         throw StorageError(path, missing: gap.block)
       }
       let start = rows.partitionPoint { $0.key.lexicographicallyPrecedes(from) }
-      let end = rows.partitionPoint { $0.key.lexicographicallyPrecedes(upTo) }
+      let end = rows.partitionPoint { isBelowEnd($0.key) }
       chunks[chunks.count - 1] = .rows(rows[start..<max(start, end)])
-      settle()
-      return nil
-    case nil: return nil
     }
+    try showNext()
   }
 
-  func skip(_ passed: [UInt8]) {
-    if isReverse { upTo = passed } else { from = passed + [0] }
-    if !key.isEmpty { settle() }
-  }
-
-  func check() throws(StorageError) {
-    if let failure { throw failure }
-    try entries.check()
-  }
-
-  /// Advances to the next part that overlaps the range, and sets `key` to its start.
-  private func settle() {
-    key = []
-    while !chunks.isEmpty || readEntry() {
+  /// Moves to the next row, or to the bound of the next block that overlaps the range.
+  private func showNext() throws(StorageError) {
+    while true {
+      if chunks.isEmpty, try !readEntry() { return end() }
       switch chunks.removeLast() {
       case .rows(let rows):
-        guard let next = isReverse ? rows.last : rows.first else { continue }
-        let isWithin = !next.key.lexicographicallyPrecedes(from) && isBelowEnd(next.key)
-        chunks.append(.rows(isWithin ? rows : isReverse ? rows.dropLast() : rows.dropFirst()))
-        if isWithin {
-          key = next.key
-          return
-        }
+        guard let row = range.isReverse ? rows.last : rows.first else { continue }
+        chunks.append(.rows(range.isReverse ? rows.dropLast() : rows.dropFirst()))
+        row.key.withUnsafeBytes { key.replace(with: $0) }
+        row.value.withUnsafeBytes { value.replace(with: $0) }
+        return show(key.bytes, value.bytes)
       case .gap(let gap, let end):
         guard mayHaveRows(gap, end) else { continue }
         chunks.append(.gap(gap, end: end))
         let start = gap.first.lexicographicallyPrecedes(from) ? from : gap.first
-        key = isReverse ? (isBelowEnd(end) ? end : upTo) : start
-        return
+        let bound = range.isReverse ? (isBelowEnd(end) ? end : upTo) : start
+        bound.withUnsafeBytes { key.replace(with: $0) }
+        return show(bound: key.bytes)
       }
     }
   }
@@ -101,25 +87,26 @@ final class ArchiveCursor: HistoryRowCursor {
   }
 
   /// Loads the next index entry into `chunks`. Returns `false` at the end of the range.
-  private func readEntry() -> Bool {
-    guard let entry = entry(), isReverse || isBelowEnd(entry.gap?.first ?? entry.row.key) else {
+  private func readEntry() throws(StorageError) -> Bool {
+    guard let entry = try entry(at: entries), isBelowEnd(entry.gap?.first ?? entry.row.key) else {
       return false
     }
-    entries.next()
+    try entries.advance()
     chunks = [.rows([entry.row])]
-    if let gap = entry.gap { chunks.insert(.gap(gap, end: entry.row.key), at: isReverse ? 0 : 1) }
+    if let gap = entry.gap {
+      chunks.insert(.gap(gap, end: entry.row.key), at: range.isReverse ? 0 : 1)
+    }
     return true
   }
 
-  /// Returns the current index entry, or `nil` at the end of the index or after an error.
-  private func entry() -> IndexEntry? {
-    do {
-      // Check now, because the next seek clears the iterator's error.
-      try check()
-      return entries.key.isEmpty ? nil : try IndexEntry(key: entries.key, encoded: entries.value)
+  /// Returns the index entry at a cursor, or `nil` at its end.
+  private func entry(at cursor: HistoryCursor) throws(StorageError) -> IndexEntry? {
+    defer { withExtendedLifetime(cursor) {} }
+    guard case (.row, let key, let value?) = cursor.current else { return nil }
+    do throws(WireError) {
+      return try IndexEntry(key: Array(key), encoded: Array(value))
     } catch {
-      failure = error as? StorageError ?? StorageError(path, "has an unknown entry (\(error))")
-      return nil
+      throw StorageError(path, "has an unknown entry (\(error))")
     }
   }
 }

@@ -39,16 +39,23 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
       throw Self.error(path, "cannot be opened", failure)
     }
     self.file = file
-    let rows = HistoryCursor(self)
-    rows.seek(from: [0], upTo: [0xFF], reverse: false)
-    while let prefix = rows.key.first {
+    var rows = try HistoryCursor(self, KeyRange())
+    while let prefix = rows.firstByte {
       prefixes.insert(prefix)
-      rows.seek(from: [prefix + 1], upTo: [0xFF], reverse: false)
+      rows = try HistoryCursor(self, KeyRange(from: [prefix + 1]))
     }
-    try rows.check()
   }
 
   deinit { cr_file_close(file) }
+
+  /// Returns a cursor over a key range.
+  ///
+  /// - Parameter archive: the cache of fetched blocks, or `nil` to skip archived rows.
+  func cursor(
+    _ range: KeyRange = KeyRange(), archive: ArchiveCache? = nil
+  ) throws(StorageError) -> RowCursor {
+    isArchived ? try ArchiveCursor(self, archive, range) : try HistoryCursor(self, range)
+  }
 
   /// Verifies the checksum of every block.
   func check() throws(StorageError) {
@@ -74,67 +81,60 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
   }
 }
 
-/// A cursor over one history file.
-final class HistoryCursor: HistoryRowCursor {
+/// A cursor over the table of one history file.
+final class HistoryCursor: RowCursor {
   private let file: HistoryFile
-  private let rows: OpaquePointer
-  private var end: [UInt8] = []
-  private var isReverse = false
-  /// The current key. Empty when no rows remain.
-  private(set) var key: [UInt8] = []
+  private let iterator: OpaquePointer
 
-  init(_ file: HistoryFile) {
+  init(_ file: HistoryFile, _ range: KeyRange) throws(StorageError) {
     self.file = file
-    rows = OpaquePointer(cr_file_rows(file.file))
-  }
-
-  deinit { rocksdb_iter_destroy(rows) }
-
-  /// Seeks to the first row with `from <= key < upTo`, or to the last such row if `reverse` is set.
-  func seek(from: [UInt8], upTo: [UInt8], reverse: Bool) {
-    isReverse = reverse
-    end = reverse ? from : upTo
-    if reverse {
-      upTo.withRocksBytes { rocksdb_iter_seek_for_prev(rows, $0, $1) }
-      read()
-      if key == upTo { next() }
+    iterator = OpaquePointer(cr_file_rows(file.file))
+    super.init(range)
+    if range.isReverse {
+      rocksdb_iter_seek_for_prev(iterator, range.upTo.characters, range.upTo.count)
     } else {
-      from.withRocksBytes { rocksdb_iter_seek(rows, $0, $1) }
-      read()
+      rocksdb_iter_seek(iterator, range.from.characters, range.from.count)
     }
+    try read()
+    // A reverse seek can land on `upTo`, which the range excludes.
+    if current.state == .row, compareKeys(current.key, range.upTo) == 0 { try advance() }
   }
 
-  func next() {
-    if isReverse { rocksdb_iter_prev(rows) } else { rocksdb_iter_next(rows) }
-    read()
+  deinit { rocksdb_iter_destroy(iterator) }
+
+  /// The first byte of the current key, or `nil` at the end.
+  var firstByte: UInt8? { current.state == .row ? current.key.first : nil }
+
+  override func advance() throws(StorageError) {
+    if range.isReverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
+    try read()
   }
 
-  var value: [UInt8] {
-    var count = 0
-    let start = rocksdb_iter_value(rows, &count)
-    return [UInt8](UnsafeRawBufferPointer(start: start, count: count))
-  }
-
-  func row() -> HistoryRow? { (key, value) }
-
-  func skip(_ passed: [UInt8]) { if key == passed { next() } }
-
-  func check() throws(StorageError) {
+  private func read() throws(StorageError) {
+    if showRow(of: iterator) { return }
+    // Without this check, a corrupt block would look like the end of the rows.
     var failure: UnsafeMutablePointer<CChar>?
-    rocksdb_iter_get_error(rows, &failure)
+    rocksdb_iter_get_error(iterator, &failure)
     guard let failure else { return }
     defer { rocksdb_free(failure) }
     throw StorageError(file.path, "older history cannot be read", rocksDB: String(cString: failure))
   }
+}
 
-  private func read() {
-    key.removeAll(keepingCapacity: true)
-    guard rocksdb_iter_valid(rows) != 0 else { return }
-    var count = 0
-    let start = rocksdb_iter_key(rows, &count)
-    key.append(contentsOf: UnsafeRawBufferPointer(start: start, count: count))
-    let isOver =
-      isReverse ? key.lexicographicallyPrecedes(end) : !key.lexicographicallyPrecedes(end)
-    if isOver { key.removeAll(keepingCapacity: true) }
+typealias HistoryRow = (key: [UInt8], value: [UInt8])
+
+extension MergedRows {
+  /// Merges whole history files, without their archived rows.
+  init(history newestFirst: [HistoryFile]) throws(StorageError) {
+    self.init(newestFirst: try newestFirst.map { file throws(StorageError) in try file.cursor() })
+  }
+
+  /// Returns copies of up to `limit` more rows, or none at the end.
+  mutating func copyRows(_ limit: Int) throws(StorageError) -> [HistoryRow] {
+    var rows: [HistoryRow] = []
+    while rows.count < limit, let (key, value) = try next() {
+      if let value { rows.append((Array(key), Array(value))) }
+    }
+    return rows
   }
 }

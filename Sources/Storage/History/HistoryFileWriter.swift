@@ -24,7 +24,7 @@ public final class HistoryFileWriter {
   /// Whether the file reached its size limit. Any remaining rows go into another file.
   public private(set) var isFull = false
   /// The cursor from which `take` reads the finished file.
-  private var written: HistoryIterator?
+  private var written: MergedRows?
 
   /// Starts writing a history file.
   ///
@@ -64,7 +64,7 @@ public final class HistoryFileWriter {
     guard count > 0 else { return false }
     try writer.finish()
     try keep()
-    written = HistoryIterator([try files.take(writer.path, moves: moves)])
+    written = try MergedRows(history: [try files.take(writer.path, moves: moves)])
     try release()
     return false
   }
@@ -72,7 +72,7 @@ public final class HistoryFileWriter {
   /// Returns up to `limit` more rows from the finished file, or none at the end. Pass them to
   /// `StateStore.forget`.
   public func take(_ limit: Int) throws(StorageError) -> [RowChange] {
-    try written?.next(limit).map { RowChange(key: $0.key, value: $0.value) } ?? []
+    try written?.copyRows(limit).map { RowChange(key: $0.key, value: $0.value) } ?? []
   }
 }
 

@@ -76,34 +76,36 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
 
   // MARK: Reading
 
-  /// Returns an iterator over a key range, or `nil` if no file has keys with a matching prefix.
-  /// `isLocal` skips archived rows.
-  func walk(from: [UInt8], upTo: [UInt8], reverse: Bool, isLocal: Bool = false) -> HistoryIterator?
-  {
-    let low = from.first ?? 0
-    guard let high = upTo.first, low <= high else { return nil }
-    let found = files.withLock { $0.inUse }.filter { !$0.prefixes.isDisjoint(with: low...high) }
-    guard !found.isEmpty else { return nil }
-    return HistoryIterator(
-      found.reversed(), archive: isLocal ? nil : archive, from: from, upTo: upTo, reverse: reverse)
+  /// Returns cursors over the files that can have rows in `range`, newest first. `isLocal` skips archived rows.
+  func cursors(_ range: KeyRange, isLocal: Bool = false) throws(StorageError) -> [RowCursor] {
+    let (low, high) = range.kinds
+    var cursors: [RowCursor] = []
+    for file in files.withLock({ $0.inUse }).reversed()
+    where !file.prefixes.isDisjoint(with: low...max(low, high)) {
+      cursors.append(try file.cursor(range, archive: isLocal ? nil : archive))
+    }
+    return cursors
   }
 
   func row(_ key: [UInt8]) throws(StorageError) -> [UInt8]? {
-    try walk(from: key, upTo: key + [0], reverse: false)?.next(1).first?.value
+    if files.withLock({ $0.inUse.isEmpty }) { return nil }
+    var rows = MergedRows(newestFirst: try cursors(KeyRange(from: key, upTo: key + [0])))
+    return try rows.copyRows(1).first?.value
   }
 
   /// Reads about `bytes` of rows from `start`, which verifies their blocks.
   ///
   /// - Returns: the key to resume from, or `nil` at the end.
   func read(from start: [UInt8], bytes: Int) throws(StorageError) -> [UInt8]? {
-    let rows = walk(from: start, upTo: [0xFF], reverse: false, isLocal: true)
     var left = bytes
-    while let row = try rows?.next() {
-      left -= row.key.count + row.value.count
-      if left <= 0 { return row.key + [0] }
+    var resume: [UInt8]?
+    try StateStore.scan(try cursors(KeyRange(from: start), isLocal: true), reverse: false) {
+      key, value in
+      left -= key.count + value.count
+      if left <= 0 { resume = key + [0] }
+      return resume == nil
     }
-    try rows?.check()
-    return nil
+    return resume
   }
 
   /// The total size of the files on disk.

@@ -1,8 +1,8 @@
-// MergedRows: merges cursors over memory segments, segment files and RocksDB in key order.
+// MergedRows: merges cursors over memory segments, segment files, RocksDB and history files in key order.
 //
 // Invariants: if several cursors have a key, the newest wins; a file's block is read only when it
 // may hold the next row.
-// Not here: the cursors themselves, rows that were moved to history files (HistoryIterator).
+// Not here: the cursors themselves.
 
 import Disk
 

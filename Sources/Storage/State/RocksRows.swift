@@ -70,19 +70,30 @@ final class RocksCursor: RowCursor {
   }
 
   private func read() throws(StorageError) {
+    if showRow(of: iterator) { return }
+    try store.call("cannot scan") { rocksdb_iter_get_error(iterator, &$0) }
+  }
+}
+
+extension RowCursor {
+  /// Makes a RocksDB iterator's row the current one.
+  ///
+  /// - Returns: `false` if the iterator has ended or failed, which ends the cursor.
+  final func showRow(of iterator: OpaquePointer) -> Bool {
     guard rocksdb_iter_valid(iterator) != 0 else {
       end()
-      return try store.call("cannot scan") { rocksdb_iter_get_error(iterator, &$0) }
+      return false
     }
     var (keyCount, valueCount) = (0, 0)
     let key = rocksdb_iter_key(iterator, &keyCount)
     let value = rocksdb_iter_value(iterator, &valueCount)
     show(RawBytes(start: key, count: keyCount), RawBytes(start: value, count: valueCount))
+    return true
   }
 }
 
 extension UnsafeRawBufferPointer {
-  fileprivate var characters: UnsafePointer<CChar>? {
+  var characters: UnsafePointer<CChar>? {
     baseAddress?.assumingMemoryBound(to: CChar.self)
   }
 }

@@ -121,10 +121,10 @@ extension StateStore {
     guard let new = files.first, let old = files.last, hasCapacity(new.bytes + old.bytes) else {
       return nil
     }
-    let rows = HistoryIterator(files)
+    var rows = try recordingCorruption { () throws(StorageError) in try MergedRows(history: files) }
     return try HistoryFileWriter(history, moves: old.moves.lowerBound...new.moves.upperBound) {
       let next = try self.recordingCorruption { () throws(StorageError) in
-        try rows.next(Self.rowsPerStep)
+        try rows.copyRows(Self.rowsPerStep)
       }
       return next.isEmpty ? nil : next.map { RowChange(key: $0.key, value: $0.value) }
     }
@@ -141,10 +141,11 @@ extension StateStore {
     staysLocal: @escaping (_ key: [UInt8], _ value: [UInt8]) -> Bool = { _, _ in false }
   ) throws(StorageError) -> ArchiveWriter? {
     guard let file = history.nextToArchive(bytesMin: bytesMin) else { return nil }
-    let rows = HistoryIterator([file])
+    var rows = try recordingCorruption { () throws(StorageError) in try MergedRows(history: [file])
+    }
     let seriesOf = { (row: HistoryRow) in staysLocal(row.key, row.value) ? nil : series(row.key) }
     return try ArchiveWriter(file, of: history, series: seriesOf) { limit throws(StorageError) in
-      try self.recordingCorruption { () throws(StorageError) in try rows.next(limit) }
+      try self.recordingCorruption { () throws(StorageError) in try rows.copyRows(limit) }
     }
   }
 
@@ -166,7 +167,9 @@ extension StateStore {
 
   /// Runs a history read and records any corruption. A node that discards the store fetches the
   /// history files from a peer as well.
-  func recordingCorruption<T>(_ read: () throws(StorageError) -> T) throws(StorageError) -> T {
+  func recordingCorruption<T: ~Copyable>(_ read: () throws(StorageError) -> T) throws(StorageError)
+    -> T
+  {
     do throws(StorageError) { return try read() } catch {
       note(error)
       throw error

@@ -47,15 +47,14 @@ extension StateStore {
     try recordingCorruption { () throws(StorageError) in
       cursors += try segments.cursors(range)
       cursors.append(try RocksCursor(self, range))
-      let old = history.walk(from: from, upTo: upTo, reverse: reverse, isLocal: isLocal)
-      try Self.scan(cursors, old, reverse: reverse, body)
-      try old?.check()
+      cursors += try history.cursors(range, isLocal: isLocal)
+      try Self.scan(cursors, reverse: reverse, body)
     }
   }
 
-  /// Scans cursors, newest first, together with the rows of history files.
+  /// Scans the rows of cursors that are given newest first.
   static func scan(
-    _ cursors: [RowCursor], _ old: HistoryIterator? = nil, reverse: Bool,
+    _ cursors: [RowCursor], reverse: Bool,
     _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws(StorageError) {
     var rows = MergedRows(newestFirst: cursors, reverse: reverse)
@@ -65,15 +64,8 @@ extension StateStore {
       guard let bytes = row.value else { continue }
       key.refill(row.key)
       value.refill(bytes)
-      if let old {
-        while let row = try old.next(before: key) {
-          guard body(row.key, row.value) else { return }
-        }
-        old.skip(key)
-      }
       guard body(key, value) else { return }
     }
-    while let row = try old?.next(), body(row.key, row.value) {}
   }
 }
 
