@@ -48,7 +48,7 @@ final class NodeProcess: Sendable {
   init(_ settings: NodeSettings, log: Logger) throws {
     self.log = log
     self.settings = Mutex(settings)
-    if let problem = StartupCheck(settings).problems.first { throw problem.error }
+    if let problem = StartupCheck(settings).problems.first { throw problem }
     if let files = settings.tls {
       certificate = try CertificateReloader(files, log: log)
     } else {

@@ -27,9 +27,12 @@ import Testing
     let sources = try merge(
       flags: [.id: "1"], environment: ["EXNODE_ID": "2", "EXNODE_DATA_DIR": "/env"],
       file: "id = 3\ndata-dir = /file\nzone = a")
-    #expect(sources[.id] == SettingValue(text: "1", origin: "--id"))
-    #expect(sources[.dataDirectory] == SettingValue(text: "/env", origin: "EXNODE_DATA_DIR"))
-    #expect(sources[.zone] == SettingValue(text: "a", origin: "node.conf line 3", line: 3))
+    #expect(sources[.id] == SettingValue(name: .id, text: "1", origin: "--id"))
+    #expect(
+      sources[.dataDirectory]
+        == SettingValue(name: .dataDirectory, text: "/env", origin: "EXNODE_DATA_DIR"))
+    #expect(
+      sources[.zone] == SettingValue(name: .zone, text: "a", origin: "node.conf line 3", line: 3))
     #expect(sources[.priority] == nil)
   }
 
@@ -82,6 +85,13 @@ import Testing
   @Test func `the configuration check omits errors that only follow from another`() throws {
     let errors = try check("history-archive = bucket\nhistory-archive-mib = 5")
     #expect(errors.map(\.line) == [1])
+  }
+
+  @Test func `the configuration check gives the line of a file that cannot be read`() throws {
+    // The zone is also the name of the missing logo, so only the error itself can identify the setting.
+    let errors = try check("zone = /nowhere/logo.svg\nweb-logo = /nowhere/logo.svg\nslow-ms = x")
+    #expect(errors.compactMap(\.line).sorted() == [2, 3])
+    #expect(errors.contains { $0.description.hasPrefix("node.conf line 2: cannot read the logo") })
   }
 
   @Test func `the configuration check finds listeners that share a port`() throws {

@@ -22,8 +22,8 @@ enum ClusterState: String {
       return
     }
     guard let state = ClusterState(rawValue: value.text) else {
-      throw SettingError(
-        "\(value.origin): '\(value.text)' is not a cluster state (new, existing, reader)")
+      throw value.invalid(
+        "'\(value.text)' is not a cluster state (new, existing, reader)")
     }
     self = state
   }
@@ -35,14 +35,14 @@ extension NodeSettings {
     _ directory: String, _ sources: SettingSources
   ) throws(SettingError) -> NodeID {
     if let value = sources[.id] {
-      throw SettingError(
-        "\(value.origin): a read replica generates its own id; remove this setting")
+      throw value.invalid(
+        "a read replica generates its own id; remove this setting")
     }
     let known: NodeID?
     do throws(StorageError) {
       known = try DataDirectory.node(at: directory)
     } catch {
-      throw SettingError("\(error)")
+      throw SettingError("\(error)", in: .dataDirectory)
     }
     guard let known else {
       return NodeID(
@@ -50,7 +50,8 @@ extension NodeSettings {
     }
     guard known.isReader else {
       throw SettingError(
-        "\(directory) belongs to node \(known), which is not a read replica: start it with --id \(known)"
+        "\(directory) belongs to node \(known), which is not a read replica: start it with --id \(known)",
+        in: .dataDirectory, related: [.id]
       )
     }
     return known
@@ -62,7 +63,8 @@ extension NodeSettings {
   {
     guard !["0.0.0.0", "::"].contains(own.host) else {
       throw SettingError(
-        "--peer-listen \(own): a read replica advertises this address to its peers, so it cannot be a wildcard"
+        "--peer-listen \(own): a read replica advertises this address to its peers, so it cannot be a wildcard",
+        in: .peerListen
       )
     }
     return PeerAddress(id: id, address: own)

@@ -58,34 +58,24 @@ struct ConfigCheck: ParsableCommand {
   ) -> NodeSettings? {
     var sources = all
     var removed: [SettingName] = []
-    func report(_ error: SettingError, at value: SettingValue?) {
+    func report(_ error: SettingError) {
       // Do not report an error that arises only because an invalid setting was removed above.
-      guard !removed.contains(where: { error.description.contains("--\($0.rawValue)") }) else {
-        return
-      }
-      errors.append(value.map { error.prefixed(at: $0) } ?? error)
+      guard !error.related.contains(where: removed.contains) else { return }
+      guard let value = error.setting.flatMap({ sources[$0] }) else { return errors.append(error) }
+      let message = error.namesOrigin ? error.description : "\(value.origin): \(error)"
+      errors.append(SettingError(message, line: value.line))
     }
     while true {
       do throws(SettingError) {
         let settings = try NodeSettings(sources)
-        for (name, error) in StartupCheck(settings).problems { report(error, at: sources[name]) }
+        StartupCheck(settings).problems.forEach(report)
         return settings
       } catch {
-        let cause = sources.setting(causing: error)
-        report(error, at: cause?.value)
-        guard let name = cause?.name else { return nil }
+        report(error)
+        guard let name = error.setting, sources[name] != nil else { return nil }
         sources.remove(name)
         removed.append(name)
       }
     }
-  }
-}
-
-extension SettingError {
-  /// Prefixes the message with the setting's origin, unless it already starts with it.
-  fileprivate func prefixed(at value: SettingValue) -> SettingError {
-    let hasOrigin = description.hasPrefix(value.origin)
-    return SettingError(
-      hasOrigin ? description : "\(value.origin): \(description)", line: value.line)
   }
 }

@@ -28,7 +28,8 @@ struct OptionalPorts {
     guard let address = try sources.address(name) else { return nil }
     guard address.isLoopback || sources[.tlsCertificate] != nil else {
       throw SettingError(
-        "--\(name.rawValue) \(address) is reachable from other machines: set --tls-certificate and --tls-key"
+        "--\(name.rawValue) \(address) is reachable from other machines: set --tls-certificate and --tls-key",
+        in: name, related: [.tlsCertificate]
       )
     }
     return address

@@ -20,15 +20,15 @@ struct HistorySettings {
     archivedBytesMin = (try sources.number(.historyArchiveSize, 0...1024) ?? 1024) << 20
     guard let value = sources[.historyArchive] else {
       if let size = sources[.historyArchiveSize] {
-        throw SettingError("\(size.origin) needs --history-archive")
+        throw size.needs(.historyArchive)
       }
       return
     }
     let address = PlainText.trimmed(value.text)
     guard address.lowercased().hasPrefix("s3://"), let parts = try? S3Bucket.parts(of: address)
     else {
-      throw SettingError(
-        "\(value.origin): '\(value.text)' is not s3://BUCKET/FOLDER (use only letters, digits, '-', '.' and '_')"
+      throw value.invalid(
+        "'\(value.text)' is not s3://BUCKET/FOLDER (use only letters, digits, '-', '.' and '_')"
       )
     }
     archive = (parts.bucket, parts.folder.isEmpty ? "" : parts.folder + "/")

@@ -17,8 +17,8 @@ struct LogSettings {
     level = .info
     if let value = sources[.logLevel] {
       guard let known = Logger.Level(rawValue: value.text) else {
-        throw SettingError(
-          "\(value.origin): '\(value.text)' is not a log level (trace, debug, info, notice, warning, error)"
+        throw value.invalid(
+          "'\(value.text)' is not a log level (trace, debug, info, notice, warning, error)"
         )
       }
       level = known
@@ -31,7 +31,7 @@ struct LogSettings {
   private static func isJSON(_ sources: SettingSources) throws(SettingError) -> Bool {
     guard let value = sources[.logFormat] else { return false }
     guard ["text", "json"].contains(value.text) else {
-      throw SettingError("\(value.origin): '\(value.text)' is not a log format (text, json)")
+      throw value.invalid("'\(value.text)' is not a log format (text, json)")
     }
     return value.text == "json"
   }

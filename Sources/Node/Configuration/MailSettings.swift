@@ -4,7 +4,6 @@
 // Not here: sending (MailThread).
 
 import Gateway
-import NIOSSL
 import Remote
 import Support
 import Wire
@@ -18,9 +17,8 @@ struct MailSettings {
   /// Parses the mail settings. Returns `nil` if `--mail-url` is not set.
   init?(_ sources: SettingSources, _ publicURL: PublicURL?) throws(SettingError) {
     guard let value = sources[.mailURL] else {
-      for name in [SettingName.mailFrom, .mailUser, .mailPasswordFile, .mailCAFile, .mailHeloName] {
-        if let other = sources[name] { throw SettingError("\(other.origin) needs --mail-url") }
-      }
+      try sources.reject(
+        [.mailFrom, .mailUser, .mailPasswordFile, .mailCAFile, .mailHeloName], without: .mailURL)
       return nil
     }
     let text = PlainText.trimmed(value.text).lowercased()
@@ -30,20 +28,20 @@ struct MailSettings {
     guard let scheme, let address = NodeAddress(String(authority)), address.port > 0,
       address.host.utf8.allSatisfy({ !"/?#@\\\"<>'%".utf8.contains($0) })
     else {
-      throw SettingError(
-        "\(value.origin): '\(value.text)' is not an SMTP URL such as smtp://host:587")
+      throw value.invalid(
+        "'\(value.text)' is not an SMTP URL such as smtp://host:587")
     }
     guard let from = sources[.mailFrom] else {
-      throw SettingError("\(value.origin) needs --mail-from, the sender address")
+      throw value.needs(.mailFrom, ", the sender address")
     }
     sender = PlainText.trimmed(from.text)
     guard SMTPClient.isAddress(sender) else {
-      throw SettingError("\(from.origin): '\(from.text)' is not an email address")
+      throw from.invalid("'\(from.text)' is not an email address")
     }
     guard let publicURL else {
-      throw SettingError("\(value.origin) needs --public-url for the links in emails")
+      throw value.needs(.publicURL, " for the links in emails")
     }
-    let certificates = try Self.trustedCertificates(sources)
+    let certificates = try sources[.mailCAFile]?.caFile(of: "mail").pem
     // A local relay usually has no certificate, or a self-signed one.
     let isLocalRelay = scheme == "smtp://" && address.isLoopback && certificates == nil
     server = SMTPServer(
@@ -53,17 +51,6 @@ struct MailSettings {
     server.login = try Self.login(sources)
   }
 
-  private static func trustedCertificates(
-    _ sources: SettingSources
-  ) throws(SettingError) -> [UInt8]? {
-    guard let file = sources[.mailCAFile] else { return nil }
-    let pem = try SmallFile.readText(file.text, what: "mail CA file").bytes
-    guard let certificates = try? NIOSSLCertificate.fromPEMBytes(pem), !certificates.isEmpty else {
-      throw SettingError("the mail CA file \(file.text) contains no PEM certificate")
-    }
-    return pem
-  }
-
   /// Servers commonly require a fully qualified name that resolves, which the machine's own name often is not.
   private static func heloName(
     _ sources: SettingSources, _ publicURL: PublicURL, sender: String
@@ -71,8 +58,8 @@ struct MailSettings {
     if let value = sources[.mailHeloName] {
       let name = PlainText.trimmed(value.text)
       guard SMTPClient.isHeloName(name) else {
-        throw SettingError(
-          "\(value.origin): '\(value.text)' is not a host name such as node1.castle.example")
+        throw value.invalid(
+          "'\(value.text)' is not a host name such as node1.castle.example")
       }
       return name
     }
@@ -88,13 +75,15 @@ struct MailSettings {
     switch (sources[.mailUser], sources[.mailPasswordFile]) {
     case (nil, nil): return nil
     case (let user?, let file?):
-      let text = try SmallFile.readPrivateText(file.text, what: "mail password file")
+      let text = try file.reading { path throws(SettingError) in
+        try SmallFile.readPrivateText(path, what: "mail password file")
+      }
       guard let password = text.lines.first.map({ PlainText.trimmed($0) }), !password.isEmpty else {
-        throw SettingError("the mail password file \(file.text) is empty")
+        throw SettingError("the mail password file \(file.text) is empty", in: file.name)
       }
       return (PlainText.trimmed(user.text), password)
-    case (let user?, nil): throw SettingError("\(user.origin) needs --mail-password-file")
-    case (nil, let file?): throw SettingError("\(file.origin) needs --mail-user")
+    case (let user?, nil): throw user.needs(.mailPasswordFile)
+    case (nil, let file?): throw file.needs(.mailUser)
     }
   }
 }

@@ -72,7 +72,9 @@ struct NodeSettings {
   init(_ sources: SettingSources) throws(SettingError) {
     self.sources = sources
     dataDirectory = try Self.required(.dataDirectory, sources, orElse: ".").text
-    guard !dataDirectory.isEmpty else { throw SettingError("--data-dir is empty") }
+    guard !dataDirectory.isEmpty else {
+      throw SettingError("--data-dir is empty", in: .dataDirectory)
+    }
     let state = try ClusterState(sources)
     mayBootstrap = state == .new
     id = try state == .reader ? Self.readReplicaID(dataDirectory, sources) : Self.nodeID(sources)
@@ -83,13 +85,13 @@ struct NodeSettings {
     adminToken = try Self.adminToken(sources)
     clusterSecrets = []
     if let file = sources[.clusterSecretFile] {
-      clusterSecrets = try SmallFile.readSecret(file.text, what: "cluster secret file")
+      clusterSecrets = try Self.secrets(in: file, what: "cluster secret file")
     }
     if let file = sources[.nextSecretFile] {
       guard !clusterSecrets.isEmpty else {
-        throw SettingError("\(file.origin) needs --cluster-secret-file, whose secret it replaces")
+        throw file.needs(.clusterSecretFile, ", whose secret it replaces")
       }
-      nextSecrets = try SmallFile.readSecret(file.text, what: "next secret file")
+      nextSecrets = try Self.secrets(in: file, what: "next secret file")
     }
     genesisFile = sources[.genesis]?.text
     logs = try LogSettings(sources)
@@ -147,20 +149,30 @@ struct NodeSettings {
     guard clusterSecrets.isEmpty else { return }
     if !peerListen.isLoopback {
       throw SettingError(
-        "--peer-listen \(peerListen) is reachable from other machines: set --cluster-secret-file")
+        "--peer-listen \(peerListen) is reachable from other machines: set --cluster-secret-file",
+        in: .peerListen, related: [.clusterSecretFile])
     }
     if let remote = peers.first(where: { !$0.address.isLoopback }) {
       throw SettingError(
-        "peer \(remote.id) at \(remote.address) is on another machine: set --cluster-secret-file")
+        "peer \(remote.id) at \(remote.address) is on another machine: set --cluster-secret-file",
+        in: .peers, related: [.clusterSecretFile])
     }
+  }
+
+  private static func secrets(in file: SettingValue, what: String) throws(SettingError) -> [[UInt8]]
+  {
+    try file.reading { path throws(SettingError) in try SmallFile.readSecret(path, what: what) }
   }
 
   private static func adminToken(_ sources: SettingSources) throws(SettingError) -> [UInt8] {
     let file = try required(.adminTokenFile, sources, orElse: "")
     guard !file.text.isEmpty else { return [] }
-    let token = try SmallFile.readToken(file.text, what: "admin token file")
+    let token = try file.reading { path throws(SettingError) in
+      try SmallFile.readToken(path, what: "admin token file")
+    }
     guard AdminAPI(token: token) != nil else {
-      throw SettingError("the admin token must be at least 16 printable ASCII characters")
+      throw SettingError(
+        "the admin token must be at least 16 printable ASCII characters", in: .adminTokenFile)
     }
     return token
   }
@@ -171,9 +183,9 @@ struct NodeSettings {
   ) throws(SettingError) -> SettingValue {
     guard let value = sources[name] else {
       if sources.isPartial, let placeholder {
-        return SettingValue(text: placeholder, origin: "default")
+        return SettingValue(name: name, text: placeholder, origin: "default")
       }
-      throw SettingError("--\(name.rawValue) is missing (or \(name.variable))")
+      throw SettingError("--\(name.rawValue) is missing (or \(name.variable))", related: [name])
     }
     return value
   }
@@ -183,7 +195,7 @@ struct NodeSettings {
     let first = sources[.peers]?.text.prefix { $0 != "=" }
     let value = try required(.id, sources, orElse: first.map { String($0) } ?? "1")
     guard let number = UInt64(value.text), number > 0 else {
-      throw SettingError("\(value.origin): '\(value.text)' is not a node id (a positive integer)")
+      throw value.invalid("'\(value.text)' is not a node id (a positive integer)")
     }
     return NodeID(number)
   }
@@ -205,7 +217,8 @@ struct NodeSettings {
     guard let value = sources[.peers] else {
       if id.isReader {
         throw SettingError(
-          "--peers is missing: a read replica needs the address of at least one member")
+          "--peers is missing: a read replica needs the address of at least one member",
+          related: [.peers])
       }
       return [PeerAddress(id: id, address: own)]
     }
@@ -214,21 +227,21 @@ struct NodeSettings {
       let halves = item.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
       guard halves.count == 2, let number = UInt64(halves[0]), number > 0,
         let address = NodeAddress(String(halves[1])), address.port > 0
-      else { throw SettingError("\(value.origin): '\(item)' is not id=host:port") }
+      else { throw value.invalid("'\(item)' is not id=host:port") }
       found.append(PeerAddress(id: NodeID(number), address: address))
     }
     if let id = firstDuplicate(found.map(\.id)) {
-      throw SettingError("\(value.origin): node id \(id) is given twice")
+      throw value.invalid("node id \(id) is given twice")
     }
     if let address = firstDuplicate(found.map(\.address)) {
-      throw SettingError("\(value.origin): address \(address) is given twice")
+      throw value.invalid("address \(address) is given twice")
     }
     guard found.count <= Configuration.votersMax else {
-      throw SettingError("\(value.origin): at most \(Configuration.votersMax) nodes are allowed")
+      throw value.invalid("at most \(Configuration.votersMax) nodes are allowed")
     }
     if id.isReader { found.append(try readReplicaEntry(id, at: own)) }
     guard found.contains(where: { $0.id == id }) else {
-      throw SettingError("\(value.origin): node \(id) (--id) is not among the peers")
+      throw value.invalid("node \(id) (--id) is not among the peers", related: [.id])
     }
     return found.sorted { $0.id < $1.id }
   }
@@ -242,7 +255,7 @@ struct NodeSettings {
     guard let value = sources[.zone] else { return "" }
     let name = PlainText.trimmed(value.text)
     guard name.utf8.count <= 63, name.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-      throw SettingError("\(value.origin): a zone name must be a single line of at most 63 bytes")
+      throw value.invalid("a zone name must be a single line of at most 63 bytes")
     }
     return name
   }
@@ -252,8 +265,8 @@ struct NodeSettings {
   ) throws(SettingError) -> TrustedProxies {
     guard let value = sources[.trustedProxies] else { return TrustedProxies() }
     guard let proxies = TrustedProxies(value.text) else {
-      throw SettingError(
-        "\(value.origin): '\(value.text)' is not a list of addresses or ranges such as 10.0.0.0/8")
+      throw value.invalid(
+        "'\(value.text)' is not a list of addresses or ranges such as 10.0.0.0/8")
     }
     return proxies
   }
@@ -268,8 +281,8 @@ struct NodeSettings {
   private static func publicURL(_ sources: SettingSources) throws(SettingError) -> PublicURL? {
     guard let value = sources[.publicURL] else { return nil }
     guard let url = PublicURL(value.text) else {
-      throw SettingError(
-        "\(value.origin): '\(value.text)' is not a URL such as https://castle.example, without a path"
+      throw value.invalid(
+        "'\(value.text)' is not a URL such as https://castle.example, without a path"
       )
     }
     return url

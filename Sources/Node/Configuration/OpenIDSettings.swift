@@ -2,7 +2,7 @@
 //
 // Invariant: errors never quote the client secret. Validation makes no network request, so a node starts while the
 // provider is down.
-// Not here: calling the provider (ProviderThreads).
+// Not here: calling the provider (ProviderTransport).
 
 import ArgumentParser
 import Gateway
@@ -16,29 +16,28 @@ struct OpenIDSettings: Sendable {
   /// Parses the provider's settings. Returns `nil` if `--oidc-issuer` is not set.
   init?(_ sources: SettingSources, _ publicURL: PublicURL?) throws(SettingError) {
     guard let value = sources[.oidcIssuer] else {
-      for name in [SettingName.oidcClientID, .oidcClientSecretFile, .oidcLabel, .oidcCAFile] {
-        if let other = sources[name] { throw SettingError("\(other.origin) needs --oidc-issuer") }
-      }
+      try sources.reject(
+        [.oidcClientID, .oidcClientSecretFile, .oidcLabel, .oidcCAFile], without: .oidcIssuer)
       return nil
     }
     guard let issuer = ProviderURL(issuer: value.text) else {
-      throw SettingError(
-        "\(value.origin): expected a URL such as https://accounts.google.com, of at most 255 bytes and without "
+      throw value.invalid(
+        "expected a URL such as https://accounts.google.com, of at most 255 bytes and without "
           + "credentials or a query string; http:// is allowed only on loopback")
     }
     func required(_ name: SettingName) throws(SettingError) -> SettingValue {
       guard let found = sources[name] else {
-        throw SettingError("\(value.origin) needs --\(name.rawValue)")
+        throw value.needs(name)
       }
       return found
     }
     let id = try Self.line(try required(.oidcClientID), lengthMax: 255)
-    let secret = try Self.secret(in: try required(.oidcClientSecretFile).text)
+    let secret = try required(.oidcClientSecretFile).reading(Self.secret)
     var label = issuer.server.host == "accounts.google.com" ? "Google" : issuer.server.host
     if let given = sources[.oidcLabel] { label = try Self.line(given, lengthMax: 40) }
-    caFile = try TraceSettings.checkedCAFile(sources[.oidcCAFile]?.text, of: "OpenID Connect")
+    caFile = try sources[.oidcCAFile]?.caFile(of: "OpenID Connect").path
     guard let publicURL else {
-      throw SettingError("\(value.origin) needs --public-url for the redirect URI")
+      throw value.needs(.publicURL, " for the redirect URI")
     }
     // `config check` accepts a file that leaves the secret to the command line.
     if !sources.isPartial { _ = try required(.clusterSecretFile) }
@@ -49,7 +48,7 @@ struct OpenIDSettings: Sendable {
   private static func line(_ value: SettingValue, lengthMax: Int) throws(SettingError) -> String {
     let text = PlainText.trimmed(value.text)
     guard (1...lengthMax).contains(text.count), text.utf8.allSatisfy({ $0 >= 0x20 }) else {
-      throw SettingError("\(value.origin): expected one line of 1 to \(lengthMax) characters")
+      throw value.invalid("expected one line of 1 to \(lengthMax) characters")
     }
     return text
   }

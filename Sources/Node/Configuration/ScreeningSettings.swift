@@ -16,20 +16,18 @@ struct ScreeningSettings: Sendable {
   /// Parses the screening settings. Returns `nil` if `--screening-url` is not set.
   init?(_ sources: SettingSources) throws(SettingError) {
     guard let value = sources[.screeningURL] else {
-      for name in [SettingName.screeningHeadersFile, .screeningCAFile] {
-        if let other = sources[name] { throw SettingError("\(other.origin) needs --screening-url") }
-      }
+      try sources.reject([.screeningHeadersFile, .screeningCAFile], without: .screeningURL)
       return nil
     }
     guard let endpoint = TraceSettings.endpoint(PlainText.trimmed(value.text), defaultPath: "/")
     else {
-      throw SettingError(
-        "\(value.origin): expected a URL such as https://host/screen, without credentials or a query string"
+      throw value.invalid(
+        "expected a URL such as https://host/screen, without credentials or a query string"
       )
     }
     (server, path) = endpoint
-    headers = try TraceSettings.headers(in: sources[.screeningHeadersFile]?.text, of: "screening")
-    caFile = try TraceSettings.checkedCAFile(sources[.screeningCAFile]?.text, of: "screening")
+    headers = try TraceSettings.headers(in: sources[.screeningHeadersFile], of: "screening")
+    caFile = try sources[.screeningCAFile]?.caFile(of: "screening").path
   }
 }
 

@@ -8,18 +8,6 @@ import Glibc
 import Support
 import Wire
 
-/// An invalid setting, with a one-line message for the operator.
-struct SettingError: Error, CustomStringConvertible {
-  var description: String
-  /// The offending line of the configuration file, if any.
-  var line: Int?
-
-  init(_ description: String, line: Int? = nil) {
-    self.description = description
-    self.line = line
-  }
-}
-
 /// Every setting. The raw value is the flag without dashes.
 enum SettingName: String, CaseIterable {
   case id
@@ -124,6 +112,7 @@ enum SettingName: String, CaseIterable {
 
 /// A raw value and its origin, for error messages.
 struct SettingValue: Equatable {
+  var name: SettingName
   var text: String
   /// "--id", "EXNODE_ID" or "node.conf line 3".
   var origin: String
@@ -176,9 +165,9 @@ struct SettingSources {
     var merged: [SettingName: SettingValue] = [:]
     for name in SettingName.allCases {
       if let text = flags[name] {
-        merged[name] = SettingValue(text: text, origin: "--\(name.rawValue)")
+        merged[name] = SettingValue(name: name, text: text, origin: "--\(name.rawValue)")
       } else if let text = environment[name.variable], !text.isEmpty {
-        merged[name] = SettingValue(text: text, origin: name.variable)
+        merged[name] = SettingValue(name: name, text: text, origin: name.variable)
       }
     }
     return merged
@@ -187,25 +176,6 @@ struct SettingSources {
   subscript(name: SettingName) -> SettingValue? { values[name] }
 
   mutating func remove(_ name: SettingName) { values[name] = nil }
-
-  /// Finds the setting that an error refers to, by origin, flag or value.
-  func setting(causing error: SettingError) -> (name: SettingName, value: SettingValue)? {
-    let text = error.description
-    let markers: [(SettingName, SettingValue) -> String] = [
-      { $1.origin + ":" }, { $1.origin + " " }, { name, _ in "--\(name.rawValue) " }, { $1.text },
-    ]
-    let all = SettingName.allCases.compactMap { name in values[name].map { (name: name, value: $0) }
-    }
-    for marker in markers {
-      let named = all.filter {
-        marker($0.name, $0.value).utf8.count > 3 && text.contains(marker($0.name, $0.value))
-      }
-      if let found = named.max(by: { $0.value.text.utf8.count < $1.value.text.utf8.count }) {
-        return found
-      }
-    }
-    return nil
-  }
 
   private static func parse(
     _ text: PlainText, file: String, _ errors: inout [SettingError]
@@ -230,7 +200,7 @@ struct SettingSources {
         reject("'\(line.key)' is given twice")
         continue
       }
-      found[name] = SettingValue(text: line.value, origin: origin, line: line.number)
+      found[name] = SettingValue(name: name, text: line.value, origin: origin, line: line.number)
     }
     return found
   }
@@ -241,7 +211,7 @@ extension SettingSources {
   func address(_ name: SettingName) throws(SettingError) -> NodeAddress? {
     guard let value = self[name] else { return nil }
     guard let address = NodeAddress(value.text) else {
-      throw SettingError("\(value.origin): '\(value.text)' is not host:port")
+      throw value.invalid("'\(value.text)' is not host:port")
     }
     return address
   }
@@ -250,8 +220,8 @@ extension SettingSources {
   func number(_ name: SettingName, _ range: ClosedRange<Int>) throws(SettingError) -> Int? {
     guard let value = self[name] else { return nil }
     guard let number = Int(value.text), range.contains(number) else {
-      throw SettingError(
-        "\(value.origin): '\(value.text)' is not a number from \(range.lowerBound) to \(range.upperBound)"
+      throw value.invalid(
+        "'\(value.text)' is not a number from \(range.lowerBound) to \(range.upperBound)"
       )
     }
     return number

@@ -2,7 +2,8 @@
 //
 // Not here: text decoding (Support's PlainText), the data directory (Storage).
 
-import Glibc
+import Disk
+import NIOSSL
 import Support
 import Wire
 
@@ -12,19 +13,12 @@ enum SmallFile {
 
   /// Reads a file of at most 1 MiB.
   static func read(_ path: String, what: String) throws(SettingError) -> [UInt8] {
-    let descriptor = try open(path, what: what)
-    defer { close(descriptor) }
-    return try contents(descriptor, path: path, what: what)
+    try contents(path, what: what).bytes
   }
 
   /// Reads and decodes a text file of at most 1 MiB.
   static func readText(_ path: String, what: String) throws(SettingError) -> PlainText {
-    let bytes = try read(path, what: what)
-    do throws(PlainText.Failure) {
-      return try PlainText(bytes)
-    } catch {
-      throw SettingError("the \(what) \(path), \(error)")
-    }
+    try decoded(try read(path, what: what), path, what)
   }
 
   /// Reads a token of 16 to 1024 bytes: the trimmed first line of a file that only its owner can
@@ -65,7 +59,12 @@ enum SmallFile {
 
   /// Reads a text file that only its owner can read.
   static func readPrivateText(_ path: String, what: String) throws(SettingError) -> PlainText {
-    let bytes = try readPrivate(path, what: what)
+    try decoded(try readPrivate(path, what: what), path, what)
+  }
+
+  private static func decoded(
+    _ bytes: [UInt8], _ path: String, _ what: String
+  ) throws(SettingError) -> PlainText {
     do throws(PlainText.Failure) {
       return try PlainText(bytes)
     } catch {
@@ -74,43 +73,37 @@ enum SmallFile {
   }
 
   private static func readPrivate(_ path: String, what: String) throws(SettingError) -> [UInt8] {
-    let descriptor = try open(path, what: what)
-    defer { close(descriptor) }
-    var status = stat()
-    guard fstat(descriptor, &status) == 0 else {
-      throw SettingError("cannot read the \(what) \(path): \(reason())")
-    }
-    guard status.st_mode & 0o077 == 0 else {
-      let mode = String(status.st_mode & 0o777, radix: 8)
+    let file = try contents(path, what: what)
+    guard file.mode & 0o077 == 0 else {
+      let mode = String(file.mode, radix: 8)
       throw SettingError("the \(what) \(path) has mode 0\(mode): others can read it, use 0600")
     }
-    return try contents(descriptor, path: path, what: what)
+    return file.bytes
   }
 
-  private static func open(_ path: String, what: String) throws(SettingError) -> Int32 {
-    let descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else {
-      throw SettingError("cannot read the \(what) \(path): \(reason())")
-    }
-    return descriptor
-  }
-
-  private static func contents(
-    _ descriptor: Int32, path: String, what: String
-  ) throws(SettingError) -> [UInt8] {
-    var bytes: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 16 << 10)
-    while true {
-      let count = Glibc.read(descriptor, &chunk, chunk.count)
-      if count < 0 && errno == EINTR { continue }
-      guard count >= 0 else { throw SettingError("cannot read the \(what) \(path): \(reason())") }
-      if count == 0 { return bytes }
-      bytes.append(contentsOf: chunk[0..<count])
-      guard bytes.count <= bytesMax else {
-        throw SettingError("the \(what) \(path) is larger than 1 MiB")
+  private static func contents(_ path: String, what: String) throws(SettingError) -> FileContents {
+    do throws(FileContents.Failure) {
+      return try FileContents(path, bytesMax: bytesMax)
+    } catch {
+      switch error {
+      case .tooLarge: throw SettingError("the \(what) \(path) is larger than 1 MiB")
+      case .unreadable(let reason):
+        throw SettingError("cannot read the \(what) \(path): \(reason)")
       }
     }
   }
+}
 
-  private static func reason() -> String { String(cString: strerror(errno)) }
+extension SettingValue {
+  /// Reads the PEM file of trusted certificates that this setting names. `feature` names the file in errors.
+  func caFile(of feature: String) throws(SettingError) -> (path: String, pem: [UInt8]) {
+    try reading { path throws(SettingError) in
+      let pem = try SmallFile.readText(path, what: "\(feature) CA file").bytes
+      guard let certificates = try? NIOSSLCertificate.fromPEMBytes(pem), !certificates.isEmpty
+      else {
+        throw SettingError("the \(feature) CA file \(path) contains no PEM certificate")
+      }
+      return (path, pem)
+    }
+  }
 }

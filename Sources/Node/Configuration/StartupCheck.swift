@@ -16,10 +16,15 @@ struct StartupCheck {
   init(_ settings: NodeSettings) { self.settings = settings }
 
   /// Every reason why the node cannot start, with the setting to correct.
-  var problems: [(setting: SettingName, error: SettingError)] {
-    var found: [(setting: SettingName, error: SettingError)] = []
+  var problems: [SettingError] {
+    var found: [SettingError] = []
     func check(_ setting: SettingName, _ body: () throws -> Void) {
-      do { try body() } catch { found.append((setting, SettingError("\(error)"))) }
+      do {
+        try body()
+      } catch {
+        let related = (error as? SettingError)?.related ?? []
+        found.append(SettingError("\(error)", in: setting, related: related))
+      }
     }
     let listeners = listeners
     for (index, listener) in listeners.enumerated() {
@@ -28,7 +33,10 @@ struct StartupCheck {
         "--\(other.setting.rawValue) \(other.address) and --\(listener.setting.rawValue) "
         + "\(listener.address) use the same port; change one of them"
       let isGiven = settings.sources[listener.setting] != nil
-      found.append((isGiven ? listener.setting : other.setting, SettingError(message)))
+      found.append(
+        SettingError(
+          message, in: isGiven ? listener.setting : other.setting,
+          related: [listener.setting, other.setting]))
     }
     if let tls = settings.tls { check(.tlsCertificate) { _ = try ServerCertificate(tls) } }
     if let path = settings.logs.accessLog { check(.accessLog) { try Self.checkAccessLog(path) } }

@@ -3,7 +3,6 @@
 // Invariant: errors never quote the headers file or the URL, because either may contain a secret.
 // Not here: tracing itself (Node/Tracing).
 
-import NIOSSL
 import Support
 
 /// The collector and the sample ratio.
@@ -23,31 +22,19 @@ struct TraceSettings: Sendable {
   /// Parses the trace settings. Returns `nil` if `--trace-url` is not set.
   init?(_ sources: SettingSources) throws(SettingError) {
     guard let value = sources[.traceURL] else {
-      for name in [SettingName.traceRatio, .traceHeadersFile, .traceCAFile] {
-        if let other = sources[name] { throw SettingError("\(other.origin) needs --trace-url") }
-      }
+      try sources.reject([.traceRatio, .traceHeadersFile, .traceCAFile], without: .traceURL)
       return nil
     }
     guard let endpoint = Self.endpoint(PlainText.trimmed(value.text), defaultPath: "/v1/traces")
     else {
-      throw SettingError(
-        "\(value.origin): expected a URL such as http://host:4318, without credentials or a query string"
+      throw value.invalid(
+        "expected a URL such as http://host:4318, without credentials or a query string"
       )
     }
     (collector, path) = endpoint
     ratio = try Self.ratio(sources)
-    headers = try Self.headers(in: sources[.traceHeadersFile]?.text, of: "trace")
-    caFile = try Self.checkedCAFile(sources[.traceCAFile]?.text, of: "trace")
-  }
-
-  /// Returns the path after checking that the file has a certificate. `feature` names the file in errors.
-  static func checkedCAFile(_ caFile: String?, of feature: String) throws(SettingError) -> String? {
-    guard let caFile else { return nil }
-    let pem = try SmallFile.readText(caFile, what: "\(feature) CA file").bytes
-    guard let certificates = try? NIOSSLCertificate.fromPEMBytes(pem), !certificates.isEmpty else {
-      throw SettingError("the \(feature) CA file \(caFile) contains no PEM certificate")
-    }
-    return caFile
+    headers = try Self.headers(in: sources[.traceHeadersFile], of: "trace")
+    caFile = try sources[.traceCAFile]?.caFile(of: "trace").path
   }
 
   static func endpoint(_ text: String, defaultPath: String) -> (NodeURL, String)? {
@@ -66,16 +53,21 @@ struct TraceSettings: Sendable {
   private static func ratio(_ sources: SettingSources) throws(SettingError) -> Double {
     guard let value = sources[.traceRatio] else { return 0.01 }
     guard let ratio = Double(PlainText.trimmed(value.text)), (0...1).contains(ratio) else {
-      throw SettingError(
-        "\(value.origin): '\(value.text)' is not a number from 0 to 1, such as 0.01")
+      throw value.invalid(
+        "'\(value.text)' is not a number from 0 to 1, such as 0.01")
     }
     return ratio
   }
 
   static func headers(
-    in path: String?, of feature: String
+    in file: SettingValue?, of feature: String
   ) throws(SettingError) -> [(name: String, value: String)] {
-    guard let path else { return [] }
+    try file?.reading { path throws(SettingError) in try headers(at: path, of: feature) } ?? []
+  }
+
+  private static func headers(
+    at path: String, of feature: String
+  ) throws(SettingError) -> [(name: String, value: String)] {
     let lines = try SmallFile.readPrivateText(path, what: "\(feature) headers file").lines
     var headers: [(name: String, value: String)] = []
     for (index, line) in lines.map({ PlainText.trimmed($0) }).enumerated() {

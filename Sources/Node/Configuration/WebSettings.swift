@@ -30,7 +30,7 @@ struct WebSettings {
   init(_ sources: SettingSources) throws(SettingError) {
     if let value = sources[.web] {
       guard ["on", "off"].contains(value.text) else {
-        throw SettingError("\(value.origin): '\(value.text)' is not valid; use 'on' or 'off'")
+        throw value.invalid("'\(value.text)' is not valid; use 'on' or 'off'")
       }
       isOn = value.text == "on"
     }
@@ -40,13 +40,15 @@ struct WebSettings {
     if let value = sources[.webName] {
       name = PlainText.trimmed(value.text)
       guard (1...40).contains(name.count) else {
-        throw SettingError("\(value.origin): '\(value.text)' must be 1 to 40 characters long")
+        throw value.invalid("'\(value.text)' must be 1 to 40 characters long")
       }
     }
     if let value = sources[.webLogo] {
-      let bytes = try SmallFile.read(value.text, what: "logo")
+      let bytes = try value.reading { path throws(SettingError) in
+        try SmallFile.read(path, what: "logo")
+      }
       guard String(decoding: bytes, as: UTF8.self).contains("<svg") else {
-        throw SettingError("\(value.origin): '\(value.text)' is not an SVG image")
+        throw value.invalid("'\(value.text)' is not an SVG image")
       }
       logo = bytes
     }
@@ -55,7 +57,7 @@ struct WebSettings {
         let url = PlainText.trimmed(part)
         let isPlain = url.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
         guard isPlain, url.hasPrefix("http://") || url.hasPrefix("https://") else {
-          throw SettingError("\(value.origin): '\(part)' is not a URL such as https://host:port")
+          throw value.invalid("'\(part)' is not a URL such as https://host:port")
         }
         return url
       }
@@ -65,49 +67,51 @@ struct WebSettings {
     ]
     for (name, setting) in pages {
       guard let value = sources[setting] else { continue }
-      links.append((name, try Self.link(value.text, "\(value.origin)")))
+      links.append((name, try Self.link(value)))
     }
     if let value = sources[.networkNames] {
-      networkNames = try Self.networkNames(value.text, "\(value.origin)")
+      networkNames = try Self.networkNames(value)
     }
   }
 
   /// Returns a URL that is safe as a link's target. Other schemes, such as `javascript:`, could run
   /// code in the page.
-  private static func link(_ text: String, _ origin: String) throws(SettingError) -> String {
-    let url = PlainText.trimmed(text)
+  private static func link(_ value: SettingValue) throws(SettingError) -> String {
+    let url = PlainText.trimmed(value.text)
     guard url.utf8.count <= 2000 else {
-      throw SettingError("\(origin): the URL must be at most 2000 bytes long")
+      throw value.invalid("the URL must be at most 2000 bytes long")
     }
     let shape = #/(?i)https?://[^/?#\\].*|mailto:[^@?]+@[^@?].*/#
     guard !url.unicodeScalars.contains(where: { PlainText.isBlank($0) || isControl($0) }),
       url.wholeMatch(of: shape) != nil
     else {
-      throw SettingError(
-        "\(origin): '\(text)' is not a link; use https://HOST/PATH, http://HOST/PATH or "
+      throw value.invalid(
+        "'\(value.text)' is not a link; use https://HOST/PATH, http://HOST/PATH or "
           + "mailto:NAME@HOST, without spaces")
     }
     return url
   }
 
   /// Parses `CODE=NAME` pairs, separated by commas, semicolons or line breaks.
-  private static func networkNames(_ text: String, _ origin: String) throws(SettingError)
+  private static func networkNames(_ value: SettingValue) throws(SettingError)
     -> NetworkNames
   {
     var names = NetworkNames()
-    let pairs = text.split { $0 == "," || $0 == ";" || $0.isNewline }.map { PlainText.trimmed($0) }
+    let pairs = value.text.split { $0 == "," || $0 == ";" || $0.isNewline }.map {
+      PlainText.trimmed($0)
+    }
     for pair in pairs where !pair.isEmpty {
       let halves = pair.split(separator: "=").map { PlainText.trimmed($0) }
       guard halves.count == 2, halves[0].wholeMatch(of: #/[A-Za-z0-9-]{1,20}/#) != nil else {
-        throw SettingError(
-          "\(origin): '\(pair)' is not a network's code and name, such as BTC=Bitcoin")
+        throw value.invalid(
+          "'\(pair)' is not a network's code and name, such as BTC=Bitcoin")
       }
       let (code, name) = (halves[0].uppercased(), halves[1])
       guard (1...40).contains(name.count), !name.unicodeScalars.contains(where: isControl) else {
-        throw SettingError("\(origin): the name of \(code) must be 1 to 40 printable characters")
+        throw value.invalid("the name of \(code) must be 1 to 40 printable characters")
       }
       guard names.byCode.updateValue(name, forKey: code) == nil else {
-        throw SettingError("\(origin): \(code) is named twice; remove one of the names")
+        throw value.invalid("\(code) is named twice; remove one of the names")
       }
     }
     return names
