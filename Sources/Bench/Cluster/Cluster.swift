@@ -1,7 +1,7 @@
 // Cluster: the nodes under test, either existing or spawned, and the admin API calls that set up a
 // run.
 //
-// Not here: processes (SpawnedCluster), load generation (Load), checking results (Verification).
+// Not here: processes (SpawnedCluster), load generation (LoadGenerator), checking results (Verification).
 
 import Glibc
 import NIOCore

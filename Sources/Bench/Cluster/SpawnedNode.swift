@@ -3,6 +3,7 @@
 // Invariant: `kill` reaps the process.
 // Not here: the node's flags (SpawnedCluster).
 
+import Disk
 import Glibc
 
 /// A child process.
@@ -84,16 +85,7 @@ func readText(_ path: String) -> String? {
 
 /// Reads a small file. Returns `nil` if it cannot be opened.
 func readFile(_ path: String) -> [UInt8]? {
-  guard let file = fopen(path, "r") else { return nil }
-  defer { fclose(file) }
-  var bytes: [UInt8] = []
-  var chunk = [UInt8](repeating: 0, count: 64 * 1024)
-  while true {
-    let count = fread(&chunk, 1, chunk.count, file)
-    if count == 0 { break }
-    bytes.append(contentsOf: chunk[..<count])
-  }
-  return bytes
+  try? FileContents(path, bytesMax: 1 << 30).bytes
 }
 
 /// Creates or replaces a file with the given permissions.

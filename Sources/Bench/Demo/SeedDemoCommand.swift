@@ -7,6 +7,7 @@
 
 import Admin
 import ArgumentParser
+import Disk
 import Raft
 import Storage
 import Support

@@ -165,7 +165,7 @@ final class FailoverSession {
         }
         if case .some(.some(let id)) = ids.first {
           executed.append(
-            AcknowledgedOrder(account: account, symbol: 0, id: id, clientID: clientID))
+            AcknowledgedOrder(account: account, symbol: 0, id: id))
         }
       }
     }

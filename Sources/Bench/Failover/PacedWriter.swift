@@ -104,7 +104,7 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
     if reply.status == 200, let id = json?["orderId"]?.integer {
       log.acknowledgedAt.append(.now())
       log.acknowledged.append(
-        AcknowledgedOrder(account: number, symbol: 0, id: id, clientID: clientID))
+        AcknowledgedOrder(account: number, symbol: 0, id: id))
       log.fills += json?["fills"]?.elements?.count ?? 0
       let next = lastSent + pace
       loop.scheduleTask(deadline: max(next, .now())) { self.send() }

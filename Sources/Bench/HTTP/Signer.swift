@@ -1,9 +1,9 @@
-// Signer: builds HMAC-SHA256 signed requests as a Binance client does, either as raw HTTP with
-// query parameters or as WebSocket API parameters.
+// Signer: builds HMAC-SHA256 signed requests as a Binance client does, as raw HTTP or as WebSocket API
+// messages.
 //
 // Invariant: a request is returned as bytes, so a retry is identical to the original. Nodes answer
 // a repeated signed request with its first result.
-// Not here: sending (Connection, Client, APISocket).
+// Not here: sending (Connection, Client, MessageSocket).
 
 import Wire
 
@@ -36,29 +36,15 @@ struct Signer: Sendable {
       """.utf8)
   }
 
-  /// Builds the signed `params` JSON of a WebSocket API request from a possibly empty query string.
-  /// A value that starts with `[` is sent as a JSON array.
-  func parameters(_ parameters: String, recvWindow: Int = 10_000) -> [UInt8] {
-    let all =
-      "\(parameters)&apiKey=\(apiKey)&recvWindow=\(recvWindow)&timestamp=\(wallMilliseconds())"
-    // The signature covers the parameters sorted by name.
-    let pairs = Array(all.utf8).split(separator: UInt8(ascii: "&"))
-      .sorted { $0.lexicographicallyPrecedes($1) }
-    var signed: [UInt8] = []
-    var json: [UInt8] = [UInt8(ascii: "{")]
-    for pair in pairs {
-      if !signed.isEmpty { signed.append(UInt8(ascii: "&")) }
-      signed += pair
-      let middle = pair.firstIndex(of: UInt8(ascii: "=")) ?? pair.endIndex
-      json.append(UInt8(ascii: "\""))
-      json += pair[..<middle]
-      let value = pair[middle...].dropFirst()
-      let quote = value.first == UInt8(ascii: "[") ? "" : "\""
-      json += "\":\(quote)".utf8
-      json += value
-      json += "\(quote),".utf8
-    }
-    return json + "\"signature\":\"\(Hex.encode(key.sign(signed[...])))\"}".utf8
+  /// Builds the WebSocket API request that subscribes to the account's user data. Its ID is 0.
+  func userDataSubscription() -> [UInt8] {
+    let time = wallMilliseconds()
+    let signature = Hex.encode(key.sign(Array("apiKey=\(apiKey)&timestamp=\(time)".utf8)[...]))
+    return Array(
+      """
+      {"id":0,"method":"userDataStream.subscribe.signature",\
+      "params":{"apiKey":"\(apiKey)","timestamp":\(time),"signature":"\(signature)"}}
+      """.utf8)
   }
 }
 

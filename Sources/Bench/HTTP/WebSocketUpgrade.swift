@@ -1,6 +1,6 @@
 // WebSocketUpgrade: connects to a node and upgrades the connection to a WebSocket.
 //
-// Not here: the messages on it (StreamReader, APISocket).
+// Not here: the messages on it (StreamReader).
 
 import NIOCore
 import NIOWebSocket

@@ -1,7 +1,7 @@
 // TLSCommand: `exbench tls` measures the cost of TLS. It runs the same load in turn on three
 // clusters: without TLS, with TLS between nodes, and with TLS on every port.
 //
-// Not here: the load (LoadRun), the nodes (SpawnedCluster).
+// Not here: the load (LoadSession), the nodes (SpawnedCluster).
 
 import ArgumentParser
 import Glibc
@@ -56,10 +56,10 @@ struct TLSCommand: ParsableCommand {
       // Rotate the order so that no cluster always runs first.
       for at in sides.indices {
         let side = (at + number) % sides.count
-        let plan = LoadRun.Plan(
-          rate: number < rounds ? nil : rate, connections: connections, seconds: seconds,
+        let plan = LoadPlan(
+          connections: connections, rate: number < rounds ? nil : rate, seconds: seconds,
           warmUpSeconds: 1)
-        try sides[side].round(plan, number)
+        try sides[side].round(plan)
         progress.show(number * sides.count + at + 1)
       }
     }
@@ -106,16 +106,15 @@ private struct Side {
     session = try LoadSession(cluster: cluster, seed: 1)
   }
 
-  mutating func round(_ plan: LoadRun.Plan, _ number: Int) throws {
-    let (run, cpu) = try session.round(plan, number: number)
-    let latency = run.result.latencyMicroseconds
+  mutating func round(_ plan: LoadPlan) throws {
+    let round = try session.round(plan)
     guard plan.rate == nil else {
-      p50s.append(Double(latency.valueAtPercentile(50)) / 1000)
-      p99s.append(Double(latency.valueAtPercentile(99)) / 1000)
+      p50s.append(round.run.latency.milliseconds(50))
+      p99s.append(round.run.latency.milliseconds(99))
       return
     }
-    speeds.append(Double(run.result.responded) / run.result.seconds)
-    self.cpu += [cpu].compactMap { $0 }
+    speeds.append(round.run.rate)
+    cpu += [round.cpuPer1000].compactMap { $0 }
   }
 
   /// Returns JSON with this cluster's medians and the medians of its per-round ratios to `other`.

@@ -7,6 +7,13 @@ import Glibc
 import NIOCore
 import Support
 
+/// An acknowledged order, kept for later verification. `account` and `symbol` are indexes.
+struct AcknowledgedOrder: Sendable {
+  var account: Int
+  var symbol: Int
+  var id: Int64
+}
+
 /// Order and trade counts of one node for the accounts and symbols of a run.
 struct NodeCounts {
   var orders = 0
@@ -93,7 +100,9 @@ struct Verification {
     }
     for order in acknowledged
     where counts.ids[order.account]?[order.symbol]?.contains(order.id) != true {
-      throw BenchError("\(client.address) does not show acknowledged order \(order.clientID)")
+      throw BenchError(
+        "\(client.address) does not show acknowledged order \(order.id) on \(symbols[order.symbol])"
+      )
     }
     guard counts.takerTrades == fills, counts.makerTrades == fills else {
       throw BenchError(

@@ -4,7 +4,7 @@
 // It first fills the state with orders in a closed loop. It then sends orders at a fixed rate in
 // three phases: a baseline, while the leader takes snapshots, and while an empty node replaces a
 // killed one. Latency is measured from the time a request was due.
-// Not here: the load (LoadRun), the phases (RepairSession).
+// Not here: the load (LoadGenerator), the phases (RepairSession).
 
 import ArgumentParser
 import Glibc

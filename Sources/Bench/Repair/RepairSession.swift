@@ -1,6 +1,6 @@
 // RepairSession: the phases of `exbench repair` and its report.
 //
-// Not here: options (RepairCommand), orders (OrderFlow).
+// Not here: options (RepairCommand), orders (LoadGenerator).
 
 import Glibc
 import NIOCore
@@ -11,7 +11,6 @@ final class RepairSession {
   private let spawned: SpawnedCluster
   private let load: LoadSession
   private let rate: Double
-  private var rounds = 0
   private var parts: [String] = []
 
   init(cluster: Cluster, rate: Double) throws {
@@ -36,8 +35,7 @@ final class RepairSession {
   /// out.
   func fill(mebibytes: Int, seconds: Double) throws {
     let start = monotonicSeconds()
-    let plan = LoadRun.Plan(
-      rate: nil, connections: 128, seconds: seconds, warmUpSeconds: 0, keepsOrders: false)
+    let plan = LoadPlan(connections: 128, seconds: seconds)
     var progress = ProgressLine("fill (MiB)", total: mebibytes)
     let result = try underLoad(plan, nodes: [0, 1, 2]) {
       while monotonicSeconds() - start < seconds {
@@ -50,7 +48,7 @@ final class RepairSession {
     try cluster.waitUntilCaughtUp(seconds: 60)
     parts.append(
       """
-      "fill":{"stateMib":\(stateBytes() >> 20),"orders":\(result.placed),\
+      "fill":{"stateMib":\(stateBytes() >> 20),"orders":\(result.total.placed),\
       "seconds":\(rounded(monotonicSeconds() - start))}
       """)
   }
@@ -143,39 +141,26 @@ final class RepairSession {
 
   // MARK: Helpers
 
-  private var steady: LoadRun.Plan {
-    LoadRun.Plan(rate: rate, connections: 32, seconds: 3600, warmUpSeconds: 0, keepsOrders: false)
-  }
+  private var steady: LoadPlan { LoadPlan(connections: 32, rate: rate, seconds: 3600) }
 
   /// Runs `body` while some of the nodes are under load. Throws if any request fails.
-  private func underLoad(
-    _ plan: LoadRun.Plan, nodes: [Int], _ body: () throws -> Void
-  ) throws -> LoadResult {
-    rounds += 1
-    let clients = nodes.map { cluster.clients[$0] }
-    let (run, connections) = try load.prepare(plan, number: rounds, clients: clients)
-    let done = run.begin(connections)
+  private func underLoad(_ plan: LoadPlan, nodes: [Int], _ body: () throws -> Void) throws
+    -> LoadGenerator
+  {
+    let run = load.prepare(plan)
+    let done = run.begin(on: nodes.map { cluster.clients[$0] })
     let outcome = Result { try body() }
     run.end()
     try done.wait()
-    load.close(connections)
     try outcome.get()
-    guard run.result.failureCount == 0 else {
-      throw BenchError(
-        "\(run.result.failureCount) requests failed, first: \(run.result.failures)")
-    }
-    return run.result
+    try run.total.requireNoFailures()
+    return run
   }
 
-  private func latency(_ result: LoadResult) -> String {
-    let histogram = result.latencyMicroseconds
-    func ms(_ percentile: Double) -> Double {
-      Double(histogram.valueAtPercentile(percentile)) / 1000
-    }
-    return """
-      "seconds":\(hundredths(result.seconds)),"orders":\(result.responded),"p50ms":\(ms(50)),\
-      "p99ms":\(ms(99)),"maxms":\(Double(histogram.max) / 1000)
-      """
+  private func latency(_ run: LoadGenerator) -> String {
+    """
+    "seconds":\(hundredths(run.measuredSeconds)),"orders":\(run.latency.totalCount),\(run.latency.percentileFields)
+    """
   }
 
   /// Returns each node's count of apply pauses and of apply iterations longer than 10 ms.

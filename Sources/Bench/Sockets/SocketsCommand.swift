@@ -53,20 +53,19 @@ struct SocketsCommand: ParsableCommand {
     var rest = TransportResults()
     var socket = TransportResults()
     var progress = ProgressLine("sockets", total: 2 * rounds + 1)
+    let restPlan = LoadPlan(connections: connections, seconds: seconds, warmUpSeconds: 1)
+    let socketPlan = LoadPlan(
+      transport: .webSocket, connections: 1, inFlight: connections, seconds: seconds,
+      warmUpSeconds: 1)
     for round in 0..<rounds {
-      for isPipelined in [false, true] {
-        let number = 2 * round + (isPipelined ? 1 : 0)
-        let plan = LoadRun.Plan(
-          connections: connections, isPipelined: isPipelined, seconds: seconds, warmUpSeconds: 1)
-        let (run, cpu) = try session.round(plan, number: number, clients: [node])
-        if isPipelined { socket.add(run.result, cpu) } else { rest.add(run.result, cpu) }
-        progress.show(number + 1)
-      }
+      rest.add(try session.round(restPlan, on: [node]))
+      socket.add(try session.round(socketPlan, on: [node]))
+      progress.show(2 * round + 2)
     }
-    let plan = LoadRun.Plan(rate: rate, connections: 64, seconds: seconds, warmUpSeconds: 1)
-    let events = try UserDataRun(session.signers, of: node, on: cluster.group.any())
-    let (run, _) = try session.round(plan, number: 2 * rounds, clients: [node])
-    let delays = try events.end(run.acknowledged)
+    let plan = LoadPlan(connections: 64, rate: rate, seconds: seconds, warmUpSeconds: 1)
+    let events = try UserDataRun(session.traders, of: node, on: cluster.group.any())
+    let orders = try session.round(plan, on: [node]).orders
+    let delays = try events.end(orders)
     progress.show(2 * rounds + 1)
     try session.verify()
     print(
@@ -74,7 +73,7 @@ struct SocketsCommand: ParsableCommand {
       {"command":"sockets","connections":\(connections),"rest":\(rest.json),"webSocket":\(socket.json),\
       "speedRatio":\(rounded(100 * median(socket.speeds) / median(rest.speeds)) / 100),\
       "cpuRatio":\(rounded(100 * median(socket.cpu) / median(rest.cpu)) / 100),\
-      "userData":{"rate":\(rate),"orders":\(run.acknowledged.count),\(delays)},\
+      "userData":{"rate":\(rate),"orders":\(orders.count),\(delays)},\
       "raised":"\(SpawnedCluster.raised)"}
       """)
   }
@@ -86,9 +85,9 @@ private struct TransportResults {
   /// Server CPU seconds per 1,000 orders, summed over all nodes.
   var cpu: [Double] = []
 
-  mutating func add(_ result: LoadResult, _ cpu: Double?) {
-    speeds.append(Double(result.responded) / result.seconds)
-    self.cpu += [cpu].compactMap { $0 }
+  mutating func add(_ round: LoadRound) {
+    speeds.append(round.run.rate)
+    cpu += [round.cpuPer1000].compactMap { $0 }
   }
 
   var json: String {

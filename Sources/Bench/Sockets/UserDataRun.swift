@@ -3,7 +3,7 @@
 //
 // Invariant: it runs on the load's event loop, so responses and events are timed on the same thread
 // and clock.
-// Not here: the load (LoadRun).
+// Not here: the load (LoadGenerator).
 
 import Glibc
 import Histogram
@@ -12,61 +12,69 @@ import Support
 import Wire
 
 final class UserDataRun: @unchecked Sendable {  // bound to one event loop
+  private static let timeout = 12.0
+
   private let loop: any EventLoop
-  private let socket: NIOLoopBound<APISocket>
-  /// The arrival time of each execution report, by client order ID.
-  private var reportedAt: [String: NIODeadline] = [:]
+  private let socket: MessageSocket
+  private var subscriptions = 0
+  /// The arrival time of each order's first execution report, by the number in its client order ID.
+  private var reportedAt: [Int: Double] = [:]
 
   /// Subscribes to the accounts and waits until the node has confirmed every subscription.
-  init(_ signers: [Signer], of node: NodeURL, on loop: any EventLoop) throws {
+  init(_ traders: Traders, of node: NodeURL, on loop: any EventLoop) throws {
     self.loop = loop
-    let bound = try APISocket.open(node, on: loop).wait()
-    socket = bound
-    let subscriptions = signers.map { signer in
-      let promise = loop.makePromise(of: Void.self)
-      loop.execute {
-        bound.value.call("userDataStream.subscribe.signature", "", by: signer) { outcome in
-          if case .success(let response) = outcome, response.status == 200 {
-            return promise.succeed()
-          }
-          promise.fail(BenchError("cannot subscribe to user data: \(outcome)"))
-        }
-      }
-      return promise.futureResult
+    socket = MessageSocket(node, .webSocketAPI, on: loop)
+    let requests = traders.accounts.map { $0.signer.userDataSubscription() }
+    loop.execute { [self] in
+      socket.onOpen = { requests.forEach(self.socket.send) }
+      socket.onMessage = receive
+      socket.connect()
     }
-    try EventLoopFuture.andAllSucceed(subscriptions, on: loop).wait()
-    loop.execute { bound.value.onEvent = { self.handleEvent($0) } }
+    guard try wait(until: { self.subscriptions == requests.count }) else {
+      throw BenchError("cannot subscribe to user data at \(node)")
+    }
   }
 
-  private func handleEvent(_ event: JSONValue) {
-    guard event["e"]?.text == "executionReport", event["x"]?.text == "NEW",
-      let order = event["c"]?.text
-    else { return }
-    reportedAt[order] = .now()
+  private func receive(_ message: UnsafeRawBufferPointer) {
+    var scanner = ByteScanner(message)
+    if scanner.isAt("{\"id\":") {
+      if scanner.number(after: "status\":") == 200 { subscriptions += 1 }
+    } else if let number = scanner.number(after: "\"c\":\"sustained-"),
+      scanner.skip(past: "\"x\":\"NEW\"")
+    {
+      reportedAt[number] = monotonicSeconds()
+    }
+  }
+
+  /// Returns whether `condition`, which runs on the event loop, became true before the timeout.
+  private func wait(until condition: @escaping @Sendable () -> Bool) throws -> Bool {
+    let end = monotonicSeconds() + Self.timeout
+    while try !loop.submit(condition).wait() {
+      guard monotonicSeconds() < end else { return false }
+      usleep(10_000)
+    }
+    return true
   }
 
   /// Waits for the last execution reports. Throws if an order has none.
   ///
   /// - Returns: JSON object members with the delay from each order's response to its report. A
   ///   report that arrived first counts as 0.
-  func end(_ orders: [AcknowledgedOrder]) throws -> String {
-    usleep(500_000)
+  func end(_ orders: [(order: FlowOrder, respondedAt: Double)]) throws -> String {
+    _ = try wait { self.reportedAt.count >= orders.count }
     let reports = try loop.submit {
-      self.socket.value.close()
+      self.socket.retire()
       return self.reportedAt
     }.wait()
     var delays = Histogram<UInt32>(numberOfSignificantValueDigits: .three)
     var reportsFirst = 0
-    for order in orders {
-      guard let at = reports[order.clientID] else {
-        throw BenchError("order \(order.clientID) has no executionReport")
+    for (order, respondedAt) in orders {
+      guard let at = reports[order.number] else {
+        throw BenchError("order sustained-\(order.number) has no executionReport")
       }
-      if at <= order.respondedAt { reportsFirst += 1 }
-      delays.record(UInt64(max(0, (at - order.respondedAt).nanoseconds / 1000)))
+      if at <= respondedAt { reportsFirst += 1 }
+      delays.record(UInt64(max(0, at - respondedAt) * 1e6))
     }
-    return """
-      "p50ms":\(Double(delays.valueAtPercentile(50)) / 1000),"p99ms":\(Double(delays.valueAtPercentile(99)) / 1000),\
-      "maxms":\(Double(delays.max) / 1000),"beforeTheAnswer":\(reportsFirst)
-      """
+    return "\(delays.percentileFields),\"beforeTheAnswer\":\(reportsFirst)"
   }
 }

@@ -58,27 +58,23 @@ struct StreamsCommand: ParsableCommand {
 
     // Warm up first, so that the orders' memory is not attributed to subscribers. The last diff is
     // sent within a second.
-    try session.round(plan(seconds: 5), number: 0, clients: [node])
+    try session.round(plan(seconds: 5), on: [node])
     usleep(1_000_000)
     let before = memory()
     let clients = SubscriberPool(of: node)
-    let stream = session.symbols[0].lowercased() + "@depth"
+    let stream = session.traders.symbols[0].lowercased() + "@depth"
     try clients.open(subscribers, of: stream)
     try clients.open(fastSubscribers, of: stream + "@100ms")
     printStatus("\(clients.count) clients are connected")
     let connected = memory()
 
-    let (run, connections) = try session.prepare(
-      plan(seconds: seconds), number: 1, clients: [node])
-    let done = run.begin(connections)
+    let run = session.prepare(plan(seconds: seconds))
+    let done = run.begin(on: [node])
     try clients.read(seconds: seconds + 2)
     try done.wait()
     let after = memory()
-    session.close(connections)
-    guard run.result.failureCount == 0 else {
-      throw BenchError("orders failed: \(run.result.failures)")
-    }
-    let last = try lastUpdate(Client(node, on: cluster.group.any()), session.symbols[0])
+    try run.total.requireNoFailures()
+    let last = try lastUpdate(Client(node, on: cluster.group.any()), session.traders.symbols[0])
     let perClient = { (bytes: Int) in max(0, bytes - before) / (subscribers + fastSubscribers) }
     print(
       """
@@ -95,9 +91,8 @@ struct StreamsCommand: ParsableCommand {
 
   /// Returns the plan for a round of orders. It uses twice the requested rate, because the load is
   /// spread over two symbols and the clients subscribe to only one.
-  private func plan(seconds: Double) -> LoadRun.Plan {
-    LoadRun.Plan(
-      rate: 2 * rate, connections: 16, seconds: seconds, warmUpSeconds: 0, keepsOrders: false)
+  private func plan(seconds: Double) -> LoadPlan {
+    LoadPlan(connections: 16, rate: 2 * rate, seconds: seconds)
   }
 
   private func lastUpdate(_ client: Client, _ symbol: String) throws -> Int64 {
@@ -109,12 +104,9 @@ struct StreamsCommand: ParsableCommand {
   }
 
   private func json(_ tally: StreamTally) -> String {
-    func ms(_ percentile: Double) -> Double {
-      Double(tally.delays.valueAtPercentile(percentile)) / 1000
-    }
-    return """
-      {"name":"\(tally.name)","messages":\(tally.messages),"gaps":\(tally.gaps),"closed":\(tally.closed),\
-      "p50ms":\(ms(50)),"p99ms":\(ms(99)),"maxms":\(Double(tally.delays.max) / 1000)}
-      """
+    """
+    {"name":"\(tally.name)","messages":\(tally.messages),"gaps":\(tally.gaps),"closed":\(tally.closed),\
+    \(tally.delays.percentileFields)}
+    """
   }
 }

@@ -1,6 +1,6 @@
 // SustainCommand: `exbench sustain` generates load for minutes or hours, at little cost in CPU.
 //
-// Not here: sending requests (SustainedRun), checking the orders afterwards (CheckOrdersCommand).
+// Not here: sending requests (LoadGenerator), checking the orders afterwards (CheckOrdersCommand).
 
 import ArgumentParser
 import NIOCore
@@ -73,6 +73,21 @@ struct SustainOptions: ParsableArguments {
   var isPinned: Bool { pinAccounts || fix != nil }
   var accountCount: Int { isPinned ? connections : accounts }
 
+  var plan: LoadPlan {
+    var plan = LoadPlan(
+      transport: rest ? .rest : .webSocket, connections: connections,
+      inFlight: connections * window,
+      rate: rate, seconds: Double(seconds), pinsAccounts: isPinned, readPercent: readPercent,
+      dropsOverdue: true, watchers: watchers, sampleInterval: samples ? interval : nil)
+    if let addresses = fix.flatMap(NodeURL.list) {
+      plan.transport = .fix(addresses, acknowledgementsOnly: fixAcks)
+    }
+    plan.bursts = burstEvery.map {
+      LoadPlan.Bursts(period: $0, seconds: burstSeconds, requests: burstRequests)
+    }
+    return plan
+  }
+
   func validate() throws {
     let limits: [(flag: String, value: Int, range: ClosedRange<Int>)] = [
       ("seconds", seconds, 1...604_800), ("connections", connections, 1...1000),
@@ -141,7 +156,11 @@ struct SustainCommand: ParsableCommand {
       try pool.open(subscribers, of: traders.symbols[0].lowercased() + "@depth@100ms")
     }
     let journal = try journal.map { try OrderJournal(directory: $0, traders: traders) }
-    let run = SustainedRun(load, traders: traders, journal: journal, on: cluster.group.any())
+    let run = LoadGenerator(load.plan, traders: traders, seed: load.seed, on: cluster.group.any())
+    if let journal {
+      run.onAcknowledged = { order, _ in journal.record(order) }
+      run.onSecond = journal.flush
+    }
     let done = run.begin(on: cluster.clients)
     if subscribers > 0 { try pool.read(seconds: Double(load.seconds)) }
     try done.wait()
@@ -156,7 +175,7 @@ struct SustainCommand: ParsableCommand {
     }
   }
 
-  private func report(_ run: SustainedRun, depth: StreamTally?) -> String {
+  private func report(_ run: LoadGenerator, depth: StreamTally?) -> String {
     var json = JSONWriter()
     json.object { json in
       json.field("command", "sustain")

@@ -62,6 +62,17 @@ public enum Decimal {
     return String(decoding: bytes, as: UTF8.self)
   }
 
+  /// Appends `units` of 10^-scale with `scale` digits after the point.
+  public static func append(_ units: Int64, scale: Int, to bytes: inout [UInt8]) {
+    let capacity = bytesMax(decimals: scale)
+    withUnsafeTemporaryAllocation(byteCount: capacity, alignment: 1) { buffer in
+      guard let memory = buffer.baseAddress else { return }
+      var packer = Packer(memory: memory, capacity: capacity)
+      write(units, scale: scale, decimals: scale, to: &packer)
+      bytes.append(contentsOf: UnsafeRawBufferPointer(start: memory, count: packer.count))
+    }
+  }
+
   /// Returns the length of the longest text: a sign, 19 digits, the point and the decimals.
   static func bytesMax(decimals: Int) -> Int { 21 + decimals }
 

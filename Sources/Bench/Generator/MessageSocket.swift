@@ -2,7 +2,7 @@
 // and can reconnect.
 //
 // Invariant: it is used only on its event loop, and has at most one channel at a time.
-// Not here: the messages (SustainedRun).
+// Not here: the messages (LoadConnection).
 
 import NIOCore
 import Support
@@ -15,6 +15,8 @@ final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // conf
   enum Framing {
     case http, fix
     case webSocket(path: String)
+
+    static let webSocketAPI = webSocket(path: "/ws-api/v3?returnRateLimits=false")
   }
 
   private enum State { case closed, connecting, upgrading, open, closing }
@@ -54,6 +56,12 @@ final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // conf
     guard let channel, state != .closing else { return }
     state = .closing
     channel.close(promise: nil)
+  }
+
+  /// Closes the connection for good, and releases the callbacks, which usually retain the socket's owner.
+  func retire() {
+    (onMessage, onPause, onOpen, onClose) = ({ _ in }, {}, {}, {})
+    close()
   }
 
   /// Queues a message until the next `flush`.

@@ -4,6 +4,7 @@
 // as much as the node's own work.
 
 import Glibc
+import Support
 
 /// Reads forward through bytes that it does not own.
 struct ByteScanner {
@@ -59,6 +60,19 @@ struct ByteScanner {
 
   /// Reads the number that follows the next occurrence of `text`.
   mutating func number(after text: StaticString) -> Int? { skip(past: text) ? number() : nil }
+
+  /// Moves past the next JSON object and returns a scanner over it. Its strings must contain no braces.
+  mutating func nextObject() -> ByteScanner? {
+    guard skip(past: "{") else { return nil }
+    let start = position - 1
+    var depth = 1
+    while depth > 0, position < bytes.count {
+      if bytes[position] == UInt8(ascii: "{") { depth += 1 }
+      if bytes[position] == UInt8(ascii: "}") { depth -= 1 }
+      position += 1
+    }
+    return depth == 0 ? ByteScanner(UnsafeRawBufferPointer(rebasing: bytes[start..<position])) : nil
+  }
 }
 
 extension [UInt8] {
@@ -66,16 +80,8 @@ extension [UInt8] {
     append(contentsOf: UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
   }
 
-  /// Appends a non-negative number, divided by 10 to the power of `decimals`.
+  /// Appends a number, divided by 10 to the power of `decimals`.
   mutating func append(number: Int, decimals: Int = 0) {
-    let start = count
-    var (rest, digits) = (number, 0)
-    while rest > 0 || digits <= decimals {
-      if digits == decimals, decimals > 0 { append(0x2E) }
-      append(UInt8(0x30 + rest % 10))
-      rest /= 10
-      digits += 1
-    }
-    for offset in 0..<(count - start) / 2 { swapAt(start + offset, count - 1 - offset) }
+    Decimal.append(Int64(number), scale: decimals, to: &self)
   }
 }

@@ -1,7 +1,7 @@
-// FIXClient: one account's FIX order entry session in a sustained run.
+// FIXClient: one account's FIX order entry session in a load.
 //
 // It shares no code with the server, so a run also checks the server's encoding.
-// Not here: splitting the stream into messages (MessageSocket), scheduling (SustainedRun).
+// Not here: splitting the stream into messages (MessageSocket), scheduling (LoadGenerator).
 
 import Glibc
 

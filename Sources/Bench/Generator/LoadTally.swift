@@ -1,14 +1,19 @@
-// SustainedTally: the counters of a sustained run, for one second or for the whole run.
+// LoadTally: the counters of a load, for one second or for the whole run.
 //
-// Not here: counting (SustainedRun).
+// Not here: counting (LoadGenerator).
 
 import Histogram
 import Support
 
-struct SustainedTally {
+struct LoadTally {
   /// Orders and cancels that went through the log, including cancels of filled orders.
   var executed = 0
   var placed = 0
+  /// The trades in the responses to new orders. FIX does not report them there.
+  var fills = 0
+  var cancelled = 0
+  /// Cancels of orders that were already filled.
+  var cancelledTooLate = 0
   var reads = 0
   var shed = 0
   /// Requests with any other error.
@@ -20,9 +25,12 @@ struct SustainedTally {
   var userEvents = 0
   var firstError: String?
 
-  mutating func add(_ other: SustainedTally) {
+  mutating func add(_ other: LoadTally) {
     executed += other.executed
     placed += other.placed
+    fills += other.fills
+    cancelled += other.cancelled
+    cancelledTooLate += other.cancelledTooLate
     reads += other.reads
     shed += other.shed
     failed += other.failed
@@ -31,6 +39,14 @@ struct SustainedTally {
     streamGaps += other.streamGaps
     userEvents += other.userEvents
     firstError = firstError ?? other.firstError
+  }
+
+  /// Throws if any request failed, was shed or had no response.
+  func requireNoFailures() throws(BenchError) {
+    guard failed + shed + unanswered > 0 else { return }
+    throw BenchError(
+      "\(failed) requests failed, \(shed) were shed and \(unanswered) had no response; "
+        + "first error: \(firstError ?? "none")")
   }
 
   func write(to json: inout JSONWriter) {
@@ -47,16 +63,19 @@ struct SustainedTally {
   }
 }
 
+extension Histogram<UInt32> {
+  /// Returns a percentile of microseconds in milliseconds.
+  func milliseconds(_ percentile: Double) -> Double { Double(valueAtPercentile(percentile)) / 1000 }
+
+  /// The median, 99th percentile and maximum of microseconds, as members of a JSON object.
+  var percentileFields: String {
+    #""p50ms":\#(milliseconds(50)),"p99ms":\#(milliseconds(99)),"maxms":\#(Double(max) / 1000)"#
+  }
+}
+
 extension JSONWriter {
   /// Writes the median, 99th percentile and maximum of a histogram of microseconds.
   mutating func percentiles(of histogram: Histogram<UInt32>) {
-    let values: [(name: StaticString, microseconds: UInt64)] = [
-      ("p50ms", histogram.valueAtPercentile(50)), ("p99ms", histogram.valueAtPercentile(99)),
-      ("maxms", histogram.max),
-    ]
-    for (name, microseconds) in values {
-      key(name)
-      raw(Array("\(Double(microseconds) / 1000)".utf8))
-    }
+    raw(Array(histogram.percentileFields.utf8))
   }
 }

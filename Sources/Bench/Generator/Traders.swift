@@ -1,4 +1,4 @@
-// Traders: the accounts and symbols of a sustained run.
+// Traders: the accounts and symbols of a load.
 //
 // Not here: saving them for a later check (OrderJournal).
 

@@ -1,13 +1,13 @@
-// SustainedFlow: the seeded requests of a sustained run.
+// RequestFlow: the seeded requests of a load.
 //
 // Orders are priced within 50 ticks of the mid price. The quarter that is furthest from trading is
 // cancelled soon afterwards, so the books keep their size however long the run is. An account only
 // buys or only sells on a symbol, which prevents self-trades.
-// Not here: encoding (RequestEncoder), scheduling (SustainedRun).
+// Not here: encoding (RequestEncoder), scheduling (LoadGenerator).
 
 import NIOCore
 
-/// An order of a sustained run. Its fields are small because a check holds millions of them.
+/// An order of a load. Its fields are small because a check holds millions of them.
 struct FlowOrder {
   static let middleTicks: Int32 = 6_000_000
 
@@ -39,7 +39,7 @@ struct FlowRequest {
 }
 
 /// Generates requests.
-struct SustainedFlow {
+struct RequestFlow {
   /// The number of remote orders that stay on the books.
   private static let restingMax = 64
   private static let reads: [FlowRequest.Kind] = [.readOrder, .readAccount, .readTrades]
@@ -48,33 +48,60 @@ struct SustainedFlow {
   private let symbols: Int
   private let readPercent: Int
   private var random: Xorshift64
-  private var placed = 0
-  /// The remote orders of each account if accounts are pinned, or else one queue for all.
+  private let isBatched: Bool
+  /// The number in the newest client order ID.
+  private(set) var lastNumber: Int
+  /// The remote orders. One request can cancel from only one queue: there is one for each account and symbol with
+  /// batches, one for each account if accounts are pinned, and otherwise one for all.
   private var remote: [CircularBuffer<FlowOrder>]
   private var newest: FlowOrder?
 
-  /// - Parameter isPinned: whether the caller of `next` chooses each request's account.
-  init(accounts: Int, symbols: Int, readPercent: Int, isPinned: Bool, seed: UInt64) {
-    remote = Array(repeating: CircularBuffer(), count: isPinned ? accounts : 1)
-    (self.accounts, self.symbols, self.readPercent) = (accounts, symbols, readPercent)
+  init(_ plan: LoadPlan, traders: Traders, seed: UInt64, after lastNumber: Int) {
+    (accounts, symbols) = (traders.accounts.count, traders.symbols.count)
+    (readPercent, isBatched, self.lastNumber) = (
+      plan.readPercent, plan.batchSize != nil, lastNumber
+    )
+    let queues = isBatched ? accounts * symbols : plan.pinsAccounts ? accounts : 1
+    remote = Array(repeating: CircularBuffer(), count: queues)
     random = Xorshift64(seed: seed)
   }
 
+  /// Returns the next request, of `account` if accounts are pinned.
   mutating func next(for account: Int?) -> FlowRequest {
     if let newest, random.below(100) < readPercent {
       return FlowRequest(kind: Self.reads[random.below(Self.reads.count)], order: newest)
     }
+    return cancel(from: account ?? 0)
+      ?? place(for: account ?? random.below(accounts), on: random.below(symbols))
+  }
+
+  /// Returns the items of a batch of one account on one symbol: first its cancels, then its orders.
+  mutating func nextBatch(of size: Int) -> [FlowRequest] {
+    let (account, symbol) = (random.below(accounts), random.below(symbols))
+    var items = (0..<size).compactMap { _ in cancel(from: queue(account, symbol)) }
+    while items.count < size { items.append(place(for: account, on: symbol)) }
+    return items
+  }
+
+  private mutating func cancel(from queue: Int) -> FlowRequest? {
     // At most half of the requests are cancels, so that shed cancels cannot crowd out the orders.
-    if remote[account ?? 0].count > Self.restingMax / remote.count, random.below(2) == 0 {
-      return FlowRequest(kind: .cancel, order: remote[account ?? 0].removeFirst())
+    guard remote[queue].count > Self.restingMax / remote.count, random.below(2) == 0 else {
+      return nil
     }
-    placed += 1
+    return FlowRequest(kind: .cancel, order: remote[queue].removeFirst())
+  }
+
+  private mutating func place(for account: Int, on symbol: Int) -> FlowRequest {
+    lastNumber += 1
     let order = FlowOrder(
-      number: placed, account: Int32(account ?? random.below(accounts)),
-      symbol: Int32(random.below(symbols)),
+      number: lastNumber, account: Int32(account), symbol: Int32(symbol),
       ticks: FlowOrder.middleTicks + Int32(random.below(101) - 50),
       steps: Int16(1 + random.below(100)))
     return FlowRequest(kind: .place, order: order)
+  }
+
+  private func queue(_ account: Int, _ symbol: Int) -> Int {
+    isBatched ? account * symbols + symbol : account % remote.count
   }
 
   mutating func recordPlaced(_ order: FlowOrder) {
@@ -88,6 +115,6 @@ struct SustainedFlow {
   }
 
   private mutating func cancelLater(_ order: FlowOrder) {
-    remote[Int(order.account) % remote.count].append(order)
+    remote[queue(Int(order.account), Int(order.symbol))].append(order)
   }
 }
