@@ -6,7 +6,7 @@
 
 /// The last report of a deposit that Castle has processed.
 struct ReportedDeposit: Equatable {
-  enum Outcome: Equatable {
+  enum Status: Equatable {
     /// The deposit with this id is not credited yet.
     case pending(id: String)
     case settled
@@ -16,7 +16,7 @@ struct ReportedDeposit: Equatable {
 
   /// The reported confirmations, or `nil` if the transaction was gone.
   var confirmations: Int64?
-  var outcome: Outcome
+  var outcome: Status
 
   /// Returns whether Castle must hear that the transaction now has `current` confirmations.
   func isOutdated(by current: Int64?, needed: Int64) -> Bool {

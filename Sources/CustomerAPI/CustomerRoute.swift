@@ -19,7 +19,7 @@ struct CustomerRoute: RouteRow {
     /// Needs no login, and may come from another site. The handler must not change anything.
     case crossSite(OpenHandler)
     /// Needs a customer's session cookie.
-    case user(UserHandler)
+    case authenticated(UserHandler)
   }
 
   /// The weight of most routes, and of unknown paths.
@@ -57,54 +57,77 @@ struct CustomerRoute: RouteRow {
     // These two need the cookie from a callback, which has counted as an attempt.
     open("POST", "openid/login", isAttempt: false) { try $0.logInWithOpenID() },
     open("POST", "openid/signup", isAttempt: false) { try $0.signUpWithOpenID() },
-    user("POST", "openid/link/start") { call, user, _ in try call.startOpenID(for: user) },
-    user("POST", "openid/link", isAttempt: true) { call, user, _ in try call.linkIdentity(user) },
-    user("DELETE", "openid/link", isAttempt: true) { call, user, _ in
-      try call.unlinkIdentity(user)
+    authenticated("POST", "openid/link/start") { call, caller, _ in
+      try call.startOpenID(for: caller)
+    },
+    authenticated("POST", "openid/link", isAttempt: true) { call, caller, _ in
+      try call.linkIdentity(caller)
+    },
+    authenticated("DELETE", "openid/link", isAttempt: true) { call, caller, _ in
+      try call.unlinkIdentity(caller)
     },
   ]
 
   private static let profile: [CustomerRoute] = [
-    user("POST", "logout") { call, user, _ in call.logout(user) },
-    user("GET", "me") { call, user, _ in call.showMe(user) },
-    user("DELETE", "me", isAttempt: true) { call, user, _ in try call.close(user) },
-    user("PUT", "profile") { call, user, _ in try call.setProfile(user) },
-    user("POST", "email", isAttempt: true) { call, user, _ in try call.setAddress(user) },
-    user("GET", "activity") { call, user, _ in try call.activity(user) },
+    authenticated("POST", "logout") { call, caller, _ in call.logout(caller) },
+    authenticated("GET", "me") { call, caller, _ in call.showMe(caller) },
+    authenticated("DELETE", "me", isAttempt: true) { call, caller, _ in try call.close(caller) },
+    authenticated("PUT", "profile") { call, caller, _ in try call.setProfile(caller) },
+    authenticated("POST", "email", isAttempt: true) { call, caller, _ in try call.setAddress(caller)
+    },
+    authenticated("GET", "activity") { call, caller, _ in try call.activity(caller) },
   ]
 
   private static let security: [CustomerRoute] = [
-    user("POST", "password", isAttempt: true) { call, user, _ in try call.setPassword(user) },
-    user("POST", "factor", isAttempt: true) { call, user, _ in try call.beginFactor(user) },
-    user("POST", "factor/confirm", isAttempt: true) { call, user, _ in
-      try call.confirmFactor(user)
+    authenticated("POST", "password", isAttempt: true) { call, caller, _ in
+      try call.setPassword(caller)
     },
-    user("POST", "factor/codes", isAttempt: true) { call, user, _ in
-      try call.regenerateRecoveryCodes(user)
+    authenticated("POST", "factor", isAttempt: true) { call, caller, _ in
+      try call.beginFactor(caller)
     },
-    user("DELETE", "factor", isAttempt: true) { call, user, _ in try call.endFactor(user) },
-    user("GET", "sessions") { call, user, _ in call.listSessions(user) },
-    user("DELETE", "sessions") { call, user, _ in call.endSessions(.allBut(user.session.id), user)
+    authenticated("POST", "factor/confirm", isAttempt: true) { call, caller, _ in
+      try call.confirmFactor(caller)
     },
-    user("DELETE", "sessions/{id}") { call, user, path in try call.endSession(path[0], user) },
-    user("GET", "keys") { call, user, _ in call.listKeys(user) },
-    user("POST", "keys", isAttempt: true) { call, user, _ in try call.createKey(user) },
-    user("DELETE", "keys/{key}") { call, user, path in call.revokeKey(path[0], user) },
+    authenticated("POST", "factor/codes", isAttempt: true) { call, caller, _ in
+      try call.regenerateRecoveryCodes(caller)
+    },
+    authenticated("DELETE", "factor", isAttempt: true) { call, caller, _ in
+      try call.endFactor(caller)
+    },
+    authenticated("GET", "sessions") { call, caller, _ in call.listSessions(caller) },
+    authenticated("DELETE", "sessions") { call, caller, _ in
+      call.endSessions(.allBut(caller.session.id), caller)
+    },
+    authenticated("DELETE", "sessions/{id}") { call, caller, path in
+      try call.endSession(path[0], caller)
+    },
+    authenticated("GET", "keys") { call, caller, _ in call.listKeys(caller) },
+    authenticated("POST", "keys", isAttempt: true) { call, caller, _ in try call.createKey(caller)
+    },
+    authenticated("DELETE", "keys/{key}") { call, caller, path in call.revokeKey(path[0], caller) },
   ]
 
   private static let wallet: [CustomerRoute] = [
     open("GET", "rates", isAttempt: false) { $0.showRates() },
-    user("GET", "wallet") { call, user, _ in try call.wallet(user) },
-    user("GET", "statement", weight: 100) { call, user, _ in try call.statement(user) },
-    user("GET", "networks") { call, user, _ in call.listNetworks(user) },
-    user("GET", "payees") { call, user, _ in call.listPayees(user) },
-    user("POST", "payees", isAttempt: true) { call, user, _ in try call.addPayee(user) },
-    user("DELETE", "payees/{id}") { call, user, path in try call.removePayee(path[0], user) },
-    user("GET", "deposits") { call, user, _ in try call.listDeposits(user) },
-    user("GET", "deposits/address") { call, user, _ in try call.depositAddress(user) },
-    user("GET", "withdrawals") { call, user, _ in try call.listWithdrawals(user) },
-    user("POST", "withdrawals", isAttempt: true) { call, user, _ in try call.withdraw(user) },
-    user("DELETE", "withdrawals/{id}") { call, user, path in call.cancelWithdrawal(path[0], user) },
+    authenticated("GET", "wallet") { call, caller, _ in try call.wallet(caller) },
+    authenticated("GET", "statement", weight: 100) { call, caller, _ in try call.statement(caller)
+    },
+    authenticated("GET", "networks") { call, caller, _ in call.listNetworks(caller) },
+    authenticated("GET", "payees") { call, caller, _ in call.listPayees(caller) },
+    authenticated("POST", "payees", isAttempt: true) { call, caller, _ in try call.addPayee(caller)
+    },
+    authenticated("DELETE", "payees/{id}") { call, caller, path in
+      try call.removePayee(path[0], caller)
+    },
+    authenticated("GET", "deposits") { call, caller, _ in try call.listDeposits(caller) },
+    authenticated("GET", "deposits/address") { call, caller, _ in try call.depositAddress(caller) },
+    authenticated("GET", "withdrawals") { call, caller, _ in try call.listWithdrawals(caller) },
+    authenticated("POST", "withdrawals", isAttempt: true) { call, caller, _ in
+      try call.withdraw(caller)
+    },
+    authenticated("DELETE", "withdrawals/{id}") { call, caller, path in
+      call.cancelWithdrawal(path[0], caller)
+    },
   ]
 
   private static func open(
@@ -115,11 +138,12 @@ struct CustomerRoute: RouteRow {
       isAttempt: isAttempt)
   }
 
-  private static func user(
+  private static func authenticated(
     _ method: String, _ path: String, weight: Int = defaultWeight, isAttempt: Bool = false,
     _ handler: @escaping UserHandler
   ) -> CustomerRoute {
     CustomerRoute(
-      method: method, path: path, access: .user(handler), weight: weight, isAttempt: isAttempt)
+      method: method, path: path, access: .authenticated(handler), weight: weight,
+      isAttempt: isAttempt)
   }
 }

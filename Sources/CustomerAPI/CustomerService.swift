@@ -92,7 +92,7 @@ public struct CustomerService: Sendable {
 /// The user identified by a session cookie.
 struct AuthenticatedUser: Sendable {
   let session: Session
-  let person: Person
+  let user: User
   let token: SessionToken
 }
 
@@ -115,17 +115,17 @@ struct CustomerCall: Sendable {
       try api.site.check(request.method, headers, nil)
       return try handler(self)
     case .crossSite(let handler): return try handler(self)
-    case .user(let handler):
+    case .authenticated(let handler):
       guard let token = api.cookies.token(headers) else { throw UserError.login }
-      guard let user = authenticate(token) else {
+      guard let caller = authenticate(token) else {
         // Another node may have just opened the session.
         if !isRetry, catalog.directory.session(token.session) == nil { return .barrier }
         throw UserError.login
       }
       try api.site.check(request.method, headers, token)
-      let action = try handler(self, user, arguments)
-      guard user.session.isStale(at: time) else { return action }
-      return .submit(user.use(at: time)) { _ in action }
+      let action = try handler(self, caller, arguments)
+      guard caller.session.isStale(at: time) else { return action }
+      return .submit(caller.use(at: time)) { _ in action }
     }
   }
 
@@ -133,20 +133,20 @@ struct CustomerCall: Sendable {
   func authenticate(_ token: SessionToken) -> AuthenticatedUser? {
     guard let session = catalog.directory.session(token.session), session.scope == .customer,
       token.matches(session), time < session.end,
-      let person = catalog.directory.person(session.person)
+      let user = catalog.directory.user(session.user)
     else { return nil }
-    return AuthenticatedUser(session: session, person: person, token: token)
+    return AuthenticatedUser(session: session, user: user, token: token)
   }
 
   // MARK: Steps
 
   /// Responds from the current state, if the session is still valid.
   func read(
-    _ user: AuthenticatedUser,
-    _ result: @escaping @Sendable (ReadModel, Person) throws -> Response
+    _ caller: AuthenticatedUser,
+    _ result: @escaping @Sendable (ReadModel, User) throws -> Response
   ) -> Action {
-    readState(user) { model, person in
-      var response = try result(model, person)
+    readState(caller) { model, user in
+      var response = try result(model, user)
       response.index = model.appliedIndex
       return .respond(response)
     }
@@ -154,23 +154,23 @@ struct CustomerCall: Sendable {
 
   /// Continues with the current state, if the session is still valid.
   func readState(
-    _ user: AuthenticatedUser, _ then: @escaping @Sendable (ReadModel, Person) throws -> Action
+    _ caller: AuthenticatedUser, _ then: @escaping @Sendable (ReadModel, User) throws -> Action
   ) -> Action {
     steps.readState { [time] model in
       let directory = model.catalog.directory
-      guard let session = directory.session(user.session.id), time < session.end,
-        let person = directory.person(session.person)
+      guard let session = directory.session(caller.session.id), time < session.end,
+        let user = directory.user(session.user)
       else { throw UserError.login }
-      return try then(model, person)
+      return try then(model, user)
     }
   }
 
   /// Submits a command as the user. Requests with the same `Idempotency-Key` execute once.
   func write(
-    _ command: Command, _ user: AuthenticatedUser,
+    _ command: Command, _ caller: AuthenticatedUser,
     _ response: @escaping @Sendable (Reply) -> Response
   ) -> Action {
-    steps.submit(command, as: user.session.id, id: idempotentRequestID(user.session.id)) {
+    steps.submit(command, as: caller.session.id, id: idempotentRequestID(caller.session.id)) {
       reply, _ in
       .respond(response(reply))
     }
@@ -179,14 +179,14 @@ struct CustomerCall: Sendable {
   /// Submits a command whose response contains a newly generated secret. If it duplicates an
   /// earlier request, `isStored` finds a different secret, and an error is returned instead.
   func write(
-    _ command: Command, _ user: AuthenticatedUser, showing answer: Response,
+    _ command: Command, _ caller: AuthenticatedUser, showing response: Response,
     if isStored: @escaping @Sendable (ReadModel, Reply) throws -> Bool
   ) -> Action {
-    steps.submit(command, as: user.session.id, id: idempotentRequestID(user.session.id)) {
+    steps.submit(command, as: caller.session.id, id: idempotentRequestID(caller.session.id)) {
       [steps] reply, _ in
       steps.readState { model in
         guard try isStored(model, reply) else { throw UserError.shown }
-        return .respond(answer)
+        return .respond(response)
       }
     }
   }

@@ -14,7 +14,7 @@ public enum StorageBug: String, CaseIterable, Sendable {
   case hardStateNotInGroup
   /// All corruption is treated as a torn write.
   case damageTakenForTorn
-  /// A segment is used without being zeroed and synced first.
+  /// A file is used without being zeroed and synced first.
   case spareNotZeroed
   /// The pointer to the state store is swapped before its files are durable.
   case pointerBeforeFiles

@@ -2,7 +2,7 @@
 //
 // Invariant: the switches for the admin handler and the audit text have no default case, so a new command does not
 // compile until it has both.
-// Not here: privileges (Schema's AdminCommand), user and funding commands (UserState+Commands, FundingState+Commands),
+// Not here: privileges (Schema's AdminCommand), user and funds commands (UserState+Commands, FundsState+Commands),
 // orders (Exchange).
 
 import Schema
@@ -15,19 +15,19 @@ extension Exchange {
     let key = actor.acting
     switch command {
     case .transfer(let transfer):
-      return try funding.transfer(transfer, key, stamp, users, symbols, &shared, &events)
+      return try funds.transfer(transfer, key, stamp, users, symbols, &shared, &events)
     case .requestWithdrawal(let request):
-      return try funding.requestWithdrawal(request, key, stamp, users, symbols, &shared, &events)
+      return try funds.requestWithdrawal(request, key, stamp, users, symbols, &shared, &events)
     case .moveWithdrawal(let move):
-      return try funding.moveWithdrawal(move, actor, stamp, &users, &shared, &events)
+      return try funds.moveWithdrawal(move, actor, stamp, &users, &shared, &events)
     case .setAccountDiscount(let set): return try setAccountDiscount(set, key, stamp, &events)
     case .people(let command):
-      guard isAt(Behaviour.people) else { throw .levelRefused }
+      guard isAt(Behaviour.users) else { throw .levelRefused }
       if case .decide(let decision) = command { return try decide(decision, actor, stamp, &events) }
-      return try users.apply(command, actor, stamp, &funding, &shared, &events)
+      return try users.apply(command, actor, stamp, &funds, &shared, &events)
     case .money(let command):
-      guard isAt(Behaviour.people) else { throw .levelRefused }
-      return try funding.apply(command, actor, stamp, &users, symbols, &shared, &events)
+      guard isAt(Behaviour.users) else { throw .levelRefused }
+      return try funds.apply(command, actor, stamp, &users, symbols, &shared, &events)
     case .proven: throw .levelRefused
     case .createKey(let create) where key.isSession:
       return try users.createOwnKey(create, actor, stamp, &shared, &events)
@@ -53,10 +53,10 @@ extension Exchange {
     case .createKey(let create): return try shared.createKey(create, users.secret, stamp, &events)
     case .revokeKey(let revoke): return try shared.revokeKey(revoke, &events)
     case .setOrderLimits(let set): return try shared.setOrderLimits(set, &events)
-    case .deposit(let funds):
-      return try funding.bookDeposit(funds, stamp, users, symbols, &shared, &events)
-    case .withdraw(let funds):
-      return try funding.bookWithdrawal(funds, stamp, users, symbols, &shared, &events)
+    case .deposit(let movement):
+      return try funds.bookDeposit(movement, stamp, users, symbols, &shared, &events)
+    case .withdraw(let movement):
+      return try funds.bookWithdrawal(movement, stamp, users, symbols, &shared, &events)
     case .addAsset(let asset): return try addAsset(asset, &events)
     case .addSymbol(let symbol): return try addSymbol(symbol, &events)
     case .setSymbolStatus(let set): return try setSymbolStatus(set, stamp, &events)
@@ -79,7 +79,7 @@ extension Exchange {
 
   /// Returns the user whom a command affects. Call this before the command runs, because it may
   /// remove the data needed.
-  func subject(of command: Command) -> PersonID {
+  func subject(of command: Command) -> UserID {
     switch command {
     case .createKey(let create): users.owner(of: create.account, shared)
     case .revokeKey(let revoke):
@@ -90,15 +90,15 @@ extension Exchange {
     case .setTradeGroup(let set): users.owner(of: set.account, shared)
     case .setAccountDiscount(let set): users.owner(of: set.account, shared)
     case .setCommission(let set): users.owner(of: set.account, shared)
-    case .deposit(let funds), .withdraw(let funds): users.owner(of: funds.account, shared)
+    case .deposit(let movement), .withdraw(let movement): users.owner(of: movement.account, shared)
     case .transfer(let transfer): users.owner(of: transfer.from, shared)
     case .requestWithdrawal(let request): users.owner(of: request.account, shared)
-    case .moveWithdrawal(let move): funding.owner(ofWithdrawal: move.id, users, shared)
+    case .moveWithdrawal(let move): funds.owner(ofWithdrawal: move.id, users, shared)
     case .cancelOrder(let cancel): users.owner(of: cancel.account, shared)
     case .cancelAllOrders(let cancel): users.owner(of: cancel.account, shared)
     case .cancelOrderList(let cancel): users.owner(of: cancel.account, shared)
     case .people(let command): users.subject(of: command)
-    case .money(let command): funding.subject(of: command, users, shared)
+    case .money(let command): funds.subject(of: command, users, shared)
     default: .nobody
     }
   }
@@ -127,8 +127,8 @@ extension Exchange {
     case .setAccountDiscount(let set):
       return ("account.discount", "account=\(set.account.value) used=\(set.isUsed)")
     case .deposit, .withdraw, .transfer, .requestWithdrawal, .moveWithdrawal:
-      return funding.movementAuditText(command, reply, symbols)
-    case .money(let command): return funding.auditText(command, reply, symbols)
+      return funds.movementAuditText(command, reply, symbols)
+    case .money(let command): return funds.auditText(command, reply, symbols)
     case .addAsset(let asset): return ("asset.add", "asset=\(asset.name) scale=\(asset.scale)")
     case .addSymbol(let symbol): return ("symbol.add", "symbol=\(symbol.name)")
     case .setSymbolStatus(let set):

@@ -3,7 +3,7 @@
 // the proof and writes the audit record.
 //
 // Invariants: a command is rejected before anything changes. Only an accepted command consumes a
-// code. None of these steps apply below `Behaviour.people`.
+// code. None of these steps apply below `Behaviour.users`.
 // Not here: the individual checks (UserState+Authorisation), the commands (Exchange+Commands).
 
 import Schema
@@ -13,7 +13,7 @@ extension Exchange {
   mutating func perform(
     _ command: Command, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard isAt(Behaviour.people) else {
+    guard isAt(Behaviour.users) else {
       return try execute(command, Actor(key: key, acting: key), stamp, &events)
     }
     var (command, proof, device) = (command, Proof?.none, [UInt8]())
@@ -28,7 +28,7 @@ extension Exchange {
         try users.check(proof, of: users.table[prover], stamp, shared)
       }
       // Using a recovery code starts a withdrawal hold, so it cannot authorise a withdrawal.
-      if case .money(.withdraw) = command, case .recovery = proof.factor { throw .withdrawalsHeld }
+      if case .money(.payOut) = command, case .recovery = proof.factor { throw .withdrawalsHeld }
     }
     let subject = subject(of: command)
     let fields = auditFields(of: command)
@@ -36,7 +36,7 @@ extension Exchange {
       users.privilege(for: command, actor, shared).permit, actor, shared)
     let reply =
       isProposal
-      ? try users.propose(command, actor, stamp, funding, &shared)
+      ? try users.propose(command, actor, stamp, funds, &shared)
       : try execute(command, actor, stamp, &events)
     if let proof, !injector.has(.proofKept) {
       users.use(
@@ -61,7 +61,7 @@ extension Exchange {
     case .people(.setPerson), .people(.decide): users.dropOrphanedProposals(stamp, &shared, &events)
     default: break
     }
-    users.eraseNextExpired(stamp, &funding, &shared, &events)
+    users.eraseNextExpired(stamp, &funds, &shared, &events)
     shared.audit.truncate(
       retentionDays: UInt32(users.policy.auditDays), stamp, &shared.writer, &events)
     return reply
@@ -71,7 +71,7 @@ extension Exchange {
   mutating func decide(
     _ decision: Decide, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let (index, proposal, sender) = try users.decide(decision, actor, stamp, funding, &shared)
+    guard let (index, proposal, sender) = try users.decide(decision, actor, stamp, funds, &shared)
     else { return .done }
     let subject = subject(of: proposal.command)
     var fields = auditFields(of: proposal.command)
@@ -86,18 +86,18 @@ extension Exchange {
 
   /// Reapplies an erasure after restoring a state from before it. Returns whether anything changed.
   package mutating func erase(
-    again id: PersonID, stamp: Int64, _ events: inout EventBatch
+    again id: UserID, stamp: Int64, _ events: inout EventBatch
   ) -> Bool {
-    users.reapplyErasure(id, stamp, &funding, &shared, &events)
+    users.reapplyErasure(id, stamp, &funds, &shared, &events)
   }
 
   // MARK: Cancels
 
   /// Authorises a cancel sent with a session or the admin token, and returns the index of the orders' account.
   func canceller(
-    person key: KeyID, for account: AccountID, at stamp: Int64
+    user key: KeyID, for account: AccountID, at stamp: Int64
   ) throws(Rejection) -> Int32 {
-    guard isAt(Behaviour.people), try users.cancellingOperator(key, stamp, shared) != nil else {
+    guard isAt(Behaviour.users), try users.cancellingOperator(key, stamp, shared) != nil else {
       return try trader(key, for: account, at: stamp)
     }
     guard let index = shared.customer(account) else { throw .accountUnknown }
@@ -108,7 +108,7 @@ extension Exchange {
   mutating func recordCancel(
     _ command: Command, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch
   ) {
-    guard isAt(Behaviour.people), let actor = try? users.cancellingOperator(key, stamp, shared),
+    guard isAt(Behaviour.users), let actor = try? users.cancellingOperator(key, stamp, shared),
       let note = note(of: command, .done, subject: subject(of: command), auditFields(of: command))
     else { return }
     shared.audit.record(note, actor, stamp, &shared.writer, &events)

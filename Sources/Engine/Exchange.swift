@@ -22,7 +22,7 @@ public struct Exchange: ~Copyable {
   /// Accounts, balances, settings, the audit log and pending rows.
   var shared: SharedState
   var users = UserState()
-  var funding = FundingState()
+  var funds = FundsState()
   var symbols = SymbolTable()
   var book = Book()
   var clientIDs: ClientIDs
@@ -45,7 +45,7 @@ public struct Exchange: ~Copyable {
   var tiers = FeeTierTable()
   var countdowns = Countdowns()
   /// The policy for sign-up, authentication, approvals and retention.
-  public var policy: PeoplePolicy { users.policy }
+  public var policy: UserPolicy { users.policy }
   /// The current public notice, if any.
   public var notice: VenueNotice? { users.notice }
   /// The maximum number of orders that expired countdowns cancel in one log entry. Only tests lower it.
@@ -157,8 +157,8 @@ public struct Exchange: ~Copyable {
       ReplyCodec.pack(try cancelAll(cancel, account, stamp, &events), at: stamp, into: &reply)
       if !key.isPlain { recordCancel(request.command, key, stamp, &events) }
     case .cancelReplace, .amendOrder, .placeOrderList, .cancelOrderList:
-      let answer = try dispatch(conditional: request.command, key, stamp, &events)
-      ReplyCodec.pack(answer, at: stamp, into: &reply)
+      let result = try dispatch(conditional: request.command, key, stamp, &events)
+      ReplyCodec.pack(result, at: stamp, into: &reply)
     case .batchOrders(let batch): try run(batch, key, stamp, &events, &reply)
     case .setCountdown(let set):
       ReplyCodec.pack(try setCountdown(set, key, stamp), at: stamp, into: &reply)
@@ -262,7 +262,7 @@ public struct Exchange: ~Copyable {
     _ key: KeyID, for account: AccountID, at stamp: Int64
   ) throws(Rejection) -> Int32 {
     if key.isPlain { return try trader(key, for: account, at: stamp) }
-    return try canceller(person: key, for: account, at: stamp)
+    return try canceller(user: key, for: account, at: stamp)
   }
 
   /// Returns the key with this id, or `nil`. O(1).
@@ -287,7 +287,7 @@ public struct Exchange: ~Copyable {
   public var trailHead: (number: UInt64, hash: [UInt8]) { (shared.audit.number, shared.audit.hash) }
 
   /// The total number of funds movements ever booked, limited by `policy.movementsMax`.
-  public var movementsCount: Int { funding.movements.count }
+  public var movementsCount: Int { funds.movements.count }
 
   /// Emits an event for each level and balance that the command changed, and clears both change
   /// lists.

@@ -1,6 +1,6 @@
 // SharedState: the state that matching, users and funding all use.
 //
-// `Exchange` passes it to `UserState` and `FundingState`. Apart from each other, it is the only state
+// `Exchange` passes it to `UserState` and `FundsState`. Apart from each other, it is the only state
 // that they can change.
 // Invariant: it contains no orders, price levels or symbols.
 // Not here: account and key commands (SharedState+Accounts).

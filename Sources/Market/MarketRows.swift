@@ -33,7 +33,7 @@ enum MarketRows {
   static let eventMarkPrefix: UInt8 = 0x5C  // one row: the extent of the event log
   static let accountChangePrefix: UInt8 = 0x53  // account
   static let recordPrefix: UInt8 = 0x54  // audit record number
-  static let personRecordPrefix: UInt8 = 0x55  // user, audit record number
+  static let userRecordPrefix: UInt8 = 0x55  // user, audit record number
   static let depositPrefix: UInt8 = 0x56  // account, time, deposit id
   static let withdrawalPrefix: UInt8 = 0x57  // account, time, withdrawal id
   static let openWithdrawalPrefix: UInt8 = 0x58  // account, time, withdrawal id
@@ -152,7 +152,7 @@ enum MarketRows {
   }
 
   /// Returns the key of a deposit or withdrawal. `time` is when it was first seen or requested.
-  static func fundingKey(
+  static func accountFundsKey(
     _ prefix: UInt8, _ account: AccountID, _ time: Int64, _ id: String
   ) -> [UInt8] {
     var writer = key(prefix, account)
@@ -183,9 +183,9 @@ enum MarketRows {
     Packer.bytes(11) { pack(recordPrefix, number, into: &$0) }
   }
 
-  static func personRecordKey(_ person: PersonID, _ number: UInt64) -> [UInt8] {
-    var writer = RowKey.start(personRecordPrefix)
-    writer.u64(person.value)
+  static func userRecordKey(_ user: UserID, _ number: UInt64) -> [UInt8] {
+    var writer = RowKey.start(userRecordPrefix)
+    writer.u64(user.value)
     writer.u64(number)
     return writer.bytes
   }

@@ -6,7 +6,7 @@
 //   EXNODE_DRILL_WRONG_ROW=FILE     when FILE appears, removes it and corrupts a stored row
 //   EXNODE_DRILL_DEAF=FILE          drops messages from the nodes listed in FILE
 //   EXNODE_DRILL_CLOCK=FILE         offsets the wall clock by the seconds in FILE
-//   EXNODE_DRILL_SEGMENT_KIB=N      the size of new log segments
+//   EXNODE_DRILL_SEGMENT_KIB=N      the size of new log files
 //   EXNODE_DRILL_FLUSH_KIB=N        the amount of log between state store flushes
 //   EXNODE_DRILL_KEPT_KIB=N         the amount of log retained for lagging followers
 //   EXNODE_DRILL_ABSENCE_MS=N       how long an absent member delays log compaction
@@ -110,7 +110,7 @@ enum Drills {
     text("WRONG_STATE").map { StateCorrupter(path: $0) }
   }
   static func diskHang() -> DiskHang? { text("DISK_HANG").map { DiskHang(path: $0) } }
-  static func segmentBytes() -> Int? { number("SEGMENT_KIB", 16...(1 << 20)).map { $0 / 4 * 4096 } }
+  static func fileBytes() -> Int? { number("SEGMENT_KIB", 16...(1 << 20)).map { $0 / 4 * 4096 } }
   static func flushBytes() -> Int? { number("FLUSH_KIB", 1...(1 << 20)).map { $0 << 10 } }
   static func keptBytes() -> Int? { number("KEPT_KIB", 1...(1 << 20)).map { $0 << 10 } }
   static func absenceMilliseconds() -> Int? { number("ABSENCE_MS", 10...100_000_000) }

@@ -100,7 +100,7 @@ struct NodeFiles {
   ) throws -> (LogStore, RecoveredLog) {
     var options = LogOptions(addedSyncMicroseconds: settings.addedSyncMicroseconds)
     options.reserve = reserve
-    if let bytes = Drills.segmentBytes() { options.segmentBytes = bytes }
+    if let bytes = Drills.fileBytes() { options.fileBytes = bytes }
     var (store, recovered) = try directory.openLog(options: options)
     switch recovered.tail {
     case .suspect(let location):

@@ -158,12 +158,12 @@ struct NodePorts {
     }
   }
 
-  /// Returns the TLS configuration for peer connections. TLS becomes mandatory at `Behaviour.people`, when no member
+  /// Returns the TLS configuration for peer connections. TLS becomes mandatory at `Behaviour.users`, when no member
   /// can be too old to support it.
   private static func peerTLS(_ settings: NodeSettings, _ shared: NodeShared) throws -> PeerTLS? {
     guard !settings.clusterSecrets.isEmpty else { return nil }
     return PeerTLS(certificate: try PeerCertificate()) {
-      shared.status.withLock { $0.behaviour } >= Behaviour.people
+      shared.status.withLock { $0.behaviour } >= Behaviour.users
     }
   }
 
@@ -215,7 +215,7 @@ struct NodePorts {
       genesisHash: genesisHash
     ) {
       // Below this version, older nodes must still be able to decrypt API secrets.
-      guard shared.status.withLock({ $0.behaviour }) >= Behaviour.people else { return nil }
+      guard shared.status.withLock({ $0.behaviour }) >= Behaviour.users else { return nil }
       return shared.catalog.withLock { $0.directory.secret }
     }
     let name = shared.catalog.withLock { $0.directory.secret }

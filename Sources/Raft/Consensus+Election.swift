@@ -174,7 +174,7 @@ extension Consensus {
     return false
   }
 
-  mutating func answerPreVote(_ request: Message, _ last: EntryID, _ out: inout Output) {
+  mutating func respondToPreVote(_ request: Message, _ last: EntryID, _ out: inout Output) {
     let isOpen =
       request.term > term || vote == request.from || (vote == nil && leader == nil)
     var holds = hasRecentLeader
@@ -195,7 +195,7 @@ extension Consensus {
         from: id, to: request.from, term: request.term, body: .preVoteResponse(granted: true)))
   }
 
-  mutating func answerVote(_ candidate: NodeID, _ last: EntryID, _ out: inout Output) {
+  mutating func respondToVote(_ candidate: NodeID, _ last: EntryID, _ out: inout Output) {
     if vote == candidate, !nextWrite.hasHardState { return repeatVote(candidate, &out) }
     let isFree = (vote == nil && leader == nil) || has(.voteTwice)
     guard role == .follower || role == .preCandidate, isFree, isUpToDate(last) else {

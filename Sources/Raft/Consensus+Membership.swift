@@ -170,10 +170,10 @@ extension Consensus {
 
   /// Throws unless a majority of `voters` is responsive, since otherwise nothing could commit.
   private func validate(quorum voters: [NodeID], assuming: NodeID?) throws(MembershipError) {
-    let answering = voters.filter { $0 == assuming || isResponsive($0) }
-    guard answering.count * 2 > voters.count else {
+    let responding = voters.filter { $0 == assuming || isResponsive($0) }
+    guard responding.count * 2 > voters.count else {
       throw MembershipError(
-        .noQuorum(voters: voters.sorted(), answering: answering.sorted()))
+        .noQuorum(voters: voters.sorted(), responding: responding.sorted()))
     }
   }
 
@@ -266,8 +266,8 @@ extension Consensus {
       hasCaughtUp(i), progress[i].caughtUpIntervals >= Self.intervalsForPromotion
     else { return }
     let next = present.promoting(promotion.learner, replacing: promotion.replacing)
-    let answering = next.voters.filter { isResponsive($0.id) }
-    guard answering.count * 2 > next.voters.count else { return }
+    let responding = next.voters.filter { isResponsive($0.id) }
+    guard responding.count * 2 > next.voters.count else { return }
     hit(.promotedAutomatically)
     _ = append(next, &out)
   }

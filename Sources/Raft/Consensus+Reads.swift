@@ -91,10 +91,10 @@ extension Consensus {
   /// Completes the current round if a quorum has acknowledged it.
   mutating func confirmReads(_ out: inout Output) {
     guard let configuration = configurations.effective, !leading.reads.asked.isEmpty else { return }
-    let answered = Quorum.reached(configuration) { node in
+    let responded = Quorum.reached(configuration) { node in
       node == id ? leading.round : position(of: node).map { progress[$0].ackedRound } ?? 0
     }
-    guard answered >= leading.reads.askedRound else { return }
+    guard responded >= leading.reads.askedRound else { return }
     for read in leading.reads.asked {
       if read.origin == id {
         out.readsReady.append(ReadReady(ticket: read.ticket, index: leading.reads.askedIndex))

@@ -21,7 +21,7 @@ struct RecoveryQuery: Sendable {
   var nonce: UInt64
   var since: UInt64
   var asked: UInt64
-  var answers: [(from: NodeID, term: Term, standing: Message.Standing)] = []
+  var responses: [(from: NodeID, term: Term, standing: Message.Standing)] = []
 }
 
 extension Consensus {
@@ -62,7 +62,7 @@ extension Consensus {
     guard var present = recovery.query else { return }
     if present.asked == 0 || now - present.asked >= UInt64(settings.heartbeatTicks) {
       present.asked = now
-      for peer in votersToQuery where !present.answers.contains(where: { $0.from == peer }) {
+      for peer in votersToQuery where !present.responses.contains(where: { $0.from == peer }) {
         send(.standingRequest(nonce: present.nonce), to: peer, &out)
       }
     }
@@ -76,16 +76,17 @@ extension Consensus {
     guard let configuration = configurations.effective else { return [] }
     var newest = configurations.effectiveIndex
     var ids = (configuration.voters + configuration.outgoing).map(\.id)
-    for answer in recovery.query?.answers ?? [] where answer.standing.configurationIndex > newest {
-      newest = answer.standing.configurationIndex
-      ids = answer.standing.voters
+    for response in recovery.query?.responses ?? []
+    where response.standing.configurationIndex > newest {
+      newest = response.standing.configurationIndex
+      ids = response.standing.voters
     }
     var others: [NodeID] = []
     for node in ids where node != id && !others.contains(node) { others.append(node) }
     return others
   }
 
-  mutating func answerStanding(_ nonce: UInt64, to peer: NodeID, _ out: inout Output) {
+  mutating func respondWithStanding(_ nonce: UInt64, to peer: NodeID, _ out: inout Output) {
     guard let configuration = configurations.effective else { return }
     var voters = configuration.voters.map(\.id)
     for old in configuration.outgoing where !voters.contains(old.id) { voters.append(old.id) }
@@ -100,9 +101,9 @@ extension Consensus {
     _ standing: Message.Standing, term other: Term, _ from: NodeID, _ out: inout Output
   ) {
     guard let present = recovery.query, present.nonce == standing.nonce,
-      !present.answers.contains(where: { $0.from == from })
+      !present.responses.contains(where: { $0.from == from })
     else { return }
-    recovery.query?.answers.append((from, other, standing))
+    recovery.query?.responses.append((from, other, standing))
     conclude(&out)
   }
 
@@ -113,20 +114,20 @@ extension Consensus {
   private mutating func conclude(_ out: inout Output) {
     guard let query = recovery.query else { return }
     let needed = votersToQuery
-    let answers = query.answers.filter { needed.contains($0.from) }
-    guard answers.count == needed.count else { return }
+    let responses = query.responses.filter { needed.contains($0.from) }
+    guard responses.count == needed.count else { return }
     if voteUnreadable {
-      guard !answers.contains(where: { $0.standing.isTermUnknown }) else { return }
-      let highest = answers.map(\.term).reduce(term, max)
+      guard !responses.contains(where: { $0.standing.isTermUnknown }) else { return }
+      let highest = responses.map(\.term).reduce(term, max)
       voteUnreadable = false
       recovery.term = max(recovery.term, highest)
       hit(.voteUnreadableEnded)
       becomeFollower(highest.next, leader: nil, &out)
     }
     guard let present = suspect, !needed.isEmpty,
-      !answers.contains(where: { $0.standing.isLogUnknown })
+      !responses.contains(where: { $0.standing.isLogUnknown })
     else { return }
-    let held = answers.map(\.standing.last).reduce(EntryID.zero, max)
+    let held = responses.map(\.standing.last).reduce(EntryID.zero, max)
     if case .upTo(let claim) = present, claim <= held { return }
     hit(.suspectLowered)
     suspect = .upTo(held)

@@ -174,7 +174,7 @@ public struct Consensus: ~Copyable {
   public mutating func step(_ message: Message, _ out: inout Output) {
     guard isActive, message.to == id, message.from != id else { return }
     switch message.body {
-    case .standingRequest(let nonce): answerStanding(nonce, to: message.from, &out)
+    case .standingRequest(let nonce): respondWithStanding(nonce, to: message.from, &out)
     case .standingResponse(let standing):
       receive(standing, term: message.term, message.from, &out)
     default:
@@ -213,7 +213,7 @@ public struct Consensus: ~Copyable {
       return true
     }
     if message.term < term {
-      answerStale(message, &out)
+      respondToStale(message, &out)
       return false
     }
     return true
@@ -221,11 +221,11 @@ public struct Consensus: ~Copyable {
 
   /// Responds to a message from an earlier term, if the sender needs the current term to make
   /// progress.
-  private mutating func answerStale(_ message: Message, _ out: inout Output) {
+  private mutating func respondToStale(_ message: Message, _ out: inout Output) {
     switch message.body {
     case .append, .heartbeat:
-      let answer = Message.HeartbeatResponse(round: 0, last: log.last.index)
-      send(.heartbeatResponse(answer), to: message.from, &out)
+      let response = Message.HeartbeatResponse(round: 0, last: log.last.index)
+      send(.heartbeatResponse(response), to: message.from, &out)
     case .preVoteRequest:
       send(.preVoteResponse(granted: false), to: message.from, &out)
     case .voteRequest:
@@ -240,9 +240,9 @@ public struct Consensus: ~Copyable {
   private mutating func dispatch(_ message: Message, _ out: inout Output) {
     let from = message.from
     switch message.body {
-    case .preVoteRequest(let last): answerPreVote(message, last, &out)
+    case .preVoteRequest(let last): respondToPreVote(message, last, &out)
     case .preVoteResponse(let granted): countPreVote(message, granted, &out)
-    case .voteRequest(let last, _): answerVote(from, last, &out)
+    case .voteRequest(let last, _): respondToVote(from, last, &out)
     case .voteResponse(let granted): countVote(from, granted, &out)
     case .append(let append): receive(append, from, &out)
     case .appendResponse(let response): receive(response, from, &out)

@@ -39,7 +39,7 @@ public struct MembershipError: Error, Hashable, Sendable, CustomStringConvertibl
     case lastVoter(NodeID)
     case tooManyVoters
     case tooManyLearners
-    case noQuorum(voters: [NodeID], answering: [NodeID])
+    case noQuorum(voters: [NodeID], responding: [NodeID])
   }
 
   public let reason: Reason
@@ -82,9 +82,9 @@ public struct MembershipError: Error, Hashable, Sendable, CustomStringConvertibl
     case .tooManyVoters: "the cluster already has the maximum of \(Configuration.votersMax) voters"
     case .tooManyLearners:
       "the cluster already has the maximum of \(Configuration.learnersMax) learners"
-    case .noQuorum(let voters, let answering):
+    case .noQuorum(let voters, let responding):
       "the new voters (\(Self.list(voters))) would have no responding majority; responding:"
-        + " \(Self.list(answering))"
+        + " \(Self.list(responding))"
     }
   }
 

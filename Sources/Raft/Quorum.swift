@@ -11,16 +11,16 @@ enum VoteResult: Sendable {
 
 /// The votes received in one campaign. Only a node's first vote counts.
 struct Votes: Sendable {
-  private var answers: [(id: NodeID, granted: Bool)] = []
+  private var responses: [(id: NodeID, granted: Bool)] = []
 
-  mutating func removeAll() { answers.removeAll(keepingCapacity: true) }
+  mutating func removeAll() { responses.removeAll(keepingCapacity: true) }
 
   mutating func record(_ id: NodeID, granted: Bool) {
-    guard !answers.contains(where: { $0.id == id }) else { return }
-    answers.append((id, granted))
+    guard !responses.contains(where: { $0.id == id }) else { return }
+    responses.append((id, granted))
   }
 
-  func of(_ id: NodeID) -> Bool? { answers.first { $0.id == id }?.granted }
+  func of(_ id: NodeID) -> Bool? { responses.first { $0.id == id }?.granted }
 }
 
 /// Majority arithmetic over a configuration.

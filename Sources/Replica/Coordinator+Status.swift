@@ -78,7 +78,7 @@ extension Coordinator {
     load.storageDebt = throttle.debt
     (load.movements, load.movementsMax) = machine.movements
     load.commandsApplied = machine.commandsApplied
-    load.duplicatesAnswered = machine.duplicatesAnswered
+    load.duplicatesServed = machine.duplicatesServed
     return load
   }
 

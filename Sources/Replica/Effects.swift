@@ -24,7 +24,7 @@ public struct Moment: Hashable, Sendable {
   }
 }
 
-/// A write from a local client. It gets exactly one `Answer` with the same ticket.
+/// A write from a local client. It gets exactly one `Completion` with the same ticket.
 public struct Submission: Sendable {
   public var ticket: UInt64
   public var request: Request
@@ -53,7 +53,7 @@ public enum Outcome: Hashable, Sendable {
 }
 
 /// The response to a `Submission`.
-public struct Answer: Sendable {
+public struct Completion: Sendable {
   public var ticket: UInt64
   public var outcome: Outcome
 
@@ -106,7 +106,7 @@ public struct Effects: Sendable {
   public var writes: [LogWrite] = []
   /// Messages to send immediately.
   public var messages: [Outgoing] = []
-  public var answers: [Answer] = []
+  public var completions: [Completion] = []
   /// Reads that can be served once the batches emitted so far are published.
   public var readsReady: [ReadReady] = []
   /// Reads that could not be confirmed, for example because no leader was found in time.
@@ -147,7 +147,7 @@ public struct Effects: Sendable {
 
   /// Whether there is nothing to do.
   @inlinable public var isEmpty: Bool {
-    writes.isEmpty && messages.isEmpty && answers.isEmpty && readsReady.isEmpty
+    writes.isEmpty && messages.isEmpty && completions.isEmpty && readsReady.isEmpty
       && readsFailed.isEmpty && applied.isEmpty && fetches.isEmpty && roleChange == nil
       && compactUpTo == nil && outcomeReads.isEmpty
       && memberResponses.isEmpty && snapshots.isEmpty && rebuild == nil && !suspectCleared
@@ -158,7 +158,7 @@ public struct Effects: Sendable {
   public mutating func removeAll() {
     writes.clear()
     messages.clear()
-    answers.clear()
+    completions.clear()
     readsReady.clear()
     readsFailed.clear()
     outcomeReads.clear()

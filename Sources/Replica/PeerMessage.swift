@@ -48,7 +48,7 @@ public struct PeerMessage: Sendable {
     /// A forwarded admin request.
     case adminRequest(ForwardedAdminMessage<ClusterRequest>)
     /// The response to a forwarded admin request.
-    case adminResponse(ForwardedAdminMessage<ClusterOutcome>)
+    case adminResponse(ForwardedAdminMessage<ClusterResult>)
     /// The sender's status report for operators. Older versions ignore it.
     case statusReport(NodeStatusReport)
   }
@@ -183,7 +183,7 @@ public enum PeerCodec {
     case 10:
       body = .adminResponse(
         try PeerMessage.ForwardedAdminMessage(&reader) { reader throws(WireError) in
-          try ClusterOutcome(decoding: &reader)
+          try ClusterResult(decoding: &reader)
         })
     case 11:
       body = .statusReport(

@@ -82,7 +82,7 @@ public struct ReplicaStatus: Sendable {
     /// The number of log entries applied since startup. The counters below also count from startup.
     public var entriesApplied: UInt64 = 0
     public var commandsApplied: UInt64 = 0
-    public var duplicatesAnswered: UInt64 = 0
+    public var duplicatesServed: UInt64 = 0
     /// The number of writes of each class that were rejected for lack of capacity (load shedding).
     public var shed: [WriteClass: UInt64] = [:]
     /// Empty entries proposed only to advance the log's time.

@@ -1,4 +1,6 @@
 // Deprecated: former names of public declarations, kept for programs that use CastleEngine.
+//
+// Not here: the former names of users and funds (Deprecated+Users).
 
 /// The former name of `AuditLogHead`.
 @available(*, deprecated, renamed: "AuditLogHead")
@@ -68,7 +70,7 @@ extension Network {
   }
 }
 
-extension PeoplePolicy {
+extension UserPolicy {
   @available(*, deprecated, renamed: "approvalsRequired")
   public var others: UInt8 {
     get { approvalsRequired }
@@ -88,7 +90,7 @@ extension PeoplePolicy {
     movementsMax: UInt32 = 16_000_000
   ) {
     self.init(
-      signUp: signUp, requiresFactor: requiresFactor, requiresPeople: requiresPeople,
+      signUp: signUp, requiresFactor: requiresFactor, requiresUsers: requiresPeople,
       approvalsRequired: others, newAddressHours: newAddressHours, retentionDays: keepDays,
       auditDays: auditDays, movementsMax: movementsMax)
   }

@@ -100,7 +100,7 @@ struct Swarm {
   var diskDelay: Range<Int64> = 200..<2_000
   var storeDelay: Range<Int64> = 500..<5_000
   var batchesPerFlush = 40
-  var segmentBytes = 128 << 10
+  var fileBytes = 128 << 10
   // Clocks
   var wallOffsets: [Int64] = []
   // Clients
@@ -138,7 +138,7 @@ struct Swarm {
     swarm.network.inOrder = random.chance(60)
     swarm.network.asBytes = random.oneIn(8)
     swarm.batchesPerFlush = random.pick([5, 40, 200])
-    swarm.segmentBytes = random.pick([32 << 10, 64 << 10, 128 << 10])
+    swarm.fileBytes = random.pick([32 << 10, 64 << 10, 128 << 10])
     swarm.drawSnapshots(&random)
     swarm.wallOffsets = (0..<swarm.nodes).map { _ in random.among(-150_000..<150_000) }
     swarm.clients = 3 + random.below(4)

@@ -1,5 +1,5 @@
 // CopyOnWrite: detects copy-on-write file systems. When one is full, even overwrites fail, so
-// preallocating log segments does not guarantee space.
+// preallocating log files does not guarantee space.
 //
 // Not here: how a node handles a full disk (Node).
 

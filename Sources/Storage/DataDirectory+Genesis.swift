@@ -79,7 +79,7 @@ extension DataDirectory {
       let marker = DiskPath.join(path, Self.logMarkerName)
       if try disk.exists(marker) { try disk.remove(marker) }
       try disk.syncDirectory(path)
-      // Make the removals durable: a segment that reappeared after a power loss would belong to the
+      // Make the removals durable: a file that reappeared after a power loss would belong to the
       // old cluster.
       if try disk.exists(logPath) {
         for name in try disk.list(logPath) { try disk.remove(DiskPath.join(logPath, name)) }

@@ -31,7 +31,7 @@ import Support
       ReversalCommand.self, ConnectorCommand.self, AssetCommand.self, SettingsCommand.self,
       SymbolCommand.self, LogCommand.self, SnapshotCommand.self, RecoverCommand.self,
       GenesisCommand.self, EventsCommand.self, LoginCommand.self, LogoutCommand.self,
-      WhoamiCommand.self, AcceptCommand.self, UserCommand.self, PolicyCommand.self,
+      WhoamiCommand.self, AcceptCommand.self, UserCommandGroup.self, PolicyCommand.self,
       ProposalCommand.self,
       ServiceCommand.self, OrderCommand.self, AuditCommand.self, NetworkCommand.self,
       WithdrawalLimitCommand.self, AddressCommand.self, ReportCommand.self, DemoCommand.self,

@@ -128,19 +128,18 @@ enum Program {
 final class SeedCounter {
   private let total: Int
   private let isTerminal = isatty(2) == 1
-  private var shown = 0
+  private var shownAt = time(nil)
 
   init(total: Int) { self.total = total }
 
   func show(_ statistics: Statistics) {
-    let step = isTerminal ? 5 : max(100, total / 10)
-    guard statistics.seeds >= shown + step else { return }
-    shown = statistics.seeds
+    guard isTerminal || time(nil) >= shownAt + 10 else { return }
+    shownAt = time(nil)
     let text =
       "\(statistics.seeds) of \(total) seeds, \(statistics.failures.count) failed,"
       + " \(statistics.cpuNanoseconds / 1_000_000_000) CPU s, \(statistics.speed)x"
     Console.progress(isTerminal ? "\r\(text)   " : "\(text)\n")
   }
 
-  func end() { if isTerminal, shown > 0 { Console.progress("\n") } }
+  func end() { if isTerminal { Console.progress("\n") } }
 }

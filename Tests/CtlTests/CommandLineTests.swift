@@ -79,6 +79,6 @@ import Testing
 
   @Test func `a switch is on or off`() throws {
     #expect(try PolicyCommand.Require.parse(["off"]).state == .off)
-    #expect(try UserCommand.Watch.parse(["ada"]).state == .on)
+    #expect(try UserCommandGroup.Watch.parse(["ada"]).state == .on)
   }
 }

@@ -12,7 +12,7 @@ import Testing
   /// Archives from a node that has the entries in `log` and returns them one at a time.
   private func archive(
     log: ClosedRange<UInt64>, snapshot: UInt64, others: [UInt64] = []
-  ) throws -> LogArchive.Outcome {
+  ) throws -> LogArchive.Progress {
     let cluster = FakeCluster(nodes: 1) { _, path in
       guard let from = UInt64(path.dropFirst("log?from=".count)) else {
         return .status(200, #"{"ready":true,"commitIndex":\#(log.upperBound)}"#)

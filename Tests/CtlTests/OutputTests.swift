@@ -74,7 +74,7 @@ import Testing
 
   @Test func `an invitation says how to use its link`() throws {
     func text(link: String) throws -> String {
-      UserCommand.link(try json(#"{"name":"ada","starts":1,"ends":2,"link":\#(link)}"#))
+      UserCommandGroup.link(try json(#"{"name":"ada","starts":1,"ends":2,"link":\#(link)}"#))
     }
     #expect(try text(link: #""abc""#).hasSuffix("Ask ada to run:\n  exctl accept abc"))
     #expect(try text(link: #""/#invitation=abc""#).hasSuffix("in a browser:\n  /#invitation=abc"))

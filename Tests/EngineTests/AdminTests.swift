@@ -12,9 +12,9 @@ import Testing
   }
 
   static func deposit(_ amount: Int64, id: String, _ account: AccountID = World.account(0))
-    -> Funds
+    -> ManualMovement
   {
-    Funds(account: account, asset: World.quote, amount: amount, id: id)
+    ManualMovement(account: account, asset: World.quote, amount: amount, id: id)
   }
 
   @Test func `an order needs a known, unrevoked key of the account with the trade permission`() {

@@ -11,7 +11,7 @@ import Wire
   private typealias Venue = ApprovalVenue
 
   private static let deposit = Command.deposit(
-    Funds(account: World.account(0), asset: World.base, amount: 5, id: "proposed"))
+    ManualMovement(account: World.account(0), asset: World.base, amount: 5, id: "proposed"))
 
   /// The commands that need approval from version 7 on, and whether they needed a code before.
   private static let newlyShared: [(Command, Bool)] = [
@@ -39,7 +39,7 @@ import Wire
   ]
 
   private func propose(
-    _ command: Command, _ venue: Venue, as id: PersonID = Venue.insider
+    _ command: Command, _ venue: Venue, as id: UserID = Venue.insider
   ) throws -> UInt64 {
     let reply = try venue.send(command, as: id)
     if case .proposed(let number) = reply { return number }
@@ -48,7 +48,7 @@ import Wire
   }
 
   @discardableResult
-  private func approve(_ number: UInt64, _ venue: Venue, as id: PersonID) throws -> Reply {
+  private func approve(_ number: UInt64, _ venue: Venue, as id: UserID) throws -> Reply {
     try venue.send(.people(.decide(Decide(proposal: number, agrees: true))), as: id)
   }
 
@@ -56,7 +56,7 @@ import Wire
   func `approval and its code are required only at version 7 with two-person approval enabled`(
     command: Command, hadCode: Bool
   ) throws {
-    for venue in [try Venue(version: Behaviour.people), try Venue(others: 0)] {
+    for venue in [try Venue(version: Behaviour.users), try Venue(others: 0)] {
       let reply = try venue.send(command, as: Venue.insider, withCode: hadCode)
       #expect(reply.rejection == nil && venue.records.last?.note.action != "proposal.make")
     }
@@ -69,14 +69,14 @@ import Wire
 
   @Test(arguments: [
     Command.people(.addPerson(ApprovalVenue.user(1, .newAccount, level: 3))),
-    .people(.endSessions(EndSessions(person: ApprovalVenue.connector, which: .all))),
-    .people(.endSessions(EndSessions(person: ApprovalVenue.admin, which: .all))),
+    .people(.endSessions(EndSessions(user: ApprovalVenue.connector, which: .all))),
+    .people(.endSessions(EndSessions(user: ApprovalVenue.admin, which: .all))),
     ApprovalVenue.set(ApprovalVenue.admin, .factorEnds(true)),
   ])
   func `support cannot set verification levels or manage operators and services`(command: Command)
     throws
   {
-    let old = try Venue(version: Behaviour.people, others: 0)
+    let old = try Venue(version: Behaviour.users, others: 0)
     #expect(try old.send(command, as: Venue.support).rejection == nil)
     let venue = try Venue(others: 0)
     #expect(try venue.send(command, as: Venue.support) == .rejected(.roleMissing))
@@ -92,7 +92,7 @@ import Wire
   }
 
   @Test func `a proposed service's session id derives from the proposal number`() throws {
-    let old = try Venue(version: Behaviour.people)
+    let old = try Venue(version: Behaviour.users)
     #expect(try old.send(Venue.service(1), as: Venue.admin) == .rejected(.levelRefused))
     let venue = try Venue()
     let session = KeyID(openedIn: try propose(Venue.service(1), venue))
@@ -109,7 +109,7 @@ import Wire
   @Test(arguments: [false, true])
   func `an admin invited with the admin token waits 24 hours`(isAnyAdminActive: Bool) throws {
     let venue = try Venue()
-    func lock(_ id: PersonID, withCode: Bool = false) throws -> Reply {
+    func lock(_ id: UserID, withCode: Bool = false) throws -> Reply {
       try venue.send(Venue.set(id, .state(.locked)), as: Venue.insider, withCode: withCode)
     }
     #expect(try lock(Venue.admin) == .done)
@@ -118,10 +118,10 @@ import Wire
     if !isAnyAdminActive { #expect(try lock(Venue.insider) == .done) }
     let active = Venue.user(1, .none, .admin, .active)
     #expect(venue.world.run(.people(.addPerson(active))) == .rejected(.roleMissing))
-    let id = PersonID(8)
+    let id = UserID(8)
     let invitation = Command.people(.addPerson(Venue.user(1, .none, .admin)))
     #expect(venue.world.run(invitation) == .person(id, .operator))
-    venue.world.stamp += Person.day - 1
+    venue.world.stamp += User.day - 1
     #expect(try venue.useLink(of: id) == .rejected(.invitationDelayed))
     venue.world.stamp += 1
     guard isAnyAdminActive else {
@@ -165,8 +165,8 @@ import Wire
   @Test func `the audit log has the complete command from version 7 on`() throws {
     let addresses = (1...7).map { String(repeating: "\($0)", count: CommandCodec.Limit.address) }
     let command = Command.money(
-      .addAddresses(AddAddresses(network: FundingTests.network.name, addresses: addresses)))
-    let old = try Venue(version: Behaviour.people)
+      .addAddresses(AddAddresses(network: FundsTests.network.name, addresses: addresses)))
+    let old = try Venue(version: Behaviour.users)
     let first = try propose(command, old)
     #expect(
       old.records.last?.note.details
@@ -191,7 +191,7 @@ import Wire
   @Test func `every field of a proposal is rendered`() throws {
     let commands =
       Self.newlyShared.map(\.0) + [
-        Self.deposit, Venue.service(1), .money(.setNetwork(FundingTests.network)),
+        Self.deposit, Venue.service(1), .money(.setNetwork(FundsTests.network)),
         .money(.setAllowances([Allowance(asset: World.base, level: 1, amount: 7)])),
         .money(.addAddresses(AddAddresses(network: "N", addresses: ["a", "b"]))),
         .money(.release(id: "w", note: "n")), .people(.setPolicy(.standard)),
@@ -225,7 +225,7 @@ import Wire
   }
 
   private static func redacted(_ command: Command) -> Command {
-    func redacted(_ add: AddPerson) -> AddPerson {
+    func redacted(_ add: AddUser) -> AddUser {
       // Operators have no verification level, and unknown roles are rejected.
       Venue.user(
         1, add.owner, add.roles.intersection(.all), add.state,
@@ -235,7 +235,7 @@ import Wire
     case .people(.addPerson(let add)): return .people(.addPerson(redacted(add)))
     case .people(.addService(let add)):
       let plain = AddService(
-        person: redacted(add.person), token: .none, addresses: add.addresses, device: [])
+        user: redacted(add.user), token: .none, addresses: add.addresses, device: [])
       return .people(.addService(plain))
     case .createKey(var create):
       create.permissions.formIntersection([.trade, .withdraw, .transfer])

@@ -8,16 +8,16 @@ import Testing
 import Wire
 
 final class ApprovalVenue {
-  static let admin = PersonID(1)
-  static let treasurer = PersonID(2)
-  static let support = PersonID(3)
+  static let admin = UserID(1)
+  static let treasurer = UserID(2)
+  static let support = UserID(3)
   /// Owns the first account. The second has no owner.
-  static let customer = PersonID(4)
+  static let customer = UserID(4)
   /// Was invited to the third account.
-  static let invited = PersonID(5)
-  static let connector = PersonID(6)
+  static let invited = UserID(5)
+  static let connector = UserID(6)
   /// An operator whose roles the test chooses.
-  static let insider = PersonID(7)
+  static let insider = UserID(7)
   /// The ids of the open withdrawals. `large` needs two approvals.
   static let withdrawals = ["requested", "approved", "sending", "sent", "large"]
 
@@ -32,10 +32,10 @@ final class ApprovalVenue {
         return .createAccount(create)
       })
     accept(.setBehaviour(SetBehaviour(version: version)))
-    var policy = PeoplePolicy.standard
+    var policy = UserPolicy.standard
     policy.newAddressHours = 0
     accept(.people(.setPolicy(policy)))
-    let users: [(AddPerson.Owner, Roles, PersonState)] = [
+    let users: [(AddUser.Owner, Roles, User.State)] = [
       (.none, .admin, .active), (.none, [.risk, .treasury], .active), (.none, .support, .active),
       (.account(World.account(0)), [], .active), (.account(World.account(2)), [], .invited),
       (.none, .custody, .active), (.none, insider, .active),
@@ -44,15 +44,15 @@ final class ApprovalVenue {
       accept(.people(.addPerson(Self.user(UInt128(1_000 + index), user.0, user.1, user.2))))
     }
     for id in [Self.admin, Self.treasurer, Self.support, Self.insider] { _ = try login(id) }
-    try addFunding()
-    (policy.approvalsRequired, policy.requiresPeople) = (others, others > 0)
+    try addFunds()
+    (policy.approvalsRequired, policy.requiresUsers) = (others, others > 0)
     accept(.people(.setPolicy(policy)))
     world.collect()
   }
 
-  private func addFunding() throws {
-    let network = FundingTests.network.name
-    accept(.money(.setNetwork(FundingTests.network)))
+  private func addFunds() throws {
+    let network = FundsTests.network.name
+    accept(.money(.setNetwork(FundsTests.network)))
     accept(.money(.setAllowances([Allowance(asset: World.base, level: 0, amount: 5_000)])))
     accept(.money(.addAddresses(AddAddresses(network: network, addresses: ["stock1", "stock2"]))))
     accept(.money(.takeAddress(World.account(0), network: network)))
@@ -64,11 +64,11 @@ final class ApprovalVenue {
       if id != "requested" { accept(Self.move(id, .approved)) }
     }
     accept(Self.move("sent", .sent))
-    let large = FundingTests.pay(World.account(0), 2_000, "large")
+    let large = FundsTests.pay(World.account(0), 2_000, "large")
     for (command, sender) in [
-      (MoneyCommand.claim(id: "sending"), Self.connector),
-      (.addPayee(FundingTests.payee(World.account(0), "home")), Self.customer),
-      (.withdraw(large), Self.customer),
+      (FundsCommand.claim(id: "sending"), Self.connector),
+      (.addPayee(FundsTests.payee(World.account(0), "home")), Self.customer),
+      (.payOut(large), Self.customer),
     ] {
       let reply = try send(.money(command), as: sender)
       #expect(reply.rejection == nil, "\(command)")
@@ -83,24 +83,24 @@ final class ApprovalVenue {
   // MARK: Commands
 
   static func user(
-    _ name: UInt128, _ owner: AddPerson.Owner, _ roles: Roles = [], _ state: PersonState = .invited,
+    _ name: UInt128, _ owner: AddUser.Owner, _ roles: Roles = [], _ state: User.State = .invited,
     level: UInt8 = 0
-  ) -> AddPerson {
+  ) -> AddUser {
     let hasLogin = state != .invited && roles.isDisjoint(with: .services)
-    return AddPerson(
+    return AddUser(
       owner: owner, state: state, roles: roles, level: level, name: ShortHash(bits: name),
-      secrets: hasLogin ? UserTests.secrets : PersonSecrets(key: [4]), profile: [5])
+      secrets: hasLogin ? UserTests.secrets : UserSecrets(key: [4]), profile: [5])
   }
 
   static func service(_ name: UInt128) -> Command {
     let add = AddService(
-      person: user(name, .none, .custody, .active), token: ShortHash(bits: 7),
+      user: user(name, .none, .custody, .active), token: ShortHash(bits: 7),
       addresses: [AddressRange("192.0.2.0/24")].compactMap { $0 }, device: [1])
     return .people(.addService(add))
   }
 
-  static func set(_ person: PersonID, _ change: SetPerson.Change) -> Command {
-    .people(.setPerson(SetPerson(person: person, change: change)))
+  static func set(_ user: UserID, _ change: SetUser.Change) -> Command {
+    .people(.setPerson(SetUser(user: user, change: change)))
   }
 
   static func move(_ id: String, _ state: WithdrawalState) -> Command {
@@ -109,43 +109,43 @@ final class ApprovalVenue {
 
   // MARK: Acting
 
-  func person(_ id: PersonID) throws -> Person {
+  func user(_ id: UserID) throws -> User {
     world.collect()
-    let key = EngineRows.personKey(id)
-    return try EngineRows.decodePerson(key: key, value: world.rows.row(key) ?? [])
+    let key = EngineRows.userKey(id)
+    return try EngineRows.decodeUser(key: key, value: world.rows.row(key) ?? [])
   }
 
-  private func proof(of person: Person) -> Proof {
+  private func proof(of user: User) -> Proof {
     world.stamp += 30_000_000
-    return person.hasFactor
-      ? UserTests.code(world.stamp, version: person.version)
-      : Proof(version: person.version, factor: .password)
+    return user.hasFactor
+      ? UserTests.code(world.stamp, version: user.version)
+      : Proof(version: user.version, factor: .password)
   }
 
-  func login(_ id: PersonID) throws -> Reply {
-    let person = try person(id)
-    let isService = !person.roles.isDisjoint(with: .services)
+  func login(_ id: UserID) throws -> Reply {
+    let user = try user(id)
+    let isService = !user.roles.isDisjoint(with: .services)
     let open = OpenSession(
-      person: id, proof: proof(of: person),
-      scope: isService ? .service : person.isOperator ? .operator : .customer,
+      user: id, proof: proof(of: user),
+      scope: isService ? .service : user.isOperator ? .operator : .customer,
       token: ShortHash(bits: 7), device: [], subject: .none)
     return world.run(.people(.openSession(open)), key: .edge)
   }
 
   /// Logs in and sends the command. Returns the rejection of the login if that fails.
   @discardableResult
-  func send(_ command: Command, as id: PersonID, withCode: Bool = true) throws -> Reply {
+  func send(_ command: Command, as id: UserID, withCode: Bool = true) throws -> Reply {
     let login = try login(id)
     guard case .key(let session) = login else { return login }
     guard withCode else { return world.run(command, key: session) }
-    let proven = ProvenCommand(proof: proof(of: try person(id)), command: command)
+    let proven = ProvenCommand(proof: proof(of: try user(id)), command: command)
     return world.run(.proven(proven), key: session)
   }
 
   /// Chooses a password and a second factor, as the holder of a link does.
-  func useLink(of id: PersonID) throws -> Reply {
+  func useLink(of id: UserID) throws -> Reply {
     let set = SetCredentials(
-      person: id, version: try person(id).version, change: .password(UserTests.secrets))
+      user: id, version: try user(id).version, change: .password(UserTests.secrets))
     return world.run(.people(.setCredentials(set)), key: .edge)
   }
 

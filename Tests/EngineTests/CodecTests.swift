@@ -30,7 +30,8 @@ import Wire
       .createKey(KeyTermsTests.create(KeyTerms(label: "x"))),
       .revokeKey(RevokeKey(apiKey: "k")), .endListening(EndListening(until: .max)),
       .setOrderLimits(SetOrderLimits(account: World.account(0), limits: .standard)),
-      .withdraw(Funds(account: World.account(0), asset: World.base, amount: .max, id: "w")),
+      .withdraw(
+        ManualMovement(account: World.account(0), asset: World.base, amount: .max, id: "w")),
       .setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .endOfDay)),
       .setDiscount(DiscountSettings(asset: World.other, factor: 75_000_000)),
       .setDiscount(.none),
@@ -43,11 +44,11 @@ import Wire
   }
 
   private static func identityCommands() -> [IdentityCommand] {
-    let customer = PersonID(4)
+    let customer = UserID(4)
     let proof = IdentityProof(identity: ShortHash(bits: 77), startedAt: World.start)
     let new = NewIdentity(proof: proof, sealed: [1, 2])
     let open = OpenSession(
-      person: customer, proof: UserTests.code(World.start), scope: .customer,
+      user: customer, proof: UserTests.code(World.start), scope: .customer,
       token: ShortHash(bits: 7), device: [8], subject: ShortHash(bits: 9))
     return [
       .signUp(ApprovalVenue.user(5_000, .newAccount), new), .logIn(open, proof),
@@ -66,7 +67,7 @@ import Wire
     return UserTests.everyCommand.map { Command.people($0) }
       + [Command.money(.clearReversal(id: "d", note: "why"))]
       + CustodyOracleTests.everyCommand.map { Command.money($0) }
-      + FundingTests.everyCommand.map { Command.money($0) } + proven.map { Command.proven($0) }
+      + FundsTests.everyCommand.map { Command.money($0) } + proven.map { Command.proven($0) }
   }
 
   @Test func `commands that the previous release cannot decode need behaviour version 7`() {
@@ -292,7 +293,7 @@ import Wire
       .cancelled(cancelled), .cancelledAll([cancelled, cancelled]), .cancelledAll([]),
       .account(World.account(1), KeyID(9)), .key(KeyID(3)), .asset(World.base),
       .symbol(World.first), .funds(free: -1, repeated: true), .done,
-    ] + FundingTests.everyReply + orderReplies(&random)
+    ] + FundsTests.everyReply + orderReplies(&random)
   }
 
   private static func orderReplies(_ random: inout SeededRandom) -> [Reply] {

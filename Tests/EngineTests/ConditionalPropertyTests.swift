@@ -77,7 +77,7 @@ import Wire
       let amount = step < 3 ? Int64(1) << 60 : random.pick(1...1 << 55)
       run.run(
         .deposit(
-          Funds(
+          ManualMovement(
             account: World.account(step % 2), asset: step < 3 ? World.base : World.quote,
             amount: amount, id: "x\(step)")))
       run.run(

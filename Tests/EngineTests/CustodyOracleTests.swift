@@ -1,6 +1,6 @@
 // CustodyOracleTests: compares random deposit reviews, returns and network fees with a simple model.
 //
-// Not here: customers' withdrawals and reversals (FundingOracleTests), the HTTP routes (AdminCustodyTests).
+// Not here: customers' withdrawals and reversals (FundsOracleTests), the HTTP routes (AdminCustodyTests).
 
 import Engine
 import Schema
@@ -28,19 +28,19 @@ private struct NaiveCustody {
   var balance: Int64 = 0
   var fees: [Int: Int64] = [:]
   var limitedFees: [(hour: Int64, amount: Int64)] = []
-  var funding: Int64 = 0
+  var funds: Int64 = 0
   /// The status of each deposit's reversal.
   var reversals: [Int: DepositReversal.Status] = [:]
 
   static func amount(_ number: Int) -> Int64 { 10 + Int64(number) * 37 % 300 }
 
   /// The fee account's balance if it is positive, and the arrears otherwise.
-  var feeBalance: Int64 { funding - fees.values.reduce(0, +) }
+  var feeBalance: Int64 { funds - fees.values.reduce(0, +) }
 
   private mutating func advance(_ number: Int, _ stamp: Int64) {
     guard var entry = entries[number], ![.held, .returning].contains(entry.review) else { return }
     defer { entries[number] = entry }
-    let (amount, hour) = (Self.amount(number), stamp / NaiveFunding.hour)
+    let (amount, hour) = (Self.amount(number), stamp / NaiveFunds.hour)
     if entry.review != .released, bookedByHand.contains(number) {
       entry.review = .held
       return
@@ -115,7 +115,7 @@ private struct NaiveCustody {
   mutating func bookFee(_ number: Int, _ amount: Int64, isConnector: Bool, _ stamp: Int64) -> Bool {
     if let known = fees[number] { return known == amount }
     if isConnector {
-      let hour = stamp / NaiveFunding.hour
+      let hour = stamp / NaiveFunds.hour
       let recent = limitedFees.filter { $0.hour > hour - 24 }.map(\.amount).reduce(0, +)
       guard recent + amount <= Self.networkFeeMax else { return false }
       limitedFees.append((hour, amount))
@@ -133,14 +133,14 @@ private struct NaiveCustody {
 
 @Suite struct CustodyOracleTests {
   private static let account = World.account(0)
-  private static let name = FundingTests.network.name
+  private static let name = FundsTests.network.name
 
   /// One of each command, with maximum-size fields where size matters.
-  static let everyCommand: [MoneyCommand] = {
+  static let everyCommand: [FundsCommand] = {
     let long = String(repeating: "a", count: CommandCodec.Limit.address)
     let chain = String(repeating: "N", count: CommandCodec.Limit.network)
     let pattern = String(repeating: "x", count: Network.patternMax)
-    var network = FundingTests.network
+    var network = FundsTests.network
     (network.addressPattern, network.tagPattern, network.addressFormat) = (
       pattern, pattern, pattern
     )
@@ -155,7 +155,7 @@ private struct NaiveCustody {
       .reportWallet(WalletHolding(asset: World.base, network: name, wallet: "hot", amount: 1)),
       .removeWallet(asset: World.base, network: name, wallet: "hot"),
       .retireAddresses(AddAddresses(network: chain, addresses: stock)),
-      .bind(ConnectorBinding(person: PersonID(1), networks: chains)),
+      .bind(ConnectorBinding(user: UserID(1), networks: chains)),
       .reviewDeposit(ReviewDeposit(id: "d", action: .return, note: long, address: long, tag: long)),
       .screen(ScreeningItem(.withdrawal, id: "requested"), passes: true, reason: long),
     ]
@@ -163,14 +163,14 @@ private struct NaiveCustody {
   }()
 
   private static func network(isScreened: Bool) -> Command {
-    var network = FundingTests.network
+    var network = FundsTests.network
     (network.creditMax, network.isScreened) = (NaiveCustody.creditMax, isScreened)
     network.networkFeeMax = NaiveCustody.networkFeeMax
     return .money(.setNetwork(network))
   }
 
   private static func report(_ number: Int, _ confirmations: UInt32 = 0) -> ReportDeposit {
-    FundingTests.report("ab\(number)", NaiveCustody.amount(number), at: "a1", seen: confirmations)
+    FundsTests.report("ab\(number)", NaiveCustody.amount(number), at: "a1", seen: confirmations)
   }
 
   private func begin(_ world: inout World) {
@@ -192,7 +192,7 @@ private struct NaiveCustody {
     let entry = naive.entries[number]
     switch random.pick(0...99) {
     case 0...29:
-      // Reports that contradict a credit are left to FundingOracleTests.
+      // Reports that contradict a credit are left to FundsOracleTests.
       let isCredited = entry?.state == .credited
       var report = Self.report(number, isCredited ? 9 : UInt32(random.pick(1...5)))
       report.isGone = !isCredited && random.chance(15)
@@ -217,8 +217,9 @@ private struct NaiveCustody {
       return (.money(.custody(verdict)), naive.screen(number, passes: passes, stamp))
     case 85...87:
       let amount = NaiveCustody.amount(number)
-      let funds = Funds(account: Self.account, asset: World.base, amount: amount, id: "AB\(number)")
-      return (.deposit(funds), naive.book(number))
+      let movement = ManualMovement(
+        account: Self.account, asset: World.base, amount: amount, id: "AB\(number)")
+      return (.deposit(movement), naive.book(number))
     case 88...89:
       naive.isScreened.toggle()
       return (Self.network(isScreened: naive.isScreened), true)
@@ -230,8 +231,11 @@ private struct NaiveCustody {
       let isAccepted = naive.bookFee(number, amount, isConnector: number % 4 != 0, stamp)
       return (.money(.custody(.bookFee(fee))), isAccepted)
     default:
-      naive.funding += 13
-      return (.deposit(Funds(account: .fees, asset: World.base, amount: 13, id: "\(stamp)")), true)
+      naive.funds += 13
+      return (
+        .deposit(ManualMovement(account: .fees, asset: World.base, amount: 13, id: "\(stamp)")),
+        true
+      )
     }
   }
 
@@ -266,7 +270,7 @@ private struct NaiveCustody {
     for count in 0..<600 {
       world.stamp += random.pick(1...3_600) * 1_000_000
       let number = count / 15 + Int(random.pick(0...2))
-      let feeSender = number % 4 == 0 ? .admin : FundingTests.login(&world, 1, .service)
+      let feeSender = number % 4 == 0 ? .admin : FundsTests.login(&world, 1, .service)
       let (command, isAccepted) = try step(&naive, number, &random, &world)
       var key = KeyID.admin
       if case .money(.custody(.bookFee)) = command { key = feeSender }
@@ -311,7 +315,7 @@ private struct NaiveCustody {
     world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
     let id = Self.report(1).id
     for command in [
-      MoneyCommand.reportDeposit(Self.report(1, 1)),
+      FundsCommand.reportDeposit(Self.report(1, 1)),
       .custody(.reviewDeposit(ReviewDeposit(id: id, action: .hold))),
       .reportDeposit(Self.report(1, 3)),
       .custody(.reviewDeposit(ReviewDeposit(id: id, action: .return, address: "back"))),
@@ -319,7 +323,7 @@ private struct NaiveCustody {
       #expect(world.run(.money(command), key: .admin).rejection == nil, "\(command)")
     }
     let payment = try deposit(id, &world)?.review.reason ?? ""
-    let connector = FundingTests.login(&world, 1, .service)
+    let connector = FundsTests.login(&world, 1, .service)
     #expect(world.run(.money(.claim(id: payment)), key: connector).rejection == nil)
     return (payment, connector)
   }
@@ -385,16 +389,16 @@ private struct NaiveCustody {
         network: Self.name, transaction: transaction, asset: World.base, amount: amount)
       return .money(.custody(.bookFee(fee)))
     }
-    var connector = FundingTests.login(&world, 1, .service)
+    var connector = FundsTests.login(&world, 1, .service)
     #expect(world.run(book("large", 900), key: connector) == .rejected(.allowanceExceeded))
-    let treasurer = FundingTests.login(&world, 2, .operator)
-    #expect(FundingTests.prove(&world, book("large", 900), treasurer).rejection == nil)
+    let treasurer = FundsTests.login(&world, 2, .operator)
+    #expect(FundsTests.prove(&world, book("large", 900), treasurer).rejection == nil)
     #expect(world.run(book("large", 900), key: connector) == .funds(free: 0, repeated: true))
     let limit = NaiveCustody.networkFeeMax
     #expect(world.run(book("first", limit), key: connector).rejection == nil)
     #expect(world.run(book("second", 1), key: connector) == .rejected(.allowanceExceeded))
-    world.stamp += 24 * NaiveFunding.hour
-    connector = FundingTests.login(&world, 1, .service)
+    world.stamp += 24 * NaiveFunds.hour
+    connector = FundsTests.login(&world, 1, .service)
     #expect(world.run(book("second", 1), key: connector).rejection == nil)
   }
 
@@ -408,7 +412,7 @@ private struct NaiveCustody {
       #expect(command.behaviour == Behaviour.chainCustody)
       #expect(world.run(command, key: .admin) == .rejected(.levelRefused))
     }
-    #expect(Command.money(.setNetwork(FundingTests.network)).behaviour == Behaviour.people)
+    #expect(Command.money(.setNetwork(FundsTests.network)).behaviour == Behaviour.users)
   }
 
   @Test func `wallets, bindings and retired addresses are rows that the state hash covers`() throws
@@ -419,10 +423,10 @@ private struct NaiveCustody {
     let wallet = WalletHolding(asset: World.base, network: Self.name, wallet: "hot", amount: 5)
     for command in [
       CustodyCommand.reportWallet(wallet), .takeFeeAddress(network: Self.name),
-      .bind(ConnectorBinding(person: PersonID(1), networks: [Self.name])),
+      .bind(ConnectorBinding(user: UserID(1), networks: [Self.name])),
       .retireAddresses(AddAddresses(network: Self.name, addresses: [])),
       .removeWallet(asset: World.base, network: Self.name, wallet: "hot"),
-      .bind(ConnectorBinding(person: PersonID(1), networks: [])),
+      .bind(ConnectorBinding(user: UserID(1), networks: [])),
     ] {
       let stock = AddAddresses(network: Self.name, addresses: ["a3"])
       world.run(.money(.addAddresses(stock)), key: .admin)
@@ -445,7 +449,7 @@ private struct NaiveCustody {
       .money(.reportDeposit(Self.report(1, 3))), Self.network(isScreened: true),
       .money(.reportDeposit(Self.report(2, 3))), .money(.custody(.bookFee(fee))),
       .money(.custody(.reportWallet(wallet))),
-      .money(.custody(.bind(ConnectorBinding(person: PersonID(1), networks: [Self.name])))),
+      .money(.custody(.bind(ConnectorBinding(user: UserID(1), networks: [Self.name])))),
     ] as [Command] {
       world.run(command, key: .admin)
     }

@@ -8,14 +8,14 @@ import Testing
 import Wire
 
 struct ErasureTests {
-  private static let person = PersonID(1)
+  private static let user = UserID(1)
 
   /// Returns a world with one closed customer, who has a labelled key and a sub-account.
   private func closedCustomer(behaviour: UInt32, keepDays: UInt16 = 0) throws -> World {
     var world = World()
     world.begin(World.setUp(accounts: 1))
     world.run(.setBehaviour(SetBehaviour(version: behaviour)))
-    var policy = PeoplePolicy.standard
+    var policy = UserPolicy.standard
     policy.retentionDays = keepDays
     world.run(.people(.setPolicy(policy)))
     world.run(.people(UserTests.add(ShortHash(bits: 1), .newAccount)))
@@ -30,7 +30,7 @@ struct ErasureTests {
       name: "sub", permissions: .trade, limits: .standard, apiKey: "sub", sealedSecret: [1])
     sub.parent = World.account(1)
     world.run(.createAccount(sub))
-    world.run(.people(.setPerson(SetPerson(person: Self.person, change: .state(.closed)))))
+    world.run(.people(.setPerson(SetUser(user: Self.user, change: .state(.closed)))))
     return world
   }
 
@@ -52,20 +52,20 @@ struct ErasureTests {
   @Test func `erasure covers the keys of the account and its sub-accounts`() throws {
     var world = try closedCustomer(behaviour: Behaviour.accountRecovery)
     #expect(try erasedKeys(&world) == [])
-    world.run(.people(.erasePerson(Self.person)))
+    world.run(.people(.erasePerson(Self.user)))
     #expect(try erasedKeys(&world) == ["own", "sub"])
   }
 
   @Test func `the end of the retention period erases keys`() throws {
     var world = try closedCustomer(behaviour: Behaviour.accountRecovery, keepDays: 1)
-    world.stamp += 2 * Person.day
+    world.stamp += 2 * User.day
     world.run(.people(UserTests.add(ShortHash(bits: 2), .newAccount)))
     #expect(try erasedKeys(&world) == ["own", "sub"])
   }
 
   @Test func `the upgrade erases the keys of previously erased users`() throws {
-    var world = try closedCustomer(behaviour: Behaviour.people)
-    world.run(.people(.erasePerson(Self.person)))
+    var world = try closedCustomer(behaviour: Behaviour.users)
+    world.run(.people(.erasePerson(Self.user)))
     #expect(try erasedKeys(&world) == [])
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.accountRecovery)))
     #expect(try erasedKeys(&world) == ["own", "sub"])
@@ -73,20 +73,20 @@ struct ErasureTests {
 
   @Test(arguments: [false, true])
   func `a restore erases keys at any behaviour version`(wasErased: Bool) throws {
-    var world = try closedCustomer(behaviour: Behaviour.people)
-    if wasErased { world.run(.people(.erasePerson(Self.person))) }
+    var world = try closedCustomer(behaviour: Behaviour.users)
+    if wasErased { world.run(.people(.erasePerson(Self.user))) }
     var events = EventBatch()
     let stamp = world.stamp
     events.begin(index: 1_000, stamp: stamp)
-    let first = world.exchange.erase(again: Self.person, stamp: stamp, &events)
-    let second = world.exchange.erase(again: Self.person, stamp: stamp, &events)
+    let first = world.exchange.erase(again: Self.user, stamp: stamp, &events)
+    let second = world.exchange.erase(again: Self.user, stamp: stamp, &events)
     #expect(first && !second)
     #expect(try erasedKeys(&world) == ["own", "sub"])
   }
 
   @Test func `a confirmed time step is encoded, and requires behaviour version 7`() throws {
-    var set = SetCredentials(person: Self.person, version: 1, change: .factor(UserTests.secrets))
-    #expect(Command.people(.setCredentials(set)).behaviour == Behaviour.people)
+    var set = SetCredentials(user: Self.user, version: 1, change: .factor(UserTests.secrets))
+    #expect(Command.people(.setCredentials(set)).behaviour == Behaviour.users)
     set.confirmedStep = 9
     let command = Command.people(.setCredentials(set))
     #expect(command.behaviour == Behaviour.accountRecovery)

@@ -68,7 +68,7 @@ import Wire
       Withdrawal(
         id: "w", account: AccountID(1001), asset: AssetID(1), amount: 2, fee: 1, network: "ETH",
         address: "0x1", state: .sent, note: "hash", requestedAt: 4, updatedAt: 5)),
-    .withdrawalChanged(FundingTests.fullWithdrawal),
+    .withdrawalChanged(FundsTests.fullWithdrawal),
     .commissionChanged(
       AccountCommission(account: .operator, symbol: SymbolID(1), commission: .ended)),
     .discountChanged(DiscountSettings(asset: AssetID(3), factor: 75_000_000)),

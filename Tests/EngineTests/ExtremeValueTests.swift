@@ -117,7 +117,7 @@ import Wire
 
   private static func administrative(_ account: AccountID, _ random: inout SeededRandom) -> Command
   {
-    let funds = Funds(
+    let funds = ManualMovement(
       account: account, asset: AssetID(UInt32(random.pick(0...4))), amount: value(&random),
       id: random.chance(90) ? "f\(random.pick(1...500))" : "")
     let filters = SymbolFilters(

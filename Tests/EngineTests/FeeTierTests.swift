@@ -171,7 +171,8 @@ import Wire
       parent: World.account(0))
     world.begin([
       .createAccount(child),
-      .deposit(Funds(account: World.account(3), asset: World.base, amount: 100, id: "child")),
+      .deposit(
+        ManualMovement(account: World.account(3), asset: World.base, amount: 100, id: "child")),
       .setTradeGroup(SetTradeGroup(account: World.account(0), group: TradeGroupID(7))),
       .setTradeGroup(SetTradeGroup(account: World.account(1), group: TradeGroupID(group))),
       World.limit(3, .sell, 100, at: 10_000, id: "a"),

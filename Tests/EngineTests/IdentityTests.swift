@@ -9,17 +9,17 @@ import Wire
 
 struct IdentityTests {
   private static let identity = ShortHash(bits: 77)
-  /// The customer from `UserTests.people`, who has a password and a second factor.
-  private static let customer = PersonID(4)
+  /// The customer from `UserTests.users`, who has a password and a second factor.
+  private static let customer = UserID(4)
   /// The customer that `signUp` adds.
-  private static let newcomer = PersonID(5)
+  private static let newcomer = UserID(5)
 
   /// Returns the sessions of three operators and the customer.
-  private func setUp(_ world: inout World, signUp: PeoplePolicy.SignUp = .open) -> [KeyID] {
+  private func setUp(_ world: inout World, signUp: UserPolicy.SignUp = .open) -> [KeyID] {
     world.begin(World.setUp(accounts: 1))
-    let sessions = UserTests.people(&world)
+    let sessions = UserTests.users(&world)
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.openID)))
-    var policy = PeoplePolicy.standard
+    var policy = UserPolicy.standard
     policy.signUp = signUp
     world.run(.people(.setPolicy(policy)))
     return sessions
@@ -29,16 +29,16 @@ struct IdentityTests {
     NewIdentity(proof: IdentityProof(identity: Self.identity, startedAt: stamp), sealed: [1])
   }
 
-  private func signUp(_ world: inout World, _ state: PersonState = .active) -> Reply {
-    let add = AddPerson(
+  private func signUp(_ world: inout World, _ state: User.State = .active) -> Reply {
+    let add = AddUser(
       owner: .newAccount, state: state, roles: [], level: 1, name: ShortHash(bits: 5),
-      secrets: PersonSecrets(key: [4]), profile: [])
+      secrets: UserSecrets(key: [4]), profile: [])
     return world.run(.people(.identity(.signUp(add, new(world.stamp)))), key: .edge)
   }
 
   private func session(_ scope: SessionScope = .customer) -> OpenSession {
     OpenSession(
-      person: Self.newcomer, proof: Proof(version: 1, factor: .password), scope: scope,
+      user: Self.newcomer, proof: Proof(version: 1, factor: .password), scope: scope,
       token: ShortHash(bits: 7), device: [], subject: .none)
   }
 
@@ -50,23 +50,23 @@ struct IdentityTests {
     return world.run(.people(.identity(.logIn(session(scope), proof))), key: .edge).rejection
   }
 
-  private func link(_ world: inout World, _ person: PersonID = customer, by key: KeyID)
+  private func link(_ world: inout World, _ user: UserID = customer, by key: KeyID)
     -> Rejection?
   {
-    let command = Command.people(.identity(.link(person, new(world.stamp))))
+    let command = Command.people(.identity(.link(user, new(world.stamp))))
     let proven = ProvenCommand(proof: UserTests.code(world.stamp), command: command)
     return world.run(key.isSession ? .proven(proven) : command, key: key).rejection
   }
 
   /// Reloads the exchange from its rows, and returns the owner of `identity` in them.
-  private func owner(_ world: inout World, of identity: ShortHash = identity) throws -> PersonID? {
+  private func owner(_ world: inout World, of identity: ShortHash = identity) throws -> UserID? {
     let hash = world.collect()
     world.exchange = try Exchange(loading: world.rows)
     let loaded = world.exchange.stateHash
     let summed = try Exchange.stateHash(of: world.rows)
     #expect(loaded == hash && summed == hash)
     let row = world.rows.row(EngineRows.identityOwnerKey(identity))
-    return try row.map { try EngineRows.decodeIdentityOwner(value: $0).person }
+    return try row.map { try EngineRows.decodeIdentityOwner(value: $0).user }
   }
 
   @Test func `identities need behaviour version 9`() {
@@ -78,8 +78,8 @@ struct IdentityTests {
     #expect(Command.people(.identity(.unlink(Self.customer))).behaviour == Behaviour.openID)
   }
 
-  @Test(arguments: PeoplePolicy.SignUp.allCases, [PersonState.active, .pending])
-  func `a sign-up follows the policy`(policy: PeoplePolicy.SignUp, state: PersonState) throws {
+  @Test(arguments: UserPolicy.SignUp.allCases, [User.State.active, .pending])
+  func `a sign-up follows the policy`(policy: UserPolicy.SignUp, state: User.State) throws {
     var world = World()
     _ = setUp(&world, signUp: policy)
     let isAllowed = policy == .open || policy == .approval && state == .pending
@@ -97,7 +97,7 @@ struct IdentityTests {
       world.run(.people(.openSession(session())), key: .edge).rejection,
       logIn(&world, startedAt: now, .operator),
       logIn(&world, startedAt: now, as: ShortHash(bits: 78)),
-      logIn(&world, startedAt: now + Person.day), logIn(&world, startedAt: now),
+      logIn(&world, startedAt: now + User.day), logIn(&world, startedAt: now),
     ]
     _ = try owner(&world)
     results += [logIn(&world, startedAt: now), logIn(&world, startedAt: now + 1)]
@@ -113,7 +113,7 @@ struct IdentityTests {
     let sessions = setUp(&world)
     var results = [.admin, .edge, sessions[0]].map { link(&world, by: $0) }
     results += [
-      link(&world, PersonID(1), by: sessions[0]),
+      link(&world, UserID(1), by: sessions[0]),
       world.run(.people(.identity(.link(Self.customer, new(0)))), key: sessions[3]).rejection,
       link(&world, by: sessions[3]), signUp(&world).rejection,
     ]
@@ -128,14 +128,14 @@ struct IdentityTests {
     var world = World()
     let sessions = setUp(&world)
     _ = link(&world, by: sessions[3])
-    world.stamp += days * Person.day
-    for state in [PersonState.locked, .active] {
-      world.run(.people(.setPerson(SetPerson(person: Self.customer, change: .state(state)))))
+    world.stamp += days * User.day
+    for state in [User.State.locked, .active] {
+      world.run(.people(.setPerson(SetUser(user: Self.customer, change: .state(state)))))
     }
     let afterLock = try owner(&world)
     #expect(afterLock == (days < 7 ? nil : Self.customer))
     let reset = SetCredentials(
-      person: Self.customer, version: 2, change: .password(UserTests.secrets))
+      user: Self.customer, version: 2, change: .password(UserTests.secrets))
     world.run(.people(.setCredentials(reset)), key: .edge)
     let afterReset = try owner(&world)
     #expect(afterReset == nil)
@@ -147,13 +147,13 @@ struct IdentityTests {
     var world = World()
     _ = setUp(&world)
     _ = signUp(&world)
-    for state in [PersonState.locked, .closed] {
-      world.run(.people(.setPerson(SetPerson(person: Self.newcomer, change: .state(state)))))
+    for state in [User.State.locked, .closed] {
+      world.run(.people(.setPerson(SetUser(user: Self.newcomer, change: .state(state)))))
     }
     let closed = try owner(&world)
-    let key = EngineRows.personKey(Self.newcomer)
-    let person = try EngineRows.decodePerson(key: key, value: world.rows.row(key) ?? [])
-    #expect(closed == Self.newcomer && person.account == World.account(1))
+    let key = EngineRows.userKey(Self.newcomer)
+    let user = try EngineRows.decodeUser(key: key, value: world.rows.row(key) ?? [])
+    #expect(closed == Self.newcomer && user.account == World.account(1))
     world.run(.people(.erasePerson(Self.newcomer)))
     let erased = try owner(&world)
     let details = world.rows.row(EngineRows.identityDetailsKey(Self.newcomer))

@@ -26,11 +26,11 @@ private struct InsiderCommands {
   }
 
   mutating func next() -> Command {
-    let pool = random.chance(25) ? Self.samples : random.chance(55) ? onUsers() : fundingCommand()
+    let pool = random.chance(25) ? Self.samples : random.chance(55) ? onUsers() : fundsCommand()
     return pick(pool)
   }
 
-  mutating func all() -> [Command] { Self.samples + onUsers() + fundingCommand() }
+  mutating func all() -> [Command] { Self.samples + onUsers() + fundsCommand() }
 
   mutating func pick<T>(_ values: [T]) -> T {
     values[Int(random.pick(0...Int64(values.count - 1)))]
@@ -38,10 +38,10 @@ private struct InsiderCommands {
 
   private mutating func onUsers() -> [Command] {
     let name = UInt128(random.next()) + 10_000
-    let (target, account) = (PersonID(UInt64(random.pick(1...9))), account())
+    let (target, account) = (UserID(UInt64(random.pick(1...9))), account())
     let roles: Roles = pick([.admin, .staff, .custody, .identity])
-    let state: PersonState = pick([.invited, .active])
-    let changes: [SetPerson.Change] = [
+    let state: User.State = pick([.invited, .active])
+    let changes: [SetUser.Change] = [
       .state(.closed), .state(.active), .roles(roles), .level(3), .heldUntil(0), .isWatched(false),
       .factorEnds(true),
     ]
@@ -51,44 +51,44 @@ private struct InsiderCommands {
       ApprovalVenue.user(name, .account(account)), ApprovalVenue.user(name, .newAccount),
     ]
     let credentials = SetCredentials(
-      person: target, version: 1,
+      user: target, version: 1,
       change: pick([
         .password(UserTests.secrets), .name(ShortHash(bits: name), profile: [9], before: []),
       ]))
     var confirmed = credentials
     confirmed.confirmedStep = 1
-    let people: [PeopleCommand] = [
+    let userCommands: [UserCommand] = [
       .setCredentials(confirmed),
       .setCredentials(credentials), .setProfile(target, profile: [9]), .erasePerson(target),
-      .endSessions(EndSessions(person: target, which: .all)), .setPolicy(.standard),
+      .endSessions(EndSessions(user: target, which: .all)), .setPolicy(.standard),
       UserTests.login(target.value, World.start),
     ]
     // The insider locks themselves rarely, because that ends their part of the run.
-    let locked = PersonID(UInt64(random.pick(1...(random.chance(10) ? 7 : 6))))
+    let locked = UserID(UInt64(random.pick(1...(random.chance(10) ? 7 : 6))))
     var commands = changes.map { ApprovalVenue.set(target, $0) }
     commands += users.map { .people(.addPerson($0)) }
-    commands += people.map { .people($0) }
+    commands += userCommands.map { .people($0) }
     commands += [ApprovalVenue.set(locked, .state(.locked)), ApprovalVenue.service(name)]
-    commands += [ApprovalVenue.set(PersonID(UInt64(random.pick(1...2))), .state(.locked))]
+    commands += [ApprovalVenue.set(UserID(UInt64(random.pick(1...2))), .state(.locked))]
     return commands
   }
 
-  private mutating func fundingCommand() -> [Command] {
+  private mutating func fundsCommand() -> [Command] {
     let (id, from, to) = ("x\(random.next())", account(), account())
     let withdrawal = pick(ApprovalVenue.withdrawals)
-    let funds = Funds(account: from, asset: World.base, amount: 10, id: id)
-    var network = FundingTests.network
+    let movement = ManualMovement(account: from, asset: World.base, amount: 10, id: id)
+    var network = FundsTests.network
     network.sharedAddress = "thief"
-    let money: [MoneyCommand] = [
+    let funds: [FundsCommand] = [
       .setNetwork(network), .setAllowances([Allowance(asset: World.base, level: 0, amount: 9_999)]),
       .addAddresses(AddAddresses(network: network.name, addresses: ["thief"])),
-      .takeAddress(from, network: network.name), .addPayee(FundingTests.payee(from, "thief")),
-      .reportDeposit(FundingTests.report(id, 100, at: pick(["stock1", "stock2"]), seen: 9)),
-      .withdraw(FundingTests.pay(from, 10, id)), .claim(id: withdrawal), .release(id: withdrawal),
+      .takeAddress(from, network: network.name), .addPayee(FundsTests.payee(from, "thief")),
+      .reportDeposit(FundsTests.report(id, 100, at: pick(["stock1", "stock2"]), seen: 9)),
+      .payOut(FundsTests.pay(from, 10, id)), .claim(id: withdrawal), .release(id: withdrawal),
     ]
     let commission = Commission(standard: CommissionRates(taker: Amounts.rateMax))
     let others: [Command] = [
-      .deposit(funds), .withdraw(funds),
+      .deposit(movement), .withdraw(movement),
       .transfer(InternalTransfer(from: from, to: to, asset: World.base, amount: 10, id: id)),
       .requestWithdrawal(
         RequestWithdrawal(
@@ -106,7 +106,7 @@ private struct InsiderCommands {
       .setAssetLimit(SetAssetLimit(asset: World.base, orderMax: 5)), .setExchangeLimits(.none),
       .setFeatures([]), .setBehaviour(SetBehaviour(version: version)),
     ]
-    return money.map { .money($0) } + others
+    return funds.map { .money($0) } + others
   }
 
   /// Returns a customer's account, one that the insider may have opened, or the fee account.
@@ -154,31 +154,31 @@ private struct BreachChecker {
       // A lock removes recent payees.
       guard let value else { return nil }
       return isVictim(try EngineRows.decodePayee(key: key, value: value).account) ? "payee" : nil
-    case RowKind.person:
+    case RowKind.user:
       return breach(
-        try EngineRows.decodePerson(key: key, value: value ?? []),
-        try old.map { try EngineRows.decodePerson(key: key, value: $0) })
+        try EngineRows.decodeUser(key: key, value: value ?? []),
+        try old.map { try EngineRows.decodeUser(key: key, value: $0) })
     case RowKind.session:
       guard let value else { return nil }
-      return isVictim(try EngineRows.decodeSession(key: key, value: value).person) ? "login" : nil
-    case RowKind.personSecrets, RowKind.profile:
-      return isVictim(PersonID(try RowKeys.id64(key, key[0]))) ? "credentials" : nil
+      return isVictim(try EngineRows.decodeSession(key: key, value: value).user) ? "login" : nil
+    case RowKind.userSecrets, RowKind.profile:
+      return isVictim(UserID(try RowKeys.id64(key, key[0]))) ? "credentials" : nil
     default: return "row \(key[0])"
     }
   }
 
-  private func breach(_ person: Person, _ old: Person?) -> String? {
+  private func breach(_ user: User, _ old: User?) -> String? {
     guard let old else {
-      if isVictim(person.account) { return "owner" }
-      return person.isOperator && person.state == .active ? "second operator" : nil
+      if isVictim(user.account) { return "owner" }
+      return user.isOperator && user.state == .active ? "second operator" : nil
     }
-    guard person.roles == old.roles else { return "roles" }
-    guard isVictim(person.id) else { return nil }
-    if old.state == .invited, person.state == .closed { return nil }
+    guard user.roles == old.roles else { return "roles" }
+    guard isVictim(user.id) else { return nil }
+    if old.state == .invited, user.state == .closed { return nil }
     var allowed = old
-    (allowed.level, allowed.isWatched) = (person.level, person.isWatched)
-    if person.state == .locked { allowed.state = .locked }
-    return person == allowed ? nil : person.state == .closed ? "closed" : "user"
+    (allowed.level, allowed.isWatched) = (user.level, user.isWatched)
+    if user.state == .locked { allowed.state = .locked }
+    return user == allowed ? nil : user.state == .closed ? "closed" : "user"
   }
 
   private func total(_ key: [UInt8], _ value: [UInt8]?) throws -> Int64 {
@@ -191,7 +191,7 @@ private struct BreachChecker {
     account != .operator && account < World.account(3)
   }
 
-  private func isVictim(_ person: PersonID) -> Bool { person < ApprovalVenue.insider }
+  private func isVictim(_ user: UserID) -> Bool { user < ApprovalVenue.insider }
 }
 
 @Suite struct LoneOperatorTests {
@@ -214,7 +214,7 @@ private struct BreachChecker {
         reply = venue.world.run(command, key: commands.pick(keys))
       } else {
         let user = commands.random.chance(60) ? ApprovalVenue.insider : commands.pick(users)
-        if try venue.person(user).state == .invited { _ = try venue.useLink(of: user) }
+        if try venue.user(user).state == .invited { _ = try venue.useLink(of: user) }
         reply = try venue.send(command, as: user, withCode: commands.random.chance(90))
       }
       switch reply {
@@ -245,7 +245,7 @@ private struct BreachChecker {
   @Test func `the same attacks succeed under the rules of version 6`() throws {
     var missing: Set = ["balance", "key", "sub-account", "withdrawal", "closed", "second operator"]
     for seed in 1...16 as ClosedRange<UInt64> where !missing.isEmpty {
-      missing.subtract(try breaches(seed: seed, version: Behaviour.people).keys)
+      missing.subtract(try breaches(seed: seed, version: Behaviour.users).keys)
     }
     #expect(missing.isEmpty, "\(missing)")
   }

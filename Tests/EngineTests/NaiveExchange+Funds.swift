@@ -24,7 +24,7 @@ extension NaiveExchange {
     return .funds(free: Int64(free(account, asset)), repeated: true)
   }
 
-  mutating func move(_ funds: Funds, isDeposit: Bool) throws(Rejection) -> Reply {
+  mutating func move(_ funds: ManualMovement, isDeposit: Bool) throws(Rejection) -> Reply {
     let id = (isDeposit ? "d " : "w ") + funds.id
     if let reply = try earlier(id, funds, funds.account, funds.asset) { return reply }
     if settings.disabledFeatures.contains(isDeposit ? .deposits : .withdrawals) {
@@ -70,9 +70,9 @@ extension NaiveExchange {
 
   /// Applies a withdrawal state change requested by the operator.
   mutating func transition(_ move: MoveWithdrawal, _ stamp: Int64) throws(Rejection) -> Reply {
-    let hasPeople = settings.behaviour >= 6
+    let hasUsers = settings.behaviour >= 6
     var afterApproval: [WithdrawalState] = [.sent, .failed]
-    if hasPeople { afterApproval.append(.cancelled) }
+    if hasUsers { afterApproval.append(.cancelled) }
     if settings.behaviour >= 7 { afterApproval.append(.rejected) }
     let moves: [WithdrawalState: [WithdrawalState]] = [
       .requested: [.approved, .cancelled, .rejected],
@@ -83,7 +83,7 @@ extension NaiveExchange {
     let isClosed = moves[withdrawal.state] == nil
     if withdrawal.account != move.account, !isClosed { throw .withdrawalUnknown }
     if withdrawal.state == move.state {
-      guard hasPeople else { return .done }
+      guard hasUsers else { return .done }
       guard move.state == .sent, move.note != "", move.note != withdrawal.transaction else {
         return .withdrawal(
           WithdrawalResult(
@@ -105,7 +105,7 @@ extension NaiveExchange {
     withdrawal.state = move.state
     withdrawal.updatedAt = stamp
     if settings.behaviour < 4 || move.note != "" { withdrawal.note = move.note }
-    if hasPeople, move.state == .sent { withdrawal.transaction = move.note }
+    if hasUsers, move.state == .sent { withdrawal.transaction = move.note }
     withdrawals[move.id] = withdrawal
     let all = Int128(withdrawal.amount) + Int128(withdrawal.fee)
     switch move.state {

@@ -24,14 +24,14 @@ struct NaiveUsers {
 
   static let hour: Int64 = 3_600_000_000
 
-  var persons: [Person] = []
+  var users: [User] = []
   var sessions: [Session] = []
   var tries: [ShortHash: Attempts] = [:]
-  var policy = PeoplePolicy.standard
+  var policy = UserPolicy.standard
   /// The number of audit records.
   var records: UInt64 = 0
   var accounts: [AccountID]
-  var behaviour = Behaviour.people
+  var behaviour = Behaviour.users
   /// The account of each active key that can withdraw.
   var withdrawalKeys: [AccountID] = []
   var links: [(identity: ShortHash, owner: IdentityOwner, linkedAt: Int64)] = []
@@ -49,8 +49,8 @@ struct NaiveUsers {
 
   private func check(_ isSo: Bool) throws { if !isSo { throw Rejected() } }
 
-  private func at(_ id: PersonID) throws -> Int {
-    guard let at = persons.firstIndex(where: { $0.id == id }) else { throw Rejected() }
+  private func at(_ id: UserID) throws -> Int {
+    guard let at = users.firstIndex(where: { $0.id == id }) else { throw Rejected() }
     return at
   }
 
@@ -59,7 +59,7 @@ struct NaiveUsers {
     guard let session = sessions.first(where: { $0.id == key && $0.end > stamp }) else {
       throw Rejected()
     }
-    return try at(session.person)
+    return try at(session.user)
   }
 
   private mutating func run(_ all: Command, _ key: KeyID, _ stamp: Int64) throws -> Reply {
@@ -70,7 +70,7 @@ struct NaiveUsers {
     // A link has no session, so the code must belong to the link's user.
     var prover = actor
     if key == .edge, case .people(.setCredentials(let set)) = command {
-      prover = try at(set.person)
+      prover = try at(set.user)
     }
     if let proof {
       guard let prover else { throw Rejected() }
@@ -78,9 +78,9 @@ struct NaiveUsers {
         set.confirmedStep != 0, proof.factor == .password
       {
         // The start of the setup consumed the old factor's code.
-        try check(proof.version == persons[prover].version)
+        try check(proof.version == users[prover].version)
       } else {
-        try checkProof(proof, persons[prover], stamp)
+        try checkProof(proof, users[prover], stamp)
       }
     }
     let reply = try execute(command, key, actor, stamp)
@@ -108,12 +108,12 @@ struct NaiveUsers {
     _ command: Command, _ key: KeyID, _ actor: Int?, isProven: Bool
   ) throws {
     if key == .admin {
-      guard policy.requiresPeople else { return }
+      guard policy.requiresUsers else { return }
       switch command {
       case .setSymbolStatus: return
       case .people(.addPerson(let add)) where add.roles == .admin:
         return try check(
-          !persons.contains { $0.roles.contains(.admin) && $0.state == .active }
+          !users.contains { $0.roles.contains(.admin) && $0.state == .active }
             || activeApprovers.count <= Int(policy.approvalsRequired))
       default: throw Rejected()
       }
@@ -121,31 +121,31 @@ struct NaiveUsers {
     let permit = Self.permit(command)
     if key == .edge { return try check(permit.edge) }
     guard let actor else { throw Rejected() }
-    let person = persons[actor]
-    if person.roles.isEmpty {
+    let user = users[actor]
+    if user.roles.isEmpty {
       try check(permit.customer && (isProven || !permit.customerCode))
     } else {
-      let isService = person.roles == .custody || person.roles == .identity
-      try check(!permit.roles.isDisjoint(with: person.roles))
+      let isService = user.roles == .custody || user.roles == .identity
+      try check(!permit.roles.isDisjoint(with: user.roles))
       try check(isProven || isService || !permit.code)
-      if behaviour >= Behaviour.strictApprovals { try checkStrictRoles(command, person) }
+      if behaviour >= Behaviour.strictApprovals { try checkStrictRoles(command, user) }
     }
   }
 
   /// Only risk and admin choose a level, and only an admin acts on another operator or a service.
-  private func checkStrictRoles(_ command: Command, _ actor: Person) throws {
-    let target: PersonID
+  private func checkStrictRoles(_ command: Command, _ actor: User) throws {
+    let target: UserID
     switch command {
     case .people(.addPerson(let add)) where add.level > 0:
       return try check(!actor.roles.isDisjoint(with: [.risk, .admin]))
-    case .people(.endSessions(let end)): target = end.person
+    case .people(.endSessions(let end)): target = end.user
     case .people(.setPerson(let set)):
       if case .isWatched = set.change { return }
-      target = set.person
+      target = set.user
     default: return
     }
     try check(
-      target == actor.id || persons[try at(target)].roles.isEmpty || actor.roles.contains(.admin))
+      target == actor.id || users[try at(target)].roles.isEmpty || actor.roles.contains(.admin))
   }
 
   private typealias Rule = (
@@ -184,30 +184,30 @@ struct NaiveUsers {
   }
 
   /// Only the accounts from the setup are ever funded.
-  private func isEmpty(_ person: Person) -> Bool {
-    accounts.prefix(3).allSatisfy { $0 != person.account }
+  private func isEmpty(_ user: User) -> Bool {
+    accounts.prefix(3).allSatisfy { $0 != user.account }
   }
 
   /// The users who can approve a proposal.
-  private var activeApprovers: [Person] {
-    persons.filter {
+  private var activeApprovers: [User] {
+    users.filter {
       $0.state == .active && $0.lastStep > 0
         && !$0.roles.isDisjoint(with: [.risk, .treasury, .admin])
     }
   }
 
-  private func hasFactor(_ person: Person, _ stamp: Int64) -> Bool {
-    person.hasFactor && (person.factorEnds == 0 || person.factorEnds > stamp)
+  private func hasFactor(_ user: User, _ stamp: Int64) -> Bool {
+    user.hasFactor && (user.factorEnds == 0 || user.factorEnds > stamp)
   }
 
-  private func checkProof(_ proof: Proof, _ person: Person, _ stamp: Int64) throws {
-    try check(proof.version == person.version)
+  private func checkProof(_ proof: Proof, _ user: User, _ stamp: Int64) throws {
+    try check(proof.version == user.version)
     switch proof.factor {
     case .password:
-      try check(!hasFactor(person, stamp))
+      try check(!hasFactor(user, stamp))
     case .step(let step):
-      try check(person.hasFactor && step > person.lastStep && step <= stamp / 30_000_000 + 2)
-    case .recovery(let number): try check(person.codesLeft & (1 << number) != 0)
+      try check(user.hasFactor && step > user.lastStep && step <= stamp / 30_000_000 + 2)
+    case .recovery(let number): try check(user.codesLeft & (1 << number) != 0)
     }
   }
 
@@ -223,29 +223,29 @@ struct NaiveUsers {
     }
     switch proof.factor {
     case .password: break
-    case .step(let step): persons[actor].lastStep = max(step, persons[actor].lastStep)
+    case .step(let step): users[actor].lastStep = max(step, users[actor].lastStep)
     case .recovery(let number):
-      if !hasOtherCodes { persons[actor].codesLeft &= ~(1 << number) }
+      if !hasOtherCodes { users[actor].codesLeft &= ~(1 << number) }
       hold(actor, 72, stamp)
     }
   }
 
   private mutating func hold(_ at: Int, _ hours: Int64, _ stamp: Int64) {
-    guard persons[at].roles.isEmpty else { return }
-    persons[at].heldUntil = max(persons[at].heldUntil, stamp + hours * Self.hour)
+    guard users[at].roles.isEmpty else { return }
+    users[at].heldUntil = max(users[at].heldUntil, stamp + hours * Self.hour)
   }
 
   /// Revokes withdrawal keys and removes a suspect identity. Each change gets an audit record.
   private mutating func recover(_ at: Int, _ stamp: Int64, isReset: Bool = false) {
     guard behaviour >= Behaviour.accountRecovery else { return }
-    if let link = link(of: persons[at].id), persons[at].hasPassword {
+    if let link = link(of: users[at].id), users[at].hasPassword {
       let time = links[link].linkedAt
-      if isReset || time != persons[at].createdAt && stamp - time < 168 * Self.hour {
+      if isReset || time != users[at].createdAt && stamp - time < 168 * Self.hour {
         links.remove(at: link)
         records += 1
       }
     }
-    let account = persons[at].account
+    let account = users[at].account
     records += UInt64(withdrawalKeys.count { $0 == account })
     withdrawalKeys.removeAll { $0 == account }
   }
@@ -260,15 +260,15 @@ struct NaiveUsers {
     case .deposit: return .funds(free: 0, repeated: false)
     case .createKey(let create):
       try check(accounts.contains(create.account))
-      if let actor, persons[actor].roles.isEmpty {
+      if let actor, users[actor].roles.isEmpty {
         let day = UInt16(stamp / 24 / Self.hour)
-        if persons[actor].keysDay != day { persons[actor].keysToday = 0 }
-        persons[actor].keysDay = day
-        persons[actor].keysToday += 1
-        persons[actor].keysMade += 1
+        if users[actor].keysDay != day { users[actor].keysToday = 0 }
+        users[actor].keysDay = day
+        users[actor].keysToday += 1
+        users[actor].keysMade += 1
         try check(
-          persons[actor].account == create.account && persons[actor].state == .active
-            && persons[actor].keysToday <= 10)
+          users[actor].account == create.account && users[actor].state == .active
+            && users[actor].keysToday <= 10)
       }
       if create.permissions.contains(.withdraw) {
         // The accounts from the setup may only trade, so their keys cannot withdraw.
@@ -282,7 +282,7 @@ struct NaiveUsers {
   }
 
   private mutating func execute(
-    _ command: PeopleCommand, _ key: KeyID, _ actor: Int?, _ stamp: Int64
+    _ command: UserCommand, _ key: KeyID, _ actor: Int?, _ stamp: Int64
   ) throws -> Reply {
     switch command {
     case .setSecret, .reseal: return .done
@@ -296,38 +296,38 @@ struct NaiveUsers {
         sessions[at].usedAt = stamp
       }
     case .endSessions(let end):
-      let at = try at(end.person)
+      let at = try at(end.user)
       if let actor, actor != at {
-        try check(!persons[actor].roles.isDisjoint(with: [.support, .risk, .admin]))
+        try check(!users[actor].roles.isDisjoint(with: [.support, .risk, .admin]))
       }
       if case .allBut(let kept) = end.which {
-        sessions.removeAll { $0.person == end.person && $0.id != kept }
+        sessions.removeAll { $0.user == end.user && $0.id != kept }
       } else {
-        sessions.removeAll { $0.person == end.person }
+        sessions.removeAll { $0.user == end.user }
       }
     case .setCredentials(let set): try change(set, key, actor, stamp)
     case .setPerson(let set): try change(set, actor, stamp)
     case .erasePerson(let id):
       let at = try at(id)
-      if persons[at].state == .erased { return .done }
-      try check(persons[at].state == .closed && isEmpty(persons[at]))
-      var erased = Person(
-        id: id, account: persons[at].account, name: .none, state: .erased,
-        roles: persons[at].roles, level: persons[at].level, createdAt: persons[at].createdAt)
-      erased.version = persons[at].version + 1
-      (erased.closedOn, erased.levelEnds) = (persons[at].closedOn, persons[at].levelEnds)
-      erased.heldUntil = persons[at].heldUntil
-      erased.factorEnds = persons[at].factorEnds
-      (erased.keysMade, erased.keysDay) = (persons[at].keysMade, persons[at].keysDay)
-      erased.keysToday = persons[at].keysToday
-      erased.isWatched = persons[at].isWatched
-      persons[at] = erased
-      links.removeAll { $0.owner.person == id }
+      if users[at].state == .erased { return .done }
+      try check(users[at].state == .closed && isEmpty(users[at]))
+      var erased = User(
+        id: id, account: users[at].account, name: .none, state: .erased,
+        roles: users[at].roles, level: users[at].level, createdAt: users[at].createdAt)
+      erased.version = users[at].version + 1
+      (erased.closedOn, erased.levelEnds) = (users[at].closedOn, users[at].levelEnds)
+      erased.heldUntil = users[at].heldUntil
+      erased.factorEnds = users[at].factorEnds
+      (erased.keysMade, erased.keysDay) = (users[at].keysMade, users[at].keysDay)
+      erased.keysToday = users[at].keysToday
+      erased.isWatched = users[at].isWatched
+      users[at] = erased
+      links.removeAll { $0.owner.user == id }
       if behaviour >= Behaviour.accountRecovery {
         withdrawalKeys.removeAll { $0 == erased.account }
       }
     case .setPolicy(let new):
-      if new.requiresPeople, new != policy {
+      if new.requiresUsers, new != policy {
         try check(
           activeApprovers.contains { $0.roles.contains(.admin) }
             && activeApprovers.count > Int(new.approvalsRequired))
@@ -344,31 +344,31 @@ struct NaiveUsers {
     return .done
   }
 
-  private func link(of person: PersonID) -> Int? { links.firstIndex { $0.owner.person == person } }
+  private func link(of user: UserID) -> Int? { links.firstIndex { $0.owner.user == user } }
 
   private mutating func execute(
     identity command: IdentityCommand, _ key: KeyID, _ actor: Int?, _ stamp: Int64
   ) throws -> Reply {
     try check(behaviour >= Behaviour.openID)
     switch command {
-    case .signUp(let person, let new):
-      try check(policy.signUp == .open || policy.signUp == .approval && person.state == .pending)
+    case .signUp(let user, let new):
+      try check(policy.signUp == .open || policy.signUp == .approval && user.state == .pending)
       try check(!links.contains { $0.identity == new.proof.identity })
-      let id = PersonID(UInt64(persons.count) + 1)
-      links.append((new.proof.identity, IdentityOwner(person: id, usedAt: 0), stamp))
-      return try add(person, stamp)
+      let id = UserID(UInt64(users.count) + 1)
+      links.append((new.proof.identity, IdentityOwner(user: id, usedAt: 0), stamp))
+      return try add(user, stamp)
     case .logIn(let session, let proof):
-      guard let at = link(of: session.person) else { throw Rejected() }
+      guard let at = link(of: session.user) else { throw Rejected() }
       try check(links[at].identity == proof.identity && links[at].owner.usedAt < proof.startedAt)
       links[at].owner.usedAt = proof.startedAt
       return try open(session, stamp, needsPassword: false)
     case .link(let id, let new):
       try check(link(of: id) == nil && !links.contains { $0.identity == new.proof.identity })
-      let owner = IdentityOwner(person: id, usedAt: new.proof.startedAt)
+      let owner = IdentityOwner(user: id, usedAt: new.proof.startedAt)
       links.append((new.proof.identity, owner, stamp))
       try changeOwnLink(id, key, actor, stamp)
     case .unlink(let id):
-      guard let link = link(of: id), persons[try at(id)].hasPassword else { throw Rejected() }
+      guard let link = link(of: id), users[try at(id)].hasPassword else { throw Rejected() }
       links.remove(at: link)
       try changeOwnLink(id, key, actor, stamp)
     case .reseal: break
@@ -376,13 +376,13 @@ struct NaiveUsers {
     return .done
   }
 
-  private mutating func changeOwnLink(_ id: PersonID, _ key: KeyID, _ actor: Int?, _ stamp: Int64)
+  private mutating func changeOwnLink(_ id: UserID, _ key: KeyID, _ actor: Int?, _ stamp: Int64)
     throws
   {
-    guard let actor, persons[actor].id == id else { throw Rejected() }
-    persons[actor].version += 1
+    guard let actor, users[actor].id == id else { throw Rejected() }
+    users[actor].version += 1
     hold(actor, 24, stamp)
-    sessions.removeAll { $0.person == id && $0.id != key }
+    sessions.removeAll { $0.user == id && $0.id != key }
   }
 
   private mutating func book(_ book: BookAttempt, _ stamp: Int64) throws -> Reply {
@@ -401,8 +401,8 @@ struct NaiveUsers {
     return .wait(until: 0)
   }
 
-  private mutating func add(_ add: AddPerson, _ stamp: Int64) throws -> Reply {
-    try check(!persons.contains { $0.name == add.name })
+  private mutating func add(_ add: AddUser, _ stamp: Int64) throws -> Reply {
+    try check(!users.contains { $0.name == add.name })
     var account = AccountID.operator
     switch add.owner {
     case .none: try check(!add.roles.isEmpty)
@@ -410,51 +410,51 @@ struct NaiveUsers {
       account = AccountID(1001 + UInt64(accounts.count))
       accounts.append(account)
     case .account(let own):
-      try check(accounts.contains(own) && !persons.contains { $0.account == own })
+      try check(accounts.contains(own) && !users.contains { $0.account == own })
       account = own
     }
-    var person = Person(
-      id: PersonID(UInt64(persons.count) + 1), account: account, name: add.name, state: add.state,
+    var user = User(
+      id: UserID(UInt64(users.count) + 1), account: account, name: add.name, state: add.state,
       roles: add.roles, level: add.level, createdAt: stamp)
-    take(add.secrets, &person)
-    persons.append(person)
-    return .person(person.id, account)
+    take(add.secrets, &user)
+    users.append(user)
+    return .person(user.id, account)
   }
 
-  private func take(_ secrets: PersonSecrets, _ person: inout Person) {
-    person.hasPassword = secrets.verifier != []
-    person.hasFactor = secrets.factor != []
-    person.codesLeft = secrets.codes.isEmpty ? 0 : 255
+  private func take(_ secrets: UserSecrets, _ user: inout User) {
+    user.hasPassword = secrets.verifier != []
+    user.hasFactor = secrets.factor != []
+    user.codesLeft = secrets.codes.isEmpty ? 0 : 255
   }
 
   private mutating func open(_ open: OpenSession, _ stamp: Int64, needsPassword: Bool = true) throws
     -> Reply
   {
-    let at = try at(open.person)
-    let person = persons[at]
-    try check(person.state == .active || person.state == .pending)
+    let at = try at(open.user)
+    let user = users[at]
+    try check(user.state == .active || user.state == .pending)
     switch open.scope {
-    case .customer: try check(person.roles.isEmpty && (person.hasPassword || !needsPassword))
+    case .customer: try check(user.roles.isEmpty && (user.hasPassword || !needsPassword))
     case .operator:
       try check(
-        !person.roles.isDisjoint(with: [.support, .risk, .treasury, .admin, .auditor])
-          && person.hasPassword && hasFactor(person, stamp))
-    case .service: try check(person.roles == .custody || person.roles == .identity)
+        !user.roles.isDisjoint(with: [.support, .risk, .treasury, .admin, .auditor])
+          && user.hasPassword && hasFactor(user, stamp))
+    case .service: try check(user.roles == .custody || user.roles == .identity)
     }
-    try checkProof(open.proof, person, stamp)
+    try checkProof(open.proof, user, stamp)
     use(open.proof, at, stamp)
     if case .recovery = open.proof.factor { recover(at, stamp) }
-    if open.proof.factor != .password, person.factorEnds > stamp { persons[at].factorEnds = 0 }
+    if open.proof.factor != .password, user.factorEnds > stamp { users[at].factorEnds = 0 }
     tries[open.subject] = nil
     // Whether expired sessions are removed now or later is not observable.
-    let own = sessions.filter { $0.person == person.id }
+    let own = sessions.filter { $0.user == user.id }
     if own.count >= 10,
       let stalest = own.min(by: { ($0.end, $0.usedAt, $0.id) < ($1.end, $1.usedAt, $1.id) })
     {
       sessions.removeAll { $0.id == stalest.id }
     }
     let session = Session(
-      id: KeyID(openedIn: records + 1), person: person.id, scope: open.scope, token: open.token,
+      id: KeyID(openedIn: records + 1), user: user.id, scope: open.scope, token: open.token,
       openedAt: stamp, usedAt: stamp)
     sessions.append(session)
     return .key(session.id)
@@ -463,99 +463,99 @@ struct NaiveUsers {
   private mutating func change(
     _ set: SetCredentials, _ key: KeyID, _ actor: Int?, _ stamp: Int64
   ) throws {
-    let at = try at(set.person)
+    let at = try at(set.user)
     try check(actor == nil || actor == at)
-    let old = persons[at]
+    let old = users[at]
     try check([.active, .pending, .invited].contains(old.state) && set.version == old.version)
     try check(set.confirmedStep == 0 || behaviour >= Behaviour.accountRecovery)
-    persons[at].version += 1
-    defer { persons[at].lastStep = max(persons[at].lastStep, set.confirmedStep) }
+    users[at].version += 1
+    defer { users[at].lastStep = max(users[at].lastStep, set.confirmedStep) }
     switch set.change {
     case .password(let secrets):
       try check(secrets.verifier != [])
       if hasFactor(old, stamp) {
         try check(secrets.factor != [])
-        persons[at].hasPassword = true
+        users[at].hasPassword = true
       } else {
-        take(secrets, &persons[at])
+        take(secrets, &users[at])
         // A lost second factor stays disabled. Only operators enrol a new one.
         if old.hasFactor, old.roles.isEmpty {
-          persons[at].hasFactor = false
-          persons[at].codesLeft = 0
+          users[at].hasFactor = false
+          users[at].codesLeft = 0
         }
-        persons[at].factorEnds = 0
-        if persons[at].hasFactor { persons[at].lastStep = max(old.lastStep, stamp / 30_000_000) }
+        users[at].factorEnds = 0
+        if users[at].hasFactor { users[at].lastStep = max(old.lastStep, stamp / 30_000_000) }
       }
-      try check(old.roles.isEmpty || persons[at].hasFactor)
+      try check(old.roles.isEmpty || users[at].hasFactor)
       if old.state == .invited {
-        persons[at].state = .active
+        users[at].state = .active
       } else {
         hold(at, key == .edge ? 72 : 24, stamp)
         recover(at, stamp, isReset: key == .edge)
       }
     case .factor(let secrets):
       try check(old.roles.isEmpty || secrets.factor != [])
-      take(secrets, &persons[at])
-      if secrets.factor != [] { persons[at].lastStep = max(old.lastStep, stamp / 30_000_000) }
-      persons[at].factorEnds = 0
+      take(secrets, &users[at])
+      if secrets.factor != [] { users[at].lastStep = max(old.lastStep, stamp / 30_000_000) }
+      users[at].factorEnds = 0
       if old.hasFactor || stamp - old.createdAt >= 24 * Self.hour { hold(at, 24, stamp) }
     case .codes(let secrets):
       try check(old.hasFactor && secrets.factor != [])
-      take(secrets, &persons[at])
+      take(secrets, &users[at])
       return
     case .name(let name, _, _):
-      try check(!persons.contains { $0.name == name && $0.id != old.id })
-      persons[at].name = name
+      try check(!users.contains { $0.name == name && $0.id != old.id })
+      users[at].name = name
       hold(at, 72, stamp)
     }
-    sessions.removeAll { $0.person == old.id && (actor == nil || $0.id != key) }
+    sessions.removeAll { $0.user == old.id && (actor == nil || $0.id != key) }
   }
 
-  private mutating func change(_ set: SetPerson, _ actor: Int?, _ stamp: Int64) throws {
-    let at = try at(set.person)
-    let (old, isOwn) = (persons[at], actor == at)
-    if let actor, !isOwn { try check(!persons[actor].roles.isEmpty) }
+  private mutating func change(_ set: SetUser, _ actor: Int?, _ stamp: Int64) throws {
+    let at = try at(set.user)
+    let (old, isOwn) = (users[at], actor == at)
+    if let actor, !isOwn { try check(!users[actor].roles.isEmpty) }
     try check(old.state != .erased)
     switch set.change {
     case .state(let state):
-      let next: [PersonState: [PersonState]] = [
+      let next: [User.State: [User.State]] = [
         .invited: [.closed], .pending: [.active, .locked, .closed], .active: [.locked, .closed],
         .locked: [.active, .closed],
       ]
       try check(state == old.state || next[old.state, default: []].contains(state))
       try check(!isOwn || state != .active)
       if let actor, !isOwn, !old.roles.isEmpty {
-        try check(persons[actor].roles.contains(.admin))
+        try check(users[actor].roles.contains(.admin))
       }
       if isOwn, state == .closed { try check(isEmpty(old)) }
-      persons[at].state = state
+      users[at].state = state
       if state != old.state, state == .locked || old.state == .locked && state == .active {
         recover(at, stamp)
       }
       if state == .closed, old.state != .closed {
-        persons[at].closedOn = UInt16(stamp / (24 * Self.hour))
+        users[at].closedOn = UInt16(stamp / (24 * Self.hour))
       }
       // The account was never used.
       if state == .closed, !old.hasPassword, link(of: old.id) == nil {
-        persons[at].account = .operator
+        users[at].account = .operator
       }
-      if state == .locked || state == .closed { sessions.removeAll { $0.person == old.id } }
+      if state == .locked || state == .closed { sessions.removeAll { $0.user == old.id } }
     case .roles(let roles):
       try check(!old.roles.isEmpty && !isOwn)
-      if roles != old.roles { sessions.removeAll { $0.person == old.id } }
-      persons[at].roles = roles
+      if roles != old.roles { sessions.removeAll { $0.user == old.id } }
+      users[at].roles = roles
     case .level(let level, let ends):
       try check(old.roles.isEmpty)
-      (persons[at].level, persons[at].levelEnds) = (level, ends)
+      (users[at].level, users[at].levelEnds) = (level, ends)
     case .heldUntil(let time):
       try check(old.roles.isEmpty)
-      persons[at].heldUntil = time
-    case .isWatched(let isWatched): persons[at].isWatched = isWatched
+      users[at].heldUntil = time
+    case .isWatched(let isWatched): users[at].isWatched = isWatched
     case .factorEnds(let ends):
       try check(!ends || (old.hasFactor && !isOwn))
-      persons[at].factorEnds = ends ? stamp + 24 * Self.hour : 0
+      users[at].factorEnds = ends ? stamp + 24 * Self.hour : 0
       if ends { hold(at, 96, stamp) }
-      if persons[at].factorEnds > old.factorEnds { recover(at, stamp) }
+      if users[at].factorEnds > old.factorEnds { recover(at, stamp) }
     }
   }
 }

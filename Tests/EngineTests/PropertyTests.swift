@@ -84,7 +84,8 @@ import Wire
       var run = PropertyRun()
       run.world.exchange.injector = BugInjector(.overdraft)
       run.run(
-        .withdraw(Funds(account: World.account(0), asset: World.quote, amount: 60_001, id: "x")))
+        .withdraw(
+          ManualMovement(account: World.account(0), asset: World.quote, amount: 60_001, id: "x")))
     }
   }
 

@@ -168,8 +168,8 @@ struct RandomCommands {
 
   mutating func clientID() -> ShortText { World.text("id\(random.pick(1...clientIDs))") }
 
-  private mutating func funds(_ prefix: String) -> Funds {
-    Funds(
+  private mutating func funds(_ prefix: String) -> ManualMovement {
+    ManualMovement(
       account: account(), asset: AssetID(UInt32(random.pick(1...3))),
       amount: random.pick(1...50_000), id: "\(prefix)\(random.pick(1...30))")
   }

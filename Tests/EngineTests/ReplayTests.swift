@@ -96,13 +96,13 @@ import Wire
       for command in withdrawal("n\(number)") { add(command) }
       lines.append(.hash(""))
     }
-    add(.setBehaviour(SetBehaviour(version: Behaviour.people)))
+    add(.setBehaviour(SetBehaviour(version: Behaviour.users)))
     for command in UserTests.everyCommand {
       stamp += 1_000_000
       add(.people(command))
     }
     lines.append(.hash(""))
-    for command in FundingTests.everyCommand {
+    for command in FundsTests.everyCommand {
       stamp += 1_000_000
       add(.money(command))
     }
@@ -146,7 +146,8 @@ import Wire
         let id = "more\(number).\(asset.value)"
         commands.append(
           .deposit(
-            Funds(account: World.account(number), asset: asset, amount: 40_000_000, id: id)))
+            ManualMovement(account: World.account(number), asset: asset, amount: 40_000_000, id: id)
+          ))
       }
       commands.append(
         .setAccountDiscount(

@@ -12,8 +12,8 @@ import Wire
   private func world(keepDays: UInt16 = 0, auditDays: UInt16 = 0) -> World {
     var world = World()
     world.begin()
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.people)))
-    var policy = PeoplePolicy.standard
+    world.run(.setBehaviour(SetBehaviour(version: Behaviour.users)))
+    var policy = UserPolicy.standard
     (policy.retentionDays, policy.auditDays) = (keepDays, auditDays)
     world.run(.people(.setPolicy(policy)))
     return world
@@ -24,40 +24,40 @@ import Wire
     for name in 1...2 as ClosedRange<UInt128> {
       world.run(.people(UserTests.add(ShortHash(bits: name), .newAccount)))
     }
-    let close = SetPerson(person: PersonID(1), change: .state(.closed))
+    let close = SetUser(user: UserID(1), change: .state(.closed))
     world.run(.people(.setPerson(close)))
-    let erase = Command.people(.erasePerson(PersonID(1)))
+    let erase = Command.people(.erasePerson(UserID(1)))
     world.stamp += 9 * Self.day
     #expect(world.run(erase) == .rejected(.personKept))
     world.stamp += Self.day
     world.run(.setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .halt)))
-    var states: [PersonID: PersonState] = [:]
+    var states: [UserID: User.State] = [:]
     var actions: [String] = []
     for case .people(let event) in world.lastEvents {
-      if case .personChanged(let person) = event { states[person.id] = person.state }
+      if case .personChanged(let user) = event { states[user.id] = user.state }
       if case .recorded(let record) = event { actions.append(record.note.action) }
     }
-    #expect(states == [PersonID(1): .erased] && actions == ["symbol.status", "person.erase"])
+    #expect(states == [UserID(1): .erased] && actions == ["symbol.status", "person.erase"])
   }
 
   @Test func `a customer with a pending deposit is not erased`() {
     var world = world()
-    world.run(.money(.setNetwork(FundingTests.network)))
+    world.run(.money(.setNetwork(FundsTests.network)))
     let added = world.run(.people(UserTests.add(ShortHash(bits: 1), .newAccount)))
-    guard case .person(let person, let account) = added else {
+    guard case .person(let user, let account) = added else {
       Issue.record("no customer: \(added)")
       return
     }
-    var deposit = FundingTests.report("t1", 50, at: "a1", seen: 1)
+    var deposit = FundsTests.report("t1", 50, at: "a1", seen: 1)
     for command in [
-      MoneyCommand.addAddresses(
-        AddAddresses(network: FundingTests.network.name, addresses: ["a1"])),
-      .takeAddress(account, network: FundingTests.network.name), .reportDeposit(deposit),
+      FundsCommand.addAddresses(
+        AddAddresses(network: FundsTests.network.name, addresses: ["a1"])),
+      .takeAddress(account, network: FundsTests.network.name), .reportDeposit(deposit),
     ] {
       #expect(world.run(.money(command)).rejection == nil, "\(command)")
     }
-    world.run(.people(.setPerson(SetPerson(person: person, change: .state(.closed)))))
-    let erase = Command.people(.erasePerson(person))
+    world.run(.people(.setPerson(SetUser(user: user, change: .state(.closed)))))
+    let erase = Command.people(.erasePerson(user))
     #expect(world.run(erase) == .rejected(.personStateRefused))
     deposit.isGone = true
     #expect(world.run(.money(.reportDeposit(deposit))).rejection == nil)
@@ -68,12 +68,12 @@ import Wire
     throws
   {
     var world = world()
-    let (account, session) = FundingTests.open(&world, person: 1)
-    world.run(.money(.addAddresses(.init(network: FundingTests.network.name, addresses: ["a1"]))))
-    world.run(.money(.takeAddress(account, network: FundingTests.network.name)))
-    let first = Funds(account: account, asset: World.base, amount: 7, id: "first")
-    let next = Funds(account: account, asset: World.base, amount: 7, id: "next")
-    let payOut = Command.money(.withdraw(FundingTests.pay(account, 10, "next")))
+    let (account, session) = FundsTests.open(&world, user: 1)
+    world.run(.money(.addAddresses(.init(network: FundsTests.network.name, addresses: ["a1"]))))
+    world.run(.money(.takeAddress(account, network: FundsTests.network.name)))
+    let first = ManualMovement(account: account, asset: World.base, amount: 7, id: "first")
+    let next = ManualMovement(account: account, asset: World.base, amount: 7, id: "next")
+    let payOut = Command.money(.payOut(FundsTests.pay(account, 10, "next")))
     let others: [Command] = [
       .deposit(next), .withdraw(next),
       .transfer(
@@ -82,7 +82,7 @@ import Wire
         .init(
           account: account, asset: World.base, amount: 7, fee: 0, network: "", address: "there",
           id: "asked")),
-      .money(.reportDeposit(FundingTests.report("t1", 50, at: "a1", seen: 3))),
+      .money(.reportDeposit(FundsTests.report("t1", 50, at: "a1", seen: 3))),
     ]
     world.run(.deposit(first))
     var policy = world.exchange.policy
@@ -94,7 +94,7 @@ import Wire
       for command in others {
         #expect(world.run(command).rejection == rejectionReason, "\(command)")
       }
-      #expect(FundingTests.prove(&world, payOut, session).rejection == rejectionReason)
+      #expect(FundsTests.prove(&world, payOut, session).rejection == rejectionReason)
       #expect(world.exchange.movementsCount == Int(policy.movementsMax))
       guard case .funds(_, true) = world.run(.deposit(first)) else {
         Issue.record("not known as repeated: \(world.lastReply)")

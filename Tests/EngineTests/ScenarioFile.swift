@@ -42,8 +42,8 @@ struct ScenarioFile: CustomTestStringConvertible, Sendable {
       if line.hasPrefix("  ") { continue }
       written.append(line)
       if line.isEmpty || line.hasPrefix("#") { continue }
-      for answer in try venue.run(line, at: "\(name):\(number + 1)") {
-        written.append("  \(answer)")
+      for response in try venue.run(line, at: "\(name):\(number + 1)") {
+        written.append("  \(response)")
       }
     }
     return written

@@ -82,7 +82,7 @@ extension ScenarioVenue {
       let option = try tokens.word()
       try apply(option, to: &add, base, quote, &tokens)
     }
-    let answers = try apply(.addSymbol(add))
+    let responses = try apply(.addSymbol(add))
     if case .symbol(let id) = lastReply {
       symbols.append(
         SymbolInfo(
@@ -90,7 +90,7 @@ extension ScenarioVenue {
           quote: try assetNamed(pair[1], tokens).id, status: .trading, filters: add.filters,
           makerRate: add.makerRate, takerRate: add.takerRate))
     }
-    return answers
+    return responses
   }
 
   private func apply(
@@ -150,10 +150,10 @@ extension ScenarioVenue {
       let option = try tokens.word()
       try apply(option, to: &add, base, quote, &tokens)
     }
-    let answers = try apply(
+    let responses = try apply(
       .setSymbolFilters(SetSymbolFilters(symbol: symbol.id, filters: add.filters)))
     if lastReply == .done { symbols[Int(symbol.id.value) - 1].filters = add.filters }
-    return answers
+    return responses
   }
 
   /// Parses the names of the features to disable. An empty list leaves all of them enabled.

@@ -15,10 +15,10 @@ struct ScenarioLevel: Hashable {
 extension ScenarioVenue {
   /// Applies a command with the appropriate key and returns the formatted result.
   mutating func apply(_ command: Command, key: KeyID? = nil) throws -> [String] {
-    let proven = people.proof.map {
+    let proven = users.proof.map {
       Command.proven(ProvenCommand(proof: $0, command: command))
     }
-    let reply = world.run(proven ?? command, key: people.key ?? key)
+    let reply = world.run(proven ?? command, key: users.key ?? key)
     var lines: [String] = []
     for event in world.lastEvents { describe(event, &lines) }
     if let reason = reply.rejection {

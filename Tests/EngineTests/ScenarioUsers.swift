@@ -24,7 +24,7 @@ import Testing
 
 /// A scenario's users and the current sender.
 struct ScenarioUsers {
-  var names: [String: PersonID] = [:]
+  var names: [String: UserID] = [:]
   var sessions: [String: KeyID] = [:]
   /// The sender of the current line.
   var key: KeyID?
@@ -34,7 +34,7 @@ struct ScenarioUsers {
 
 extension ScenarioVenue {
   /// Runs a user command. Returns `nil` if the line is not one.
-  mutating func dispatch(people first: String, _ tokens: inout Tokens) throws -> [String]? {
+  mutating func dispatch(users first: String, _ tokens: inout Tokens) throws -> [String]? {
     switch first {
     case "person": return try addPerson(&tokens)
     case "try":
@@ -51,7 +51,7 @@ extension ScenarioVenue {
         stops: tokens.take("stops"))
       return try apply(.people(.setNotice(notice)))
     case "login": return try login(&tokens)
-    case "as": return try asPerson(&tokens)
+    case "as": return try asUser(&tokens)
     case "password", "factor", "codes", "rename": return try credentials(first, &tokens)
     case "state", "roles", "grade", "hold", "lost", "watch": return try setPerson(first, &tokens)
     case "agree":
@@ -60,12 +60,12 @@ extension ScenarioVenue {
     case "cancel":
       let account = try accountNamed(tokens.word("whose order"), tokens)
       return try apply(cancel(account, &tokens), key: .admin)
-    case "erase": return try apply(.people(.erasePerson(person(&tokens))))
+    case "erase": return try apply(.people(.erasePerson(user(&tokens))))
     case "end":
-      let id = try person(&tokens)
-      let which: EndSessions.Which = tokens.take("others") ? .allBut(people.key ?? .edge) : .all
+      let id = try user(&tokens)
+      let which: EndSessions.Which = tokens.take("others") ? .allBut(users.key ?? .edge) : .all
       if which == .all, !tokens.take("all") { throw tokens.fail("all or others is missing") }
-      return try apply(.people(.endSessions(EndSessions(person: id, which: which))))
+      return try apply(.people(.endSessions(EndSessions(user: id, which: which))))
     case "makes":
       let account = try accountNamed(tokens.word("whose key"), tokens)
       return try apply(
@@ -74,8 +74,8 @@ extension ScenarioVenue {
             account: account, permissions: .trade, apiKey: tokens.word("a key"), sealedSecret: [])))
     case "revokes": return try apply(.revokeKey(RevokeKey(apiKey: tokens.word("a key"))))
     case "policy":
-      var policy = PeoplePolicy.standard
-      policy.requiresPeople = tokens.take("people")
+      var policy = UserPolicy.standard
+      policy.requiresUsers = tokens.take("people")
       if tokens.take("others") { policy.approvalsRequired = UInt8(try tokens.number()) }
       return try apply(.people(.setPolicy(policy)))
     case "trail": return trail()
@@ -87,31 +87,31 @@ extension ScenarioVenue {
     ShortHash(bits: name.utf8.reduce(1) { $0 << 8 | UInt128($1) })
   }
 
-  static func secrets(factor: Bool) -> PersonSecrets {
-    PersonSecrets(
+  static func secrets(factor: Bool) -> UserSecrets {
+    UserSecrets(
       verifier: [1, 2, 3], factor: factor ? [4] : [],
       codes: factor ? (1...8).map { ShortHash(bits: $0) } : [], key: [5])
   }
 
-  private func person(_ tokens: inout Tokens) throws -> PersonID {
+  private func user(_ tokens: inout Tokens) throws -> UserID {
     let name = try tokens.word("who")
-    guard let id = people.names[name] else { throw tokens.fail("there is no person \(name)") }
+    guard let id = users.names[name] else { throw tokens.fail("there is no person \(name)") }
     return id
   }
 
-  private mutating func stored(_ id: PersonID) throws -> Person {
+  private mutating func stored(_ id: UserID) throws -> User {
     world.collect()
-    let key = EngineRows.personKey(id)
-    return try EngineRows.decodePerson(key: key, value: world.rows.row(key) ?? [])
+    let key = EngineRows.userKey(id)
+    return try EngineRows.decodeUser(key: key, value: world.rows.row(key) ?? [])
   }
 
-  private mutating func by(_ key: KeyID, _ command: PeopleCommand) throws -> [String] {
+  private mutating func by(_ key: KeyID, _ command: UserCommand) throws -> [String] {
     try apply(.people(command), key: key)
   }
 
   private mutating func addPerson(_ tokens: inout Tokens) throws -> [String] {
     let name = try tokens.word("a name")
-    var add = AddPerson(
+    var add = AddUser(
       owner: .none, state: .active, roles: [], level: 0, name: Self.hash(name),
       secrets: Self.secrets(factor: false), profile: [6])
     if tokens.take("new") { add.owner = .newAccount }
@@ -120,23 +120,23 @@ extension ScenarioVenue {
     while let option = tokens.next {
       if option == "factor" {
         add.secrets = Self.secrets(factor: true)
-      } else if let state = PersonState.allCases.first(where: { "\($0)" == option }) {
+      } else if let state = User.State.allCases.first(where: { "\($0)" == option }) {
         add.state = state
-        if state == .invited { add.secrets = PersonSecrets(key: [5]) }
+        if state == .invited { add.secrets = UserSecrets(key: [5]) }
       } else {
         throw tokens.fail("\(option) is nothing that a person has")
       }
       _ = try tokens.word()
     }
-    let answers = try apply(.people(.addPerson(add)))
+    let responses = try apply(.people(.addPerson(add)))
     if case .person(let id, let account) = lastReply {
-      people.names[name] = id
+      users.names[name] = id
       if add.owner == .newAccount {
         #expect(account == World.account(accounts.count))
         accounts.append(name)
       }
     }
-    return answers
+    return responses
   }
 
   private func roles(_ tokens: inout Tokens) throws -> Roles {
@@ -150,7 +150,7 @@ extension ScenarioVenue {
   }
 
   /// Parses an optional proof: `code`, `recovery 3` or `password`.
-  private mutating func proof(of id: PersonID, _ tokens: inout Tokens) throws -> Proof? {
+  private mutating func proof(of id: UserID, _ tokens: inout Tokens) throws -> Proof? {
     let version = try stored(id).version
     if tokens.take("code") {
       return Proof(version: version, factor: .step(world.stamp / 30_000_000))
@@ -163,39 +163,39 @@ extension ScenarioVenue {
 
   private mutating func login(_ tokens: inout Tokens) throws -> [String] {
     let name = try tokens.word("who")
-    guard let id = people.names[name] else { throw tokens.fail("there is no person \(name)") }
+    guard let id = users.names[name] else { throw tokens.fail("there is no person \(name)") }
     guard let proof = try proof(of: id, &tokens) else { throw tokens.fail("a proof is missing") }
-    let person = try stored(id)
+    let user = try stored(id)
     let scope: SessionScope =
-      !person.isOperator
-      ? .customer : person.roles.isDisjoint(with: [.custody, .identity]) ? .operator : .service
-    let answers = try by(
+      !user.isOperator
+      ? .customer : user.roles.isDisjoint(with: [.custody, .identity]) ? .operator : .service
+    let responses = try by(
       .edge,
       .openSession(
         OpenSession(
-          person: id, proof: proof, scope: scope, token: ShortHash(bits: 8), device: [9],
+          user: id, proof: proof, scope: scope, token: ShortHash(bits: 8), device: [9],
           subject: Self.hash(name))))
-    if case .key(let session) = lastReply { people.sessions[name] = session }
-    return answers
+    if case .key(let session) = lastReply { users.sessions[name] = session }
+    return responses
   }
 
-  private mutating func asPerson(_ tokens: inout Tokens) throws -> [String] {
+  private mutating func asUser(_ tokens: inout Tokens) throws -> [String] {
     let name = try tokens.word("who asks")
     if name == "edge" {
-      people.key = .edge
+      users.key = .edge
     } else {
-      guard let session = people.sessions[name], let id = people.names[name] else {
+      guard let session = users.sessions[name], let id = users.names[name] else {
         throw tokens.fail("\(name) has not logged in")
       }
-      people.proof = try proof(of: id, &tokens)
-      people.key = session
+      users.proof = try proof(of: id, &tokens)
+      users.key = session
     }
-    defer { (people.key, people.proof) = (nil, nil) }
+    defer { (users.key, users.proof) = (nil, nil) }
     return try dispatch(&tokens)
   }
 
   private mutating func credentials(_ what: String, _ tokens: inout Tokens) throws -> [String] {
-    let id = try person(&tokens)
+    let id = try user(&tokens)
     let hasFactor = try stored(id).hasFactor
     let change: SetCredentials.Change
     switch what {
@@ -208,20 +208,20 @@ extension ScenarioVenue {
     case "codes": change = .codes(Self.secrets(factor: true))
     default:
       let name = try tokens.word("a new name")
-      people.names[name] = id
+      users.names[name] = id
       change = .name(Self.hash(name), profile: [7], before: [])
     }
-    let set = SetCredentials(person: id, version: try stored(id).version, change: change)
+    let set = SetCredentials(user: id, version: try stored(id).version, change: change)
     return try apply(.people(.setCredentials(set)))
   }
 
   private mutating func setPerson(_ what: String, _ tokens: inout Tokens) throws -> [String] {
-    let id = try person(&tokens)
-    let change: SetPerson.Change
+    let id = try user(&tokens)
+    let change: SetUser.Change
     switch what {
     case "state":
       let name = try tokens.word("a state")
-      guard let state = PersonState.allCases.first(where: { "\($0)" == name }) else {
+      guard let state = User.State.allCases.first(where: { "\($0)" == name }) else {
         throw tokens.fail("\(name) is no state of a person")
       }
       change = .state(state)
@@ -233,45 +233,45 @@ extension ScenarioVenue {
       if !isOn, !tokens.take("off") { throw tokens.fail("on or off is missing") }
       change = what == "lost" ? .factorEnds(isOn) : .isWatched(isOn)
     }
-    return try apply(.people(.setPerson(SetPerson(person: id, change: change))))
+    return try apply(.people(.setPerson(SetUser(user: id, change: change))))
   }
 
   // MARK: Telling
 
-  mutating func describe(_ event: PeopleEvent, _ lines: inout [String]) {
+  mutating func describe(_ event: UserEvent, _ lines: inout [String]) {
     switch event {
-    case .personChanged(let person):
-      var tokens = ["person \(name(person.id)) \(person.state)"]
-      if person.heldUntil > world.stamp {
-        tokens.append("held for \((person.heldUntil - world.stamp) / 3_600_000_000)h")
+    case .personChanged(let user):
+      var tokens = ["person \(name(user.id)) \(user.state)"]
+      if user.heldUntil > world.stamp {
+        tokens.append("held for \((user.heldUntil - world.stamp) / 3_600_000_000)h")
       }
-      if person.needsCode(at: world.stamp) {
-        tokens.append("\(person.codesLeft.nonzeroBitCount) codes")
+      if user.needsCode(at: world.stamp) {
+        tokens.append("\(user.codesLeft.nonzeroBitCount) codes")
       }
       lines.append(tokens.joined(separator: ", "))
     case .sessionChanged(let session):
-      lines.append("session of \(name(session.person))")
+      lines.append("session of \(name(session.user))")
     case .sessionEnded(let id):
-      let owner = people.sessions.first { $0.value == id }?.key
+      let owner = users.sessions.first { $0.value == id }?.key
       lines.append("session of \(owner ?? "somebody") ended")
     case .policyChanged: lines.append("policy changed")
     case .noticeChanged(let notice): lines.append("notice \(notice?.text ?? "none")")
     case .secretChanged(let name): lines.append("secret \(name)")
     case .trailCut(let cut): lines.append("trail cut after \(cut.number)")
-    case .recorded(let record): people.records.append(record)
+    case .recorded(let record): users.records.append(record)
     }
   }
 
-  private func name(_ id: PersonID) -> String {
-    people.names.filter { $0.value == id }.keys.sorted().first ?? "\(id.value)"
+  private func name(_ id: UserID) -> String {
+    users.names.filter { $0.value == id }.keys.sorted().first ?? "\(id.value)"
   }
 
   private mutating func trail() -> [String] {
-    defer { people.records = [] }
-    return people.records.map { record in
+    defer { users.records = [] }
+    return users.records.map { record in
       let actor =
-        record.person != .nobody
-        ? name(record.person)
+        record.user != .nobody
+        ? name(record.user)
         : record.actor == .edge ? "edge" : record.actor == .admin ? "token" : "key"
       let subject = record.note.subject == .nobody ? "" : " of \(name(record.note.subject))"
       let details = record.note.details.isEmpty ? "" : ": \(record.note.details)"

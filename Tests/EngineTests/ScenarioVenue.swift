@@ -23,28 +23,28 @@ struct ScenarioVenue: ~Copyable {
   var deposits = 0
   var clientIDs = 0
   var activationsMax = Exchange.activationsPerCommandMax
-  var people = ScenarioUsers()
+  var users = ScenarioUsers()
 
   /// Runs one line and returns its output lines.
   mutating func run(_ line: String, at place: String) throws -> [String] {
     var tokens = Tokens(line, at: place)
-    let answers = try dispatch(&tokens)
+    let responses = try dispatch(&tokens)
     try tokens.finish()
     let broken = world.exchange.checkInvariants()
     guard broken.isEmpty else { throw tokens.fail("\(broken)") }
-    return answers
+    return responses
   }
 
   mutating func dispatch(_ tokens: inout Tokens) throws -> [String] {
     let first = try tokens.word()
-    if let answers = try dispatch(people: first, &tokens) { return answers }
-    if let answers = try dispatch(money: first, &tokens) { return answers }
+    if let responses = try dispatch(users: first, &tokens) { return responses }
+    if let responses = try dispatch(funds: first, &tokens) { return responses }
     switch first {
     case "asset": return try asset(&tokens)
     case "symbol": return try symbol(&tokens)
     case "account": return try account(&tokens)
-    case "deposit": return try apply(.deposit(funds(&tokens)))
-    case "withdraw": return try apply(.withdraw(funds(&tokens)))
+    case "deposit": return try apply(.deposit(movement(&tokens)))
+    case "withdraw": return try apply(.withdraw(movement(&tokens)))
     case "transfer": return try transfer(&tokens, by: nil)
     case "withdrawal": return try moveWithdrawal(&tokens, by: nil)
     case "wait":
@@ -161,11 +161,11 @@ struct ScenarioVenue: ~Copyable {
     let name = try tokens.word("the asset's name")
     guard tokens.take("scale") else { throw tokens.fail("scale is missing") }
     let add = AddAsset(name: name, scale: UInt8(try tokens.number()))
-    let answers = try apply(.addAsset(add))
+    let responses = try apply(.addAsset(add))
     if case .asset(let id) = lastReply {
       assets.append(AssetInfo(id: id, name: name, scale: add.scale))
     }
-    return answers
+    return responses
   }
 
   private mutating func account(_ tokens: inout Tokens) throws -> [String] {
@@ -176,8 +176,8 @@ struct ScenarioVenue: ~Copyable {
       name: name, permissions: [.trade, .withdraw, .transfer],
       limits: OrderLimits(per10Seconds: 1_000, perDay: 100_000), apiKey: "key-\(name)",
       sealedSecret: [], parent: parent)
-    var answers = try apply(.createAccount(create))
-    guard case .account = lastReply else { return answers }
+    var responses = try apply(.createAccount(create))
+    guard case .account = lastReply else { return responses }
     accounts.append(name)
     let account = try accountNamed(name, tokens)
     while let amount = tokens.next {
@@ -187,15 +187,15 @@ struct ScenarioVenue: ~Copyable {
         throw tokens.fail("\(amount) is not an amount")
       }
       deposits += 1
-      let deposit = Funds(
+      let deposit = ManualMovement(
         account: account, asset: asset.id, amount: units, id: "setup\(deposits)")
       // The line already states the balances, so print only rejections.
-      answers += try apply(.deposit(deposit)).filter { $0.hasPrefix("refused") }
+      responses += try apply(.deposit(deposit)).filter { $0.hasPrefix("refused") }
     }
-    return answers
+    return responses
   }
 
-  private mutating func funds(_ tokens: inout Tokens) throws -> Funds {
+  private mutating func movement(_ tokens: inout Tokens) throws -> ManualMovement {
     let account = try accountNamed(tokens.word(), tokens)
     let amount = try tokens.word("an amount")
     let asset = try assetNamed(tokens.word("an asset"), tokens)
@@ -203,7 +203,8 @@ struct ScenarioVenue: ~Copyable {
       throw tokens.fail("\(amount) is not an amount")
     }
     guard tokens.take("id") else { throw tokens.fail("an id is missing") }
-    return Funds(account: account, asset: asset.id, amount: units, id: try tokens.word("an id"))
+    return ManualMovement(
+      account: account, asset: asset.id, amount: units, id: try tokens.word("an id"))
   }
 
   func duration(_ tokens: inout Tokens) throws -> Int64 {

@@ -193,9 +193,9 @@ import Wire
     world.run(World.countdown(1, 1_000_000, World.second))
     world.run(World.limit(1, .sell, 100, at: 10_003, id: "e"))
     world.run(
-      .withdraw(Funds(account: World.account(0), asset: World.quote, amount: 5, id: "w")))
+      .withdraw(ManualMovement(account: World.account(0), asset: World.quote, amount: 5, id: "w")))
     UserTests.createRows(&world)
-    FundingTests.createRows(&world)
+    FundsTests.createRows(&world)
     world.run(.people(.setSecret(SecretName(5))))
     world.collect()
     return world

@@ -17,7 +17,7 @@ import Wire
   init() {
     var world = World()
     world.begin()
-    sessions = UserTests.people(&world)
+    sessions = UserTests.users(&world)
     self.world = world
   }
 
@@ -27,22 +27,22 @@ import Wire
     return world.run(.proven(ProvenCommand(proof: proof, command: command)), key: key)
   }
 
-  private static func set(_ person: UInt64, _ change: SetPerson.Change) -> Command {
-    .people(.setPerson(SetPerson(person: PersonID(person), change: change)))
+  private static func set(_ user: UInt64, _ change: SetUser.Change) -> Command {
+    .people(.setPerson(SetUser(user: UserID(user), change: change)))
   }
 
   private static func invite(_ name: UInt128, to account: AccountID) -> Command {
     .people(
       .addPerson(
-        AddPerson(
+        AddUser(
           owner: .account(account), state: .invited, roles: [], level: 0,
-          name: ShortHash(bits: name), secrets: PersonSecrets(key: [4]), profile: [5])))
+          name: ShortHash(bits: name), secrets: UserSecrets(key: [4]), profile: [5])))
   }
 
-  private func setPolicy(requiresPeople: Bool = false) {
-    var policy = PeoplePolicy.standard
+  private func setPolicy(requiresUsers: Bool = false) {
+    var policy = UserPolicy.standard
     policy.approvalsRequired = 1
-    policy.requiresPeople = requiresPeople
+    policy.requiresUsers = requiresUsers
     #expect(world.run(.people(.setPolicy(policy))) == .done)
   }
 
@@ -63,12 +63,12 @@ import Wire
     setPolicy()
     let service = Command.people(UserTests.add(ShortHash(bits: 201), .none, .custody))
     #expect(world.run(service, key: sessions[0]) == .rejected(.proofMissing))
-    #expect(prove(service, sessions[0]) == .person(PersonID(5), .operator))
+    #expect(prove(service, sessions[0]) == .person(UserID(5), .operator))
   }
 
   @Test func `a code sent with a link is consumed`() {
     let set = SetCredentials(
-      person: PersonID(4), version: 1, change: .password(UserTests.secrets))
+      user: UserID(4), version: 1, change: .password(UserTests.secrets))
     let proof = UserTests.code(world.stamp)
     let command = ProvenCommand(proof: proof, command: .people(.setCredentials(set)))
     #expect(world.run(.proven(command), key: .edge) == .done)
@@ -80,10 +80,10 @@ import Wire
     #expect(world.run(Self.set(4, .factorEnds(true))) == .done)
     world.stamp += 25 * 3_600_000_000
     let set = SetCredentials(
-      person: PersonID(4), version: 1, change: .password(UserTests.secrets))
+      user: UserID(4), version: 1, change: .password(UserTests.secrets))
     #expect(world.run(.people(.setCredentials(set)), key: .edge) == .done)
     let login = OpenSession(
-      person: PersonID(4), proof: Proof(version: 2, factor: .password), scope: .customer,
+      user: UserID(4), proof: Proof(version: 2, factor: .password), scope: .customer,
       token: ShortHash(bits: 7), device: [8], subject: ShortHash(bits: 9))
     #expect(world.run(.people(.openSession(login)), key: .edge).rejection == nil)
   }
@@ -92,12 +92,12 @@ import Wire
     throws
   {
     let account = World.account(1)
-    #expect(world.run(Self.invite(201, to: account)) == .person(PersonID(5), account))
+    #expect(world.run(Self.invite(201, to: account)) == .person(UserID(5), account))
     #expect(world.run(Self.invite(202, to: account)) == .rejected(.personExists))
     #expect(world.run(Self.set(5, .state(.closed))) == .done)
     #expect(world.run(World.limit(1, .buy, 100, at: 10_000, id: "a")).rejection == nil)
-    #expect(world.run(Self.invite(202, to: account)) == .person(PersonID(6), account))
-    #expect(world.run(.people(.erasePerson(PersonID(5)))) == .done)
+    #expect(world.run(Self.invite(202, to: account)) == .person(UserID(6), account))
+    #expect(world.run(.people(.erasePerson(UserID(5)))) == .done)
     #expect(world.run(World.limit(1, .buy, 100, at: 10_000, id: "b")).rejection == nil)
     #expect(world.exchange.checkInvariants().isEmpty)
     let hash = world.collect()
@@ -106,7 +106,7 @@ import Wire
   }
 
   @Test func `only admins lock operators, and closing a user requires a code`() {
-    for state in [PersonState.locked, .closed] {
+    for state in [User.State.locked, .closed] {
       #expect(prove(Self.set(1, .state(state)), sessions[1]) == .rejected(.roleMissing))
     }
     #expect(world.run(Self.set(4, .state(.closed)), key: sessions[1]) == .rejected(.proofMissing))
@@ -115,14 +115,14 @@ import Wire
   }
 
   @Test func `the admin token can invite an admin when too few approvers are left`() {
-    setPolicy(requiresPeople: true)
+    setPolicy(requiresUsers: true)
     let invitation = Command.people(
       UserTests.add(ShortHash(bits: 201), .none, .admin, state: .invited))
     #expect(world.run(invitation) == .rejected(.roleMissing))
     #expect(world.run(Self.set(2, .state(.locked)), key: sessions[0]) == .done)
     #expect(world.run(invitation) == .rejected(.roleMissing))
     #expect(world.run(Self.set(3, .state(.locked)), key: sessions[0]) == .done)
-    #expect(world.run(invitation) == .person(PersonID(5), .operator))
+    #expect(world.run(invitation) == .person(UserID(5), .operator))
   }
 
   @Test func `raising the behaviour version cannot be wrapped in a proof`() {

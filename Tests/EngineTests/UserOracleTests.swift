@@ -15,8 +15,8 @@ struct RandomUserCommands {
 
   init(seed: UInt64) { random = SeededRandom(test: seed) }
 
-  mutating func secrets(factor: Bool) -> PersonSecrets {
-    PersonSecrets(
+  mutating func secrets(factor: Bool) -> UserSecrets {
+    UserSecrets(
       verifier: [1], factor: factor ? [UInt8(random.pick(1...99))] : [],
       codes: factor ? (1...8).map { ShortHash(bits: $0) } : [], key: [5])
   }
@@ -30,46 +30,46 @@ struct RandomUserCommands {
     return ShortHash(bits: UInt128(names + 100))
   }
 
-  mutating func add(_ accounts: [AccountID]) -> PeopleCommand {
+  mutating func add(_ accounts: [AccountID]) -> UserCommand {
     let isOperator = random.chance(50)
-    var owner = AddPerson.Owner.none
+    var owner = AddUser.Owner.none
     if !isOperator {
       owner =
         random.chance(70)
         ? .newAccount : .account(accounts[Int(random.pick(0...Int64(accounts.count - 1)))])
     }
-    let state: PersonState = random.chance(70) ? .active : random.chance(50) ? .invited : .pending
+    let state: User.State = random.chance(70) ? .active : random.chance(50) ? .invited : .pending
     return .addPerson(
-      AddPerson(
+      AddUser(
         owner: owner, state: state, roles: isOperator ? roles() : [], level: 1, name: name(),
-        secrets: state == .invited ? PersonSecrets(key: [5]) : secrets(factor: random.chance(70)),
+        secrets: state == .invited ? UserSecrets(key: [5]) : secrets(factor: random.chance(70)),
         profile: [6]))
   }
 
   /// Returns a proof that is usually valid.
-  mutating func proof(of person: Person, _ stamp: Int64) -> Proof {
-    let version = random.chance(95) ? person.version : person.version + 1
-    if !person.hasFactor || random.chance(5) { return Proof(version: version, factor: .password) }
+  mutating func proof(of user: User, _ stamp: Int64) -> Proof {
+    let version = random.chance(95) ? user.version : user.version + 1
+    if !user.hasFactor || random.chance(5) { return Proof(version: version, factor: .password) }
     return random.chance(85)
       ? Proof(version: version, factor: .step(stamp / 30_000_000 + random.pick(-1...1)))
       : Proof(version: version, factor: .recovery(UInt8(random.pick(0...7))))
   }
 
-  private mutating func change(_ person: Person, _ stamp: Int64) -> SetCredentials {
+  private mutating func change(_ user: User, _ stamp: Int64) -> SetCredentials {
     let change: SetCredentials.Change
     switch random.pick(0...5) {
-    case 0...1: change = .password(secrets(factor: person.hasFactor || person.isOperator))
+    case 0...1: change = .password(secrets(factor: user.hasFactor || user.isOperator))
     case 2...3: change = .factor(secrets(factor: random.chance(80)))
     case 4: change = .codes(secrets(factor: true))
     default: change = .name(name(), profile: [7], before: [])
     }
     var set = SetCredentials(
-      person: person.id, version: random.chance(95) ? person.version : 0, change: change)
+      user: user.id, version: random.chance(95) ? user.version : 0, change: change)
     if random.chance(20) { set.confirmedStep = stamp / 30_000_000 + random.pick(-1...1) }
     return set
   }
 
-  private mutating func change() -> SetPerson.Change {
+  private mutating func change() -> SetUser.Change {
     switch random.pick(0...9) {
     case 0...1: .state(.locked)
     case 2...4: .state(.active)
@@ -83,19 +83,19 @@ struct RandomUserCommands {
 
   /// The next command and its key.
   mutating func next(_ naive: NaiveUsers, _ stamp: Int64) -> (Command, KeyID) {
-    guard naive.persons.count > 5, !random.chance(4) else {
+    guard naive.users.count > 5, !random.chance(4) else {
       return (.people(add(naive.accounts)), .admin)
     }
-    let person = naive.persons[Int(random.pick(0...Int64(naive.persons.count - 1)))]
+    let user = naive.users[Int(random.pick(0...Int64(naive.users.count - 1)))]
     if naive.behaviour >= Behaviour.openID, random.chance(20) {
-      return identityCommand(person, naive, stamp)
+      return identityCommand(user, naive, stamp)
     }
-    if random.chance(35) { return (.people(login(person, stamp)), .edge) }
+    if random.chance(35) { return (.people(login(user, stamp)), .edge) }
     if random.chance(10) {
-      return (.people(.bookAttempt(BookAttempt(subject: subject(person)))), .edge)
+      return (.people(.bookAttempt(BookAttempt(subject: subject(user)))), .edge)
     }
     if random.chance(5) {
-      return (.people(.bookMail(ShortHash(bits: UInt128(1000 + person.id.value)))), .edge)
+      return (.people(.bookMail(ShortHash(bits: UInt128(1000 + user.id.value)))), .edge)
     }
     let session =
       naive.sessions.isEmpty
@@ -103,27 +103,28 @@ struct RandomUserCommands {
     let key =
       session.map { random.chance(85) ? $0.id : random.chance(70) ? .admin : .edge } ?? .admin
     let own =
-      session.flatMap { session in naive.persons.first { $0.id == session.person } } ?? person
-    let target = random.chance(50) ? own : person
+      session.flatMap { session in naive.users.first { $0.id == session.user } } ?? user
+    let target = random.chance(50) ? own : user
     let command: Command
     switch random.pick(0...19) {
     case 0...3: command = .people(.setCredentials(change(target, stamp)))
-    case 4...8: command = .people(.setPerson(SetPerson(person: target.id, change: change())))
-    case 9: command = .people(.endSessions(EndSessions(person: target.id, which: .allBut(key))))
+    case 4...8: command = .people(.setPerson(SetUser(user: target.id, change: change())))
+    case 9: command = .people(.endSessions(EndSessions(user: target.id, which: .allBut(key))))
     case 10: command = .people(.bookAttempt(BookAttempt(session: key)))
     case 11...12: command = .people(.useSession)
     case 13: command = .people(.erasePerson(target.id))
     case 14:
-      var policy = PeoplePolicy.standard
-      policy.requiresPeople = random.chance(60)
+      var policy = UserPolicy.standard
+      policy.requiresUsers = random.chance(60)
       if naive.behaviour >= Behaviour.openID {
-        policy.signUp = PeoplePolicy.SignUp.allCases[Int(random.pick(0...2))]
+        policy.signUp = UserPolicy.SignUp.allCases[Int(random.pick(0...2))]
       }
       command = .people(.setPolicy(policy))
     case 15: command = .setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .trading))
     case 16:
       command = .deposit(
-        Funds(account: World.account(0), asset: World.base, amount: 1, id: "p\(random.next())"))
+        ManualMovement(
+          account: World.account(0), asset: World.base, amount: 1, id: "p\(random.next())"))
     default:
       command = .createKey(
         CreateKey(
@@ -139,40 +140,40 @@ struct RandomUserCommands {
     return (.proven(ProvenCommand(proof: proof(of: own, stamp), command: command)), key)
   }
 
-  private mutating func identityCommand(_ person: Person, _ naive: NaiveUsers, _ stamp: Int64) -> (
+  private mutating func identityCommand(_ user: User, _ naive: NaiveUsers, _ stamp: Int64) -> (
     Command, KeyID
   ) {
-    let own = naive.links.first { $0.owner.person == person.id }
+    let own = naive.links.first { $0.owner.user == user.id }
     let any = ShortHash(bits: UInt128(random.pick(1...30)))
     let proof = IdentityProof(
       identity: random.chance(90) ? own?.identity ?? any : any,
       startedAt: random.chance(80) ? stamp : own?.owner.usedAt ?? 0)
     let new = NewIdentity(proof: IdentityProof(identity: any, startedAt: stamp), sealed: [9])
     if random.chance(15) {
-      let add = AddPerson(
+      let add = AddUser(
         owner: .newAccount, state: random.chance(50) ? .active : .pending, roles: [], level: 1,
-        name: name(), secrets: PersonSecrets(key: [5]), profile: [6])
+        name: name(), secrets: UserSecrets(key: [5]), profile: [6])
       return (.people(.identity(.signUp(add, new))), .edge)
     }
-    if random.chance(own == nil ? 10 : 80), case .openSession(let open) = login(person, stamp) {
+    if random.chance(own == nil ? 10 : 80), case .openSession(let open) = login(user, stamp) {
       return (.people(.identity(.logIn(open, proof))), .edge)
     }
-    let session = naive.sessions.last { $0.person == person.id } ?? naive.sessions.last
-    let command: IdentityCommand = random.chance(70) ? .link(person.id, new) : .unlink(person.id)
+    let session = naive.sessions.last { $0.user == user.id } ?? naive.sessions.last
+    let command: IdentityCommand = random.chance(70) ? .link(user.id, new) : .unlink(user.id)
     let proven = ProvenCommand(
-      proof: self.proof(of: person, stamp), command: .people(.identity(command)))
+      proof: self.proof(of: user, stamp), command: .people(.identity(command)))
     return (.proven(proven), session?.id ?? .admin)
   }
 
-  private func subject(_ person: Person) -> ShortHash { ShortHash(bits: UInt128(person.id.value)) }
+  private func subject(_ user: User) -> ShortHash { ShortHash(bits: UInt128(user.id.value)) }
 
-  private mutating func login(_ person: Person, _ stamp: Int64) -> PeopleCommand {
-    let isService = person.roles == .custody || person.roles == .identity
+  private mutating func login(_ user: User, _ stamp: Int64) -> UserCommand {
+    let isService = user.roles == .custody || user.roles == .identity
     return .openSession(
       OpenSession(
-        person: person.id, proof: proof(of: person, stamp),
-        scope: isService ? .service : person.isOperator ? .operator : .customer,
-        token: ShortHash(bits: UInt128(random.next())), device: [8], subject: subject(person)))
+        user: user.id, proof: proof(of: user, stamp),
+        scope: isService ? .service : user.isOperator ? .operator : .customer,
+        token: ShortHash(bits: UInt128(random.next())), device: [8], subject: subject(user)))
   }
 }
 
@@ -181,7 +182,7 @@ struct RandomUserCommands {
   private func difference(_ seed: UInt64, _ bug: EngineBug?, steps: Int = 700) throws -> String? {
     var world = World()
     world.begin(World.setUp(accounts: 3))
-    let behaviour = seed.isMultiple(of: 2) ? Behaviour.people : Behaviour.newest
+    let behaviour = seed.isMultiple(of: 2) ? Behaviour.users : Behaviour.newest
     world.run(.setBehaviour(SetBehaviour(version: behaviour)))
     world.exchange.injector = BugInjector(bug)
     var naive = NaiveUsers(accounts: (0..<3).map(World.account), behaviour: behaviour)
@@ -223,17 +224,17 @@ struct RandomUserCommands {
   private func difference(_ world: inout World, _ naive: NaiveUsers) throws -> String? {
     if let broken = world.exchange.checkInvariants().first { return broken }
     world.collect()
-    var persons: [Person] = []
-    world.rows.scan(prefix: EngineRows.personPrefix) { key, value in
-      if let person = try? EngineRows.decodePerson(key: key, value: value) {
-        persons.append(person)
+    var users: [User] = []
+    world.rows.scan(prefix: EngineRows.userPrefix) { key, value in
+      if let user = try? EngineRows.decodeUser(key: key, value: value) {
+        users.append(user)
       }
       return true
     }
-    for (person, wanted) in zip(persons, naive.persons) where person != wanted {
-      return "\(person), not \(wanted)"
+    for (user, wanted) in zip(users, naive.users) where user != wanted {
+      return "\(user), not \(wanted)"
     }
-    if persons.count != naive.persons.count { return "\(persons.count) persons" }
+    if users.count != naive.users.count { return "\(users.count) persons" }
     var linked = 0
     world.rows.scan(prefix: RowKeys.of(RowKind.identityOwner)) { _, _ in
       linked += 1

@@ -9,27 +9,27 @@ import Testing
 import Wire
 
 @Suite struct UserTests {
-  static let secrets = PersonSecrets(
+  static let secrets = UserSecrets(
     verifier: [1, 2], factor: [3], codes: (1...8).map { ShortHash(bits: $0) }, key: [4])
   static let admin = ShortHash(bits: 101)
   static let risk = ShortHash(bits: 102)
   static let treasury = ShortHash(bits: 103)
 
   static func add(
-    _ name: ShortHash, _ owner: AddPerson.Owner, _ roles: Roles = [],
-    state: PersonState = .active
-  ) -> PeopleCommand {
+    _ name: ShortHash, _ owner: AddUser.Owner, _ roles: Roles = [],
+    state: User.State = .active
+  ) -> UserCommand {
     .addPerson(
-      AddPerson(
+      AddUser(
         owner: owner, state: state, roles: roles, level: 1, name: name, secrets: secrets,
         profile: [5, 6]))
   }
 
-  static func login(_ person: UInt64, _ stamp: Int64, version: UInt32 = 1) -> PeopleCommand {
+  static func login(_ user: UInt64, _ stamp: Int64, version: UInt32 = 1) -> UserCommand {
     .openSession(
       OpenSession(
-        person: PersonID(person), proof: code(stamp, version: version),
-        scope: person == 4 ? .customer : .operator, token: ShortHash(bits: 7), device: [8],
+        user: UserID(user), proof: code(stamp, version: version),
+        scope: user == 4 ? .customer : .operator, token: ShortHash(bits: 7), device: [8],
         subject: ShortHash(bits: 9)))
   }
 
@@ -38,16 +38,16 @@ import Wire
   }
 
   /// Creates and logs in three operators (1 to 3) and a customer (4) who owns the first account.
-  static func people(_ world: inout World) -> [KeyID] {
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.people)))
+  static func users(_ world: inout World) -> [KeyID] {
+    world.run(.setBehaviour(SetBehaviour(version: Behaviour.users)))
     world.run(.people(add(admin, .none, .admin)))
     world.run(.people(add(risk, .none, [.risk, .treasury])))
     world.run(.people(add(treasury, .none, .treasury)))
     world.run(.people(add(ShortHash(bits: 104), .account(World.account(0)))))
     world.stamp += 60_000_000
-    let sessions = (1...4 as ClosedRange<UInt64>).map { person -> KeyID in
-      guard case .key(let id) = world.run(.people(login(person, world.stamp)), key: .edge) else {
-        Issue.record("\(person) cannot log in: \(world.lastReply)")
+    let sessions = (1...4 as ClosedRange<UInt64>).map { user -> KeyID in
+      guard case .key(let id) = world.run(.people(login(user, world.stamp)), key: .edge) else {
+        Issue.record("\(user) cannot log in: \(world.lastReply)")
         return .edge
       }
       return id
@@ -57,7 +57,7 @@ import Wire
   }
 
   /// One of each command, with maximum-size fields where size matters.
-  static let everyCommand: [PeopleCommand] =
+  static let everyCommand: [UserCommand] =
     [
       .bookAttempt(BookAttempt(subject: ShortHash(bits: .max))),
       .bookAttempt(BookAttempt(session: KeyID(openedIn: 3))),
@@ -65,20 +65,20 @@ import Wire
       add(treasury, .account(World.account(1)), state: .pending), login(1, World.start),
       .openSession(
         OpenSession(
-          person: PersonID(2), proof: Proof(version: .max, factor: .recovery(7)), scope: .service,
+          user: UserID(2), proof: Proof(version: .max, factor: .recovery(7)), scope: .service,
           token: .none, device: [UInt8](repeating: 1, count: AuditNote.sealedMax),
           subject: .none, replaced: KeyID(openedIn: 9))),
-      .useSession, .endSessions(EndSessions(person: PersonID(1), which: .all)),
-      .endSessions(EndSessions(person: PersonID(1), which: .one(KeyID(openedIn: 4)))),
-      .endSessions(EndSessions(person: PersonID(1), which: .allBut(KeyID(openedIn: 4)))),
-      .setProfile(PersonID(2), profile: [UInt8](repeating: 1, count: PersonSecrets.profileMax)),
-      .erasePerson(PersonID(3)),
+      .useSession, .endSessions(EndSessions(user: UserID(1), which: .all)),
+      .endSessions(EndSessions(user: UserID(1), which: .one(KeyID(openedIn: 4)))),
+      .endSessions(EndSessions(user: UserID(1), which: .allBut(KeyID(openedIn: 4)))),
+      .setProfile(UserID(2), profile: [UInt8](repeating: 1, count: UserSecrets.profileMax)),
+      .erasePerson(UserID(3)),
       .setPolicy(
-        PeoplePolicy(
-          signUp: .open, requiresFactor: true, requiresPeople: true, approvalsRequired: 2,
+        UserPolicy(
+          signUp: .open, requiresFactor: true, requiresUsers: true, approvalsRequired: 2,
           newAddressHours: 168,
           retentionDays: .max, auditDays: .max, movementsMax: 1_000_000_000)),
-      .note(AuditNote(subject: PersonID(1), action: "profile.open", details: "a=1", sealed: [1])),
+      .note(AuditNote(subject: UserID(1), action: "profile.open", details: "a=1", sealed: [1])),
       .decide(Decide(proposal: .max, agrees: true)), .bookMail(admin), .noteMailed(.max),
       .setNotice(nil), .setNotice(notice), .setSecret(SecretName(.max)),
       .reseal(
@@ -89,14 +89,14 @@ import Wire
               sealedSecret: [UInt8](repeating: 1, count: CommandCodec.Limit.sealedSecret))
           },
           logins: (1...64).map {
-            Reseal.Login(person: PersonID($0), version: 1, name: admin, secrets: fullSecrets)
+            Reseal.Login(user: UserID($0), version: 1, name: admin, secrets: fullSecrets)
           })),
     ] + credentials + changes
 
-  private static let fullSecrets = PersonSecrets(
-    verifier: [UInt8](repeating: 1, count: PersonSecrets.verifierMax),
-    factor: [UInt8](repeating: 1, count: PersonSecrets.factorMax), codes: secrets.codes,
-    key: [UInt8](repeating: 1, count: PersonSecrets.keyMax))
+  private static let fullSecrets = UserSecrets(
+    verifier: [UInt8](repeating: 1, count: UserSecrets.verifierMax),
+    factor: [UInt8](repeating: 1, count: UserSecrets.factorMax), codes: secrets.codes,
+    key: [UInt8](repeating: 1, count: UserSecrets.keyMax))
 
   private static let notice = VenueNotice(
     text: String(repeating: "a", count: VenueNotice.textMax), begins: 1, ends: .max, stops: true)
@@ -105,25 +105,25 @@ import Wire
     SetCredentials.Change.password(secrets), .factor(secrets), .codes(secrets),
     .name(admin, profile: [1], before: [2]),
   ].map {
-    PeopleCommand.setCredentials(SetCredentials(person: PersonID(1), version: 2, change: $0))
+    UserCommand.setCredentials(SetCredentials(user: UserID(1), version: 2, change: $0))
   }
 
   private static let changes = [
-    SetPerson.Change.state(.locked), .roles(.support), .level(3, ends: 30_000),
+    SetUser.Change.state(.locked), .roles(.support), .level(3, ends: 30_000),
     .heldUntil(.max),
     .isWatched(true), .factorEnds(true),
-  ].map { PeopleCommand.setPerson(SetPerson(person: PersonID(1), change: $0, note: "why")) }
+  ].map { UserCommand.setPerson(SetUser(user: UserID(1), change: $0, note: "why")) }
 
   /// Creates one row of every kind.
   static func createRows(_ world: inout World) {
-    let sessions = people(&world)
+    let sessions = users(&world)
     world.run(.people(.bookAttempt(BookAttempt(subject: admin))), key: .edge)
     world.run(.people(.setNotice(notice)))
-    var policy = PeoplePolicy.standard
+    var policy = UserPolicy.standard
     policy.approvalsRequired = 1
     world.run(.people(.setPolicy(policy)))
     let deposit = Command.deposit(
-      Funds(account: World.account(0), asset: World.base, amount: 5, id: "proposed"))
+      ManualMovement(account: World.account(0), asset: World.base, amount: 5, id: "proposed"))
     let proven = ProvenCommand(proof: code(world.stamp), command: deposit)
     if case .proposed = world.run(.proven(proven), key: sessions[1]) { return }
     Issue.record("no proposal: \(world.lastReply)")
@@ -132,7 +132,7 @@ import Wire
   @Test func `user commands are rejected below their behaviour version`() {
     var world = World()
     world.begin()
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.people - 1)))
+    world.run(.setBehaviour(SetBehaviour(version: Behaviour.users - 1)))
     let hash = world.collect()
     for command in Self.everyCommand {
       for key in [KeyID.admin, .edge] {
@@ -148,21 +148,21 @@ import Wire
   private func deposit(_ bug: EngineBug?) -> [Reply] {
     var world = World()
     world.begin()
-    let sessions = Self.people(&world)
-    var policy = PeoplePolicy.standard
+    let sessions = Self.users(&world)
+    var policy = UserPolicy.standard
     policy.approvalsRequired = 2
     world.run(.people(.setPolicy(policy)))
     world.exchange.injector = BugInjector(bug)
-    func proven(_ command: Command, _ person: Int) -> Reply {
+    func proven(_ command: Command, _ user: Int) -> Reply {
       world.stamp += 60_000_000
       let command = ProvenCommand(proof: Self.code(world.stamp), command: command)
-      return world.run(.proven(command), key: sessions[person - 1])
+      return world.run(.proven(command), key: sessions[user - 1])
     }
-    let funds = Funds(account: World.account(1), asset: World.base, amount: 5, id: "p")
+    let funds = ManualMovement(account: World.account(1), asset: World.base, amount: 5, id: "p")
     var replies = [proven(.deposit(funds), 2)]
     guard case .proposed(let number) = replies[0] else { return replies }
     let yes = Command.people(.decide(Decide(proposal: number, agrees: true)))
-    for person in [2, 3, 3, 4, 1, 1] { replies.append(proven(yes, person)) }
+    for user in [2, 3, 3, 4, 1, 1] { replies.append(proven(yes, user)) }
     return replies
   }
 
@@ -182,8 +182,8 @@ import Wire
     for bug in [nil, EngineBug.lockIgnored] {
       var world = World()
       world.begin()
-      _ = Self.people(&world)
-      world.run(.people(.setPerson(SetPerson(person: PersonID(4), change: .state(.locked)))))
+      _ = Self.users(&world)
+      world.run(.people(.setPerson(SetUser(user: UserID(4), change: .state(.locked)))))
       world.exchange.injector = BugInjector(bug)
       let reply = world.run(World.limit(0, .buy, 100, at: 10_000, id: "a"))
       #expect((reply == .rejected(.personStateRefused)) == (bug == nil), "\(reply)")
@@ -193,25 +193,25 @@ import Wire
   @Test func `secret rotation re-encrypts values, except those that changed in the meantime`() {
     var world = World()
     world.begin()
-    _ = Self.people(&world)
-    func login(_ person: UInt64, _ version: UInt32, _ name: ShortHash) -> Reseal.Login {
+    _ = Self.users(&world)
+    func login(_ user: UInt64, _ version: UInt32, _ name: ShortHash) -> Reseal.Login {
       var secrets = Self.secrets
       secrets.key = [7]
       return Reseal.Login(
-        person: PersonID(person), version: version, name: name, secrets: secrets)
+        user: UserID(user), version: version, name: name, secrets: secrets)
     }
     let moved = ShortHash(bits: 201)
     let keys = [Reseal.Key(id: KeyID(1), sealedSecret: [9])]
     let logins = [login(1, 1, moved), login(2, 2, ShortHash(bits: 202)), login(3, 1, moved)]
     #expect(world.run(.people(.reseal(Reseal(keys: keys, logins: logins)))) == .done)
-    var names: [PersonID: ShortHash] = [:]
+    var names: [UserID: ShortHash] = [:]
     var sealed: [[UInt8]] = []
     for event in world.lastEvents {
-      if case .people(.personChanged(let person)) = event { names[person.id] = person.name }
+      if case .people(.personChanged(let user)) = event { names[user.id] = user.name }
       if case .keyChanged(let key) = event { sealed.append(key.sealedSecret) }
     }
     // The second user has changed since, and the third would take the first user's name.
-    #expect(names == [PersonID(1): moved] && sealed == [[9]])
+    #expect(names == [UserID(1): moved] && sealed == [[9]])
     #expect(world.run(.people(.reseal(Reseal())), key: .edge) == .rejected(.permissionMissing))
   }
 
@@ -219,16 +219,16 @@ import Wire
     for (name, isRejected) in [(4, true), (5, false)] as [(UInt8, Bool)] {
       var world = World()
       world.begin()
-      _ = Self.people(&world)
+      _ = Self.users(&world)
       world.run(.people(.setSecret(SecretName(5))))
       var key = KeyTermsTests.create(.plain)
       key.sealedSecret = [2, 0, 0, 0, name, 1]
-      var add = AddPerson(
+      var add = AddUser(
         owner: .none, state: .invited, roles: .risk, level: 0, name: ShortHash(bits: 99),
-        secrets: PersonSecrets(key: [1]), profile: [])
+        secrets: UserSecrets(key: [1]), profile: [])
       add.secret = SecretName(UInt32(name))
       let set = SetCredentials(
-        person: PersonID(1), version: 1, secret: add.secret, change: .codes(Self.secrets))
+        user: UserID(1), version: 1, secret: add.secret, change: .codes(Self.secrets))
       for command in [
         Command.createKey(key), .people(.addPerson(add)), .people(.setCredentials(set)),
       ] {
@@ -242,7 +242,7 @@ import Wire
     for bug in [nil, EngineBug.waitIgnored] {
       var world = World()
       world.begin()
-      world.run(.setBehaviour(SetBehaviour(version: Behaviour.people)))
+      world.run(.setBehaviour(SetBehaviour(version: Behaviour.users)))
       world.exchange.injector = BugInjector(bug)
       let replies = (1...6).map { _ in
         world.run(.people(.bookAttempt(BookAttempt(subject: Self.admin))), key: .edge)
@@ -255,7 +255,7 @@ import Wire
   @Test func `each audit record's hash covers the previous record`() throws {
     var world = World()
     world.begin()
-    _ = Self.people(&world)
+    _ = Self.users(&world)
     var hash = [UInt8](repeating: 0, count: 32)
     var number: UInt64 = 0
     for step in 0..<5 {

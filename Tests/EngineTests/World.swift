@@ -103,7 +103,8 @@ struct World: ~Copyable {
       for asset in [base, quote, other] {
         commands.append(
           .deposit(
-            Funds(account: account(i), asset: asset, amount: funds, id: "d\(i).\(asset.value)")))
+            ManualMovement(
+              account: account(i), asset: asset, amount: funds, id: "d\(i).\(asset.value)")))
       }
     }
     return commands
@@ -125,7 +126,7 @@ struct World: ~Copyable {
     ]
       + (0..<accounts).map { i in
         .deposit(
-          Funds(account: account(i), asset: AssetID(4), amount: funds, id: "d\(i).4"))
+          ManualMovement(account: account(i), asset: AssetID(4), amount: funds, id: "d\(i).4"))
       }
   }
 

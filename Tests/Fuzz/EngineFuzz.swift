@@ -27,7 +27,7 @@ private func setUp() -> Exchange {
     for asset in [AssetID(1), AssetID(2)] {
       commands.append(
         .deposit(
-          Funds(
+          ManualMovement(
             account: AccountID(AccountID.firstCustomer.value + i), asset: asset,
             amount: 1 << 58, id: "d\(i).\(asset.value)")))
     }

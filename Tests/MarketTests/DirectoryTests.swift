@@ -62,15 +62,15 @@ import Wire
 }
 
 @Suite struct UserDirectoryTests {
-  private func person(_ id: UInt64, account: UInt64 = 0) -> Person {
-    Person(
-      id: PersonID(id), account: AccountID(account), name: ShortHash(bits: UInt128(id) << 70 | 7),
+  private func user(_ id: UInt64, account: UInt64 = 0) -> User {
+    User(
+      id: UserID(id), account: AccountID(account), name: ShortHash(bits: UInt128(id) << 70 | 7),
       state: .active, createdAt: 5)
   }
 
-  private func session(_ id: UInt64, of person: UInt64) -> Session {
+  private func session(_ id: UInt64, of user: UInt64) -> Session {
     Session(
-      id: KeyID(openedIn: id), person: PersonID(person), scope: .customer,
+      id: KeyID(openedIn: id), user: UserID(user), scope: .customer,
       token: ShortHash(bits: 9), openedAt: 5, usedAt: 5)
   }
 
@@ -78,28 +78,28 @@ import Wire
     var catalog = Catalog()
     let directory = catalog.directory
     for id in 1...2000 as ClosedRange<UInt64> {
-      let changed = catalog.fold(.people(.personChanged(person(id, account: id % 2 * (id + 1000)))))
+      let changed = catalog.fold(.people(.personChanged(user(id, account: id % 2 * (id + 1000)))))
       #expect(!changed)
     }
-    #expect(directory.person(PersonID(2000)) == person(2000))
-    #expect(directory.person(PersonID(2001)) == nil)
-    #expect(directory.person(.nobody) == nil)
-    #expect(directory.person(named: person(77).name) == person(77, account: 1077))
-    #expect(directory.person(owning: AccountID(1077))?.id == PersonID(77))
-    #expect(directory.person(owning: .operator) == nil)
-    var renamed = person(77, account: 1077)
+    #expect(directory.user(UserID(2000)) == user(2000))
+    #expect(directory.user(UserID(2001)) == nil)
+    #expect(directory.user(.nobody) == nil)
+    #expect(directory.user(named: user(77).name) == user(77, account: 1077))
+    #expect(directory.user(owning: AccountID(1077))?.id == UserID(77))
+    #expect(directory.user(owning: .operator) == nil)
+    var renamed = user(77, account: 1077)
     renamed.name = ShortHash(bits: 5)
     _ = catalog.fold(.people(.personChanged(renamed)))
-    #expect(directory.person(named: person(77).name) == nil)
-    #expect(directory.person(named: renamed.name) == renamed)
-    #expect(directory.persons(after: PersonID(1998), limit: 10).map(\.id.value) == [1999, 2000])
-    #expect(directory.persons(after: nil, limit: 1).map(\.id.value) == [1])
+    #expect(directory.user(named: user(77).name) == nil)
+    #expect(directory.user(named: renamed.name) == renamed)
+    #expect(directory.users(after: UserID(1998), limit: 10).map(\.id.value) == [1999, 2000])
+    #expect(directory.users(after: nil, limit: 1).map(\.id.value) == [1])
   }
 
   @Test func `sessions can be ended individually in any order`() {
     var catalog = Catalog()
     let directory = catalog.directory
-    _ = catalog.fold(.people(.personChanged(person(1))))
+    _ = catalog.fold(.people(.personChanged(user(1))))
     for id in 1...4 as ClosedRange<UInt64> {
       _ = catalog.fold(.people(.sessionChanged(session(id, of: 1))))
     }
@@ -109,7 +109,7 @@ import Wire
     #expect(directory.session(used.id) == used)
     for (end, left) in [(3, [4, 2, 1]), (4, [2, 1]), (1, [2]), (2, [])] as [(UInt64, [UInt64])] {
       _ = catalog.fold(.people(.sessionEnded(KeyID(openedIn: end))))
-      #expect(directory.sessions(of: PersonID(1)).map(\.id.openingRecord) == left)
+      #expect(directory.sessions(of: UserID(1)).map(\.id.openingRecord) == left)
       #expect(directory.session(KeyID(openedIn: end)) == nil)
     }
   }

@@ -12,7 +12,7 @@ import Testing
       let note = AuditNote(subject: .endedTickets, action: "session.ticket", details: "t\(number)")
       ended.note(
         AuditRecord(
-          number: UInt64(number), stamp: Int64(number), actor: .edge, person: .nobody, note: note,
+          number: UInt64(number), stamp: Int64(number), actor: .edge, user: .nobody, note: note,
           hash: []))
     }
     end(1)

@@ -43,7 +43,8 @@ struct Venue: ~Copyable {
       traders.append((account, key))
       _ = run(
         [AssetID(1), AssetID(2)].map {
-          let funds = Funds(account: account, asset: $0, amount: 1 << 52, id: "\(name)\($0.value)")
+          let funds = ManualMovement(
+            account: account, asset: $0, amount: 1 << 52, id: "\(name)\($0.value)")
           return (.admin, .deposit(funds))
         })
     }

@@ -10,18 +10,20 @@ import Testing
 /// Records requests and leaves them pending until a test responds.
 private final class RecordingService: HTTPService, @unchecked Sendable {  // one thread only
   var requests: [HTTPRequest] = []
-  var replies: [ReplySlot] = []
+  var slots: [ResponseSlot] = []
 
-  func handle(_ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool) {
+  func handle(_ request: HTTPRequest, _ slot: ResponseSlot, on loop: LoopState, isRetry: Bool) {
     requests.append(request)
-    replies.append(reply)
+    slots.append(slot)
   }
 
-  func finish(_ answer: Response, address: ClientAddress) -> HTTPResponse { HTTPResponse(answer) }
+  func finish(_ response: Response, address: ClientAddress) -> HTTPResponse {
+    HTTPResponse(response)
+  }
 
   func respond(to index: Int, _ body: String) throws {
-    try #require(replies.indices.contains(index))
-    replies[index].send(Response(body: utf8(body)))
+    try #require(slots.indices.contains(index))
+    slots[index].send(Response(body: utf8(body)))
   }
 }
 

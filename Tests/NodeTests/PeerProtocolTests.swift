@@ -65,7 +65,7 @@ import Testing
     secret: Int = 0, fingerprint: [UInt8] = [], challenge: [UInt8]? = nil
   ) throws -> (bytes: [UInt8], nonces: [UInt8]) {
     try PeerHandshake.call(
-      answering: challenge ?? PeerHandshake.challenge(nonce: nonce),
+      responding: challenge ?? PeerHandshake.challenge(nonce: nonce),
       nonce: [UInt8](repeating: 2, count: PeerHandshake.nonceBytes), fingerprint: fingerprint,
       from: NodeID(1), to: NodeID(2), handshake: [7], secret: secrets[secret])
   }

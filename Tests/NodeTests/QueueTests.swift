@@ -58,7 +58,7 @@ import Testing
   private final class Sink: ResponseSink {
     var statuses: [Int] = []
 
-    func respond(_ number: UInt64, _ answer: Response) { statuses.append(answer.status) }
+    func respond(_ number: UInt64, _ response: Response) { statuses.append(response.status) }
     func flushIfNeeded() {}
   }
 
@@ -68,7 +68,7 @@ import Testing
     let loop = LoopState(
       loop: events, index: 5, metrics: Metrics(), requests: RequestLog(), feed: StreamFeed())
     let sink = Sink()
-    let ticket = try #require(loop.issue(.read(ReplySlot(connection: sink, number: 0))))
+    let ticket = try #require(loop.issue(.read(ResponseSlot(connection: sink, number: 0))))
     #expect(LoopState.index(of: ticket) == 5)
     body(loop, ticket)
     events.run()

@@ -37,7 +37,7 @@ private final class Client: ResponseSink, Sendable {
       }, failure: Response(status: Self.failure, body: []))
     try loop.loop.submit { [self] in
       ActionRunner(queues: queues, metrics: metrics)
-        .run(action, ReplySlot(connection: self, number: 0), on: loop) {}
+        .run(action, ResponseSlot(connection: self, number: 0), on: loop) {}
     }.wait()
   }
 

@@ -175,7 +175,7 @@ func member(_ id: UInt64, _ address: String = "") -> Member {
     }
     #expect(
       rejection(cluster, .remove(NodeID(2)))
-        == .noQuorum(voters: [NodeID(1), NodeID(3)], answering: [NodeID(1)]))
+        == .noQuorum(voters: [NodeID(1), NodeID(3)], responding: [NodeID(1)]))
     #expect(rejection(cluster, .remove(NodeID(3))) == nil)
     cluster.exchange([1, 2])
     #expect(cluster[1].core?.configuration?.voters.map(\.id.value) == [1, 2])

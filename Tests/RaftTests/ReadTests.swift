@@ -76,9 +76,9 @@ import Testing
     cluster.read(2, 5)
     cluster.deliver(2, to: 1)
     cluster.exchange([1, 3])
-    let answers = cluster.pool.filter { if case .readResponse = $0.body { true } else { false } }
-    #expect(answers.count == 1)
-    for answer in answers { cluster.inject(answer) }
+    let responses = cluster.pool.filter { if case .readResponse = $0.body { true } else { false } }
+    #expect(responses.count == 1)
+    for response in responses { cluster.inject(response) }
     #expect(cluster.readsReady.count == 1)
     cluster.crash(2)
     cluster.start(2)
@@ -86,7 +86,7 @@ import Testing
     cluster.exchange()
     cluster.readsReady = [:]
     cluster.read(2, 5)
-    for answer in answers { cluster.inject(answer) }
+    for response in responses { cluster.inject(response) }
     #expect(cluster.readsReady.isEmpty)
   }
 

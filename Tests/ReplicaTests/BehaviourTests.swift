@@ -205,8 +205,8 @@ import Wire
     let boot = try #require(leader.boot)
     let request = MemberRequest.add(NodeID(4), address: "d:1", promote: true)
     boot.coordinator.changeMembers(request, 7, leader.now(world.time), &boot.effects)
-    let codes = boot.effects.memberResponses.map { answer in
-      if case .refused(_, let code) = answer.outcome { code } else { nil as String? }
+    let codes = boot.effects.memberResponses.map { completion in
+      if case .refused(_, let code) = completion.outcome { code } else { nil as String? }
     }
     #expect(codes == ["notHeardFrom"])
   }
@@ -290,8 +290,8 @@ import Wire
     }
     receiveRejection(Term(term.value - 1), from: leader)
     receiveRejection(term, from: rest[1])
-    #expect(boot.effects.answers.isEmpty)
+    #expect(boot.effects.completions.isEmpty)
     receiveRejection(term, from: leader)
-    #expect(boot.effects.answers.map(\.outcome) == [.refused("no")])
+    #expect(boot.effects.completions.map(\.outcome) == [.refused("no")])
   }
 }

@@ -66,7 +66,7 @@ import Testing
   /// stale or premature reads. Returns the number of reads answered.
   static func readsUnderLoad(
     _ seed: UInt64, _ bug: ReplicaBug? = nil
-  ) throws -> (answered: Int, world: World) {
+  ) throws -> (responded: Int, world: World) {
     let world = try World.serving(seed, .calm, bug)
     // Slow one follower so that its reads are confirmed before it has applied the read index.
     world.nodes.first { $0 !== world.leader }?.machine.diskSlowness = 10
@@ -83,8 +83,8 @@ import Testing
   }
 
   @Test func `a read on any node reflects every earlier response`() throws {
-    let (answered, world) = try Self.readsUnderLoad(51)
-    #expect(answered == 200)
+    let (responded, world) = try Self.readsUnderLoad(51)
+    #expect(responded == 200)
     #expect(world.violations == [])
   }
 

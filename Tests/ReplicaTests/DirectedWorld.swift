@@ -20,7 +20,7 @@ extension Swarm {
     swarm.hashInterval = 32
     swarm.batching.windowBytes = 64 << 20
     swarm.trailingBytes = 0
-    swarm.segmentBytes = 32 << 10
+    swarm.fileBytes = 32 << 10
     (swarm.snapshots.cuts.fileBytes, swarm.snapshots.cuts.chunkBytes) = (24_000, 3_000)
     return swarm
   }
@@ -106,7 +106,7 @@ extension World {
     let header = CommandHeader(
       requestID: RequestID(seed, 0, 7, UInt64(operations.count)), key: key,
       timestamp: key == .admin ? 0 : now, deadline: now + window)
-    var operation = SimOperation(client: 0, request: nil, since: time, floor: checker.answered)
+    var operation = SimOperation(client: 0, request: nil, since: time, floor: checker.responded)
     operation.request = Request(header: header, command: command)
     if operation.behaviour != nil { checker.raises.insert(header.requestID) }
     operations.append(operation)
@@ -156,11 +156,11 @@ extension World {
 
   var unanswered: Int { tickets.count }
 
-  func outcomes(_ number: Int) -> [Outcome] { operations[number].answers.map(\.outcome) }
+  func outcomes(_ number: Int) -> [Outcome] { operations[number].completions.map(\.outcome) }
 
   /// The write outcomes that are not engine replies.
   var failures: [Outcome] {
-    operations.flatMap(\.answers).map(\.outcome).filter {
+    operations.flatMap(\.completions).map(\.outcome).filter {
       if case .reply = $0 { false } else { true }
     }
   }

@@ -46,7 +46,7 @@ private final class SingleNode {
     }
     effects.applied.removeAll()
     for read in effects.outcomeReads {
-      coordinator.outcomeRead(read.answer(from: store.row(read.key)), &effects)
+      coordinator.outcomeRead(read.completion(from: store.row(read.key)), &effects)
     }
     effects.outcomeReads.removeAll()
   }
@@ -66,9 +66,9 @@ private final class SingleNode {
   }
 
   /// Consumes the responses so far and counts the replies and rejections.
-  func takeAnswers() -> (replies: Int, rejected: Int) {
-    let outcomes = effects.answers.map(\.outcome)
-    effects.answers.removeAll()
+  func takeCompletions() -> (replies: Int, rejected: Int) {
+    let outcomes = effects.completions.map(\.outcome)
+    effects.completions.removeAll()
     let rejected = outcomes.filter { $0 == .overloaded }.count
     let replies = outcomes.filter { if case .reply = $0 { true } else { false } }.count
     return (replies, rejected)
@@ -82,7 +82,7 @@ private final class SingleNode {
       turn()
     }
     for _ in 0..<3 { turn() }
-    return takeAnswers()
+    return takeCompletions()
   }
 }
 
@@ -164,17 +164,17 @@ private final class SingleNode {
     settings.pendingMax = 40
     let node = try SingleNode(settings)
     node.submit(Self.revocations(30), Self.first)
-    #expect(node.takeAnswers() == (0, 20))
+    #expect(node.takeCompletions() == (0, 20))
     node.submit(Self.cancels(5, 1001), Self.first)
-    #expect(node.takeAnswers() == (0, 3))
+    #expect(node.takeCompletions() == (0, 3))
     node.submit(Self.cancels(10, 1002), Self.second)
-    #expect(node.takeAnswers() == (0, 0))
+    #expect(node.takeCompletions() == (0, 0))
     node.submit(Self.revocations(23), .admin)
-    #expect(node.takeAnswers() == (0, 5))
+    #expect(node.takeCompletions() == (0, 5))
     for _ in 0..<5 { node.turn() }
-    #expect(node.takeAnswers() == (40, 0))
+    #expect(node.takeCompletions() == (40, 0))
     #expect(node.coordinator.pending.backlog(of: AccountID(1001)).own == 0)
     node.submit(Self.cancels(10, 1001), Self.first)
-    #expect(node.takeAnswers() == (0, 0), "the capacity is free again")
+    #expect(node.takeCompletions() == (0, 0), "the capacity is free again")
   }
 }

@@ -36,7 +36,7 @@ import Testing
     #expect(node.ready == false)
     node.submit(
       [Submission(ticket: 1, request: EntryPayloadTests.request)], HandshakeTests.now, &effects)
-    #expect(effects.answers.map(\.outcome) == [.overloaded])
+    #expect(effects.completions.map(\.outcome) == [.overloaded])
     #expect(effects.applied.map(\.lastIndex) == [1])
   }
 

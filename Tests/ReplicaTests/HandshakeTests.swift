@@ -447,7 +447,7 @@ import Wire
     #expect(Self.faults(wiped).contains("exctl member replace"))
     wiped.submit(
       [Submission(ticket: 1, request: EntryPayloadTests.request)], Self.now, &effects)
-    #expect(effects.answers.map(\.outcome) == [.overloaded])
+    #expect(effects.completions.map(\.outcome) == [.overloaded])
   }
 
   @Test func `a different genesis is rejected with both hashes`() throws {

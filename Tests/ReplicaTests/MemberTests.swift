@@ -36,7 +36,7 @@ import Testing
 
   static func change(
     _ request: MemberRequest, _ world: World, at node: SimNode? = nil
-  ) throws -> ClusterOutcome? {
+  ) throws -> ClusterResult? {
     let node = try #require(node ?? world.leader)
     let boot = try #require(node.boot)
     let ticket = UInt64(world.memberResponses.count + 1)

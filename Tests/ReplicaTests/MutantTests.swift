@@ -135,8 +135,8 @@ import Wire
 
   /// Reads from all nodes during trading and a leader change.
   static func reads(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
-    let (answered, world) = try ClusterTests.readsUnderLoad(seed, bug)
-    return Verdict(world, answered == 200 ? [] : ["\(answered) of 200 reads were answered"])
+    let (responded, world) = try ClusterTests.readsUnderLoad(seed, bug)
+    return Verdict(world, responded == 200 ? [] : ["\(responded) of 200 reads were answered"])
   }
 
   /// Reads from a leader that does not know it has been deposed.

@@ -92,7 +92,7 @@ import Wire
     #expect(HandshakeTests.faults(node).contains("exctl member replace"))
     effects.removeAll()
     node.submit([Submission(ticket: 1, request: EntryPayloadTests.request)], now, &effects)
-    #expect(effects.answers.map(\.outcome) == [.overloaded])
+    #expect(effects.completions.map(\.outcome) == [.overloaded])
 
     var later = try HandshakeTests.coordinator(3, restored: Self.restored(boots: kept))
     Self.run(&later, seconds: 100, &now, &effects)

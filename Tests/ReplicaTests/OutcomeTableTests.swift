@@ -262,10 +262,10 @@ extension OutcomeTable {
       let row = loaded.row(of: id)
       let read = OutcomeRead(ticket: 1, request: id, row: try #require(row))
       var value = try #require(store.row(read.key))
-      #expect(read.answer(from: value).outcome == .reply(reply, index: 9, stamp: Self.start))
-      #expect(read.answer(from: nil).outcome == .unknown)
+      #expect(read.completion(from: value).outcome == .reply(reply, index: 9, stamp: Self.start))
+      #expect(read.completion(from: nil).outcome == .unknown)
       value[8] ^= 1
-      #expect(read.answer(from: value).outcome == .unknown)
+      #expect(read.completion(from: value).outcome == .unknown)
     }
   }
 

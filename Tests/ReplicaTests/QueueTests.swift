@@ -210,13 +210,15 @@ import Wire
   @Test func `reads over a slow link take longer but are confirmed`() {
     var table = ReadTable(limit: 9, seed: 0, roundTimeMin: 300)
     let way: Int64 = 1_000
-    var answers: [(at: Int64, round: UInt64)] = []
+    var completions: [(at: Int64, round: UInt64)] = []
     var ready: [UInt64: Int64] = [:]
     for now in 0..<20_000 as Range<Int64> {
       if now % 5_000 == 0 { _ = table.add(UInt64(now), now) }
       table.giveUp(now)
-      if let round = table.begin(now) { answers.append((now + way, round)) }
-      for answer in answers where answer.at == now { table.confirm(answer.round, index: 1, now) }
+      if let round = table.begin(now) { completions.append((now + way, round)) }
+      for completion in completions where completion.at == now {
+        table.confirm(completion.round, index: 1, now)
+      }
       table.take(upTo: 1) { ticket, _ in ready[ticket] = now }
     }
     #expect(ready.count == 4)

@@ -23,15 +23,15 @@ import Testing
     node.submit([Self.submission(1, 7)], HandshakeTests.now, &effects)
     node.rejectWrites()
     node.submit([Self.submission(2, 7)], HandshakeTests.now, &effects)
-    #expect(effects.answers.isEmpty)
+    #expect(effects.completions.isEmpty)
     node.submit([Self.submission(3, 8)], HandshakeTests.now, &effects)
-    #expect(effects.answers.map(\.outcome) == [.overloaded])
+    #expect(effects.completions.map(\.outcome) == [.overloaded])
     effects.removeAll()
     let late = Moment(
       monotonic: HandshakeTests.now.monotonic + 20_000_000, wall: HandshakeTests.now.wall)
     node.tick(late, &effects)
-    #expect(effects.answers.map(\.ticket) == [1, 2])
-    #expect(effects.answers.map(\.outcome) == [.unknown, .unknown])
+    #expect(effects.completions.map(\.ticket) == [1, 2])
+    #expect(effects.completions.map(\.outcome) == [.unknown, .unknown])
   }
 
   @Test func `a duplicate that does not fit is unknown, not rejected`() throws {
@@ -41,8 +41,8 @@ import Testing
     node.submit(
       [Self.submission(1, 7), Self.submission(2, 7), Self.submission(3, 8)], HandshakeTests.now,
       &effects)
-    #expect(effects.answers.map(\.ticket) == [2, 3])
-    #expect(effects.answers.map(\.outcome) == [.unknown, .overloaded])
+    #expect(effects.completions.map(\.ticket) == [2, 3])
+    #expect(effects.completions.map(\.outcome) == [.unknown, .overloaded])
   }
 
   @Test func `a draining leader reports a duplicate of a forwarded write as unknown`()
@@ -54,7 +54,7 @@ import Testing
     node.rejectWrites()
     node.submit(
       [Self.submission(1, 7), Self.submission(2, 8)], HandshakeTests.now, &effects)
-    #expect(effects.answers.map(\.outcome) == [.unknown, .overloaded])
+    #expect(effects.completions.map(\.outcome) == [.unknown, .overloaded])
   }
 
   @Test func `an undecodable command is rejected before it is logged`() throws {
@@ -69,7 +69,7 @@ import Testing
     long.request.command = .revokeKey(RevokeKey(apiKey: String(repeating: "k", count: 200)))
     node.submit([long], now, &effects)
     for _ in 0..<20 { turn() }
-    #expect(effects.answers.map(\.outcome) == [.overloaded])
+    #expect(effects.completions.map(\.outcome) == [.overloaded])
     #expect(HandshakeTests.faults(node) == "")
   }
 
@@ -85,7 +85,7 @@ import Testing
     let needed = Behaviour.publicKeys
     let reason =
       "this request needs behaviour version \(needed); run 'exctl settings behaviour \(needed)'"
-    #expect(effects.answers.map(\.outcome) == [.refused(reason)])
+    #expect(effects.completions.map(\.outcome) == [.refused(reason)])
   }
 
   @Test func `an undecodable genesis is rejected before it is logged`() {

@@ -60,7 +60,7 @@ import Wire
     store.write(rows)
     let row = machine.outcomeRow(of: request.header.requestID)
     let read = OutcomeRead(ticket: 1, request: request.header.requestID, row: try #require(row))
-    return read.answer(from: store.row(read.key)).outcome
+    return read.completion(from: store.row(read.key)).outcome
   }
 
   @Test func `a duplicate is skipped, and the first reply is kept with its index and timestamp`()
@@ -73,7 +73,7 @@ import Wire
     #expect(second.isEmpty)
     let stored = try Self.stored(Self.request(1), &machine)
     #expect(stored == .reply(first[0].reply, index: 2, stamp: Self.stamp + 5))
-    #expect(machine.duplicatesAnswered == 1)
+    #expect(machine.duplicatesServed == 1)
   }
 
   @Test func `a duplicate past its deadline keeps the recorded reply, and is not rejected`() throws

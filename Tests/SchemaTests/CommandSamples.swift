@@ -1,4 +1,4 @@
-// CommandSamples: every admin, user and funding command, in every layout version.
+// CommandSamples: every admin, user and funds command, in every layout version.
 //
 // Not here: order commands other than batches (EngineTests' CodecTests).
 
@@ -9,8 +9,8 @@ private typealias V = Values
 
 extension Sample {
   static let commands =
-    accountCommands + marketCommands + fundsCommands + userCommands
-    + credentialCommands + fundingCommands + custodyCommands + oversizedCommands + batches
+    accountCommands + marketCommands + movementCommands + userCommands
+    + credentialCommands + fundsCommands + custodyCommands + oversizedCommands + batches
 
   /// Creates a sample of the command's kind, version and body, which omits the rest of the frame.
   private static func command(
@@ -47,12 +47,11 @@ extension Sample {
     ]
   }
 
-  private static func user(_ name: String, _ body: PeopleCommand, isValid: Bool = true) -> Sample {
+  private static func user(_ name: String, _ body: UserCommand, isValid: Bool = true) -> Sample {
     command("user.\(name)", .people(body), isValid: isValid)
   }
 
-  private static func funding(_ name: String, _ body: MoneyCommand, isValid: Bool = true) -> Sample
-  {
+  private static func funds(_ name: String, _ body: FundsCommand, isValid: Bool = true) -> Sample {
     command("funding.\(name)", .money(body), isValid: isValid)
   }
 
@@ -70,8 +69,8 @@ extension Sample {
       ("bind", .bind(V.binding)), ("reviewDeposit", .reviewDeposit(review)),
       ("screen", .screen(ScreeningItem(.withdrawal, id: "id"), passes: false, reason: "why")),
     ]
-    return [funding("setNetwork.v2", .setNetwork(V.custodyNetwork))]
-      + commands.map { funding($0, .custody($1)) }
+    return [funds("setNetwork.v2", .setNetwork(V.custodyNetwork))]
+      + commands.map { funds($0, .custody($1)) }
   }
 
   private static let createKey = CreateKey(
@@ -147,8 +146,8 @@ extension Sample {
     ]
   }
 
-  private static var fundsCommands: [Sample] {
-    let funds = Funds(account: V.account, asset: V.asset, amount: 3, id: "id")
+  private static var movementCommands: [Sample] {
+    let movement = ManualMovement(account: V.account, asset: V.asset, amount: 3, id: "id")
     let transfer = InternalTransfer(
       from: V.account, to: AccountID(1002), asset: V.asset, amount: 3, id: "id")
     let request = RequestWithdrawal(
@@ -156,26 +155,26 @@ extension Sample {
       id: "id")
     let move = MoveWithdrawal(account: V.account, id: "id", state: .sending, note: "note")
     return [
-      command("deposit", .deposit(funds)), command("withdraw", .withdraw(funds)),
+      command("deposit", .deposit(movement)), command("withdraw", .withdraw(movement)),
       command("transfer", .transfer(transfer)),
       command("requestWithdrawal", .requestWithdrawal(request)),
       command("moveWithdrawal", .moveWithdrawal(move)),
     ]
   }
 
-  private static func addPerson(_ owner: AddPerson.Owner) -> AddPerson {
-    AddPerson(
+  private static func addPerson(_ owner: AddUser.Owner) -> AddUser {
+    AddUser(
       owner: owner, state: .pending, roles: [.risk, .admin], level: 3, secret: SecretName(11),
       name: V.hash, secrets: V.secrets, profile: V.bytes("profile"))
   }
 
   private static var userCommands: [Sample] {
-    func set(_ name: String, _ change: SetPerson.Change) -> Sample {
+    func set(_ name: String, _ change: SetUser.Change) -> Sample {
       user(
-        "setPerson.\(name)", .setPerson(SetPerson(person: V.person, change: change, note: "note")))
+        "setPerson.\(name)", .setPerson(SetUser(user: V.user, change: change, note: "note")))
     }
     let service = AddService(
-      person: addPerson(.none), token: V.otherHash, addresses: V.ranges(2),
+      user: addPerson(.none), token: V.otherHash, addresses: V.ranges(2),
       device: V.bytes("device"))
     return [
       user("addPerson.noAccount", .addPerson(addPerson(.none))),
@@ -185,8 +184,8 @@ extension Sample {
       set("state", .state(.erased)), set("roles", .roles(.custody)),
       set("level", .level(2, ends: 9)), set("heldUntil", .heldUntil(9)),
       set("isWatched", .isWatched(true)), set("factorEnds", .factorEnds(false)),
-      user("setProfile", .setProfile(V.person, profile: V.bytes("profile"))),
-      user("erasePerson", .erasePerson(V.person)), user("setPolicy", .setPolicy(V.policy)),
+      user("setProfile", .setProfile(V.user, profile: V.bytes("profile"))),
+      user("erasePerson", .erasePerson(V.user)), user("setPolicy", .setPolicy(V.policy)),
       user("note", .note(V.note)), user("decide", .decide(Decide(proposal: 9, agrees: true))),
       user("bookMail", .bookMail(V.hash)), user("noteMailed", .noteMailed(9)),
       user("setNotice", .setNotice(V.notice)), user("setNotice.none", .setNotice(nil)),
@@ -197,21 +196,21 @@ extension Sample {
 
   private static var credentialCommands: [Sample] {
     func set(_ name: String, _ change: SetCredentials.Change, step: Int64 = 0) -> Sample {
-      var set = SetCredentials(person: V.person, version: 2, secret: SecretName(11), change: change)
+      var set = SetCredentials(user: V.user, version: 2, secret: SecretName(11), change: change)
       set.confirmedStep = step
       return user("setCredentials.\(name)", .setCredentials(set))
     }
     func end(_ name: String, _ which: EndSessions.Which) -> Sample {
-      user("endSessions.\(name)", .endSessions(EndSessions(person: V.person, which: which)))
+      user("endSessions.\(name)", .endSessions(EndSessions(user: V.user, which: which)))
     }
     let open = OpenSession(
-      person: V.person, proof: Proof(version: 2, factor: .step(9)), scope: .service, token: V.hash,
+      user: V.user, proof: Proof(version: 2, factor: .step(9)), scope: .service, token: V.hash,
       device: V.bytes("device"), subject: V.otherHash, replaced: V.key)
-    let login = Reseal.Login(person: V.person, version: 2, name: V.hash, secrets: V.secrets)
+    let login = Reseal.Login(user: V.user, version: 2, name: V.hash, secrets: V.secrets)
     return [
       user("bookAttempt.login", .bookAttempt(BookAttempt(subject: V.hash))),
       user("bookAttempt.session", .bookAttempt(BookAttempt(session: V.key))),
-      set("password", .password(PersonSecrets(key: []))), set("factor", .factor(V.secrets)),
+      set("password", .password(UserSecrets(key: []))), set("factor", .factor(V.secrets)),
       set("factor.confirmed", .factor(V.secrets), step: 1), set("codes", .codes(V.secrets)),
       set("name", .name(V.hash, profile: V.bytes("profile"), before: V.bytes("before"))),
       user("openSession", .openSession(open)), user("useSession", .useSession),
@@ -227,15 +226,15 @@ extension Sample {
     return [
       user("identity.signUp", .identity(.signUp(addPerson(.newAccount), new))),
       user("identity.logIn", .identity(.logIn(open, proof))),
-      user("identity.link", .identity(.link(V.person, new))),
-      user("identity.unlink", .identity(.unlink(V.person))),
+      user("identity.link", .identity(.link(V.user, new))),
+      user("identity.unlink", .identity(.unlink(V.user))),
       user("identity.reseal", .identity(.reseal([IdentityRehash(old: V.hash, new: V.otherHash)]))),
     ]
   }
 
   private static let allowance = Allowance(asset: V.asset, level: 1, amount: 3)
 
-  private static var fundingCommands: [Sample] {
+  private static var fundsCommands: [Sample] {
     let report = ReportDeposit(
       network: "ETH", transaction: "tx", output: 1, address: "address", tag: "tag", asset: V.asset,
       amount: 3, confirmations: 4, isGone: true)
@@ -247,18 +246,18 @@ extension Sample {
       id: "id")
     let tagged = V.with(V.network) { ($0.takesDeposits, $0.needsTag) = (false, true) }
     return [
-      funding("setNetwork", .setNetwork(V.network)),
-      funding("setNetwork.needsTag", .setNetwork(tagged)),
-      funding("setAllowances", .setAllowances([allowance])),
-      funding("addAddresses", .addAddresses(AddAddresses(network: "ETH", addresses: ["a", "b"]))),
-      funding("takeAddress", .takeAddress(V.account, network: "ETH")),
-      funding("reportDeposit", .reportDeposit(report)),
-      funding("clearReversal", .clearReversal(id: "id", note: "note")),
-      funding("reportHolding", .reportHolding(asset: V.asset, amount: 3)),
-      funding("addPayee", .addPayee(payee)),
-      funding("removePayee", .removePayee(V.account, number: 9)),
-      funding("withdraw", .withdraw(pay)), funding("claim", .claim(id: "id")),
-      funding("release", .release(id: "id", note: "note")),
+      funds("setNetwork", .setNetwork(V.network)),
+      funds("setNetwork.needsTag", .setNetwork(tagged)),
+      funds("setAllowances", .setAllowances([allowance])),
+      funds("addAddresses", .addAddresses(AddAddresses(network: "ETH", addresses: ["a", "b"]))),
+      funds("takeAddress", .takeAddress(V.account, network: "ETH")),
+      funds("reportDeposit", .reportDeposit(report)),
+      funds("clearReversal", .clearReversal(id: "id", note: "note")),
+      funds("reportHolding", .reportHolding(asset: V.asset, amount: 3)),
+      funds("addPayee", .addPayee(payee)),
+      funds("removePayee", .removePayee(V.account, number: 9)),
+      funds("withdraw", .payOut(pay)), funds("claim", .claim(id: "id")),
+      funds("release", .release(id: "id", note: "note")),
     ]
   }
 
@@ -268,15 +267,15 @@ extension Sample {
       [limit, limit + 1].map { command("\(name).\($0)", make($0), isValid: $0 == limit) }
     }
     let login = Reseal.Login(
-      person: V.person, version: 2, name: V.hash, secrets: PersonSecrets(key: []))
+      user: V.user, version: 2, name: V.hash, secrets: UserSecrets(key: []))
     let pairs: [[Sample]] = [
       pair("ranges", 10) { count in
         .createKey(V.with(createKey) { $0.terms.addresses = V.ranges(count) })
       },
       pair("recoveryCodes", 8) {
-        let secrets = PersonSecrets(codes: Array(repeating: V.hash, count: $0), key: [])
+        let secrets = UserSecrets(codes: Array(repeating: V.hash, count: $0), key: [])
         return .people(
-          .setCredentials(SetCredentials(person: V.person, version: 2, change: .codes(secrets))))
+          .setCredentials(SetCredentials(user: V.user, version: 2, change: .codes(secrets))))
       },
       pair("resealedKeys", 64) {
         .people(.reseal(Reseal(keys: Array(repeating: resealedKey, count: $0))))

@@ -1,6 +1,6 @@
 // EventSamples: every stored event.
 //
-// Not here: level changes and user and funding events, which are not stored.
+// Not here: level changes and user and funds events, which are not stored.
 
 import Schema
 import Wire

@@ -1,4 +1,4 @@
-// ReplySamples: every reply to an admin, user or funding command, and the frame of a batch's reply.
+// ReplySamples: every reply to an admin, user or funds command, and the frame of a batch's reply.
 //
 // Not here: replies to order commands (EngineTests' CodecTests).
 
@@ -11,7 +11,7 @@ extension Sample {
     reply("rejected", .rejected(.permissionMissing)), reply("account", .account(V.account, V.key)),
     reply("key", .key(V.key)), reply("asset", .asset(V.asset)), reply("symbol", .symbol(V.symbol)),
     reply("funds", .funds(free: 3, repeated: true)), reply("done", .done),
-    reply("person", .person(V.person, V.account)), reply("wait", .wait(until: 9)),
+    reply("person", .person(V.user, V.account)), reply("wait", .wait(until: 9)),
     reply("proposed", .proposed(9)), reply("payee", .payee(number: 8, usableFrom: 9)),
     reply("stock", .stock(9)), reply("deposit", .deposit(V.deposit)),
     reply(

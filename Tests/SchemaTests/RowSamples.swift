@@ -1,4 +1,4 @@
-// RowSamples: the values of the definition, user and funding rows, in every row version.
+// RowSamples: the values of the definition, user and funds rows, in every row version.
 //
 // Not here: the rows that the engine encodes itself, such as orders, balances and counters.
 
@@ -9,7 +9,7 @@ private typealias V = Values
 
 extension Sample {
   static let rows =
-    marketRows + accountRows + userRows + auditRows + fundingRows + movementRows + custodyRows
+    marketRows + accountRows + userRows + auditRows + fundsRows + movementRows + custodyRows
 
   private static var custodyRows: [Sample] {
     let networkKey = EngineRows.networkKey(V.asset, "ETH")
@@ -109,22 +109,22 @@ extension Sample {
   }
 
   private static var userRows: [Sample] {
-    func person(_ name: String, _ change: (inout Person) -> Void) -> Sample {
-      var person = Person(
-        id: V.person, account: V.account, name: V.hash, state: .erased, roles: .identity, level: 3,
+    func user(_ name: String, _ change: (inout User) -> Void) -> Sample {
+      var user = User(
+        id: V.user, account: V.account, name: V.hash, state: .erased, roles: .identity, level: 3,
         createdAt: 10)
-      (person.lastStep, person.heldUntil, person.factorEnds, person.version) = (11, 12, 13, 14)
-      (person.keysMade, person.keysDay, person.keysToday) = (15, 16, 17)
-      (person.closedOn, person.levelEnds, person.codesLeft) = (18, 19, 20)
+      (user.lastStep, user.heldUntil, user.factorEnds, user.version) = (11, 12, 13, 14)
+      (user.keysMade, user.keysDay, user.keysToday) = (15, 16, 17)
+      (user.closedOn, user.levelEnds, user.codesLeft) = (18, 19, 20)
       return Sample(
-        "row.person.\(name)", V.with(person, change), encode: { EngineRows.row($0) },
-        decode: { try EngineRows.decodePerson(key: EngineRows.personKey(V.person), value: $0) })
+        "row.person.\(name)", V.with(user, change), encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeUser(key: EngineRows.userKey(V.user), value: $0) })
     }
     let session = Session(
-      id: V.key, person: V.person, scope: .service, token: V.hash, openedAt: 1, usedAt: 2)
+      id: V.key, user: V.user, scope: .service, token: V.hash, openedAt: 1, usedAt: 2)
     return [
-      person("secured") { ($0.hasPassword, $0.hasFactor) = (true, true) },
-      person("watched") { ($0.hasPassword, $0.isWatched) = (true, true) },
+      user("secured") { ($0.hasPassword, $0.hasFactor) = (true, true) },
+      user("watched") { ($0.hasPassword, $0.isWatched) = (true, true) },
       Sample(
         "row.secrets", V.secrets, encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeSecrets(value: $0) }),
@@ -132,7 +132,7 @@ extension Sample {
         "row.profile", V.bytes("profile"), encode: { EngineRows.row(profile: $0) },
         decode: { try EngineRows.decodeProfile(value: $0) }),
       Sample(
-        "row.identityOwner", IdentityOwner(person: V.person, usedAt: 9),
+        "row.identityOwner", IdentityOwner(user: V.user, usedAt: 9),
         encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeIdentityOwner(value: $0) }),
       Sample(
         "row.identityDetails", IdentityDetails(linkedAt: 9, sealed: V.bytes("identity")),
@@ -154,10 +154,10 @@ extension Sample {
 
   private static var auditRows: [Sample] {
     let proposal = Proposal(
-      number: 9, person: V.person, key: V.key, command: .money(.release(id: "id", note: "note")),
-      agreed: [PersonID(6), PersonID(7)], end: 8, base: V.hash)
+      number: 9, user: V.user, key: V.key, command: .money(.release(id: "id", note: "note")),
+      agreed: [UserID(6), UserID(7)], end: 8, base: V.hash)
     let record = AuditRecord(
-      number: 1, stamp: 2, actor: V.key, person: PersonID(3), note: V.note, hash: V.digest)
+      number: 1, stamp: 2, actor: V.key, user: UserID(3), note: V.note, hash: V.digest)
     return [
       Sample(
         "row.proposal", proposal, encode: { EngineRows.row($0) },
@@ -168,7 +168,7 @@ extension Sample {
     ]
   }
 
-  private static var fundingRows: [Sample] {
+  private static var fundsRows: [Sample] {
     let payee = Payee(
       account: V.account, number: 9, asset: V.asset, network: "ETH", address: "address", tag: "tag",
       addedAt: 3, usableFrom: 4, label: V.bytes("label"))

@@ -10,7 +10,7 @@ enum Values {
   static let account = AccountID(1001)
   static let asset = AssetID(2)
   static let symbol = SymbolID(3)
-  static let person = PersonID(4)
+  static let user = UserID(4)
   static let key = KeyID(5)
   static let stamp: Int64 = 1_795_237_445_123_456
   static let hash = ShortHash(bits: 6 << 64 | 7)
@@ -85,16 +85,16 @@ enum Values {
 
   // MARK: Users
 
-  static let secrets = PersonSecrets(
+  static let secrets = UserSecrets(
     verifier: bytes("verifier"), factor: bytes("factor"), codes: [hash, otherHash],
     key: bytes("key"))
-  static let policy = PeoplePolicy(
-    signUp: .open, requiresFactor: true, requiresPeople: false, approvalsRequired: 1,
+  static let policy = UserPolicy(
+    signUp: .open, requiresFactor: true, requiresUsers: false, approvalsRequired: 1,
     newAddressHours: 3,
     retentionDays: 4, auditDays: 5, movementsMax: 6)
   static let notice = VenueNotice(text: "closed", begins: 1, ends: 2, stops: true)
   static let note = AuditNote(
-    subject: person, action: "action", details: "details", sealed: bytes("sealed"))
+    subject: user, action: "action", details: "details", sealed: bytes("sealed"))
 
   // MARK: Funding
 
@@ -114,8 +114,8 @@ enum Values {
     id: "id", account: account, asset: asset, amount: 3, fee: 4, network: "ETH", address: "address",
     state: .failed, note: "note", requestedAt: 5, updatedAt: 6)
   static let withdrawal = with(plainWithdrawal) {
-    ($0.state, $0.tag, $0.transaction, $0.connector) = (.sending, "tag", "tx", person)
-    ($0.approvers, $0.needed, $0.isCounted) = ([PersonID(7), PersonID(8)], 2, true)
+    ($0.state, $0.tag, $0.transaction, $0.connector) = (.sending, "tag", "tx", user)
+    ($0.approvers, $0.needed, $0.isCounted) = ([UserID(7), UserID(8)], 2, true)
   }
   /// One changed byte turns this withdrawal into a plain one, which the newer layout rejects.
   static let countedWithdrawal = with(plainWithdrawal) { $0.isCounted = true }
@@ -132,7 +132,7 @@ enum Values {
   static let networkFee = with(
     NetworkFee(network: "ETH", transaction: "tx", asset: asset, amount: 3)
   ) { $0.bookedAt = 4 }
-  static let binding = ConnectorBinding(person: person, networks: ["BTC", "ETH"])
+  static let binding = ConnectorBinding(user: user, networks: ["BTC", "ETH"])
 
   // MARK: Orders
 

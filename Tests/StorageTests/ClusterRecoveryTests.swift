@@ -203,7 +203,7 @@ import Testing
   func `a corrupt log that conflicts with its state is not continued`() throws {
     let disk = FaultDisk()
     try makeStoppedNode(disk, 2, entries: 4)
-    let used = try LogStore.verify(disk: disk, directory: "/n2/log").segments[0].bytesUsed
+    let used = try LogStore.verify(disk: disk, directory: "/n2/log").logFiles[0].bytesUsed
     do {
       let data = try DataDirectory.openExisting(path: "/n2", disk: disk)
       let place = EntryID(term: Term(2), index: LogIndex(4))

@@ -61,7 +61,7 @@ import Testing
     let disk = FaultDisk()
     let (store, _) = try LogRepairTests.open(disk)
     var faults = FaultDisk.Faults()
-    faults.capacity = 2 * LogScenario.options.segmentBytes
+    faults.capacity = 2 * LogScenario.options.fileBytes
     disk.setFaults(faults)
     var thrown: StorageError?
     while thrown == nil {

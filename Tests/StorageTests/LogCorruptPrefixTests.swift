@@ -12,14 +12,14 @@ import Testing
 import Wire
 
 @Suite struct LogCorruptPrefixTests {
-  /// Returns the first segment that remains after compacting up to `applied`.
+  /// Returns the first file that remains after compacting up to `applied`.
   private func firstKept(_ disk: FaultDisk, _ applied: EntryID) throws -> UInt64 {
     let copy = disk.after(.process)
     let (store, _) = try LogRepairTests.open(copy)
     store.stateIsDurable(upTo: applied.index)
     try store.compact(upTo: applied.index)
     return try #require(
-      try LogStore.verify(disk: copy, directory: LogScenario.directory).segments.first?.number)
+      try LogStore.verify(disk: copy, directory: LogScenario.directory).logFiles.first?.number)
   }
 
   private func check(_ found: RecoveredLog, _ log: ModelLog, _ applied: EntryID, _ place: String)
@@ -37,29 +37,29 @@ import Wire
 
   @Test
   func
-    `damage is forgiven wherever a cut after the state would remove it, and more within a segment`()
+    `damage is forgiven wherever a cut after the state would remove it, and more within a file`()
     throws
   {
     let (disk, log, report) = try LogRepairTests.makeLog()
     var (forgiven, within, missed) = (0, 0, 0)
     for applied in [.zero] + log.entries.map(\.id) {
       let kept = try firstKept(disk, applied)
-      for segment in report.segments {
-        for block in 0..<segment.bytesUsed / 4096 {
-          let place = "\(applied), \(segment.file) block \(block)"
+      for logFile in report.logFiles {
+        for block in 0..<logFile.bytesUsed / 4096 {
+          let place = "\(applied), \(logFile.file) block \(block)"
           let damaged = disk.after(.process)
-          damaged.flip(segment.file, byte: block * 4096 + 300, bit: 3)
+          damaged.flip(logFile.file, byte: block * 4096 + 300, bit: 3)
           let (store, found) = try LogRepairTests.open(damaged)
           let calls = damaged.calls
           let rest = try store.discardCorruptPrefix(below: applied)
-          #expect(rest != nil || segment.number >= kept, "\(place)")
+          #expect(rest != nil || logFile.number >= kept, "\(place)")
           #expect(damaged.calls == calls, "looking changes nothing")
           guard let rest else {
             missed += 1
             #expect(try store.repair().claim == found.claim, "\(place)")
             continue
           }
-          if segment.number < kept { forgiven += 1 } else { within += 1 }
+          if logFile.number < kept { forgiven += 1 } else { within += 1 }
           try check(rest, log, applied, place)
           #expect(throws: StorageError.self) { try LogRepairTests.write(store) }
           let repaired = try store.repair()
@@ -75,11 +75,11 @@ import Wire
     #expect(forgiven > 100 && within > 10 && missed > 100, "\(forgiven), \(within), \(missed)")
   }
 
-  /// Creates one segment of 40 single-entry groups and returns the position of each group.
-  static func makeSingleSegmentLog() throws -> (disk: FaultDisk, log: ModelLog, blocks: [Int]) {
+  /// Creates one file of 40 single-entry groups and returns the position of each group.
+  static func makeSingleFileLog() throws -> (disk: FaultDisk, log: ModelLog, blocks: [Int]) {
     let disk = FaultDisk()
     var options = LogScenario.options
-    options.segmentBytes = 1 << 20
+    options.fileBytes = 1 << 20
     let (store, _) = try LogStore.open(
       disk: disk, directory: LogScenario.directory, identity: LogScenario.identity,
       options: options)
@@ -99,8 +99,8 @@ import Wire
 
   static let file = LogScenario.directory + "/0000000000000001.segment"
 
-  @Test func `entries after the state in a single segment survive any crash`() throws {
-    let (whole, log, blocks) = try Self.makeSingleSegmentLog()
+  @Test func `entries after the state in a single file survive any crash`() throws {
+    let (whole, log, blocks) = try Self.makeSingleFileLog()
     let applied = log.entries[25].id
     whole.flip(Self.file, byte: blocks[2] * 4096 + 300, bit: 3)
     whole.flip(Self.file, byte: blocks[9] * 4096 + 300, bit: 3)
@@ -137,7 +137,7 @@ import Wire
   }
 
   @Test func `a corrupt or misdirected last group is reported as lost`() throws {
-    let (whole, log, blocks) = try Self.makeSingleSegmentLog()
+    let (whole, log, blocks) = try Self.makeSingleFileLog()
     for applied in [log.entries[25].id, log.entries[38].id] {
       // The last group is also corrupt.
       let damaged = whole.after(.process)
@@ -160,24 +160,24 @@ import Wire
     }
   }
 
-  @Test func `corrupt blocks, a corrupt header and a missing segment are discarded together`()
+  @Test func `corrupt blocks, a corrupt header and a missing file are discarded together`()
     throws
   {
     let (disk, log, report) = try LogRepairTests.makeLog()
     let kept = try firstKept(disk, log.last)
-    let old = report.segments.filter { $0.number < kept }
+    let old = report.logFiles.filter { $0.number < kept }
     #expect(old.count > 3)
-    for (place, segment) in old.enumerated().dropFirst() {
+    for (place, logFile) in old.enumerated().dropFirst() {
       let damaged = disk.after(.process)
       damaged.flip(old[0].file, byte: 2 * 4096 + 300, bit: 3)
       if place.isMultiple(of: 2) {
-        damaged.flip(segment.file, byte: 300, bit: 3)
+        damaged.flip(logFile.file, byte: 300, bit: 3)
       } else {
-        try damaged.remove(segment.file)
+        try damaged.remove(logFile.file)
       }
       let (store, _) = try LogRepairTests.open(damaged)
       let rest = try #require(try store.discardCorruptPrefix(below: log.last))
-      try check(rest, log, log.last, segment.file)
+      try check(rest, log, log.last, logFile.file)
       try store.repair()
       #expect(try LogRepairTests.open(damaged.after(.power)).1.tail == .clean)
     }
@@ -185,13 +185,13 @@ import Wire
 
   @Test func `a suspect claim survives discarding the corrupt prefix`() throws {
     let (disk, log, report) = try LogRepairTests.makeLog()
-    disk.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
+    disk.flip(report.logFiles[1].file, byte: 2 * 4096 + 300, bit: 3)
     let (store, found) = try LogRepairTests.open(disk)
     #expect(found.suspect == .upTo(log.last))
     try store.repair()
     try LogRepairTests.write(store, 12)
     let last = store.bounds.last
-    disk.flip(report.segments[0].file, byte: 2 * 4096 + 300, bit: 3)
+    disk.flip(report.logFiles[0].file, byte: 2 * 4096 + 300, bit: 3)
     let (again, _) = try LogRepairTests.open(disk)
     let rest = try #require(try again.discardCorruptPrefix(below: last))
     #expect(rest.claim == found.claim && rest.last == last)
@@ -200,12 +200,12 @@ import Wire
   }
 
   /// Loses the end of a log, which records a claim, then corrupts an older group in the same
-  /// segment that the state covers. Repair rewrites the entries after the state. The check stops
+  /// file that the state covers. Repair rewrites the entries after the state. The check stops
   /// the machine after each operation of that repair in turn.
   static func firstForgottenClaim(_ injector: BugInjector<StorageBug> = BugInjector()) throws
     -> String?
   {
-    let (whole, log, blocks) = try makeSingleSegmentLog()
+    let (whole, log, blocks) = try makeSingleFileLog()
     let applied = log.entries[25].id
     whole.flip(file, byte: blocks[39] * 4096 + 300, bit: 3)
     let first = try LogRepairTests.open(whole)
@@ -248,9 +248,9 @@ import Wire
     let (whole, log, report) = try LogRepairTests.makeLog()
     let applied = log.entries[log.entries.count - 3].id
     let kept = try firstKept(whole, applied)
-    for segment in report.segments where segment.number < kept {
+    for logFile in report.logFiles where logFile.number < kept {
       let damaged = whole.after(.power)
-      damaged.flip(segment.file, byte: 300, bit: 3)
+      damaged.flip(logFile.file, byte: 300, bit: 3)
       var stopAfter = 0
       var isDone = false
       while !isDone {
@@ -262,7 +262,7 @@ import Wire
           isDone = (try? store.repair()) != nil
         }
         for crash in LogRepairTests.crashes {
-          let place = "\(segment.file), stop \(stopAfter), \(crash)"
+          let place = "\(logFile.file), stop \(stopAfter), \(crash)"
           let (store, found) = try LogRepairTests.open(disk.after(crash))
           if case .suspect = found.tail {
             #expect(!isDone, "\(place)")

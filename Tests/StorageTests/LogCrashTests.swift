@@ -92,7 +92,7 @@ import Wire
       for failure in [EIO, ENOSPC] {
         let disk = FaultDisk(FaultDisk.Faults(failAt: failAt, failure: failure))
         let run = LogRun(scenario, on: disk)
-        // Only a failure to preallocate a spare segment is not fatal, and the run stops on that
+        // Only a failure to preallocate a spare file is not fatal, and the run stops on that
         // too.
         #expect(!run.finished, "call \(failAt) failed without an error")
         // The process restarts on the same machine, whose cache may hold data that a failed sync
@@ -122,7 +122,7 @@ import Wire
     #expect(try LogRun.reopen(disk.after(.process)).last.index == LogIndex(1))
   }
 
-  @Test func `the log keeps working on a full disk until its segment is full`() throws {
+  @Test func `the log keeps working on a full disk until its file is full`() throws {
     let disk = FaultDisk()
     let (store, _) = try LogStore.open(
       disk: disk, directory: LogScenario.directory, identity: LogScenario.identity,
@@ -138,20 +138,20 @@ import Wire
     #expect(!store.needsSpare)
   }
 
-  @Test func `a spare segment is not started if it cannot fit on the disk`() throws {
+  @Test func `a spare file is not started if it cannot fit on the disk`() throws {
     let inner = FaultDisk()
     let disk = LimitedSpaceDisk(inner)
     let (store, _) = try LogStore.open(
       disk: disk, directory: LogScenario.directory, identity: LogScenario.identity,
       options: LogScenario.options)
     try store.write([LogWrite(sequence: 1, hardState: HardState(term: Term(1)))])
-    disk.free.store(LogScenario.options.segmentBytes - 1, ordering: .relaxed)
+    disk.free.store(LogScenario.options.fileBytes - 1, ordering: .relaxed)
     let calls = inner.calls
     let error = #expect(throws: StorageError.self) { try store.prepareSpare() }
     #expect(error?.isFull == true)
     #expect(inner.calls == calls, "nothing may be written")
     try store.write([LogWrite(sequence: 2, hardState: HardState(term: Term(2)))])
-    disk.free.store(LogScenario.options.segmentBytes, ordering: .relaxed)
+    disk.free.store(LogScenario.options.fileBytes, ordering: .relaxed)
     try store.prepareSpare()
     #expect(!store.needsSpare)
   }

@@ -67,8 +67,8 @@ import Wire
         id: EntryID(term: Term(5), index: LogIndex(10)), kind: .command,
         payload: Array("abc".utf8))),
     .head(
-      SegmentHead(
-        segment: 2, blocks: 4096, previousSegment: 1, previousBlocks: 7,
+      LogFileHead(
+        logFile: 2, blocks: 4096, previousFile: 1, previousBlocks: 7,
         identity: LogScenario.identity)),
     .reset(EntryID(term: Term(5), index: LogIndex(9))),
     .claim(
@@ -82,7 +82,7 @@ import Wire
       "log format version \(LogFormat.version)",
       "block \(LogFormat.blockBytes) bytes, sector \(LogFormat.sectorBytes) bytes, "
         + "body \(LogFormat.bodyBytes) bytes, sector mark \(Hex.encode([LogFormat.sectorMark]))",
-      "segment file \(LogFormat.segmentName(255))",
+      "segment file \(LogFormat.fileName(255))",
       "head group \(LogFormat.headBlocks) blocks",
     ]
     var offset = 0
@@ -182,7 +182,7 @@ import Wire
       var random = SeededRandom(UInt64(size))
       let payload = random.bytes(size)
       let group = LogGroup.encode(payload, header: Self.header, blocksMin: 1)
-      let image = SegmentImage(number: 1, path: "x", bytes: group.bytes)
+      let image = LogFileImage(number: 1, path: "x", bytes: group.bytes)
       for block in 0..<image.blocks {
         guard case .whole(let header) = image.state(block) else {
           Issue.record("block \(block) of \(size) bytes: \(image.state(block))")
@@ -206,10 +206,10 @@ import Wire
     }
   }
 
-  @Test func `only a valid segment name yields a segment number`() {
-    #expect(LogFormat.segmentNumber("00000000000000ff.segment") == 255)
+  @Test func `only a valid file name yields a file number`() {
+    #expect(LogFormat.fileNumber("00000000000000ff.segment") == 255)
     for name in ["ff.segment", "00000000000000FF.segment", "00000000000000ff.segment.tmp", "lock"] {
-      #expect(LogFormat.segmentNumber(name) == nil, "\(name)")
+      #expect(LogFormat.fileNumber(name) == nil, "\(name)")
     }
   }
 

@@ -36,9 +36,9 @@ import Testing
     let (store, _) = try LogRepairTests.open(disk)
     try write(store, 1...5, term: 1, in: 1)
     try write(store, 6...8, term: 3, in: 3)
-    let before = try LogStore.verify(disk: disk, directory: LogScenario.directory).segments
+    let before = try LogStore.verify(disk: disk, directory: LogScenario.directory).logFiles
     try write(store, 6...7, term: term, in: 4)
-    let after = try LogStore.verify(disk: disk, directory: LogScenario.directory).segments
+    let after = try LogStore.verify(disk: disk, directory: LogScenario.directory).logFiles
     #expect(before.count == 1 && after.count == 1)
     disk.flip(after[0].file, byte: before[0].bytesUsed + 300, bit: 3)
     return disk
@@ -109,7 +109,7 @@ import Testing
     var cuts = 0
     var bases: Set<LogIndex> = []
     for round in UInt64(1)...60 {
-      // Some groups overwrite the end of the previous one, at the start of a segment or within it.
+      // Some groups overwrite the end of the previous one, at the start of a file or within it.
       let first = UInt64(held.count) - (round % 4 == 0 || round % 5 == 0 ? 2 : 0)
       try write(store, first...first + 3, term: round, in: round)
       held.removeSubrange(Int(first)...)
@@ -117,13 +117,13 @@ import Testing
       // Stay clear of the last entries, which a later round may overwrite.
       let stable = LogIndex(UInt64(held.count) - 3)
       store.stateIsDurable(upTo: stable)
-      try store.compact(upTo: stable, segmentsMax: round.isMultiple(of: 2) ? 1 : .max)
-      let segment = try #require(
-        try LogStore.verify(disk: disk, directory: LogScenario.directory).segments.first)
-      cuts = max(cuts, Int(segment.number) - 1)
-      for block in 2..<segment.bytesUsed / 4096 {
+      try store.compact(upTo: stable, filesMax: round.isMultiple(of: 2) ? 1 : .max)
+      let logFile = try #require(
+        try LogStore.verify(disk: disk, directory: LogScenario.directory).logFiles.first)
+      cuts = max(cuts, Int(logFile.number) - 1)
+      for block in 2..<logFile.bytesUsed / 4096 {
         let damaged = disk.after(.power)
-        damaged.flip(segment.file, byte: block * 4096 + 300, bit: 3)
+        damaged.flip(logFile.file, byte: block * 4096 + 300, bit: 3)
         let base = try LogRepairTests.open(damaged).1.base
         bases.insert(base.index)
         #expect(held[Int(base.index.value)] == base, "round \(round), block \(block)")

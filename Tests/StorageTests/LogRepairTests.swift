@@ -21,7 +21,7 @@ import Wire
       options: LogScenario.options)
   }
 
-  /// Creates a log with many groups and segments and returns its report.
+  /// Creates a log with many groups and files and returns its report.
   static func makeLog() throws -> (disk: FaultDisk, log: ModelLog, report: LogReport) {
     let disk = FaultDisk()
     let run = LogRun(LogScenario.standard(cuts: false), on: disk)
@@ -43,12 +43,12 @@ import Wire
   @Test func `any single corrupt block is repaired, and the log remembers its former end`() throws {
     let (disk, log, report) = try Self.makeLog()
     var kept = 0
-    for segment in report.segments {
-      for block in 0..<segment.bytesUsed / 4096 {
+    for logFile in report.logFiles {
+      for block in 0..<logFile.bytesUsed / 4096 {
         let damaged = disk.after(.process)
-        damaged.flip(segment.file, byte: block * 4096 + 300, bit: 3)
+        damaged.flip(logFile.file, byte: block * 4096 + 300, bit: 3)
         let (store, found) = try Self.open(damaged)
-        let place = "\(segment.file) block \(block)"
+        let place = "\(logFile.file) block \(block)"
         // One flipped bit leaves the block's own header readable.
         #expect(found.suspect == .upTo(log.last), "\(place): \(found.claim)")
         #expect(!found.voteUnreadable, "\(place)")
@@ -92,14 +92,14 @@ import Wire
     throws
   {
     let (whole, log, report) = try Self.makeLog()
-    whole.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
+    whole.flip(report.logFiles[1].file, byte: 2 * 4096 + 300, bit: 3)
     func setAsideCount(_ disk: FaultDisk) throws -> Int {
       try disk.list(LogScenario.directory).count { $0.hasSuffix(".damaged") }
     }
     let (first, _) = try Self.open(whole)
     try first.repair()
     try Self.write(first, log.entries.count)
-    #expect(try setAsideCount(whole) == report.segments.count - 2)
+    #expect(try setAsideCount(whole) == report.logFiles.count - 2)
     var stopAfter = 0
     var isDone = false
     while !isDone {
@@ -123,7 +123,7 @@ import Wire
 
   @Test func `a log with an undecodable last block has an unknown end`() throws {
     let (disk, _, report) = try Self.makeLog()
-    let last = try #require(report.segments.last)
+    let last = try #require(report.logFiles.last)
     let block = last.bytesUsed / 4096 - 1
     // Corrupt both headers of the otherwise intact last block. A torn write cannot do that.
     disk.flip(last.file, byte: block * 4096 + 9, bit: 0)
@@ -139,7 +139,7 @@ import Wire
 
   @Test func `an unreadable block after the end is treated as a possible end`() throws {
     let (disk, _, report) = try Self.makeLog()
-    let last = try #require(report.segments.last)
+    let last = try #require(report.logFiles.last)
     disk.makeUnreadable(last.file, byte: last.bytesUsed + 700)
     let (_, found) = try Self.open(disk)
     #expect(found.suspect == .unknown && found.voteUnreadable)
@@ -147,17 +147,17 @@ import Wire
 
   @Test func `corruption of a repaired log does not erase its claim`() throws {
     let (disk, log, report) = try Self.makeLog()
-    disk.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
+    disk.flip(report.logFiles[1].file, byte: 2 * 4096 + 300, bit: 3)
     let (store, first) = try Self.open(disk)
     #expect(first.suspect == .upTo(log.last))
     try store.repair()
     try Self.write(store, 2)
     #expect(store.bounds.last.index < log.last.index)
     let repaired = try LogStore.verify(disk: disk, directory: LogScenario.directory)
-    let segment = try #require(repaired.segments.last)
-    for block in 0..<segment.bytesUsed / 4096 {
+    let logFile = try #require(repaired.logFiles.last)
+    for block in 0..<logFile.bytesUsed / 4096 {
       let damaged = disk.after(.power)
-      damaged.flip(segment.file, byte: block * 4096 + 300, bit: 3)
+      damaged.flip(logFile.file, byte: block * 4096 + 300, bit: 3)
       let (again, found) = try Self.open(damaged)
       guard case .suspect = found.tail else {
         Issue.record("block \(block): \(found.tail)")
@@ -178,7 +178,7 @@ import Wire
   /// one.
   @Test func `corruption before the end of an earlier claim does not hide a later claim`() throws {
     let (disk, log, report) = try Self.makeLog()
-    disk.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
+    disk.flip(report.logFiles[1].file, byte: 2 * 4096 + 300, bit: 3)
     let (first, found) = try Self.open(disk)
     #expect(found.suspect == .upTo(log.last))
     try first.repair()
@@ -187,17 +187,17 @@ import Wire
     try Self.write(first)
     let held = first.bounds.last
     #expect(held > log.last)
-    let segment = try #require(
-      try LogStore.verify(disk: disk, directory: LogScenario.directory).segments.last)
+    let logFile = try #require(
+      try LogStore.verify(disk: disk, directory: LogScenario.directory).logFiles.last)
     // The last entry is lost, and the second repair records a claim for it.
     let again = disk.after(.power)
-    again.flip(segment.file, byte: segment.bytesUsed - 2 * 4096 + 300, bit: 3)
+    again.flip(logFile.file, byte: logFile.bytesUsed - 2 * 4096 + 300, bit: 3)
     let (second, lost) = try Self.open(again)
     #expect(lost.suspect == .upTo(held) && lost.last < held)
     try second.repair()
     // Then corrupt a group written before the first claim was cleared.
     let last = again.after(.power)
-    last.flip(segment.file, byte: 2 * 4096 + 300, bit: 3)
+    last.flip(logFile.file, byte: 2 * 4096 + 300, bit: 3)
     #expect(try Self.open(last).1.suspect == .upTo(held))
   }
 
@@ -207,11 +207,11 @@ import Wire
     _ injector: BugInjector<StorageBug> = BugInjector()
   ) throws -> String? {
     let (whole, log, report) = try makeLog()
-    let last = report.segments.count - 1
-    for (segment, block) in [(0, 0), (last / 2, 0), (last / 2, 2), (last, 2)] {
-      let segment = report.segments[segment]
+    let last = report.logFiles.count - 1
+    for (logFile, block) in [(0, 0), (last / 2, 0), (last / 2, 2), (last, 2)] {
+      let logFile = report.logFiles[logFile]
       let damaged = whole.after(.power)
-      damaged.flip(segment.file, byte: block * 4096 + 300, bit: 3)
+      damaged.flip(logFile.file, byte: block * 4096 + 300, bit: 3)
       var stopAfter = 0
       while true {
         let disk = damaged.after(.power)
@@ -229,7 +229,7 @@ import Wire
           progress = 3
         } catch {}
         for crash in crashes {
-          let place = "\(segment.file) block \(block), stop \(stopAfter), \(crash)"
+          let place = "\(logFile.file) block \(block), stop \(stopAfter), \(crash)"
           if let wrong = try check(disk.after(crash), progress, log.last) {
             return "\(place): \(wrong)"
           }

@@ -37,7 +37,7 @@ import Testing
       store.stateIsDurable(upTo: base.index)
       try store.compact(upTo: base.index)
       let left = try LogStore.verify(disk: disk, directory: LogScenario.directory)
-      #expect(left.segments.first?.number ?? 0 >= report.segments.last?.number ?? .max)
+      #expect(left.logFiles.first?.number ?? 0 >= report.logFiles.last?.number ?? .max)
       let found = try LogRepairTests.open(disk.after(.power)).1
       #expect(found.base == base && found.last.index.value == base.index.value + 4)
       #expect(try found.entries(after: base.index).count == 4)
@@ -55,7 +55,7 @@ import Testing
 
   @Test func `a reset keeps the claim of a repaired log`() throws {
     let (disk, log, report) = try LogRepairTests.makeLog()
-    disk.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
+    disk.flip(report.logFiles[1].file, byte: 2 * 4096 + 300, bit: 3)
     let (store, _) = try LogRepairTests.open(disk)
     try store.repair()
     #expect(try store.reset(to: id(7, 100)).suspect == .upTo(log.last))

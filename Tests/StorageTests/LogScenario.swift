@@ -1,6 +1,6 @@
 // LogScenario: a script of log writes, a reference model, and a check that a reopened log matches.
 //
-// Invariant: the model is independent of blocks, groups and segments.
+// Invariant: the model is independent of blocks, groups and files.
 // Not here: crashes (LogCrashTests).
 
 import DiskSupport
@@ -28,15 +28,15 @@ struct LogScenario {
   static let identity = LogIdentity(
     genesisHash: [UInt8](repeating: 7, count: 32), node: NodeID(2), incarnation: 0xABCD)
   static let directory = "/data/log"
-  static let options = LogOptions(segmentBytes: 32 << 10)
+  static let options = LogOptions(fileBytes: 32 << 10)
 
   var steps: [LogStep] = []
   private var model = ModelLog()
   private var sequence: UInt64 = 0
   private var random: SeededRandom
 
-  /// Covers appends, truncations, votes, terms, segment switches with and without a spare,
-  /// compaction, and a group larger than a segment.
+  /// Covers appends, truncations, votes, terms, file switches with and without a spare,
+  /// compaction, and a group larger than a file.
   static func standard(cuts: Bool = true) -> LogScenario {
     var script = LogScenario(seed: 11)
     script.vote(term: 1, for: 2)

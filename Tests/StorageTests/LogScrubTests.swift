@@ -1,4 +1,4 @@
-// LogScrubTests: scrubbing cold segments and snapshots finds all corruption, with no false alarms.
+// LogScrubTests: scrubbing cold files and snapshots finds all corruption, with no false alarms.
 //
 // Not here: corruption found at startup (LogCorruptionTests).
 
@@ -27,10 +27,10 @@ import Wire
   @Test func `scrubbing reads every cold block once, in steps`() throws {
     let (disk, _, report) = try LogRepairTests.makeLog()
     let (store, _) = try LogRepairTests.open(disk)
-    let blocks = report.segments.dropLast().reduce(0) { $0 + $1.bytesUsed / 4096 }
+    let blocks = report.logFiles.dropLast().reduce(0) { $0 + $1.bytesUsed / 4096 }
     let single = fullScrub(store, bytes: 1)
     #expect(single.corruptions.isEmpty && single.steps == blocks + 1)
-    #expect(fullScrub(store, bytes: 1 << 20).steps == report.segments.count)
+    #expect(fullScrub(store, bytes: 1 << 20).steps == report.logFiles.count)
     try LogRepairTests.write(store, 10)
     try store.reset(to: EntryID(term: Term(9), index: LogIndex(1000)))
     #expect(fullScrub(store, bytes: 8192).corruptions.isEmpty)
@@ -40,30 +40,30 @@ import Wire
     let (disk, _, report) = try LogRepairTests.makeLog()
     let (store, _) = try LogRepairTests.open(disk)
     var random = SeededRandom(5)
-    for segment in report.segments.dropLast() {
-      for block in 0..<segment.bytesUsed / 4096 {
-        let before = disk.bytes(segment.file)
+    for logFile in report.logFiles.dropLast() {
+      for block in 0..<logFile.bytesUsed / 4096 {
+        let before = disk.bytes(logFile.file)
         let start = block * 4096
         switch block % 3 {
         case 0:
           let byte = start + Int.random(in: 0..<4096, using: &random)
-          disk.flip(segment.file, byte: byte, bit: 1)
+          disk.flip(logFile.file, byte: byte, bit: 1)
         case 1:
-          disk.damage(segment.file) { bytes in
+          disk.damage(logFile.file) { bytes in
             for byte in start..<start + 4096 { bytes[byte] = 0 }
           }
         default:
           // Simulate a misdirected write by copying an intact block from the same log.
-          let other = disk.bytes(report.segments[0].file)
-          disk.damage(segment.file) {
+          let other = disk.bytes(report.logFiles[0].file)
+          disk.damage(logFile.file) {
             $0.replaceSubrange(start..<start + 4096, with: other[..<4096])
           }
         }
         let found = fullScrub(store, bytes: 1 << 20).corruptions
         #expect(
-          found.contains { $0.file == segment.file && $0.offset == start },
-          "\(segment.file) block \(block): \(found)")
-        disk.damage(segment.file) { $0 = before }
+          found.contains { $0.file == logFile.file && $0.offset == start },
+          "\(logFile.file) block \(block): \(found)")
+        disk.damage(logFile.file) { $0 = before }
       }
     }
     #expect(fullScrub(store, bytes: 1 << 20).corruptions.isEmpty)
@@ -71,7 +71,7 @@ import Wire
 
   @Test func `scrubbing ignores corruption that was already repaired`() throws {
     let (disk, _, report) = try LogRepairTests.makeLog()
-    disk.flip(report.segments[1].file, byte: 3 * 4096 + 300, bit: 3)
+    disk.flip(report.logFiles[1].file, byte: 3 * 4096 + 300, bit: 3)
     let (store, _) = try LogRepairTests.open(disk)
     try store.repair()
     try LogRepairTests.write(store, 5)

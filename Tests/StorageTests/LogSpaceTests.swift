@@ -12,7 +12,7 @@ import TestSupport
 import Testing
 
 @Suite struct LogSpaceTests {
-  private static let segment = LogScenario.options.segmentBytes
+  private static let logFile = LogScenario.options.fileBytes
 
   private func open(_ disk: any Disk, _ options: LogOptions = LogScenario.options) throws
     -> LogStore
@@ -26,7 +26,7 @@ import Testing
   /// Opens the log with its space reserve allocated.
   private func openWithReserve(_ disk: LimitedSpaceDisk) throws -> LogStore {
     let reserve = SpaceReserve(
-      disk: disk, path: "/reserve", bytes: 2 * Self.segment, lowBytes: 1000)
+      disk: disk, path: "/reserve", bytes: 2 * Self.logFile, lowBytes: 1000)
     #expect(try reserve.check().isHeld)
     var options = LogScenario.options
     options.reserve = reserve
@@ -55,7 +55,7 @@ import Testing
     }
     #expect(written > 0 && store.bounds.last.index.value == UInt64(written))
     #expect(throws: StorageError.self) { try LogRepairTests.write(store) }
-    disk.free.store(Self.segment, ordering: .relaxed)
+    disk.free.store(Self.logFile, ordering: .relaxed)
     try LogRepairTests.write(store)
     let found = try LogRun.reopen(inner.after(.power))
     #expect(found.tail == .clean && found.last.index.value == UInt64(written + 1))
@@ -65,9 +65,9 @@ import Testing
     let inner = FaultDisk()
     let disk = LimitedSpaceDisk(inner)
     let store = try open(disk)
-    #expect(store.preallocatedBytes == Self.segment - 2 * 4096)
+    #expect(store.preallocatedBytes == Self.logFile - 2 * 4096)
     try store.prepareSpare()
-    #expect(store.preallocatedBytes == 2 * (Self.segment - 2 * 4096))
+    #expect(store.preallocatedBytes == 2 * (Self.logFile - 2 * 4096))
     disk.free.store(0, ordering: .relaxed)
     let before = store.preallocatedBytes
     try LogRepairTests.write(store)
@@ -82,14 +82,14 @@ import Testing
     let disk = LimitedSpaceDisk(inner)
     try inner.makeDirectory("/data")
     let reserve = SpaceReserve(
-      disk: disk, path: "/data/reserve", bytes: 2 * Self.segment, lowBytes: 1000)
-    disk.free.store(8 * Self.segment - 1, ordering: .relaxed)
+      disk: disk, path: "/data/reserve", bytes: 2 * Self.logFile, lowBytes: 1000)
+    disk.free.store(8 * Self.logFile - 1, ordering: .relaxed)
     #expect(try !reserve.check().isHeld, "less than four times its size is free")
     #expect(!reserve.release())
-    disk.free.store(8 * Self.segment, ordering: .relaxed)
+    disk.free.store(8 * Self.logFile, ordering: .relaxed)
     let held = try reserve.check()
     #expect(held.isHeld && !held.isLow)
-    #expect(inner.bytes("/data/reserve").count == 2 * Self.segment)
+    #expect(inner.bytes("/data/reserve").count == 2 * Self.logFile)
 
     var options = LogScenario.options
     options.reserve = reserve
@@ -104,26 +104,26 @@ import Testing
       do { try LogRepairTests.write(store) } catch let error as StorageError { thrown = error }
     }
     #expect(try !disk.exists("/data/reserve"))
-    disk.free.store(2 * Self.segment, ordering: .relaxed)
+    disk.free.store(2 * Self.logFile, ordering: .relaxed)
     try LogRepairTests.write(store, 2)
     let used = try reserve.check()
     #expect(used.isLow && !used.isHeld, "low as long as the reserve is gone")
-    disk.free.store(8 * Self.segment, ordering: .relaxed)
+    disk.free.store(8 * Self.logFile, ordering: .relaxed)
     let again = try reserve.check()
     #expect(again.isHeld && !again.isLow)
   }
 
   @Test func `a repair on a full disk releases the reserve`() throws {
     let (inner, _, report) = try LogRepairTests.makeLog()
-    let last = try #require(report.segments.last)
+    let last = try #require(report.logFiles.last)
     inner.flip(last.file, byte: 300, bit: 3)
     let disk = LimitedSpaceDisk(inner)
     let store = try openWithReserve(disk)
-    disk.free.store(Self.segment - 1, ordering: .relaxed)
+    disk.free.store(Self.logFile - 1, ordering: .relaxed)
     // This disk does not track usage, so the test adds the space that releasing the reserve frees.
     #expect(throws: StorageError.self) { try store.repair() }
     #expect(try !disk.exists("/reserve"))
-    disk.free.store(2 * Self.segment, ordering: .relaxed)
+    disk.free.store(2 * Self.logFile, ordering: .relaxed)
     let repaired = try store.repair()
     #expect(repaired.suspect != nil)
     try LogRepairTests.write(store)
@@ -131,14 +131,14 @@ import Testing
   }
 
   @Test func `a log is repaired by truncation if there is no space to rewrite it`() throws {
-    let (inner, log, _) = try LogCorruptPrefixTests.makeSingleSegmentLog()
+    let (inner, log, _) = try LogCorruptPrefixTests.makeSingleFileLog()
     let file = LogCorruptPrefixTests.file
     inner.flip(file, byte: 9 * 4096 + 300, bit: 3)
     let disk = LimitedSpaceDisk(inner)
     let store = try open(disk)
     let rest = try store.discardCorruptPrefix(below: log.entries[25].id)
     #expect(rest?.last == log.last)
-    disk.free.store(Self.segment, ordering: .relaxed)
+    disk.free.store(Self.logFile, ordering: .relaxed)
     let refused = #expect(throws: StorageError.self) { try store.repair() }
     #expect(refused?.isFull == true)
     let again = try open(disk)
@@ -150,10 +150,10 @@ import Testing
       "nothing half done is left")
   }
 
-  /// Creates a repaired log with a torn last group, so that the next write needs a new segment.
+  /// Creates a repaired log with a torn last group, so that the next write needs a new file.
   private func makeTornLog() throws -> (disk: FaultDisk, last: EntryID) {
     let (whole, log, report) = try LogRepairTests.makeLog()
-    whole.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
+    whole.flip(report.logFiles[1].file, byte: 2 * 4096 + 300, bit: 3)
     try LogRepairTests.open(whole).0.repair()
     for seed in UInt64(0)..<100 {
       let disk = whole.after(.power)
@@ -169,14 +169,14 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `a reset and clearing a claim release the reserve if they need a segment`(
+  func `a reset and clearing a claim release the reserve if they need a file`(
     isReset: Bool
   ) throws {
     let (inner, last) = try makeTornLog()
     let disk = LimitedSpaceDisk(inner)
     let store = try openWithReserve(disk)
     #expect(store.needsSpare)
-    disk.free.store(Self.segment - 1, ordering: .relaxed)
+    disk.free.store(Self.logFile - 1, ordering: .relaxed)
     func end() throws {
       if isReset {
         try store.reset(to: EntryID(term: last.term, index: LogIndex(last.index.value + 2)))
@@ -188,7 +188,7 @@ import Testing
     let refused = #expect(throws: StorageError.self) { try end() }
     #expect(refused?.isFull == true && !store.hasFailed, "nothing was begun")
     #expect(try !disk.exists("/reserve"))
-    disk.free.store(2 * Self.segment, ordering: .relaxed)
+    disk.free.store(2 * Self.logFile, ordering: .relaxed)
     try end()
     #expect(try (LogRun.reopen(inner.after(.power)).suspect == nil) == !isReset)
   }
@@ -243,10 +243,10 @@ import Testing
       #expect(
         Int(kept) <= 30 - min(30, entries) && Int(kept) > 30 - 3 - max(3, entries), "\(entries)")
     }
-    for segments in 1...9 {
-      // The current segment is full.
-      let kept = try base { $0.trailingBytes = segments * Self.segment }
-      #expect(kept == UInt64(30 - 3 * segments), "\(segments)")
+    for logFiles in 1...9 {
+      // The current file is full.
+      let kept = try base { $0.trailingBytes = logFiles * Self.logFile }
+      #expect(kept == UInt64(30 - 3 * logFiles), "\(logFiles)")
     }
   }
 }

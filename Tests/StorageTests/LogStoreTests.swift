@@ -1,4 +1,4 @@
-// LogStoreTests: reads, compaction, spare segments and the real disk.
+// LogStoreTests: reads, compaction, spare files and the real disk.
 //
 // Not here: crashes (LogCrashTests) and corruption (LogCorruptionTests).
 
@@ -49,7 +49,7 @@ import Testing
     #expect(try found.entries(after: LogIndex(18)).map(\.index.value) == [19, 20])
     let report = try LogStore.verify(disk: disk, directory: directory.file("log"))
     #expect(report.corruptions.isEmpty && report.last == found.last)
-    #expect(report.segments.reduce(0) { $0 + $1.entries } == 20)
+    #expect(report.logFiles.reduce(0) { $0 + $1.entries } == 20)
   }
 
   @Test func `a read returns at least one entry and stops at the byte limit`() throws {
@@ -81,7 +81,7 @@ import Testing
     #expect(store.term(at: LogIndex(5)) == nil)
   }
 
-  @Test func `compaction removes only whole segments up to the index`() throws {
+  @Test func `compaction removes only whole files up to the index`() throws {
     let disk = FaultDisk()
     let (store, _) = try open(disk)
     for index in UInt64(1)...30 { try store.write(write([entry(index, bytes: 5000)])) }
@@ -103,7 +103,7 @@ import Testing
     #expect(found.base == store.bounds.base)
   }
 
-  @Test func `compaction can remove one segment at a time`() throws {
+  @Test func `compaction can remove one file at a time`() throws {
     let disk = FaultDisk()
     let (store, _) = try open(disk)
     for index in UInt64(1)...30 { try store.write(write([entry(index, bytes: 5000)])) }
@@ -117,7 +117,7 @@ import Testing
     while more {
       let before = try disk.list("/log").count
       let base = store.bounds.base
-      more = try store.compact(upTo: LogIndex(20), segmentsMax: 1)
+      more = try store.compact(upTo: LogIndex(20), filesMax: 1)
       steps += 1
       #expect(try disk.list("/log").count == before - 1)
       #expect(store.bounds.base > base)
@@ -126,11 +126,10 @@ import Testing
     }
     #expect(steps > 1)
     #expect(store.bounds.base == other.bounds.base)
-    #expect(try store.compact(upTo: LogIndex(20), segmentsMax: 1) == false)
+    #expect(try store.compact(upTo: LogIndex(20), filesMax: 1) == false)
   }
 
-  @Test func `truncating below the first retained segment keeps the term of the base entry`() throws
-  {
+  @Test func `truncating below the first retained file keeps the term of the base entry`() throws {
     let disk = FaultDisk()
     let (store, _) = try open(disk)
     for index in UInt64(1)...12 { try store.write(write([entry(index, bytes: 5000)])) }
@@ -145,7 +144,7 @@ import Testing
     #expect(try found.entries(after: LogIndex(6)).count == 14)
   }
 
-  @Test func `a spare segment avoids creating one during a write`() throws {
+  @Test func `a spare file avoids creating one during a write`() throws {
     let disk = FaultDisk()
     let (store, _) = try open(disk)
     try store.prepareSpare()

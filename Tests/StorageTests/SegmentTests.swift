@@ -14,9 +14,9 @@ import Wire
   private let folder = TemporaryDirectory("segments")
   private var path: String { folder.file("state") }
 
-  private func open(segmentBytes: Int = 32 << 20) throws -> StoreBuffer {
+  private func open(bufferBytes: Int = 32 << 20) throws -> StoreBuffer {
     var options = StateStoreOptions()
-    (options.mergeWidth, options.segmentBytes) = (3, segmentBytes)
+    (options.mergeWidth, options.bufferBytes) = (3, bufferBytes)
     let buffer = StoreBuffer(try StateStore.open(path: path, options: options), writtenUpTo: 0)
     (buffer.writesFiles, buffer.onSeal) = (true, {})
     return buffer
@@ -218,7 +218,7 @@ import Wire
   }
 
   @Test func `debt rises steadily with uncommitted segments, and memory stays bounded`() throws {
-    let buffer = try open(segmentBytes: 1 << 20)
+    let buffer = try open(bufferBytes: 1 << 20)
     var debts: [Int] = []
     for index in 1...200 as ClosedRange<UInt64> where buffer.writtenIndex == 0 {
       debts.append(buffer.compactionDebt)

@@ -42,7 +42,7 @@ import Wire
   @Test func `the buffer is written out automatically at its limit`() throws {
     let folder = TemporaryDirectory()
     var options = StateStoreOptions()
-    options.segmentBytes = 1 << 20
+    options.bufferBytes = 1 << 20
     let store = try StateStore.open(path: folder.path + "/rows", options: options)
     defer { store.close() }
     let buffer = StoreBuffer(store, writtenUpTo: 7)
@@ -51,7 +51,7 @@ import Wire
     try buffer.write(batch, upTo: 8)
     #expect(buffer.writtenIndex == 7)
     #expect(try store.row([0, 0]) == nil, "only the last value of each row takes memory")
-    batch.put([1], [UInt8](repeating: 1, count: options.segmentBytes))
+    batch.put([1], [UInt8](repeating: 1, count: options.bufferBytes))
     try buffer.write(batch, upTo: 9)
     #expect(buffer.writtenIndex == 9)
     #expect(try store.row([0, 0]) == [1])

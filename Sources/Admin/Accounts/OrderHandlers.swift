@@ -155,13 +155,13 @@ struct OrderHandlers: AdminHandlers {
       })
   }
 
-  /// Below `Behaviour.people`, only API keys can cancel orders.
+  /// Below `Behaviour.users`, only API keys can cancel orders.
   private static var behaviourTooOld: Action {
     .respond(
       AdminResponse.error(
         AdminFailure(
           409,
-          "cancelling orders requires behaviour version \(Behaviour.people); see 'exctl settings behaviour'"
+          "cancelling orders requires behaviour version \(Behaviour.users); see 'exctl settings behaviour'"
         )))
   }
 

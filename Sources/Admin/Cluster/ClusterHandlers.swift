@@ -104,7 +104,7 @@ struct ClusterHandlers: AdminHandlers {
 }
 
 extension AdminResponse {
-  static func of(_ outcome: ControlOutcome) -> Response {
+  static func of(_ outcome: ControlResult) -> Response {
     switch outcome {
     case .ended(let outcome): of(outcome)
     case .saved(let snapshot):
@@ -132,7 +132,7 @@ extension AdminResponse {
     return response
   }
 
-  private static func of(_ outcome: ClusterOutcome) -> Response {
+  private static func of(_ outcome: ClusterResult) -> Response {
     switch outcome {
     case .accepted: .json(status: 202) { w in w.object { $0.field("accepted", true) } }
     case .done(let index): at(index, .json { w in w.object { $0.field("index", index) } })

@@ -44,8 +44,8 @@ public enum SnapshotCopyStep: Hashable, Sendable {
 }
 
 /// The result of a control request.
-public enum ControlOutcome: Sendable {
-  case ended(ClusterOutcome)
+public enum ControlResult: Sendable {
+  case ended(ClusterResult)
   /// The snapshot was saved.
   case saved(SavedSnapshot)
   /// An encoded page of the log.

@@ -24,7 +24,7 @@ struct ResealHandlers: AdminHandlers {
     guard let vault = context.vault else {
       throw .failure(AdminFailure(409, "this node has no cluster secret"))
     }
-    let (key, person) = try context.readBody { fields throws(AdminFailure) in
+    let (key, user) = try context.readBody { fields throws(AdminFailure) in
       (
         UInt64(try fields.optionalInteger("key", in: 0...Int64.max) ?? 0),
         UInt64(try fields.optionalInteger("person", in: 0...Int64.max) ?? 0)
@@ -32,10 +32,10 @@ struct ResealHandlers: AdminHandlers {
     }
     try context.requireFreshCatalog()
     let wanted = vault.secrets.wanted
-    let isFirst = key == 0 && person == 0
+    let isFirst = key == 0 && user == 0
     if isFirst || context.catalog.directory.secret != wanted { try requireMembers(have: wanted) }
     let nextBatch: @Sendable () -> Action = {
-      reencrypt(after: KeyID(key), PersonID(person), to: wanted, vault)
+      reencrypt(after: KeyID(key), UserID(user), to: wanted, vault)
     }
     if context.catalog.directory.secret == wanted { return nextBatch() }
     return context.submit(.people(.setSecret(wanted))) { _, _ in nextBatch() }
@@ -64,7 +64,7 @@ struct ResealHandlers: AdminHandlers {
   }
 
   private func reencrypt(
-    after key: KeyID, _ person: PersonID, to secret: SecretName, _ vault: Vault
+    after key: KeyID, _ user: UserID, to secret: SecretName, _ vault: Vault
   ) -> Action {
     .readState(
       then: { model in
@@ -74,7 +74,7 @@ struct ResealHandlers: AdminHandlers {
               AdminResponse.error(
                 AdminFailure(409, "another node is re-encrypting with a different secret")))
           }
-          let pass = try ResealPass(after: key, person, in: model, vault, context.secrets)
+          let pass = try ResealPass(after: key, user, in: model, vault, context.secrets)
           let done = Action.respond(Self.response(pass, secret))
           let rehash = Command.people(.identity(.reseal(pass.identities)))
           let rest = pass.identities.isEmpty ? done : context.submit(rehash) { _, _ in done }
@@ -92,10 +92,10 @@ struct ResealHandlers: AdminHandlers {
         w.field("secret", secret.description)
         w.field("moved", pass.moved.keys.count + pass.moved.logins.count)
         w.field("key", pass.key.value)
-        w.field("person", pass.person.value)
+        w.field("person", pass.user.value)
         w.field("done", pass.isLast)
         for (name, numbers) in [
-          ("lostKeys", pass.lostKeys.map(\.value)), ("lostPersons", pass.lostPersons.map(\.value)),
+          ("lostKeys", pass.lostKeys.map(\.value)), ("lostPersons", pass.lostUsers.map(\.value)),
         ] {
           w.key(dynamic: name)
           w.array { w in for number in numbers { w.int(number) } }

@@ -35,7 +35,7 @@ struct CustodyHandlers: AdminHandlers {
   /// command, because each command consumes an authenticator code.
   func addAddresses() throws(AdminRequestError) -> Action {
     var maximum = Self.addressesMax
-    if case .person(let login) = context.caller, login.session.scope == .operator {
+    if case .user(let login) = context.caller, login.session.scope == .operator {
       maximum = AddAddresses.countMax
     }
     let (network, addresses) = try context.readBody { fields throws(AdminFailure) in

@@ -84,16 +84,16 @@ extension Action {
 
 extension AdminContext {
   /// The identity under which the caller's claims are recorded.
-  var connector: PersonID {
+  var connector: UserID {
     switch caller {
     case .token: .nobody
-    case .person(let login): login.person.id
+    case .user(let login): login.user.id
     }
   }
 
   /// Whether the caller is a service with the custody role.
   var isConnector: Bool {
-    if case .person(let login) = caller { login.person.roles.contains(.custody) } else { false }
+    if case .user(let login) = caller { login.user.roles.contains(.custody) } else { false }
   }
 
   /// Returns the choice that a query parameter names, or `nil` if the parameter is absent.

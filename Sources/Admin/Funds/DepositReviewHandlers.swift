@@ -1,7 +1,7 @@
 // DepositReviewHandlers: routes with which operators hold, release or return a deposit that has not
 // been credited.
 //
-// Not here: the transitions (Engine's FundingState+Reviews), credited deposits (ReversalHandlers).
+// Not here: the transitions (Engine's FundsState+Reviews), credited deposits (ReversalHandlers).
 
 import Gateway
 import Market
@@ -51,7 +51,7 @@ struct DepositReviewHandlers: AdminHandlers {
   private func submit(_ review: ReviewDeposit) -> Action {
     context.submit(
       .money(.custody(.reviewDeposit(review))),
-      rejected: { $0 == .depositUnknown ? answerSettled(review) : nil },
+      rejected: { $0 == .depositUnknown ? respondSettled(review) : nil },
       then: { reply, _ in
         guard case .deposit(let deposit) = reply else { return .respond(AdminResponse.unreadable) }
         return .reading { model in
@@ -62,7 +62,7 @@ struct DepositReviewHandlers: AdminHandlers {
   }
 
   /// Answers a decision about a deposit that is no longer pending, which may be a repeat.
-  private func answerSettled(_ review: ReviewDeposit) -> Action {
+  private func respondSettled(_ review: ReviewDeposit) -> Action {
     .reading { model in
       guard let deposit = try model.deposit(review.id), deposit.state != .pending else {
         return AdminResponse.error(AdminResponse.failure(of: .depositUnknown))

@@ -29,7 +29,7 @@ struct FundsHandlers: AdminHandlers {
     let asset = try context.asset(assetName)
     let funds = try context.readBody { fields throws(AdminFailure) in
       _ = (fields.value("account"), fields.value("asset"))
-      return Funds(
+      return ManualMovement(
         account: account.id, asset: asset.id, amount: try fields.amount(of: asset),
         id: try fields.movementID())
     }

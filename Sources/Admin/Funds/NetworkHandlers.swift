@@ -161,7 +161,7 @@ struct NetworkHandlers: AdminHandlers {
       var found: [(AssetInfo, UInt8, Int64)] = []
       let assets = model.catalog.assets
       for asset in page?.of(assets) ?? assets {
-        for level in 0...Person.levelMax {
+        for level in 0...User.levelMax {
           guard let amount = try? model.allowance(asset.id, level: level) else {
             return AdminResponse.unreadable
           }
@@ -216,7 +216,7 @@ struct NetworkHandlers: AdminHandlers {
   private static func allowance(
     of asset: AssetInfo, _ fields: inout AdminFields
   ) throws(AdminFailure) -> Allowance {
-    let level = try fields.integer("level", in: 0...Int64(Person.levelMax))
+    let level = try fields.integer("level", in: 0...Int64(User.levelMax))
     let amount = try fields.amount("amount", scale: Int(asset.scale))
     guard (0...Amounts.amountMax).contains(amount) else {
       throw fields.invalid("amount", "must be from 0 to 2^61 units")

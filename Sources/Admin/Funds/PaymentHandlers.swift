@@ -87,7 +87,7 @@ struct PaymentHandlers: AdminHandlers {
       try Self.command(state, &fields)
     }
     return context.submit(
-      command, rejected: { $0 == .withdrawalUnknown ? answerClosed(payment) : nil },
+      command, rejected: { $0 == .withdrawalUnknown ? respondClosed(payment) : nil },
       then: { reply, index in
         .respond(
           AdminResponse.object(at: index) { w in
@@ -121,7 +121,7 @@ struct PaymentHandlers: AdminHandlers {
   }
 
   /// Answers a report of a withdrawal that is no longer open. Only its row still has the transactions.
-  private func answerClosed(_ payment: ReportPayment) -> Action {
+  private func respondClosed(_ payment: ReportPayment) -> Action {
     let (connector, isConnector) = (context.connector, context.isConnector)
     return .reading { model in
       guard let closed = try model.withdrawal(payment.id), !closed.state.isOpen else {

@@ -71,7 +71,7 @@ struct QueueHandlers: AdminHandlers {
     guard withdrawal.state == .requested else { return [] }
     var causes = isReversed ? ["depositReversed"] : []
     guard withdrawal.isCounted else { return causes + ["manual"] }
-    if let owner = catalog.directory.person(owning: withdrawal.account) {
+    if let owner = catalog.directory.user(owning: withdrawal.account) {
       if owner.isWatched { causes.append("watched") }
       if !owner.hasWithdrawn { causes.append("first") }
     }

@@ -57,7 +57,7 @@ struct UntaggedDeposit {
   }
 
   /// Returns the reason why the deposit's records forbid this booking, or `nil` if they allow it or there are none.
-  static func conflict(with funds: Funds, evenIfDismissed: Bool, _ model: ReadModel) throws
+  static func conflict(with funds: ManualMovement, evenIfDismissed: Bool, _ model: ReadModel) throws
     -> AdminFailure?
   {
     // A repeated request must get the engine's answer, even if the records have changed since.

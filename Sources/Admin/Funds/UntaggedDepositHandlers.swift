@@ -84,7 +84,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
       )
     }
     let account = try context.account(name)
-    let funds = Funds(account: account.id, asset: asset.id, amount: amount, id: ids[0])
+    let funds = ManualMovement(account: account.id, asset: asset.id, amount: amount, id: ids[0])
     return Action.withState { model in
       if let known = try ids.compactMap({ try model.deposit($0) }).first {
         let owner = model.catalog.accountName(known.account)

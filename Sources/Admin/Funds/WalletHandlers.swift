@@ -55,7 +55,7 @@ struct WalletHandlers: AdminHandlers {
   func reportHolding() throws(AdminRequestError) -> Action {
     try context.requireFreshCatalog()
     let (asset, amount, command) = try context.readBody {
-      fields throws(AdminFailure) -> (AssetInfo, Int64, MoneyCommand) in
+      fields throws(AdminFailure) -> (AssetInfo, Int64, FundsCommand) in
       let asset = try context.asset(in: &fields)
       let amount = try fields.amount("amount", scale: Int(asset.scale))
       guard amount >= 0 else { throw fields.invalid("amount", "must not be negative") }
@@ -165,9 +165,9 @@ struct WalletHandlers: AdminHandlers {
     .reading { model in
       let found = try model.connectorBindings().map { binding -> (ConnectorBinding, String) in
         guard let authenticator = context.authenticator,
-          let person = model.catalog.directory.person(binding.person)
+          let user = model.catalog.directory.user(binding.user)
         else { return (binding, "") }
-        return (binding, try UserHandlers.displayName(of: person, model, authenticator))
+        return (binding, try UserHandlers.displayName(of: user, model, authenticator))
       }
       return AdminResponse.list("connectors", found, at: model.appliedIndex) { item, w in
         Self.write(item.0, to: &w)
@@ -193,16 +193,16 @@ struct WalletHandlers: AdminHandlers {
       }
       return (service, names)
     }
-    let person = try context.person(service)
-    guard networks.isEmpty || person.roles.contains(.custody) else {
+    let user = try context.user(service)
+    guard networks.isEmpty || user.roles.contains(.custody) else {
       throw .failure(AdminFailure(409, "\(service.prefix(64)) does not have the custody role"))
     }
-    let binding = ConnectorBinding(person: person.id, networks: networks)
+    let binding = ConnectorBinding(user: user.id, networks: networks)
     return context.write(.money(.custody(.bind(binding)))) { _, w in Self.write(binding, to: &w) }
   }
 
   private static func write(_ binding: ConnectorBinding, to w: inout JSONWriter) {
-    w.field("person", binding.person.value)
+    w.field("person", binding.user.value)
     w.key("networks")
     w.array { w in for name in binding.networks { w.string(name) } }
   }

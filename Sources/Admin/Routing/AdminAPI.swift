@@ -87,7 +87,7 @@ public struct AdminAPI: Sendable {
             Self.unauthorized("your session has expired or was ended: log in again", code: "login"))
         )
       }
-      caller = .person(login)
+      caller = .user(login)
     } else if !isRetry, ConsoleTicket.key(of: request) != nil, !ConsoleTicket.skipsBarrier(request)
     {
       // Another node may have revoked the ticket.
@@ -119,5 +119,5 @@ public struct AdminAPI: Sendable {
   }
 
   /// Returns the HTTP response for the outcome of a control request.
-  public static func response(_ outcome: ControlOutcome) -> Response { AdminResponse.of(outcome) }
+  public static func response(_ outcome: ControlResult) -> Response { AdminResponse.of(outcome) }
 }

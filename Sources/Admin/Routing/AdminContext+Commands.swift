@@ -12,12 +12,12 @@ import Support
 enum AdminCaller: Sendable {
   /// An anonymous holder of the admin token.
   case token
-  case person(OperatorLogin)
+  case user(OperatorLogin)
 
   var key: KeyID {
     switch self {
     case .token: .admin
-    case .person(let login): login.session.id
+    case .user(let login): login.session.id
     }
   }
 }
@@ -66,7 +66,7 @@ extension AdminContext {
   private func proving(
     _ command: Command, _ submit: @escaping @Sendable (Command) -> Action
   ) -> Action {
-    guard case .person(let login) = caller, let authenticator, let text = request.browser?.code,
+    guard case .user(let login) = caller, let authenticator, let text = request.browser?.code,
       !text.isEmpty, !command.skipsProof
     else { return submit(command) }
     guard let code = LoginCode(text) else {

@@ -68,14 +68,14 @@ struct AdminContext {
   }
 
   /// Returns the user with this id or login name.
-  func person(_ text: String) throws(AdminRequestError) -> Person {
+  func user(_ text: String) throws(AdminRequestError) -> User {
     let text = Self.unescaped(text[...])
-    let byNumber = text.allSatisfy(\.isNumber) ? UInt64(text).map { PersonID($0) } : nil
-    if let person = byNumber.flatMap({ catalog.directory.person($0) }) { return person }
+    let byNumber = text.allSatisfy(\.isNumber) ? UInt64(text).map { UserID($0) } : nil
+    if let user = byNumber.flatMap({ catalog.directory.user($0) }) { return user }
     if let name = LoginName(text), let authenticator,
-      let person = authenticator.vault.person(named: name, in: catalog.directory)
+      let user = authenticator.vault.user(named: name, in: catalog.directory)
     {
-      return person
+      return user
     }
     throw .unknownName(AdminFailure(404, "no such user: \(text.prefix(64))"))
   }
@@ -96,7 +96,7 @@ struct AdminContext {
   func requireUnusedName(_ name: LoginName, _ authenticator: OperatorAuthenticator)
     throws(AdminRequestError)
   {
-    guard authenticator.vault.person(named: name, in: catalog.directory) == nil else {
+    guard authenticator.vault.user(named: name, in: catalog.directory) == nil else {
       throw .failure(AdminResponse.failure(of: .personExists))
     }
   }

@@ -125,13 +125,13 @@ extension AdminContext {
   func require(anyOf privileges: [Privilege]) throws(AdminRequestError) {
     switch caller {
     case .token:
-      let holdsAll = !catalog.directory.policy.requiresPeople
+      let holdsAll = !catalog.directory.policy.requiresUsers
       guard privileges.contains(where: { holdsAll || $0.permit.token }) else {
         // Another node may have just changed the policy, so this is retried on current state.
         throw .unknownName(Self.operatorRequired)
       }
-    case .person(let login):
-      guard privileges.contains(where: { !$0.permit.roles.isDisjoint(with: login.person.roles) })
+    case .user(let login):
+      guard privileges.contains(where: { !$0.permit.roles.isDisjoint(with: login.user.roles) })
       else { throw .failure(AdminResponse.failure(of: .roleMissing)) }
     }
   }

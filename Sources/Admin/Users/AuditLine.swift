@@ -17,7 +17,7 @@ public enum AuditLine {
       w.field("number", record.number)
       w.field("time", time(record.stamp))
       w.field("actor", actor(record.actor))
-      write("person", record.person, to: &w)
+      write("person", record.user, to: &w)
       w.field("action", record.note.action)
       write("about", record.note.subject, to: &w)
       w.field("details", record.note.details)
@@ -37,9 +37,9 @@ public enum AuditLine {
     }
   }
 
-  private static func write(_ name: StaticString, _ person: PersonID, to w: inout JSONWriter) {
+  private static func write(_ name: StaticString, _ user: UserID, to w: inout JSONWriter) {
     w.key(name)
-    if person == .nobody { w.null() } else { w.int(person.value) }
+    if user == .nobody { w.null() } else { w.int(user.value) }
   }
 
   /// Formats a timestamp in ISO 8601, such as `2026-11-20T09:12:44.120331Z`.

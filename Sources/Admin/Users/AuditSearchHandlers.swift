@@ -25,7 +25,7 @@ struct AuditSearchHandlers: AdminHandlers {
     /// Prefixes of the action, of which one must match; empty for any action.
     var actions: [String]
     /// The subject or actor.
-    var person: PersonID?
+    var user: UserID?
     /// An account without an owner, which records name only in their details.
     var account: AccountID?
     var onlyOperators: Bool
@@ -80,10 +80,10 @@ struct AuditSearchHandlers: AdminHandlers {
       until: try context.queryInteger("until", in: 0...Int64.max) ?? .max)
     guard let name = context.queryText("user").map({ PlainText.trimmed($0) }) else { return filter }
     if let account = try? context.account(name) {
-      filter.person = context.catalog.directory.person(owning: account.id)?.id
-      if filter.person == nil { filter.account = account.id }
+      filter.user = context.catalog.directory.user(owning: account.id)?.id
+      if filter.user == nil { filter.account = account.id }
     } else {
-      filter.person = try context.person(name).id
+      filter.user = try context.user(name).id
     }
     return filter
   }
@@ -96,7 +96,7 @@ struct AuditSearchHandlers: AdminHandlers {
     var (entries, examined): ([Entry], Int) = ([], 0)
     while examined < Self.examinedMax {
       let page =
-        try filter.person.map {
+        try filter.user.map {
           try model.records(of: $0, before: cursor, limit: Self.recordsPerRead)
         }
         ?? model.records(before: cursor, limit: Self.recordsPerRead)
@@ -123,7 +123,7 @@ struct AuditSearchHandlers: AdminHandlers {
       return nil
     }
     if filter.onlyOperators, record.actor != .admin {
-      let roles = names.model.catalog.directory.person(record.person)?.roles ?? []
+      let roles = names.model.catalog.directory.user(record.user)?.roles ?? []
       guard !roles.isDisjoint(with: .staff) else { return nil }
     }
     if let id = filter.account?.value {
@@ -131,7 +131,7 @@ struct AuditSearchHandlers: AdminHandlers {
       guard note.details.split(separator: " ").contains(where: wanted.contains) else { return nil }
     }
     let entry = Entry(
-      record: record, who: names.user(record.person), subject: names.user(note.subject),
+      record: record, who: names.user(record.user), subject: names.user(note.subject),
       details: names.named(note.details))
     guard !filter.words.isEmpty, !filter.alternatives.contains(note.action) else { return entry }
     let text = [note.action, entry.details, entry.who ?? "", entry.subject ?? ""]

@@ -123,7 +123,7 @@ struct TicketHandlers: AdminHandlers {
       return response
     }
     guard case .token = context.caller else { return .respond(respond(false)) }
-    guard context.catalog.behaviour >= Behaviour.people else {
+    guard context.catalog.behaviour >= Behaviour.users else {
       // A node that has just restarted may not have applied the current version yet.
       try context.requireFreshCatalog()
       return .respond(respond(false))

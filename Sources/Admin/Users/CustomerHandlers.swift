@@ -30,10 +30,10 @@ struct CustomerHandlers: AdminHandlers {
         page = directory.accounts(after: after.map { AccountID($0) }, limit: limit + 1)
         (next, total) = (page.count > limit ? page[limit - 1].id.value : nil, nil)
       } else {
-        let pending = directory.pending(after: after.map { PersonID($0) }, limit: limit + 1)
-        page = pending.persons.compactMap { directory.account($0.account) }
+        let pending = directory.pending(after: after.map { UserID($0) }, limit: limit + 1)
+        page = pending.users.compactMap { directory.account($0.account) }
         (next, total) = (
-          page.count > limit ? pending.persons[limit - 1].id.value : nil, pending.total
+          page.count > limit ? pending.users[limit - 1].id.value : nil, pending.total
         )
       }
       page = Array(page.prefix(limit))
@@ -84,7 +84,7 @@ struct CustomerHandlers: AdminHandlers {
           try model.depositAddress(account.id, network: $0)
         })
       else { return AdminResponse.unreadable }
-      let owner = model.catalog.directory.person(owning: model.catalog.mainAccount(of: account.id))
+      let owner = model.catalog.directory.user(owning: model.catalog.mainAccount(of: account.id))
       let link = try? context.vault?.identity(of: owner?.id ?? .nobody, in: model)
       return AdminResponse.list(
         "addresses", addresses, at: model.appliedIndex,
@@ -172,17 +172,17 @@ struct CustomerHandlers: AdminHandlers {
   /// Writes `{accountId, account, createdAt, parent, person, email, state, level}`. The last four are
   /// null if the account has no owner. A sub-account has the owner of its parent.
   private func write(_ account: AccountInfo, _ model: ReadModel, to w: inout JSONWriter) {
-    let person = model.catalog.directory.person(owning: model.catalog.mainAccount(of: account.id))
-    let email = person.flatMap { person in
-      context.authenticator.flatMap { try? UserHandlers.displayName(of: person, model, $0) }
+    let user = model.catalog.directory.user(owning: model.catalog.mainAccount(of: account.id))
+    let email = user.flatMap { user in
+      context.authenticator.flatMap { try? UserHandlers.displayName(of: user, model, $0) }
     }
     w.field("accountId", account.id.value)
     w.field("account", account.name)
     w.field("createdAt", account.createdAt)
     w.field("parent", optional: model.catalog.directory.account(account.parent)?.name)
-    w.field("person", optional: person?.id.value)
+    w.field("person", optional: user?.id.value)
     w.field("email", optional: email)
-    w.field("state", optional: person?.state.text)
-    w.field("level", optional: person?.level(at: model.stamp))
+    w.field("state", optional: user?.state.text)
+    w.field("level", optional: user?.level(at: model.stamp))
   }
 }

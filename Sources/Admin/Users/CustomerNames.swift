@@ -13,7 +13,7 @@ struct CustomerNames {
   let model: ReadModel
   let authenticator: OperatorAuthenticator?
   /// Operators' names are encrypted, and a page of records repeats a few of them.
-  private var known: [PersonID: String] = [:]
+  private var known: [UserID: String] = [:]
 
   init(_ model: ReadModel, _ authenticator: OperatorAuthenticator?) {
     self.model = model
@@ -21,18 +21,18 @@ struct CustomerNames {
   }
 
   /// Returns a customer's account name, or `nil` for anybody else.
-  func customer(_ id: PersonID) -> String? {
-    guard let person = model.catalog.directory.person(id), person.account != .operator else {
+  func customer(_ id: UserID) -> String? {
+    guard let user = model.catalog.directory.user(id), user.account != .operator else {
       return nil
     }
-    return model.catalog.accountName(person.account)
+    return model.catalog.accountName(user.account)
   }
 
   /// Returns the name of a customer or operator, or `nil` if it is unknown or erased.
-  mutating func user(_ id: PersonID) -> String? {
+  mutating func user(_ id: UserID) -> String? {
     if let name = customer(id) ?? known[id] { return name }
-    guard let person = model.catalog.directory.person(id), let authenticator else { return nil }
-    known[id] = (try? UserHandlers.profile(of: person, model, authenticator))?.login
+    guard let user = model.catalog.directory.user(id), let authenticator else { return nil }
+    known[id] = (try? UserHandlers.profile(of: user, model, authenticator))?.login
     return known[id]
   }
 
@@ -46,7 +46,7 @@ struct CustomerNames {
         if ["account", "from", "to", "parent"].contains(halves[0]) {
           name = model.catalog.accountName(AccountID(id))
         } else if halves[0] == "person" {
-          name = user(PersonID(id))
+          name = user(UserID(id))
         }
       }
       pairs.append(name.flatMap { $0.isEmpty ? nil : "\(halves[0])=\($0)" } ?? String(pair))

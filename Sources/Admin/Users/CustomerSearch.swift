@@ -22,9 +22,9 @@ struct CustomerSearch {
   let authenticator: OperatorAuthenticator?
 
   /// Returns the terms under which a customer's display name is found: each word, and all of them.
-  func terms(of person: Person) throws -> [String] {
+  func terms(of user: User) throws -> [String] {
     guard let authenticator,
-      let name = try UserHandlers.profile(of: person, model, authenticator)?.name
+      let name = try UserHandlers.profile(of: user, model, authenticator)?.name
     else { return [] }
     let words = Self.words(name)
     return words.count > 1 ? words + [words.joined(separator: " ")] : words
@@ -53,7 +53,7 @@ struct CustomerSearch {
     }
     guard !word.isEmpty else { return [] }
     if let name = LoginName(word) {
-      add(authenticator?.vault.person(named: name, in: directory)?.account, "email")
+      add(authenticator?.vault.user(named: name, in: directory)?.account, "email")
     }
     add(
       (directory.account(named: word) ?? directory.account(named: word.lowercased()))?.id, "account"
@@ -74,7 +74,7 @@ struct CustomerSearch {
     let name = Self.words(text).joined(separator: " ")
     for account in model.accounts(matching: .name, name) {
       // The index keeps the fingerprints of names that were since changed or erased.
-      guard let owner = directory.person(owning: account), try terms(of: owner).contains(name)
+      guard let owner = directory.user(owning: account), try terms(of: owner).contains(name)
       else { continue }
       add(account, "name")
     }

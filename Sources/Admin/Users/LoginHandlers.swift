@@ -44,8 +44,8 @@ enum LoginHandlers {
         $0.object {
           $0.field("token", opened.token.text)
           $0.field("ends", opened.end)
-          $0.field("person", opened.person.id.value)
-          UserHandlers.write(opened.person.roles, to: &$0)
+          $0.field("person", opened.user.id.value)
+          UserHandlers.write(opened.user.roles, to: &$0)
         }
       }
     }

@@ -12,7 +12,7 @@ import Support
 struct PolicyHandlers: AdminHandlers {
   let context: AdminContext
 
-  private static let signUps: [(name: String, value: PeoplePolicy.SignUp)] = [
+  private static let signUps: [(name: String, value: UserPolicy.SignUp)] = [
     ("off", .off), ("approval", .approval), ("open", .open),
   ]
   /// The longest retention period, in days: a hundred years.
@@ -41,7 +41,7 @@ struct PolicyHandlers: AdminHandlers {
         policy.signUp = found.value
       }
       if let flag = try fields.optionalFlag("requiresFactor") { policy.requiresFactor = flag }
-      if let flag = try fields.optionalFlag("requiresPeople") { policy.requiresPeople = flag }
+      if let flag = try fields.optionalFlag("requiresPeople") { policy.requiresUsers = flag }
       if let count = try fields.optionalInteger("others", in: 0...2) {
         policy.approvalsRequired = UInt8(count)
       }
@@ -52,13 +52,13 @@ struct PolicyHandlers: AdminHandlers {
         policy.retentionDays = UInt16(days)
       }
       if let days = try fields.optionalInteger("auditDays", in: 0...Self.keepDaysMax) {
-        let minimum = PeoplePolicy.auditDaysMin
+        let minimum = UserPolicy.auditDaysMin
         guard days == 0 || days >= minimum else {
           throw fields.invalid("auditDays", "must be 0 (keep forever) or at least \(minimum)")
         }
         policy.auditDays = UInt16(days)
       }
-      if let maximum = try fields.optionalInteger("movementsMax", in: PeoplePolicy.movementsRange) {
+      if let maximum = try fields.optionalInteger("movementsMax", in: UserPolicy.movementsRange) {
         policy.movementsMax = UInt32(maximum)
       }
       return policy
@@ -67,10 +67,10 @@ struct PolicyHandlers: AdminHandlers {
     }
   }
 
-  private static func write(_ policy: PeoplePolicy, to w: inout JSONWriter) {
+  private static func write(_ policy: UserPolicy, to w: inout JSONWriter) {
     w.field("signUp", signUps.first { $0.value == policy.signUp }?.name ?? "")
     w.field("requiresFactor", policy.requiresFactor)
-    w.field("requiresPeople", policy.requiresPeople)
+    w.field("requiresPeople", policy.requiresUsers)
     w.field("others", policy.approvalsRequired)
     w.field("newAddressHours", policy.newAddressHours)
     w.field("keepDays", policy.retentionDays)
@@ -96,10 +96,10 @@ struct PolicyHandlers: AdminHandlers {
       throw .failure(AdminFailure(400, "the field 'role' must be 'custody' or 'identity'"))
     }
     try context.requireUnusedName(name, authenticator)
-    let (add, seal) = AddPerson.generate(name, .none, .active, roles, level: 0, authenticator.vault)
+    let (add, seal) = AddUser.generate(name, .none, .active, roles, level: 0, authenticator.vault)
     let credentials = ServiceCredentials(addresses, seal)
     let service = AddService(
-      person: add, token: credentials.hash, addresses: addresses, device: credentials.device)
+      user: add, token: credentials.hash, addresses: addresses, device: credentials.device)
     return Action.withState { model in
       guard try model.settings().behaviour >= Behaviour.strictApprovals else {
         return context.submit(.people(.addPerson(add))) { reply, _ in
@@ -126,7 +126,7 @@ struct PolicyHandlers: AdminHandlers {
     _ name: LoginName, session: KeyID, _ credentials: ServiceCredentials
   ) -> Action {
     Action.withState { model in
-      guard let id = model.catalog.directory.session(session)?.person else {
+      guard let id = model.catalog.directory.session(session)?.user else {
         return .respond(AdminResponse.unreadable)
       }
       return .respond(

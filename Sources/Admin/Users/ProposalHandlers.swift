@@ -69,9 +69,9 @@ struct ProposalHandlers: AdminHandlers {
       if ["account", "to", "parent"].contains(name) {
         fields.add(name + "Name", catalog.accountName(AccountID(id)))
       } else if name == "person", let authenticator = context.authenticator,
-        let person = catalog.directory.person(PersonID(id))
+        let user = catalog.directory.user(UserID(id))
       {
-        fields.add("login", try UserHandlers.displayName(of: person, model, authenticator))
+        fields.add("login", try UserHandlers.displayName(of: user, model, authenticator))
       }
     }
     switch command {
@@ -84,7 +84,7 @@ struct ProposalHandlers: AdminHandlers {
     where catalog.network(network.asset, network.name)?.hasCustodyTerms == true:
       fields.add(custodyTermsOf: network)
     case .people(.addPerson(let add)): fields.add("login", login(of: add))
-    case .people(.addService(let add)): fields.add("login", login(of: add.person))
+    case .people(.addService(let add)): fields.add("login", login(of: add.user))
     default: break
     }
     return fields
@@ -92,7 +92,7 @@ struct ProposalHandlers: AdminHandlers {
 
   /// Returns the login name of a proposed user. A customer's is masked unless the caller can
   /// approve.
-  private func login(of add: AddPerson) -> String {
+  private func login(of add: AddUser) -> String {
     let name =
       context.authenticator.flatMap { PersonalDataCipher(add.secrets, $0.vault) }?.profile(
         add.profile
@@ -115,10 +115,10 @@ struct ProposalHandlers: AdminHandlers {
       return .money(.setNetwork(network))
     case .people(.setPolicy): return .people(.setPolicy(catalog.directory.policy))
     case .people(.setPerson(let set)):
-      guard case .roles = set.change, let person = catalog.directory.person(set.person) else {
+      guard case .roles = set.change, let user = catalog.directory.user(set.user) else {
         return nil
       }
-      return .people(.setPerson(SetPerson(person: person.id, change: .roles(person.roles))))
+      return .people(.setPerson(SetUser(user: user.id, change: .roles(user.roles))))
     default: return nil
     }
   }
@@ -133,7 +133,7 @@ struct ProposalHandlers: AdminHandlers {
       CommandFields($0, assets: catalog.assets, symbols: catalog.symbols)
     }
     w.field("number", proposal.number)
-    w.field("person", proposal.person.value)
+    w.field("person", proposal.user.value)
     w.field("action", note?.action ?? "")
     w.field("details", fields.appended(to: start.joined(separator: " ")))
     w.field("command", String(start.last?.dropFirst("action=".count) ?? ""))
@@ -149,7 +149,7 @@ struct ProposalHandlers: AdminHandlers {
       }
     }
     w.key("agreed")
-    w.array { w in for person in proposal.agreed { w.int(person.value) } }
+    w.array { w in for user in proposal.agreed { w.int(user.value) } }
     w.field("ends", proposal.end)
   }
 }

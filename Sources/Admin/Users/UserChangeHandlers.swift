@@ -24,7 +24,7 @@ struct UserChangeHandlers: AdminHandlers {
       fields throws(AdminFailure) in
       (
         try fields.text("name"), try Self.roles(&fields) ?? [], try fields.optionalText("account"),
-        try fields.optionalInteger("level", in: 0...Int64(Person.levelMax)),
+        try fields.optionalInteger("level", in: 0...Int64(User.levelMax)),
         try fields.optionalFlag("mail") ?? false
       )
     }
@@ -41,17 +41,17 @@ struct UserChangeHandlers: AdminHandlers {
       throw .failure(AdminFailure(400, "the custody and identity roles are for services only"))
     }
     if byMail { try checkMail(to: name, isOperator: !roles.isEmpty, authenticator) }
-    let owner: AddPerson.Owner =
+    let owner: AddUser.Owner =
       switch accountName {
       case nil: .none
       case "new": .newAccount
       case let text?: .account(try context.account(text).id)
       }
-    var (add, _) = AddPerson.generate(
+    var (add, _) = AddUser.generate(
       name, owner, .invited, roles, level: UInt8(level ?? 0), authenticator.vault)
     if (try? context.require(anyOf: [.viewCustomers])) != nil {
       try context.requireUnusedName(name, authenticator)
-    } else if let holder = authenticator.vault.person(named: name, in: context.catalog.directory) {
+    } else if let holder = authenticator.vault.user(named: name, in: context.catalog.directory) {
       // A holder of the admin token must not learn who is a customer. Leave the rejection to the engine, which checks
       // the permission before the name.
       add.name = holder.name
@@ -76,39 +76,39 @@ struct UserChangeHandlers: AdminHandlers {
 
   /// Creates a link from the user's current state, and returns or emails it.
   private func link(
-    _ purpose: Link.Purpose, for id: PersonID, _ authenticator: OperatorAuthenticator, byMail: Bool
+    _ purpose: Link.Purpose, for id: UserID, _ authenticator: OperatorAuthenticator, byMail: Bool
   ) -> Action {
     .readState(
       then: { model in
-        guard let person = model.catalog.directory.person(id),
-          let profile = try? UserHandlers.profile(of: person, model, authenticator)
+        guard let user = model.catalog.directory.user(id),
+          let profile = try? UserHandlers.profile(of: user, model, authenticator)
         else { return .respond(AdminResponse.unreadable) }
         let name = profile.login
-        let link = Link(purpose, for: person, at: context.time)
+        let link = Link(purpose, for: user, at: context.time)
         let token = link.token(authenticator.vault)
         let response = AdminResponse.at(
           model.appliedIndex,
           .json { w in
             w.object { w in
               w.field("person", id.value)
-              w.field("name", person.isOperator ? name : UserHandlers.masked(name))
+              w.field("name", user.isOperator ? name : UserHandlers.masked(name))
               w.key("account")
-              let account = model.catalog.directory.account(person.account)
-              if let account, !person.isOperator { w.string(account.name) } else { w.null() }
+              let account = model.catalog.directory.account(user.account)
+              if let account, !user.isOperator { w.string(account.name) } else { w.null() }
               // Operators accept links on an admin port, so they get a bare token instead of a URL.
               w.key("link")
               let address =
-                person.isOperator ? token : "\(authenticator.site)/#\(purpose.word)=\(token)"
+                user.isOperator ? token : "\(authenticator.site)/#\(purpose.word)=\(token)"
               if byMail { w.null() } else { w.string(address) }
-              w.field("starts", person.isOperator ? max(link.start, person.heldUntil) : link.start)
+              w.field("starts", user.isOperator ? max(link.start, user.heldUntil) : link.start)
               w.field("ends", link.end)
             }
           })
         guard byMail, let composer = authenticator.composer else { return .respond(response) }
         let mail =
           purpose == .invitation
-          ? composer.invitation(profile, person, at: context.time)
-          : composer.password(profile, person, at: context.time)
+          ? composer.invitation(profile, user, at: context.time)
+          : composer.password(profile, user, at: context.time)
         return .mail(mail, isAwaited: true) { receipt in
           guard let reason = receipt.redactedFailure else { return .respond(response) }
           return .respond(
@@ -150,7 +150,7 @@ struct UserChangeHandlers: AdminHandlers {
   }
 
   /// `{note?}`: applies a change that has no parameters. The note gives the reason.
-  private func change(_ name: String, _ change: SetPerson.Change) throws(AdminRequestError)
+  private func change(_ name: String, _ change: SetUser.Change) throws(AdminRequestError)
     -> Action
   {
     try set(name, change, try context.readBody { fields throws(AdminFailure) in try fields.note() })
@@ -170,13 +170,13 @@ struct UserChangeHandlers: AdminHandlers {
   func setLevel(_ name: String) throws(AdminRequestError) -> Action {
     let (level, until, note) = try context.readBody { fields throws(AdminFailure) in
       (
-        try fields.integer("level", in: 0...Int64(Person.levelMax)),
+        try fields.integer("level", in: 0...Int64(User.levelMax)),
         try fields.expiry(now: context.time),
         try fields.note()
       )
     }
     // Round up to whole days.
-    let ends = until == 0 ? 0 : UInt16(clamping: (until - 1) / Person.day + 1)
+    let ends = until == 0 ? 0 : UInt16(clamping: (until - 1) / User.day + 1)
     return try set(name, .level(UInt8(level), ends: ends), note)
   }
 
@@ -195,24 +195,24 @@ struct UserChangeHandlers: AdminHandlers {
 
   func endSessions(_ name: String) throws(AdminRequestError) -> Action {
     let id = try target(name).id
-    return context.write(.people(.endSessions(EndSessions(person: id, which: .all)))) { _, w in
+    return context.write(.people(.endSessions(EndSessions(user: id, which: .all)))) { _, w in
       w.field("person", id.value)
     }
   }
 
   /// Returns the user named by a request whose body must be an empty object.
-  private func target(_ name: String) throws(AdminRequestError) -> Person {
+  private func target(_ name: String) throws(AdminRequestError) -> User {
     try context.readBody { _ throws(AdminFailure) in }
-    return try context.person(name)
+    return try context.user(name)
   }
 
   /// Resolves the name after the body was validated, so that a caller cannot use invalid requests,
   /// which are not audited, to find out which names exist.
   private func set(
-    _ name: String, _ change: SetPerson.Change, _ note: String
+    _ name: String, _ change: SetUser.Change, _ note: String
   ) throws(AdminRequestError) -> Action {
-    let id = try context.person(name).id
-    return context.write(.people(.setPerson(SetPerson(person: id, change: change, note: note)))) {
+    let id = try context.user(name).id
+    return context.write(.people(.setPerson(SetUser(user: id, change: change, note: note)))) {
       _, w in
       w.field("person", id.value)
     }
@@ -225,52 +225,52 @@ struct UserChangeHandlers: AdminHandlers {
     let byMail = try context.readBody { fields throws(AdminFailure) in
       try fields.optionalFlag("mail") ?? false
     }
-    let person = try context.person(name)
+    let user = try context.user(name)
     let authenticator = try context.requireAuthenticator()
     // These links need a stronger privilege. Only the second factor stops the sender of an
     // operator's link from taking over the login, and an invitation to an existing account grants
     // its funds.
-    let account = context.catalog.directory.account(person.account)
+    let account = context.catalog.directory.account(user.account)
     let hasExistingAccount =
-      person.state == .invited && account.map { $0.createdAt < person.createdAt } ?? false
-    if person.isOperator || hasExistingAccount { try context.require(anyOf: [.sendAdminLink]) }
-    guard [.invited, .active, .pending].contains(person.state) else {
-      throw .failure(AdminFailure(409, "cannot create a link: the user is \(person.state.text)"))
+      user.state == .invited && account.map { $0.createdAt < user.createdAt } ?? false
+    if user.isOperator || hasExistingAccount { try context.require(anyOf: [.sendAdminLink]) }
+    guard [.invited, .active, .pending].contains(user.state) else {
+      throw .failure(AdminFailure(409, "cannot create a link: the user is \(user.state.text)"))
     }
-    if byMail, authenticator.composer == nil || person.isOperator {
+    if byMail, authenticator.composer == nil || user.isOperator {
       throw .failure(
         AdminFailure(
           409, "links can be emailed only to customers, and only by a node with --mail-url"))
     }
     // A single operator must not gain access to an account protected only by a password. The second
     // factor counts only if it outlasts the link.
-    let needsCode = person.needsCode(at: context.time + Link.Purpose.password.life)
-    let isGuarded = byMail || person.isOperator || needsCode
+    let needsCode = user.needsCode(at: context.time + Link.Purpose.password.life)
+    let isGuarded = byMail || user.isOperator || needsCode
     let purpose: Link.Purpose =
-      person.state == .invited ? .invitation : isGuarded ? .password : .laterPassword
+      user.state == .invited ? .invitation : isGuarded ? .password : .laterPassword
     let from = purpose.wait > 0 ? " from=\(context.time + purpose.wait)" : ""
     let note = AuditNote(
-      subject: person.id, action: "person.link", details: "for=\(purpose.word)\(from)")
+      subject: user.id, action: "person.link", details: "for=\(purpose.word)\(from)")
     let issue = context.submit(.people(.note(note))) { _, _ in
-      link(purpose, for: person.id, authenticator, byMail: byMail)
+      link(purpose, for: user.id, authenticator, byMail: byMail)
     }
     guard !byMail, !needsCode, purpose.wait == 0 else { return issue }
-    return restrictToRequester(issue, of: person)
+    return restrictToRequester(issue, of: user)
   }
 
   /// Restricts links that grant a login without a second factor. With two-person approval on, only the operator who
   /// requested the invitation, or the removal of the second factor, may obtain one. Otherwise any admin could take over
   /// a colleague's pending invitation and approve their own proposals.
-  private func restrictToRequester(_ issue: Action, of person: Person) -> Action {
+  private func restrictToRequester(_ issue: Action, of user: User) -> Action {
     guard context.catalog.directory.policy.approvalsRequired > 0,
-      case .person(let login) = context.caller
+      case .user(let login) = context.caller
     else {
       return issue
     }
-    let action = person.state == .invited ? "person.add" : "person.factorEnds"
+    let action = user.state == .invited ? "person.add" : "person.factorEnds"
     return Action.withState { model in
       guard try model.settings().behaviour >= Behaviour.strictApprovals,
-        try Self.lastActor(of: action, on: person.id, model) != login.person.id
+        try Self.lastActor(of: action, on: user.id, model) != login.user.id
       else { return issue }
       let reason =
         "only the operator who invited this user, or proposed the second-factor reset, can print"
@@ -281,13 +281,13 @@ struct UserChangeHandlers: AdminHandlers {
 
   /// Returns the operator in the newest audit record of `action` about `subject`.
   private static func lastActor(
-    of action: String, on subject: PersonID, _ model: ReadModel
-  ) throws -> PersonID? {
+    of action: String, on subject: UserID, _ model: ReadModel
+  ) throws -> UserID? {
     var before: UInt64?
     while true {
       let page = try model.records(of: subject, before: before, limit: 500)
       let found = page.first { $0.note.action == action && $0.note.subject == subject }
-      guard found == nil, let last = page.last else { return found?.person }
+      guard found == nil, let last = page.last else { return found?.user }
       before = last.number
     }
   }

@@ -22,7 +22,7 @@ struct UserHandlers: AdminHandlers {
   /// Returns the caller as `{person, name, roles, ends}`, or `{"person": null}` for the admin
   /// token.
   func showCaller() throws(AdminRequestError) -> Action {
-    guard case .person(let login) = context.caller else {
+    guard case .user(let login) = context.caller else {
       return .respond(
         .json { w in
           w.object { w in
@@ -33,14 +33,14 @@ struct UserHandlers: AdminHandlers {
     }
     let authenticator = try context.requireAuthenticator()
     return .read(linearizable: true) { model in
-      let name = (try? Self.profile(of: login.person, model, authenticator))?.login
+      let name = (try? Self.profile(of: login.user, model, authenticator))?.login
       return AdminResponse.at(
         model.appliedIndex,
         .json { w in
           w.object { w in
-            w.field("person", login.person.id.value)
+            w.field("person", login.user.id.value)
             w.field("name", name ?? "")
-            Self.write(login.person.roles, to: &w)
+            Self.write(login.user.roles, to: &w)
             w.field("ends", login.session.end)
           }
         })
@@ -49,18 +49,18 @@ struct UserHandlers: AdminHandlers {
 
   /// Ends the session, on every node.
   func logout() throws(AdminRequestError) -> Action {
-    guard case .person(let login) = context.caller else {
+    guard case .user(let login) = context.caller else {
       throw .failure(AdminFailure(400, "cannot log out: the admin token has no session"))
     }
-    let end = EndSessions(person: login.person.id, which: .one(login.session.id))
+    let end = EndSessions(user: login.user.id, which: .one(login.session.id))
     return context.write(.people(.endSessions(end))) { _, w in
-      w.field("person", login.person.id.value)
+      w.field("person", login.user.id.value)
     }
   }
 
   /// Lists users in id order: `?after=N&limit=N`. `roles=yes` selects operators and services.
   func listUsers() throws(AdminRequestError) -> Action {
-    let after = try context.queryInteger("after", in: 0...Int64.max).map { PersonID(UInt64($0)) }
+    let after = try context.queryInteger("after", in: 0...Int64.max).map { UserID(UInt64($0)) }
     let limit = Int(
       try context.queryInteger("limit", in: 1...Self.usersPerPageMax) ?? Self.usersPerPageMax)
     let onlyOperators = context.queryText("roles") == "yes"
@@ -71,7 +71,7 @@ struct UserHandlers: AdminHandlers {
         onlyOperators
         ? Array(
           directory.operators.filter { $0.isOperator && $0.id > (after ?? .nobody) }.prefix(limit))
-        : directory.persons(after: after, limit: limit)
+        : directory.users(after: after, limit: limit)
       let found = try page.map { ($0, try Self.displayName(of: $0, model, authenticator)) }
       let next = page.count < limit ? nil : page.last?.id.value
       return AdminResponse.list(
@@ -82,18 +82,18 @@ struct UserHandlers: AdminHandlers {
 
   /// Returns a user's list entry together with their sessions.
   func showUser(_ name: String) throws(AdminRequestError) -> Action {
-    let id = try context.person(name).id
+    let id = try context.user(name).id
     let authenticator = try context.requireAuthenticator()
     return .read(linearizable: true) { model in
-      guard let person = model.catalog.directory.person(id),
-        let name = try? Self.displayName(of: person, model, authenticator)
+      guard let user = model.catalog.directory.user(id),
+        let name = try? Self.displayName(of: user, model, authenticator)
       else { return AdminResponse.unreadable }
       let link = try? authenticator.vault.identity(of: id, in: model)
       return AdminResponse.at(
         model.appliedIndex,
         .json(capacity: 1024) { w in
           w.object { w in
-            Self.write(person, name: name, model, to: &w)
+            Self.write(user, name: name, model, to: &w)
             w.field(openID: link, isPersonal: false)
             Self.write(model.catalog.directory.sessions(of: id), to: &w)
           }
@@ -105,22 +105,22 @@ struct UserHandlers: AdminHandlers {
   /// openID, sessions}`, including each session's IP address and user agent.
   func openProfile(_ name: String) throws(AdminRequestError) -> Action {
     try context.readBody { _ throws(AdminFailure) in }
-    let person = try context.person(name)
+    let user = try context.user(name)
     let authenticator = try context.requireAuthenticator()
-    let note = AuditNote(subject: person.id, action: "profile.open", details: "")
+    let note = AuditNote(subject: user.id, action: "profile.open", details: "")
     let open = context.submit(.people(.note(note))) { _, _ in
       .readState(
         then: { model in
           .respond(
-            (try? Self.profileResponse(person, model, authenticator)) ?? AdminResponse.unreadable)
+            (try? Self.profileResponse(user, model, authenticator)) ?? AdminResponse.unreadable)
         }, failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")))
     }
-    guard case .person(let login) = context.caller else { return open }
+    guard case .user(let login) = context.caller else { return open }
     return .readState(
       then: { model in
         guard
           let count = try? Self.profilesOpened(
-            by: login.person.id, since: context.time - microsecondsPerDay, model)
+            by: login.user.id, since: context.time - microsecondsPerDay, model)
         else { return .respond(AdminResponse.unreadable) }
         guard count < Self.profilesPerDay else {
           return .respond(
@@ -135,13 +135,13 @@ struct UserHandlers: AdminHandlers {
   }
 
   private static func profilesOpened(
-    by reader: PersonID, since start: Int64, _ model: ReadModel
+    by reader: UserID, since start: Int64, _ model: ReadModel
   ) throws -> Int {
     var (count, before): (Int, UInt64?) = (0, nil)
     while count < Self.profilesPerDay {
       let page = try model.records(of: reader, before: before, limit: 500)
       let recent = page.filter { $0.stamp >= start }
-      count += recent.count { $0.person == reader && $0.note.action == "profile.open" }
+      count += recent.count { $0.user == reader && $0.note.action == "profile.open" }
       guard recent.count == page.count, let last = page.last else { break }
       before = last.number
     }
@@ -149,23 +149,23 @@ struct UserHandlers: AdminHandlers {
   }
 
   private static func profileResponse(
-    _ person: Person, _ model: ReadModel, _ authenticator: OperatorAuthenticator
+    _ user: User, _ model: ReadModel, _ authenticator: OperatorAuthenticator
   ) throws -> Response {
-    guard let secrets = try model.secrets(of: person.id),
+    guard let secrets = try model.secrets(of: user.id),
       let seal = PersonalDataCipher(secrets, authenticator.vault)
     else {
       return AdminResponse.error(AdminFailure(409, "this user's personal data has been erased"))
     }
-    let profile = seal.profile(try model.profile(of: person.id) ?? [])
-    let link = try authenticator.vault.identity(of: person.id, in: model)
-    let sessions = try model.catalog.directory.sessions(of: person.id).map { session in
+    let profile = seal.profile(try model.profile(of: user.id) ?? [])
+    let link = try authenticator.vault.identity(of: user.id, in: model)
+    let sessions = try model.catalog.directory.sessions(of: user.id).map { session in
       (session, seal.device(try model.device(of: session.id) ?? []))
     }
     return AdminResponse.at(
       model.appliedIndex,
       .json(capacity: 1024) { w in
         w.object { w in
-          w.field("person", person.id.value)
+          w.field("person", user.id.value)
           w.field("name", profile.login)
           w.field("calledName", profile.name)
           w.field(openID: link, isPersonal: true)
@@ -186,20 +186,20 @@ struct UserHandlers: AdminHandlers {
   // MARK: Names
 
   static func profile(
-    of person: Person, _ model: ReadModel, _ authenticator: OperatorAuthenticator
+    of user: User, _ model: ReadModel, _ authenticator: OperatorAuthenticator
   ) throws -> Profile? {
-    guard let seal = PersonalDataCipher(try model.secrets(of: person.id), authenticator.vault),
-      let sealed = try model.profile(of: person.id)
+    guard let seal = PersonalDataCipher(try model.secrets(of: user.id), authenticator.vault),
+      let sealed = try model.profile(of: user.id)
     else { return nil }
     return seal.profile(sealed)
   }
 
   /// Returns an operator's full login name, or a customer's first character and email domain.
   static func displayName(
-    of person: Person, _ model: ReadModel, _ authenticator: OperatorAuthenticator
+    of user: User, _ model: ReadModel, _ authenticator: OperatorAuthenticator
   ) throws -> String {
-    let name = try profile(of: person, model, authenticator)?.login ?? ""
-    return person.isOperator ? name : masked(name)
+    let name = try profile(of: user, model, authenticator)?.login ?? ""
+    return user.isOperator ? name : masked(name)
   }
 
   static func masked(_ name: String) -> String {
@@ -216,23 +216,23 @@ struct UserHandlers: AdminHandlers {
   }
 
   private static func write(
-    _ person: Person, name: String, _ model: ReadModel, to w: inout JSONWriter
+    _ user: User, name: String, _ model: ReadModel, to w: inout JSONWriter
   ) {
-    w.field("person", person.id.value)
+    w.field("person", user.id.value)
     w.field("name", name)
-    w.field("state", person.state.text)
-    write(person.roles, to: &w)
+    w.field("state", user.state.text)
+    write(user.roles, to: &w)
     w.key("account")
     let directory = model.catalog.directory
-    let account = person.account == .operator ? nil : directory.account(person.account)
+    let account = user.account == .operator ? nil : directory.account(user.account)
     if let account { w.string(account.name) } else { w.null() }
-    w.field("level", person.level(at: model.stamp))
-    w.field("levelEnds", Int64(person.levelEnds) * Person.day)
-    w.field("factor", person.hasFactor)
-    w.field("watched", person.isWatched)
-    w.field("heldUntil", person.heldUntil)
-    w.field("factorEnds", person.factorEnds)
-    w.field("createdAt", person.createdAt)
+    w.field("level", user.level(at: model.stamp))
+    w.field("levelEnds", Int64(user.levelEnds) * User.day)
+    w.field("factor", user.hasFactor)
+    w.field("watched", user.isWatched)
+    w.field("heldUntil", user.heldUntil)
+    w.field("factorEnds", user.factorEnds)
+    w.field("createdAt", user.createdAt)
   }
 
   private static func write(_ sessions: [Session], to w: inout JSONWriter) {
@@ -250,7 +250,7 @@ struct UserHandlers: AdminHandlers {
   }
 }
 
-extension PersonState {
+extension User.State {
   /// The state's name in the admin API.
   var text: String {
     switch self {

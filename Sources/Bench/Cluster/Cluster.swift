@@ -45,8 +45,8 @@ final class Cluster {
   /// Returns the status of node `i` (zero-based), or `nil` if it does not respond.
   func state(_ i: Int) -> NodeState? {
     let request = adminRequest("GET", "/admin/v1/status", token: token)
-    guard case .success(let reply) = adminClients[i].call(request, timeout: .seconds(2)),
-      reply.status == 200, let json = try? JSONValue.parse(reply.body)
+    guard case .success(let response) = adminClients[i].call(request, timeout: .seconds(2)),
+      response.status == 200, let json = try? JSONValue.parse(response.body)
     else { return nil }
     return NodeState(
       id: Int(json["id"]?.integer ?? 0), role: json["role"]?.text ?? "",
@@ -102,10 +102,10 @@ final class Cluster {
     let request = adminRequest(method, path, token: token, body: body)
     switch adminClients[i].call(request, timeout: timeout) {
     case .failure(let failure): throw BenchError("\(admins[i]): \(failure)")
-    case .success(let reply):
-      let json = try? JSONValue.parse(reply.body)
-      guard (200..<300).contains(reply.status), let json else {
-        throw BenchError(json?["error"]?.text ?? "\(path): status \(reply.status)")
+    case .success(let response):
+      let json = try? JSONValue.parse(response.body)
+      guard (200..<300).contains(response.status), let json else {
+        throw BenchError(json?["error"]?.text ?? "\(path): status \(response.status)")
       }
       return json
     }
@@ -114,10 +114,10 @@ final class Cluster {
   /// Returns one of node `i`'s metrics by its full name, including labels.
   func metric(_ name: String, of i: Int) -> Double? {
     let request = adminRequest("GET", "/metrics", token: token)
-    guard case .success(let reply) = adminClients[i].call(request, timeout: .seconds(2)) else {
+    guard case .success(let response) = adminClients[i].call(request, timeout: .seconds(2)) else {
       return nil
     }
-    return String(decoding: reply.body, as: UTF8.self).split(separator: "\n")
+    return String(decoding: response.body, as: UTF8.self).split(separator: "\n")
       .first { $0.hasPrefix(name + " ") }?.split(separator: " ").last.flatMap { Double($0) }
   }
 
@@ -133,14 +133,14 @@ final class Cluster {
       let request = adminRequest(method, path, token: token, body: body)
       switch client.call(request) {
       case .failure(let failure): last = "\(client.address): \(failure)"
-      case .success(let reply):
-        guard let json = try? JSONValue.parse(reply.body) else {
-          throw BenchError("\(method) \(path): status \(reply.status), no JSON")
+      case .success(let response):
+        guard let json = try? JSONValue.parse(response.body) else {
+          throw BenchError("\(method) \(path): status \(response.status), no JSON")
         }
-        if (200..<300).contains(reply.status) { return json }
+        if (200..<300).contains(response.status) { return json }
         last =
-          "\(method) \(path): \(json["error"]?.text ?? String(decoding: reply.body, as: UTF8.self))"
-        if reply.status < 500 { throw BenchError(last) }
+          "\(method) \(path): \(json["error"]?.text ?? String(decoding: response.body, as: UTF8.self))"
+        if response.status < 500 { throw BenchError(last) }
       }
     }
     throw BenchError(last)
@@ -190,8 +190,10 @@ final class Cluster {
     var sum: Double?
     for client in adminClients {
       let request = adminRequest("GET", "/metrics", token: token)
-      guard case .success(let reply) = client.call(request, timeout: .seconds(2)) else { continue }
-      for line in String(decoding: reply.body, as: UTF8.self).split(separator: "\n")
+      guard case .success(let response) = client.call(request, timeout: .seconds(2)) else {
+        continue
+      }
+      for line in String(decoding: response.body, as: UTF8.self).split(separator: "\n")
       where line.hasPrefix(name + " ") || line.hasPrefix(name + "{") {
         if let value = line.split(separator: " ").last.flatMap({ Double($0) }) {
           sum = (sum ?? 0) + value

@@ -162,11 +162,11 @@ private struct DemoMarket {
   }
 
   /// Returns deposits that cover both sides of the largest trade.
-  func funds(for fills: [Fill], of account: AccountID) -> [Funds] {
+  func funds(for fills: [Fill], of account: AccountID) -> [ManualMovement] {
     let quantity = Double(fills.map(\.quantity).max() ?? 0)
     let value = quantity / base.one * Double(fills.map(\.price).max() ?? 0)
     return [(symbol.base, base.id, quantity), (symbol.quote, quote.id, value)].map {
-      Funds(
+      ManualMovement(
         account: account, asset: $1, amount: Self.units(2 * $2, step: 1),
         id: "history-\(symbol.name)-\($0)")
     }

@@ -222,9 +222,9 @@ struct MarketMaker {
   private mutating func send(_ clients: [Client], _ requests: [[UInt8]]) -> [JSONValue]? {
     var responses: [JSONValue] = []
     for response in clients[preferred].exchange(requests, timeout: .seconds(5)) {
-      guard case .success(let reply) = response, reply.status < 500,
-        ![418, 429].contains(reply.status),
-        let body = try? JSONValue.parse(reply.body)
+      guard case .success(let response) = response, response.status < 500,
+        ![418, 429].contains(response.status),
+        let body = try? JSONValue.parse(response.body)
       else {
         preferred = (preferred + 1) % clients.count
         return nil

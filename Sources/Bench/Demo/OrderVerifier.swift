@@ -55,19 +55,19 @@ struct OrderVerifier {
       "symbol=\(symbol)&side=\(isBuying ? "BUY" : "SELL")&type=MARKET&quantity=0.00020")
     for _ in 0..<(8 * nodes.count) {
       let response = nodes[preferred].client.call(request, timeout: .seconds(1))
-      guard case .success(let reply) = response, reply.status < 500 else {
+      guard case .success(let response) = response, response.status < 500 else {
         preferred = (preferred + 1) % nodes.count
         continue
       }
-      let body = try? JSONValue.parse(reply.body)
+      let body = try? JSONValue.parse(response.body)
       // A rejection, as on a halted market, ends the wait. A rate limit or a request that expired
       // during an outage does not.
-      guard [200, 400].contains(reply.status), body?["code"]?.integer != Self.expiredCode
+      guard [200, 400].contains(response.status), body?["code"]?.integer != Self.expiredCode
       else { return }
       let now = wallMilliseconds()
       longestGap = max(longestGap, now - (lastResponseAt ?? now))
       lastResponseAt = now
-      guard reply.status == 200, let id = body?["orderId"]?.integer else { return }
+      guard response.status == 200, let id = body?["orderId"]?.integer else { return }
       acknowledged.append(id)
       for at in nodes.indices { nodes[at].missing.append(id) }
       return
@@ -93,9 +93,9 @@ struct OrderVerifier {
     while let first = from {
       let request = signer.request(
         "GET", "/api/v3/allOrders", "symbol=\(symbol)&orderId=\(first)&limit=\(Self.page)")
-      guard case .success(let reply) = node.client.call(request, timeout: .seconds(1)),
-        reply.status == 200,
-        let orders = (try? JSONValue.parse(reply.body, bytesMax: 1 << 24))?.elements
+      guard case .success(let response) = node.client.call(request, timeout: .seconds(1)),
+        response.status == 200,
+        let orders = (try? JSONValue.parse(response.body, bytesMax: 1 << 24))?.elements
       else { return false }
       let ids = orders.compactMap { $0["orderId"]?.integer }
       let shown = Set(ids)

@@ -87,7 +87,7 @@ struct FlowRequests {
       for asset in [1, 2] as [UInt32] {
         commands.append(
           .deposit(
-            Funds(
+            ManualMovement(
               account: account(i), asset: AssetID(asset), amount: 1_000_000_000_000_000,
               id: "d\(i).\(asset)")))
       }

@@ -25,14 +25,14 @@ struct SizeCommand: ParsableCommand {
   @Option(help: "Number of open orders.")
   var orders = 1_000_000
 
-  @Option(help: "Number of logged-in users, each owning one account.")
-  var persons = 0
+  @Option(name: .customLong("persons"), help: "Number of logged-in users, each owning one account.")
+  var users = 0
 
   @Option(help: "Directory in which to save a snapshot, for use with 'exctl snapshot restore'.")
   var snapshots: String?
 
   func validate() throws {
-    guard (0...accounts).contains(persons) else {
+    guard (0...accounts).contains(users) else {
       throw ValidationError("--persons must be between 0 and --accounts")
     }
     guard accounts > 0, (1...9_000).contains(symbols), orders >= 0 else {
@@ -43,18 +43,18 @@ struct SizeCommand: ParsableCommand {
 
   func run() throws {
     var figures = StartFigures(
-      orders: orders, persons: persons, seconds: 0, cpuSeconds: 0, residentMiB: 0)
+      orders: orders, users: users, seconds: 0, cpuSeconds: 0, residentMiB: 0)
     if start {
       figures = try SizeRun.start(directory: dir)
     } else {
       var run = try SizeRun(directory: dir)
       figures.residentMiB = try run.make(
-        accounts: accounts, symbols: symbols, orders: orders, persons: persons,
+        accounts: accounts, symbols: symbols, orders: orders, users: users,
         snapshots: snapshots)
     }
     print(
       "{\"residentMiB\":\(figures.residentMiB),\"peakMiB\":\(ResidentMemory.mebibytes().peak)"
-        + ",\"openOrders\":\(figures.orders),\"persons\":\(figures.persons),\"seconds\":\(figures.seconds)"
+        + ",\"openOrders\":\(figures.orders),\"persons\":\(figures.users),\"seconds\":\(figures.seconds)"
         + ",\"cpuSeconds\":\(figures.cpuSeconds)"
         + (figures.newAccounts.map {
           ",\"newAccountMicroseconds\":{\"core\":\($0.core),\"publisher\":\($0.publisher)}"

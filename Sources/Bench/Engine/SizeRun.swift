@@ -30,7 +30,7 @@ struct SizeRun: ~Copyable {
   ///
   /// - Parameter snapshots: if set, the directory in which to save a snapshot.
   mutating func make(
-    accounts: Int, symbols: Int, orders: Int, persons: Int, snapshots: String?
+    accounts: Int, symbols: Int, orders: Int, users: Int, snapshots: String?
   ) throws -> Int {
     try add(
       .admin, .genesis(GenesisMark(clusterID: "bench", hash: [UInt8](repeating: 1, count: 32))))
@@ -49,8 +49,8 @@ struct SizeRun: ~Copyable {
     }
     for account in 0..<accounts { try open(account, symbols) }
     for order in 0..<orders { try place(order, accounts, symbols) }
-    if persons > 0 { try add(.admin, .setBehaviour(SetBehaviour(version: Behaviour.people))) }
-    for person in 0..<persons { try logIn(person) }
+    if users > 0 { try add(.admin, .setBehaviour(SetBehaviour(version: Behaviour.users))) }
+    for user in 0..<users { try logIn(user) }
     try flush()
     try store.flush()
     let resident = ResidentMemory.mebibytes().now
@@ -86,30 +86,30 @@ struct SizeRun: ~Copyable {
       try add(
         .admin,
         .deposit(
-          Funds(
+          ManualMovement(
             account: Self.id(account), asset: AssetID(asset), amount: 1_000_000_000_000,
             id: "\(account).\(asset)")))
     }
   }
 
   /// Creates a user who owns an account, and opens a session for that user.
-  private mutating func logIn(_ person: Int) throws {
-    let name = ShortHash(bits: UInt128(person + 1) << 64 | UInt128(person + 1))
-    let secrets = PersonSecrets(
+  private mutating func logIn(_ user: Int) throws {
+    let name = ShortHash(bits: UInt128(user + 1) << 64 | UInt128(user + 1))
+    let secrets = UserSecrets(
       verifier: [UInt8](repeating: 7, count: 64), key: [UInt8](repeating: 7, count: 60))
     try add(
       .admin,
       .people(
         .addPerson(
-          AddPerson(
-            owner: .account(Self.id(person)), state: .active, roles: [], level: 1, name: name,
+          AddUser(
+            owner: .account(Self.id(user)), state: .active, roles: [], level: 1, name: name,
             secrets: secrets, profile: [UInt8](repeating: 7, count: 200)))))
     try add(
       .edge,
       .people(
         .openSession(
           OpenSession(
-            person: PersonID(UInt64(person) + 1), proof: Proof(version: 1, factor: .password),
+            user: UserID(UInt64(user) + 1), proof: Proof(version: 1, factor: .password),
             scope: .customer, token: name, device: [UInt8](repeating: 7, count: 80), subject: name)
         )))
   }
@@ -175,11 +175,11 @@ struct SizeRun: ~Copyable {
     // Measure memory now. The state machine is used below, so it is still alive.
     let resident = ResidentMemory.mebibytes()
     let orders = machine.exchangeOpenOrders
-    let persons = model.catalog.directory.persons(after: nil, limit: .max).count
+    let users = model.catalog.directory.users(after: nil, limit: .max).count
     let more = try NewAccounts(&machine, model, store)
     store.close()
     return StartFigures(
-      orders: orders, persons: persons, seconds: seconds, cpuSeconds: cpuSeconds,
+      orders: orders, users: users, seconds: seconds, cpuSeconds: cpuSeconds,
       residentMiB: resident.now, newAccounts: more)
   }
 }
@@ -207,7 +207,7 @@ private final class ReadModelLoader: @unchecked Sendable {  // `result` is writt
 /// The measurements of one startup.
 struct StartFigures {
   var orders: Int
-  var persons: Int
+  var users: Int
   var seconds: Double
   /// The CPU time of the thread that loads the state machine.
   var cpuSeconds: Double

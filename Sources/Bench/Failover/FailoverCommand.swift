@@ -154,9 +154,9 @@ final class FailoverSession {
           let client = Client(address, on: cluster.group.any())
           let request = signers[account].request(
             "GET", "/api/v3/order", "symbol=\(symbol)&origClientOrderId=\(clientID)")
-          guard case .success(let reply) = client.call(request),
-            let json = try? JSONValue.parse(reply.body),
-            reply.status == 200 || json["code"]?.integer == -2013
+          guard case .success(let response) = client.call(request),
+            let json = try? JSONValue.parse(response.body),
+            response.status == 200 || json["code"]?.integer == -2013
           else { throw BenchError("cannot look up order \(clientID) on \(address)") }
           ids.insert(json["orderId"]?.integer)
         }

@@ -95,13 +95,13 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
     connection.send(request, timeout: .seconds(12)) { self.handleResponse(clientID, $0) }
   }
 
-  private func handleResponse(_ clientID: String, _ outcome: Result<HTTPReply, HTTPFailure>) {
-    guard case .success(let reply) = outcome else {
+  private func handleResponse(_ clientID: String, _ outcome: Result<ClientResponse, HTTPFailure>) {
+    guard case .success(let response) = outcome else {
       log.unknown.append(clientID)
       return failOver()
     }
-    let json = try? JSONValue.parse(reply.body)
-    if reply.status == 200, let id = json?["orderId"]?.integer {
+    let json = try? JSONValue.parse(response.body)
+    if response.status == 200, let id = json?["orderId"]?.integer {
       log.acknowledgedAt.append(.now())
       log.acknowledged.append(
         AcknowledgedOrder(account: number, symbol: 0, id: id))
@@ -114,7 +114,7 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
     if code == -1007 || code == -1006 || code == -1000 || json == nil {
       log.unknown.append(clientID)
     } else {
-      log.rejected.append("\(clientID): \(String(decoding: reply.body, as: UTF8.self))")
+      log.rejected.append("\(clientID): \(String(decoding: response.body, as: UTF8.self))")
     }
     failOver()
   }

@@ -69,9 +69,9 @@ struct Traders {
       for result in client.exchange(requests, timeout: .seconds(120)) {
         switch result {
         case .failure(let failure): throw BenchError("cannot deposit \(asset): \(failure)")
-        case .success(let reply) where reply.status >= 300:
+        case .success(let response) where response.status >= 300:
           throw BenchError(
-            "cannot deposit \(asset): \(String(decoding: reply.body, as: UTF8.self))")
+            "cannot deposit \(asset): \(String(decoding: response.body, as: UTF8.self))")
         case .success: break
         }
       }

@@ -27,14 +27,14 @@ final class Client {
   /// Spreads the requests over the connections and returns their results in order. Closed
   /// connections are reopened first; failed requests are not retried.
   func exchange(_ requests: [[UInt8]], timeout: TimeAmount = .seconds(12)) -> [Result<
-    HTTPReply, HTTPFailure
+    ClientResponse, HTTPFailure
   >] {
     guard connect() else { return requests.map { _ in .failure(.closed) } }
-    var futures: [EventLoopFuture<Result<HTTPReply, HTTPFailure>>] = []
+    var futures: [EventLoopFuture<Result<ClientResponse, HTTPFailure>>] = []
     for request in requests {
       let bound = connections[nextConnection % connections.count]
       nextConnection += 1
-      let promise = loop.makePromise(of: Result<HTTPReply, HTTPFailure>.self)
+      let promise = loop.makePromise(of: Result<ClientResponse, HTTPFailure>.self)
       loop.execute {
         bound.value.send(request, timeout: timeout) { promise.succeed($0) }
       }
@@ -49,7 +49,7 @@ final class Client {
 
   /// Sends one request and waits for its response.
   func call(_ request: [UInt8], timeout: TimeAmount = .seconds(12)) -> Result<
-    HTTPReply, HTTPFailure
+    ClientResponse, HTTPFailure
   > {
     exchange([request], timeout: timeout)[0]
   }

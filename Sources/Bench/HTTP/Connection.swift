@@ -9,7 +9,7 @@ import Support
 import Wire
 
 /// An HTTP response.
-struct HTTPReply: Sendable {
+struct ClientResponse: Sendable {
   var status: Int
   /// The `X-Castle-Index` header.
   var index: UInt64?
@@ -38,7 +38,7 @@ enum HTTPFailure: Error, CustomStringConvertible {
 final class Connection: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
-  typealias Completion = (Result<HTTPReply, HTTPFailure>) -> Void
+  typealias Completion = (Result<ClientResponse, HTTPFailure>) -> Void
 
   private var channel: (any Channel)?
   private var waiting: [(completion: Completion, deadline: NIODeadline)] = []
@@ -92,7 +92,7 @@ final class Connection: ChannelInboundHandler, RemovableChannelHandler {
     var buffer = unwrapInboundIn(data)
     received.writeBuffer(&buffer)
     while head < waiting.count {
-      guard let length = replyLength() else { return }
+      guard let length = responseLength() else { return }
       guard length.head >= 0 else { return fail(.malformed) }
       guard received.readableBytes >= length.head + length.body else { return }
       finish(length)
@@ -100,23 +100,23 @@ final class Connection: ChannelInboundHandler, RemovableChannelHandler {
     received.discardReadBytes()
   }
 
-  private func finish(_ length: (head: Int, body: Int, reply: HTTPReply)) {
-    var reply = length.reply
+  private func finish(_ length: (head: Int, body: Int, response: ClientResponse)) {
+    var response = length.response
     received.moveReaderIndex(forwardBy: length.head)
-    reply.body = received.readBytes(length: length.body) ?? []
-    if reply.closes { isOpen = false }
+    response.body = received.readBytes(length: length.body) ?? []
+    if response.closes { isOpen = false }
     let completion = waiting[head].completion
     head += 1
     if head == waiting.count {
       waiting.removeAll(keepingCapacity: true)
       head = 0
     }
-    completion(.success(reply))
+    completion(.success(response))
   }
 
   /// Parses the response head and returns the head and body lengths. Returns `nil` if the head is
   /// incomplete, and a negative head length if it is malformed.
-  private func replyLength() -> (head: Int, body: Int, reply: HTTPReply)? {
+  private func responseLength() -> (head: Int, body: Int, response: ClientResponse)? {
     let view = received.readableBytesView
     var end: Int?
     var i = view.startIndex
@@ -129,26 +129,26 @@ final class Connection: ChannelInboundHandler, RemovableChannelHandler {
     }
     guard let end else { return nil }
     let lines = view[view.startIndex..<end - 4].split(separator: 10)
-    var reply = HTTPReply(status: 0, index: nil, retryAfterSeconds: nil, body: [])
+    var response = ClientResponse(status: 0, index: nil, retryAfterSeconds: nil, body: [])
     var bodyLength = 0
     for (number, raw) in lines.enumerated() {
       let line = String(decoding: raw.last == 13 ? raw.dropLast() : raw, as: UTF8.self)
       if number == 0 {
-        reply.status = Int(line.dropFirst(9).prefix(3)) ?? 0
+        response.status = Int(line.dropFirst(9).prefix(3)) ?? 0
         continue
       }
       guard let colon = line.firstIndex(of: ":") else { continue }
       let value = line[line.index(after: colon)...].drop { $0 == " " }
       switch line[..<colon].lowercased() {
       case "content-length": bodyLength = Int(value) ?? -1
-      case "x-castle-index": reply.index = UInt64(value)
-      case "retry-after": reply.retryAfterSeconds = Int(value)
-      case "connection": reply.closes = value.lowercased() == "close"
+      case "x-castle-index": response.index = UInt64(value)
+      case "retry-after": response.retryAfterSeconds = Int(value)
+      case "connection": response.closes = value.lowercased() == "close"
       default: break
       }
     }
-    let valid = reply.status >= 200 && bodyLength >= 0
-    return (valid ? end - view.startIndex : -1, bodyLength, reply)
+    let valid = response.status >= 200 && bodyLength >= 0
+    return (valid ? end - view.startIndex : -1, bodyLength, response)
   }
 
   private func fail(_ failure: HTTPFailure) {

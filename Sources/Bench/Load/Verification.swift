@@ -71,18 +71,20 @@ struct Verification {
     _ client: Client, _ signer: Signer, _ path: String, _ parameters: String
   ) throws(BenchError) -> [JSONValue] {
     for _ in 0..<20 {
-      guard case .success(let reply) = client.call(signer.request("GET", path, parameters)) else {
+      guard case .success(let response) = client.call(signer.request("GET", path, parameters))
+      else {
         usleep(200_000)
         continue
       }
-      if reply.status == 429 {
-        sleep(UInt32(reply.retryAfterSeconds ?? 1))
+      if response.status == 429 {
+        sleep(UInt32(response.retryAfterSeconds ?? 1))
         continue
       }
-      guard reply.status == 200, let json = try? JSONValue.parse(reply.body, bytesMax: 1 << 26),
+      guard response.status == 200,
+        let json = try? JSONValue.parse(response.body, bytesMax: 1 << 26),
         let elements = json.elements
       else {
-        throw BenchError("\(path): \(String(decoding: reply.body.prefix(200), as: UTF8.self))")
+        throw BenchError("\(path): \(String(decoding: response.body.prefix(200), as: UTF8.self))")
       }
       return elements
     }

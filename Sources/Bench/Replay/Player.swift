@@ -82,16 +82,16 @@ final class Player {
       return
     }
     let name = nextName()
-    let reply = try sendOne(taker) { [symbol] in
+    let response = try sendOne(taker) { [symbol] in
       $0.request(
         "POST", "/api/v3/order",
         "symbol=\(symbol)&side=\(buy ? "BUY" : "SELL")&type=LIMIT&timeInForce=IOC"
           + "&quantity=\(Decimal.text(quantity, scale: 8))&price=\(Decimal.text(price, scale: 8))"
           + "&newOrderRespType=FULL&newClientOrderId=\(name)")
     }
-    guard let fills = reply["fills"]?.elements else {
+    guard let fills = response["fills"]?.elements else {
       throw BenchError(
-        "the IOC at \(Decimal.text(price, scale: 8)) was rejected: \(message(reply))")
+        "the IOC at \(Decimal.text(price, scale: 8)) was rejected: \(message(response))")
     }
     var actual: [DepthLevel] = []
     for fill in fills {
@@ -171,18 +171,19 @@ final class Player {
       faultsRemaining -= 1
     }
     let ids = changes.map { orders[$0.buy, default: [:]][$0.price]?.id ?? 0 }
-    let replies = try all(
+    let responses = try all(
       maker,
       ids.map { [symbol] id in
         { $0.request("DELETE", "/api/v3/order", "symbol=\(symbol)&orderId=\(id)") }
       })
-    for (change, reply) in zip(changes, replies) {
-      guard reply["status"]?.text == "CANCELED" else {
+    for (change, response) in zip(changes, responses) {
+      guard response["status"]?.text == "CANCELED" else {
         throw BenchError(
-          "cannot cancel the order at \(Decimal.text(change.price, scale: 8)): \(message(reply))")
+          "cannot cancel the order at \(Decimal.text(change.price, scale: 8)): \(message(response))"
+        )
       }
       // Check the quantity here, because an error between two book comparisons would go unnoticed.
-      let left = (units(reply["origQty"]) ?? -1) - (units(reply["executedQty"]) ?? 0)
+      let left = (units(response["origQty"]) ?? -1) - (units(response["executedQty"]) ?? 0)
       guard left == orders[change.buy, default: [:]][change.price]?.remaining else {
         throw BenchError(
           "the order at \(Decimal.text(change.price, scale: 8)) had an unexpected remaining quantity, \(left) units"
@@ -193,7 +194,7 @@ final class Player {
   }
 
   private func place(_ changes: [(buy: Bool, price: Int64, target: Int64)]) throws(BenchError) {
-    let replies = try all(
+    let responses = try all(
       maker,
       changes.map { [symbol] change in
         var quantity = change.target
@@ -210,17 +211,17 @@ final class Player {
               + "&price=\(Decimal.text(change.price, scale: 8))&newClientOrderId=\(name)")
         }
       })
-    for (change, reply) in zip(changes, replies) {
-      guard let id = reply["orderId"]?.integer else {
+    for (change, response) in zip(changes, responses) {
+      guard let id = response["orderId"]?.integer else {
         throw BenchError(
-          "cannot place an order at \(Decimal.text(change.price, scale: 8)): \(message(reply))")
+          "cannot place an order at \(Decimal.text(change.price, scale: 8)): \(message(response))")
       }
       orders[change.buy, default: [:]][change.price] = MakerOrder(id: id, remaining: change.target)
     }
   }
 
-  private func message(_ reply: JSONValue) -> String {
-    "\(reply["code"]?.integer ?? 0) \(reply["msg"]?.text ?? "no message")"
+  private func message(_ response: JSONValue) -> String {
+    "\(response["code"]?.integer ?? 0) \(response["msg"]?.text ?? "no message")"
   }
 
   // MARK: Requests with retries
@@ -245,8 +246,8 @@ final class Player {
       requestsSent += open.count
       var failOver = false
       for (at, result) in zip(open, clients[preferred].exchange(open.map { requests[$0] })) {
-        guard case .success(let reply) = result, let json = try? JSONValue.parse(reply.body),
-          let settled = isFinal(reply, json)
+        guard case .success(let response) = result, let json = try? JSONValue.parse(response.body),
+          let settled = isFinal(response, json)
         else {
           failOver = true
           uncertain.insert(at)
@@ -268,9 +269,9 @@ final class Player {
 
   /// Classifies a response. `true`: it is final. `false`: the request did not run and must be
   /// signed again. `nil`: the outcome is unknown, so the same bytes must be resent.
-  private func isFinal(_ reply: HTTPReply, _ json: JSONValue) -> Bool? {
-    if let index = reply.index { lastIndex = max(lastIndex, index) }
-    if reply.status >= 500 { return nil }
+  private func isFinal(_ response: ClientResponse, _ json: JSONValue) -> Bool? {
+    if let index = response.index { lastIndex = max(lastIndex, index) }
+    if response.status >= 500 { return nil }
     if json["code"]?.integer == -1021 { return false }
     return true
   }

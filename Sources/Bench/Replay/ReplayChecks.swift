@@ -56,9 +56,9 @@ final class WatchedNode {
   private func get(_ path: String, from index: UInt64) throws(BenchError) -> JSONValue {
     let end = monotonicSeconds() + 30
     while monotonicSeconds() < end {
-      if case .success(let reply) = client.call(publicRequest(path)), reply.status == 200,
-        let shown = reply.index, shown >= index,
-        let json = try? JSONValue.parse(reply.body, bytesMax: 1 << 24)
+      if case .success(let response) = client.call(publicRequest(path)), response.status == 200,
+        let shown = response.index, shown >= index,
+        let json = try? JSONValue.parse(response.body, bytesMax: 1 << 24)
       {
         return json
       }

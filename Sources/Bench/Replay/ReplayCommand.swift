@@ -139,8 +139,8 @@ struct ReplayRun {
     let client = Client(cluster.clients[0], on: cluster.group.any())
     if names.contains(symbol) {
       let request = publicRequest("/api/v3/depth?symbol=\(symbol)")
-      guard case .success(let reply) = client.call(request),
-        let json = try? JSONValue.parse(reply.body),
+      guard case .success(let response) = client.call(request),
+        let json = try? JSONValue.parse(response.body),
         json["bids"]?.elements?.isEmpty == true, json["asks"]?.elements?.isEmpty == true
       else { throw BenchError("the book of \(symbol) is not empty: replay needs an empty one") }
     } else {

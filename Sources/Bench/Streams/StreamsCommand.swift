@@ -96,8 +96,8 @@ struct StreamsCommand: ParsableCommand {
   }
 
   private func lastUpdate(_ client: Client, _ symbol: String) throws -> Int64 {
-    let reply = try client.call(publicRequest("/api/v3/depth?symbol=\(symbol)&limit=5")).get()
-    guard let last = try JSONValue.parse(reply.body)["lastUpdateId"]?.integer else {
+    let response = try client.call(publicRequest("/api/v3/depth?symbol=\(symbol)&limit=5")).get()
+    guard let last = try JSONValue.parse(response.body)["lastUpdateId"]?.integer else {
       throw BenchError("the node returned no order book")
     }
     return last

@@ -107,11 +107,11 @@ private struct OrderCheck {
     var problem: String
     repeat {
       switch client.call(signer.request("GET", "/api/v3/allOrders", parameters)) {
-      case .success(let reply) where reply.status == 200:
-        return reply.body.withUnsafeBytes(Self.parse)
-      case .success(let reply):
-        problem = String(decoding: reply.body.prefix(200), as: UTF8.self)
-        guard reply.status == 429 || reply.status >= 500 else {
+      case .success(let response) where response.status == 200:
+        return response.body.withUnsafeBytes(Self.parse)
+      case .success(let response):
+        problem = String(decoding: response.body.prefix(200), as: UTF8.self)
+        guard response.status == 429 || response.status >= 500 else {
           throw BenchError("\(client.address): allOrders?\(parameters): \(problem)")
         }
       case .failure(let failure): problem = failure.description

@@ -35,7 +35,7 @@ extension RequestPipeline {
       return Self.indexed(
         .read(
           linearizable: linearizable,
-          answer: Self.catchingErrors { model in
+          render: Self.catchingErrors { model in
             // The earlier check may have used a stale catalog. Check again after the read index, so
             // that a revoked key cannot read through a lagging node.
             guard let now = model.catalog.directory.credential(key), now.isActive(at: time) else {

@@ -214,7 +214,7 @@ struct RequestPipeline: Sendable {
     switch result {
     case .respond(let response): return .respond(response)
     case .read(let linearizable, let response):
-      return Self.indexed(.read(linearizable: linearizable, answer: Self.catchingErrors(response)))
+      return Self.indexed(.read(linearizable: linearizable, render: Self.catchingErrors(response)))
     case .readProof(let response): return readProof(response)
     case .write, .readState: throw .unexpected
     }

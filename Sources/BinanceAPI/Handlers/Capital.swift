@@ -33,7 +33,7 @@ enum Capital {
     let pay = PayOut(
       account: account, asset: asset.id, amount: amount, network: network.name, address: address,
       tag: tag, id: name.map { WithdrawalID.of(account, program: $0) } ?? WithdrawalID.generate())
-    return .write(.money(.withdraw(pay)), kind: .withdrawal(pay)) { reply in
+    return .write(.money(.payOut(pay)), kind: .withdrawal(pay)) { reply in
       guard case .withdrawal = reply else { return nil }
       return .json { $0.object { $0.field("id", pay.id) } }
     }

@@ -11,7 +11,7 @@ public enum UserDataListener: Sendable {
   /// An API key whose signature has been verified.
   case key(String)
   /// The session cookie that opened the connection. Its secret has not been checked yet.
-  case person(SessionToken)
+  case user(SessionToken)
 }
 
 /// A user data request that has passed any required signature check.
@@ -60,7 +60,7 @@ extension Directory {
   public func credential(of listener: UserDataListener) -> KeyInfo? {
     switch listener {
     case .key(let name): key(named: name)
-    case .person(let token):
+    case .user(let token):
       session(token.session).flatMap { token.matches($0) ? credential($0.id) : nil }
     }
   }

@@ -15,7 +15,7 @@ public struct WebSocketSender: Sendable {
   /// The API key under which the connection has logged on.
   public var apiKey: String?
   /// The login of the browser that opened the connection.
-  var person: SessionToken?
+  var user: SessionToken?
 }
 
 /// The WebSocket API. Stateless and safe to share.
@@ -75,7 +75,7 @@ public struct WebSocketAPI: Sendable {
     guard operation.endpoint != .session, request.value("apiKey") == nil, bytes.signature == nil
     else { return .signature(bytes) }
     guard let apiKey = sender.apiKey else {
-      return sender.person.map { .cookie($0, nil) } ?? .signature(bytes)
+      return sender.user.map { .cookie($0, nil) } ?? .signature(bytes)
     }
     // An unknown key triggers the usual barrier and retry.
     return .session(catalog.directory.key(named: apiKey)?.id ?? KeyID(0), bytes)

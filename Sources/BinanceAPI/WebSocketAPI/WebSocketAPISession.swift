@@ -38,7 +38,7 @@ public struct WebSocketAPISession: Sendable {
   private let unit: TimeUnit
   private let address: ClientAddress
   private var logon: Logon?
-  private let person: SessionToken?
+  private let user: SessionToken?
   /// Pending requests by number. Numbers are reused after the response.
   private var pendingRequests: [PendingRequest?] = []
   private var free: [Int] = []
@@ -53,9 +53,9 @@ public struct WebSocketAPISession: Sendable {
   ///   - person: the browser's session token, if any.
   /// - Throws: -1194 or -1100 for invalid query values.
   public init(
-    query: [UInt8], address: ClientAddress, person: SessionToken? = nil, at time: Int64
+    query: [UInt8], address: ClientAddress, user: SessionToken? = nil, at time: Int64
   ) throws(APIError) {
-    self.person = person
+    self.user = user
     let parameters = try Parameters(query: query)
     showsLimits = try parameters.flag("returnRateLimits") ?? true
     unit = try TimeUnit(named: try parameters.text("timeUnit"))
@@ -71,7 +71,7 @@ public struct WebSocketAPISession: Sendable {
 
   /// The current context for checking requests.
   public var sender: WebSocketSender {
-    WebSocketSender(address: address, unit: unit, apiKey: logon?.apiKey, person: person)
+    WebSocketSender(address: address, unit: unit, apiKey: logon?.apiKey, user: user)
   }
 
   /// Records a pending request and returns its number.
@@ -84,7 +84,7 @@ public struct WebSocketAPISession: Sendable {
     case "session.status": kind = .status
     case "session.logout": kind = .logout
     default:
-      let listener = logon.map { .key($0.apiKey) } ?? person.map { UserDataListener.person($0) }
+      let listener = logon.map { .key($0.apiKey) } ?? user.map { UserDataListener.user($0) }
       kind = UserDataRequest(request, loggedOn: listener).map { .userData($0) } ?? .other
     }
     let requested = request.text("returnRateLimits").map { $0.lowercased() != "false" }

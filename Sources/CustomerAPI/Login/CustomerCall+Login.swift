@@ -26,7 +26,7 @@ extension CustomerCall {
     guard let name = LoginName(typed), password.utf8.count <= PasswordRules.bytesMax else {
       throw .wrong
     }
-    return api.flow.login(entry(name, password, code), at: time, answer: loginResponse)
+    return api.flow.login(entry(name, password, code), at: time, render: loginResponse)
   }
 
   func entry(_ name: LoginName, _ password: String, _ code: LoginCode?) -> LoginFlow.Entry {
@@ -41,8 +41,8 @@ extension CustomerCall {
     { [cookies = api.cookies] opened in
       var response = Response.json {
         $0.object {
-          $0.field("person", opened.person.id.value)
-          $0.field("account", opened.person.account.value)
+          $0.field("person", opened.user.id.value)
+          $0.field("account", opened.user.account.value)
           $0.field("csrf", opened.token.csrf)
           $0.field("ends", opened.end)
         }
@@ -53,9 +53,9 @@ extension CustomerCall {
   }
 
   /// Ends the session, on every node.
-  func logout(_ user: AuthenticatedUser) -> Action {
-    let end = EndSessions(person: user.person.id, which: .one(user.session.id))
-    return write(.people(.endSessions(end)), user) { [cookies = api.cookies] _ in
+  func logout(_ caller: AuthenticatedUser) -> Action {
+    let end = EndSessions(user: caller.user.id, which: .one(caller.session.id))
+    return write(.people(.endSessions(end)), caller) { [cookies = api.cookies] _ in
       var response = Self.done
       response.headers = cookies.logoutHeaders
       return response
@@ -83,27 +83,27 @@ extension CustomerCall {
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     let choose: @Sendable () -> Action = { [self] in
       steps.readState { model in
-        guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
-          !person.isOperator, let secrets = try model.secrets(of: person.id),
+        guard let user = model.catalog.directory.user(link.user), link.isValid(for: user),
+          !user.isOperator, let secrets = try model.secrets(of: user.id),
           let seal = PersonalDataCipher(secrets, vault),
-          let sealed = try model.profile(of: person.id),
+          let sealed = try model.profile(of: user.id),
           let name = LoginName(seal.profile(sealed).login)
         else { throw UserError.link }
-        guard person.state != .locked else { throw UserError.locked }
+        guard user.state != .locked else { throw UserError.locked }
         if let violation = PasswordRules.violation(to: password, of: name) {
           throw UserError.input(violation)
         }
-        let proof = try api.flow.proof(code, of: person, secrets, at: time)
+        let proof = try api.flow.proof(code, of: user, secrets, at: time)
         let job = PasswordJob.fresh(password, slot)
         return steps.hash(job) { hash in
           let verifier = PasswordVerifier(job, hash: hash, vault)
           let change = SetCredentials(
-            person: person.id, version: person.version,
-            change: .password(secrets.with(verifier, of: person, at: time)), vault)
+            user: user.id, version: user.version,
+            change: .password(secrets.with(verifier, of: user, at: time)), vault)
           let command = proven(.people(.setCredentials(change)), proof, secrets)
           return steps.submit(command, as: .edge) { _, _ in
             guard proof.factor == .password else { return .respond(Self.done) }
-            return enter(person.id, entry(name, "", nil), link.subject)
+            return enter(user.id, entry(name, "", nil), link.subject)
           }
         }
       }
@@ -112,13 +112,13 @@ extension CustomerCall {
   }
 
   /// Opens a session for a user who has just set a password and has no second factor.
-  func enter(_ id: PersonID, _ entry: LoginFlow.Entry, _ subject: ShortHash) -> Action {
+  func enter(_ id: UserID, _ entry: LoginFlow.Entry, _ subject: ShortHash) -> Action {
     steps.readState { [flow = api.flow, steps, loginResponse] model in
-      guard let person = model.catalog.directory.person(id),
+      guard let user = model.catalog.directory.user(id),
         let secrets = try model.secrets(of: id)
       else { throw UserError.link }
       return flow.open(
-        person, secrets, Proof(version: person.version, factor: .password), entry,
+        user, secrets, Proof(version: user.version, factor: .password), entry,
         subject: subject, replaced: .edge, steps, loginResponse)
     }
   }
@@ -131,16 +131,16 @@ extension CustomerCall {
     guard let link = Link(token, vault, at: time), link.purpose == .freeze else { throw .link }
     // Accept a link for an older credentials version, because an attacker may already have changed
     // the credentials.
-    let lock = SetPerson(person: link.person, change: .state(.locked))
+    let lock = SetUser(user: link.user, change: .state(.locked))
     return steps.submit(.people(.setPerson(lock)), as: .edge) { _, _ in .respond(Self.done) }
   }
 }
 
-extension PersonSecrets {
+extension UserSecrets {
   /// Replaces the password. Removes an expired second factor, which would otherwise apply again.
-  func with(_ verifier: PasswordVerifier, of person: Person, at time: Int64) -> PersonSecrets {
+  func with(_ verifier: PasswordVerifier, of user: User, at time: Int64) -> UserSecrets {
     var secrets = self
-    if !person.needsCode(at: time) { (secrets.factor, secrets.codes) = ([], []) }
+    if !user.needsCode(at: time) { (secrets.factor, secrets.codes) = ([], []) }
     secrets.verifier = verifier.stored
     return secrets
   }

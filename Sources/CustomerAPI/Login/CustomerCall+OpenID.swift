@@ -62,11 +62,11 @@ extension CustomerCall {
 
   // MARK: Visiting the provider
 
-  /// `{}` -> `{url}`: starts a login, or a link for `user`.
-  func startOpenID(for user: AuthenticatedUser? = nil) throws(UserError) -> Action {
+  /// `{}` -> `{url}`: starts a login, or a link for `caller`.
+  func startOpenID(for caller: AuthenticatedUser? = nil) throws(UserError) -> Action {
     try CustomerFields.read(request.body) { _ throws(UserError) in }
     let provider = try requireProvider()
-    let attempt = OpenIDAttempt(for: user?.session.id ?? .edge, at: time)
+    let attempt = OpenIDAttempt(for: caller?.session.id ?? .edge, at: time)
     return callProvider { [time] () throws(UserError) in
       let url = try provider.authorizationURL(for: attempt, at: time)
       return (attempt, .json { $0.object { $0.field("url", url) } })
@@ -124,16 +124,16 @@ extension CustomerCall {
         _ = try newLoginName(identity, startedAt, model)
         throw UserError.openID(.noAccount)
       }
-      guard startedAt > owner.usedAt, let person = directory.person(owner.person),
-        let secrets = try model.secrets(of: person.id),
-        let name = LoginName(try profile(of: person, model).login)
+      guard startedAt > owner.usedAt, let user = directory.user(owner.user),
+        let secrets = try model.secrets(of: user.id),
+        let name = LoginName(try profile(of: user, model).login)
       else { throw UserError.openID(.expired) }
-      guard person.state != .closed else { throw UserError.openID(.closed) }
+      guard user.state != .closed else { throw UserError.openID(.closed) }
       // A missing code does not count as an attempt.
-      if person.state != .locked, person.needsCode(at: time), code == nil { throw UserError.code }
+      if user.state != .locked, user.needsCode(at: time), code == nil { throw UserError.code }
       var entry = entry(name, "", code)
       entry.identity = IdentityProof(identity: hash, startedAt: startedAt)
-      return api.flow.login(entry, as: person, secrets, in: directory, at: time) {
+      return api.flow.login(entry, as: user, secrets, in: directory, at: time) {
         withoutAttempt(loginResponse($0))
       }
     }
@@ -154,8 +154,8 @@ extension CustomerCall {
       // A retry finds the account that the first request opened.
       guard try vault.link(of: identity, in: model) == nil else { return enter() }
       let name = try newLoginName(identity, startedAt, model)
-      let state: PersonState = model.catalog.directory.policy.signUp == .open ? .active : .pending
-      let (add, seal) = AddPerson.generate(name, .newAccount, state, [], level: 1, vault)
+      let state: User.State = model.catalog.directory.policy.signUp == .open ? .active : .pending
+      let (add, seal) = AddUser.generate(name, .newAccount, state, [], level: 1, vault)
       let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
       return steps.submit(
         .people(.identity(.signUp(add, new))), as: .edge,
@@ -171,7 +171,7 @@ extension CustomerCall {
       identity.isEmailVerified && $0.isMailAddress ? $0 : nil
     }
     // Only the verified owner of an address learns whether it has an account.
-    if let name, vault.person(named: name, in: model.catalog.directory) != nil {
+    if let name, vault.user(named: name, in: model.catalog.directory) != nil {
       throw UserError.openID(.emailTaken)
     }
     try checkSignUp()
@@ -183,24 +183,24 @@ extension CustomerCall {
   // MARK: Links
 
   /// `{password, code?}` -> `{}`: links the identity that this session has just verified.
-  func linkIdentity(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func linkIdentity(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    let (identity, startedAt) = try verified(for: user.session.id)
-    return readState(user) { [self] model, person in
+    let (identity, startedAt) = try verified(for: caller.session.id)
+    return readState(caller) { [self] model, user in
       if let owner = try vault.link(of: identity, in: model)?.owner {
         // A retry finds the link that the first request made.
-        guard owner.person == person.id else { throw UserError.openID(.identityTaken) }
+        guard owner.user == user.id else { throw UserError.openID(.identityTaken) }
         return .respond(withoutAttempt(Self.done))
       }
-      guard try model.identityDetails(of: person.id) == nil else {
+      guard try model.identityDetails(of: user.id) == nil else {
         throw UserError.openID(.alreadyLinked)
       }
-      return try prove(sent, user, needsPassword: true) {
-        [self] proof, person, secrets throws(UserError) in
+      return try prove(sent, caller, needsPassword: true) {
+        [self] proof, user, secrets throws(UserError) in
         guard let seal = PersonalDataCipher(secrets, vault) else { throw .outdated }
         let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
         return steps.submit(
-          proven(.people(.identity(.link(person.id, new))), proof, secrets), as: user.session.id,
+          proven(.people(.identity(.link(user.id, new))), proof, secrets), as: caller.session.id,
           refused: { $0 == .personExists ? UserSteps.fail(.openID(.identityTaken)) : nil },
           then: { _, _ in .respond(withoutAttempt(Self.done)) })
       }
@@ -208,17 +208,17 @@ extension CustomerCall {
   }
 
   /// `{password, code?}` -> `{}`: removes the link, even if the provider is no longer configured.
-  func unlinkIdentity(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func unlinkIdentity(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    return readState(user) { [self] model, person in
-      guard try model.identityDetails(of: person.id) != nil else {
+    return readState(caller) { [self] model, user in
+      guard try model.identityDetails(of: user.id) != nil else {
         throw UserError.openID(.notLinked)
       }
-      guard person.hasPassword else { throw UserError.openID(.onlyLogin) }
-      return try prove(sent, user, needsPassword: true) {
-        [self] proof, person, secrets throws(UserError) in
-        let unlink = Command.people(.identity(.unlink(person.id)))
-        return write(proven(unlink, proof, secrets), user) { _ in Self.done }
+      guard user.hasPassword else { throw UserError.openID(.onlyLogin) }
+      return try prove(sent, caller, needsPassword: true) {
+        [self] proof, user, secrets throws(UserError) in
+        let unlink = Command.people(.identity(.unlink(user.id)))
+        return write(proven(unlink, proof, secrets), caller) { _ in Self.done }
       }
     }
   }

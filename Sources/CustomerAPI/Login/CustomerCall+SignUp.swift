@@ -74,7 +74,7 @@ extension CustomerCall {
         "Omit the field 'password'. You will choose a password after opening the emailed link.")
     }
     return mail(to: name) { [vault, time] model in
-      vault.person(named: name, in: model.catalog.directory) == nil
+      vault.user(named: name, in: model.catalog.directory) == nil
         ? composer.signUp(name, at: model.stamp) : composer.known(name, at: time)
     }
   }
@@ -102,12 +102,12 @@ extension CustomerCall {
     guard let name = LoginName(link.name), name.isMailAddress else { throw .link }
     if let violation = PasswordRules.violation(to: password, of: name) { throw .input(violation) }
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
-    let state = catalog.directory.policy.signUp == .open ? PersonState.active : .pending
+    let state = catalog.directory.policy.signUp == .open ? User.State.active : .pending
     return steps.readState { [self] model in
       guard try !wasReleased(name, since: link.start, model) else { throw UserError.link }
-      return add(name, password, slot, state, level: 1) { [self] person in
-        guard let person else { return UserSteps.fail(.link) }
-        return enter(person, entry(name, "", nil), .none)
+      return add(name, password, slot, state, level: 1) { [self] user in
+        guard let user else { return UserSteps.fail(.link) }
+        return enter(user, entry(name, "", nil), .none)
       }
     }
   }
@@ -120,15 +120,15 @@ extension CustomerCall {
 
   /// Adds a customer and an account. `then` receives `nil` if the name is taken.
   private func add(
-    _ name: LoginName, _ password: String, _ slot: LoginSlot, _ state: PersonState,
-    level: UInt8, then: @escaping @Sendable (PersonID?) -> Action
+    _ name: LoginName, _ password: String, _ slot: LoginSlot, _ state: User.State,
+    level: UInt8, then: @escaping @Sendable (UserID?) -> Action
   ) -> Action {
     let job = PasswordJob.fresh(password, slot)
     return steps.hash(job) { [steps, vault, catalog] hash in
       // During secret rotation, the name may be stored under a hash that `apply` does not check.
-      guard vault.person(named: name, in: catalog.directory) == nil else { return then(nil) }
+      guard vault.user(named: name, in: catalog.directory) == nil else { return then(nil) }
       let verifier = PasswordVerifier(job, hash: hash, vault)
-      let (add, _) = AddPerson.generate(
+      let (add, _) = AddUser.generate(
         name, .newAccount, state, [], level: level, password: verifier, vault)
       return steps.submit(
         .people(.addPerson(add)), as: .edge, refused: { $0 == .personExists ? then(nil) : nil }
@@ -153,10 +153,10 @@ extension CustomerCall {
     }
     let name = try mailAddress(typed)
     return mail(to: name) { [self] model in
-      guard let person = vault.person(named: name, in: model.catalog.directory),
-        !person.isOperator, person.state == .active || person.state == .pending
+      guard let user = vault.user(named: name, in: model.catalog.directory),
+        !user.isOperator, user.state == .active || user.state == .pending
       else { return nil }
-      return composer.password(try profile(of: person, model), person, at: time)
+      return composer.password(try profile(of: user, model), user, at: time)
     }
   }
 
@@ -165,40 +165,40 @@ extension CustomerCall {
   /// Starts a change of email address: takes `{name, password, code?}`, emails a confirmation link
   /// to the new address, and responds with 202. Without a mail server the change applies
   /// immediately, unverified, and the response is `{}`.
-  func setAddress(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func setAddress(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let (typed, sent) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (try fields.text("name"), try ProofFields(&fields))
     }
     let name = try mailAddress(typed)
-    return try prove(sent, user, needsPassword: true) {
-      [self] proof, person, secrets throws(UserError) in
-      guard let composer = api.composer else { return rename(user, name, proof) }
+    return try prove(sent, caller, needsPassword: true) {
+      [self] proof, user, secrets throws(UserError) in
+      guard let composer = api.composer else { return rename(caller, name, proof) }
       // Consumes the code and notifies the old address.
-      let note = AuditNote(subject: person.id, action: "person.address", details: "")
+      let note = AuditNote(subject: user.id, action: "person.address", details: "")
       let command = proven(.people(.note(note)), proof, secrets)
-      return steps.submit(command, as: user.session.id) { [self] _, _ in
+      return steps.submit(command, as: caller.session.id) { [self] _, _ in
         mail(to: name) { [self] model in
           let directory = model.catalog.directory
           // A credentials change in the meantime cancels this request.
-          guard let person = directory.person(person.id), person.version == proof.version,
-            vault.person(named: name, in: directory) == nil
+          guard let user = directory.user(user.id), user.version == proof.version,
+            vault.user(named: name, in: directory) == nil
           else { return nil }
-          return composer.address(name, person, at: time)
+          return composer.address(name, user, at: time)
         }
       }
     }
   }
 
   /// Changes the name, at most three times an hour, so that customers cannot probe for other users.
-  private func rename(_ user: AuthenticatedUser, _ name: LoginName, _ proof: Proof) -> Action {
-    let subject = ShortHash(SHA256.of("castle address \(user.person.id.value)".utf8))
+  private func rename(_ caller: AuthenticatedUser, _ name: LoginName, _ proof: Proof) -> Action {
+    let subject = ShortHash(SHA256.of("castle address \(caller.user.id.value)".utf8))
     return steps.submit(.people(.bookMail(subject)), as: .edge) { [self] reply, stamp in
       guard case .wait(let until) = reply, until <= stamp else {
         return UserSteps.fail(.wait(3_600))
       }
-      return change(user.person.id, at: proof.version, to: name) { [steps] change in
+      return change(caller.user.id, at: proof.version, to: name) { [steps] change in
         steps.submit(
-          .proven(ProvenCommand(proof: proof, command: change)), as: user.session.id
+          .proven(ProvenCommand(proof: proof, command: change)), as: caller.session.id
         ) { _, _ in .respond(Self.done) }
       }
     }
@@ -215,18 +215,18 @@ extension CustomerCall {
       let name = LoginName(link.name), name.isMailAddress
     else { throw .link }
     let confirm: @Sendable () -> Action = { [self] in
-      change(link.person, at: link.version, to: name) { [steps] change in
+      change(link.user, at: link.version, to: name) { [steps] change in
         steps.submit(
           change, as: .edge, refused: { $0 == .proofOutdated ? UserSteps.fail(.link) : nil }
         ) { _, _ in .respond(Self.done) }
       }
     }
-    if let token = api.cookies.token(headers), authenticate(token)?.person.id == link.person {
+    if let token = api.cookies.token(headers), authenticate(token)?.user.id == link.user {
       try api.site.check(request.method, headers, token)
       return confirm()
     }
     // A customer without a password confirms the address from a session.
-    if catalog.directory.person(link.person)?.hasPassword == false { throw .login }
+    if catalog.directory.user(link.user)?.hasPassword == false { throw .login }
     guard let password else { throw .password }
     return try compare(password, of: link, then: confirm)
   }
@@ -238,8 +238,8 @@ extension CustomerCall {
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     return steps.book(BookAttempt(subject: link.subject)) { [steps, vault] in
       steps.readState { model in
-        guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
-          let verifier = PasswordVerifier(stored: try model.secrets(of: person.id)?.verifier ?? [])
+        guard let user = model.catalog.directory.user(link.user), link.isValid(for: user),
+          let verifier = PasswordVerifier(stored: try model.secrets(of: user.id)?.verifier ?? [])
         else { throw UserError.link }
         return steps.hash(PasswordJob(password, against: verifier, slot)) { hash in
           verifier.matches(hash, vault) ? then() : UserSteps.fail(.wrong)
@@ -250,11 +250,11 @@ extension CustomerCall {
 
   /// Builds the command that changes the login name, and passes it to `then`.
   private func change(
-    _ id: PersonID, at version: UInt32, to name: LoginName,
+    _ id: UserID, at version: UInt32, to name: LoginName,
     then: @escaping @Sendable (Command) -> Action
   ) -> Action {
     steps.readState { [vault, device] model in
-      guard let person = model.catalog.directory.person(id), person.version == version,
+      guard let user = model.catalog.directory.user(id), user.version == version,
         let seal = PersonalDataCipher(try model.secrets(of: id), vault),
         let sealed = try model.profile(of: id)
       else { throw UserError.link }
@@ -267,7 +267,7 @@ extension CustomerCall {
       let secret = vault.secrets.named
       let change = SetCredentials.Change.name(
         vault.hash(of: name), profile: seal.seal(profile), before: seal.seal(device))
-      let set = SetCredentials(person: id, version: version, secret: secret, change: change)
+      let set = SetCredentials(user: id, version: version, secret: secret, change: change)
       return then(.people(.setCredentials(set)))
     }
   }

@@ -33,32 +33,32 @@ extension CustomerCall {
   ///
   /// - Parameter needsPassword: require the password even if the user has a second factor.
   func prove(
-    _ sent: ProofFields, _ user: AuthenticatedUser, needsPassword: Bool = false,
-    then: @escaping @Sendable (Proof, Person, PersonSecrets) throws(UserError) -> Action
+    _ sent: ProofFields, _ caller: AuthenticatedUser, needsPassword: Bool = false,
+    then: @escaping @Sendable (Proof, User, UserSecrets) throws(UserError) -> Action
   ) throws(UserError) -> Action {
     // A missing field does not count as an attempt.
-    let needsCode = user.person.needsCode(at: time)
-    if needsPassword || !needsCode, !user.person.hasPassword,
-      time - user.session.openedAt > Self.freshLoginAge
+    let needsCode = caller.user.needsCode(at: time)
+    if needsPassword || !needsCode, !caller.user.hasPassword,
+      time - caller.session.openedAt > Self.freshLoginAge
     {
       throw .openID(.staleLogin)
     }
     if needsCode, sent.code == nil { throw .code }
-    let needsPassword = (needsPassword || !needsCode) && user.person.hasPassword
+    let needsPassword = (needsPassword || !needsCode) && caller.user.hasPassword
     if needsPassword, sent.password == nil { throw .password }
     guard let slot = api.flow.slots.take(isKnown: true) else { throw .busy }
-    return steps.book(BookAttempt(session: user.session.id)) { [self] in
+    return steps.book(BookAttempt(session: caller.session.id)) { [self] in
       steps.readState { model in
-        guard let person = model.catalog.directory.person(user.person.id),
-          person.version == user.person.version, let secrets = try model.secrets(of: person.id)
+        guard let user = model.catalog.directory.user(caller.user.id),
+          user.version == caller.user.version, let secrets = try model.secrets(of: user.id)
         else { throw UserError.outdated }
         let proceed: @Sendable () -> Action = {
           do throws(UserError) {
             return try then(
-              try api.flow.proof(sent.code, of: person, secrets, at: time), person, secrets)
+              try api.flow.proof(sent.code, of: user, secrets, at: time), user, secrets)
           } catch {
             guard error == .wrong || error == .used else { return UserSteps.fail(error) }
-            return steps.fail(error, in: user.session.id)
+            return steps.fail(error, in: caller.session.id)
           }
         }
         guard needsPassword else { return proceed() }
@@ -66,14 +66,14 @@ extension CustomerCall {
           throw UserError.outdated
         }
         return steps.hash(PasswordJob(sent.password ?? "", against: verifier, slot)) { hash in
-          verifier.matches(hash, vault) ? proceed() : steps.fail(.wrong, in: user.session.id)
+          verifier.matches(hash, vault) ? proceed() : steps.fail(.wrong, in: caller.session.id)
         }
       }
     }
   }
 
   /// Wraps a command with its proof, and with the device for notifications.
-  func proven(_ command: Command, _ proof: Proof, _ secrets: PersonSecrets) -> Command {
+  func proven(_ command: Command, _ proof: Proof, _ secrets: UserSecrets) -> Command {
     .proven(
       ProvenCommand(
         proof: proof, command: command,
@@ -81,36 +81,36 @@ extension CustomerCall {
   }
 
   private func change(
-    _ change: SetCredentials.Change, _ proof: Proof, _ secrets: PersonSecrets,
-    _ user: AuthenticatedUser
+    _ change: SetCredentials.Change, _ proof: Proof, _ secrets: UserSecrets,
+    _ caller: AuthenticatedUser
   ) -> Action {
     let set = SetCredentials(
-      person: user.person.id, version: proof.version, change: change, vault)
-    return write(proven(.people(.setCredentials(set)), proof, secrets), user) { _ in Self.done }
+      user: caller.user.id, version: proof.version, change: change, vault)
+    return write(proven(.people(.setCredentials(set)), proof, secrets), caller) { _ in Self.done }
   }
 
   // MARK: Password
 
   /// Changes the password: `{current, new, code?}` -> `{}`. The first password needs no `current`.
-  func setPassword(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func setPassword(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let (sent, new) = try CustomerFields.read(request.body) { fields throws(UserError) in
       let current: String? =
-        try user.person.hasPassword ? fields.text("current") : fields.optionalText("current")
+        try caller.user.hasPassword ? fields.text("current") : fields.optionalText("current")
       return (ProofFields(password: current, code: try fields.code()), try fields.text("new"))
     }
     return steps.readState { [self] model in
-      let name = LoginName(try profile(of: user.person, model).login)
+      let name = LoginName(try profile(of: caller.user, model).login)
       if let violation = PasswordRules.violation(to: new, of: name) {
         throw UserError.input(violation)
       }
-      return try prove(sent, user, needsPassword: true) {
-        [self] proof, person, secrets throws(UserError) in
+      return try prove(sent, caller, needsPassword: true) {
+        [self] proof, user, secrets throws(UserError) in
         guard let slot = api.flow.slots.take(isKnown: true) else { throw .busy }
         let job = PasswordJob.fresh(new, slot)
         return steps.hash(job) { hash in
           let verifier = PasswordVerifier(job, hash: hash, vault)
-          let new = secrets.with(verifier, of: person, at: time)
-          return change(.password(new), proof, new, user)
+          let new = secrets.with(verifier, of: user, at: time)
+          return change(.password(new), proof, new, caller)
         }
       }
     }
@@ -120,32 +120,32 @@ extension CustomerCall {
 
   /// Starts setting up a second factor: `{password, code?}` -> `{secret, uri, qr, setup}`. Nothing
   /// is stored yet: `setup` holds the encrypted secret until the client confirms it with a code.
-  func beginFactor(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func beginFactor(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    return try prove(sent, user, needsPassword: true) {
-      [self] proof, person, secrets throws(UserError) in
+    return try prove(sent, caller, needsPassword: true) {
+      [self] proof, user, secrets throws(UserError) in
       steps.readState { [self] model in
         guard try model.settings().behaviour >= Behaviour.accountRecovery else {
           // At older behaviour versions, the command that stores the factor requires and consumes the code.
-          return showNewFactor(user, proof)
+          return showNewFactor(caller, proof)
         }
-        let note = AuditNote(subject: person.id, action: "person.factorSetup", details: "")
-        return steps.submit(proven(.people(.note(note)), proof, secrets), as: user.session.id) {
+        let note = AuditNote(subject: user.id, action: "person.factorSetup", details: "")
+        return steps.submit(proven(.people(.note(note)), proof, secrets), as: caller.session.id) {
           [self] _, _ in
-          showNewFactor(user, Proof(version: proof.version, factor: .password))
+          showNewFactor(caller, Proof(version: proof.version, factor: .password))
         }
       }
     }
   }
 
   /// Generates a second factor. `proof` is the one that its confirmation will carry.
-  private func showNewFactor(_ user: AuthenticatedUser, _ proof: Proof) -> Action {
+  private func showNewFactor(_ caller: AuthenticatedUser, _ proof: Proof) -> Action {
     let factor = TOTP.generate()
     let setup = FactorSetup(
-      session: user.session.id, proof: proof, end: time + FactorSetup.life, secret: factor.secret
+      session: caller.session.id, proof: proof, end: time + FactorSetup.life, secret: factor.secret
     )
-    return read(user) { [self] model, person in
-      let login = try profile(of: person, model).login
+    return read(caller) { [self] model, user in
+      let login = try profile(of: user, model).login
       let uri = factor.uri(venue: api.venue, name: login)
       return .json(capacity: 4096) {
         $0.object {
@@ -161,20 +161,20 @@ extension CustomerCall {
 
   /// Confirms and enables the new second factor: `{setup, code}` -> `{recoveryCodes}`. The codes
   /// are shown only once.
-  func confirmFactor(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func confirmFactor(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let (text, code) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (try fields.text("setup"), try fields.code())
     }
-    guard let setup = FactorSetup(text, vault), setup.session == user.session.id,
+    guard let setup = FactorSetup(text, vault), setup.session == caller.session.id,
       time < setup.end
     else { throw .link }
     guard case .digits(let digits) = code else { throw .code }
-    return steps.book(BookAttempt(session: user.session.id)) { [self] in
+    return steps.book(BookAttempt(session: caller.session.id)) { [self] in
       guard let step = TOTP(secret: setup.secret).step(of: digits, at: time) else {
-        return steps.fail(.wrong, in: user.session.id)
+        return steps.fail(.wrong, in: caller.session.id)
       }
-      return replace(user, setup.proof, confirmedStep: step) { secrets, codes in
-        secrets.factor = vault.people.seal(setup.secret)
+      return replace(caller, setup.proof, confirmedStep: step) { secrets, codes in
+        secrets.factor = vault.personalData.seal(setup.secret)
         secrets.codes = codes.hashes
         return .factor(secrets)
       }
@@ -182,26 +182,26 @@ extension CustomerCall {
   }
 
   /// Disables two-factor authentication: `{password, code}` -> `{}`.
-  func endFactor(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func endFactor(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    guard user.person.hasFactor else { throw .state }
+    guard caller.user.hasFactor else { throw .state }
     guard !catalog.directory.policy.requiresFactor else { throw .forbidden }
-    return try prove(sent, user, needsPassword: true) {
+    return try prove(sent, caller, needsPassword: true) {
       [self] proof, _, secrets throws(UserError) in
       var secrets = secrets
       secrets.factor = []
       secrets.codes = []
-      return change(.factor(secrets), proof, secrets, user)
+      return change(.factor(secrets), proof, secrets, caller)
     }
   }
 
   /// Replaces the recovery codes with new ones: `{password, code}` -> `{recoveryCodes}`.
-  func regenerateRecoveryCodes(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func regenerateRecoveryCodes(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    guard user.person.hasFactor else { throw .state }
-    return try prove(sent, user, needsPassword: true) {
+    guard caller.user.hasFactor else { throw .state }
+    return try prove(sent, caller, needsPassword: true) {
       [self] proof, _, _ throws(UserError) in
-      replace(user, proof) { secrets, codes in
+      replace(caller, proof) { secrets, codes in
         secrets.codes = codes.hashes
         return .codes(secrets)
       }
@@ -210,16 +210,16 @@ extension CustomerCall {
 
   /// Generates recovery codes, stores them through `change`, and returns them.
   private func replace(
-    _ user: AuthenticatedUser, _ proof: Proof, confirmedStep: Int64 = 0,
-    _ change: @escaping @Sendable (inout PersonSecrets, RecoveryCodes) -> SetCredentials.Change
+    _ caller: AuthenticatedUser, _ proof: Proof, confirmedStep: Int64 = 0,
+    _ change: @escaping @Sendable (inout UserSecrets, RecoveryCodes) -> SetCredentials.Change
   ) -> Action {
     steps.readState { [self] model in
-      guard var secrets = try model.secrets(of: user.person.id) else {
+      guard var secrets = try model.secrets(of: caller.user.id) else {
         throw UserError.outdated
       }
       let codes = RecoveryCodes.generate()
       var set = SetCredentials(
-        person: user.person.id, version: proof.version, change: change(&secrets, codes), vault)
+        user: caller.user.id, version: proof.version, change: change(&secrets, codes), vault)
       if try model.settings().behaviour >= Behaviour.accountRecovery {
         set.confirmedStep = confirmedStep
       }
@@ -230,8 +230,8 @@ extension CustomerCall {
           $0.array { json in for text in codes.texts { json.string(text) } }
         }
       }
-      return write(command, user, showing: response) { model, _ in
-        try model.secrets(of: user.person.id)?.codes == codes.hashes
+      return write(command, caller, showing: response) { model, _ in
+        try model.secrets(of: caller.user.id)?.codes == codes.hashes
       }
     }
   }
@@ -272,11 +272,11 @@ private struct FactorSetup {
     }
     w.i64(end)
     w.raw(secret)
-    return Base64URL.encode(vault.people.seal(w.bytes))
+    return Base64URL.encode(vault.personalData.seal(w.bytes))
   }
 
   init?(_ text: String, _ vault: Vault) {
-    guard let sealed = Base64URL.decode(text), let bytes = vault.people.open(sealed) else {
+    guard let sealed = Base64URL.decode(text), let bytes = vault.personalData.open(sealed) else {
       return nil
     }
     var r = ByteReader(bytes)

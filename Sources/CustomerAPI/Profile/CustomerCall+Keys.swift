@@ -19,9 +19,9 @@ extension CustomerCall {
   private static let day: Int64 = 86_400_000_000
 
   /// Lists active keys as `{keys: [{apiKey, label, permissions, addresses, until, created}]}`.
-  func listKeys(_ user: AuthenticatedUser) -> Action {
-    read(user) { [time] model, person in
-      let keys = model.catalog.directory.keys(of: person.account).filter { $0.isActive(at: time) }
+  func listKeys(_ caller: AuthenticatedUser) -> Action {
+    read(caller) { [time] model, user in
+      let keys = model.catalog.directory.keys(of: user.account).filter { $0.isActive(at: time) }
       return .json(capacity: 256 * keys.count + 32) {
         $0.object {
           $0.key("keys")
@@ -42,24 +42,24 @@ extension CustomerCall {
   /// Creates an API key: `{label?, permissions?, addresses?, days?, publicKey?, code}` ->
   /// `{apiKey, secretKey, ...}`. Users without a second factor send `password`. With `publicKey`
   /// there is no `secretKey`.
-  func createKey(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func createKey(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let (permissions, terms, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
       let permissions = try Self.permissions(&fields)
       return (permissions, try self.terms(permissions, &fields), try ProofFields(&fields))
     }
-    let active = catalog.directory.keys(of: user.person.account).count {
+    let active = catalog.directory.keys(of: caller.user.account).count {
       $0.isActive(at: time)
     }
     guard active < Self.activeKeysMax else { throw .full }
-    guard user.person.hasFactor || !catalog.directory.policy.requiresFactor else {
+    guard caller.user.hasFactor || !catalog.directory.policy.requiresFactor else {
       throw .factor
     }
-    return try prove(sent, user) { [self] proof, person, own throws(UserError) in
+    return try prove(sent, caller) { [self] proof, user, own throws(UserError) in
       let key = Random.alphanumeric(Self.keyLength)
       let secret = terms.kind == .hmac ? Random.alphanumeric(Self.keyLength) : nil
       let create = CreateKey(
-        account: person.account, permissions: permissions, apiKey: key,
+        account: user.account, permissions: permissions, apiKey: key,
         sealedSecret: secret.map { secrets.seal(Array($0.utf8)) } ?? [], terms: terms)
       let response = Response.json {
         $0.object {
@@ -68,15 +68,15 @@ extension CustomerCall {
           Self.write(permissions, terms, to: &$0)
         }
       }
-      return write(proven(.createKey(create), proof, own), user, showing: response) { model, _ in
+      return write(proven(.createKey(create), proof, own), caller, showing: response) { model, _ in
         model.catalog.directory.key(named: key) != nil
       }
     }
   }
 
   /// Revokes a key. No code is required, so that a stolen key can be disabled quickly.
-  func revokeKey(_ name: String, _ user: AuthenticatedUser) -> Action {
-    write(.revokeKey(RevokeKey(apiKey: String(name.prefix(Self.keyLength)))), user) { _ in
+  func revokeKey(_ name: String, _ caller: AuthenticatedUser) -> Action {
+    write(.revokeKey(RevokeKey(apiKey: String(name.prefix(Self.keyLength)))), caller) { _ in
       Self.done
     }
   }

@@ -10,9 +10,9 @@ import Wire
 
 extension CustomerCall {
   /// Returns the decrypted profile.
-  func profile(of person: Person, _ model: ReadModel) throws -> Profile {
-    guard let seal = PersonalDataCipher(try model.secrets(of: person.id), vault),
-      let sealed = try model.profile(of: person.id)
+  func profile(of user: User, _ model: ReadModel) throws -> Profile {
+    guard let seal = PersonalDataCipher(try model.secrets(of: user.id), vault),
+      let sealed = try model.profile(of: user.id)
     else { throw UserError.outdated }
     return seal.profile(sealed)
   }
@@ -20,37 +20,37 @@ extension CustomerCall {
   /// Returns the logged-in user's profile and session as `{person, account, login, name,
   /// phishingWord, quote, state, level, heldUntil, factor, codesLeft, factorRequired, hasPassword,
   /// openID, csrf, ends}`.
-  func showMe(_ user: AuthenticatedUser) -> Action {
-    read(user) { [self] model, person in
-      let profile = try profile(of: person, model)
+  func showMe(_ caller: AuthenticatedUser) -> Action {
+    read(caller) { [self] model, user in
+      let profile = try profile(of: user, model)
       let directory = model.catalog.directory
-      let link = try vault.identity(of: person.id, in: model)
+      let link = try vault.identity(of: user.id, in: model)
       return .json {
         $0.object {
-          $0.field("person", person.id.value)
-          $0.field("account", person.account.value)
-          $0.field("accountName", directory.account(person.account)?.name ?? "")
+          $0.field("person", user.id.value)
+          $0.field("account", user.account.value)
+          $0.field("accountName", directory.account(user.account)?.name ?? "")
           $0.field("login", profile.login)
           $0.field("name", profile.name)
           $0.field("phishingWord", profile.phishingWord)
           $0.field("quote", profile.quote)
-          $0.field("state", "\(person.state)")
-          $0.field("level", person.level(at: time))
-          $0.field("heldUntil", person.heldUntil > time ? person.heldUntil : 0)
-          $0.field("factor", person.needsCode(at: time))
+          $0.field("state", "\(user.state)")
+          $0.field("level", user.level(at: time))
+          $0.field("heldUntil", user.heldUntil > time ? user.heldUntil : 0)
+          $0.field("factor", user.needsCode(at: time))
           $0.field("factorRequired", directory.policy.requiresFactor)
-          $0.field("codesLeft", person.codesLeft.nonzeroBitCount)
-          $0.field("hasPassword", person.hasPassword)
+          $0.field("codesLeft", user.codesLeft.nonzeroBitCount)
+          $0.field("hasPassword", user.hasPassword)
           $0.field(openID: link, isPersonal: true)
-          $0.field("csrf", user.token.csrf)
-          $0.field("ends", user.session.openedAt + (user.session.scope.life?.most ?? 0))
+          $0.field("csrf", caller.token.csrf)
+          $0.field("ends", caller.session.openedAt + (caller.session.scope.life?.most ?? 0))
         }
       }
     }
   }
 
   /// Updates the profile: `{name?, phishingWord?, quote?}` -> `{}`. Absent fields are unchanged.
-  func setProfile(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func setProfile(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let (name, word, quote) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (
         try Self.line("name", Profile.nameMax, &fields),
@@ -60,8 +60,8 @@ extension CustomerCall {
     }
     if let quote, !quote.isEmpty, catalog.asset(named: quote) == nil { throw .unknown("asset") }
     return steps.readState { [self] model in
-      guard let seal = PersonalDataCipher(try model.secrets(of: user.person.id), vault),
-        let sealed = try model.profile(of: user.person.id)
+      guard let seal = PersonalDataCipher(try model.secrets(of: caller.user.id), vault),
+        let sealed = try model.profile(of: caller.user.id)
       else { throw UserError.outdated }
       var profile = seal.profile(sealed)
       if let name { profile.name = name }
@@ -70,8 +70,8 @@ extension CustomerCall {
       guard profile.bytes.count <= Profile.bytesMax else {
         throw UserError.input("The profile is too long.")
       }
-      let change = PeopleCommand.setProfile(user.person.id, profile: seal.seal(profile))
-      return write(.people(change), user) { _ in Self.done }
+      let change = UserCommand.setProfile(caller.user.id, profile: seal.seal(profile))
+      return write(.people(change), caller) { _ in Self.done }
     }
   }
 
@@ -89,12 +89,12 @@ extension CustomerCall {
   }
 
   /// `{password, code?}` -> `{}`: closes the account, which must be empty.
-  func close(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func close(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    return try prove(sent, user, needsPassword: true) {
-      [self] proof, person, secrets throws(UserError) in
-      let close = SetPerson(person: person.id, change: .state(.closed))
-      return write(proven(.people(.setPerson(close)), proof, secrets), user) {
+    return try prove(sent, caller, needsPassword: true) {
+      [self] proof, user, secrets throws(UserError) in
+      let close = SetUser(user: user.id, change: .state(.closed))
+      return write(proven(.people(.setPerson(close)), proof, secrets), caller) {
         [cookies = api.cookies] _ in
         var response = Self.done
         response.headers = cookies.logoutHeaders
@@ -107,10 +107,10 @@ extension CustomerCall {
 
   /// Lists the user's sessions as `{sessions: [{number, address, program, opened, used, isThis}]}`,
   /// the newest first.
-  func listSessions(_ user: AuthenticatedUser) -> Action {
-    read(user) { [self] model, person in
-      let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)
-      let sessions = try model.catalog.directory.sessions(of: person.id)
+  func listSessions(_ caller: AuthenticatedUser) -> Action {
+    read(caller) { [self] model, user in
+      let seal = PersonalDataCipher(try model.secrets(of: user.id), vault)
+      let sessions = try model.catalog.directory.sessions(of: user.id)
         .filter { time < $0.end }
         .map { session in
           (session, seal?.device(try model.device(of: session.id) ?? []))
@@ -126,7 +126,7 @@ extension CustomerCall {
                 $0.field("program", device?.program ?? "")
                 $0.field("opened", session.openedAt)
                 $0.field("used", session.usedAt)
-                $0.field("isThis", session.id == user.session.id)
+                $0.field("isThis", session.id == caller.session.id)
               }
             }
           }
@@ -135,16 +135,16 @@ extension CustomerCall {
     }
   }
 
-  func endSessions(_ which: EndSessions.Which, _ user: AuthenticatedUser) -> Action {
-    let end = EndSessions(person: user.person.id, which: which)
-    return write(.people(.endSessions(end)), user) { _ in Self.done }
+  func endSessions(_ which: EndSessions.Which, _ caller: AuthenticatedUser) -> Action {
+    let end = EndSessions(user: caller.user.id, which: which)
+    return write(.people(.endSessions(end)), caller) { _ in Self.done }
   }
 
-  func endSession(_ number: String, _ user: AuthenticatedUser) throws(UserError) -> Action {
+  func endSession(_ number: String, _ caller: AuthenticatedUser) throws(UserError) -> Action {
     guard let record = UInt64(number), record < 1 << 63 else { throw .unknown("session") }
-    let end = EndSessions(person: user.person.id, which: .one(KeyID(openedIn: record)))
+    let end = EndSessions(user: caller.user.id, which: .one(KeyID(openedIn: record)))
     return steps.submit(
-      .people(.endSessions(end)), as: user.session.id,
+      .people(.endSessions(end)), as: caller.session.id,
       refused: { rejection in
         // The unknown session is either the caller's or the one to be ended.
         rejection == .sessionUnknown ? UserSteps.fail(.unknown("session")) : nil
@@ -157,13 +157,13 @@ extension CustomerCall {
 
   /// Returns `{records: [{number, time, action, details, address, program, byOther}], next}`,
   /// newest first. Pass `?before=next` for the next page.
-  func activity(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func activity(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let before = try Self.integer("before", parameters).map { UInt64($0) }
     let limit = Int(min(max(1, try Self.integer("limit", parameters) ?? 50), Self.linesMax))
-    return read(user) { [self] model, person in
-      let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)
-      let records = try model.records(of: person.id, before: before, limit: limit)
+    return read(caller) { [self] model, user in
+      let seal = PersonalDataCipher(try model.secrets(of: user.id), vault)
+      let records = try model.records(of: user.id, before: before, limit: limit)
       return .json(capacity: 256 * records.count + 32) {
         $0.object {
           $0.key("records")
@@ -177,7 +177,7 @@ extension CustomerCall {
                 $0.field("details", record.note.details)
                 $0.field("address", device?.address ?? "")
                 $0.field("program", device?.program ?? "")
-                $0.field("byOther", record.person != person.id && record.person != .nobody)
+                $0.field("byOther", record.user != user.id && record.user != .nobody)
               }
             }
           }

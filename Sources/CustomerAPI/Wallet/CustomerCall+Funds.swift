@@ -17,8 +17,8 @@ extension CustomerCall {
 
   /// Returns `{deposits: [{id, asset, network, amount, address, tag, txId, confirmations, needed,
   /// state, time}], next}`, newest first. Pass `?before=next` for the next page.
-  func listDeposits(_ user: AuthenticatedUser) throws(UserError) -> Action {
-    try list("deposits", user) { entry, w in
+  func listDeposits(_ caller: AuthenticatedUser) throws(UserError) -> Action {
+    try list("deposits", caller) { entry, w in
       w.field("amount", decimal: entry.amount, scale: Int(entry.asset.scale))
       w.field("confirmations", entry.deposit?.confirmations ?? 0)
       w.field("needed", entry.deposit?.needed ?? 0)
@@ -29,8 +29,8 @@ extension CustomerCall {
 
   /// Returns `{withdrawals: [{id, asset, network, address, tag, txId, amount, arrives, fee, state,
   /// time, updated}], next}`, paged like `listDeposits`. `amount` includes the fee.
-  func listWithdrawals(_ user: AuthenticatedUser) throws(UserError) -> Action {
-    try list("withdrawals", user) { entry, w in
+  func listWithdrawals(_ caller: AuthenticatedUser) throws(UserError) -> Action {
+    try list("withdrawals", caller) { entry, w in
       let (scale, fee) = (Int(entry.asset.scale), entry.withdrawal?.fee ?? 0)
       w.field("amount", decimal: entry.amount + fee, scale: scale)
       w.field("arrives", decimal: entry.amount, scale: scale)
@@ -41,15 +41,15 @@ extension CustomerCall {
   }
 
   private func list(
-    _ name: StaticString, _ user: AuthenticatedUser,
+    _ name: StaticString, _ caller: AuthenticatedUser,
     _ write: @escaping @Sendable (FundsEntry, inout JSONWriter) -> Void
   ) throws(UserError) -> Action {
     let parameters = try parameters()
     let before = try Self.integer("before", parameters) ?? .max
     let limit = Int(min(max(1, try Self.integer("limit", parameters) ?? 50), Self.entriesMax))
     let areDeposits = "\(name)" == "deposits"
-    return read(user) { model, person in
-      var list = FundsList(model: model, account: person.account, areDeposits: areDeposits)
+    return read(caller) { model, user in
+      var list = FundsList(model: model, account: user.account, areDeposits: areDeposits)
       list.end = before - 1
       let entries = try list.entries(limit: limit)
       return .json(capacity: 32 + 384 * entries.count) {
@@ -85,7 +85,7 @@ extension CustomerCall {
   /// Returns the customer's deposit address: `?asset=&network=` ->
   /// `{asset, network, address, tag, qr}`, where `qr` is `QRCode.rows`. The first call assigns an
   /// address. A customer who awaits approval gets none.
-  func depositAddress(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func depositAddress(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let names: (asset: String?, network: String?)
     do throws(APIError) {
@@ -96,7 +96,7 @@ extension CustomerCall {
     guard let name = names.asset else { throw .input("The parameter 'asset' is missing.") }
     let (asset, network) = try terms(of: name, over: names.network)
     guard network.takesDeposits else {
-      throw .money(.depositsClosed(asset, api.networkNames[network.name]))
+      throw .funds(.depositsClosed(asset, api.networkNames[network.name]))
     }
     let response: @Sendable (DepositAddress) -> Response = { address in
       .json {
@@ -110,13 +110,13 @@ extension CustomerCall {
         }
       }
     }
-    return readState(user) { [self] model, person in
-      guard person.state != .pending else { throw UserError.money(.awaitsApproval) }
-      let account = person.account
+    return readState(caller) { [self] model, user in
+      guard user.state != .pending else { throw UserError.funds(.awaitsApproval) }
+      let account = user.account
       if let known = try model.depositAddress(account, network: network.name) {
-        return read(user) { _, _ in response(known) }
+        return read(caller) { _, _ in response(known) }
       }
-      return write(.money(.takeAddress(account, network: network.name)), user) { reply in
+      return write(.money(.takeAddress(account, network: network.name)), caller) { reply in
         guard case .address(let address) = reply else { return UserError.unclear.response }
         return response(address)
       }
@@ -127,7 +127,7 @@ extension CustomerCall {
 
   /// Requests a withdrawal: `{payee, amount, asset?, code}` -> `{id, state, arrives, fee}`.
   /// `amount` includes the fee, and `asset` defaults to the payee's.
-  func withdraw(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func withdraw(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let (number, amount, name, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
       guard let payee = try fields.integer("payee", in: 1...Int64.max) else {
@@ -142,7 +142,7 @@ extension CustomerCall {
     if case .recovery = sent.code {
       throw .input("Withdrawals require a 6-digit authenticator code, not a recovery code.")
     }
-    let account = user.person.account
+    let account = caller.user.account
     let id =
       headers.idempotencyKey.map { WithdrawalID.of(account, page: $0) } ?? WithdrawalID.generate()
     return steps.readState { [self] model in
@@ -163,23 +163,23 @@ extension CustomerCall {
         return .respond(Self.response(known, asset))
       }
       if let refusal = try WithdrawalPrecheck(pay, to: payee, model, at: time).refusal() {
-        throw UserError.money(refusal)
+        throw UserError.funds(refusal)
       }
-      return try prove(sent, user) { [self] proof, _, secrets throws(UserError) in
-        submit(proven(.money(.withdraw(pay)), proof, secrets), pay, asset, user)
+      return try prove(sent, caller) { [self] proof, _, secrets throws(UserError) in
+        submit(proven(.money(.payOut(pay)), proof, secrets), pay, asset, caller)
       }
     }
   }
 
   private func submit(
-    _ command: Command, _ pay: PayOut, _ asset: AssetInfo, _ user: AuthenticatedUser
+    _ command: Command, _ pay: PayOut, _ asset: AssetInfo, _ caller: AuthenticatedUser
   ) -> Action {
     steps.submit(
-      command, as: user.session.id, id: idempotentRequestID(user.session.id),
+      command, as: caller.session.id, id: idempotentRequestID(caller.session.id),
       refused: { [steps, time] rejection in
         steps.readState { model in
           let refusal = try FundsRejection(rejection, of: pay, model, at: time)
-          return UserSteps.fail(refusal.map { .money($0) } ?? UserError(rejection))
+          return UserSteps.fail(refusal.map { .funds($0) } ?? UserError(rejection))
         }
       },
       then: { [steps] _, _ in
@@ -201,12 +201,12 @@ extension CustomerCall {
     }
   }
 
-  func cancelWithdrawal(_ id: String, _ user: AuthenticatedUser) -> Action {
+  func cancelWithdrawal(_ id: String, _ caller: AuthenticatedUser) -> Action {
     let cancel = MoveWithdrawal(
-      account: user.person.account, id: String(id.prefix(CommandCodec.Limit.evidence)),
+      account: caller.user.account, id: String(id.prefix(CommandCodec.Limit.evidence)),
       state: .cancelled)
     return steps.submit(
-      .moveWithdrawal(cancel), as: user.session.id,
+      .moveWithdrawal(cancel), as: caller.session.id,
       refused: { [steps] rejection in
         // This may be a retry of a cancel that succeeded.
         steps.readState { model in

@@ -16,9 +16,9 @@ extension CustomerCall {
   /// Returns `{networks: [{asset, network, default, deposits, withdrawals, fee, min, max, step,
   /// confirmations, depositMin, addressPattern, tagPattern, needsTag, allowance, left}]}`. A `max`
   /// of 0 is unlimited. `allowance` and `left` apply per asset over 24 hours, across all networks.
-  func listNetworks(_ user: AuthenticatedUser) -> Action {
-    read(user) { [time] model, person in
-      let allowances = WithdrawalLimits(of: person.account, model, at: time)
+  func listNetworks(_ caller: AuthenticatedUser) -> Action {
+    read(caller) { [time] model, user in
+      let allowances = WithdrawalLimits(of: user.account, model, at: time)
       let networks = try model.catalog.networks.compactMap { network in
         try model.catalog.asset(network.asset).map {
           (network, $0, whole: try allowances.whole($0.id), left: try allowances.left($0.id))
@@ -63,10 +63,10 @@ extension CustomerCall {
   /// Lists the address book as
   /// `{payees: [{number, asset, network, address, tag, label, added, usableFrom}]}`, the oldest
   /// first.
-  func listPayees(_ user: AuthenticatedUser) -> Action {
-    read(user) { [self] model, person in
-      let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)
-      let payees = try model.payees(person.account)
+  func listPayees(_ caller: AuthenticatedUser) -> Action {
+    read(caller) { [self] model, user in
+      let seal = PersonalDataCipher(try model.secrets(of: user.id), vault)
+      let payees = try model.payees(user.account)
       return .json(capacity: 32 + 256 * payees.count) {
         $0.object {
           $0.key("payees")
@@ -91,7 +91,7 @@ extension CustomerCall {
 
   /// Adds a withdrawal address to the address book:
   /// `{asset, network?, address, tag?, label?, code}` -> `{number, usableFrom}`.
-  func addPayee(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func addPayee(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let (network, address, tag, label, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
       let (_, network) = try terms(
@@ -106,14 +106,14 @@ extension CustomerCall {
     var shown = network
     shown.name = api.networkNames[network.name]
     do throws(FundsRejection) { try shown.check(newAddress: address, tag: tag) } catch {
-      throw .money(error)
+      throw .funds(error)
     }
-    return try prove(sent, user) { [self] proof, person, secrets throws(UserError) in
+    return try prove(sent, caller) { [self] proof, user, secrets throws(UserError) in
       guard let seal = PersonalDataCipher(secrets, vault) else { throw .outdated }
       let add = AddPayee(
-        account: person.account, asset: network.asset, network: network.name, address: address,
+        account: user.account, asset: network.asset, network: network.name, address: address,
         tag: tag, label: seal.seal(text: label))
-      return write(proven(.money(.addPayee(add)), proof, secrets), user) { reply in
+      return write(proven(.money(.addPayee(add)), proof, secrets), caller) { reply in
         guard case .payee(let number, let usableFrom) = reply else {
           return UserError.unclear.response
         }
@@ -127,9 +127,9 @@ extension CustomerCall {
     }
   }
 
-  func removePayee(_ number: String, _ user: AuthenticatedUser) throws(UserError) -> Action {
+  func removePayee(_ number: String, _ caller: AuthenticatedUser) throws(UserError) -> Action {
     guard let number = UInt64(number) else { throw .unknown("address") }
-    return write(.money(.removePayee(user.person.account, number: number)), user) { _ in
+    return write(.money(.removePayee(caller.user.account, number: number)), caller) { _ in
       Self.done
     }
   }

@@ -32,7 +32,7 @@ extension CustomerCall {
   /// Returns `{quote, total, balances: [{asset, free, locked, withdrawing, value}]}`. Values are in
   /// `?quote=`, defaulting to the profile's quote asset and then the first market's. A value is
   /// null if there is no price.
-  func wallet(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func wallet(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let name: String?
     do throws(APIError) { name = try parameters.text("quote") } catch {
@@ -40,13 +40,13 @@ extension CustomerCall {
     }
     let requested = name.flatMap { catalog.asset(named: PlainText.trimmed($0).uppercased()) }
     if name != nil, requested == nil { throw .unknown("asset") }
-    return read(user) { [self, requested] model, person in
-      let own = try profile(of: person, model).quote
+    return read(caller) { [self, requested] model, user in
+      let own = try profile(of: user, model).quote
       let first = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }
       let quote = requested ?? model.catalog.asset(named: own) ?? first
       let valuation = quote.map { Valuation(model, in: $0.id) }
       let scale = Int(quote?.scale ?? 8)
-      let holdings = try Holdings(of: person.account, model)
+      let holdings = try Holdings(of: user.account, model)
       var total: Int64 = 0
       return .json(capacity: 1024) {
         $0.object {
@@ -79,7 +79,7 @@ extension CustomerCall {
 
   /// Returns all balance changes as CSV (RFC 4180). `?from=&to=` are in microseconds and default to
   /// the last 31 days. After 5,000 lines, `X-Castle-Next` holds the query for the next page.
-  func statement(_ user: AuthenticatedUser) throws(UserError) -> Action {
+  func statement(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let to = min(try Self.integer("to", parameters) ?? time, time)
     let from = try Self.integer("from", parameters) ?? max(0, to - Self.month)
@@ -88,12 +88,12 @@ extension CustomerCall {
     guard (from..<to).contains(after) else {
       throw .input("The parameter 'after' must be between 'from' and 'to'.")
     }
-    return readState(user) { [self] model, person in
+    return readState(caller) { [self] model, user in
       let reader = try StatementReader(
-        of: person.account, from: from, to: to, start: after, model)
+        of: user.account, from: from, to: to, start: after, model)
       return try StatementTable.page(
         reader, model, next: { "from=\(from)&to=\(to)&after=\($0)" },
-        again: { then in readState(user) { model, _ in try then(model) } })
+        again: { then in readState(caller) { model, _ in try then(model) } })
     }
   }
 }

@@ -194,8 +194,8 @@ struct AccountTable: ~Copyable {
   }
 
   /// Sets the account's owner and lock state.
-  mutating func own(_ index: Int32, by person: Int32, isLocked: Bool) {
-    links[Int(index)].owner = person
+  mutating func own(_ index: Int32, by user: Int32, isLocked: Bool) {
+    links[Int(index)].owner = user
     states[index].isLocked = isLocked
   }
 

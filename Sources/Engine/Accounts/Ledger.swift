@@ -5,7 +5,7 @@
 // custody's free balance can be negative. An asset's supply never exceeds `Amounts.amountMax`, so
 // sums cannot overflow. Callers must check first: a posting that would break an invariant is a bug
 // and traps.
-// Not here: the reasons for postings (Exchange+Matching, FundingState+Movements), row encoding (State).
+// Not here: the reasons for postings (Exchange+Matching, FundsState+Movements), row encoding (State).
 
 import Schema
 import Wire

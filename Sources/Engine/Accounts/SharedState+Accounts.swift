@@ -2,7 +2,7 @@
 //
 // Invariants: names and API keys are unique. A key's permissions never exceed its account's.
 // Definitions are fully validated before anything is added. An unchanged definition writes no row.
-// Not here: customers' limits on creating keys (UserState+OwnKeys), funds (FundingState).
+// Not here: customers' limits on creating keys (UserState+OwnKeys), funds (FundsState).
 
 import Schema
 import Wire

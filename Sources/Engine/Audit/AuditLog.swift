@@ -49,7 +49,7 @@ struct AuditLog: ~Copyable {
     let old = number == 0 ? 0 : rowHash
     var record = AuditRecord(
       number: number + (injector.has(.recordSkips) ? 2 : 1), stamp: stamp, actor: actor.key,
-      person: actor.personID, note: note, hash: [])
+      user: actor.userID, note: note, hash: [])
     var digest = SHA256()
     digest.update(hash)
     digest.update(AuditCodec.body(record))

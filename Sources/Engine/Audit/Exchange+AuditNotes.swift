@@ -13,17 +13,17 @@ extension Exchange {
   /// before the command runs, because closing a withdrawal removes it from memory.
   func auditFields(of command: Command) -> CommandFields? {
     guard isAt(Behaviour.strictApprovals) else { return nil }
-    let index = command.withdrawalID.flatMap { funding.withdrawals.index(of: $0) }
+    let index = command.withdrawalID.flatMap { funds.withdrawals.index(of: $0) }
     return CommandFields(
       command, assets: symbols.assets, symbols: symbols.infos,
-      withdrawal: index.map { funding.withdrawals.all[$0] },
-      reversal: command.reversalID.flatMap { funding.reversals.all[$0] },
-      deposit: command.depositID.flatMap { funding.deposits[$0] })
+      withdrawal: index.map { funds.withdrawals.all[$0] },
+      reversal: command.reversalID.flatMap { funds.reversals.all[$0] },
+      deposit: command.depositID.flatMap { funds.deposits[$0] })
   }
 
   /// Returns the audit note of an accepted command, or `nil` if the command is not recorded.
   func note(
-    of command: Command, _ reply: Reply, subject: PersonID, _ fields: CommandFields?
+    of command: Command, _ reply: Reply, subject: UserID, _ fields: CommandFields?
   ) -> AuditNote? {
     var found: AuditNote?
     if case .people(let command) = command {
@@ -38,7 +38,7 @@ extension Exchange {
 
   /// Returns the audit note of a command that waits for approval.
   func note(
-    proposing command: Command, _ number: UInt64, subject: PersonID, _ fields: CommandFields?
+    proposing command: Command, _ number: UInt64, subject: UserID, _ fields: CommandFields?
   ) -> AuditNote {
     let inner = note(of: command, .done, subject: subject, nil)
     let start = "proposal=\(number) action=\(inner?.action ?? "")"

@@ -109,12 +109,12 @@ extension Exchange {
     let left = self.left(maker)
     let makerRate = max(0, book.orders[view: maker].makerRate)
     let base = symbols.states[symbol].base
-    let money = symbols.states[symbol].quote
+    let quoteAsset = symbols.states[symbol].quote
     if taker.side == .buy {
       let takerFee = Amounts.commission(on: quantity, rate: taker.takerRate)
       let makerFee = Amounts.commission(on: quote, rate: makerRate)
       shared.ledger.settle(
-        money, from: admission.account, unlocking: 0, to: makerAccount, amount: quote,
+        quoteAsset, from: admission.account, unlocking: 0, to: makerAccount, amount: quote,
         fee: makerFee, feesTo: AccountTable.fees)
       shared.ledger.settle(
         base, from: makerAccount, unlocking: quantity, to: admission.account, amount: quantity,
@@ -123,7 +123,7 @@ extension Exchange {
         keepProceeds(admission.slot, quantity, fee: takerFee, soldBy: makerAccount)
       }
       return TradeFees(
-        maker: makerFee, taker: takerFee, makerAsset: money, takerAsset: base,
+        maker: makerFee, taker: takerFee, makerAsset: quoteAsset, takerAsset: base,
         takerRate: taker.takerRate)
     }
     let takerFee = Amounts.commission(on: quote, rate: taker.takerRate)
@@ -133,7 +133,7 @@ extension Exchange {
       - hold(.buy, price: price, left: left - quantity, symbol)
     if injector.has(.holdKept), unlocked > quote { unlocked -= 1 }
     shared.ledger.settle(
-      money, from: makerAccount, unlocking: unlocked, to: admission.account, amount: quote,
+      quoteAsset, from: makerAccount, unlocking: unlocked, to: admission.account, amount: quote,
       fee: takerFee, feesTo: AccountTable.fees)
     shared.ledger.settle(
       base, from: admission.account, unlocking: 0, to: makerAccount, amount: quantity,
@@ -142,7 +142,7 @@ extension Exchange {
       keepProceeds(maker, quantity, fee: makerFee, soldBy: admission.account)
     }
     return TradeFees(
-      maker: makerFee, taker: takerFee, makerAsset: base, takerAsset: money,
+      maker: makerFee, taker: takerFee, makerAsset: base, takerAsset: quoteAsset,
       takerRate: taker.takerRate)
   }
 }

@@ -77,12 +77,12 @@ extension Exchange {
         - hold(.buy, price: price, left: left - quantity, symbol)
     }
     let asset = symbols.states[symbol].base
-    let money = symbols.states[symbol].quote
+    let quoteAsset = symbols.states[symbol].quote
     shared.ledger.settle(
-      isBuyer ? asset : money, from: resting, unlocking: unlocked, to: admission.account,
+      isBuyer ? asset : quoteAsset, from: resting, unlocking: unlocked, to: admission.account,
       amount: isBuyer ? quantity : quote, fee: 0, feesTo: AccountTable.fees)
     shared.ledger.settle(
-      isBuyer ? money : asset, from: admission.account, unlocking: 0, to: resting,
+      isBuyer ? quoteAsset : asset, from: admission.account, unlocking: 0, to: resting,
       amount: isBuyer ? quote : quantity, fee: 0, feesTo: AccountTable.fees)
     let makerView = book.orders[view: maker]
     let taking = side(of: taker, isMaker: false, admission.account, symbol, quantity, quote)

@@ -2,7 +2,7 @@
 //
 // Invariants: an address has one owner on its network. A customer has at most one address per
 // network and keeps it permanently.
-// Not here: rows (FundingRows), adding addresses (FundingState+Deposits).
+// Not here: rows (FundsRows), adding addresses (FundsState+Deposits).
 
 import Schema
 import Wire

@@ -2,7 +2,7 @@
 // fees, each with its row.
 //
 // Invariant: every change writes its row, so the table equals what `load` reads.
-// Not here: the rules (FundingState+Custody, FundingState+Reviews).
+// Not here: the rules (FundsState+Custody, FundsState+Reviews).
 
 import Schema
 import Wire
@@ -25,11 +25,11 @@ struct CustodyTable {
   }
 
   mutating func set(_ binding: ConnectorBinding, _ writer: inout RowWriter) {
-    let old = bindings.first { $0.person == binding.person }
-    bindings.removeAll { $0.person == binding.person }
+    let old = bindings.first { $0.user == binding.user }
+    bindings.removeAll { $0.user == binding.user }
     if !binding.networks.isEmpty { bindings.append(binding) }
     writer.write(
-      EngineRows.bindingKey(binding.person),
+      EngineRows.bindingKey(binding.user),
       binding.networks.isEmpty ? nil : EngineRows.row(binding),
       insteadOf: old.map { EngineRows.row($0) })
   }

@@ -6,7 +6,7 @@
 // instead of evicting old ones. A fingerprint collision (probability 10^-6 at ten million ids)
 // rejects the id as reused and never books it.
 // Invariant: each id is added once.
-// Not here: rows (State), booking (FundingState+Movements).
+// Not here: rows (State), booking (FundsState+Movements).
 
 import Schema
 import Wire

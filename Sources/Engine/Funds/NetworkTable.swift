@@ -1,7 +1,7 @@
 // NetworkTable: networks, daily withdrawal limits and wallet holdings. All three are small.
 //
 // Invariant: networks are kept in row order, so every replica emits their events in the same order.
-// Not here: enforcement (FundingState+CustomerWithdrawals, FundingState+Deposits).
+// Not here: enforcement (FundsState+CustomerWithdrawals, FundsState+Deposits).
 
 import Schema
 

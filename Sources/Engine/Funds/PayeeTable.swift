@@ -2,7 +2,7 @@
 //
 // A payee is identified by 16 bytes of a SHA-256 hash, so it is infeasible to find another address
 // that matches it.
-// Not here: labels (stored only in rows), adding payees (FundingState+Payees).
+// Not here: labels (stored only in rows), adding payees (FundsState+Payees).
 
 import Schema
 import Wire

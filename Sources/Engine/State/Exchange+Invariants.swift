@@ -67,7 +67,7 @@ extension Exchange {
       let asset = heldAsset(book.orders.view(state.slots[leg]).side, state.symbol)
       held[name(state.account, asset), default: 0] += pairHold(list)
     }
-    for hold in funding.holds {
+    for hold in funds.holds {
       guard let account = shared.accounts.index(of: hold.account) else { continue }
       held[name(account, hold.asset), default: 0] += hold.amount
     }

@@ -28,7 +28,7 @@ extension Exchange {
     try loadLists(rows)
     try loadCountdowns(rows)
     try loadIDs(rows)
-    try funding.load(rows, symbols, &shared)
+    try funds.load(rows, symbols, &shared)
   }
 
   /// Computes the state hash of `rows` without loading an exchange.

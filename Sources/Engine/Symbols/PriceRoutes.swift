@@ -73,16 +73,16 @@ extension Exchange {
     in routes: PriceRoutes, _ stamp: Int64
   ) -> Int64? {
     let base = symbols.states[symbol].base
-    let money = symbols.states[symbol].quote
+    let quoteAsset = symbols.states[symbol].quote
     if base == routes.asset { return Amounts.commission(on: quantity, rate: rate) }
-    if money == routes.asset { return Amounts.commission(on: quote, rate: rate) }
-    if let share = converted(rate, money, quote, routes, stamp)
+    if quoteAsset == routes.asset { return Amounts.commission(on: quote, rate: rate) }
+    if let share = converted(rate, quoteAsset, quote, routes, stamp)
       ?? converted(rate, base, quantity, routes, stamp)
     {
       return share
     }
     guard isAt(Behaviour.bridgedDiscount) else { return nil }
-    return bridged(rate, money, quote, routes, stamp)
+    return bridged(rate, quoteAsset, quote, routes, stamp)
       ?? bridged(rate, base, quantity, routes, stamp)
   }
 

@@ -9,7 +9,7 @@ struct Actor {
   /// The key in the command header.
   var key: KeyID
   /// The index of the session's user, or -1.
-  var person: Int32 = -1
+  var user: Int32 = -1
   /// The key that the command runs as. Operators run as `.admin`.
   var acting: KeyID
   /// The number of the approved proposal that is running, if any.
@@ -19,5 +19,5 @@ struct Actor {
   static let node = Actor(key: .edge, acting: .edge)
 
   /// The id of the session's user, or `.nobody`.
-  var personID: PersonID { person >= 0 ? UserTable.id(person) : .nobody }
+  var userID: UserID { user >= 0 ? UserTable.id(user) : .nobody }
 }

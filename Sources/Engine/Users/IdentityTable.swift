@@ -18,12 +18,12 @@ struct IdentityTable {
     fileprivate var detailsHash: UInt128
   }
 
-  private var entries: [PersonID: Entry] = [:]
-  private var owners: [ShortHash: PersonID] = [:]
+  private var entries: [UserID: Entry] = [:]
+  private var owners: [ShortHash: UserID] = [:]
 
-  subscript(person: PersonID) -> Entry? { entries[person] }
+  subscript(user: UserID) -> Entry? { entries[user] }
 
-  func owner(of identity: ShortHash) -> PersonID? { owners[identity] }
+  func owner(of identity: ShortHash) -> UserID? { owners[identity] }
 
   /// Links an identity. Neither it nor the customer may have a link.
   mutating func add(
@@ -31,39 +31,39 @@ struct IdentityTable {
     _ writer: inout RowWriter
   ) {
     let hash = writer.write(
-      EngineRows.identityDetailsKey(owner.person), EngineRows.row(details), replacing: 0)
+      EngineRows.identityDetailsKey(owner.user), EngineRows.row(details), replacing: 0)
     let entry = Entry(
       identity: identity, linkedAt: details.linkedAt, usedAt: owner.usedAt, detailsHash: hash)
-    insert(entry, owner.person, &writer)
+    insert(entry, owner.user, &writer)
   }
 
   /// Changes the hash or the last use of the customer's identity, if there is one.
   mutating func update(
-    _ person: PersonID, _ writer: inout RowWriter, _ change: (inout Entry) -> Void
+    _ user: UserID, _ writer: inout RowWriter, _ change: (inout Entry) -> Void
   ) {
-    guard var entry = take(person, &writer) else { return }
+    guard var entry = take(user, &writer) else { return }
     change(&entry)
-    insert(entry, person, &writer)
+    insert(entry, user, &writer)
   }
 
   /// Removes the customer's link, if there is one.
-  mutating func remove(_ person: PersonID, _ writer: inout RowWriter) {
-    guard let entry = take(person, &writer) else { return }
-    writer.delete(EngineRows.identityDetailsKey(person), hash: entry.detailsHash)
+  mutating func remove(_ user: UserID, _ writer: inout RowWriter) {
+    guard let entry = take(user, &writer) else { return }
+    writer.delete(EngineRows.identityDetailsKey(user), hash: entry.detailsHash)
   }
 
-  private mutating func insert(_ entry: Entry, _ person: PersonID, _ writer: inout RowWriter) {
-    entries[person] = entry
-    owners[entry.identity] = person
-    let value = EngineRows.row(IdentityOwner(person: person, usedAt: entry.usedAt))
+  private mutating func insert(_ entry: Entry, _ user: UserID, _ writer: inout RowWriter) {
+    entries[user] = entry
+    owners[entry.identity] = user
+    let value = EngineRows.row(IdentityOwner(user: user, usedAt: entry.usedAt))
     writer.write(EngineRows.identityOwnerKey(entry.identity), value, replacing: 0)
   }
 
-  private mutating func take(_ person: PersonID, _ writer: inout RowWriter) -> Entry? {
-    guard let entry = entries.removeValue(forKey: person) else { return nil }
+  private mutating func take(_ user: UserID, _ writer: inout RowWriter) -> Entry? {
+    guard let entry = entries.removeValue(forKey: user) else { return nil }
     owners[entry.identity] = nil
     let key = EngineRows.identityOwnerKey(entry.identity)
-    let value = EngineRows.row(IdentityOwner(person: person, usedAt: entry.usedAt))
+    let value = EngineRows.row(IdentityOwner(user: user, usedAt: entry.usedAt))
     writer.delete(key, hash: RowHash.of(key: key, value: value))
     return entry
   }
@@ -74,7 +74,7 @@ struct IdentityTable {
       let id = try RowKeys.id64(key, RowKind.identityDetails)
       let details = try EngineRows.decodeIdentityDetails(value: value)
       guard id >= 1, id <= UInt64(userCount) else { throw .invalid("identity row") }
-      entries[PersonID(id)] = Entry(
+      entries[UserID(id)] = Entry(
         identity: .none, linkedAt: details.linkedAt, usedAt: 0, detailsHash: hash)
     }
     try shared.each(rows, RowKind.identityOwner) { _, key, value, _ throws(WireError) in
@@ -83,12 +83,12 @@ struct IdentityTable {
       let identity = ShortHash(bits: try k.u128())
       try k.finish()
       let owner = try EngineRows.decodeIdentityOwner(value: value)
-      guard var entry = entries[owner.person], entry.identity == .none, identity != .none else {
+      guard var entry = entries[owner.user], entry.identity == .none, identity != .none else {
         throw .invalid("identity row")
       }
       (entry.identity, entry.usedAt) = (identity, owner.usedAt)
-      entries[owner.person] = entry
-      owners[identity] = owner.person
+      entries[owner.user] = entry
+      owners[identity] = owner.user
     }
     guard owners.count == entries.count else { throw WireError.invalid("identity row") }
   }

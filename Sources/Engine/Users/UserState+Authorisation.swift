@@ -13,9 +13,9 @@ extension UserState {
   /// or, for a link without a session, the link's recipient.
   func prover(of command: Command, _ actor: Actor) -> Int32 {
     guard actor.key == .edge, case .people(.setCredentials(let set)) = command else {
-      return actor.person
+      return actor.user
     }
-    return table.index(of: set.person) ?? -1
+    return table.index(of: set.user) ?? -1
   }
 
   /// Identifies the sender and checks that they may send the command.
@@ -26,19 +26,19 @@ extension UserState {
     let actor = try identify(key, stamp)
     let permit = privilege(for: command, actor, shared).permit
     if key == .admin {
-      guard permit.token || !policy.requiresPeople else {
+      guard permit.token || !policy.requiresUsers else {
         throw .roleMissing
       }
     } else if key == .edge {
       guard permit.edge else { throw .permissionMissing }
-    } else if actor.person < 0 {
+    } else if actor.user < 0 {
       // API keys may send only the commands that were available to them before user logins existed.
       guard permit.customers, command.isForKeys else { throw .permissionMissing }
-    } else if !table[actor.person].isOperator {
+    } else if !table[actor.user].isOperator {
       guard permit.customers else { throw .roleMissing }
       guard isProven || !permit.customersProve else { throw .proofMissing }
     } else {
-      let roles = table[actor.person].roles
+      let roles = table[actor.user].roles
       guard !permit.roles.isDisjoint(with: roles) || shared.injector.has(.rolesIgnored) else {
         throw .roleMissing
       }
@@ -55,8 +55,8 @@ extension UserState {
   private func identify(_ key: KeyID, _ stamp: Int64) throws(Rejection) -> Actor {
     guard key.isSession else { return Actor(key: key, acting: key) }
     let session = table.sessions[try validSession(key, stamp)].session
-    guard let index = table.index(of: session.person) else { throw .sessionUnknown }
-    return Actor(key: key, person: index, acting: table[index].isOperator ? .admin : key)
+    guard let index = table.index(of: session.user) else { throw .sessionUnknown }
+    return Actor(key: key, user: index, acting: table[index].isOperator ? .admin : key)
   }
 
   /// Returns the operator behind a key after checking that they may cancel orders, or `nil` for a
@@ -66,7 +66,7 @@ extension UserState {
   {
     if key.isSession {
       let session = table.sessions[try validSession(key, stamp)].session
-      if let index = table.index(of: session.person), !table[index].isOperator { return nil }
+      if let index = table.index(of: session.user), !table[index].isOperator { return nil }
     }
     return try permit(
       .cancelAllOrders(
@@ -79,20 +79,20 @@ extension UserState {
   /// The length of a TOTP time step, in microseconds.
   static let stepLength: Int64 = 30_000_000
 
-  func check(_ proof: Proof, of person: Person, _ stamp: Int64, _ shared: borrowing SharedState)
+  func check(_ proof: Proof, of user: User, _ stamp: Int64, _ shared: borrowing SharedState)
     throws(Rejection)
   {
-    guard proof.version == person.version else { throw .proofOutdated }
+    guard proof.version == user.version else { throw .proofOutdated }
     switch proof.factor {
-    case .password: guard !person.needsCode(at: stamp) else { throw .proofMissing }
+    case .password: guard !user.needsCode(at: stamp) else { throw .proofMissing }
     case .step(let step):
-      guard person.hasFactor else { throw .proofOutdated }
+      guard user.hasFactor else { throw .proofOutdated }
       // Allow for clock skew, but reject steps far in the future, which would lock the user out.
-      guard step > person.lastStep || shared.injector.has(.stepReused),
+      guard step > user.lastStep || shared.injector.has(.stepReused),
         step <= stamp / Self.stepLength + 2
       else { throw .proofUsed }
     case .recovery(let number):
-      guard number < 8, person.codesLeft >> number & 1 == 1 else { throw .proofUsed }
+      guard number < 8, user.codesLeft >> number & 1 == 1 else { throw .proofUsed }
     }
   }
 
@@ -101,22 +101,22 @@ extension UserState {
     _ proof: Proof, of index: Int32, renewed: Bool = false, _ stamp: Int64,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) {
-    var person = table[index]
+    var user = table[index]
     switch proof.factor {
     case .password: return
-    case .step(let step): person.lastStep = max(step, person.lastStep)
+    case .step(let step): user.lastStep = max(step, user.lastStep)
     case .recovery(let number):
       // The command may have replaced the recovery codes.
-      if !renewed { person.codesLeft &= ~(1 << number) }
-      hold(&person, for: 72, stamp)
+      if !renewed { user.codesLeft &= ~(1 << number) }
+      hold(&user, for: 72, stamp)
     }
-    change(index, person, &shared, &events)
+    change(index, user, &shared, &events)
   }
 
   /// Blocks withdrawals for `hours`. An existing longer hold is kept.
-  func hold(_ person: inout Person, for hours: Int64, _ stamp: Int64) {
-    guard person.account != .operator else { return }
-    person.heldUntil = max(person.heldUntil, stamp + hours * 3_600_000_000)
+  func hold(_ user: inout User, for hours: Int64, _ stamp: Int64) {
+    guard user.account != .operator else { return }
+    user.heldUntil = max(user.heldUntil, stamp + hours * 3_600_000_000)
   }
 }
 
@@ -125,7 +125,7 @@ extension Command {
   fileprivate var isForKeys: Bool {
     switch self {
     case .transfer, .requestWithdrawal, .moveWithdrawal, .setAccountDiscount,
-      .money(.withdraw), .money(.takeAddress):
+      .money(.payOut), .money(.takeAddress):
       true
     default: false
     }

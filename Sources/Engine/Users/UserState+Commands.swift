@@ -8,7 +8,7 @@ import Schema
 
 extension UserState {
   mutating func apply(
-    _ command: PeopleCommand, _ actor: Actor, _ stamp: Int64, _ funding: inout FundingState,
+    _ command: UserCommand, _ actor: Actor, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     switch command {
@@ -16,13 +16,13 @@ extension UserState {
     case .addPerson(let add): return try addPerson(add, actor, stamp, &shared, &events)
     case .addService(let add): return try addService(add, actor, stamp, &shared, &events)
     case .setCredentials(let set):
-      return try setCredentials(set, actor, stamp, &funding, &shared, &events)
-    case .openSession(let open): return try openSession(open, stamp, &funding, &shared, &events)
+      return try setCredentials(set, actor, stamp, &funds, &shared, &events)
+    case .openSession(let open): return try openSession(open, stamp, &funds, &shared, &events)
     case .useSession: return try useSession(actor.key, stamp, &shared, &events)
     case .endSessions(let end): return try endSessions(end, actor, &shared, &events)
-    case .setPerson(let set): return try setPerson(set, actor, stamp, &funding, &shared, &events)
+    case .setPerson(let set): return try setPerson(set, actor, stamp, &funds, &shared, &events)
     case .setProfile(let id, let profile): return try setProfile(id, profile, actor, &shared)
-    case .erasePerson(let id): return try erasePerson(id, stamp, &funding, &shared, &events)
+    case .erasePerson(let id): return try erasePerson(id, stamp, &funds, &shared, &events)
     case .setPolicy(let policy): return try setPolicy(policy, &shared, &events)
     case .note(let note):
       guard note.isValid else { throw .invalidDefinition }
@@ -37,11 +37,11 @@ extension UserState {
     case .setSecret(let name): return try setSecret(name, &shared, &events)
     case .reseal(let reseal): return try self.reseal(reseal, &shared, &events)
     case .identity(let command):
-      return try apply(identity: command, actor, stamp, &funding, &shared, &events)
+      return try apply(identity: command, actor, stamp, &funds, &shared, &events)
     }
   }
 
-  func privilege(for command: PeopleCommand, _ actor: Actor, _ shared: borrowing SharedState)
+  func privilege(for command: UserCommand, _ actor: Actor, _ shared: borrowing SharedState)
     -> Privilege
   {
     switch command {
@@ -63,18 +63,18 @@ extension UserState {
 
   // MARK: Audit text
 
-  func subject(of command: PeopleCommand) -> PersonID {
+  func subject(of command: UserCommand) -> UserID {
     switch command {
     // Attempts counted by login name identify a user; those counted by known device do not.
     case .bookAttempt(let book):
       (table.find(book.subject) ?? table.find(book.subject.ofOperator)).map { table[$0].id }
         ?? .nobody
     case .addPerson, .addService: table.nextUser
-    case .setCredentials(let set): set.person
-    case .openSession(let open): open.person
-    case .endSessions(let end): end.person
-    case .setPerson(let set): set.person
-    case .setProfile(let person, _), .erasePerson(let person): person
+    case .setCredentials(let set): set.user
+    case .openSession(let open): open.user
+    case .endSessions(let end): end.user
+    case .setPerson(let set): set.user
+    case .setProfile(let user, _), .erasePerson(let user): user
     case .note(let note): note.subject
     case .identity(let command): subject(ofIdentity: command)
     case .useSession, .setPolicy, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
@@ -82,14 +82,14 @@ extension UserState {
     }
   }
 
-  func owner(of account: AccountID, _ shared: borrowing SharedState) -> PersonID {
+  func owner(of account: AccountID, _ shared: borrowing SharedState) -> UserID {
     guard let index = shared.customer(account) else { return .nobody }
     let owner = shared.accounts.owner(index)
     return owner >= 0 ? table[owner].id : .nobody
   }
 
   func auditNote(
-    of command: PeopleCommand, _ reply: Reply, _ subject: PersonID
+    of command: UserCommand, _ reply: Reply, _ subject: UserID
   ) -> AuditNote? {
     func note(_ action: String, _ details: String = "", sealed: [UInt8] = []) -> AuditNote {
       AuditNote(subject: subject, action: action, details: details, sealed: sealed)
@@ -141,7 +141,7 @@ extension UserState {
     case .setPolicy(let policy):
       return note(
         "policy.set",
-        "signUp=\(policy.signUp) factor=\(policy.requiresFactor) people=\(policy.requiresPeople)"
+        "signUp=\(policy.signUp) factor=\(policy.requiresFactor) people=\(policy.requiresUsers)"
           + " others=\(policy.approvalsRequired) newAddressHours=\(policy.newAddressHours)"
           + " keepDays=\(policy.retentionDays) auditDays=\(policy.auditDays)"
           + " movementsMax=\(policy.movementsMax)")
@@ -160,7 +160,7 @@ extension UserState {
     day == 0 ? "" : " until=\(Int64(day) * Attempt.day)"
   }
 
-  private func details(of add: AddPerson, _ reply: Reply) -> String {
+  private func details(of add: AddUser, _ reply: Reply) -> String {
     var details = "state=\(add.state)"
     if !add.roles.isEmpty { details += " roles=\(add.roles.list)" }
     guard case .person(let id, let account) = reply else { return details }

@@ -15,42 +15,42 @@ extension UserState {
 
   mutating func apply(
     identity command: IdentityCommand, _ actor: Actor, _ stamp: Int64,
-    _ funding: inout FundingState, _ shared: inout SharedState, _ events: inout EventBatch
+    _ funds: inout FundsState, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard shared.isAt(Behaviour.openID) else { throw .levelRefused }
     switch command {
     case .signUp(let add, let new): return try signUp(add, new, actor, stamp, &shared, &events)
     case .logIn(let open, let proof):
-      return try logIn(open, proof, stamp, &funding, &shared, &events)
-    case .link(let person, let new):
-      try checkCustomer(person, isSender: actor)
-      guard identities[person] == nil else { throw .personStateRefused }
+      return try logIn(open, proof, stamp, &funds, &shared, &events)
+    case .link(let user, let new):
+      try checkCustomer(user, isSender: actor)
+      guard identities[user] == nil else { throw .personStateRefused }
       try check(new, stamp)
-      link(new, to: person, usedAt: new.proof.startedAt, stamp, &shared)
-    case .unlink(let person):
-      try checkCustomer(person, isSender: actor)
-      guard identities[person] != nil, table[actor.person].hasPassword else {
+      link(new, to: user, usedAt: new.proof.startedAt, stamp, &shared)
+    case .unlink(let user):
+      try checkCustomer(user, isSender: actor)
+      guard identities[user] != nil, table[actor.user].hasPassword else {
         throw .personStateRefused
       }
-      identities.remove(person, &shared.writer)
+      identities.remove(user, &shared.writer)
     case .reseal(let hashes):
       for hash in hashes where hash.new != .none && identities.owner(of: hash.new) == nil {
-        guard let person = identities.owner(of: hash.old) else { continue }
-        identities.update(person, &shared.writer) { $0.identity = hash.new }
+        guard let user = identities.owner(of: hash.old) else { continue }
+        identities.update(user, &shared.writer) { $0.identity = hash.new }
       }
       return .done
     }
     // Linking and unlinking change the credentials, with the same consequences as a new second factor.
-    var person = table[actor.person]
-    person.version += 1
-    hold(&person, for: 24, stamp)
-    change(actor.person, person, &shared, &events)
-    endSessions(of: actor.person, but: actor.key, &shared, &events)
+    var user = table[actor.user]
+    user.version += 1
+    hold(&user, for: 24, stamp)
+    change(actor.user, user, &shared, &events)
+    endSessions(of: actor.user, but: actor.key, &shared, &events)
     return .done
   }
 
   private mutating func signUp(
-    _ add: AddPerson, _ new: NewIdentity, _ actor: Actor, _ stamp: Int64,
+    _ add: AddUser, _ new: NewIdentity, _ actor: Actor, _ stamp: Int64,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard add.owner == .newAccount, add.state != .invited else { throw .invalidDefinition }
@@ -58,30 +58,30 @@ extension UserState {
       throw .permissionMissing
     }
     try check(new, stamp)
-    let person = table.nextUser
+    let user = table.nextUser
     let reply = try addPerson(add, actor, stamp, &shared, &events)
     // The login that follows consumes the proof.
-    link(new, to: person, usedAt: 0, stamp, &shared)
+    link(new, to: user, usedAt: 0, stamp, &shared)
     return reply
   }
 
   private mutating func logIn(
-    _ open: OpenSession, _ proof: IdentityProof, _ stamp: Int64, _ funding: inout FundingState,
+    _ open: OpenSession, _ proof: IdentityProof, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let entry = identities[open.person], entry.identity == proof.identity else {
+    guard let entry = identities[open.user], entry.identity == proof.identity else {
       throw .personUnknown
     }
     guard proof.startedAt > entry.usedAt, proof.startedAt <= stamp + Self.clockSkewMax else {
       throw .proofOutdated
     }
-    let reply = try openSession(open, isByProvider: true, stamp, &funding, &shared, &events)
-    identities.update(open.person, &shared.writer) { $0.usedAt = proof.startedAt }
+    let reply = try openSession(open, isByProvider: true, stamp, &funds, &shared, &events)
+    identities.update(open.user, &shared.writer) { $0.usedAt = proof.startedAt }
     return reply
   }
 
-  private func checkCustomer(_ person: PersonID, isSender actor: Actor) throws(Rejection) {
-    guard actor.person >= 0, actor.personID == person, !table[actor.person].isOperator else {
+  private func checkCustomer(_ user: UserID, isSender actor: Actor) throws(Rejection) {
+    guard actor.user >= 0, actor.userID == user, !table[actor.user].isOperator else {
       throw .permissionMissing
     }
   }
@@ -96,23 +96,23 @@ extension UserState {
   }
 
   private mutating func link(
-    _ new: NewIdentity, to person: PersonID, usedAt: Int64, _ stamp: Int64,
+    _ new: NewIdentity, to user: UserID, usedAt: Int64, _ stamp: Int64,
     _ shared: inout SharedState
   ) {
     identities.add(
-      new.proof.identity, IdentityOwner(person: person, usedAt: usedAt),
+      new.proof.identity, IdentityOwner(user: user, usedAt: usedAt),
       IdentityDetails(linkedAt: stamp, sealed: new.sealed), &shared.writer)
   }
 
   /// Removes an identity that an attacker may control: any identity after a password reset, and otherwise one that
   /// was recently added to an existing account. Returns whether it removed one.
   mutating func removeSuspectIdentity(
-    of person: Person, after cause: RecoveryCause, _ stamp: Int64, _ shared: inout SharedState
+    of user: User, after cause: RecoveryCause, _ stamp: Int64, _ shared: inout SharedState
   ) -> Bool {
-    guard let entry = identities[person.id], person.hasPassword else { return false }
-    let isRecent = entry.linkedAt > max(person.createdAt, stamp - Self.recentLinkAge)
+    guard let entry = identities[user.id], user.hasPassword else { return false }
+    let isRecent = entry.linkedAt > max(user.createdAt, stamp - Self.recentLinkAge)
     guard cause == .reset || isRecent else { return false }
-    identities.remove(person.id, &shared.writer)
+    identities.remove(user.id, &shared.writer)
     return true
   }
 
@@ -126,16 +126,16 @@ extension UserState {
     }
   }
 
-  func subject(ofIdentity command: IdentityCommand) -> PersonID {
+  func subject(ofIdentity command: IdentityCommand) -> UserID {
     switch command {
     case .signUp: table.nextUser
-    case .logIn(let open, _): open.person
-    case .link(let person, _), .unlink(let person): person
+    case .logIn(let open, _): open.user
+    case .link(let user, _), .unlink(let user): user
     case .reseal: .nobody
     }
   }
 
-  func auditNote(ofIdentity command: IdentityCommand, _ reply: Reply, _ subject: PersonID)
+  func auditNote(ofIdentity command: IdentityCommand, _ reply: Reply, _ subject: UserID)
     -> AuditNote?
   {
     let note: AuditNote?

@@ -9,23 +9,23 @@ import Wire
 extension UserState {
   /// Loads the user state from `rows`. Accounts must already be loaded.
   mutating func load(_ rows: any RowReader, _ shared: inout SharedState) throws {
-    try shared.each(rows, RowKind.person) { shared, key, value, _ throws(WireError) in
-      let person = try EngineRows.decodePerson(key: key, value: value)
-      guard person.id == table.nextUser, person.level <= Person.levelMax,
-        table.count < UserTable.countMax, table.find(person.name) == nil
+    try shared.each(rows, RowKind.user) { shared, key, value, _ throws(WireError) in
+      let user = try EngineRows.decodeUser(key: key, value: value)
+      guard user.id == table.nextUser, user.level <= User.levelMax,
+        table.count < UserTable.countMax, table.find(user.name) == nil
       else { throw .invalid("person row") }
       let index = Int32(table.count)
-      table.add(person)
-      guard person.account != .operator else { return }
-      guard let account = shared.customer(person.account),
+      table.add(user)
+      guard user.account != .operator else { return }
+      guard let account = shared.customer(user.account),
         shared.accounts.links[Int(account)].owner < 0,
         shared.accounts.links[Int(account)].parent < 0
       else { throw .invalid("person row") }
-      shared.accounts.own(account, by: index, isLocked: person.state.isLocked)
+      shared.accounts.own(account, by: index, isLocked: user.state.isLocked)
     }
-    try shared.each(rows, RowKind.personSecrets) { _, key, value, hash throws(WireError) in
+    try shared.each(rows, RowKind.userSecrets) { _, key, value, hash throws(WireError) in
       guard value.first == 1 else { throw .invalid("row version") }
-      table.secretsHashes[try rowOwner(of: key, RowKind.personSecrets)] = hash
+      table.secretsHashes[try rowOwner(of: key, RowKind.userSecrets)] = hash
     }
     try shared.each(rows, RowKind.profile) { _, key, value, hash throws(WireError) in
       guard value.first == 1 else { throw .invalid("row version") }
@@ -33,7 +33,7 @@ extension UserState {
     }
     try shared.each(rows, RowKind.session) { _, key, value, _ throws(WireError) in
       let session = try EngineRows.decodeSession(key: key, value: value)
-      guard session.id.isSession, let owner = table.index(of: session.person),
+      guard session.id.isSession, let owner = table.index(of: session.user),
         table[owner].state.mayLogIn, session.openedAt >= 0, session.usedAt >= 0,
         max(session.openedAt, session.usedAt) < .max - Attempt.day
       else { throw .invalid("session row") }
@@ -60,7 +60,7 @@ extension UserState {
   }
 
   private func rowOwner(of key: [UInt8], _ kind: UInt8) throws(WireError) -> Int {
-    guard let index = table.index(of: PersonID(try RowKeys.id64(key, kind))) else {
+    guard let index = table.index(of: UserID(try RowKeys.id64(key, kind))) else {
       throw .invalid("row of an unknown user")
     }
     return Int(index)
@@ -69,17 +69,17 @@ extension UserState {
   func checkInvariants(_ broken: inout [String], _ shared: borrowing SharedState) {
     var listed = 0
     for index in 0..<Int32(table.count) {
-      let person = table[index]
-      let name = "person \(person.id.value)"
-      if person.name != .none, table.find(person.name) != index {
+      let user = table[index]
+      let name = "person \(user.id.value)"
+      if user.name != .none, table.find(user.name) != index {
         broken.append("\(name) is not found by name")
       }
-      if identities[person.id] != nil, person.isOperator || person.state == .erased {
+      if identities[user.id] != nil, user.isOperator || user.state == .erased {
         broken.append("\(name) must not have a linked identity")
       }
-      if let account = shared.customer(person.account) {
+      if let account = shared.customer(user.account) {
         if shared.accounts.links[Int(account)].owner != index
-          || shared.accounts.states[account].isLocked != person.state.isLocked
+          || shared.accounts.states[account].isLocked != user.state.isLocked
         {
           broken.append("\(name) does not match the account's owner or lock")
         }
@@ -87,7 +87,7 @@ extension UserState {
       var slot = table.entries[Int(index)].newestSession
       var count: Int32 = 0
       while slot >= 0 {
-        if table.sessions[slot].session.person != person.id || !person.state.mayLogIn {
+        if table.sessions[slot].session.user != user.id || !user.state.mayLogIn {
           broken.append("\(name) has a session that should have ended")
         }
         count += 1

@@ -15,18 +15,18 @@ extension UserState {
     _ create: CreateKey, _ actor: Actor, _ stamp: Int64, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    var person = table[actor.person]
+    var user = table[actor.user]
     try checkOwnAccount(create.account, actor, shared)
-    guard person.state == .active else { throw .personStateRefused }
+    guard user.state == .active else { throw .personStateRefused }
     let today = UInt16(clamping: stamp / Attempt.day)
-    if person.keysDay != today { (person.keysDay, person.keysToday) = (today, 0) }
-    guard person.keysToday < Self.keysPerDay, person.keysMade < Self.keysMax else {
+    if user.keysDay != today { (user.keysDay, user.keysToday) = (today, 0) }
+    guard user.keysToday < Self.keysPerDay, user.keysMade < Self.keysMax else {
       throw .limitReached
     }
     let reply = try shared.createKey(create, secret, stamp, &events)
-    person.keysToday += 1
-    person.keysMade += 1
-    change(actor.person, person, &shared, &events)
+    user.keysToday += 1
+    user.keysMade += 1
+    change(actor.user, user, &shared, &events)
     return reply
   }
 
@@ -44,7 +44,7 @@ extension UserState {
   private func checkOwnAccount(
     _ account: AccountID, _ actor: Actor, _ shared: borrowing SharedState
   ) throws(Rejection) {
-    guard let index = shared.customer(account), shared.accounts.owner(index) == actor.person else {
+    guard let index = shared.customer(account), shared.accounts.owner(index) == actor.user else {
       throw .accountUnknown
     }
   }

@@ -6,7 +6,7 @@
 import Schema
 
 extension UserState {
-  func privilege(for add: AddPerson, _ actor: Actor, _ shared: borrowing SharedState) -> Privilege {
+  func privilege(for add: AddUser, _ actor: Actor, _ shared: borrowing SharedState) -> Privilege {
     if isRecovery(add, actor, shared) { return .recoverAdmin }
     return switch add.owner {
     case .newAccount:
@@ -18,15 +18,15 @@ extension UserState {
 
   func privilege(for end: EndSessions, _ actor: Actor, _ shared: borrowing SharedState) -> Privilege
   {
-    guard shared.hasStrictApprovals, actor.person < 0 || table[actor.person].id != end.person else {
+    guard shared.hasStrictApprovals, actor.user < 0 || table[actor.user].id != end.user else {
       return .useLogin
     }
-    return otherOperator(end.person, actor) == nil ? .endCustomerSessions : .lockOperator
+    return otherOperator(end.user, actor) == nil ? .endCustomerSessions : .lockOperator
   }
 
-  func privilege(for set: SetPerson, _ actor: Actor, _ shared: borrowing SharedState) -> Privilege {
-    let state = table.index(of: set.person).map { table[$0].state }
-    let colleague = shared.hasStrictApprovals ? otherOperator(set.person, actor) : nil
+  func privilege(for set: SetUser, _ actor: Actor, _ shared: borrowing SharedState) -> Privilege {
+    let state = table.index(of: set.user).map { table[$0].state }
+    let colleague = shared.hasStrictApprovals ? otherOperator(set.user, actor) : nil
     switch set.change {
     case .state(.locked):
       guard let colleague else { return .lockCustomer }
@@ -44,24 +44,24 @@ extension UserState {
   }
 
   /// Returns the operator or service with this id, unless it is the actor.
-  private func otherOperator(_ id: PersonID, _ actor: Actor) -> Person? {
-    guard let index = table.index(of: id), index != actor.person, table[index].isOperator else {
+  private func otherOperator(_ id: UserID, _ actor: Actor) -> User? {
+    guard let index = table.index(of: id), index != actor.user, table[index].isOperator else {
       return nil
     }
     return table[index]
   }
 
-  /// Returns whether no proposal could pass without `person`.
-  private func isLastApprover(_ person: Person) -> Bool {
+  /// Returns whether no proposal could pass without `user`.
+  private func isLastApprover(_ user: User) -> Bool {
     let approvers = activeApprovers
     return policy.approvalsRequired > 0 && approvers.count == Int(policy.approvalsRequired) + 1
-      && approvers.contains { $0.id == person.id }
+      && approvers.contains { $0.id == user.id }
   }
 
   /// Returns whether this is an emergency invitation: the admin token invites an admin while no admin
   /// is active or too few approvers are left.
-  func isRecovery(_ add: AddPerson, _ actor: Actor, _ shared: borrowing SharedState) -> Bool {
-    guard actor.key == .admin, policy.requiresPeople, add.roles == .admin else { return false }
+  func isRecovery(_ add: AddUser, _ actor: Actor, _ shared: borrowing SharedState) -> Bool {
+    guard actor.key == .admin, policy.requiresUsers, add.roles == .admin else { return false }
     // The delay is enforced when the invitation is accepted, so any other initial state would bypass it.
     guard add.state == .invited || recoveryDelay(shared) == 0 else { return false }
     let hasAdmin = table.operators.contains {
@@ -74,6 +74,6 @@ extension UserState {
   /// accepted. It applies even when no admin is active, because one admin can lock all the others and
   /// then their own login.
   func recoveryDelay(_ shared: borrowing SharedState) -> Int64 {
-    shared.hasStrictApprovals && policy.approvalsRequired > 0 ? Person.day : 0
+    shared.hasStrictApprovals && policy.approvalsRequired > 0 ? User.day : 0
   }
 }

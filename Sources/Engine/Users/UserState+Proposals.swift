@@ -24,16 +24,16 @@ struct ProposalTable {
 extension UserState {
   /// Returns whether other operators must approve before the actor uses a privilege with this permit.
   func needsApproval(_ permit: Permit, _ actor: Actor, _ shared: borrowing SharedState) -> Bool {
-    guard policy.approvalsRequired > 0, actor.person >= 0, let version = permit.approvalFrom,
+    guard policy.approvalsRequired > 0, actor.user >= 0, let version = permit.approvalFrom,
       shared.isAt(version)
     else { return false }
-    let person = table[actor.person]
-    guard person.isOperator, person.roles.isDisjoint(with: .services) else { return false }
+    let user = table[actor.user]
+    guard user.isOperator, user.roles.isDisjoint(with: .services) else { return false }
     return !shared.injector.has(.approvalSkipped)
   }
 
   mutating func propose(
-    _ command: Command, _ actor: Actor, _ stamp: Int64, _ funding: borrowing FundingState,
+    _ command: Command, _ actor: Actor, _ stamp: Int64, _ funds: borrowing FundsState,
     _ shared: inout SharedState
   ) throws(Rejection)
     -> Reply
@@ -45,9 +45,9 @@ extension UserState {
     guard proposals.all.count < Proposal.countMax else { throw .limitReached }
     // This command's audit record will have the next number.
     let proposal = Proposal(
-      number: shared.audit.number + 1, person: table[actor.person].id, key: actor.key,
+      number: shared.audit.number + 1, user: table[actor.user].id, key: actor.key,
       command: command,
-      agreed: [], end: stamp + Proposal.life, base: base(of: command, funding, shared))
+      agreed: [], end: stamp + Proposal.life, base: base(of: command, funds, shared))
     proposals.add(proposal)
     shared.writer.write(
       EngineRows.proposalKey(proposal.number), EngineRows.row(proposal), replacing: 0)
@@ -57,16 +57,16 @@ extension UserState {
   /// Returns a hash of the state that the command overwrites, including fields that the sender did
   /// not mean to change.
   private func base(
-    of command: Command, _ funding: borrowing FundingState, _ shared: borrowing SharedState
+    of command: Command, _ funds: borrowing FundsState, _ shared: borrowing SharedState
   ) -> ShortHash {
     switch command {
     case .money(.setNetwork(let network)):
-      funding.networks[network.asset, network.name].map {
+      funds.networks[network.asset, network.name].map {
         ShortHash(SHA256.of(EngineRows.row($0)))
       } ?? .none
     // A dropped deposit can be reported again under the same id with other contents.
     case .money(.custody(.reviewDeposit(let review))):
-      funding.deposits[review.id].map { ShortHash(SHA256.of($0.record.row)) } ?? .none
+      funds.deposits[review.id].map { ShortHash(SHA256.of($0.record.row)) } ?? .none
     case .setFeeSchedule: ShortHash(bits: shared.feeScheduleHash)
     case .people(.setPolicy): ShortHash(SHA256.of(EngineRows.row(policy)))
     case .people(.setPerson(let set)) where shared.isAt(Behaviour.strictApprovals):
@@ -77,67 +77,67 @@ extension UserState {
 
   /// Returns a hash of the user's credentials and withdrawal hold for a proposal that restores access.
   /// Without it, an old proposal could lift a hold caused by a later account takeover.
-  private func base(ofChange set: SetPerson) -> ShortHash {
-    guard let index = table.index(of: set.person) else { return .none }
-    let person = table[index]
+  private func base(ofChange set: SetUser) -> ShortHash {
+    guard let index = table.index(of: set.user) else { return .none }
+    let user = table[index]
     return switch set.change {
-    case .heldUntil: ShortHash(SHA256.of("\(person.version) \(person.heldUntil)".utf8))
-    case .state(.active), .factorEnds(true): ShortHash(SHA256.of("\(person.version)".utf8))
+    case .heldUntil: ShortHash(SHA256.of("\(user.version) \(user.heldUntil)".utf8))
+    case .state(.active), .factorEnds(true): ShortHash(SHA256.of("\(user.version)".utf8))
     default: ShortHash.none
     }
   }
 
   /// Returns whether the state that the proposal was based on has changed.
   private func isOutdated(
-    _ proposal: Proposal, _ funding: borrowing FundingState, _ shared: borrowing SharedState
+    _ proposal: Proposal, _ funds: borrowing FundsState, _ shared: borrowing SharedState
   ) -> Bool {
     // A user change proposed before behaviour version 7 has no base hash.
     if case .people(.setPerson) = proposal.command, proposal.base == .none { return false }
-    return proposal.base != base(of: proposal.command, funding, shared)
+    return proposal.base != base(of: proposal.command, funds, shared)
   }
 
   /// Records a rejection, or an approval that is not the last. For the last approval, changes nothing and returns the
   /// proposal. The caller runs it and calls `end(proposal:)` if it succeeds.
   mutating func decide(
-    _ decide: Decide, _ actor: Actor, _ stamp: Int64, _ funding: borrowing FundingState,
+    _ decide: Decide, _ actor: Actor, _ stamp: Int64, _ funds: borrowing FundsState,
     _ shared: inout SharedState
   ) throws(Rejection) -> (index: Int, proposal: Proposal, sender: Actor)? {
     guard let index = proposals.index(of: decide.proposal), proposals.all[index].end > stamp else {
       throw .proposalUnknown
     }
     // The admin token and nodes cannot approve.
-    guard actor.person >= 0 else { throw .roleMissing }
+    guard actor.user >= 0 else { throw .roleMissing }
     var proposal = proposals.all[index]
-    let person = table[actor.person].id
+    let user = table[actor.user].id
     if !decide.agrees {
       end(proposal: index, &shared)
       return nil
     }
-    guard person != proposal.person,
-      !proposal.agreed.contains(person) || shared.injector.has(.approvalTwice)
+    guard user != proposal.user,
+      !proposal.agreed.contains(user) || shared.injector.has(.approvalTwice)
     else { throw .roleMissing }
-    proposal.agreed = validApprovers(proposal.agreed, shared) + [person]
+    proposal.agreed = validApprovers(proposal.agreed, shared) + [user]
     if proposal.agreed.count < Int(policy.approvalsRequired) {
       replace(proposal: index, with: proposal, &shared)
       return nil
     }
     guard let sender = proposer(of: proposal, shared) else { throw .roleMissing }
-    guard !isOutdated(proposal, funding, shared) else { throw .proposalOutdated }
+    guard !isOutdated(proposal, funds, shared) else { throw .proposalOutdated }
     return (index, proposal, sender)
   }
 
   /// Returns the proposer, if they are active and still hold the command's privilege.
   private func proposer(of proposal: Proposal, _ shared: borrowing SharedState) -> Actor? {
-    guard let index = table.index(of: proposal.person), table[index].state == .active else {
+    guard let index = table.index(of: proposal.user), table[index].state == .active else {
       return nil
     }
-    let actor = Actor(key: proposal.key, person: index, acting: .admin, proposal: proposal.number)
+    let actor = Actor(key: proposal.key, user: index, acting: .admin, proposal: proposal.number)
     let roles = privilege(for: proposal.command, actor, shared).permit.roles
     return roles.isDisjoint(with: table[index].roles) ? nil : actor
   }
 
   /// Returns the approvers whose approval still counts: those who are active and hold an approving role.
-  func validApprovers(_ approvers: [PersonID], _ shared: borrowing SharedState) -> [PersonID] {
+  func validApprovers(_ approvers: [UserID], _ shared: borrowing SharedState) -> [UserID] {
     guard shared.isAt(Behaviour.strictApprovals) else { return approvers }
     return approvers.filter { id in
       guard let index = table.index(of: id) else { return false }
@@ -156,7 +156,7 @@ extension UserState {
       guard proposer(of: proposal, shared) != nil else {
         end(proposal: index, &shared)
         let note = AuditNote(
-          subject: proposal.person, action: "proposal.drop", details: "proposal=\(proposal.number)")
+          subject: proposal.user, action: "proposal.drop", details: "proposal=\(proposal.number)")
         shared.audit.record(note, .node, stamp, &shared.writer, &events)
         continue
       }

@@ -21,7 +21,7 @@ enum RecoveryCause: String {
   case unlock
 
   /// Returns the recovery cause implied by an operator's change to a user, if any.
-  init?(from old: Person, to new: Person) {
+  init?(from old: User, to new: User) {
     switch (old.state, new.state) {
     case (.active, .locked), (.pending, .locked): self = .lock
     case (.locked, .active): self = .unlock
@@ -39,10 +39,10 @@ extension UserState {
   /// Revokes the user's withdrawal keys and a suspect identity. Except after an ordinary password change,
   /// also removes recent payees and cancels unclaimed withdrawals to them.
   mutating func secureAccount(
-    of person: Int32, after cause: RecoveryCause, _ stamp: Int64, _ funding: inout FundingState,
+    of user: Int32, after cause: RecoveryCause, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) {
-    let (id, account) = (table[person].id, table[person].account)
+    let (id, account) = (table[user].id, table[user].account)
     guard shared.isAt(Behaviour.accountRecovery), let index = shared.customer(account) else {
       return
     }
@@ -55,16 +55,16 @@ extension UserState {
     }
     let payees =
       cause == .password
-      ? [] : funding.removePayees(of: account, usableAfter: stamp - Self.recentPayeeAge, &shared)
+      ? [] : funds.removePayees(of: account, usableAfter: stamp - Self.recentPayeeAge, &shared)
     if !payees.isEmpty {
       changes += payees.map { ("payee.remove", "payee=\($0.number)") }
-      funding.cancelWithdrawals(of: person, stamp, &shared, &events) { withdrawal in
+      funds.cancelWithdrawals(of: user, stamp, &shared, &events) { withdrawal in
         let fingerprint = PayeeEntry.fingerprint(
           withdrawal.network, withdrawal.address, withdrawal.tag)
         return payees.contains { $0.fingerprint == fingerprint }
       }
     }
-    if removeSuspectIdentity(of: table[person], after: cause, stamp, &shared) {
+    if removeSuspectIdentity(of: table[user], after: cause, stamp, &shared) {
       changes.append(("identity.unlink", "via=openid"))
     }
     for (action, details) in changes {
@@ -79,10 +79,10 @@ extension UserState {
   ///
   /// - Returns: whether any key changed.
   @discardableResult
-  mutating func eraseKeys(of person: Int32, _ shared: inout SharedState, _ events: inout EventBatch)
+  mutating func eraseKeys(of user: Int32, _ shared: inout SharedState, _ events: inout EventBatch)
     -> Bool
   {
-    guard let account = shared.customer(table[person].account) else { return false }
+    guard let account = shared.customer(table[user].account) else { return false }
     let keys = shared.accounts.keys(under: account).filter {
       !$0.revoked || $0.terms != .plain || !$0.sealedSecret.isEmpty
     }

@@ -2,7 +2,7 @@
 //
 // Each audited command checks one closed customer. This bounds the work per command, and all
 // replicas do it in the same entry.
-// Not here: retention periods (PeoplePolicy), truncating the audit log (AuditLog).
+// Not here: retention periods (UserPolicy), truncating the audit log (AuditLog).
 
 import Schema
 import Wire
@@ -13,12 +13,12 @@ extension UserState {
   private static let autoErasureAccountsMax = 50
 
   /// Returns whether a closed user's data is still within its retention period.
-  func isRetained(_ person: Person, _ stamp: Int64) -> Bool {
-    AuditLogDay.of(stamp) < UInt32(person.closedOn) + UInt32(policy.retentionDays)
+  func isRetained(_ user: User, _ stamp: Int64) -> Bool {
+    AuditLogDay.of(stamp) < UInt32(user.closedOn) + UInt32(policy.retentionDays)
   }
 
   mutating func eraseNextExpired(
-    _ stamp: Int64, _ funding: inout FundingState, _ shared: inout SharedState,
+    _ stamp: Int64, _ funds: inout FundsState, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) {
     guard policy.retentionDays > 0, !table.closed.isEmpty else { return }
@@ -28,7 +28,7 @@ extension UserState {
     // manually.
     guard
       (try? erasePerson(
-        id, stamp, accountsMax: Self.autoErasureAccountsMax, &funding, &shared, &events)) != nil
+        id, stamp, accountsMax: Self.autoErasureAccountsMax, &funds, &shared, &events)) != nil
     else {
       return
     }

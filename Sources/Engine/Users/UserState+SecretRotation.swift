@@ -36,14 +36,14 @@ extension UserState {
       shared.rewrite(key, &events)
     }
     for new in reseal.logins {
-      guard let index = table.index(of: new.person), table[index].version == new.version,
+      guard let index = table.index(of: new.user), table[index].version == new.version,
         table[index].state != .erased, table.find(new.name).map({ $0 == index }) ?? true
       else { continue }
       put(new.secrets, of: index, &shared)
-      var person = table[index]
-      guard person.name != new.name else { continue }
-      person.name = new.name
-      change(index, person, &shared, &events)
+      var user = table[index]
+      guard user.name != new.name else { continue }
+      user.name = new.name
+      change(index, user, &shared, &events)
     }
     return .done
   }

@@ -22,7 +22,7 @@ extension UserState {
     throws(Rejection) -> KeyState
   {
     guard let state = shared.accounts.keyState(key) else {
-      guard shared.isAt(Behaviour.people) else { throw .keyUnknown }
+      guard shared.isAt(Behaviour.users) else { throw .keyUnknown }
       return try keyState(session: key, stamp, shared)
     }
     guard stamp < state.end || (state.end != .min && shared.injector.has(.keyOutlivesEnd)) else {
@@ -33,7 +33,7 @@ extension UserState {
 
   /// Returns the account of a session's user, or `nil` if the session is unknown.
   func account(ofSession id: KeyID) -> AccountID? {
-    table.session(id).flatMap { table.index(of: table.sessions[$0].session.person) }
+    table.session(id).flatMap { table.index(of: table.sessions[$0].session.user) }
       .map { table[$0].account }
   }
 
@@ -43,8 +43,8 @@ extension UserState {
   {
     guard id.isSession else { throw .keyUnknown }
     let session = table.sessions[try validSession(id, stamp)].session
-    guard let person = table.index(of: session.person),
-      let account = shared.accounts.index(of: table[person].account),
+    guard let user = table.index(of: session.user),
+      let account = shared.accounts.index(of: table[user].account),
       account >= AccountTable.firstCustomer
     else { throw .permissionMissing }
     return KeyState(
@@ -53,22 +53,22 @@ extension UserState {
 
   /// Opens a session. If `isByProvider`, a linked identity replaces the customer's password.
   mutating func openSession(
-    _ open: OpenSession, isByProvider: Bool = false, _ stamp: Int64, _ funding: inout FundingState,
+    _ open: OpenSession, isByProvider: Bool = false, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: open.person) else { throw .personUnknown }
-    var person = table[index]
-    guard person.state == .active || person.state == .pending else { throw .personStateRefused }
-    let isService = !person.roles.isDisjoint(with: .services)
+    guard let index = table.index(of: open.user) else { throw .personUnknown }
+    var user = table[index]
+    guard user.state == .active || user.state == .pending else { throw .personStateRefused }
+    let isService = !user.roles.isDisjoint(with: .services)
     let isFitting: Bool =
       switch open.scope {
-      case .customer: !person.isOperator && (person.hasPassword || isByProvider)
-      case .operator: person.isOperator && !isService && person.hasPassword
+      case .customer: !user.isOperator && (user.hasPassword || isByProvider)
+      case .operator: user.isOperator && !isService && user.hasPassword
       case .service: isService
       }
     guard isFitting else { throw .permissionMissing }
-    guard open.scope != .operator || person.needsCode(at: stamp) else { throw .proofMissing }
-    try check(open.proof, of: person, stamp, shared)
+    guard open.scope != .operator || user.needsCode(at: stamp) else { throw .proofMissing }
+    try check(open.proof, of: user, stamp, shared)
     guard table.sessionCount < UserTable.sessionsMax || isSessionExpired(table.oldest, stamp)
     else {
       throw .limitReached
@@ -77,13 +77,13 @@ extension UserState {
     use(open.proof, of: index, stamp, &shared, &events)
     clearAttempts(open.subject, &shared)
     if case .recovery = open.proof.factor {
-      secureAccount(of: index, after: .recoveryCode, stamp, &funding, &shared, &events)
+      secureAccount(of: index, after: .recoveryCode, stamp, &funds, &shared, &events)
     }
     // The user still has the second factor, so cancel its removal.
-    if person.factorEnds > stamp, open.proof.factor != .password {
-      person = table[index]
-      person.factorEnds = 0
-      change(index, person, &shared, &events)
+    if user.factorEnds > stamp, open.proof.factor != .password {
+      user = table[index]
+      user.factorEnds = 0
+      change(index, user, &shared, &events)
     }
     if let old = table.session(open.replaced) { end(session: old, &shared, &events) }
     if table.entries[Int(index)].sessionCount >= UserTable.sessionsPerUser,
@@ -93,7 +93,7 @@ extension UserState {
     }
     // This command's audit record will have the next number.
     let session = Session(
-      id: KeyID(openedIn: shared.audit.number + 1), person: open.person, scope: open.scope,
+      id: KeyID(openedIn: shared.audit.number + 1), user: open.user, scope: open.scope,
       token: open.token, openedAt: stamp, usedAt: stamp)
     return start(session, &shared, &events)
   }
@@ -142,13 +142,13 @@ extension UserState {
   mutating func endSessions(
     _ end: EndSessions, _ actor: Actor, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: end.person) else { throw .personUnknown }
+    guard let index = table.index(of: end.user) else { throw .personUnknown }
     try checkOwn(index, actor, orAnyOf: [.support, .risk, .admin])
     switch end.which {
     case .all: endSessions(of: index, but: .edge, &shared, &events)
     case .allBut(let id): endSessions(of: index, but: id, &shared, &events)
     case .one(let id):
-      guard let slot = table.session(id), table.sessions[slot].session.person == end.person
+      guard let slot = table.session(id), table.sessions[slot].session.user == end.user
       else { throw .sessionUnknown }
       self.end(session: slot, &shared, &events)
     }

@@ -11,22 +11,22 @@ extension UserState {
   // MARK: Adding
 
   mutating func addPerson(
-    _ add: AddPerson, _ actor: Actor, _ stamp: Int64, _ shared: inout SharedState,
+    _ add: AddUser, _ actor: Actor, _ stamp: Int64, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard add.name != .none, add.secrets.isValid, add.profile.count <= PersonSecrets.profileMax,
-      add.level <= Person.levelMax, add.roles.isValid, add.roles.isEmpty != (add.owner == .none),
+    guard add.name != .none, add.secrets.isValid, add.profile.count <= UserSecrets.profileMax,
+      add.level <= User.levelMax, add.roles.isValid, add.roles.isEmpty != (add.owner == .none),
       add.state == .invited || add.state == .pending || add.state == .active
     else { throw .invalidDefinition }
     try secret.checkCurrent(add.secret)
     guard table.find(add.name) == nil else { throw .personExists }
     guard table.count < UserTable.countMax else { throw .limitReached }
-    var person = Person(
+    var user = User(
       id: table.nextUser, name: add.name, state: add.state, roles: add.roles, level: add.level,
       createdAt: stamp)
-    copyFlags(add.secrets, &person)
+    copyFlags(add.secrets, &user)
     if recoveryDelay(shared) > 0, isRecovery(add, actor, shared) {
-      person.heldUntil = stamp + recoveryDelay(shared)
+      user.heldUntil = stamp + recoveryDelay(shared)
     }
     switch add.owner {
     case .none: break
@@ -36,21 +36,21 @@ extension UserState {
         throw .accountUnknown
       }
       guard shared.accounts.links[Int(index)].owner < 0 else { throw .personExists }
-      person.account = account
+      user.account = account
     case .newAccount:
       guard shared.accounts.count < AccountTable.countMax else { throw .limitReached }
-      person.account = openAccount(of: person.id, stamp, &shared, &events)
+      user.account = openAccount(of: user.id, stamp, &shared, &events)
     }
-    table.add(person)
-    shared.writer.write(EngineRows.personKey(person.id), EngineRows.row(person), replacing: 0)
+    table.add(user)
+    shared.writer.write(EngineRows.userKey(user.id), EngineRows.row(user), replacing: 0)
     let index = Int32(table.count - 1)
     put(add.secrets, of: index, &shared)
     put(profile: add.profile, of: index, &shared)
-    if let account = shared.accounts.index(of: person.account), person.account != .operator {
-      shared.accounts.own(account, by: index, isLocked: person.state.isLocked)
+    if let account = shared.accounts.index(of: user.account), user.account != .operator {
+      shared.accounts.own(account, by: index, isLocked: user.state.isLocked)
     }
-    events.append(.people(.personChanged(person)))
-    return .person(person.id, person.account)
+    events.append(.people(.personChanged(user)))
+    return .person(user.id, user.account)
   }
 
   mutating func addService(
@@ -58,21 +58,21 @@ extension UserState {
     _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard shared.isAt(Behaviour.strictApprovals) else { throw .levelRefused }
-    guard add.person.state == .active, !add.person.roles.isDisjoint(with: .services) else {
+    guard add.user.state == .active, !add.user.roles.isDisjoint(with: .services) else {
       throw .invalidDefinition
     }
     guard table.sessionCount < UserTable.sessionsMax else { throw .limitReached }
     let session = Session(
-      id: KeyID(openedIn: actor.proposal ?? shared.audit.number + 1), person: table.nextUser,
+      id: KeyID(openedIn: actor.proposal ?? shared.audit.number + 1), user: table.nextUser,
       scope: .service, token: add.token, openedAt: stamp, usedAt: stamp)
-    _ = try addPerson(add.person, actor, stamp, &shared, &events)
+    _ = try addPerson(add.user, actor, stamp, &shared, &events)
     return start(session, &shared, &events)
   }
 
   private mutating func openAccount(
-    of person: PersonID, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
+    of user: UserID, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
   ) -> AccountID {
-    var name = "c\(person.value)"
+    var name = "c\(user.value)"
     while shared.accounts.isNameTaken(name) { name += "-" }
     let info = AccountInfo(
       id: shared.accounts.nextAccount, name: name, permissions: [.trade, .withdraw, .transfer],
@@ -88,77 +88,77 @@ extension UserState {
   func checkOwn(
     _ index: Int32, _ actor: Actor, orAnyOf roles: Roles = []
   ) throws(Rejection) {
-    guard actor.person >= 0, actor.person != index else { return }
-    guard !table[actor.person].roles.isDisjoint(with: roles) else { throw .roleMissing }
+    guard actor.user >= 0, actor.user != index else { return }
+    guard !table[actor.user].roles.isDisjoint(with: roles) else { throw .roleMissing }
   }
 
   mutating func setCredentials(
-    _ set: SetCredentials, _ actor: Actor, _ stamp: Int64, _ funding: inout FundingState,
+    _ set: SetCredentials, _ actor: Actor, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: set.person) else { throw .personUnknown }
+    guard let index = table.index(of: set.user) else { throw .personUnknown }
     try checkOwn(index, actor)
-    var person = table[index]
-    guard person.state.mayLogIn || person.state == .invited else { throw .personStateRefused }
-    guard set.version == person.version else { throw .proofOutdated }
-    guard !person.isOperator || person.heldUntil <= stamp else { throw .invitationDelayed }
+    var user = table[index]
+    guard user.state.mayLogIn || user.state == .invited else { throw .personStateRefused }
+    guard set.version == user.version else { throw .proofOutdated }
+    guard !user.isOperator || user.heldUntil <= stamp else { throw .invitationDelayed }
     try secret.checkCurrent(set.secret)
-    let old = person
-    person.version += 1
-    try use(confirmedStep: set.confirmedStep, &person, stamp, shared)
+    let old = user
+    user.version += 1
+    try use(confirmedStep: set.confirmedStep, &user, stamp, shared)
     var new = set.change
-    if case .password(let secrets) = new, person.hasFactor, !person.needsCode(at: stamp),
-      !person.isOperator
+    if case .password(let secrets) = new, user.hasFactor, !user.needsCode(at: stamp),
+      !user.isOperator
     {
       // The lost second factor has expired, and a password change must not bring it back. Operators
       // are exempt because they enrol a new factor along with the password.
-      new = .password(PersonSecrets(verifier: secrets.verifier, key: secrets.key))
+      new = .password(UserSecrets(verifier: secrets.verifier, key: secrets.key))
     }
     switch new {
     case .password(let secrets):
       guard secrets.isValid, !secrets.verifier.isEmpty else { throw .invalidDefinition }
-      if person.needsCode(at: stamp) {
+      if user.needsCode(at: stamp) {
         // Keep the second factor and the remaining recovery codes.
         guard !secrets.factor.isEmpty else { throw .invalidDefinition }
-        person.hasPassword = true
+        user.hasPassword = true
       } else {
-        copyFlags(secrets, &person)
-        begin(factorOf: &person, stamp)
+        copyFlags(secrets, &user)
+        begin(factorOf: &user, stamp)
       }
-      guard !person.isOperator || person.hasFactor else { throw .proofMissing }
-      if person.state == .invited {
-        person.state = .active
+      guard !user.isOperator || user.hasFactor else { throw .proofMissing }
+      if user.state == .invited {
+        user.state = .active
       } else {
         // A reset by link proves only access to the mailbox, so it blocks withdrawals for longer.
-        hold(&person, for: actor.key == .edge ? 72 : 24, stamp)
+        hold(&user, for: actor.key == .edge ? 72 : 24, stamp)
       }
     case .factor(let secrets):
       guard secrets.isValid else { throw .invalidDefinition }
-      guard !secrets.factor.isEmpty || !person.isOperator else { throw .proofMissing }
-      copyFlags(secrets, &person)
-      begin(factorOf: &person, stamp)
-      if old.hasFactor || stamp - person.createdAt >= Attempt.day { hold(&person, for: 24, stamp) }
+      guard !secrets.factor.isEmpty || !user.isOperator else { throw .proofMissing }
+      copyFlags(secrets, &user)
+      begin(factorOf: &user, stamp)
+      if old.hasFactor || stamp - user.createdAt >= Attempt.day { hold(&user, for: 24, stamp) }
     case .codes(let secrets):
-      guard secrets.isValid, person.hasFactor, !secrets.factor.isEmpty else {
+      guard secrets.isValid, user.hasFactor, !secrets.factor.isEmpty else {
         throw .invalidDefinition
       }
-      copyFlags(secrets, &person)
+      copyFlags(secrets, &user)
     case .name(let name, let profile, _):
-      guard name != .none, profile.count <= PersonSecrets.profileMax else {
+      guard name != .none, profile.count <= UserSecrets.profileMax else {
         throw .invalidDefinition
       }
       guard table.find(name).map({ $0 == index }) ?? true else { throw .personExists }
-      person.name = name
-      hold(&person, for: 72, stamp)
+      user.name = name
+      hold(&user, for: 72, stamp)
     }
-    store(new, of: person, at: index, actor, stamp, &funding, &shared, &events)
+    store(new, of: user, at: index, actor, stamp, &funds, &shared, &events)
     return .done
   }
 
   /// Stores validated credentials, and revokes the access obtained with the old ones.
   private mutating func store(
-    _ new: SetCredentials.Change, of person: Person, at index: Int32, _ actor: Actor,
-    _ stamp: Int64, _ funding: inout FundingState, _ shared: inout SharedState,
+    _ new: SetCredentials.Change, of user: User, at index: Int32, _ actor: Actor,
+    _ stamp: Int64, _ funds: inout FundsState, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) {
     let old = table[index]
@@ -167,37 +167,37 @@ extension UserState {
       put(secrets, of: index, &shared)
     case .name(_, let profile, _): put(profile: profile, of: index, &shared)
     }
-    change(index, person, &shared, &events)
+    change(index, user, &shared, &events)
     if case .codes = new { return }
-    endSessions(of: index, but: actor.person == index ? actor.key : .edge, &shared, &events)
-    if old.name != person.name { release(name: old.name, stamp, &shared) }
+    endSessions(of: index, but: actor.user == index ? actor.key : .edge, &shared, &events)
+    if old.name != user.name { release(name: old.name, stamp, &shared) }
     if case .password = new, old.state != .invited {
       secureAccount(
-        of: index, after: actor.key == .edge ? .reset : .password, stamp, &funding, &shared, &events
+        of: index, after: actor.key == .edge ? .reset : .password, stamp, &funds, &shared, &events
       )
     }
   }
 
   /// Marks the code that confirmed a new second factor as used.
   private func use(
-    confirmedStep step: Int64, _ person: inout Person, _ stamp: Int64,
+    confirmedStep step: Int64, _ user: inout User, _ stamp: Int64,
     _ shared: borrowing SharedState
   ) throws(Rejection) {
     guard step != 0 else { return }
     guard shared.isAt(Behaviour.accountRecovery) else { throw .levelRefused }
     guard step <= stamp / Self.stepLength + 2 else { throw .proofUsed }
-    person.lastStep = max(person.lastStep, step)
+    user.lastStep = max(user.lastStep, step)
   }
 
   mutating func setPerson(
-    _ set: SetPerson, _ actor: Actor, _ stamp: Int64, _ funding: inout FundingState,
+    _ set: SetUser, _ actor: Actor, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: set.person) else { throw .personUnknown }
-    var person = table[index]
-    let isOwn = actor.person == index
-    if !isOwn, actor.person >= 0, !table[actor.person].isOperator { throw .roleMissing }
-    guard person.state != .erased else { throw .personStateRefused }
+    guard let index = table.index(of: set.user) else { throw .personUnknown }
+    var user = table[index]
+    let isOwn = actor.user == index
+    if !isOwn, actor.user >= 0, !table[actor.user].isOperator { throw .roleMissing }
+    guard user.state != .erased else { throw .personStateRefused }
     guard Names.isPrintable(set.note, 0...CommandCodec.Limit.address) else {
       throw .invalidDefinition
     }
@@ -205,64 +205,64 @@ extension UserState {
     case .state(let state):
       // Only admins may change another operator's state. Otherwise any operator could lock out all
       // approvers.
-      if !isOwn, actor.person >= 0, person.isOperator {
-        guard table[actor.person].roles.contains(.admin) else { throw .roleMissing }
+      if !isOwn, actor.user >= 0, user.isOperator {
+        guard table[actor.user].roles.contains(.admin) else { throw .roleMissing }
       }
-      guard person.state.leads(to: state) else { throw .personStateRefused }
-      if isOwn, !person.isOperator, state == .closed { try checkEmpty(person, funding, shared) }
+      guard user.state.leads(to: state) else { throw .personStateRefused }
+      if isOwn, !user.isOperator, state == .closed { try checkEmpty(user, funds, shared) }
       // Users cannot reactivate themselves.
       guard !isOwn || state != .active else { throw .roleMissing }
-      person.state = state
+      user.state = state
       if state == .closed, table[index].state != .closed {
-        person.closedOn = UInt16(clamping: stamp / Attempt.day)
+        user.closedOn = UInt16(clamping: stamp / Attempt.day)
       }
       // Closing a user who never accepted the invitation frees the account: its keys keep working, and
       // it can get another owner.
-      if state == .closed, !person.hasPassword, identities[person.id] == nil {
-        person.account = .operator
+      if state == .closed, !user.hasPassword, identities[user.id] == nil {
+        user.account = .operator
       }
     case .roles(let roles):
-      guard roles.isValid, !roles.isEmpty, person.isOperator else { throw .invalidDefinition }
+      guard roles.isValid, !roles.isEmpty, user.isOperator else { throw .invalidDefinition }
       guard !isOwn else { throw .roleMissing }
-      person.roles = roles
+      user.roles = roles
     case .level(let level, let ends):
-      guard level <= Person.levelMax, !person.isOperator,
+      guard level <= User.levelMax, !user.isOperator,
         ends == 0 || Int64(ends) > stamp / Attempt.day
       else { throw .invalidDefinition }
-      (person.level, person.levelEnds) = (level, ends)
+      (user.level, user.levelEnds) = (level, ends)
     case .heldUntil(let time):
-      guard time >= 0, !person.isOperator else { throw .invalidDefinition }
-      person.heldUntil = time
-    case .isWatched(let isWatched): person.isWatched = isWatched
+      guard time >= 0, !user.isOperator else { throw .invalidDefinition }
+      user.heldUntil = time
+    case .isWatched(let isWatched): user.isWatched = isWatched
     case .factorEnds(let ends):
-      guard person.hasFactor || !ends else { throw .personStateRefused }
+      guard user.hasFactor || !ends else { throw .personStateRefused }
       guard !isOwn || !ends else { throw .roleMissing }
-      person.factorEnds = ends ? stamp + Attempt.day : 0
-      if ends { hold(&person, for: 24 + 72, stamp) }
+      user.factorEnds = ends ? stamp + Attempt.day : 0
+      if ends { hold(&user, for: 24 + 72, stamp) }
     }
     let old = table[index]
-    if person == old { return .done }
-    change(index, person, &shared, &events)
+    if user == old { return .done }
+    change(index, user, &shared, &events)
     // A change of roles requires a new login.
-    if !person.state.mayLogIn || person.roles != old.roles {
+    if !user.state.mayLogIn || user.roles != old.roles {
       endSessions(of: index, but: .edge, &shared, &events)
     }
-    if person.state.isLocked, !old.state.isLocked {
-      funding.cancelWithdrawals(of: index, stamp, &shared, &events)
+    if user.state.isLocked, !old.state.isLocked {
+      funds.cancelWithdrawals(of: index, stamp, &shared, &events)
     }
-    if let cause = RecoveryCause(from: old, to: person) {
-      secureAccount(of: index, after: cause, stamp, &funding, &shared, &events)
+    if let cause = RecoveryCause(from: old, to: user) {
+      secureAccount(of: index, after: cause, stamp, &funds, &shared, &events)
     }
     return .done
   }
 
   mutating func setProfile(
-    _ id: PersonID, _ profile: [UInt8], _ actor: Actor, _ shared: inout SharedState
+    _ id: UserID, _ profile: [UInt8], _ actor: Actor, _ shared: inout SharedState
   ) throws(Rejection) -> Reply {
     guard let index = table.index(of: id) else { throw .personUnknown }
     try checkOwn(index, actor)
     guard table[index].state != .erased else { throw .personStateRefused }
-    guard profile.count <= PersonSecrets.profileMax else { throw .invalidDefinition }
+    guard profile.count <= UserSecrets.profileMax else { throw .invalidDefinition }
     put(profile: profile, of: index, &shared)
     return .done
   }
@@ -270,16 +270,16 @@ extension UserState {
   /// Erases a user's personal data, keeping the account and its history. Rejects a user with more
   /// than `accountsMax` accounts.
   mutating func erasePerson(
-    _ id: PersonID, _ stamp: Int64, accountsMax: Int = .max, _ funding: inout FundingState,
+    _ id: UserID, _ stamp: Int64, accountsMax: Int = .max, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let index = table.index(of: id) else { throw .personUnknown }
     if table[index].state == .erased { return .done }
     guard table[index].state == .closed else { throw .personStateRefused }
     guard !isRetained(table[index], stamp) else { throw .personKept }
-    try checkEmpty(table[index], accountsMax: accountsMax, funding, shared)
+    try checkEmpty(table[index], accountsMax: accountsMax, funds, shared)
     release(name: table[index].name, stamp, &shared)
-    erase(index, &funding, &shared, &events)
+    erase(index, &funds, &shared, &events)
     if shared.isAt(Behaviour.accountRecovery) { eraseKeys(of: index, &shared, &events) }
     return .done
   }
@@ -287,7 +287,7 @@ extension UserState {
   /// Reapplies an erasure after restoring a state from before it. Orders and balances in the
   /// restored account remain, but the user cannot access them.
   mutating func reapplyErasure(
-    _ id: PersonID, _ stamp: Int64, _ funding: inout FundingState, _ shared: inout SharedState,
+    _ id: UserID, _ stamp: Int64, _ funds: inout FundsState, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) -> Bool {
     guard let index = table.index(of: id) else { return false }
@@ -295,47 +295,47 @@ extension UserState {
     // versions can read the resulting rows.
     let hadKeys = eraseKeys(of: index, &shared, &events)
     guard table[index].state != .erased else { return hadKeys }
-    erase(index, &funding, &shared, &events)
+    erase(index, &funds, &shared, &events)
     endSessions(of: index, but: .edge, &shared, &events)
-    funding.cancelWithdrawals(of: index, stamp, &shared, &events)
+    funds.cancelWithdrawals(of: index, stamp, &shared, &events)
     return true
   }
 
   private mutating func erase(
-    _ index: Int32, _ funding: inout FundingState, _ shared: inout SharedState,
+    _ index: Int32, _ funds: inout FundsState, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) {
-    var person = table[index]
-    let id = person.id
-    person.state = .erased
-    person.name = .none
-    person.hasPassword = false
-    person.hasFactor = false
-    person.codesLeft = 0
-    person.lastStep = 0
-    person.version += 1
+    var user = table[index]
+    let id = user.id
+    user.state = .erased
+    user.name = .none
+    user.hasPassword = false
+    user.hasFactor = false
+    user.codesLeft = 0
+    user.lastStep = 0
+    user.version += 1
     shared.writer.delete(EngineRows.secretsKey(id), hash: table.secretsHashes[Int(index)])
     table.secretsHashes[Int(index)] = 0
     shared.writer.delete(EngineRows.profileKey(id), hash: table.profileHashes[Int(index)])
     table.profileHashes[Int(index)] = 0
     identities.remove(id, &shared.writer)
-    funding.removePayees(of: person.account, &shared)
-    change(index, person, &shared, &events)
+    funds.removePayees(of: user.account, &shared)
+    change(index, user, &shared, &events)
   }
 
   /// Checks that the user's account and sub-accounts have no balances or pending deposits.
   private func checkEmpty(
-    _ person: Person, accountsMax: Int = .max, _ funding: borrowing FundingState,
+    _ user: User, accountsMax: Int = .max, _ funds: borrowing FundsState,
     _ shared: borrowing SharedState
   ) throws(Rejection) {
-    guard person.account != .operator, let own = shared.accounts.index(of: person.account) else {
+    guard user.account != .operator, let own = shared.accounts.index(of: user.account) else {
       return
     }
     var (account, visited) = (own, 0)
     while account >= 0 {
       visited += 1
       guard visited <= accountsMax else { throw .limitReached }
-      guard shared.ledger.isEmpty(account), !funding.expectsDeposit(shared.accounts.id(account))
+      guard shared.ledger.isEmpty(account), !funds.expectsDeposit(shared.accounts.id(account))
       else {
         throw .personStateRefused
       }
@@ -346,19 +346,19 @@ extension UserState {
   }
 
   /// The active operators who hold an approving role and have logged in.
-  var activeApprovers: [Person] {
+  var activeApprovers: [User] {
     table.operators.map { table[$0] }.filter {
       $0.state == .active && $0.lastStep > 0 && !$0.roles.isDisjoint(with: .deciding)
     }
   }
 
   mutating func setPolicy(
-    _ policy: PeoplePolicy, _ shared: inout SharedState, _ events: inout EventBatch
+    _ policy: UserPolicy, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard policy.isValid else { throw .invalidDefinition }
     if policy == self.policy { return .done }
     // Prevent a lockout: an admin and enough approvers must have logged in.
-    if policy.requiresPeople {
+    if policy.requiresUsers {
       let able = activeApprovers
       guard able.contains(where: { $0.roles.contains(.admin) }),
         able.count > Int(policy.approvalsRequired)
@@ -389,10 +389,10 @@ extension UserState {
   }
 
   /// Completes a change of second factor and cancels any scheduled removal.
-  private func begin(factorOf person: inout Person, _ stamp: Int64) {
-    person.factorEnds = 0
+  private func begin(factorOf user: inout User, _ stamp: Int64) {
+    user.factorEnds = 0
     // Also consume the code that confirmed the new factor.
-    if person.hasFactor { person.lastStep = max(person.lastStep, stamp / Self.stepLength) }
+    if user.hasFactor { user.lastStep = max(user.lastStep, stamp / Self.stepLength) }
   }
 
   /// Records that the account's owner has completed a withdrawal, which ends mandatory review.
@@ -403,38 +403,38 @@ extension UserState {
       return
     }
     let owner = shared.accounts.owner(index)
-    var person = table[owner]
-    if person.hasWithdrawn { return }
-    person.hasWithdrawn = true
-    change(owner, person, &shared, &events)
+    var user = table[owner]
+    if user.hasWithdrawn { return }
+    user.hasWithdrawn = true
+    change(owner, user, &shared, &events)
   }
 
   // MARK: Rows
 
   /// Copies the flags that describe `secrets` into the user's in-memory state.
-  private func copyFlags(_ secrets: PersonSecrets, _ person: inout Person) {
-    person.hasPassword = !secrets.verifier.isEmpty
-    person.hasFactor = !secrets.factor.isEmpty
-    person.codesLeft = UInt8(truncatingIfNeeded: (1 << secrets.codes.count) - 1)
+  private func copyFlags(_ secrets: UserSecrets, _ user: inout User) {
+    user.hasPassword = !secrets.verifier.isEmpty
+    user.hasFactor = !secrets.factor.isEmpty
+    user.codesLeft = UInt8(truncatingIfNeeded: (1 << secrets.codes.count) - 1)
   }
 
   mutating func change(
-    _ index: Int32, _ person: Person, _ shared: inout SharedState, _ events: inout EventBatch
+    _ index: Int32, _ user: User, _ shared: inout SharedState, _ events: inout EventBatch
   ) {
-    let key = EngineRows.personKey(person.id)
+    let key = EngineRows.userKey(user.id)
     let old = RowHash.of(key: key, value: EngineRows.row(table[index]))
-    if person.account == .operator, let account = shared.customer(table[index].account) {
+    if user.account == .operator, let account = shared.customer(table[index].account) {
       shared.accounts.own(account, by: -1, isLocked: false)
     }
-    table.change(index, person)
-    shared.writer.write(key, EngineRows.row(person), replacing: old)
-    if person.account != .operator, let account = shared.accounts.index(of: person.account) {
-      shared.accounts.own(account, by: index, isLocked: person.state.isLocked)
+    table.change(index, user)
+    shared.writer.write(key, EngineRows.row(user), replacing: old)
+    if user.account != .operator, let account = shared.accounts.index(of: user.account) {
+      shared.accounts.own(account, by: index, isLocked: user.state.isLocked)
     }
-    events.append(.people(.personChanged(person)))
+    events.append(.people(.personChanged(user)))
   }
 
-  mutating func put(_ secrets: PersonSecrets, of index: Int32, _ shared: inout SharedState) {
+  mutating func put(_ secrets: UserSecrets, of index: Int32, _ shared: inout SharedState) {
     table.secretsHashes[Int(index)] = shared.writer.write(
       EngineRows.secretsKey(table[index].id), EngineRows.row(secrets),
       replacing: table.secretsHashes[Int(index)])
@@ -447,13 +447,13 @@ extension UserState {
   }
 }
 
-extension PersonState {
+extension User.State {
   var mayLogIn: Bool { self == .active || self == .pending }
   /// Whether the user's accounts are barred from placing orders. An invited user's account keeps
   /// trading through its keys.
   var isLocked: Bool { self != .active && self != .invited }
 
-  func leads(to next: PersonState) -> Bool {
+  func leads(to next: User.State) -> Bool {
     switch (self, next) {
     case (.pending, .active), (.active, .locked), (.pending, .locked), (.locked, .active),
       (.invited, .closed), (.pending, .closed), (.active, .closed), (.locked, .closed):

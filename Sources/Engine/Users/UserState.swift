@@ -2,7 +2,7 @@
 // notice and the current cluster secret.
 //
 // Its methods receive everything else as parameters: `SharedState` for accounts and rows, and
-// `FundingState` where a lock, recovery or erasure affects withdrawals and payees.
+// `FundsState` where a lock, recovery or erasure affects withdrawals and payees.
 // Invariant: it has no access to orders or order books.
 // Not here: running an approved proposal (Exchange+Perform).
 
@@ -14,7 +14,7 @@ struct UserState: ~Copyable {
   var identities = IdentityTable()
   var attempts = AttemptTable()
   var proposals = ProposalTable()
-  var policy = PeoplePolicy.standard
+  var policy = UserPolicy.standard
   var notice: VenueNotice?
   /// The cluster secret that nodes currently encrypt with.
   var secret = SecretName.first

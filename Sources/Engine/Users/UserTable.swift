@@ -10,7 +10,7 @@ import Wire
 
 /// A user and the head of their session list.
 struct UserEntry {
-  var person: Person
+  var user: User
   /// The newest session, or -1.
   var newestSession: Int32 = -1
   var sessionCount: Int32 = 0
@@ -50,17 +50,17 @@ struct UserTable: ~Copyable {
 
   var count: Int { entries.count }
   var sessionCount: Int { sessions.used }
-  var nextUser: PersonID { PersonID(UInt64(count) + 1) }
+  var nextUser: UserID { UserID(UInt64(count) + 1) }
 
   // MARK: Users
 
-  func index(of id: PersonID) -> Int32? {
+  func index(of id: UserID) -> Int32? {
     id.value >= 1 && id.value <= UInt64(count) ? Int32(id.value - 1) : nil
   }
 
-  static func id(_ index: Int32) -> PersonID { PersonID(UInt64(index) + 1) }
+  static func id(_ index: Int32) -> UserID { UserID(UInt64(index) + 1) }
 
-  subscript(index: Int32) -> Person { entries[Int(index)].person }
+  subscript(index: Int32) -> User { entries[Int(index)].user }
 
   func find(_ name: ShortHash) -> Int32? {
     guard name != .none else { return nil }
@@ -70,31 +70,31 @@ struct UserTable: ~Copyable {
   }
 
   /// Adds a user, whose id must be `nextUser`.
-  mutating func add(_ person: Person) {
-    precondition(person.id == nextUser, "user ids must be consecutive")
+  mutating func add(_ user: User) {
+    precondition(user.id == nextUser, "user ids must be consecutive")
     let index = Int32(count)
-    entries.append(UserEntry(person: person))
+    entries.append(UserEntry(user: user))
     secretsHashes.append(0)
     profileHashes.append(0)
-    if person.name != .none { named.insert(person.name.word, index) }
-    if person.isOperator { operators.append(index) }
-    if person.isErasurePending { closed.append(index) }
+    if user.name != .none { named.insert(user.name.word, index) }
+    if user.isOperator { operators.append(index) }
+    if user.isErasurePending { closed.append(index) }
   }
 
-  mutating func change(_ index: Int32, _ person: Person) {
+  mutating func change(_ index: Int32, _ user: User) {
     let old = self[index]
-    entries[Int(index)].person = person
-    if old.isErasurePending != person.isErasurePending {
+    entries[Int(index)].user = user
+    if old.isErasurePending != user.isErasurePending {
       let place = closed.partition(index)
-      if person.isErasurePending {
+      if user.isErasurePending {
         closed.insert(index, at: place)
       } else {
         closed.remove(at: place)
       }
     }
-    if old.name != person.name {
+    if old.name != user.name {
       if old.name != .none { named.remove(old.name.word, index) }
-      if person.name != .none { named.insert(person.name.word, index) }
+      if user.name != .none { named.insert(user.name.word, index) }
     }
   }
 
@@ -107,7 +107,7 @@ struct UserTable: ~Copyable {
   }
 
   mutating func add(_ session: Session) {
-    guard let owner = index(of: session.person) else {
+    guard let owner = index(of: session.user) else {
       preconditionFailure("the session's user does not exist")
     }
     let at = sessions.allocate(
@@ -125,7 +125,7 @@ struct UserTable: ~Copyable {
 
   mutating func remove(session slot: Int32) {
     let entry = sessions[slot]
-    guard let owner = index(of: entry.session.person).map(Int.init) else {
+    guard let owner = index(of: entry.session.user).map(Int.init) else {
       preconditionFailure("the session's user does not exist")
     }
     if entries[owner].newestSession == slot {
@@ -152,12 +152,12 @@ struct UserTable: ~Copyable {
   }
 
   /// Returns the user's session that expires first, normally the least recently used one.
-  func firstToExpire(of person: Int32) -> Int32? {
+  func firstToExpire(of user: Int32) -> Int32? {
     func priority(_ slot: Int32) -> (Int64, Int64) {
       (sessions[slot].session.end, sessions[slot].session.usedAt)
     }
     var found: Int32?
-    var slot = entries[Int(person)].newestSession
+    var slot = entries[Int(user)].newestSession
     while slot >= 0 {
       // On a tie, prefer the oldest.
       if found.map({ priority(slot) <= priority($0) }) ?? true { found = slot }
@@ -167,7 +167,7 @@ struct UserTable: ~Copyable {
   }
 }
 
-extension Person {
+extension User {
   /// Whether the user is subject to automatic erasure. Operators are erased manually, because
   /// approvals must stay attributable for as long as the audit log is kept.
   fileprivate var isErasurePending: Bool { state == .closed && !isOperator }

@@ -1,7 +1,7 @@
 // FIXError: the reasons for a Reject or a Logout, with Binance's error codes.
 //
 // Invariant: an error about a field names its tag.
-// Not here: refusals of well-formed orders (OrderAnswers).
+// Not here: refusals of well-formed orders (OrderResponses).
 
 import Gateway
 

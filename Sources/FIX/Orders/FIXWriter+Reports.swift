@@ -1,7 +1,7 @@
 // Writes ExecutionReport and ListStatus messages for changes to orders and lists.
 //
 // Invariant: a report is the same on every node, live and on replay.
-// Not here: choosing the events (ReportBatch), refusals (OrderAnswers).
+// Not here: choosing the events (ReportBatch), refusals (OrderResponses).
 
 import BinanceAPI
 import Gateway

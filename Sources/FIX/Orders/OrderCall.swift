@@ -3,7 +3,7 @@
 //
 // Invariant: only combinations that REST cannot express are rejected here. Every trading rule is
 // checked later, by the code that serves REST.
-// Not here: order lists (OrderCall+Lists), answers (OrderAnswers).
+// Not here: order lists (OrderCall+Lists), answers (OrderResponses).
 
 import BinanceAPI
 import Gateway

@@ -67,7 +67,7 @@ extension FIXSession {
     case .logout:
       // The Logout is confirmed only after the countdown has stopped, or a Reject says it has not.
       guard let request = logoutRequest, let action = write(countdown: 0) else { return }
-      effects.append(.run(action, number: answers.begin(request), method: nil))
+      effects.append(.run(action, number: responses.begin(request), method: nil))
     }
   }
 

@@ -102,7 +102,7 @@ extension FIXSession {
       submit(
         request, call.endpoint, call.parameters.finish(request.fields, now: clock.time), catalog
       ) {
-        request.answering($0, acknowledgingWith: logon.wantsReports ? nil : catalog)
+        request.responding($0, acknowledgingWith: logon.wantsReports ? nil : catalog)
       }
     }
   }
@@ -130,7 +130,7 @@ extension FIXSession {
     adapt: (Action) -> Action
   ) {
     guard let key else { return }
-    let number = answers.begin(request)
+    let number = responses.begin(request)
     var action = gateway.api.call(
       endpoint, parameters, key: key.id, identity: withUnsafeBytes(of: number) { nonce + $0 },
       from: address, catalog: catalog)
@@ -147,7 +147,7 @@ extension FIXSession {
       type: 2, count: messages.count, most: rate.count, period: (rate.seconds, "s"))
     guard kind != .marketData, let account = key?.account else {
       let streams = LimitUse(type: 3, count: subscriptions.count, most: limits.marketStreams)
-      return answers.append(LimitUse.response([own, streams], to: request))
+      return responses.append(LimitUse.response([own, streams], to: request))
     }
     var builder = ParameterBuilder(request.fields)
     let time = clock.time

@@ -123,7 +123,7 @@ extension FIXSession {
     // Follow the account before reading, so that no report is missed in between.
     reports = Reports(key, after: logon.after)
     effects.append(.follow(key.account, change: 1))
-    run(.start, .read(linearizable: true, answer: firstRead()))
+    run(.start, .read(linearizable: true, render: firstRead()))
   }
 
   func started(_ response: Response) {

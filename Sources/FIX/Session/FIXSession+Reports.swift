@@ -96,7 +96,7 @@ extension FIXSession {
       reports?.isPageDelayed == false, keepsUp
     else { return }
     reports?.isPagePending = true
-    run(.page, .read(linearizable: true, answer: pageRead()))
+    run(.page, .read(linearizable: true, render: pageRead()))
   }
 
   func receivePage(_ page: Response) {
@@ -159,7 +159,7 @@ extension FIXSession {
   /// log is synced, and so before it publishes the reports.
   func requestProgress() {
     guard let published = reports?.published, reports?.awaited == nil,
-      let index = answers.awaitedIndex, index > published
+      let index = responses.awaitedIndex, index > published
     else { return }
     reports?.awaited = index
     run(.progress, .read(linearizable: true) { _ in Response(body: []) })

@@ -110,7 +110,7 @@ public final class FIXSession {
   var state = State.awaitingLogon
   var reader = FIXReader()
   var writer = FIXWriter()
-  var answers = AnswerQueue()
+  var responses = ResponseQueue()
   var logon: Logon?
   /// The key, once the Logon is authenticated and counted.
   var key: KeyInfo?
@@ -164,7 +164,7 @@ public final class FIXSession {
     switch state {
     case .awaitingLogon, .closed: false
     case .loggingOn, .leaving: true
-    case .open: answers.count >= AnswerQueue.countMax || backlog > Self.bufferedBytesMax
+    case .open: responses.count >= ResponseQueue.countMax || backlog > Self.bufferedBytesMax
     }
   }
 
@@ -199,12 +199,12 @@ public final class FIXSession {
       _ = gateway.limiter.charge(response.weight, address.group, at: clock.time)
     }
     guard !isClosed else { return }
-    if let request = answers.request(number) {
+    if let request = responses.request(number) {
       let isDone = response.status == 200
       let lines = isDone ? response.body : request.refusal(FIXError(response), at: clock.time)
       if lines.starts(with: "35=3\u{1}".utf8) { effects.append(.rejected) }
       // A refused request has no reports to wait for.
-      return answers.complete(number, lines, index: isDone ? response.index ?? 0 : 0)
+      return responses.complete(number, lines, index: isDone ? response.index ?? 0 : 0)
     }
     switch Step(rawValue: number) {
     case .authenticate: authenticated(response)
@@ -221,9 +221,9 @@ public final class FIXSession {
   /// Does all the work that has become possible: sends answers, reads buffered messages, and
   /// requests pages and snapshots.
   public func advance() {
-    releaseAnswers()
-    while !isPaused, !isClosed, !reader.isEmpty, readMessage() { releaseAnswers() }
-    releaseAnswers()
+    releaseResponses()
+    while !isPaused, !isClosed, !reader.isEmpty, readMessage() { releaseResponses() }
+    releaseResponses()
     guard isActive else { return }
     if keepsUp { activity.drained = clock.uptime }
     requestPage()
@@ -307,17 +307,17 @@ public final class FIXSession {
   /// Queues a Reject behind the answers to earlier requests.
   func reject(_ message: FIXMessage, _ error: FIXError) {
     effects.append(.rejected)
-    answers.append(FIXWriter.lines { $0.reject(error, of: message) })
+    responses.append(FIXWriter.lines { $0.reject(error, of: message) })
   }
 
   func run(_ step: Step, _ action: Action) {
     effects.append(.run(action, number: step.rawValue, method: step == .authenticate ? "A" : nil))
   }
 
-  private func releaseAnswers() {
-    guard !isClosed, answers.count > 0 else { return }
-    while let lines = answers.next(reported: reportedIndex) { send(lines: lines) }
-    if case .leaving(let ending, _) = state, answers.count == 0 { close(ending) }
+  private func releaseResponses() {
+    guard !isClosed, responses.count > 0 else { return }
+    while let lines = responses.next(reported: reportedIndex) { send(lines: lines) }
+    if case .leaving(let ending, _) = state, responses.count == 0 { close(ending) }
   }
 
   // MARK: Ending
@@ -358,7 +358,7 @@ public final class FIXSession {
     state = .leaving(ending, since: clock.uptime)
     endCountdown(ending.cause)
     // An empty line sends nothing, but waits for earlier reports like any other answer.
-    answers.append([Byte.newline])
+    responses.append([Byte.newline])
   }
 
   func leave(_ error: FIXError) { leave(Ending(cause: .policy, text: error.summary)) }

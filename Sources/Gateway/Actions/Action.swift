@@ -13,7 +13,7 @@ public enum Action: Sendable {
   case write(Request, render: @Sendable (WriteOutcome) -> Response)
   /// Builds the response on the publisher thread. If `linearizable`, first waits for a read index
   /// obtained for this request.
-  case read(linearizable: Bool, answer: @Sendable (ReadModel) -> Response)
+  case read(linearizable: Bool, render: @Sendable (ReadModel) -> Response)
   /// This node does not know the key. Waits for a read index and a publisher pass, then calls
   /// `handle` again with `isRetry`.
   case barrier

@@ -1,7 +1,7 @@
 // ClusterSecrets: the secrets shared by a cluster's nodes. One is used to encrypt, and all to decrypt.
 //
 // During rotation each node has two. The replicated state selects the one that encrypts
-// (`PeopleCommand.setSecret`), so no node encrypts data that another cannot decrypt.
+// (`UserCommand.setSecret`), so no node encrypts data that another cannot decrypt.
 // Not here: loading the secrets (Node), encryption (SecretBox, Vault), re-encryption (ResealPass).
 
 import Schema

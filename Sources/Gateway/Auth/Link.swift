@@ -53,8 +53,8 @@ public struct Link: Hashable, Sendable {
   }
 
   public var purpose: Purpose
-  public var person: PersonID
-  /// The `Person.version` for which the link is valid.
+  public var user: UserID
+  /// The `User.version` for which the link is valid.
   public var version: UInt32
   /// The expiry in microseconds since 1970, rounded to seconds except for sign-up links.
   public var end: Int64
@@ -63,22 +63,22 @@ public struct Link: Hashable, Sendable {
   /// The login name that the link verifies, or empty.
   public var name: String
 
-  /// Creates a link for the user's current credentials, or for a future user if `person` is `nil`.
+  /// Creates a link for the user's current credentials, or for a future user if `user` is `nil`.
   /// The purpose determines its lifetime.
   public init(
-    _ purpose: Purpose, for person: Person? = nil, named name: LoginName? = nil, at time: Int64
+    _ purpose: Purpose, for user: User? = nil, named name: LoginName? = nil, at time: Int64
   ) {
     // A sign-up link needs full precision: its start is compared with the time at which its name
     // was last released.
     let unit: Int64 = purpose == .signUp ? 1 : 1_000_000
     self.init(
-      purpose: purpose, person: person?.id ?? .nobody, version: person?.version ?? 0,
+      purpose: purpose, user: user?.id ?? .nobody, version: user?.version ?? 0,
       end: (time + purpose.life) / unit * unit, name: name?.text ?? "")
   }
 
-  private init(purpose: Purpose, person: PersonID, version: UInt32, end: Int64, name: String) {
+  private init(purpose: Purpose, user: UserID, version: UInt32, end: Int64, name: String) {
     self.purpose = purpose
-    self.person = person
+    self.user = user
     self.version = version
     self.end = end
     self.name = name
@@ -89,7 +89,7 @@ public struct Link: Hashable, Sendable {
   private var bytes: [UInt8] {
     var w = ByteWriter(capacity: 40)
     w.u8(purpose.rawValue)
-    w.u64(person.value)
+    w.u64(user.value)
     w.u32(version)
     w.i64(end)
     w.raw(name.utf8)
@@ -108,21 +108,21 @@ public struct Link: Hashable, Sendable {
     let token = PlainText.trimmed(text).split { $0 == "#" || $0 == "=" }.last ?? ""
     guard let bytes = Base64URL.decode(token) else { return nil }
     var r = ByteReader(bytes)
-    guard let purpose = (try? r.u8()).flatMap(Purpose.init), let person = try? r.u64(),
+    guard let purpose = (try? r.u8()).flatMap(Purpose.init), let user = try? r.u64(),
       let version = try? r.u32(), let end = try? r.i64(), r.left >= Self.codeBytes,
       let name = try? r.raw(r.left - Self.codeBytes), let code = try? r.raw(Self.codeBytes)
     else { return nil }
     self.init(
-      purpose: purpose, person: PersonID(person), version: version, end: end,
+      purpose: purpose, user: UserID(user), version: version, end: end,
       name: String(decoding: name, as: UTF8.self))
     guard vault.links.verify(code, self.bytes), time < end else { return nil }
   }
 
   /// The key under which attempts with this user's links are counted.
-  package var subject: ShortHash { ShortHash(SHA256.of("castle link \(person.value)".utf8)) }
+  package var subject: ShortHash { ShortHash(SHA256.of("castle link \(user.value)".utf8)) }
 
   /// Returns whether the link is still valid for the user.
-  public func isValid(for person: Person) -> Bool {
-    person.id == self.person && person.version == version
+  public func isValid(for user: User) -> Bool {
+    user.id == self.user && user.version == version
   }
 }

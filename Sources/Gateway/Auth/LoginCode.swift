@@ -48,12 +48,12 @@ public enum LoginCode: Hashable, Sendable {
 public struct RecoveryCodes: Sendable {
   /// The codes for display, in groups of four characters.
   public let texts: [String]
-  /// The stored form (`PersonSecrets.codes`).
+  /// The stored form (`UserSecrets.codes`).
   public let hashes: [ShortHash]
 
   /// Generates a new set of codes.
   public static func generate() -> RecoveryCodes {
-    let codes = (0..<PersonSecrets.codesMax).map { _ in Base32.encode(Random.bytes(15)) }
+    let codes = (0..<UserSecrets.codesMax).map { _ in Base32.encode(Random.bytes(15)) }
     return RecoveryCodes(
       texts: codes.map { code in
         stride(from: 0, to: code.count, by: 4).map { start in

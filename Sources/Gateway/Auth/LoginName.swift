@@ -45,21 +45,21 @@ public struct LoginName: Hashable, Sendable {
 }
 
 extension Vault {
-  /// Returns the `Person.name` value for this name.
+  /// Returns the `User.name` value for this name.
   public func hash(of name: LoginName) -> ShortHash {
     ShortHash(names.make(Array(name.text.utf8)))
   }
 
-  /// Returns the key under which emails to this name are counted (`PeopleCommand.bookMail`). Names
+  /// Returns the key under which emails to this name are counted (`UserCommand.bookMail`). Names
   /// contain no spaces, so it cannot collide with a name's hash.
   package func mailSubject(of name: LoginName) -> ShortHash {
     ShortHash(names.make(Array("mail \(name.text)".utf8)))
   }
 
   /// Returns the user with this name, even if it was hashed under another cluster secret.
-  public func person(named name: LoginName, in directory: Directory) -> Person? {
+  public func user(named name: LoginName, in directory: Directory) -> User? {
     for hash in hashes(of: name) {
-      if let person = directory.person(named: hash) { return person }
+      if let user = directory.user(named: hash) { return user }
     }
     return nil
   }

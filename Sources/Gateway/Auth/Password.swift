@@ -49,10 +49,10 @@ public struct PasswordVerifier: Hashable, Sendable {
 
   /// Creates a verifier from the hash computed by a `PasswordJob.fresh` job.
   public init(_ job: PasswordJob, hash: [UInt8], _ vault: Vault) {
-    self.init(salt: job.salt, sealed: vault.people.seal(hash))
+    self.init(salt: job.salt, sealed: vault.personalData.seal(hash))
   }
 
-  /// The bytes for `PersonSecrets.verifier`.
+  /// The bytes for `UserSecrets.verifier`.
   public var stored: [UInt8] {
     var w = ByteWriter(capacity: 64)
     w.u8(1)
@@ -65,13 +65,15 @@ public struct PasswordVerifier: Hashable, Sendable {
 
   /// Returns whether `hash`, computed by `PasswordJob`, matches. Compares in constant time.
   public func matches(_ hash: [UInt8], _ vault: Vault) -> Bool {
-    guard let known = vault.people.open(sealed), known.count == Self.hashBytes else { return false }
+    guard let known = vault.personalData.open(sealed), known.count == Self.hashBytes else {
+      return false
+    }
     return ConstantTime.equal(known, hash)
   }
 
   /// Returns the verifier re-encrypted with the current secret, or `nil` if decryption fails.
   func renewed(_ vault: Vault) -> PasswordVerifier? {
-    guard let sealed = vault.people.renewed(sealed) else { return nil }
+    guard let sealed = vault.personalData.renewed(sealed) else { return nil }
     var new = self
     new.sealed = sealed
     return new

@@ -13,15 +13,17 @@ public struct PersonalDataCipher: Sendable {
 
   private init(key: [UInt8]) { box = SecretBox(clusterKey: key) }
 
-  /// Generates a key and returns it with its stored form (`PersonSecrets.key`).
+  /// Generates a key and returns it with its stored form (`UserSecrets.key`).
   public static func generate(_ vault: Vault) -> (seal: PersonalDataCipher, sealedKey: [UInt8]) {
     let key = Random.bytes(32)
-    return (PersonalDataCipher(key: key), vault.people.seal(key))
+    return (PersonalDataCipher(key: key), vault.personalData.seal(key))
   }
 
   /// Fails if the user was erased, or the key was encrypted with an unavailable secret.
-  public init?(_ secrets: PersonSecrets?, _ vault: Vault) {
-    guard let secrets, let key = vault.people.open(secrets.key), key.count == 32 else { return nil }
+  public init?(_ secrets: UserSecrets?, _ vault: Vault) {
+    guard let secrets, let key = vault.personalData.open(secrets.key), key.count == 32 else {
+      return nil
+    }
     self.init(key: key)
   }
 
@@ -42,8 +44,8 @@ public struct PersonalDataCipher: Sendable {
 
 /// A user's personal details and preferences.
 public struct Profile: Hashable, Sendable {
-  /// The maximum size of `bytes`: `PersonSecrets.profileMax` less the encryption overhead.
-  package static let bytesMax = PersonSecrets.profileMax - 29
+  /// The maximum size of `bytes`: `UserSecrets.profileMax` less the encryption overhead.
+  package static let bytesMax = UserSecrets.profileMax - 29
   /// The login name. For customers this is an email address.
   public var login: String
   /// The display name.

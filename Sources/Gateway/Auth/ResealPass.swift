@@ -12,7 +12,7 @@ import Wire
 public struct ResealPass: Sendable {
   /// The last key and user scanned. The next batch starts after them.
   public var key: KeyID
-  public var person: PersonID
+  public var user: UserID
   public var isLast = false
   /// The re-encrypted values.
   public var moved = Reseal()
@@ -20,16 +20,16 @@ public struct ResealPass: Sendable {
   public var identities: [IdentityRehash] = []
   /// Keys and users that this node cannot decrypt. They can no longer sign requests or log in.
   public var lostKeys: [KeyID] = []
-  public var lostPersons: [PersonID] = []
+  public var lostUsers: [UserID] = []
 
   /// The maximum number of keys, and of users, scanned per batch.
   private static let scannedMax = 512
 
-  /// Scans the batch that follows `key` and `person`.
+  /// Scans the batch that follows `key` and `user`.
   public init(
-    after key: KeyID, _ person: PersonID, in model: ReadModel, _ vault: Vault, _ secrets: SecretBox
+    after key: KeyID, _ user: UserID, in model: ReadModel, _ vault: Vault, _ secrets: SecretBox
   ) throws {
-    (self.key, self.person) = (key, person)
+    (self.key, self.user) = (key, user)
     let directory = model.catalog.directory
     for _ in 0..<Self.scannedMax where moved.keys.count < Reseal.countMax {
       guard let next = directory.key(KeyID(self.key.value + 1)) else { break }
@@ -37,13 +37,13 @@ public struct ResealPass: Sendable {
       scan(at: next, secrets)
     }
     for _ in 0..<Self.scannedMax where max(moved.logins.count, identities.count) < Reseal.countMax {
-      guard let next = directory.person(PersonID(self.person.value + 1)) else { break }
-      self.person = next.id
+      guard let next = directory.user(UserID(self.user.value + 1)) else { break }
+      self.user = next.id
       try scan(at: next, model, vault)
     }
     isLast =
       directory.key(KeyID(self.key.value + 1)) == nil
-      && directory.person(PersonID(self.person.value + 1)) == nil
+      && directory.user(UserID(self.user.value + 1)) == nil
   }
 
   private mutating func scan(at key: KeyInfo, _ secrets: SecretBox) {
@@ -52,34 +52,34 @@ public struct ResealPass: Sendable {
     if new != key.sealedSecret { moved.keys.append(Reseal.Key(id: key.id, sealedSecret: new)) }
   }
 
-  private mutating func scan(at person: Person, _ model: ReadModel, _ vault: Vault) throws {
-    guard person.state != .erased, let old = try model.secrets(of: person.id) else { return }
-    guard let new = old.renewed(vault), let profile = try model.profile(of: person.id),
+  private mutating func scan(at user: User, _ model: ReadModel, _ vault: Vault) throws {
+    guard user.state != .erased, let old = try model.secrets(of: user.id) else { return }
+    guard let new = old.renewed(vault), let profile = try model.profile(of: user.id),
       let seal = PersonalDataCipher(old, vault), let name = LoginName(seal.profile(profile).login)
-    else { return lostPersons.append(person.id) }
-    if let identity = try vault.identity(of: person.id, in: model)?.identity,
+    else { return lostUsers.append(user.id) }
+    if let identity = try vault.identity(of: user.id, in: model)?.identity,
       let stored = try vault.link(of: identity, in: model)?.hash, stored != vault.hash(of: identity)
     {
       identities.append(IdentityRehash(old: stored, new: vault.hash(of: identity)))
     }
     let hash = vault.hash(of: name)
-    guard new != old || hash != person.name else { return }
+    guard new != old || hash != user.name else { return }
     // Another user may have registered the same name during the rotation.
-    let owner = model.catalog.directory.person(named: hash)
-    guard owner == nil || owner?.id == person.id else { return lostPersons.append(person.id) }
+    let owner = model.catalog.directory.user(named: hash)
+    guard owner == nil || owner?.id == user.id else { return lostUsers.append(user.id) }
     moved.logins.append(
-      Reseal.Login(person: person.id, version: person.version, name: hash, secrets: new))
+      Reseal.Login(user: user.id, version: user.version, name: hash, secrets: new))
   }
 }
 
-extension PersonSecrets {
+extension UserSecrets {
   /// Returns the values re-encrypted with the current secret, or `nil` if any decryption fails.
-  fileprivate func renewed(_ vault: Vault) -> PersonSecrets? {
-    guard let key = vault.people.renewed(key) else { return nil }
+  fileprivate func renewed(_ vault: Vault) -> UserSecrets? {
+    guard let key = vault.personalData.renewed(key) else { return nil }
     var new = self
     new.key = key
     if !factor.isEmpty {
-      guard let factor = vault.people.renewed(factor) else { return nil }
+      guard let factor = vault.personalData.renewed(factor) else { return nil }
       new.factor = factor
     }
     if !verifier.isEmpty {
@@ -93,9 +93,9 @@ extension PersonSecrets {
 // During rotation, a new command either uses the current secret or is rejected.
 extension SetCredentials {
   /// Re-encrypts all of the user's secrets, since rotation may have begun after they were read.
-  package init(person: PersonID, version: UInt32, change: Change, _ vault: Vault) {
+  package init(user: UserID, version: UInt32, change: Change, _ vault: Vault) {
     let secret = vault.secrets.named
-    func renewed(_ secrets: PersonSecrets) -> PersonSecrets { secrets.renewed(vault) ?? secrets }
+    func renewed(_ secrets: UserSecrets) -> UserSecrets { secrets.renewed(vault) ?? secrets }
     let change: Change =
       switch change {
       case .password(let secrets): .password(renewed(secrets))
@@ -103,20 +103,20 @@ extension SetCredentials {
       case .codes(let secrets): .codes(renewed(secrets))
       case .name: preconditionFailure("a name change must read the secret before hashing")
       }
-    self.init(person: person, version: version, secret: secret, change: change)
+    self.init(user: user, version: version, secret: secret, change: change)
   }
 }
 
-extension AddPerson {
+extension AddUser {
   /// Creates the command that adds a user, and generates the user's encryption key.
   public static func generate(
-    _ name: LoginName, _ owner: Owner, _ state: PersonState, _ roles: Roles, level: UInt8,
+    _ name: LoginName, _ owner: Owner, _ state: User.State, _ roles: Roles, level: UInt8,
     password: PasswordVerifier? = nil, _ vault: Vault
-  ) -> (add: AddPerson, seal: PersonalDataCipher) {
+  ) -> (add: AddUser, seal: PersonalDataCipher) {
     let secret = vault.secrets.named
     let (seal, key) = PersonalDataCipher.generate(vault)
-    let secrets = PersonSecrets(verifier: password?.stored ?? [], key: key)
-    let add = AddPerson(
+    let secrets = UserSecrets(verifier: password?.stored ?? [], key: key)
+    let add = AddUser(
       owner: owner, state: state, roles: roles, level: level, secret: secret,
       name: vault.hash(of: name), secrets: secrets.renewed(vault) ?? secrets,
       profile: seal.seal(Profile(login: name.text)))

@@ -51,9 +51,9 @@ public struct SecretCheck: Sendable {
     while !keys.hasDecrypted, let key = directory.key(KeyID(keys.lastID + 1)) {
       keys = advance(keys, past: key.revoked ? [] : key.sealedSecret, apiSecrets)
     }
-    while !logins.hasDecrypted, let person = directory.person(PersonID(logins.lastID + 1)) {
-      let sealed = person.state == .erased ? nil : try model.secrets(of: person.id)?.key
-      logins = advance(logins, past: sealed ?? [], vault.people)
+    while !logins.hasDecrypted, let user = directory.user(UserID(logins.lastID + 1)) {
+      let sealed = user.state == .erased ? nil : try model.secrets(of: user.id)?.key
+      logins = advance(logins, past: sealed ?? [], vault.personalData)
     }
     return fault
   }

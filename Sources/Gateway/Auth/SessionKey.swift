@@ -13,9 +13,9 @@ extension Directory {
   public func credential(_ id: KeyID) -> KeyInfo? {
     guard id.isSession else { return key(id) }
     guard let session = session(id), session.scope == .customer,
-      let person = person(session.person), let account = account(person.account)
+      let user = user(session.user), let account = account(user.account)
     else { return nil }
-    let mayAct = person.hasFactor || !policy.requiresFactor
+    let mayAct = user.hasFactor || !policy.requiresFactor
     return KeyInfo(
       id: id, account: account.id, apiKey: "session \(id.openingRecord)", sealedSecret: [],
       permissions: mayAct ? account.permissions : [], revoked: false, createdAt: session.openedAt,

@@ -13,7 +13,7 @@ public enum UserError: Error, Hashable, Sendable {
   case unknown(String)
   case used, outdated, taken, full, state, shown, link
   /// A withdrawal or address error.
-  case money(FundsRejection)
+  case funds(FundsRejection)
   case openID(OpenIDError)
   /// Rate limited for this many seconds.
   case wait(Int64)
@@ -37,9 +37,9 @@ extension UserError {
       case .keyUnknown: .unknown("key")
       case .limitReached, .payeesFull: .full
       case .payeeUnknown: .unknown("address")
-      case .payeeExists: .money(.known)
-      case .addressesOut: .money(.noDepositAddress)
-      case .fundsIDReused: .money(.idReused)
+      case .payeeExists: .funds(.known)
+      case .addressesOut: .funds(.noDepositAddress)
+      case .fundsIDReused: .funds(.idReused)
       case .withdrawalUnknown: .unknown("withdrawal")
       case .deadlinePassed, .secretOutdated: .busy
       case .featureRefused:
@@ -85,7 +85,7 @@ extension UserError {
         409, "shown",
         "This was already created, and its secret cannot be shown again. Replace it."
       )
-    case .money(let funds): (funds.status, funds.name, funds.message)
+    case .funds(let funds): (funds.status, funds.name, funds.message)
     case .openID(let error): error.details
     case .link: (410, "link", "This link was used or has expired. Request a new one.")
     case .wait(let seconds):

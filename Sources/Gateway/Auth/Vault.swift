@@ -38,7 +38,7 @@ public struct Vault: Sendable {
 
   /// Encrypts per-user keys, TOTP secrets and password hashes, so that a stolen backup does not
   /// allow offline guessing.
-  package let people: SecretBox
+  package let personalData: SecretBox
   public let secrets: ClusterSecrets
   let names: Codes
   let links: Codes
@@ -48,7 +48,7 @@ public struct Vault: Sendable {
 
   public init(_ secrets: ClusterSecrets) {
     self.secrets = secrets
-    people = SecretBox(secrets, for: "people")
+    personalData = SecretBox(secrets, for: "people")
     names = Codes(secrets, for: "names")
     links = Codes(secrets, for: "links")
     devices = Codes(secrets, for: "devices")

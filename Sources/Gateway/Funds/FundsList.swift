@@ -137,8 +137,8 @@ package struct FundsList {
 
 extension Directory {
   /// Returns the user who owns the account or its parent; `nil` until the invitation is accepted.
-  package func owner(of id: AccountID) -> Person? {
-    if let person = person(owning: id) { return person.state == .invited ? nil : person }
+  package func owner(of id: AccountID) -> User? {
+    if let user = user(owning: id) { return user.state == .invited ? nil : user }
     guard let parent = account(id)?.parent, parent != .operator else { return nil }
     return owner(of: parent)
   }

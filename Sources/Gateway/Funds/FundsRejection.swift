@@ -40,7 +40,7 @@ extension FundsRejection {
       self.init(-4015, "state", "Withdrawals are currently disabled for this account.")
     case .factorMissing: self.init(-4013, "factor", "Enable two-factor authentication first.")
     case .withdrawalsHeld:
-      let owner = model.catalog.directory.person(owning: pay.account)
+      let owner = model.catalog.directory.user(owning: pay.account)
       self.init(
         -4016, "held",
         "Withdrawals are on hold until \(Self.moment(owner?.heldUntil ?? time)), because login details were changed."

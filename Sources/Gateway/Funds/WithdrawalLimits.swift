@@ -16,7 +16,7 @@ package struct WithdrawalLimits {
     self.model = model
     self.account = account
     self.time = time
-    level = model.catalog.directory.person(owning: account)?.level(at: time) ?? 0
+    level = model.catalog.directory.user(owning: account)?.level(at: time) ?? 0
   }
 
   /// Returns the account's full 24-hour withdrawal limit for the asset, or 0 if none is configured.

@@ -31,7 +31,7 @@ package struct WithdrawalPrecheck {
     // Only main accounts have payees, so an account with a payee is a main account.
     let rules = WithdrawalRules(
       network: model.catalog.network(pay.asset, pay.network),
-      owner: mayWithdraw ? directory.person(owning: pay.account) : nil, isMainAccount: true,
+      owner: mayWithdraw ? directory.user(owning: pay.account) : nil, isMainAccount: true,
       payeeUsableFrom: payee.usableFrom, dailyLimit: try limits.whole(pay.asset),
       dailyTotal: try limits.used(pay.asset),
       freeBalance: try model.balances(pay.account).first { $0.asset == pay.asset }?.free ?? 0,

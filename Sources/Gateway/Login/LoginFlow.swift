@@ -48,7 +48,7 @@ public struct LoginFlow: Sendable {
 
   /// A session that was just opened.
   public struct Opened: Sendable {
-    public var person: Person
+    public var user: User
     public var token: SessionToken
     /// The session's absolute expiry, in microseconds.
     public var end: Int64
@@ -56,9 +56,9 @@ public struct LoginFlow: Sendable {
     package var device: DeviceCookie
   }
 
-  /// Logs in, and responds with the result of `answer`.
+  /// Logs in, and responds with the result of `render`.
   public func login(
-    _ entry: Entry, at time: Int64, answer: @escaping @Sendable (Opened) -> Response
+    _ entry: Entry, at time: Int64, render: @escaping @Sendable (Opened) -> Response
   ) -> Action {
     let steps = UserSteps(time: time)
     let device = entry.deviceCookie.flatMap { DeviceCookie($0, for: entry.name, vault) }
@@ -71,17 +71,17 @@ public struct LoginFlow: Sendable {
     return steps.book(BookAttempt(subject: subject)) { [entry] in
       steps.readState { model in
         let directory = model.catalog.directory
-        let found = vault.person(named: entry.name, in: directory)
-        let person = found.flatMap { Self.belongs($0, entry.scope) ? $0 : nil }
-        let secrets = try model.secrets(of: person?.id ?? .nobody)
+        let found = vault.user(named: entry.name, in: directory)
+        let user = found.flatMap { Self.belongs($0, entry.scope) ? $0 : nil }
+        let secrets = try model.secrets(of: user?.id ?? .nobody)
         let verifier = secrets.flatMap { PasswordVerifier(stored: $0.verifier) }
         let job = PasswordJob(entry.password, against: verifier ?? .placeholder, slot)
         let before = Self.previousSession(entry, in: directory)
         return steps.hash(job) { hash in
-          guard let person, let secrets, let verifier, verifier.matches(hash, vault) else {
+          guard let user, let secrets, let verifier, verifier.matches(hash, vault) else {
             return UserSteps.fail(.wrong)
           }
-          return admit(person, secrets, entry, subject: subject, replaced: before, steps, answer)
+          return admit(user, secrets, entry, subject: subject, replaced: before, steps, render)
         }
       }
     }
@@ -90,8 +90,8 @@ public struct LoginFlow: Sendable {
   /// Logs in a customer whom the OpenID Connect provider has authenticated. A code shares the lockout of password
   /// logins, so the provider gives no further guesses at it.
   package func login(
-    _ entry: Entry, as person: Person, _ secrets: PersonSecrets, in directory: Directory,
-    at time: Int64, answer: @escaping @Sendable (Opened) -> Response
+    _ entry: Entry, as user: User, _ secrets: UserSecrets, in directory: Directory,
+    at time: Int64, render: @escaping @Sendable (Opened) -> Response
   ) -> Action {
     let steps = UserSteps(time: time)
     let device = entry.deviceCookie.flatMap { DeviceCookie($0, for: entry.name, vault) }
@@ -100,13 +100,13 @@ public struct LoginFlow: Sendable {
     let subject = device?.subject ?? vault.hash(of: entry.name)
     let before = Self.previousSession(entry, in: directory)
     // Without a code there is no secret to guess, so a stranger's wrong passwords must not block the login.
-    guard person.needsCode(at: time) else {
-      return admit(person, secrets, entry, subject: subject, replaced: before, steps, answer)
+    guard user.needsCode(at: time) else {
+      return admit(user, secrets, entry, subject: subject, replaced: before, steps, render)
     }
     guard let slot = slots.take(isKnown: device != nil) else { return UserSteps.fail(.busy) }
     return steps.book(BookAttempt(subject: subject)) { [entry] in
       withExtendedLifetime(slot) {
-        admit(person, secrets, entry, subject: subject, replaced: before, steps, answer)
+        admit(user, secrets, entry, subject: subject, replaced: before, steps, render)
       }
     }
   }
@@ -121,63 +121,63 @@ public struct LoginFlow: Sendable {
 
   /// Checks the user's state and second factor, and opens the session.
   private func admit(
-    _ person: Person, _ secrets: PersonSecrets, _ entry: Entry, subject: ShortHash, replaced: KeyID,
-    _ steps: UserSteps, _ answer: @escaping @Sendable (Opened) -> Response
+    _ user: User, _ secrets: UserSecrets, _ entry: Entry, subject: ShortHash, replaced: KeyID,
+    _ steps: UserSteps, _ render: @escaping @Sendable (Opened) -> Response
   ) -> Action {
-    guard person.state == .active || person.state == .pending else {
-      return UserSteps.fail(person.state == .locked ? .locked : .wrong)
+    guard user.state == .active || user.state == .pending else {
+      return UserSteps.fail(user.state == .locked ? .locked : .wrong)
     }
     do throws(UserError) {
-      let proof = try proof(entry.code, of: person, secrets, at: steps.time)
+      let proof = try proof(entry.code, of: user, secrets, at: steps.time)
       return open(
-        person, secrets, proof, entry, subject: subject, replaced: replaced, steps, answer)
+        user, secrets, proof, entry, subject: subject, replaced: replaced, steps, render)
     } catch {
       guard error == .wrong else { return UserSteps.fail(error) }
-      return recordWrongCode(person, secrets, entry, steps)
+      return recordWrongCode(user, secrets, entry, steps)
     }
   }
 
-  private static func belongs(_ person: Person, _ scope: SessionScope) -> Bool {
-    person.isOperator == (scope != .customer)
+  private static func belongs(_ user: User, _ scope: SessionScope) -> Bool {
+    user.isOperator == (scope != .customer)
   }
 
   /// Verifies the second factor, if the user has one, and returns the proof.
   ///
   /// - Throws: `.code` if a code is missing, `.wrong` if it is incorrect, `.used` if it was used.
   public func proof(
-    _ code: LoginCode?, of person: Person, _ secrets: PersonSecrets, at time: Int64
+    _ code: LoginCode?, of user: User, _ secrets: UserSecrets, at time: Int64
   ) throws(UserError) -> Proof {
-    guard person.needsCode(at: time) else {
-      return Proof(version: person.version, factor: .password)
+    guard user.needsCode(at: time) else {
+      return Proof(version: user.version, factor: .password)
     }
     switch code {
     case nil: throw .code
     case .digits(let digits):
-      guard let secret = vault.people.open(secrets.factor),
+      guard let secret = vault.personalData.open(secrets.factor),
         let step = TOTP(secret: secret).step(of: digits, at: time)
       else { throw .wrong }
-      guard step > person.lastStep else { throw .used }
-      return Proof(version: person.version, factor: .step(step))
+      guard step > user.lastStep else { throw .used }
+      return Proof(version: user.version, factor: .step(step))
     case .recovery(let text):
       guard let index = RecoveryCodes.index(of: text, in: secrets.codes) else {
         throw .wrong
       }
-      guard person.codesLeft >> index & 1 == 1 else { throw .used }
-      return Proof(version: person.version, factor: .recovery(index))
+      guard user.codesLeft >> index & 1 == 1 else { throw .used }
+      return Proof(version: user.version, factor: .recovery(index))
     }
   }
 
   /// Opens a session for an authenticated user.
   package func open(
-    _ person: Person, _ secrets: PersonSecrets, _ proof: Proof, _ entry: Entry, subject: ShortHash,
+    _ user: User, _ secrets: UserSecrets, _ proof: Proof, _ entry: Entry, subject: ShortHash,
     replaced: KeyID, _ steps: UserSteps, _ response: @escaping @Sendable (Opened) -> Response
   ) -> Action {
     guard let seal = PersonalDataCipher(secrets, vault) else { return UserSteps.fail(.state) }
     let secret = Random.bytes(SessionToken.secretBytes)
     let command = OpenSession(
-      person: person.id, proof: proof, scope: entry.scope, token: SessionToken.hash(of: secret),
+      user: user.id, proof: proof, scope: entry.scope, token: SessionToken.hash(of: secret),
       device: seal.seal(entry.device), subject: subject, replaced: replaced)
-    let open: PeopleCommand =
+    let open: UserCommand =
       entry.identity.map { .identity(.logIn(command, $0)) } ?? .openSession(command)
     let refused: @Sendable (Rejection) -> Action? = {
       let isSpent = entry.identity != nil && ($0 == .proofOutdated || $0 == .personUnknown)
@@ -188,7 +188,7 @@ public struct LoginFlow: Sendable {
       return .respond(
         response(
           Opened(
-            person: person, token: SessionToken(session: id, secret: secret),
+            user: user, token: SessionToken(session: id, secret: secret),
             end: entry.scope.life.map { stamp + $0.most } ?? .max,
             device: DeviceCookie(for: entry.name, vault))))
     }
@@ -196,10 +196,10 @@ public struct LoginFlow: Sendable {
 
   /// Records a correct password or identity with a wrong code, so that the user is warned.
   private func recordWrongCode(
-    _ person: Person, _ secrets: PersonSecrets, _ entry: Entry, _ steps: UserSteps
+    _ user: User, _ secrets: UserSecrets, _ entry: Entry, _ steps: UserSteps
   ) -> Action {
     let note = AuditNote(
-      subject: person.id, action: "login.code", details: entry.identity == nil ? "" : "via=openid",
+      subject: user.id, action: "login.code", details: entry.identity == nil ? "" : "via=openid",
       sealed: PersonalDataCipher(secrets, vault)?.seal(entry.device) ?? [])
     return steps.submit(.people(.note(note)), as: .edge) { _, _ in UserSteps.fail(.wrong) }
   }

@@ -37,31 +37,31 @@ extension OperatorAuthenticator {
     }
     guard let slot = flow.slots.take(isKnown: true) else { return UserSteps.fail(.busy) }
     return steps.readState { [self] model in
-      guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
-        let secrets = try model.secrets(of: person.id),
+      guard let user = model.catalog.directory.user(link.user), link.isValid(for: user),
+        let secrets = try model.secrets(of: user.id),
         let seal = PersonalDataCipher(secrets, vault),
-        let sealed = try model.profile(of: person.id),
+        let sealed = try model.profile(of: user.id),
         let name = LoginName(seal.profile(sealed).login)
       else { throw UserError.link }
-      guard person.isOperator else {
+      guard user.isOperator else {
         throw UserError.input("This link is for a customer. Open it in a browser.")
       }
-      guard person.heldUntil <= time else {
+      guard user.heldUntil <= time else {
         throw UserError.input(
           "The admin token issued this invitation, so it can be accepted only from "
-            + "\(CivilTime.text(person.heldUntil)) UTC.")
+            + "\(CivilTime.text(user.heldUntil)) UTC.")
       }
       if let violation = PasswordRules.violation(to: sent.password, of: name, isOperator: true) {
         throw UserError.input(violation)
       }
       let applicant = Applicant(
-        person: person, secrets: secrets, name: name, slot: slot,
+        user: user, secrets: secrets, name: name, slot: slot,
         behaviour: try model.settings().behaviour)
-      if person.needsCode(at: time) {
+      if user.needsCode(at: time) {
         guard let code = sent.code else { throw UserError.code }
         return steps.book(BookAttempt(subject: link.subject.ofOperator)) {
           do throws(UserError) {
-            let proof = try flow.proof(code, of: person, secrets, at: time)
+            let proof = try flow.proof(code, of: user, secrets, at: time)
             return choose(sent.password, applicant, proof, steps)
           } catch {
             return UserSteps.fail(error == .wrong ? .wrongCode : error)
@@ -75,8 +75,8 @@ extension OperatorAuthenticator {
 
   /// The operator who is accepting a link.
   private struct Applicant: Sendable {
-    var person: Person
-    var secrets: PersonSecrets
+    var user: User
+    var secrets: UserSecrets
     var name: LoginName
     var slot: LoginSlot
     var behaviour: UInt32
@@ -86,7 +86,7 @@ extension OperatorAuthenticator {
   private func begin(_ applicant: Applicant, at time: Int64) -> Action {
     let factor = TOTP.generate()
     let uri = factor.uri(venue: venue, name: applicant.name.text)
-    let setup = OperatorFactor(person: applicant.person, secret: factor.secret, at: time)
+    let setup = OperatorFactor(user: applicant.user, secret: factor.secret, at: time)
     return .respond(
       .json(capacity: 4096) {
         $0.object {
@@ -104,8 +104,8 @@ extension OperatorAuthenticator {
   private func confirm(
     _ setup: String, _ sent: Acceptance, _ applicant: Applicant, _ steps: UserSteps
   ) throws(UserError) -> Action {
-    guard let factor = OperatorFactor(setup, vault), factor.person == applicant.person.id,
-      factor.version == applicant.person.version, steps.time < factor.end
+    guard let factor = OperatorFactor(setup, vault), factor.user == applicant.user.id,
+      factor.version == applicant.user.version, steps.time < factor.end
     else { throw .link }
     guard case .digits(let digits) = sent.code else { throw .code }
     guard let step = TOTP(secret: factor.secret).step(of: digits, at: steps.time) else {
@@ -113,9 +113,9 @@ extension OperatorAuthenticator {
     }
     var applicant = applicant
     let codes = RecoveryCodes.generate()
-    applicant.secrets.factor = vault.people.seal(factor.secret)
+    applicant.secrets.factor = vault.personalData.seal(factor.secret)
     applicant.secrets.codes = codes.hashes
-    let proof = Proof(version: applicant.person.version, factor: .password)
+    let proof = Proof(version: applicant.user.version, factor: .password)
     return choose(sent.password, applicant, proof, steps, codes: codes.texts, confirmedStep: step)
   }
 
@@ -128,7 +128,7 @@ extension OperatorAuthenticator {
       var secrets = applicant.secrets
       secrets.verifier = PasswordVerifier(job, hash: hash, vault).stored
       var set = SetCredentials(
-        person: applicant.person.id, version: applicant.person.version, change: .password(secrets),
+        user: applicant.user.id, version: applicant.user.version, change: .password(secrets),
         vault)
       if applicant.behaviour >= Behaviour.accountRecovery { set.confirmedStep = confirmedStep }
       let command = ProvenCommand(proof: proof, command: .people(.setCredentials(set)))
@@ -160,14 +160,14 @@ private struct OperatorFactor {
   private static let life: Int64 = 1_800_000_000
   private static let mark = Array("operator factor".utf8)
 
-  let person: PersonID
+  let user: UserID
   let version: UInt32
   let end: Int64
   let secret: [UInt8]
 
-  init(person: Person, secret: [UInt8], at time: Int64) {
-    self.person = person.id
-    version = person.version
+  init(user: User, secret: [UInt8], at time: Int64) {
+    self.user = user.id
+    version = user.version
     end = time + Self.life
     self.secret = secret
   }
@@ -175,23 +175,23 @@ private struct OperatorFactor {
   func text(_ vault: Vault) -> String {
     var w = ByteWriter(capacity: 64)
     w.raw(Self.mark)
-    w.u64(person.value)
+    w.u64(user.value)
     w.u32(version)
     w.i64(end)
     w.raw(secret)
-    return Base64URL.encode(vault.people.seal(w.bytes))
+    return Base64URL.encode(vault.personalData.seal(w.bytes))
   }
 
   init?(_ text: String, _ vault: Vault) {
-    guard let sealed = Base64URL.decode(text), let bytes = vault.people.open(sealed) else {
+    guard let sealed = Base64URL.decode(text), let bytes = vault.personalData.open(sealed) else {
       return nil
     }
     var r = ByteReader(bytes)
-    guard (try? r.raw(Self.mark.count)) == Self.mark, let person = try? r.u64(),
+    guard (try? r.raw(Self.mark.count)) == Self.mark, let user = try? r.u64(),
       let version = try? r.u32(), let end = try? r.i64(), let secret = try? r.raw(r.left),
       !secret.isEmpty
     else { return nil }
-    self.person = PersonID(person)
+    self.user = UserID(user)
     self.version = version
     self.end = end
     self.secret = secret

@@ -9,7 +9,7 @@ import Wire
 /// A logged-in operator or service.
 public struct OperatorLogin: Sendable {
   public let session: Session
-  public let person: Person
+  public let user: User
 }
 
 /// Authenticates operators. Safe to share; its only state is the login concurrency limit.
@@ -34,9 +34,9 @@ public struct OperatorAuthenticator: Sendable {
   public func login(_ token: SessionToken, _ directory: Directory, at time: Int64) -> OperatorLogin?
   {
     guard let session = directory.session(token.session), session.scope != .customer,
-      token.matches(session), time < session.end, let person = directory.person(session.person)
+      token.matches(session), time < session.end, let user = directory.user(session.user)
     else { return nil }
-    return OperatorLogin(session: session, person: person)
+    return OperatorLogin(session: session, user: user)
   }
 
   /// Extends the session's idle timeout if due, then waits for a read index and publisher pass.
@@ -53,11 +53,11 @@ public struct OperatorAuthenticator: Sendable {
     let steps = UserSteps(time: time)
     return steps.book(BookAttempt(session: login.session.id)) { [flow] in
       steps.readState { model in
-        guard let person = model.catalog.directory.person(login.person.id),
-          let secrets = try model.secrets(of: person.id)
+        guard let user = model.catalog.directory.user(login.user.id),
+          let secrets = try model.secrets(of: user.id)
         else { throw UserError.login }
         do throws(UserError) {
-          return then(try flow.proof(code, of: person, secrets, at: time))
+          return then(try flow.proof(code, of: user, secrets, at: time))
         } catch {
           return steps.fail(error == .wrong ? .wrongCode : error, in: login.session.id)
         }
@@ -68,11 +68,11 @@ public struct OperatorAuthenticator: Sendable {
   /// Opens the session of a service that was just added. Used below `Behaviour.strictApprovals`, which has no
   /// `AddService` command.
   public func open(
-    service id: PersonID, _ credentials: ServiceCredentials, at time: Int64,
+    service id: UserID, _ credentials: ServiceCredentials, at time: Int64,
     then: @escaping @Sendable (KeyID) -> Action
   ) -> Action {
     let command = OpenSession(
-      person: id, proof: Proof(version: 1, factor: .password), scope: .service,
+      user: id, proof: Proof(version: 1, factor: .password), scope: .service,
       token: credentials.hash, device: credentials.device, subject: .none)
     return UserSteps(time: time).submit(.people(.openSession(command)), as: .edge) { reply, _ in
       guard case .key(let session) = reply else { return UserSteps.fail(.unclear) }

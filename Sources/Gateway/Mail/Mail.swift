@@ -18,7 +18,7 @@ public struct Mail: Hashable, Sendable {
   /// requested.
   public var record: UInt64?
   /// The recipient of a notification.
-  public var person = PersonID.nobody
+  public var user = UserID.nobody
   /// The expiry, in microseconds since 1970.
   public var end: Int64
 

@@ -18,9 +18,9 @@ extension MailComposer {
 
   /// Returns the notifications for the affected user.
   private func owners(_ record: AuditRecord, _ model: ReadModel, at time: Int64) throws -> [Mail] {
-    guard let person = model.catalog.directory.person(record.note.subject),
-      let seal = PersonalDataCipher(try model.secrets(of: person.id), vault),
-      let sealed = try model.profile(of: person.id)
+    guard let user = model.catalog.directory.user(record.note.subject),
+      let seal = PersonalDataCipher(try model.secrets(of: user.id), vault),
+      let sealed = try model.profile(of: user.id)
     else { return [] }
     let (profile, device) = (seal.profile(sealed), seal.device(record.note.sealed))
     guard let event = Self.event(record.note, device) else { return [] }
@@ -29,19 +29,19 @@ extension MailComposer {
     if !device.address.isEmpty {
       text += "From: \(device.address), using \"\(Self.unlinked(device.program))\"\n"
     }
-    if person.state == .active || person.state == .pending {
+    if user.state == .active || user.state == .pending {
       text += """
 
         If this was not you, lock your account here (no login required):
 
-        \(address(of: Link(.freeze, for: person, at: time)))
+        \(address(of: Link(.freeze, for: user, at: time)))
         """
     }
     return [profile.login, device.formerLogin].compactMap { LoginName($0) }
       .filter(\.isMailAddress).map {
         var mail = compose(
           to: $0.text, word: profile.phishingWord, event, record: record.number, end: .max, text)
-        mail.person = person.id
+        mail.user = user.id
         return mail
       }
   }
@@ -84,21 +84,21 @@ extension MailComposer {
     guard let (roles, event, verb) = try Self.duty(record, model) else { return [] }
     // The holder of the admin token may have locked the operators who would object to a delayed invitation.
     let isDelayed = Self.details(of: record.note)["delayedUntil"] != nil
-    let states: [PersonState] = isDelayed ? [.active, .locked] : [.active]
+    let states: [User.State] = isDelayed ? [.active, .locked] : [.active]
     return try model.catalog.directory.operators
       .filter {
-        states.contains($0.state) && !$0.roles.isDisjoint(with: roles) && $0.id != record.person
+        states.contains($0.state) && !$0.roles.isDisjoint(with: roles) && $0.id != record.user
       }
-      .compactMap { person in
-        guard let seal = PersonalDataCipher(try model.secrets(of: person.id), vault),
-          let sealed = try model.profile(of: person.id)
+      .compactMap { user in
+        guard let seal = PersonalDataCipher(try model.secrets(of: user.id), vault),
+          let sealed = try model.profile(of: user.id)
         else { return nil }
         let profile = seal.profile(sealed)
         guard let name = LoginName(profile.login), name.isMailAddress else { return nil }
         var mail = compose(
           to: name.text, word: profile.phishingWord, event, record: record.number, end: .max,
           "\(event).\n\nWhen: \(CivilTime.text(record.stamp)) UTC\nCommand: \(verb)\n")
-        mail.person = person.id
+        mail.user = user.id
         return mail
       }
   }

@@ -59,8 +59,8 @@ public struct MailComposer: Sendable {
   }
 
   /// Returns the password reset email.
-  public func password(_ profile: Profile, _ person: Person, at time: Int64) -> Mail {
-    let link = Link(.password, for: person, at: time)
+  public func password(_ profile: Profile, _ user: User, at time: Int64) -> Mail {
+    let link = Link(.password, for: user, at: time)
     return compose(
       to: profile.login, word: profile.phishingWord, "Reset your password", end: link.end,
       """
@@ -75,10 +75,10 @@ public struct MailComposer: Sendable {
 
   /// Returns the email that confirms a new login address.
   public func address(
-    _ name: LoginName, _ person: Person, at time: Int64
+    _ name: LoginName, _ user: User, at time: Int64
   ) -> Mail {
     // Omit the anti-phishing word, because the address may belong to someone else.
-    let link = Link(.address, for: person, named: name, at: time)
+    let link = Link(.address, for: user, named: name, at: time)
     return compose(
       to: name.text, "Confirm your email address", end: link.end,
       """
@@ -92,8 +92,8 @@ public struct MailComposer: Sendable {
   }
 
   /// Returns the email for a customer invited by an operator.
-  public func invitation(_ profile: Profile, _ person: Person, at time: Int64) -> Mail {
-    let link = Link(.invitation, for: person, at: time)
+  public func invitation(_ profile: Profile, _ user: User, at time: Int64) -> Mail {
+    let link = Link(.invitation, for: user, at: time)
     return compose(
       to: profile.login, "Set up your account", end: link.end,
       """

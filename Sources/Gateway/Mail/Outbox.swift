@@ -6,7 +6,7 @@
 // Not here: sending (Node), choosing notifications (MailComposer+Notifications).
 
 /// The result of an attempt to send an email.
-public enum MailOutcome: Sendable {
+public enum MailResult: Sendable {
   case accepted, rejected, unavailable
 }
 
@@ -57,7 +57,7 @@ public struct Outbox: Sendable {
   }
 
   /// Records the outcome for the email from `next`. Returns whether it was abandoned.
-  public mutating func record(_ outcome: MailOutcome, of mail: Mail, at time: Int64) -> Bool {
+  public mutating func record(_ outcome: MailResult, of mail: Mail, at time: Int64) -> Bool {
     guard let index = entries.firstIndex(where: { $0.mail == mail }) else { return false }
     if outcome != .unavailable { wake() }
     switch outcome {

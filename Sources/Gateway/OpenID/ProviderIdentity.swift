@@ -65,10 +65,10 @@ extension Vault {
 
   /// Returns the identity that is linked to a customer, or `nil` if there is none.
   public func identity(
-    of person: PersonID, in model: ReadModel
+    of user: UserID, in model: ReadModel
   ) throws -> (identity: ProviderIdentity, linkedAt: Int64)? {
-    guard let details = try model.identityDetails(of: person),
-      let seal = PersonalDataCipher(try model.secrets(of: person), self),
+    guard let details = try model.identityDetails(of: user),
+      let seal = PersonalDataCipher(try model.secrets(of: user), self),
       let bytes = seal.box.open(details.sealed)
     else { return nil }
     var reader = ByteReader(bytes)

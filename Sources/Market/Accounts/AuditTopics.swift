@@ -7,11 +7,11 @@
 import Schema
 import Wire
 
-extension PersonID {
+extension UserID {
   /// The subject of records about deposits without a valid tag.
-  package static let untaggedDeposits = PersonID(4_294_967_296)
+  package static let untaggedDeposits = UserID(4_294_967_296)
   /// The subject of records that end a console ticket.
-  package static let endedTickets = PersonID(4_294_967_297)
+  package static let endedTickets = UserID(4_294_967_297)
 }
 
 /// The console tickets that were most recently ended.
@@ -37,12 +37,12 @@ struct EndedTickets {
 extension RowReader {
   /// Returns up to `limit` audit records of a subject or actor with numbers from `first` to below `end`,
   /// newest first.
-  func auditRecords(of person: PersonID, from first: UInt64, upTo end: UInt64, limit: Int) throws
+  func auditRecords(of user: UserID, from first: UInt64, upTo end: UInt64, limit: Int) throws
     -> [AuditRecord]
   {
-    let start = MarketRows.personRecordKey(person, first)
+    let start = MarketRows.userRecordKey(user, first)
     let numbers = try collect(
-      from: start, upTo: MarketRows.personRecordKey(person, end), reverse: true, limit: limit
+      from: start, upTo: MarketRows.userRecordKey(user, end), reverse: true, limit: limit
     ) { key, _ throws(WireError) in
       UInt64(bitPattern: try MarketRows.number(key, at: start.count - 8))
     }

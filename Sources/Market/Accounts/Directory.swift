@@ -63,25 +63,25 @@ public final class Directory: Sendable {
   // MARK: Users and sessions
 
   /// Returns the user with this id.
-  public func person(_ id: PersonID) -> Person? { list.withLock { $0.person(id) } }
+  public func user(_ id: UserID) -> User? { list.withLock { $0.user(id) } }
 
   /// Returns the user whose login name has this keyed hash.
-  public func person(named name: ShortHash) -> Person? {
-    list.withLock { $0.person(named: name) }
+  public func user(named name: ShortHash) -> User? {
+    list.withLock { $0.user(named: name) }
   }
 
   /// Returns the account's owner; `nil` for operator-managed accounts and sub-accounts.
-  public func person(owning account: AccountID) -> Person? {
-    list.withLock { $0.person(owning: account) }
+  public func user(owning account: AccountID) -> User? {
+    list.withLock { $0.user(owning: account) }
   }
 
   /// Returns up to `limit` users in id order, starting after `after` if it is given.
-  public func persons(after: PersonID?, limit: Int) -> [Person] {
-    list.withLock { $0.persons(after: after, limit: limit) }
+  public func users(after: UserID?, limit: Int) -> [User] {
+    list.withLock { $0.users(after: after, limit: limit) }
   }
 
   /// Returns a page of the customers who await approval, in id order, and their total number.
-  public func pending(after: PersonID?, limit: Int) -> (persons: [Person], total: Int) {
+  public func pending(after: UserID?, limit: Int) -> (users: [User], total: Int) {
     list.withLock { $0.pending(after: after, limit: limit) }
   }
 
@@ -89,8 +89,8 @@ public final class Directory: Sendable {
   public func session(_ id: KeyID) -> Session? { list.withLock { $0.session(id) } }
 
   /// Returns a user's sessions, newest first.
-  public func sessions(of person: PersonID) -> [Session] {
-    list.withLock { $0.sessions(of: person) }
+  public func sessions(of user: UserID) -> [Session] {
+    list.withLock { $0.sessions(of: user) }
   }
 
   /// Returns whether an audit record with these details has ended a console ticket.
@@ -99,10 +99,10 @@ public final class Directory: Sendable {
   }
 
   /// Operators and services, in id order.
-  public var operators: [Person] { list.withLock { $0.operators } }
+  public var operators: [User] { list.withLock { $0.operators } }
 
   /// The user policy.
-  public var policy: PeoplePolicy { list.withLock { $0.policy } }
+  public var policy: UserPolicy { list.withLock { $0.policy } }
   /// The notice shown to all customers. It may have expired.
   public var notice: VenueNotice? { list.withLock { $0.notice } }
 
@@ -126,7 +126,7 @@ public final class Directory: Sendable {
     newestKey.max(info.id.value, ordering: .releasing)
   }
 
-  func fold(_ event: PeopleEvent) { list.withLock { $0.fold(event) } }
+  func fold(_ event: UserEvent) { list.withLock { $0.fold(event) } }
 
   /// Reads the engine's stored definitions.
   func load(_ rows: any RowReader) throws {
@@ -139,7 +139,7 @@ public final class Directory: Sendable {
       try rows.each(EngineRows.accountPrefix, EngineRows.decodeAccount) { put($0) }
       try rows.each(keys, EngineRows.decodeKey) { put($0) }
     }
-    try rows.each(EngineRows.personPrefix, EngineRows.decodePerson) { fold(.personChanged($0)) }
+    try rows.each(EngineRows.userPrefix, EngineRows.decodeUser) { fold(.personChanged($0)) }
     try rows.each(EngineRows.sessionPrefix, EngineRows.decodeSession) { fold(.sessionChanged($0)) }
     if let policy = try rows.row(EngineRows.policyKey) {
       fold(.policyChanged(try EngineRows.decodePolicy(value: policy)))

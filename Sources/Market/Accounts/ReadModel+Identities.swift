@@ -13,8 +13,8 @@ extension ReadModel {
   }
 
   /// Returns the customer's encrypted identity, or `nil` if none is linked.
-  public func identityDetails(of person: PersonID) throws -> IdentityDetails? {
-    guard let value = try rows.row(EngineRows.identityDetailsKey(person)) else { return nil }
+  public func identityDetails(of user: UserID) throws -> IdentityDetails? {
+    guard let value = try rows.row(EngineRows.identityDetailsKey(user)) else { return nil }
     return try EngineRows.decodeIdentityDetails(value: value)
   }
 }

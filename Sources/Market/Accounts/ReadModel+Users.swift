@@ -8,15 +8,15 @@ import Wire
 
 extension ReadModel {
   /// Returns the user's stored credentials, or `nil` if the user is unknown or erased.
-  public func secrets(of person: PersonID) throws -> PersonSecrets? {
-    try rows.row(EngineRows.secretsKey(person)).map { value throws(WireError) in
+  public func secrets(of user: UserID) throws -> UserSecrets? {
+    try rows.row(EngineRows.secretsKey(user)).map { value throws(WireError) in
       try EngineRows.decodeSecrets(value: value)
     }
   }
 
   /// Returns the user's encrypted profile, or `nil` if the user is unknown or erased.
-  public func profile(of person: PersonID) throws -> [UInt8]? {
-    try rows.row(EngineRows.profileKey(person)).map { value throws(WireError) in
+  public func profile(of user: UserID) throws -> [UInt8]? {
+    try rows.row(EngineRows.profileKey(user)).map { value throws(WireError) in
       try EngineRows.decodeProfile(value: value)
     }
   }
@@ -93,7 +93,7 @@ extension ReadModel {
 
   /// Returns up to `limit` audit records in which the user is the subject or actor, newest first,
   /// starting below number `before` if it is given.
-  public func records(of person: PersonID, before: UInt64?, limit: Int) throws -> [AuditRecord] {
-    try rows.auditRecords(of: person, from: firstRecord, upTo: before ?? .max, limit: limit)
+  public func records(of user: UserID, before: UInt64?, limit: Int) throws -> [AuditRecord] {
+    try rows.auditRecords(of: user, from: firstRecord, upTo: before ?? .max, limit: limit)
   }
 }

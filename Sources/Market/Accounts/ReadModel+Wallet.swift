@@ -130,11 +130,11 @@ extension ReadModel {
     }.compactMap { try deposit($0) }
   }
 
-  /// Indexes existing withdrawals when the cluster reaches `Behaviour.people`.
+  /// Indexes existing withdrawals when the cluster reaches `Behaviour.users`.
   func listWithdrawals(_ settings: ExchangeSettings, into batch: inout RowBatch) {
-    guard settings.behaviour >= Behaviour.people else { return }
+    guard settings.behaviour >= Behaviour.users else { return }
     do {
-      guard try self.settings().behaviour < Behaviour.people else { return }
+      guard try self.settings().behaviour < Behaviour.users else { return }
       let history = HistoryRows()
       try rows.each(EngineRows.withdrawalPrefix, EngineRows.decodeWithdrawal) {
         history.changed($0, into: &batch)
@@ -148,7 +148,8 @@ extension ReadModel {
     _ prefix: UInt8, _ account: AccountID, before: Int64?, limit: Int
   ) throws -> [String] {
     let all = MarketRows.key(prefix, account).bytes
-    let end = before.map { MarketRows.fundingKey(prefix, account, $0, "") } ?? RowKey.after(all)
+    let end =
+      before.map { MarketRows.accountFundsKey(prefix, account, $0, "") } ?? RowKey.after(all)
     var found: [String] = []
     var last: Int64 = 0
     var failure: WireError?

@@ -13,7 +13,7 @@ struct UserList: ~Copyable {
   // `Entry` and `Login` cannot be private: code generated for `Slab` refers to them from other
   // files.
   struct Entry {
-    var person: Person
+    var user: User
     /// The newest session, or -1.
     var session: Int32 = -1
   }
@@ -29,7 +29,7 @@ struct UserList: ~Copyable {
   private var byAccount = SlotMap()
   private var logins = Slab<Login>()
   private var loginAt = SlotMap()
-  private(set) var policy = PeoplePolicy.standard
+  private(set) var policy = UserPolicy.standard
   private(set) var notice: VenueNotice?
   private(set) var secret = SecretName.first
   var endedTickets = EndedTickets()
@@ -42,41 +42,41 @@ struct UserList: ~Copyable {
 
   // MARK: Lookups
 
-  private func index(of id: PersonID) -> Int? {
+  private func index(of id: UserID) -> Int? {
     id.value >= 1 && id.value <= UInt64(entries.count) ? Int(id.value - 1) : nil
   }
 
-  func person(_ id: PersonID) -> Person? { index(of: id).map { entries[$0].person } }
+  func user(_ id: UserID) -> User? { index(of: id).map { entries[$0].user } }
 
   /// Operators and services, in id order.
-  var operators: [Person] { staff.map { entries[Int($0)].person } }
+  var operators: [User] { staff.map { entries[Int($0)].user } }
 
-  func person(named name: ShortHash) -> Person? {
+  func user(named name: ShortHash) -> User? {
     var probe = byName.probe(name.word)
     while let at = byName.next(&probe) {
-      if entries[Int(at)].person.name == name { return entries[Int(at)].person }
+      if entries[Int(at)].user.name == name { return entries[Int(at)].user }
     }
     return nil
   }
 
-  func person(owning account: AccountID) -> Person? {
+  func user(owning account: AccountID) -> User? {
     var probe = byAccount.probe(account.value)
     while let at = byAccount.next(&probe) {
-      if entries[Int(at)].person.account == account { return entries[Int(at)].person }
+      if entries[Int(at)].user.account == account { return entries[Int(at)].user }
     }
     return nil
   }
 
-  func persons(after: PersonID?, limit: Int) -> [Person] {
+  func users(after: UserID?, limit: Int) -> [User] {
     let start = min(Int(clamping: after?.value ?? 0), entries.count)
     let end = start + min(max(0, limit), entries.count - start)
-    return (start..<end).map { entries[$0].person }
+    return (start..<end).map { entries[$0].user }
   }
 
-  func pending(after: PersonID?, limit: Int) -> (persons: [Person], total: Int) {
+  func pending(after: UserID?, limit: Int) -> (users: [User], total: Int) {
     let start = Int32(clamping: after?.value ?? 0)
     let page = waiting[waiting.partitionPoint { $0 < start }...].prefix(limit)
-    return (page.map { entries[Int($0)].person }, waiting.count)
+    return (page.map { entries[Int($0)].user }, waiting.count)
   }
 
   private func login(_ id: KeyID) -> Int32? {
@@ -87,8 +87,8 @@ struct UserList: ~Copyable {
 
   func session(_ id: KeyID) -> Session? { login(id).map { logins[$0].session } }
 
-  func sessions(of person: PersonID) -> [Session] {
-    guard let owner = index(of: person) else { return [] }
+  func sessions(of user: UserID) -> [Session] {
+    guard let owner = index(of: user) else { return [] }
     var found: [Session] = []
     var next = entries[owner].session
     while next >= 0 {
@@ -100,9 +100,9 @@ struct UserList: ~Copyable {
 
   // MARK: Changes
 
-  mutating func fold(_ event: PeopleEvent) {
+  mutating func fold(_ event: UserEvent) {
     switch event {
-    case .personChanged(let person): put(person)
+    case .personChanged(let user): put(user)
     case .sessionChanged(let session): put(session)
     case .sessionEnded(let id): end(id)
     case .policyChanged(let policy): self.policy = policy
@@ -115,30 +115,30 @@ struct UserList: ~Copyable {
     }
   }
 
-  private mutating func put(_ person: Person) {
-    guard let at = index(of: person.id) else {
-      precondition(person.id.value == UInt64(entries.count) + 1, "user ids must be consecutive")
+  private mutating func put(_ user: User) {
+    guard let at = index(of: user.id) else {
+      precondition(user.id.value == UInt64(entries.count) + 1, "user ids must be consecutive")
       let at = Int32(entries.count)
-      entries.append(Entry(person: person))
-      if person.isOperator { staff.append(at) }
-      if person.state == .pending { waiting.append(at) }
-      if person.name != .none { byName.insert(person.name.word, at) }
-      if person.account != .operator { byAccount.insert(person.account.value, at) }
+      entries.append(Entry(user: user))
+      if user.isOperator { staff.append(at) }
+      if user.state == .pending { waiting.append(at) }
+      if user.name != .none { byName.insert(user.name.word, at) }
+      if user.account != .operator { byAccount.insert(user.account.value, at) }
       return
     }
-    if (entries[at].person.state == .pending) != (person.state == .pending) {
+    if (entries[at].user.state == .pending) != (user.state == .pending) {
       let position = waiting.partitionPoint { $0 < at }
-      if person.state == .pending {
+      if user.state == .pending {
         waiting.insert(Int32(at), at: position)
       } else {
         waiting.remove(at: position)
       }
     }
-    let old = entries[at].person.name
-    entries[at].person = person
-    guard old != person.name else { return }
+    let old = entries[at].user.name
+    entries[at].user = user
+    guard old != user.name else { return }
     if old != .none { byName.remove(old.word, Int32(at)) }
-    if person.name != .none { byName.insert(person.name.word, Int32(at)) }
+    if user.name != .none { byName.insert(user.name.word, Int32(at)) }
   }
 
   private mutating func put(_ session: Session) {
@@ -146,14 +146,14 @@ struct UserList: ~Copyable {
       logins[known].session = session
       return
     }
-    guard let owner = index(of: session.person) else { return }
+    guard let owner = index(of: session.user) else { return }
     let at = logins.allocate(Login(session: session, older: entries[owner].session))
     entries[owner].session = at
     loginAt.insert(session.id.value, at)
   }
 
   private mutating func end(_ id: KeyID) {
-    guard let at = login(id), let owner = index(of: logins[at].session.person) else { return }
+    guard let at = login(id), let owner = index(of: logins[at].session.user) else { return }
     if entries[owner].session == at {
       entries[owner].session = logins[at].older
     } else {

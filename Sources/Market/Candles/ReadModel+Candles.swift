@@ -64,8 +64,8 @@ extension ReadModel {
   private static func candles(_ cuts: [Int64], _ parts: [Candle], price: Int64) -> [Candle] {
     var price = price
     var next = parts.startIndex
-    var answer: [Candle] = []
-    answer.reserveCapacity(cuts.count - 1)
+    var result: [Candle] = []
+    result.reserveCapacity(cuts.count - 1)
     for (openTime, end) in zip(cuts, cuts.dropFirst()) {
       var candle = Candle(flatAt: price, openTime: openTime)
       while next < parts.endIndex, parts[next].openTime < end {
@@ -73,8 +73,8 @@ extension ReadModel {
         next += 1
       }
       price = candle.close
-      answer.append(candle)
+      result.append(candle)
     }
-    return answer
+    return result
   }
 }

@@ -1,6 +1,6 @@
 // FeeDays: daily revenue per asset from trading commissions, less rebates, and withdrawal fees.
 //
-// Counting starts at `Behaviour.people`, when every node supports it.
+// Counting starts at `Behaviour.users`, when every node supports it.
 // Invariant: the totals depend only on the log, regardless of batching.
 // Not here: formatting (Admin).
 
@@ -28,7 +28,7 @@ struct FeeDays {
 
   init(rows: any RowReader) throws {
     if let settings = try rows.row(EngineRows.settingsKey) {
-      isCounting = try EngineRows.decodeSettings(value: settings).behaviour >= Behaviour.people
+      isCounting = try EngineRows.decodeSettings(value: settings).behaviour >= Behaviour.users
     }
     let all = RowKey.start(MarketRows.feePrefix).bytes
     let newest = try rows.collect(
@@ -39,7 +39,7 @@ struct FeeDays {
   }
 
   mutating func note(_ settings: ExchangeSettings) {
-    isCounting = settings.behaviour >= Behaviour.people
+    isCounting = settings.behaviour >= Behaviour.users
   }
 
   mutating func note(_ trade: Trade, into rows: inout RowBatch) {

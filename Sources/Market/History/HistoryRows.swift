@@ -152,8 +152,9 @@ struct HistoryRows {
   func changed(_ withdrawal: Withdrawal, into rows: inout RowBatch) {
     let (account, time, id) = (withdrawal.account, withdrawal.requestedAt, withdrawal.id)
     rows.put(
-      MarketRows.fundingKey(MarketRows.withdrawalPrefix, account, time, id), [MarketRows.version])
-    let open = MarketRows.fundingKey(MarketRows.openWithdrawalPrefix, account, time, id)
+      MarketRows.accountFundsKey(MarketRows.withdrawalPrefix, account, time, id),
+      [MarketRows.version])
+    let open = MarketRows.accountFundsKey(MarketRows.openWithdrawalPrefix, account, time, id)
     if withdrawal.state.isOpen {
       var value = MarketRows.start(capacity: 16)
       value.u8(withdrawal.state.rawValue)
@@ -167,7 +168,7 @@ struct HistoryRows {
   /// Indexes an on-chain deposit by account and, while it is pending, in the pending deposits. A
   /// deposit that the chain dropped is removed from both.
   func changed(_ deposit: Deposit, into rows: inout RowBatch) {
-    let key = MarketRows.fundingKey(
+    let key = MarketRows.accountFundsKey(
       MarketRows.depositPrefix, deposit.account, deposit.seenAt, deposit.id)
     let pending = MarketRows.pendingDepositKey(deposit)
     if deposit.state == .gone { rows.delete(key) } else { rows.put(key, [MarketRows.version]) }
@@ -181,8 +182,8 @@ struct HistoryRows {
   /// Stores an audit record by number, and indexes it by subject and actor.
   func recorded(_ record: AuditRecord, into rows: inout RowBatch) {
     rows.put(MarketRows.recordKey(record.number), AuditCodec.encode(record))
-    for person in record.persons {
-      rows.put(MarketRows.personRecordKey(person, record.number), [MarketRows.version])
+    for user in record.users {
+      rows.put(MarketRows.userRecordKey(user, record.number), [MarketRows.version])
     }
   }
 

@@ -16,8 +16,8 @@ extension ReadModel {
       let old = try storedRecords(after: removed, limit: Self.removedPerRecord)
       for record in old where record.number <= cut.number {
         batch.delete(MarketRows.recordKey(record.number))
-        for person in record.persons {
-          batch.delete(MarketRows.personRecordKey(person, record.number))
+        for user in record.users {
+          batch.delete(MarketRows.userRecordKey(user, record.number))
         }
       }
       removed = min(cut.number, old.last?.number ?? cut.number)

@@ -31,9 +31,9 @@ struct SearchIndex {
     EngineRows.addressPrefix, EngineRows.depositPrefix, EngineRows.withdrawalPrefix,
   ].map { Unread(from: $0, prefix: $0) }
   /// The last user whose name is indexed.
-  fileprivate var lastNamed: PersonID?
+  fileprivate var lastNamed: UserID?
   /// Users whose profile changed after it was indexed.
-  fileprivate var renamed: [PersonID] = []
+  fileprivate var renamed: [UserID] = []
 
   mutating func note(_ event: Event) {
     guard isStarted else { return }
@@ -104,14 +104,14 @@ extension ReadModel {
 
   /// Indexes the next slice of the stored state, and returns whether the index is complete. `names`
   /// returns the terms under which a customer is found.
-  public func extendSearchIndex(names: (Person) throws -> [String]) throws -> Bool {
+  public func extendSearchIndex(names: (User) throws -> [String]) throws -> Bool {
     search.isStarted = true
     guard try indexRows() else { return false }
-    let next = catalog.directory.persons(
+    let next = catalog.directory.users(
       after: search.lastNamed, limit: SearchIndex.profilesPerSlice)
-    for person in search.renamed.compactMap(catalog.directory.person) + next
-    where !person.isOperator {
-      for name in try names(person) { search.add(.name, name, person.account) }
+    for user in search.renamed.compactMap(catalog.directory.user) + next
+    where !user.isOperator {
+      for name in try names(user) { search.add(.name, name, user.account) }
     }
     search.renamed = []
     search.lastNamed = next.last?.id ?? search.lastNamed

@@ -1,6 +1,6 @@
 // The process's open file limit, and the share of it that client connections may use.
 //
-// Failing to open a log segment or table is fatal, so some descriptors are reserved for the node.
+// Failing to open a log file or table is fatal, so some descriptors are reserved for the node.
 // Not here: connection limits (HTTPLimits, WebSocketLimits).
 
 import Glibc

@@ -23,10 +23,10 @@ struct OrderStages: Sendable {
   var isOnLeader = false
 
   /// Returns the name and end time of each stage, in order.
-  func ends(answered: Int64) -> [(name: String, end: Int64)] {
+  func ends(responded: Int64) -> [(name: String, end: Int64)] {
     [
       ("received", received), ("forwarded", logged), ("synced", synced), ("committed", committed),
-      ("applied", applied), ("answered", answered),
+      ("applied", applied), ("answered", responded),
     ]
   }
 }
@@ -62,13 +62,13 @@ struct StageClock {
   }
 
   /// Returns the stages of a completed write; `nil` if it arrived before measuring began.
-  mutating func end(_ answer: Answer) -> OrderStages? {
-    guard let (request, at, isLeader) = received.removeValue(forKey: answer.ticket) else {
+  mutating func end(_ completion: Completion) -> OrderStages? {
+    guard let (request, at, isLeader) = received.removeValue(forKey: completion.ticket) else {
       return nil
     }
     let now = SystemClock.monotonic()
     let index: UInt64? =
-      switch answer.outcome {
+      switch completion.outcome {
       case .reply(_, let index, _), .expired(let index): index
       case .unknown, .overloaded, .refused: nil
       }

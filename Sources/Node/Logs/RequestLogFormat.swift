@@ -34,7 +34,7 @@ extension SlowOrder {
   /// The log message, with the total time and the time spent in each stage.
   var message: String {
     var before = start
-    let parts = stages.ends(answered: end).map { name, end in
+    let parts = stages.ends(responded: end).map { name, end in
       defer { before = end }
       return "\(name) \(milliseconds(end - before))"
     }

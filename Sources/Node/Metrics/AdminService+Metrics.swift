@@ -86,7 +86,7 @@ extension AdminService {
       ("commands_applied", "Commands applied since start.", "\(status.load.commandsApplied)"),
       (
         "duplicates_answered", "Duplicate requests answered since start.",
-        "\(status.load.duplicatesAnswered)"
+        "\(status.load.duplicatesServed)"
       ),
       ("duplicates", "Outcomes in the outcome table.", "\(status.load.duplicates)"),
       (
@@ -176,7 +176,7 @@ extension AdminService {
   }
 
   private var fundsLines: String {
-    shared.money.withLock { $0 }.text(at: shared.clusterTime)
+    shared.funds.withLock { $0 }.text(at: shared.clusterTime)
   }
 
   /// Returns the labelled gauges. Only the leader knows the peers' replication progress.

@@ -69,13 +69,13 @@ final class AdminService: HTTPService {
   /// Makes the readiness check fail from now on.
   func beginStopping() { stopping.store(true, ordering: .relaxed) }
 
-  func handle(_ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool) {
+  func handle(_ request: HTTPRequest, _ slot: ResponseSlot, on loop: LoopState, isRetry: Bool) {
     switch (request.method, request.path) {
     case ("GET", "/metrics"):
       let isPlain = request.query == Array("aliases=no".utf8)
-      reply.send(Self.text(isPlain ? Self.withoutAliases(metricsText()) : metricsText()))
-    case ("GET", "/health/live"): reply.send(Self.text(Array("live\n".utf8)))
-    case ("GET", "/health/ready"): reply.send(readiness())
+      slot.send(Self.text(isPlain ? Self.withoutAliases(metricsText()) : metricsText()))
+    case ("GET", "/health/live"): slot.send(Self.text(Array("live\n".utf8)))
+    case ("GET", "/health/ready"): slot.send(readiness())
     default:
       let catalog = shared.catalog.withLock { $0 }
       let api = api.withLock { $0 }
@@ -84,23 +84,25 @@ final class AdminService: HTTPService {
         isRetry: isRetry)
       switch action {
       case .exchange(let action):
-        runner.run(action, reply, on: loop) { [self] in
-          handle(request, reply, on: loop, isRetry: true)
+        runner.run(action, slot, on: loop) { [self] in
+          handle(request, slot, on: loop, isRetry: true)
         }
-      case .control(let control): runner.run(control, reply, on: loop)
-      case .audited(let note, let control): runner.run(control, after: note, reply, on: loop)
+      case .control(let control): runner.run(control, slot, on: loop)
+      case .audited(let note, let control): runner.run(control, after: note, slot, on: loop)
       }
     }
   }
 
-  func finish(_ answer: Response, address: ClientAddress) -> HTTPResponse { HTTPResponse(answer) }
+  func finish(_ response: Response, address: ClientAddress) -> HTTPResponse {
+    HTTPResponse(response)
+  }
 
   var secretNames: [SecretName] { api.withLock { $0.vault?.secrets.names } ?? [] }
 
   private static func text(_ body: [UInt8], status: Int = 200) -> Response {
-    var answer = Response(status: status, body: body)
-    answer.type = "text/plain; version=0.0.4; charset=utf-8"
-    return answer
+    var response = Response(status: status, body: body)
+    response.type = "text/plain; version=0.0.4; charset=utf-8"
+    return response
   }
 
   private func readiness() -> Response {

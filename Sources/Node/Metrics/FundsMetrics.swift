@@ -98,12 +98,12 @@ struct FundsMetrics: Sendable {
 }
 
 extension AdminService {
-  /// Asks the publisher to refresh `shared.money` in the background.
+  /// Asks the publisher to refresh `shared.funds` in the background.
   func refreshFundsMetrics() {
     let query = Query(
       ticket: 0,
-      answer: .response { [shared] model in
-        if let figures = try? FundsMetrics(model) { shared.money.withLock { $0 = figures } }
+      kind: .response { [shared] model in
+        if let figures = try? FundsMetrics(model) { shared.funds.withLock { $0 = figures } }
         return Response(body: [])
       }, isLinearizable: false, until: SystemClock.monotonic() + LoopState.requestTimeout)
     _ = queues.publisher.offer(.query(query))

@@ -56,16 +56,16 @@ final class ArchiveThreads: Sendable {
     guard destination != nil else {
       reportFailure(
         "a query needs archived history, but this node has no --history-archive")
-      return reject(query, ServiceReply.archiveUnavailable)
+      return reject(query, ServiceResponse.archiveUnavailable)
     }
     guard query.blocksMissed < Self.blocksMax else {
-      return reject(query, ServiceReply.tooManyArchiveBlocks)
+      return reject(query, ServiceResponse.tooManyArchiveBlocks)
     }
     var query = query
     query.blocksMissed += 1
     // Queries for the same block share a thread, so it is fetched only once.
     let inbox = fetches[Int(block.hashValue.magnitude % UInt(fetches.count))]
-    if !inbox.offer((block, query)) { reject(query, ServiceReply.overloaded) }
+    if !inbox.offer((block, query)) { reject(query, ServiceResponse.overloaded) }
   }
 
   /// Uploads an object and reports the result to the snapshot thread.
@@ -99,10 +99,10 @@ final class ArchiveThreads: Sendable {
         try cache.keep(block, bytes)
         shared.metrics.archive.fetched.add()
       }
-      if !queues.publisher.offer(.query(query)) { reject(query, ServiceReply.overloaded) }
+      if !queues.publisher.offer(.query(query)) { reject(query, ServiceResponse.overloaded) }
     } catch {
       reportFailure("cannot fetch archived history: \(error)")
-      reject(query, ServiceReply.archiveUnavailable)
+      reject(query, ServiceResponse.archiveUnavailable)
     }
   }
 

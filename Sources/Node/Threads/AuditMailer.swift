@@ -87,7 +87,7 @@ struct AuditMailer {
   /// Writes an audit record for a notification that could not be delivered.
   func recordUndeliverable(_ mail: Mail, at time: Int64) {
     let note = AuditNote(
-      subject: mail.person, action: "mail.refused", details: "record=\(mail.record ?? 0)")
+      subject: mail.user, action: "mail.refused", details: "record=\(mail.record ?? 0)")
     submit(.people(.note(note)), at: time)
   }
 
@@ -131,7 +131,8 @@ struct AuditMailer {
 
   private func run(_ action: Action, orElse failed: @escaping @Sendable () -> Void) {
     loop.loop.execute { [runner, loop] in
-      runner.run(action, ReplySlot(connection: InternalConnection(failed), number: 0), on: loop) {}
+      runner.run(action, ResponseSlot(connection: InternalConnection(failed), number: 0), on: loop)
+      {}
     }
   }
 }
@@ -142,6 +143,6 @@ final class InternalConnection: ResponseSink {
 
   init(_ failed: @escaping @Sendable () -> Void) { self.failed = failed }
 
-  func respond(_ number: UInt64, _ answer: Response) { if answer.status >= 500 { failed() } }
+  func respond(_ number: UInt64, _ response: Response) { if response.status >= 500 { failed() } }
   func flushIfNeeded() {}
 }

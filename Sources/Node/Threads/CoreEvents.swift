@@ -22,7 +22,7 @@ import Wire
 
 /// A read for the publisher to execute.
 struct Query: Sendable {
-  enum Answer: Sendable {
+  enum Kind: Sendable {
     case response(@Sendable (ReadModel) -> Response)
     /// Yields the request's next action.
     case next(@Sendable (ReadModel) -> Action)
@@ -31,7 +31,7 @@ struct Query: Sendable {
   }
 
   var ticket: UInt64
-  var answer: Answer
+  var kind: Kind
   /// Whether the result must include everything committed before the query began.
   var isLinearizable: Bool
   /// The deadline on the monotonic clock.
@@ -66,7 +66,7 @@ enum CoreEvent: Sendable {
   case fetched(LogFetched)
   case stored(UInt64)
   /// The result of an `OutcomeRead`.
-  case outcomeRead(Answer)
+  case outcomeRead(Completion)
   case flushed(UInt64)
   /// The log now starts after this entry.
   case compacted(EntryID)
@@ -115,9 +115,9 @@ enum PublisherEvent: Sendable {
   case query(Query)
   /// Starts or stops serving market data, after the preceding batches.
   case show(Bool)
-  /// Commits the current segment and notifies the snapshot thread.
+  /// Commits the current buffer and notifies the snapshot thread.
   case writeOut
-  /// Commits the current segment and has the helper thread flush the store.
+  /// Commits the current buffer and has the helper thread flush the store.
   case flush
   /// A commit succeeded or failed.
   case committed

@@ -45,7 +45,7 @@ extension CoreThread {
     }
   }
 
-  private func drain(_ node: NodeID, _ isDrained: Bool) -> ClusterOutcome {
+  private func drain(_ node: NodeID, _ isDrained: Bool) -> ClusterResult {
     guard node == own else { return .refused("node \(node) cannot be reached by node \(own)") }
     guard Restart.isDrained.exchange(isDrained, ordering: .relaxed) != isDrained else {
       return .accepted
@@ -58,7 +58,7 @@ extension CoreThread {
 
   // MARK: On the leader
 
-  private func transfer(_ to: NodeID?, _ now: Moment) -> ClusterOutcome {
+  private func transfer(_ to: NodeID?, _ now: Moment) -> ClusterResult {
     guard let to else {
       coordinator.transferLeadership(now, &effects)
       return .accepted

@@ -36,7 +36,7 @@ struct ForwardedRequests {
   }
 
   /// Returns the reply to the forwarding node, or `nil` if the request was local.
-  mutating func end(_ ticket: UInt64, _ outcome: ClusterOutcome) -> Outgoing? {
+  mutating func end(_ ticket: UInt64, _ outcome: ClusterResult) -> Outgoing? {
     guard let origin = origins.removeValue(forKey: ticket) else { return nil }
     let adminMessage = PeerMessage.ForwardedAdminMessage(
       boot: origin.boot, ticket: origin.ticket, content: outcome)
@@ -69,7 +69,7 @@ extension CoreThread {
   }
 
   /// Delivers the outcome of a request that this node forwarded.
-  func take(_ adminMessage: PeerMessage.ForwardedAdminMessage<ClusterOutcome>) {
+  func take(_ adminMessage: PeerMessage.ForwardedAdminMessage<ClusterResult>) {
     guard adminMessage.boot == forwardedRequests.boot,
       loops.indices.contains(LoopState.index(of: adminMessage.ticket))
     else { return }
@@ -77,7 +77,7 @@ extension CoreThread {
   }
 
   /// Sends an outcome to the local client or the forwarding node.
-  func conclude(_ ticket: UInt64, _ outcome: ClusterOutcome) {
+  func conclude(_ ticket: UInt64, _ outcome: ClusterResult) {
     if let message = forwardedRequests.end(ticket, outcome) { return send([message]) }
     deliver(.control(ticket, .ended(outcome)))
   }

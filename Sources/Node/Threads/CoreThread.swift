@@ -171,7 +171,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     case .persisted(let sequence): coordinator.logPersisted(sequence, now, &effects)
     case .fetched(let fetched): coordinator.logFetched(fetched, now, &effects)
     case .stored(let index): coordinator.stored(upTo: index)
-    case .outcomeRead(let answer): coordinator.outcomeRead(answer, &effects)
+    case .outcomeRead(let completion): coordinator.outcomeRead(completion, &effects)
     case .flushed(let index): coordinator.flushed(upTo: index, &effects)
     case .space(let isLow): note(spaceIsLow: isLow)
     case .older(let age):
@@ -238,8 +238,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     for effect in effects.snapshots {
       queues.snapshots.post(.effect(effect, inUse: coordinator.snapshotsInUse))
     }
-    for answer in effects.memberResponses { conclude(answer.ticket, answer.outcome) }
-    for answer in effects.answers { deliver(answer, now) }
+    for completion in effects.memberResponses { conclude(completion.ticket, completion.outcome) }
+    for completion in effects.completions { deliver(completion, now) }
     for ticket in effects.readsFailed {
       if ticket == CatchUp.ticket {
         catchUp = .isBehind
@@ -248,7 +248,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       queries[ticket] = nil
       shared.metrics.readsFailed.add()
       deliver(
-        shared.lacksSpace ? .response(ticket, ServiceReply.diskFull) : .readFailed(ticket))
+        shared.lacksSpace ? .response(ticket, ServiceResponse.diskFull) : .readFailed(ticket))
     }
     queues.publisher.post(contentsOf: effects.applied.map { .applied($0) })
     queues.publisher.post(
@@ -273,17 +273,17 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     deliveries[LoopState.index(of: delivery.ticket)].append(delivery)
   }
 
-  private func deliver(_ answer: Answer, _ now: Moment) {
-    var delivery = Delivery.outcome(answer.ticket, outcome(answer.outcome))
-    let timings = stages?.end(answer)
-    if case .overloaded = answer.outcome {
+  private func deliver(_ completion: Completion, _ now: Moment) {
+    var delivery = Delivery.outcome(completion.ticket, outcome(completion.outcome))
+    let timings = stages?.end(completion)
+    if case .overloaded = completion.outcome {
       if coordinator.lacksSpace {
-        delivery = .response(answer.ticket, ServiceReply.lowSpace)
-      } else if coordinator.isPacing, shed.hold(answer.ticket, at: now.monotonic) {
+        delivery = .response(completion.ticket, ServiceResponse.lowSpace)
+      } else if coordinator.isPacing, shed.hold(completion.ticket, at: now.monotonic) {
         return
       }
     }
-    if let timings { deliver(.stages(answer.ticket, timings)) }
+    if let timings { deliver(.stages(completion.ticket, timings)) }
     deliver(delivery)
   }
 
@@ -294,8 +294,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private func query(for read: OutcomeRead, _ now: Moment) -> Query {
     Query(
       ticket: 0,
-      answer: .response { [queues] model in
-        queues.core.post(.outcomeRead(read.answer(from: try? model.rows.row(read.key))))
+      kind: .response { [queues] model in
+        queues.core.post(.outcomeRead(read.completion(from: try? model.rows.row(read.key))))
         return Response(body: [])
       }, isLinearizable: false, until: now.monotonic + LoopState.requestTimeout)
   }

@@ -23,7 +23,7 @@ struct DiskThread: Sendable {
   /// Log bytes between state store flushes. A flush allows compaction and shortens the next start.
   static let flushEveryBytes = Drills.flushBytes() ?? 64 << 20
   private static let spareEveryBytes = min(1 << 20, flushEveryBytes)
-  /// The interval between segment removals, in microseconds. Removing a large backlog at once would
+  /// The interval between file removals, in microseconds. Removing a large backlog at once would
   /// stall writes for seconds on all nodes.
   private static let compactInterval: Int64 = 60_000
   /// The retry interval while the disk is full, in microseconds.
@@ -77,7 +77,7 @@ struct DiskThread: Sendable {
   }
 
   /// Writes groups until the disk is full. The backlog is bounded by the leader's replication
-  /// window, which exceeds the one segment that the log reserves before a write.
+  /// window, which exceeds the one file that the log reserves before a write.
   private func persistAll(_ writes: inout [LogWrite]) {
     while !writes.isEmpty {
       var bytes = 0
@@ -124,11 +124,11 @@ struct DiskThread: Sendable {
     return true
   }
 
-  /// Removes at most one segment. Returns whether more can be removed.
+  /// Removes at most one file. Returns whether more can be removed.
   private func compactSome(upTo index: LogIndex) -> Bool {
     do {
       let before = store.bounds.base
-      let isMore = try store.compact(upTo: index, segmentsMax: 1)
+      let isMore = try store.compact(upTo: index, filesMax: 1)
       let base = store.bounds.base
       if base != before { queues.core.post(.compacted(base)) }
       return isMore
@@ -153,15 +153,15 @@ struct DiskThread: Sendable {
 
 /// The thread for slow disk work off the order path.
 ///
-/// A full disk is not fatal here: the log continues in its current segment, and allocating the next
-/// is retried every second. If the segment fills up first, the disk thread waits for space.
+/// A full disk is not fatal here: the log continues in its current file, and allocating the next
+/// is retried every second. If the file fills up first, the disk thread waits for space.
 struct HelperThread: Sendable {
   let store: LogStore
   let state: StateStore
   let queues: NodeQueues
   let shared: NodeShared
   let loops: [LoopState]
-  /// The interval between attempts to allocate the next segment, in microseconds.
+  /// The interval between attempts to allocate the next file, in microseconds.
   private static let spareRetry: Int64 = 1_000_000
 
   /// Runs until `.stop`.
@@ -200,7 +200,7 @@ struct HelperThread: Sendable {
     }
   }
 
-  /// Allocates the next log segment and returns whether it is ready. Logs once when the disk fills and once when it
+  /// Allocates the next log file and returns whether it is ready. Logs once when the disk fills and once when it
   /// recovers.
   private func prepareSpare(isRetry: Bool) -> Bool {
     do throws(StorageError) {
@@ -227,7 +227,7 @@ struct HelperThread: Sendable {
     } catch {
       let base = store.bounds.base
       guard fetch.after < base.index else {
-        // The segment is corrupt. Without a repair the follower would wait forever.
+        // The file is corrupt. Without a repair the follower would wait forever.
         shared.log.error(
           "cannot read entries for node \(fetch.follower) (\(error)); restarting to repair the log"
         )
@@ -240,7 +240,7 @@ struct HelperThread: Sendable {
   }
 
   /// Reads a page of entries for an operator; empty if there are no new ones.
-  private func read(from: LogIndex, upTo: LogIndex, _ exchange: UInt64) -> ControlOutcome {
+  private func read(from: LogIndex, upTo: LogIndex, _ exchange: UInt64) -> ControlResult {
     let base = store.bounds.base
     guard from > base.index else { return .logCompacted(at: base.index.value) }
     guard from <= upTo else { return .entries([]) }

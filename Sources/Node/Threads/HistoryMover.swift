@@ -74,7 +74,7 @@ struct HistoryMover {
     let now = (shared.clusterTime - period / 12 * Int64(id.value % 12)) / period
     // Older versions do not include history files in snapshots.
     guard periods > 0, work == nil, now != lastPeriod,
-      behaviour >= Behaviour.people
+      behaviour >= Behaviour.users
     else { return }
     defer { lastPeriod = now }
     // On a quiet exchange, history would otherwise stay in memory beyond its period.

@@ -99,7 +99,7 @@ final class MailThread: Sendable {
     return isAbandoned
   }
 
-  private func send(_ mail: Mail) -> (MailOutcome, MailReceipt) {
+  private func send(_ mail: Mail) -> (MailResult, MailReceipt) {
     guard let smtp else {
       return (.unavailable, MailReceipt(failure: "this node has no --mail-url"))
     }

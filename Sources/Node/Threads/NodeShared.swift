@@ -54,7 +54,7 @@ final class NodeShared: Sendable {
   /// The members' status reports.
   let watch = ClusterStatistics()
   /// The reserve and withdrawal metrics, which the publisher replaces every few seconds.
-  let money = Mutex(FundsMetrics())
+  let funds = Mutex(FundsMetrics())
   let log: Logger
   private let clusterOffset: Atomic<Int64>
 

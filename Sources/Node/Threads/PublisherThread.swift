@@ -1,7 +1,7 @@
 // Stores applied batches, updates market data, executes queries and feeds the streams.
 //
 // Invariants:
-//   * batches have priority: each class of queries delays them by at most `answering` plus one query
+//   * batches have priority: each class of queries delays them by at most `queryTurn` plus one query
 //   * a query sees every batch queued before it, and possibly later ones
 //   * `storedIndex` covers only rows in the store itself
 //   * while the store has no space, batches wait and queries that need them are rejected
@@ -36,7 +36,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private var backlog = QueryBacklog()
   /// The number of commits after which the waiting snapshots can be created.
   private var snapshotAt: Int?
-  /// Whether a flush was requested and its segment is not yet sealed.
+  /// Whether a flush was requested and its buffer is not yet sealed.
   private var wantsFlush = false
   /// The number of commits after which the store is flushed, oldest request first.
   private var flushAt = CircularBuffer<Int>()
@@ -45,7 +45,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private let rowCorrupter = Drills.rowCorrupter()
 
   /// The time that a class of queries gets before the next class or batch, in microseconds.
-  private static let answering: Int64 = 2000
+  private static let queryTurn: Int64 = 2000
   /// The polling interval while the disk is full or compaction lags, in microseconds.
   private static let pollInterval: Int64 = 100_000
 
@@ -97,7 +97,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       if stored != nil, shared.servesMarketData.load(ordering: .relaxed) { checkSecret() }
       outgoing.publish(&streams, model)
       for kind in QueryBacklog.Class.allCases where !backlog.isEmpty {
-        answer(kind, until: stopping ? .max : SystemClock.monotonic() + Self.answering, &outgoing)
+        execute(kind, until: stopping ? .max : SystemClock.monotonic() + Self.queryTurn, &outgoing)
         outgoing.deliver()
       }
       outgoing.deliver()
@@ -143,7 +143,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     return stored
   }
 
-  /// Ends the current segment, because a snapshot must contain it.
+  /// Ends the current buffer, because a snapshot must contain it.
   private func sealForSnapshot() {
     guard shared.hasCapacity(toFlush: state.unflushedBytes) else {
       return queues.snapshots.post(.writtenOut(failure: "the disk is full"))
@@ -194,16 +194,16 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   /// Queues a query until the preceding batches are stored, or rejects it if the backlog is full.
   private func queue(_ query: Query, _ outgoing: inout Outgoing) {
     if backlog.add(query) { return }
-    outgoing.add(.response(query.ticket, ServiceReply.overloaded))
+    outgoing.add(.response(query.ticket, ServiceResponse.overloaded))
   }
 
   /// Executes the oldest queries of a class, at least one, until `end` on the monotonic clock.
-  private func answer(_ kind: QueryBacklog.Class, until end: Int64, _ outgoing: inout Outgoing) {
+  private func execute(_ kind: QueryBacklog.Class, until end: Int64, _ outgoing: inout Outgoing) {
     var now = SystemClock.monotonic()
     while let query = backlog.take(kind) {
       // The event loop has already reported the timeout to the client.
       if query.until < now { continue }
-      if let delivery = answer(query) { outgoing.add(delivery) }
+      if let delivery = execute(query) { outgoing.add(delivery) }
       now = SystemClock.monotonic()
       if now >= end { return }
     }
@@ -298,14 +298,16 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   }
 
   /// Executes a query. Returns `nil` if it must wait for the archive.
-  private func answer(_ query: Query) -> Delivery? {
+  private func execute(_ query: Query) -> Delivery? {
     // The query may depend on a batch that is waiting for disk space.
-    if query.isLinearizable, !due.isEmpty { return .response(query.ticket, ServiceReply.diskFull) }
+    if query.isLinearizable, !due.isEmpty {
+      return .response(query.ticket, ServiceResponse.diskFull)
+    }
     let delivery: Delivery
     state.missing = nil
-    switch query.answer {
+    switch query.kind {
     case .passage: return .barrier(query.ticket)
-    case .response(let answer): delivery = .response(query.ticket, answer(model))
+    case .response(let render): delivery = .response(query.ticket, render(model))
     case .next(let then): delivery = .next(query.ticket, then(model))
     }
     if let block = state.missing {

@@ -28,7 +28,7 @@ struct QueryBacklog {
   mutating func add(_ query: Query) -> Bool {
     guard count < Self.countMax else { return false }
     var kind = query.isLinearizable ? Class.account : .marketData
-    if case .next = query.answer { kind = .step }
+    if case .next = query.kind { kind = .step }
     queues[kind.rawValue].append(query)
     count += 1
     return true

@@ -2,7 +2,7 @@
 //
 // Invariants: only this thread waits for the endpoint. The queue is replicated state, so a new leader
 // continues with it and may ask about an item again. Anything but an explicit pass holds the item.
-// Not here: selecting items to screen, and applying verdicts (Engine's FundingState+Reviews).
+// Not here: selecting items to screen, and applying verdicts (Engine's FundsState+Reviews).
 
 import Gateway
 import Glibc
@@ -102,11 +102,11 @@ final class ScreeningThread: Sendable {
   /// Parses `{decision, reason?}`. The reason is reduced to one printable word for the audit log.
   static func verdict(in body: [UInt8]) -> (passes: Bool, reason: String)? {
     let text = body.starts(with: [0xEF, 0xBB, 0xBF]) ? Array(body.dropFirst(3)) : body
-    guard let answer = try? JSONValue.parse(text) else { return nil }
-    switch PlainText.trimmed(answer["decision"]?.text ?? "").lowercased() {
+    guard let json = try? JSONValue.parse(text) else { return nil }
+    switch PlainText.trimmed(json["decision"]?.text ?? "").lowercased() {
     case "pass": return (true, "")
     case "hold":
-      let words = (answer["reason"]?.text ?? "").utf8.split { $0 <= 0x20 || $0 >= 0x7F }
+      let words = (json["reason"]?.text ?? "").utf8.split { $0 <= 0x20 || $0 >= 0x7F }
       let reason = words.map { String(decoding: $0, as: UTF8.self) }.joined(separator: "-")
       return (false, String("screening:\(reason)".prefix(CommandCodec.Limit.address)))
     default: return nil
@@ -119,7 +119,7 @@ final class ScreeningThread: Sendable {
     let slot = Slot<[Question]>()
     let query = Query(
       ticket: 0,
-      answer: .response { model in
+      kind: .response { model in
         slot.set((try? Self.questions(model)) ?? [])
         return Response(body: [])
       }, isLinearizable: false, until: SystemClock.monotonic() + Self.stepTimeout)
@@ -165,7 +165,7 @@ final class ScreeningThread: Sendable {
     let runner = ActionRunner(queues: queues, metrics: shared.metrics)
     loop.loop.execute { [loop] in
       let connection = InternalConnection { slot.set(false) }
-      runner.run(action, ReplySlot(connection: connection, number: 0), on: loop) {}
+      runner.run(action, ResponseSlot(connection: connection, number: 0), on: loop) {}
     }
     _ = wait(for: slot)
   }

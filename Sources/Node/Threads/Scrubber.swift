@@ -1,4 +1,4 @@
-// Background scrubbing: slowly rereads old log segments and the state store, to find corruption
+// Background scrubbing: slowly rereads old log files and the state store, to find corruption
 // while other nodes can still repair it.
 //
 // Invariant: it requests at most one restart. Start-up then repairs the log or fetches a peer's
@@ -18,7 +18,7 @@ struct Scrubber {
   private let log: LogStore
   private let state: StateStore
   private let shared: NodeShared
-  private var segments = LogScrubCursor()
+  private var logFiles = LogScrubCursor()
   private var rows = StateScrubCursor()
   /// Whether corruption has been reported, which ends scrubbing.
   private var isFinished = false
@@ -33,7 +33,7 @@ struct Scrubber {
   mutating func step() {
     guard !isFinished else { return }
     shared.metrics.scrubbedBytes.add(UInt64(Self.bytes))
-    if let damage = log.scrub(&segments, bytes: Self.bytes).first {
+    if let damage = log.scrub(&logFiles, bytes: Self.bytes).first {
       shared.log.error("the log is damaged (\(damage)); restarting to repair it")
       return restart()
     }

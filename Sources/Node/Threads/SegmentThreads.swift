@@ -1,8 +1,8 @@
-// Commits the publisher's sealed segments, and merges and removes segment files.
+// Commits the publisher's sealed row buffers, and merges and removes segment files.
 //
 // Invariants: a merge never delays a commit, and a large merge never delays a smaller one; while
 // merges keep up, they use at most a quarter of a core.
-// Not here: the files (Storage), when a segment is sealed (PublisherThread, StoreBuffer).
+// Not here: the files (Storage), when a buffer is sealed (PublisherThread, StoreBuffer).
 
 import Disk
 import Storage
@@ -20,13 +20,13 @@ struct SegmentThreads: Sendable {
 
   private enum Signal { case work, stop }
 
-  private let sealed: SealedSegments
+  private let sealed: SealedBuffers
   private let queues: NodeQueues
   private let shared: NodeShared
   private let commits = Inbox<Signal>(capacity: 1)
   private let merges = Inbox<Signal>(capacity: 1)
 
-  init(_ sealed: SealedSegments, queues: NodeQueues, shared: NodeShared) {
+  init(_ sealed: SealedBuffers, queues: NodeQueues, shared: NodeShared) {
     (self.sealed, self.queues, self.shared) = (sealed, queues, shared)
   }
 
@@ -41,7 +41,7 @@ struct SegmentThreads: Sendable {
     for thread in threads { thread.join() }
   }
 
-  /// Reports that a segment was sealed.
+  /// Reports that a row buffer was sealed.
   func wake() { _ = commits.offer(.work) }
 
   private func runCommits() {

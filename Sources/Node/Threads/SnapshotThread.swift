@@ -187,7 +187,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     pending.removeAll()
   }
 
-  private func respond(_ ticket: UInt64, _ outcome: ControlOutcome) {
+  private func respond(_ ticket: UInt64, _ outcome: ControlResult) {
     loops[LoopState.index(of: ticket)].deliver([.control(ticket, outcome)])
   }
 
@@ -197,9 +197,9 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       if case .done = step {
         shared.metrics.backupSaved.store(SystemClock.wall(), ordering: .relaxed)
       }
-      var answer = Response(body: bytes)
-      answer.type = "application/octet-stream"
-      loops[LoopState.index(of: ticket)].deliver([.response(ticket, answer)])
+      var response = Response(body: bytes)
+      response.type = "application/octet-stream"
+      loops[LoopState.index(of: ticket)].deliver([.response(ticket, response)])
     } catch {
       respond(ticket, .ended(.refused(error.reason)))
     }

@@ -8,7 +8,7 @@ import Gateway
 import Schema
 import Synchronization
 
-/// The name and trace context of a request. A class, so that `ReplySlot` grows by only one word.
+/// The name and trace context of a request. A class, so that `ResponseSlot` grows by only one word.
 final class TraceSource: Sendable {
   /// An HTTP method, or a WebSocket API method such as `order.place`.
   let method: String
@@ -46,7 +46,7 @@ struct WriteTrace: Sendable {
   /// has none, because its stages were not measured.
   var children: [(name: String, end: Int64)] {
     guard let stages, stages.index > 0 else { return [] }
-    return stages.ends(answered: end)
+    return stages.ends(responded: end)
   }
 
   var spanCount: Int { 1 + children.count }

@@ -22,7 +22,7 @@ extension Coordinator {
     for raise in gate.waiting({ pending.contains($0) })
     where !queue.isInFlight(raise.request) && machine.outcomeRow(of: raise.request) == nil {
       if let reason = rejectionReason(toVersion: raise.version) {
-        answer(raise.request, .refused(reason), &effects)
+        complete(raise.request, .refused(reason), &effects)
       } else {
         gate.agree(to: raise, inForce: machine.behaviourVersion)
       }
@@ -51,12 +51,12 @@ extension Coordinator {
     _ refusal: PeerMessage.Refusal, from peer: NodeID, _ effects: inout Effects
   ) {
     guard consensus.leader == peer, consensus.term == refusal.term else { return }
-    answer(refusal.request, .refused(refusal.reason), &effects)
+    complete(refusal.request, .refused(refusal.reason), &effects)
   }
 
   /// Returns a rejection if a joining node does not support the active or pending behaviour
   /// version.
-  func versionRejection(to request: MemberRequest) -> ClusterOutcome? {
+  func versionRejection(to request: MemberRequest) -> ClusterResult? {
     let id: NodeID
     switch request {
     case .add(let newcomer, _, _, _), .replace(_, let newcomer, _, _): id = newcomer

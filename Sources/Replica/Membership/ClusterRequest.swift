@@ -25,7 +25,7 @@ public enum ClusterRequest: Hashable, Sendable {
 }
 
 /// The result of a `ClusterRequest`.
-public enum ClusterOutcome: Hashable, Sendable {
+public enum ClusterResult: Hashable, Sendable {
   /// The request was accepted. Its progress appears in the status.
   case accepted
   /// The request completed at this log index.
@@ -39,7 +39,7 @@ public enum ClusterOutcome: Hashable, Sendable {
   /// The request may or may not have taken effect.
   case unknown
 
-  public static func refused(_ refusal: MembershipError) -> ClusterOutcome {
+  public static func refused(_ refusal: MembershipError) -> ClusterResult {
     .refused(refusal.description, code: refusal.code)
   }
 }
@@ -117,7 +117,7 @@ extension ClusterRequest {
   }
 }
 
-extension ClusterOutcome {
+extension ClusterResult {
   private static let codeBytesMax = 64
 
   /// Encodes the outcome: kind u8, index or node id u64 (0 for none), reason, code (empty for

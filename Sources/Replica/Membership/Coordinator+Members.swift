@@ -23,7 +23,7 @@ public struct MemberResponse: Hashable, Sendable {
   public var ticket: UInt64
   /// `.done` once the change's first entry is committed. `Coordinator.members` shows its later
   /// progress.
-  public var outcome: ClusterOutcome
+  public var outcome: ClusterResult
 }
 
 /// A membership change that is waiting to be committed.
@@ -37,12 +37,12 @@ extension Coordinator {
   public mutating func changeMembers(
     _ request: MemberRequest, _ ticket: UInt64, _ now: Moment, _ effects: inout Effects
   ) {
-    func answer(_ outcome: ClusterOutcome) {
+    func respond(_ outcome: ClusterResult) {
       effects.memberResponses.append(MemberResponse(ticket: ticket, outcome: outcome))
     }
-    guard consensus.role == .leader else { return answer(.notLeader(consensus.leader)) }
+    guard consensus.role == .leader else { return respond(.notLeader(consensus.leader)) }
     guard mayServe else {
-      return answer(
+      return respond(
         .refused(
           "this leader is about to hand over: try again", code: MembershipError(.handingOver).code
         ))
@@ -50,21 +50,21 @@ extension Coordinator {
     // Check the old member first. If the new node were reported as not heard from, exctl would keep
     // retrying a request that cannot succeed.
     if case .replace(let old, _, _, _) = request, consensus.configuration?.member(old) == nil {
-      return answer(.refused(MembershipError(.unknown(old))))
+      return respond(.refused(MembershipError(.unknown(old))))
     }
-    if let refusal = versionRejection(to: request) { return answer(refusal) }
+    if let refusal = versionRejection(to: request) { return respond(refusal) }
     let change: MembershipChange
     switch request {
     case .add(let id, let address, let promote, let incarnation):
       guard let member = newcomer(id, address, incarnation) else {
-        return answer(.refused(MembershipError(.notHeardFrom(id))))
+        return respond(.refused(MembershipError(.notHeardFrom(id))))
       }
       change = .addLearner(member, promote: promote)
     case .promote(let id): change = .promote(id)
     case .remove(let id): change = .remove(id)
     case .replace(let old, let id, let address, let incarnation):
       guard let member = newcomer(id, address, incarnation) else {
-        return answer(.refused(MembershipError(.notHeardFrom(id))))
+        return respond(.refused(MembershipError(.notHeardFrom(id))))
       }
       change = .replace(old, with: member)
     }
@@ -72,7 +72,7 @@ extension Coordinator {
       let entry = try consensus.changeMembership(change, &output)
       memberChanges.append(MemberChange(ticket: ticket, entry: entry))
     } catch {
-      answer(.refused(error))
+      respond(.refused(error))
     }
     collect(now, &effects)
     configurationChanged()
@@ -97,10 +97,10 @@ extension Coordinator {
 
   /// Answers the changes that have committed or whose leader has stepped down. Runs on every
   /// iteration.
-  mutating func answerMemberChanges(_ effects: inout Effects) {
+  mutating func respondToMemberChanges(_ effects: inout Effects) {
     guard !memberChanges.isEmpty else { return }
     memberChanges.removeAll { change in
-      let outcome: ClusterOutcome
+      let outcome: ClusterResult
       if consensus.commit >= change.entry.index, consensus.term == change.entry.term {
         outcome = .done(index: change.entry.index.value)
       } else if consensus.term != change.entry.term || consensus.role != .leader {

@@ -104,7 +104,7 @@ extension Coordinator {
     effects.boots = rollbacks.heard
   }
 
-  private func hasAnswered(_ peer: NodeID) -> Bool {
+  private func hasResponded(_ peer: NodeID) -> Bool {
     rollbacks.heard.contains { $0.node == peer && $0.incarnation == lineage }
   }
 
@@ -127,12 +127,12 @@ extension Coordinator {
     guard !others.isEmpty else { return .free }
     if consensus.role == .leader { origin.isUnused = false }
     if origin.isUnused {
-      let answered = others.filter { hasAnswered($0) }
-      if !answered.isEmpty { return .yielding(answered) }
+      let responded = others.filter { hasResponded($0) }
+      if !responded.isEmpty { return .yielding(responded) }
     } else {
       origin.heard.removeAll { now.monotonic - $0.at > Self.memory }
-      let answering = others.filter { peer in origin.heard.contains { $0.node == peer } }
-      if 2 * answering.count > others.count { return .yielding(answering) }
+      let responding = others.filter { peer in origin.heard.contains { $0.node == peer } }
+      if 2 * responding.count > others.count { return .yielding(responding) }
     }
     let since = origin.waitingSince ?? now.monotonic
     // If there is a leader, it has already completed the wait.

@@ -18,7 +18,7 @@ extension Coordinator {
   public mutating func updateReadReplicas(
     _ now: Moment, _ effects: inout Effects, address: (NodeID) -> String
   ) -> String? {
-    guard consensus.role == .leader, mayServe, machine.behaviourVersion >= Behaviour.people else {
+    guard consensus.role == .leader, mayServe, machine.behaviourVersion >= Behaviour.users else {
       return nil
     }
     guard let change = nextReaderRemoval() ?? nextReaderAddition(address) else { return nil }

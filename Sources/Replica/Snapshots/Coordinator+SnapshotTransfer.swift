@@ -102,10 +102,10 @@ extension Coordinator {
     server.agreed(at: agreedIndex, now.monotonic)
     var subject = server.latest?.id
     if case .chunkRequest = message { subject = server.sent(to: peer) }
-    let answer = server.receive(
+    let response = server.receive(
       message, from: peer, stored: mayServe ? applied.stored : nil, trustToSend(subject),
       now.monotonic, &effects.snapshots)
-    if let answer { effects.send(.snapshot(answer), to: peer, now) }
+    if let response { effects.send(.snapshot(response), to: peer, now) }
   }
 
   // MARK: 2. The source creates a snapshot
@@ -148,8 +148,8 @@ extension Coordinator {
     _ effects: inout Effects
   ) {
     endContradicted()
-    guard let answer = server.read(peer, transfer, chunk, bytes, now.monotonic) else { return }
-    effects.send(.snapshot(answer), to: peer, now)
+    guard let response = server.read(peer, transfer, chunk, bytes, now.monotonic) else { return }
+    effects.send(.snapshot(response), to: peer, now)
   }
 
   // MARK: 5. The member writes chunks

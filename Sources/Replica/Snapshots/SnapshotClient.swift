@@ -20,7 +20,7 @@ import Raft
 /// The receiving side of a snapshot transfer. Times are in monotonic microseconds.
 struct SnapshotClient: Sendable {
   static let windowMax = 4
-  static let answerMax: Int64 = 1_000_000
+  static let responseMax: Int64 = 1_000_000
   static let attemptsMax = 5
   /// The keepalive interval.
   static let keepaliveInterval: Int64 = 1_000_000
@@ -244,7 +244,7 @@ struct SnapshotClient: Sendable {
       if let source, now.monotonic >= at {
         stage = .asking(since: now.monotonic, at: .max)
         effects.send(.snapshot(request), to: source, now)
-      } else if now.monotonic - since > Self.answerMax, at == .max {
+      } else if now.monotonic - since > Self.responseMax, at == .max {
         leave(now.monotonic)
       }
     case .beginning(let since), .finishing(let since):
@@ -255,7 +255,7 @@ struct SnapshotClient: Sendable {
 
   private mutating func repeatLost(_ now: Moment, _ effects: inout Effects) {
     guard let source else { return }
-    for i in asked.indices where now.monotonic - asked[i].at > Self.answerMax {
+    for i in asked.indices where now.monotonic - asked[i].at > Self.responseMax {
       // Allow `stepMax` for writing a chunk that has arrived. Request a missing chunk again, up to
       // a few times.
       if asked[i].isHere {

@@ -65,7 +65,7 @@ extension Coordinator {
       queue.applied(request)
       guard pending.contains(request) else { continue }
       let outcome = outcomes.outcome(position)
-      answer(
+      complete(
         request, .reply(outcome.reply, index: outcome.index, stamp: outcome.stamp), &effects)
     }
     holdBatch(events)
@@ -82,21 +82,21 @@ extension Coordinator {
   }
 
   /// Sends `outcome` to every client that is waiting for the request.
-  mutating func answer(_ id: RequestID, _ outcome: Outcome, _ effects: inout Effects) {
-    pending.remove(id) { effects.answers.append(Answer(ticket: $0, outcome: outcome)) }
+  mutating func complete(_ id: RequestID, _ outcome: Outcome, _ effects: inout Effects) {
+    pending.remove(id) { effects.completions.append(Completion(ticket: $0, outcome: outcome)) }
   }
 
   /// Answers the retries that arrived before `moment` as unknown.
   private mutating func abandonRetries(before moment: Int64, _ effects: inout Effects) {
     for ticket in pending.retries.takeOlder(than: moment) {
-      effects.answers.append(Answer(ticket: ticket, outcome: .unknown))
+      effects.completions.append(Completion(ticket: ticket, outcome: .unknown))
     }
   }
 
   /// Answers all pending writes as unknown and fails all pending reads. This node's state cannot be
   /// trusted, so clients must ask another node.
   mutating func abandon(_ effects: inout Effects) {
-    for id in pending.older(than: .max) { answer(id, .unknown, &effects) }
+    for id in pending.older(than: .max) { complete(id, .unknown, &effects) }
     abandonRetries(before: .max, &effects)
     effects.readsFailed.append(contentsOf: reads.takeOlder(than: .max))
   }
@@ -107,10 +107,10 @@ extension Coordinator {
     // last applied one, so `apply` will reject the request.
     let marker = machine.marker
     for id in pending.expired(at: marker.stamp) {
-      answer(id, .expired(index: marker.applied.index.value), &effects)
+      complete(id, .expired(index: marker.applied.index.value), &effects)
     }
     for id in pending.older(than: now.monotonic - settings.requestTimeout) {
-      answer(id, .unknown, &effects)
+      complete(id, .unknown, &effects)
     }
     abandonRetries(before: now.monotonic - settings.requestTimeout, &effects)
     reads.giveUp(now.monotonic)

@@ -55,7 +55,7 @@ public struct StateMachine: ~Copyable {
   public private(set) var commandsApplied: UInt64 = 0
   /// Like `commandsApplied`, but counts each item of a batch.
   private(set) var weightApplied = 0
-  public private(set) var duplicatesAnswered: UInt64 = 0
+  public private(set) var duplicatesServed: UInt64 = 0
   var injector = BugInjector<ReplicaBug>()
   /// The version upgrade delayed by the injected bug `raisesLate`.
   private var lateRaise: Request?
@@ -241,7 +241,7 @@ public struct StateMachine: ~Copyable {
     if isKnown, !injector.has(.ignoreDuplicates),
       stamp <= header.deadline || !injector.has(.deadlineBeforeDuplicates)
     {
-      duplicatesAnswered += 1
+      duplicatesServed += 1
       return
     }
     let start = outcomes.bytes.count
@@ -286,12 +286,12 @@ public struct StateMachine: ~Copyable {
   ///
   /// - Returns: The users who had not been erased yet.
   package mutating func erase(
-    again persons: [PersonID], _ events: inout EventBatch
-  ) -> [PersonID] {
+    again users: [UserID], _ events: inout EventBatch
+  ) -> [UserID] {
     let id = marker.applied
     marker.applied = EntryID(term: id.term, index: id.index.next)
     events.begin(index: id.index.next.value, stamp: marker.stamp)
-    return persons.filter { exchange.erase(again: $0, stamp: marker.stamp, &events) }
+    return users.filter { exchange.erase(again: $0, stamp: marker.stamp, &events) }
   }
 
   /// The mismatch with the majority's hash, or `nil` if none has been found.

@@ -30,7 +30,7 @@ extension Coordinator {
   ) {
     for submission in submissions {
       if let outcome = admit(submission, now) {
-        effects.answers.append(Answer(ticket: submission.ticket, outcome: outcome))
+        effects.completions.append(Completion(ticket: submission.ticket, outcome: outcome))
       }
     }
   }
@@ -88,9 +88,10 @@ extension Coordinator {
   }
 
   /// Completes a retry with the result of its `OutcomeRead`, unless it has timed out.
-  public mutating func outcomeRead(_ answer: Answer, _ effects: inout Effects) {
-    guard pending.retries.remove(answer.ticket) else { return }
-    effects.answers.append(needsState ? Answer(ticket: answer.ticket, outcome: .unknown) : answer)
+  public mutating func outcomeRead(_ completion: Completion, _ effects: inout Effects) {
+    guard pending.retries.remove(completion.ticket) else { return }
+    effects.completions.append(
+      needsState ? Completion(ticket: completion.ticket, outcome: .unknown) : completion)
   }
 
   /// Whether the throttle limits the rate of this node's writes.
@@ -147,7 +148,7 @@ extension Coordinator {
     // This must run before any further responses, here or in the next tick.
     watchState(&effects)
     flushReports(now, &effects)
-    answerMemberChanges(&effects)
+    respondToMemberChanges(&effects)
     flushReads(now, &effects)
     releaseRetries(&effects)
     reportCompaction(&effects)
@@ -179,7 +180,7 @@ extension Coordinator {
       }
       return queue.add(item.id, item.bytes)
     }
-    for id in early { answer(id, .reply(.done, index: 0, stamp: 0), &effects) }
+    for id in early { complete(id, .reply(.done, index: 0, stamp: 0), &effects) }
   }
 
   /// Records the current leader, and resends all pending writes if it changed.

@@ -27,15 +27,15 @@ public struct OutcomeRead: Sendable {
 
   /// Returns the response to the retry, given the row's value or `nil` if the read failed. The
   /// outcome is unknown if the row is missing or corrupt.
-  public func answer(from value: [UInt8]?) -> Answer {
-    var answer = Answer(ticket: ticket, outcome: .unknown)
-    guard let value, RowHash.of(key: key, value: value) == row.hash else { return answer }
+  public func completion(from value: [UInt8]?) -> Completion {
+    var completion = Completion(ticket: ticket, outcome: .unknown)
+    guard let value, RowHash.of(key: key, value: value) == row.hash else { return completion }
     try? OutcomeRows.forEach(in: value) { outcome, stamp throws(WireError) in
       guard outcome.id == request else { return }
       let reply = try ReplyCodec.decode(Array(outcome.reply), at: stamp)
-      answer.outcome = .reply(reply, index: row.index, stamp: stamp)
+      completion.outcome = .reply(reply, index: row.index, stamp: stamp)
     }
-    return answer
+    return completion
   }
 }
 

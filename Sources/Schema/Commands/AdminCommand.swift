@@ -2,7 +2,7 @@
 //
 // The requirements have no defaults, so a new command does not compile until it has a privilege, a
 // behaviour version, a layout and audit fields.
-// Not here: the commands (MarketCommands, AccountCommands, FundsCommands), kind numbers (Command).
+// Not here: the commands (MarketCommands, AccountCommands, MovementCommands), kind numbers (Command).
 
 /// The body of a command that configures the exchange or an account, or moves funds.
 protocol AdminCommand: Record {
@@ -23,7 +23,7 @@ protocol AdminCommand: Record {
 package enum RequiredPrivilege {
   case fixed(Privilege)
   /// The privilege depends on the sender and on the user concerned, so the engine determines it.
-  case dependsOnUsers(PeopleCommand)
+  case dependsOnUsers(UserCommand)
 }
 
 extension Command {
@@ -35,7 +35,7 @@ extension Command {
     case .admin(let command): command.behaviour
     case .people(let command): command.behaviour
     case .money(let command): command.behaviour
-    case .proven(let proven): max(Behaviour.people, proven.command.behaviour)
+    case .proven(let proven): max(Behaviour.users, proven.command.behaviour)
     }
   }
 

@@ -2,7 +2,7 @@
 //
 // Times are microseconds since 1970. Amounts are integers in units of the asset. Commands refer to
 // symbols and assets by id: the API layer resolves names, and `apply` validates the ids again.
-// Not here: the bodies (OrderCommands, MarketCommands, AccountCommands, FundsCommands), framing
+// Not here: the bodies (OrderCommands, MarketCommands, AccountCommands, MovementCommands), framing
 // (CommandCodec), execution (Exchange), Binance's parameter names (BinanceAPI).
 
 import Wire
@@ -59,8 +59,8 @@ public enum Command: Hashable, Sendable {
   case createKey(CreateKey)
   case revokeKey(RevokeKey)
   case setOrderLimits(SetOrderLimits)
-  case deposit(Funds)
-  case withdraw(Funds)
+  case deposit(ManualMovement)
+  case withdraw(ManualMovement)
   case transfer(InternalTransfer)
   indirect case requestWithdrawal(RequestWithdrawal)
   case moveWithdrawal(MoveWithdrawal)
@@ -89,8 +89,8 @@ public enum Command: Hashable, Sendable {
   /// The first entry of every log.
   case genesis(GenesisMark)
 
-  indirect case people(PeopleCommand)
-  indirect case money(MoneyCommand)
+  indirect case people(UserCommand)
+  indirect case money(FundsCommand)
   indirect case proven(ProvenCommand)
 }
 
@@ -154,8 +154,8 @@ extension Command {
     /// An order command, with its privilege and behaviour version. Its codec is handwritten.
     case order(Privilege, UInt32 = Behaviour.first)
     case admin(any AdminCommand)
-    case people(PeopleCommand)
-    case money(MoneyCommand)
+    case people(UserCommand)
+    case money(FundsCommand)
     case proven(ProvenCommand)
   }
 

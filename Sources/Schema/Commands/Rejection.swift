@@ -121,7 +121,7 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case proposalOutdated = 179
   /// The retention period for the closed user's data has not elapsed.
   case personKept = 169
-  /// The admin token issued this invitation, and its delay has not passed (`Person.heldUntil`).
+  /// The admin token issued this invitation, and its delay has not passed (`User.heldUntil`).
   case invitationDelayed = 200
 
   // Customer funds
@@ -132,7 +132,7 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case notMainAccount = 181
   /// The customer has no second factor.
   case factorMissing = 182
-  /// Withdrawals are on hold after a recent credential change (`Person.heldUntil`).
+  /// Withdrawals are on hold after a recent credential change (`User.heldUntil`).
   case withdrawalsHeld = 183
   /// The address is not in the account's address book.
   case payeeUnknown = 184

@@ -34,7 +34,7 @@ public enum ReplyCodec {
     case cancelledAllLists = 15
     /// The numbers of cancels and of orders (u8 each), then their replies.
     case batch = 62
-    case person = 16
+    case user = 16
     case wait = 17
     case proposed = 18
     case withdrawal = 19
@@ -88,7 +88,7 @@ public enum ReplyCodec {
       writer.bool(repeated)
     case .done: writer.u8(Tag.done.rawValue)
     case .person, .wait, .proposed, .withdrawal, .payee, .address, .deposit, .stock:
-      encodePeople(reply, into: &writer)
+      encodeUsers(reply, into: &writer)
     case .listPlaced(let placed):
       writer.u8(Tag.listPlaced.rawValue)
       encode(placed, stamp, into: &writer)
@@ -109,12 +109,12 @@ public enum ReplyCodec {
     }
   }
 
-  /// Encodes a reply to a user or funding command.
-  private static func encodePeople(_ reply: Reply, into writer: inout ByteWriter) {
+  /// Encodes a reply to a user or funds command.
+  private static func encodeUsers(_ reply: Reply, into writer: inout ByteWriter) {
     switch reply {
-    case .person(let person, let account):
-      writer.u8(Tag.person.rawValue)
-      writer.u64(person.value)
+    case .person(let user, let account):
+      writer.u8(Tag.user.rawValue)
+      writer.u64(user.value)
       writer.u64(account.value)
     case .wait(let until):
       writer.u8(Tag.wait.rawValue)
@@ -122,9 +122,9 @@ public enum ReplyCodec {
     case .proposed(let number):
       writer.u8(Tag.proposed.rawValue)
       writer.u64(number)
-    case .withdrawal(let answer):
+    case .withdrawal(let result):
       writer.u8(Tag.withdrawal.rawValue)
-      writer.withdrawalResult(answer)
+      writer.withdrawalResult(result)
     case .payee(let number, let usableFrom):
       writer.u8(Tag.payee.rawValue)
       writer.u64(number)
@@ -184,7 +184,7 @@ public enum ReplyCodec {
     case .symbol: return .symbol(SymbolID(try r.u32()))
     case .funds: return .funds(free: try r.i64(), repeated: try r.bool())
     case .done: return .done
-    case .person: return .person(PersonID(try r.u64()), AccountID(try r.u64()))
+    case .user: return .person(UserID(try r.u64()), AccountID(try r.u64()))
     case .wait: return .wait(until: try r.i64())
     case .proposed: return .proposed(try r.u64())
     case .withdrawal: return .withdrawal(try r.withdrawalResult())

@@ -141,14 +141,14 @@ public enum Event: Hashable, Sendable {
   indirect case keyChanged(KeyInfo)
   /// A change to users or sessions. It is excluded from the stored event sequence, because the
   /// audit log records changes to users.
-  indirect case people(PeopleEvent)
+  indirect case people(UserEvent)
   /// A change to networks, deposits or wallet holdings. It is excluded from the stored event
   /// sequence, in which balance, funds and withdrawal events cover the effects that customers see.
-  indirect case money(MoneyEvent)
+  indirect case money(FundsEvent)
 }
 
 /// A change to networks, deposits or wallet holdings.
-public enum MoneyEvent: Hashable, Sendable {
+public enum FundsEvent: Hashable, Sendable {
   case networkChanged(Network)
   /// A deposit was detected, gained confirmations, was credited or was dropped.
   case depositChanged(Deposit)
@@ -158,12 +158,12 @@ public enum MoneyEvent: Hashable, Sendable {
 }
 
 /// A change to users, sessions, policy or the audit log.
-public enum PeopleEvent: Hashable, Sendable {
-  case personChanged(Person)
+public enum UserEvent: Hashable, Sendable {
+  case personChanged(User)
   /// A session was opened, or its last-used time was updated.
   case sessionChanged(Session)
   case sessionEnded(KeyID)
-  case policyChanged(PeoplePolicy)
+  case policyChanged(UserPolicy)
   case noticeChanged(VenueNotice?)
   /// New values are encrypted with this cluster secret from now on.
   case secretChanged(SecretName)

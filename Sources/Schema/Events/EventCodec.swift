@@ -8,7 +8,7 @@
 
 import Wire
 
-/// Encodes and decodes events, except level changes and user and funding events.
+/// Encodes and decodes events, except level changes and user and funds events.
 public enum EventCodec {
   // Raw values are stored: never reuse one.
   enum Kind: UInt8 {
@@ -30,7 +30,7 @@ public enum EventCodec {
     case account = 15
     case key = 16
     case settings = 17
-    /// A withdrawal with the fields added by `Behaviour.people`.
+    /// A withdrawal with the fields added by `Behaviour.users`.
     case payOut = 18
     /// A withdrawal with the fields added by `Behaviour.chainCustody`.
     case payment = 29

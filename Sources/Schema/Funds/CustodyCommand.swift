@@ -1,7 +1,7 @@
-// CustodyCommand: the funding commands of `Behaviour.chainCustody`, with their tags and privileges.
+// CustodyCommand: the funds commands of `Behaviour.chainCustody`, with their tags and privileges.
 //
 // Tags are replicated: add new ones, but never renumber.
-// Not here: execution (FundingState+Custody), the stored records (CustodyRecords).
+// Not here: execution (FundsState+Custody), the stored records (CustodyRecords).
 
 import Wire
 

@@ -87,15 +87,15 @@ extension NetworkFee: Record {
 
 /// The networks on which a connector's token is valid.
 public struct ConnectorBinding: Hashable, Sendable {
-  public var person: PersonID
+  public var user: UserID
   public var networks: [String]
 
   public static let networksMax = 32
   /// The maximum number of bound connectors.
   public static let countMax = 1_000
 
-  public init(person: PersonID, networks: [String]) {
-    self.person = person
+  public init(user: UserID, networks: [String]) {
+    self.user = user
     self.networks = networks
   }
 }
@@ -103,7 +103,7 @@ public struct ConnectorBinding: Hashable, Sendable {
 extension ConnectorBinding: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
-      person: c.field(v?.person),
+      user: c.field(v?.user),
       networks: c.texts(v?.networks, countMax: networksMax, limit: Limit.network))
   }
 }
@@ -111,8 +111,8 @@ extension ConnectorBinding: Record {
 extension [ConnectorBinding] {
   /// Returns whether a connector may act on a network. A bound one may act on its own networks, and an unbound
   /// one on networks to which no connector is bound.
-  package func allow(_ connector: PersonID, on network: String) -> Bool {
-    if let own = first(where: { $0.person == connector }) { return own.networks.contains(network) }
+  package func allow(_ connector: UserID, on network: String) -> Bool {
+    if let own = first(where: { $0.user == connector }) { return own.networks.contains(network) }
     return !contains { $0.networks.contains(network) }
   }
 }
@@ -150,8 +150,8 @@ extension EngineRows {
     try read(value)
   }
 
-  package static func bindingKey(_ person: PersonID) -> [UInt8] {
-    RowKeys.of(RowKind.binding, person.value)
+  package static func bindingKey(_ user: UserID) -> [UInt8] {
+    RowKeys.of(RowKind.binding, user.value)
   }
 
   package static func row(_ binding: ConnectorBinding) -> [UInt8] { value(of: binding) }

@@ -3,7 +3,7 @@
 // pending -> credited, gone or returned; a small deposit is never credited
 //
 // Raw values are stored: add new ones, but never renumber.
-// Not here: deposits booked manually by an operator (`Funds`).
+// Not here: deposits booked manually by an operator (`ManualMovement`).
 
 import Wire
 

@@ -1,7 +1,7 @@
 // DepositReversal: a credited deposit that a later report contradicts.
 //
 // Raw values are stored: add new ones, but never renumber.
-// Not here: its effect on withdrawals (FundingState+Reversals).
+// Not here: its effect on withdrawals (FundsState+Reversals).
 
 import Wire
 

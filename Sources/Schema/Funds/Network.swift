@@ -133,12 +133,12 @@ extension Network: RowRecord {
 /// fees. An unset limit is zero.
 public struct Allowance: Hashable, Sendable {
   public var asset: AssetID
-  /// The verification level (`Person.level`).
+  /// The verification level (`User.level`).
   public var level: UInt8
   public var amount: Int64
 
   /// The maximum number of limits per asset: one for each verification level.
-  public static let countMax = Int(Person.levelMax) + 1
+  public static let countMax = Int(User.levelMax) + 1
 
   public init(asset: AssetID, level: UInt8, amount: Int64) {
     self.asset = asset

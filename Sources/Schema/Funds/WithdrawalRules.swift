@@ -10,7 +10,7 @@ package struct WithdrawalRules {
   /// The requested network, or `nil` if the asset has none of that name.
   package var network: Network?
   /// The account's owner, or `nil` if no user may withdraw from it.
-  package var owner: Person?
+  package var owner: User?
   package var isMainAccount: Bool
   /// The end of the payee's waiting period, or `nil` if the address is not in the address book.
   package var payeeUsableFrom: Int64?
@@ -23,7 +23,7 @@ package struct WithdrawalRules {
   package var openWithdrawals: Int
 
   package init(
-    network: Network?, owner: Person?, isMainAccount: Bool, payeeUsableFrom: Int64?,
+    network: Network?, owner: User?, isMainAccount: Bool, payeeUsableFrom: Int64?,
     dailyLimit: Int64, dailyTotal: Int64, freeBalance: Int64, openWithdrawals: Int
   ) {
     self.network = network

@@ -101,7 +101,7 @@ extension AssetID: IntegerID {}
 extension SymbolID: IntegerID {}
 extension TradeGroupID: IntegerID {}
 extension KeyID: IntegerID {}
-extension PersonID: IntegerID {}
+extension UserID: IntegerID {}
 extension SecretName: IntegerID {}
 
 extension Permissions: BinaryCodable {

@@ -40,12 +40,12 @@ package enum RowKind {
   package static let feeSchedule: UInt8 = 0x2D
   package static let pastVolumes: UInt8 = 0x2E
   package static let orderList: UInt8 = 0x30
-  package static let person: UInt8 = 0x31
+  package static let user: UInt8 = 0x31
   package static let session: UInt8 = 0x32
   package static let attempt: UInt8 = 0x33
   package static let policy: UInt8 = 0x34
   package static let trail: UInt8 = 0x35
-  package static let personSecrets: UInt8 = 0x36
+  package static let userSecrets: UInt8 = 0x36
   package static let profile: UInt8 = 0x37
   package static let proposal: UInt8 = 0x38
   package static let network: UInt8 = 0x39
@@ -61,7 +61,7 @@ package enum RowKind {
     genesis, asset, symbol, account, key, balance, openOrder, orderCounts, symbolCounters,
     averagePrice, closedID, funds, engineCounters, settings, withdrawal, commission, countdown,
     feeSchedule, pastVolumes,
-    orderList, person, session, attempt, policy, trail, personSecrets,
+    orderList, user, session, attempt, policy, trail, userSecrets,
     profile, proposal, network, allowance, payee, deposit, address, withdrawn, holding, reversal,
     notice, secret, trailDay, identityDetails, identityOwner,
     wallet, networkFee, binding, credited, arrears, screening,

@@ -11,7 +11,7 @@ import Wire
 /// The content of an audit record.
 public struct AuditNote: Hashable, Sendable {
   /// The affected user, or `.nobody`.
-  public var subject: PersonID
+  public var subject: UserID
   /// The action as lower-case `noun.verb`, such as `withdrawal.approve`. 1 to `actionMax` bytes.
   public var action: String
   /// Space-separated `name=value` pairs in printable ASCII. At most `detailsMax` bytes in a command
@@ -27,7 +27,7 @@ public struct AuditNote: Hashable, Sendable {
   public static let recordedDetailsMax = 2_048
   public static let sealedMax = 512
 
-  public init(subject: PersonID, action: String, details: String, sealed: [UInt8] = []) {
+  public init(subject: UserID, action: String, details: String, sealed: [UInt8] = []) {
     self.subject = subject
     self.action = action
     self.details = details
@@ -76,7 +76,7 @@ public struct AuditRecord: Hashable, Sendable {
   /// The sender: `.admin` for the admin token, `.edge` for a node, otherwise an API key or session.
   public var actor: KeyID
   /// The user behind `actor`, or `.nobody`.
-  public var person: PersonID
+  public var user: UserID
   public var note: AuditNote
   /// The SHA-256 of the previous record's hash (32 zero bytes for the first record) followed by
   /// this record's `AuditCodec.body`.
@@ -92,18 +92,18 @@ public struct AuditRecord: Hashable, Sendable {
   }
 
   /// The subject and the acting user, in id order.
-  public var persons: [PersonID] {
-    let all = note.subject == person ? [person] : [note.subject, person].sorted()
+  public var users: [UserID] {
+    let all = note.subject == user ? [user] : [note.subject, user].sorted()
     return all.filter { $0 != .nobody }
   }
 
   public init(
-    number: UInt64, stamp: Int64, actor: KeyID, person: PersonID, note: AuditNote, hash: [UInt8]
+    number: UInt64, stamp: Int64, actor: KeyID, user: UserID, note: AuditNote, hash: [UInt8]
   ) {
     self.number = number
     self.stamp = stamp
     self.actor = actor
-    self.person = person
+    self.user = user
     self.note = note
     self.hash = hash
   }
@@ -114,7 +114,7 @@ extension AuditRecord: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
       number: c.field(v?.number), stamp: c.field(v?.stamp), actor: c.field(v?.actor),
-      person: c.field(v?.person),
+      user: c.field(v?.user),
       note: AuditNote.layout(v?.note, detailsMax: AuditNote.recordedDetailsMax, &c), hash: [])
   }
 }

@@ -1,7 +1,7 @@
 // CommandFields+Custody: the audit fields of `CustodyCommand`.
 //
 // Invariant: the text is hashed into the audit log, so changing it requires a new behaviour version.
-// Not here: action names (Engine's FundingState+Custody).
+// Not here: action names (Engine's FundsState+Custody).
 
 extension CommandFields {
   mutating func add(_ command: CustodyCommand) {
@@ -24,7 +24,7 @@ extension CommandFields {
       add("network", stock.network)
       add("addresses", stock.addresses.isEmpty ? "all" : stock.addresses.joined(separator: ","))
     case .bind(let binding):
-      add("person", binding.person.value)
+      add("person", binding.user.value)
       add("networks", binding.networks.isEmpty ? "none" : binding.networks.joined(separator: ","))
     case .reviewDeposit(let review):
       add("id", review.id)

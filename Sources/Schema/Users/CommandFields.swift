@@ -100,7 +100,7 @@ package struct CommandFields {
 
   // MARK: Funding
 
-  private mutating func add(_ command: MoneyCommand) {
+  private mutating func add(_ command: FundsCommand) {
     switch command {
     case .setNetwork(let network): add(network)
     case .custody(let command): add(command)
@@ -127,7 +127,7 @@ package struct CommandFields {
     case .removePayee(let account, let number):
       add("account", account.value)
       add("payee", number)
-    case .withdraw(let pay):
+    case .payOut(let pay):
       add(pay.account, pay.asset, pay.amount, pay.id)
       add(destination: pay.network, pay.address, pay.tag)
     case .claim(let id): add("id", id)
@@ -177,20 +177,20 @@ package struct CommandFields {
 
   // MARK: Users
 
-  private mutating func add(_ command: PeopleCommand) {
+  private mutating func add(_ command: UserCommand) {
     switch command {
-    case .addPerson(let person): add(person)
+    case .addPerson(let user): add(user)
     case .addService(let service):
-      add(service.person)
+      add(service.user)
       let ranges = service.addresses.map(\.description).joined(separator: ",")
       add("addresses", ranges.isEmpty ? "any" : ranges)
-    case .identity(.signUp(let person, _)): add(person)
+    case .identity(.signUp(let user, _)): add(user)
     case .setPerson(let set): add(set)
     case .erasePerson(let id): add("person", id.value)
     case .setPolicy(let policy):
       add("signUp", "\(policy.signUp)")
       add("factor", policy.requiresFactor)
-      add("people", policy.requiresPeople)
+      add("people", policy.requiresUsers)
       add("others", policy.approvalsRequired)
       add("newAddressHours", policy.newAddressHours)
       add("keepDays", policy.retentionDays)
@@ -209,24 +209,24 @@ package struct CommandFields {
     }
   }
 
-  private mutating func add(_ person: AddPerson) {
-    add("state", "\(person.state)")
-    switch person.owner {
+  private mutating func add(_ user: AddUser) {
+    add("state", "\(user.state)")
+    switch user.owner {
     case .none: break
     case .newAccount: add("account", "new")
     case .account(let account): add("account", account.value)
     }
-    if person.roles.isEmpty { add("level", person.level) } else { add("roles", person.roles.list) }
+    if user.roles.isEmpty { add("level", user.level) } else { add("roles", user.roles.list) }
   }
 
-  private mutating func add(_ set: SetPerson) {
-    add("person", set.person.value)
+  private mutating func add(_ set: SetUser) {
+    add("person", set.user.value)
     switch set.change {
     case .state(let state): add("state", "\(state)")
     case .roles(let roles): add("roles", roles.list)
     case .level(let level, let ends):
       add("level", level)
-      if ends != 0 { add("until", Int64(ends) * Person.day) }
+      if ends != 0 { add("until", Int64(ends) * User.day) }
     case .heldUntil(let time): add("until", time)
     case .isWatched(let isOn), .factorEnds(let isOn): add("on", isOn)
     }

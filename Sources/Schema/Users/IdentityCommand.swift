@@ -8,14 +8,14 @@ import Wire
 
 /// A command for linked identities. Needs `Behaviour.openID`.
 public enum IdentityCommand: Hashable, Sendable {
-  /// Adds a customer who has an identity instead of a password. Returns `Reply.person`.
-  case signUp(AddPerson, NewIdentity)
+  /// Adds a customer who has an identity instead of a password. Returns `Reply.user`.
+  case signUp(AddUser, NewIdentity)
   /// Opens a customer's session. Returns `Reply.key` with the session id.
   case logIn(OpenSession, IdentityProof)
   /// Links an identity. Sent by the customer, with a proof.
-  case link(PersonID, NewIdentity)
+  case link(UserID, NewIdentity)
   /// Removes the link. Sent by the customer, with a proof.
-  case unlink(PersonID)
+  case unlink(UserID)
   /// Replaces hashes during cluster secret rotation. Holds at most `Reseal.countMax` entries.
   case reseal([IdentityRehash])
 }
@@ -62,12 +62,12 @@ public struct IdentityRehash: Hashable, Sendable {
 
 /// The row under an identity's hash.
 public struct IdentityOwner: Hashable, Sendable {
-  public var person: PersonID
+  public var user: UserID
   /// The newest `IdentityProof.startedAt` that was accepted, or 0.
   public var usedAt: Int64
 
-  public init(person: PersonID, usedAt: Int64) {
-    self.person = person
+  public init(user: UserID, usedAt: Int64) {
+    self.user = user
     self.usedAt = usedAt
   }
 }
@@ -101,8 +101,8 @@ extension IdentityCommand: BinaryCodable {
     switch self {
     case .signUp(let add, let identity): w.tagged(Tag.signUp, add, identity)
     case .logIn(let open, let proof): w.tagged(Tag.logIn, open, proof)
-    case .link(let person, let identity): w.tagged(Tag.link, person, identity)
-    case .unlink(let person): w.tagged(Tag.unlink, person)
+    case .link(let user, let identity): w.tagged(Tag.link, user, identity)
+    case .unlink(let user): w.tagged(Tag.unlink, user)
     case .reseal(let hashes):
       w.tagged(Tag.reseal)
       w.list(hashes)
@@ -142,7 +142,7 @@ extension IdentityRehash: Record {
 
 extension IdentityOwner: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(person: c.field(v?.person), usedAt: c.field(v?.usedAt))
+    try Self(user: c.field(v?.user), usedAt: c.field(v?.usedAt))
   }
 }
 
@@ -159,8 +159,8 @@ extension EngineRows {
     return writer.bytes
   }
 
-  package static func identityDetailsKey(_ person: PersonID) -> [UInt8] {
-    RowKeys.of(RowKind.identityDetails, person.value)
+  package static func identityDetailsKey(_ user: UserID) -> [UInt8] {
+    RowKeys.of(RowKind.identityDetails, user.value)
   }
 
   package static func row(_ owner: IdentityOwner) -> [UInt8] { value(of: owner) }

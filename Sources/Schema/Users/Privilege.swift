@@ -3,14 +3,14 @@
 // Each command needs one privilege, and each admin route lists the privileges that it needs. A test
 // generates the permission tables in docs/reference/permissions.md from this file.
 // Invariant: permits decide how log entries apply, so changing one requires a new behaviour version.
-// Not here: the privileges of commands (AdminCommand, MoneyCommand, Engine's UserState+Privileges) and of routes
+// Not here: the privileges of commands (AdminCommand, FundsCommand, Engine's UserState+Privileges) and of routes
 // (Admin's AdminRoutes).
 
 /// The holders of a privilege and the conditions for using it. Everything that is not granted is denied.
 package struct Permit: Sendable {
   /// Operators and services with any of these roles.
   package var roles: Roles = []
-  /// Whether the admin token holds the privilege once `PeoplePolicy.requiresPeople` is set. Until then
+  /// Whether the admin token holds the privilege once `UserPolicy.requiresUsers` is set. Until then
   /// the token holds every privilege.
   package var token = false
   /// Whether a node holds the privilege when it acts on its own behalf.
@@ -23,7 +23,7 @@ package struct Permit: Sendable {
   /// needs one regardless of this flag.
   package var operatorsProve = false
   /// The behaviour version from which the action needs approval by other operators
-  /// (`PeoplePolicy.approvalsRequired`), or `nil` if it never does.
+  /// (`UserPolicy.approvalsRequired`), or `nil` if it never does.
   package var approvalFrom: UInt32?
 }
 
@@ -122,13 +122,13 @@ package enum Privilege: CaseIterable, Sendable {
     }
   }
 
-  /// Returns a permit that requires an authenticator code and two-person approval from `Behaviour.people` on.
+  /// Returns a permit that requires an authenticator code and two-person approval from `Behaviour.users` on.
   private static func twoPerson(
     _ roles: Roles, customers: Bool = false, customersProve: Bool = false
   ) -> Permit {
     Permit(
       roles: roles, customers: customers, customersProve: customersProve, operatorsProve: true,
-      approvalFrom: Behaviour.people)
+      approvalFrom: Behaviour.users)
   }
 }
 

@@ -1,4 +1,4 @@
-// Proposal: a command that awaits approval by other operators (`PeoplePolicy.approvalsRequired`).
+// Proposal: a command that awaits approval by other operators (`UserPolicy.approvalsRequired`).
 //
 // Invariant: a proposal stores the command itself, so the command cannot change before the final
 // approval.
@@ -11,11 +11,11 @@ public struct Proposal: Hashable, Sendable {
   /// The number of the audit record that created the proposal.
   public var number: UInt64
   /// The proposer and their session.
-  public var person: PersonID
+  public var user: UserID
   public var key: KeyID
   public var command: Command
   /// The operators who have approved, excluding the proposer.
-  public var agreed: [PersonID]
+  public var agreed: [UserID]
   /// The expiry time, in microseconds since 1970.
   public var end: Int64
   /// A hash of the state that the command replaces, taken when it was proposed, or `.none`.
@@ -29,11 +29,11 @@ public struct Proposal: Hashable, Sendable {
   public static let countMax = 1_000
 
   public init(
-    number: UInt64, person: PersonID, key: KeyID, command: Command, agreed: [PersonID], end: Int64,
+    number: UInt64, user: UserID, key: KeyID, command: Command, agreed: [UserID], end: Int64,
     base: ShortHash
   ) {
     self.number = number
-    self.person = person
+    self.user = user
     self.key = key
     self.command = command
     self.agreed = agreed
@@ -46,11 +46,11 @@ extension Proposal: RowRecord {
   var rowID: UInt64 { number }
 
   static func rowLayout(_ v: Self?, id: UInt64, _ c: inout FieldCoder) throws(WireError) -> Self {
-    let (person, key) = try (c.field(v?.person), c.field(v?.key))
+    let (user, key) = try (c.field(v?.user), c.field(v?.key))
     let (end, base) = try (c.field(v?.end), c.field(v?.base))
     let agreed = try c.list(v?.agreed, countMax: 255)
     return Self(
-      number: id, person: person, key: key, command: try c.field(v?.command), agreed: agreed,
+      number: id, user: user, key: key, command: try c.field(v?.command), agreed: agreed,
       end: end, base: base)
   }
 }

@@ -41,14 +41,14 @@ public struct Reseal: Hashable, Sendable {
 
   /// The parts of a user that depend on the cluster secret.
   public struct Login: Hashable, Sendable {
-    public var person: PersonID
-    /// The `Person.version` at which the values were read.
+    public var user: UserID
+    /// The `User.version` at which the values were read.
     public var version: UInt32
     public var name: ShortHash
-    public var secrets: PersonSecrets
+    public var secrets: UserSecrets
 
-    public init(person: PersonID, version: UInt32, name: ShortHash, secrets: PersonSecrets) {
-      self.person = person
+    public init(user: UserID, version: UInt32, name: ShortHash, secrets: UserSecrets) {
+      self.user = user
       self.version = version
       self.name = name
       self.secrets = secrets
@@ -83,7 +83,7 @@ extension Reseal.Key: Record {
 extension Reseal.Login: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
-      person: c.field(v?.person), version: c.field(v?.version), name: c.field(v?.name),
+      user: c.field(v?.user), version: c.field(v?.version), name: c.field(v?.name),
       secrets: c.field(v?.secrets))
   }
 }

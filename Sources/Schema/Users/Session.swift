@@ -43,7 +43,7 @@ public enum SessionScope: UInt8, Sendable, CaseIterable {
 /// An open login session.
 public struct Session: Hashable, Sendable {
   public var id: KeyID
-  public var person: PersonID
+  public var user: UserID
   /// The hash of the session token.
   public var token: ShortHash
   public var openedAt: Int64
@@ -53,11 +53,11 @@ public struct Session: Hashable, Sendable {
   public var scope: SessionScope
 
   public init(
-    id: KeyID, person: PersonID, scope: SessionScope, token: ShortHash, openedAt: Int64,
+    id: KeyID, user: UserID, scope: SessionScope, token: ShortHash, openedAt: Int64,
     usedAt: Int64
   ) {
     self.id = id
-    self.person = person
+    self.user = user
     self.scope = scope
     self.token = token
     self.openedAt = openedAt
@@ -76,7 +76,7 @@ extension Session: RowRecord {
 
   static func rowLayout(_ v: Self?, id: KeyID, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
-      id: id, person: c.field(v?.person), scope: c.tag(v?.scope, "session scope"),
+      id: id, user: c.field(v?.user), scope: c.tag(v?.scope, "session scope"),
       token: c.field(v?.token), openedAt: c.field(v?.openedAt), usedAt: c.field(v?.usedAt))
   }
 }

@@ -1,4 +1,4 @@
-// UserCommands: the bodies of the commands in `PeopleCommand`, and authentication proofs.
+// UserCommands: the bodies of the commands in `UserCommand`, and authentication proofs.
 //
 // Tags are replicated: add new ones, but never renumber.
 // Not here: the policy (UserPolicy), execution and authorisation (Engine/Users).
@@ -16,11 +16,11 @@ public struct Proof: Hashable, Sendable {
     case password
     /// The authenticator code for this time step.
     case step(Int64)
-    /// A recovery code, identified by its index in `PersonSecrets.codes`.
+    /// A recovery code, identified by its index in `UserSecrets.codes`.
     case recovery(UInt8)
   }
 
-  /// The `Person.version` at verification. The proof is rejected if the version has since changed.
+  /// The `User.version` at verification. The proof is rejected if the version has since changed.
   public var version: UInt32
   public var factor: Factor
 
@@ -123,7 +123,7 @@ extension BookAttempt: Record {
 }
 
 /// Adds a user.
-public struct AddPerson: Hashable, Sendable {
+public struct AddUser: Hashable, Sendable {
   /// The account that the new user owns.
   public enum Owner: Hashable, Sendable {
     /// No account, for an operator or service.
@@ -136,19 +136,19 @@ public struct AddPerson: Hashable, Sendable {
 
   public var owner: Owner
   /// The initial state: `invited`, `pending` or `active`.
-  public var state: PersonState
+  public var state: User.State
   public var roles: Roles
   public var level: UInt8
   /// The cluster secret that protects `name` and `secrets`.
   public var secret: SecretName
   public var name: ShortHash
-  public var secrets: PersonSecrets
+  public var secrets: UserSecrets
   /// The profile, encrypted with the user's key.
   public var profile: [UInt8]
 
   public init(
-    owner: Owner, state: PersonState, roles: Roles, level: UInt8, secret: SecretName = .first,
-    name: ShortHash, secrets: PersonSecrets, profile: [UInt8]
+    owner: Owner, state: User.State, roles: Roles, level: UInt8, secret: SecretName = .first,
+    name: ShortHash, secrets: UserSecrets, profile: [UInt8]
   ) {
     self.secret = secret
     self.owner = owner
@@ -161,16 +161,16 @@ public struct AddPerson: Hashable, Sendable {
   }
 }
 
-extension AddPerson: Record {
+extension AddUser: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
       owner: c.field(v?.owner), state: c.tag(v?.state, "user state"), roles: c.field(v?.roles),
       level: c.field(v?.level), secret: c.field(v?.secret), name: c.field(v?.name),
-      secrets: c.field(v?.secrets), profile: c.bytes(v?.profile, limit: PersonSecrets.profileMax))
+      secrets: c.field(v?.secrets), profile: c.bytes(v?.profile, limit: UserSecrets.profileMax))
   }
 }
 
-extension AddPerson.Owner: BinaryCodable {
+extension AddUser.Owner: BinaryCodable {
   private enum Tag: UInt8 {
     case none = 0
     case newAccount = 1
@@ -201,7 +201,7 @@ extension AddPerson.Owner: BinaryCodable {
 /// run.
 public struct AddService: Hashable, Sendable {
   /// An active user with one service role and no account.
-  public var person: AddPerson
+  public var user: AddUser
   /// The hash of the service's session token (`Session.token`).
   public var token: ShortHash
   /// The IP ranges that the token is restricted to, shown to approvers. Empty if it is unrestricted.
@@ -209,8 +209,8 @@ public struct AddService: Hashable, Sendable {
   /// The same ranges, encrypted like `OpenSession.device`.
   public var device: [UInt8]
 
-  public init(person: AddPerson, token: ShortHash, addresses: [AddressRange], device: [UInt8]) {
-    self.person = person
+  public init(user: AddUser, token: ShortHash, addresses: [AddressRange], device: [UInt8]) {
+    self.user = user
     self.token = token
     self.addresses = addresses
     self.device = device
@@ -220,7 +220,7 @@ public struct AddService: Hashable, Sendable {
 extension AddService: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
-      person: c.field(v?.person), token: c.field(v?.token),
+      user: c.field(v?.user), token: c.field(v?.token),
       addresses: c.list(v?.addresses, countMax: KeyTerms.rangesMax),
       device: c.bytes(v?.device, limit: AuditNote.sealedMax))
   }
@@ -233,19 +233,19 @@ public struct SetCredentials: Hashable, Sendable {
   public enum Change: Hashable, Sendable {
     /// Sets a new password. The value holds all of the user's secrets. An invited user becomes
     /// active and may also set a second factor.
-    case password(PersonSecrets)
+    case password(UserSecrets)
     /// Sets a new second factor and recovery codes, or removes the factor. The value holds all of
     /// the user's secrets.
-    case factor(PersonSecrets)
+    case factor(UserSecrets)
     /// Sets new recovery codes. The value holds all of the user's secrets.
-    case codes(PersonSecrets)
+    case codes(UserSecrets)
     /// A new login name and the profile that contains it. `before` is the old name, encrypted for
     /// the audit log.
     case name(ShortHash, profile: [UInt8], before: [UInt8])
   }
 
-  public var person: PersonID
-  /// The expected `Person.version`. A mismatch is rejected, so concurrent changes are not
+  public var user: UserID
+  /// The expected `User.version`. A mismatch is rejected, so concurrent changes are not
   /// overwritten.
   public var version: UInt32
   /// The cluster secret that protects the values in `change`.
@@ -256,10 +256,10 @@ public struct SetCredentials: Hashable, Sendable {
   public var confirmedStep: Int64 = 0
 
   public init(
-    person: PersonID, version: UInt32, secret: SecretName = .first, change: Change
+    user: UserID, version: UInt32, secret: SecretName = .first, change: Change
   ) {
     self.secret = secret
-    self.person = person
+    self.user = user
     self.version = version
     self.change = change
   }
@@ -270,7 +270,7 @@ extension SetCredentials: Record {
 
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     var set = try Self(
-      person: c.field(v?.person), version: c.field(v?.version), secret: c.field(v?.secret),
+      user: c.field(v?.user), version: c.field(v?.version), secret: c.field(v?.secret),
       change: c.field(v?.change))
     if c.version >= 2 {
       set.confirmedStep = try c.field(v?.confirmedStep)
@@ -307,7 +307,7 @@ extension SetCredentials.Change: BinaryCodable {
     case .codes: try .codes(r.read())
     case .name:
       try .name(
-        r.read(), profile: r.blob16(limit: PersonSecrets.profileMax),
+        r.read(), profile: r.blob16(limit: UserSecrets.profileMax),
         before: r.blob16(limit: AuditNote.sealedMax))
     }
   }
@@ -315,7 +315,7 @@ extension SetCredentials.Change: BinaryCodable {
 
 /// Opens a session. A node sends this after verifying a login.
 public struct OpenSession: Hashable, Sendable {
-  public var person: PersonID
+  public var user: UserID
   public var proof: Proof
   public var scope: SessionScope
   public var token: ShortHash
@@ -327,10 +327,10 @@ public struct OpenSession: Hashable, Sendable {
   public var replaced: KeyID
 
   public init(
-    person: PersonID, proof: Proof, scope: SessionScope, token: ShortHash, device: [UInt8],
+    user: UserID, proof: Proof, scope: SessionScope, token: ShortHash, device: [UInt8],
     subject: ShortHash, replaced: KeyID = .edge
   ) {
-    self.person = person
+    self.user = user
     self.proof = proof
     self.scope = scope
     self.token = token
@@ -343,7 +343,7 @@ public struct OpenSession: Hashable, Sendable {
 extension OpenSession: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
-      person: c.field(v?.person), proof: c.field(v?.proof), scope: c.tag(v?.scope, "session scope"),
+      user: c.field(v?.user), proof: c.field(v?.proof), scope: c.tag(v?.scope, "session scope"),
       token: c.field(v?.token), device: c.bytes(v?.device, limit: AuditNote.sealedMax),
       subject: c.field(v?.subject), replaced: c.field(v?.replaced))
   }
@@ -358,18 +358,18 @@ public struct EndSessions: Hashable, Sendable {
     case allBut(KeyID)
   }
 
-  public var person: PersonID
+  public var user: UserID
   public var which: Which
 
-  public init(person: PersonID, which: Which) {
-    self.person = person
+  public init(user: UserID, which: Which) {
+    self.user = user
     self.which = which
   }
 }
 
 extension EndSessions: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(person: c.field(v?.person), which: c.field(v?.which))
+    try Self(user: c.field(v?.user), which: c.field(v?.which))
   }
 }
 
@@ -399,12 +399,12 @@ extension EndSessions.Which: BinaryCodable {
 
 /// Changes one attribute of a user. Sent by an operator, or by customers to lock or close
 /// themselves.
-public struct SetPerson: Hashable, Sendable {
+public struct SetUser: Hashable, Sendable {
   /// The attribute to change.
   public enum Change: Hashable, Sendable {
-    case state(PersonState)
+    case state(User.State)
     case roles(Roles)
-    /// Sets the verification level. `ends` is `Person.levelEnds`.
+    /// Sets the verification level. `ends` is `User.levelEnds`.
     case level(UInt8, ends: UInt16 = 0)
     /// Blocks withdrawals until this time, replacing any current hold, even a longer one.
     case heldUntil(Int64)
@@ -413,27 +413,27 @@ public struct SetPerson: Hashable, Sendable {
     case factorEnds(Bool)
   }
 
-  public var person: PersonID
+  public var user: UserID
   public var change: Change
   /// The reason for the audit log: 0 to 128 printable ASCII characters.
   public var note: String
 
-  public init(person: PersonID, change: Change, note: String = "") {
-    self.person = person
+  public init(user: UserID, change: Change, note: String = "") {
+    self.user = user
     self.change = change
     self.note = note
   }
 }
 
-extension SetPerson: Record {
+extension SetUser: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
-      person: c.field(v?.person), change: c.field(v?.change),
+      user: c.field(v?.user), change: c.field(v?.change),
       note: c.text(v?.note, limit: Limit.address))
   }
 }
 
-extension SetPerson.Change: BinaryCodable {
+extension SetUser.Change: BinaryCodable {
   private enum Tag: UInt8 {
     case state = 1
     case roles = 2

@@ -5,7 +5,7 @@
 import Wire
 
 /// The exchange's policy for sign-up, authentication, approvals and retention.
-public struct PeoplePolicy: Hashable, Sendable {
+public struct UserPolicy: Hashable, Sendable {
   /// Whether customers can register themselves.
   public enum SignUp: UInt8, Sendable, CaseIterable {
     case off = 0
@@ -19,7 +19,7 @@ public struct PeoplePolicy: Hashable, Sendable {
   public var requiresFactor: Bool
   /// Whether operators must use personal logins. If set, the admin token keeps only the privileges
   /// that `Privilege` grants it.
-  public var requiresPeople: Bool
+  public var requiresUsers: Bool
   /// The number of additional operators, 0 to 2, who must approve sensitive actions (see
   /// `Privilege`).
   public var approvalsRequired: UInt8
@@ -38,18 +38,18 @@ public struct PeoplePolicy: Hashable, Sendable {
   /// The valid range of `movementsMax`.
   public static let movementsRange: ClosedRange<Int64> = 1...1_000_000_000
 
-  public static let standard = PeoplePolicy(
-    signUp: .off, requiresFactor: false, requiresPeople: false, approvalsRequired: 0,
+  public static let standard = UserPolicy(
+    signUp: .off, requiresFactor: false, requiresUsers: false, approvalsRequired: 0,
     newAddressHours: 24)
 
   public init(
-    signUp: SignUp, requiresFactor: Bool, requiresPeople: Bool, approvalsRequired: UInt8,
+    signUp: SignUp, requiresFactor: Bool, requiresUsers: Bool, approvalsRequired: UInt8,
     newAddressHours: UInt16, retentionDays: UInt16 = 0, auditDays: UInt16 = 0,
     movementsMax: UInt32 = 16_000_000
   ) {
     self.signUp = signUp
     self.requiresFactor = requiresFactor
-    self.requiresPeople = requiresPeople
+    self.requiresUsers = requiresUsers
     self.approvalsRequired = approvalsRequired
     self.newAddressHours = newAddressHours
     self.retentionDays = retentionDays
@@ -64,11 +64,11 @@ public struct PeoplePolicy: Hashable, Sendable {
   }
 }
 
-extension PeoplePolicy: Record {
+extension UserPolicy: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
       signUp: c.tag(v?.signUp, "sign-up"), requiresFactor: c.field(v?.requiresFactor),
-      requiresPeople: c.field(v?.requiresPeople), approvalsRequired: c.field(v?.approvalsRequired),
+      requiresUsers: c.field(v?.requiresUsers), approvalsRequired: c.field(v?.approvalsRequired),
       newAddressHours: c.field(v?.newAddressHours), retentionDays: c.field(v?.retentionDays),
       auditDays: c.field(v?.auditDays), movementsMax: c.field(v?.movementsMax))
   }

@@ -7,7 +7,7 @@ import Wire
 
 extension EngineRows {
   /// The key prefix of all users, in id order.
-  public static let personPrefix = RowKeys.of(RowKind.person)
+  public static let userPrefix = RowKeys.of(RowKind.user)
   /// The key prefix of all open sessions, in id order.
   public static let sessionPrefix = RowKeys.of(RowKind.session)
   /// The key of the user policy. The row is absent until the policy is first changed.
@@ -17,11 +17,11 @@ extension EngineRows {
   /// The key of the public notice. The row is absent while there is no notice.
   public static let noticeKey = RowKeys.of(RowKind.notice)
 
-  public static func personKey(_ id: PersonID) -> [UInt8] { RowKeys.of(RowKind.person, id.value) }
-  public static func secretsKey(_ id: PersonID) -> [UInt8] {
-    RowKeys.of(RowKind.personSecrets, id.value)
+  public static func userKey(_ id: UserID) -> [UInt8] { RowKeys.of(RowKind.user, id.value) }
+  public static func secretsKey(_ id: UserID) -> [UInt8] {
+    RowKeys.of(RowKind.userSecrets, id.value)
   }
-  public static func profileKey(_ id: PersonID) -> [UInt8] {
+  public static func profileKey(_ id: UserID) -> [UInt8] {
     RowKeys.of(RowKind.profile, id.value)
   }
   public static func sessionKey(_ id: KeyID) -> [UInt8] { RowKeys.of(RowKind.session, id.value) }
@@ -38,15 +38,15 @@ extension EngineRows {
     return attempts
   }
 
-  package static func row(_ person: Person) -> [UInt8] { person.rowValue }
+  package static func row(_ user: User) -> [UInt8] { user.rowValue }
 
-  public static func decodePerson(key: [UInt8], value: [UInt8]) throws(WireError) -> Person {
-    try .decode(rowValue: value, id: PersonID(RowKeys.id64(key, RowKind.person)))
+  public static func decodeUser(key: [UInt8], value: [UInt8]) throws(WireError) -> User {
+    try .decode(rowValue: value, id: UserID(RowKeys.id64(key, RowKind.user)))
   }
 
-  package static func row(_ secrets: PersonSecrets) -> [UInt8] { value(of: secrets) }
+  package static func row(_ secrets: UserSecrets) -> [UInt8] { value(of: secrets) }
 
-  public static func decodeSecrets(value: [UInt8]) throws(WireError) -> PersonSecrets {
+  public static func decodeSecrets(value: [UInt8]) throws(WireError) -> UserSecrets {
     try read(value)
   }
 
@@ -64,9 +64,9 @@ extension EngineRows {
     try .decode(rowValue: value, id: KeyID(RowKeys.id64(key, RowKind.session)))
   }
 
-  package static func row(_ policy: PeoplePolicy) -> [UInt8] { value(of: policy) }
+  package static func row(_ policy: UserPolicy) -> [UInt8] { value(of: policy) }
 
-  public static func decodePolicy(value: [UInt8]) throws(WireError) -> PeoplePolicy {
+  public static func decodePolicy(value: [UInt8]) throws(WireError) -> UserPolicy {
     try read(value)
   }
 

@@ -84,7 +84,7 @@ public enum Behaviour {
   @inlinable public static var wholeProceeds: UInt32 { 5 }
 
   /// Adds user logins, sessions and the audit log.
-  @inlinable public static var people: UInt32 { 6 }
+  @inlinable public static var users: UInt32 { 6 }
   /// A listen key can be invalidated before it expires.
   @inlinable public static var endedListenKeys: UInt32 { 6 }
 

@@ -7,7 +7,7 @@
 // approved -> requested (a deposit of the account was reversed)
 //
 // Raw values are stored: add new ones, but never renumber.
-// Not here: state transitions (FundingState+Withdrawals), customer requests (Engine/Funds).
+// Not here: state transitions (FundsState+Withdrawals), customer requests (Engine/Funds).
 
 import Wire
 
@@ -31,7 +31,7 @@ public enum WithdrawalState: UInt8, Sendable, CaseIterable {
     }
   }
 
-  /// Returns whether a transition to `next` is allowed. `MoneyCommand.claim` and `.release` handle
+  /// Returns whether a transition to `next` is allowed. `FundsCommand.claim` and `.release` handle
   /// the transitions to `sending` and back.
   public func leads(to next: WithdrawalState) -> Bool {
     switch (self, next) {
@@ -39,7 +39,7 @@ public enum WithdrawalState: UInt8, Sendable, CaseIterable {
       (.approved, .sent), (.approved, .failed), (.sent, .confirmed), (.sent, .failed),
       (.sending, .sent), (.sending, .failed):
       true
-    // Requires `Behaviour.people`.
+    // Requires `Behaviour.users`.
     case (.approved, .cancelled): true
     // Requires `Behaviour.custodyChecks`.
     case (.approved, .rejected): true
@@ -70,11 +70,11 @@ public struct Withdrawal: Hashable, Sendable {
   /// The on-chain transaction hash, or empty until the withdrawal is sent.
   public var transaction = ""
   /// The connector that claimed the withdrawal, or `.nobody`.
-  public var connector = PersonID.nobody
+  public var connector = UserID.nobody
   /// The operators who have approved, and the number of approvals required.
-  public var approvers: [PersonID] = []
+  public var approvers: [UserID] = []
   public var needed: UInt8 = 1
-  /// Whether a customer requested it with `MoneyCommand.withdraw`, so that it counts towards the
+  /// Whether a customer requested it with `FundsCommand.payOut`, so that it counts towards the
   /// daily withdrawal limit.
   public var isCounted = false
   /// The output of `transaction` that pays this withdrawal, if the connector reported it.
@@ -108,7 +108,7 @@ public struct Withdrawal: Hashable, Sendable {
 }
 
 extension Withdrawal {
-  /// Whether the withdrawal uses no field added by `Behaviour.people`, and so keeps the older
+  /// Whether the withdrawal uses no field added by `Behaviour.users`, and so keeps the older
   /// encoding.
   package var isPlain: Bool {
     tag.isEmpty && transaction.isEmpty && connector == .nobody && approvers.isEmpty && needed == 1

@@ -2,7 +2,7 @@
 // replicas.
 //
 // Agreement is recomputed independently from the hash reports in the committed log.
-// Not here: comparing the hashes of healthy replicas (Checker+Answers).
+// Not here: comparing the hashes of healthy replicas (Checker+Completions).
 
 import Raft
 import Replica

@@ -3,7 +3,7 @@
 // Invariant: only requests submitted exactly once are compared, because a retry may overtake the
 // original. Version upgrades are excluded: if one leader's rejection is lost, the next leader may
 // accept the request.
-// Not here: the order of operations that do not overlap (Checker+Answers).
+// Not here: the order of operations that do not overlap (Checker+Completions).
 
 import Schema
 

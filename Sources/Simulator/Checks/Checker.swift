@@ -2,7 +2,7 @@
 //
 // The checker tracks each disk's durable contents (SimNode.shadow), every entry ever created, and
 // the committed log. Its bookkeeping is deliberately naive and independent of the code under test.
-// Not here: responses and reads (Checker+Answers), end-of-run checks (Checker+Finish).
+// Not here: responses and reads (Checker+Completions), end-of-run checks (Checker+Finish).
 
 import Raft
 import Replica
@@ -36,7 +36,7 @@ package final class Checker {
   /// The timestamp and events first published for each log index.
   var events: [UInt64: (stamp: Int64, events: [Event])] = [:]
   /// The highest log index in any response to a client.
-  var answered: UInt64 = 0
+  var responded: UInt64 = 0
   var replies: [UInt64: ObservedReply] = [:]
   var expired: Set<UInt64> = []
   /// The exchange's state hash after replaying the entire log.
@@ -308,13 +308,13 @@ package final class Checker {
   func died(_ node: SimNode, inFlight: [LogWrite]) { node.inFlight = inFlight }
 
   /// Checks a log recovered after a crash. It must contain all durable writes plus a prefix of the
-  /// in-flight ones. A write that spans segments has several groups, and the first may survive
+  /// in-flight ones. A write that spans files has several groups, and the first may survive
   /// alone.
   func recovered(_ node: SimNode, _ log: RecoveredLog) {
     if !agrees(node.shadow, log) {
       let before = node.shadow
       for chunk in node.inFlight.flatMap(Self.chunks) where !agrees(node.shadow, log) {
-        // A torn group or a new segment head can preserve a write's term and vote without its
+        // A torn group or a new file head can preserve a write's term and vote without its
         // entries. This is safe because neither was acknowledged.
         if node.shadow.last == log.last, Self.holds(node.inFlight, log.hardState) {
           durable(log.hardState, node)

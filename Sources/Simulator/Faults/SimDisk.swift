@@ -184,7 +184,7 @@ final class SimFileContent {
   }
 
   private(set) var bytes: [UInt8] = []
-  /// All bytes from this offset are zero, as in a new segment, so undo records need not store them.
+  /// All bytes from this offset are zero, as in a new file, so undo records need not store them.
   private var used = 0
   private var undo: [Undo] = []
   /// The writes abandoned by a failed sync.

@@ -77,7 +77,7 @@ struct OverloadScenario {
       }
       _ = world.run(upTo: 1_000_000 / Int64(Self.stepsPerSecond)) { false }
       executed += orders.count { world.operations[$0].index > 0 }
-      orders.removeAll { [world] in !world.operations[$0].answers.isEmpty }
+      orders.removeAll { [world] in !world.operations[$0].completions.isEmpty }
       checkQuietRequest()
     }
     if executed == 0 {
@@ -108,8 +108,8 @@ struct OverloadScenario {
     let operation = world.operations[quiet.operation]
     let name = "the quiet customer's \(quiet.count % 2 == 0 ? "cancel" : "order")"
     guard operation.index == 0 else { return }
-    if let answer = operation.answers.first {
-      quietFailure = "\(name) was not executed: \(answer.outcome)"
+    if let completion = operation.completions.first {
+      quietFailure = "\(name) was not executed: \(completion.outcome)"
     } else if world.time - operation.since >= Self.waitMax {
       quietFailure = "\(name) waited for more than 500 ms"
     }
@@ -120,7 +120,7 @@ struct OverloadScenario {
     var request = world.request(command, of: position)
     request.header.deadline = request.header.timestamp + 5_000_000
     var operation = SimOperation(
-      client: position, request: request, since: world.time, floor: world.checker.answered)
+      client: position, request: request, since: world.time, floor: world.checker.responded)
     operation.attempts = 1
     world.operations.append(operation)
     world.ask(world.operations.count - 1, world.nodes[node])

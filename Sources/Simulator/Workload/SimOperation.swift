@@ -18,7 +18,7 @@ struct SimOperation {
   var attempts = 0
   var outcome = Outcome.open
   /// All responses received.
-  var answers: [Answer] = []
+  var completions: [Completion] = []
 
   enum Outcome {
     case open
@@ -73,7 +73,7 @@ struct SimClient {
   /// Whether this client is the operator, which only manages the behaviour version.
   var isOperator = false
   /// The client's user ID, once known.
-  var person: PersonID?
+  var user: UserID?
   /// The client's most recent session.
   var session: KeyID?
 }

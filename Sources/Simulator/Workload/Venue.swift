@@ -68,7 +68,7 @@ enum Venue {
       customers.append(Customer(account: account, key: key))
       for (position, asset) in assets.enumerated() {
         let id = "genesis-\(number)-\(position)"
-        let funds = Funds(account: account, asset: asset, amount: 1 << 40, id: id)
+        let funds = ManualMovement(account: account, asset: asset, amount: 1 << 40, id: id)
         _ = add(request(.deposit(funds)))
       }
     }

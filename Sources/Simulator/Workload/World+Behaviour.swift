@@ -42,7 +42,7 @@ extension World {
       ? clientRandom.pick([Behaviour.newest + 1, max(Behaviour.first, behaviour - 1)])
       : clientRandom.chance(70) ? behaviour + 1 : Behaviour.newest
     var operation = SimOperation(
-      client: position, request: nil, since: time, floor: checker.answered)
+      client: position, request: nil, since: time, floor: checker.responded)
     operation.request = request(.setBehaviour(SetBehaviour(version: wanted)), of: position)
     if let request = operation.request { checker.raises.insert(request.header.requestID) }
     trace("the operator wants version \(wanted)")

@@ -49,7 +49,7 @@ extension World {
 
   private func begin(_ position: Int) {
     var operation = SimOperation(
-      client: position, request: nil, since: time, floor: checker.answered)
+      client: position, request: nil, since: time, floor: checker.responded)
     if clientRandom.chance(4), let earlier = repetition(of: position) {
       // Resend a completed request. It must get the same response.
       operation.request = operations[earlier].request
@@ -95,7 +95,7 @@ extension World {
     if let (command, key) = userCommand(position) {
       return request(.people(command), of: position, by: key)
     }
-    if let (command, key) = fundingCommand(position) {
+    if let (command, key) = fundsCommand(position) {
       return request(command, of: position, by: key)
     }
     return request(
@@ -233,29 +233,29 @@ extension World {
 
   // MARK: Responses
 
-  func take(_ answer: Answer, _ node: SimNode) {
-    guard let ticket = tickets.removeValue(forKey: answer.ticket) else {
+  func take(_ completion: Completion, _ node: SimNode) {
+    guard let ticket = tickets.removeValue(forKey: completion.ticket) else {
       return checker.fail(
-        "answers", "ticket \(answer.ticket) was answered twice or never submitted")
+        "answers", "ticket \(completion.ticket) was answered twice or never submitted")
     }
     let number = ticket.operation
-    operations[number].answers.append(answer)
-    checker.see(answer, operations[number], node, askedAt: ticket.behaviour)
+    operations[number].completions.append(completion)
+    checker.see(completion, operations[number], node, askedAt: ticket.behaviour)
     let position = operations[number].client
     let isCurrent = clients[position].operation == number
-    switch answer.outcome {
+    switch completion.outcome {
     case .reply(let reply, let index, let stamp):
       guard operations[number].isOpen else { return }
       operations[number].outcome = .replied(reply, index: index, stamp: stamp)
       tally.acknowledged += 1
       if case .rejected = reply { tally.rejected += 1 }
       if case .key(let session) = reply, session.isSession { clients[position].session = session }
-      if case .person(let person, _) = reply { clients[position].person = person }
+      if case .person(let user, _) = reply { clients[position].user = user }
       if reply == .rejected(.timestampAhead) {
         aheadOfLog = max(aheadOfLog, operations[number].timeAsked)
         clients[position].time = nil
       }
-      checker.answered = max(checker.answered, index)
+      checker.responded = max(checker.responded, index)
     case .expired:
       guard operations[number].isOpen else { return }
       operations[number].outcome = .expired
@@ -290,7 +290,7 @@ extension World {
     checker.see(read: index, operations[asked.operation], node, boot)
     guard operations[asked.operation].isOpen else { return }
     operations[asked.operation].outcome = .read(index: boot.published)
-    checker.answered = max(checker.answered, boot.published)
+    checker.responded = max(checker.responded, boot.published)
     tally.reads += 1
     let position = operations[asked.operation].client
     if clients[position].operation == asked.operation { rest(position) }

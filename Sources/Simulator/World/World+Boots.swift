@@ -134,7 +134,7 @@ extension World {
   }
 
   private var logOptions: LogOptions {
-    LogOptions(segmentBytes: swarm.segmentBytes)
+    LogOptions(fileBytes: swarm.fileBytes)
   }
 
   private func settings(of node: SimNode) -> ReplicaSettings {
@@ -314,14 +314,14 @@ extension World {
   /// Answers the waiting retries from the stored rows.
   private func readOutcomes(_ node: SimNode, _ boot: Boot) {
     for read in boot.outcomeReads {
-      let answer = read.answer(from: node.store.row(read.key))
+      let completion = read.completion(from: node.store.row(read.key))
       mark(read.index <= node.installed.index.value ? .retryFromSnapshot : .retryFromStore)
-      if answer.outcome == .unknown, let ticket = tickets[read.ticket],
+      if completion.outcome == .unknown, let ticket = tickets[read.ticket],
         !isForgotten(operations[ticket.operation], by: node)
       {
         checker.fail("retry", "node \(node.id) cannot read a reply from index \(read.index)")
       }
-      boot.coordinator.outcomeRead(answer, &boot.effects)
+      boot.coordinator.outcomeRead(completion, &boot.effects)
     }
     boot.outcomeReads.removeAll()
   }

@@ -205,9 +205,9 @@ extension World {
     }
   }
 
-  func take(_ answer: MemberResponse, _ node: SimNode) {
-    memberResponses.append(answer)
-    switch answer.outcome {
+  func take(_ response: MemberResponse, _ node: SimNode) {
+    memberResponses.append(response)
+    switch response.outcome {
     case .done(let index):
       if index > checker.canonical.count {
         checker.fail(
@@ -222,16 +222,16 @@ extension World {
       }
     case .accepted, .notLeader, .unknown: mark(.changeUnknown)
     }
-    guard let present = ask, present.ticket == answer.ticket else { return }
-    trace("\(node.id) responds to the operator: \(answer.outcome)")
+    guard let present = ask, present.ticket == response.ticket else { return }
+    trace("\(node.id) responds to the operator: \(response.outcome)")
     if present.isMistake {
-      if case .done = answer.outcome {
+      if case .done = response.outcome {
         checker.fail("members", "the invalid request \(present.request) was executed")
       }
       ask = nil
       return
     }
-    if case .done = answer.outcome {
+    if case .done = response.outcome {
       ask = nil
       if swarm.replacesAllNodes {
         later(chance.among(1_000_000..<4_000_000)) { [unowned self] in
@@ -240,7 +240,7 @@ extension World {
       }
       return
     }
-    let ticket = answer.ticket
+    let ticket = response.ticket
     later(chance.among(200_000..<1_000_000)) { [unowned self] in
       if ask?.ticket == ticket { attemptAsk() }
     }

@@ -234,10 +234,10 @@ package final class World {
     }
     boot.outcomeReads.append(contentsOf: effects.outcomeReads)
     beginStoring(node, boot)
-    for answer in effects.answers { take(answer, node) }
+    for completion in effects.completions { take(completion, node) }
     for read in effects.readsReady { take(read: read.ticket, read.index.value, node, boot) }
     for ticket in effects.readsFailed { take(failedRead: ticket) }
-    for answer in effects.memberResponses { take(answer, node) }
+    for completion in effects.memberResponses { take(completion, node) }
     if let reason = effects.rebuild { fenced(node, reason) }
     if let boots = effects.boots { node.peerBoots = boots }
     for fetch in effects.fetches { serve(fetch, node, boot) }

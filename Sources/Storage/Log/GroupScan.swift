@@ -1,9 +1,9 @@
 // GroupScan: reads the group that starts at a given block, or classifies why it cannot be read.
 //
 // Each sync writes one group, each byte is written once, and no 512-byte sector of a written block
-// is all zeros. A group is therefore a torn write only if it is last in the segment and has an
+// is all zeros. A group is therefore a torn write only if it is last in the file and has an
 // all-zero sector. Any other defect is corruption, because the group was once complete.
-// Not here: segments and their order (LogScanner).
+// Not here: files and their order (LogScanner).
 
 import Raft
 import Wire
@@ -34,7 +34,7 @@ enum GroupScan {
 
   /// Reads the group at `block`. Blocks from `limit` onwards are not part of the log.
   static func next(
-    _ image: SegmentImage, at block: Int, limit: Int, _ expected: GroupExpectation
+    _ image: LogFileImage, at block: Int, limit: Int, _ expected: GroupExpectation
   ) -> GroupScan {
     guard block < limit else { return .end }
     guard case .whole(let first) = image.state(block) else {
@@ -62,7 +62,7 @@ enum GroupScan {
   }
 
   private static func decode(
-    _ image: SegmentImage, _ range: Range<Int>, _ headers: [BlockHeader]
+    _ image: LogFileImage, _ range: Range<Int>, _ headers: [BlockHeader]
   ) -> GroupScan {
     let payload = LogGroup.payload(
       image.bytes, blocks: range, payloadBytes: Int(headers[0].payloadBytes))
@@ -93,7 +93,7 @@ enum GroupScan {
 
   /// Decides whether the invalid group at `block` is a torn write or corruption.
   private static func unfinished(
-    _ image: SegmentImage, at block: Int, limit: Int, _ expected: GroupExpectation
+    _ image: LogFileImage, at block: Int, limit: Int, _ expected: GroupExpectation
   ) -> GroupScan {
     if let unreadable = image.firstUnreadable(from: block), unreadable < limit {
       return .damage(block: unreadable, reason: "the block cannot be read")
@@ -134,7 +134,7 @@ enum GroupScan {
     return .torn(survivor)
   }
 
-  private static func firstDamaged(_ image: SegmentImage, _ block: Int, _ limit: Int) -> Int {
+  private static func firstDamaged(_ image: LogFileImage, _ block: Int, _ limit: Int) -> Int {
     (block..<limit).first {
       if case .whole = image.state($0) { return false }
       return true

@@ -2,7 +2,7 @@
 //
 // A node that acknowledged an entry and then lost it must not vote as if it never had it. The claim
 // is therefore stored in the log from the repair until `LogStore.clearSuspect`: in full in every
-// segment head, and as a flag in every block.
+// file head, and as a flag in every block.
 // Not here: how a claim affects voting (Raft).
 
 import Raft
@@ -70,16 +70,16 @@ public struct LogClaim: Hashable, Sendable {
 /// later unreadable block could have belonged to a newer group.
 struct ClaimReader {
   private(set) var newest: BlockHeader?
-  /// The segment that contains `newest`.
-  private(set) var newestSegment: UInt64 = 0
+  /// The file that contains `newest`.
+  private(set) var newestFile: UInt64 = 0
   /// Whether the last written block seen so far has a readable header.
   private var endIsReadable = true
   private var endSequence: UInt64 = 0
   /// The numbers of the newest group's blocks that have a readable header.
   private var seen: Set<UInt32> = []
 
-  /// Examines a file's blocks from `block` up to `limit`. Pass files in segment order.
-  mutating func read(_ image: SegmentImage, from block: Int, limit: Int, identity: UInt32?) {
+  /// Examines a file's blocks from `block` up to `limit`. Pass files in file order.
+  mutating func read(_ image: LogFileImage, from block: Int, limit: Int, identity: UInt32?) {
     var wrote = false
     for position in block..<max(block, min(limit, image.blocks)) {
       if case .blank = image.state(position) { continue }
@@ -91,7 +91,7 @@ struct ClaimReader {
         if let known = newest, known.sequence > header.sequence { continue }
         if newest?.sequence != header.sequence { seen = [] }
         newest = header
-        newestSegment = image.number
+        newestFile = image.number
         seen.insert(header.number)
       }
     }

@@ -1,6 +1,6 @@
 // LogFormat: the on-disk format of the log, version 2. Version 1 logs can be read and appended to.
 //
-// A log is a directory of segment files named `<number, 16 hexadecimal digits>.segment`. A segment
+// A log is a directory of files named `<number, 16 hexadecimal digits>.segment`. A file
 // is a sequence of 4 KiB blocks, initially all zeros. Groups of blocks are appended with one sync
 // per group, and no byte is written twice.
 //
@@ -12,7 +12,7 @@
 //             concatenated, hold `payloadBytes` of records followed by zeros
 //   records = truncation: kind u8 = 1, term u64, index u64 of the new last entry
 //             entry:      kind u8 = 2, entry kind u8, term u64, index u64, length u32, payload
-//             head:       kind u8 = 3, segment u64, blocks in the file u32, previous segment u64
+//             head:       kind u8 = 3, file u64, blocks in the file u32, previous file u64
 //                         (0: none), blocks used in it u32, genesis hash 32 bytes, node u64,
 //                         incarnation u64; only in a head group
 //             reset:      kind u8 = 4, term u64, index u64; empties the log, which then starts
@@ -20,12 +20,12 @@
 //             claim:      kind u8 = 5, flags u8 (1 vote unreadable, 2 up to an entry, 4 unknown
 //                         end), term u64, index u64; describes data lost to corruption. Written
 //                         when it changes, and in every head group while it is active (version 2)
-//             repair:     kind u8 = 6; only in a head group. Excludes from the log any segments
+//             repair:     kind u8 = 6; only in a head group. Excludes from the log any files
 //                         between the previous one and this one, anything after the previous
-//                         segment's used blocks, and entries after this group's `last` (version 2)
+//                         file's used blocks, and entries after this group's `last` (version 2)
 //   chain   = CRC32C of a group's header checksums; the next group stores it as `previous`
 //
-// Every segment starts with a two-block head group, which is synced before the next group. Every
+// Every file starts with a two-block head group, which is synced before the next group. Every
 // block carries the term, vote and commit index. A group that changes the term or vote has at least
 // two blocks. All integers are big-endian.
 //
@@ -69,12 +69,12 @@ enum LogFormat {
     ("bodyChecksum", 4), ("headerChecksum", 4),
   ]
 
-  static func segmentName(_ number: UInt64) -> String {
+  static func fileName(_ number: UInt64) -> String {
     Hex.encode(number) + ".segment"
   }
 
-  /// Parses the number from a segment file name. Returns `nil` for other names.
-  static func segmentNumber(_ name: String) -> UInt64? {
+  /// Parses the number from a log file name. Returns `nil` for other names.
+  static func fileNumber(_ name: String) -> UInt64? {
     name.hasSuffix(".segment") ? Hex.number(name.dropLast(8)) : nil
   }
 

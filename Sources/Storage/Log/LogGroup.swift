@@ -12,23 +12,23 @@ enum LogRecord: Equatable, Sendable {
   /// Removes all entries after this one.
   case truncate(EntryID)
   case entry(Entry)
-  case head(SegmentHead)
+  case head(LogFileHead)
   /// Empties the log, which then starts after this entry.
   case reset(EntryID)
   /// Replaces the log's claim.
   case claim(LogClaim)
-  /// Marks this segment as superseding all segments between `previousSegment` and itself.
+  /// Marks this file as superseding all files between `previousFile` and itself.
   case repair
 }
 
-/// The metadata in a segment's first group.
-struct SegmentHead: Equatable, Sendable {
-  var segment: UInt64
+/// The metadata in a file's first group.
+struct LogFileHead: Equatable, Sendable {
+  var logFile: UInt64
   /// The file size in blocks, used to detect truncation.
   var blocks: UInt32
-  /// The previous segment (0 if none) and the number of its blocks that hold complete groups. Any
+  /// The previous file (0 if none) and the number of its blocks that hold complete groups. Any
   /// data after those blocks is a torn write.
-  var previousSegment: UInt64
+  var previousFile: UInt64
   var previousBlocks: UInt32
   var identity: LogIdentity
 }
@@ -125,9 +125,9 @@ extension LogRecord {
       writer.blob32(entry.payload)
     case .head(let head):
       writer.u8(3)
-      writer.u64(head.segment)
+      writer.u64(head.logFile)
       writer.u32(head.blocks)
-      writer.u64(head.previousSegment)
+      writer.u64(head.previousFile)
       writer.u32(head.previousBlocks)
       writer.raw(head.identity.genesisHash)
       writer.u64(head.identity.node.value)
@@ -170,17 +170,17 @@ extension LogRecord {
     return EntryID(term: term, index: LogIndex(try reader.u64()))
   }
 
-  private static func head(_ reader: inout ByteReader) throws(WireError) -> SegmentHead {
-    let segment = try reader.u64()
+  private static func head(_ reader: inout ByteReader) throws(WireError) -> LogFileHead {
+    let logFile = try reader.u64()
     let blocks = try reader.u32()
-    let previousSegment = try reader.u64()
+    let previousFile = try reader.u64()
     let previousBlocks = try reader.u32()
     let genesis = try reader.raw(LogIdentity.genesisHashBytes)
     let node = NodeID(try reader.u64())
     let identity = LogIdentity(
       genesisHash: genesis, node: node, incarnation: try reader.u64())
-    return SegmentHead(
-      segment: segment, blocks: blocks, previousSegment: previousSegment,
+    return LogFileHead(
+      logFile: logFile, blocks: blocks, previousFile: previousFile,
       previousBlocks: previousBlocks, identity: identity)
   }
 }

@@ -9,7 +9,7 @@ import Wire
 
 /// The location of a group on disk.
 struct GroupLocation: Equatable, Sendable {
-  var segment: UInt64
+  var logFile: UInt64
   var block: Int
   var blocks: Int
 }
@@ -98,9 +98,9 @@ struct LogMap: Sendable {
     return found
   }
 
-  /// Drops the entries stored in segments below `number`.
-  mutating func removeSegments(below number: UInt64) {
-    let kept = spans.firstIndex { $0.location.segment >= number } ?? spans.count
+  /// Drops the entries stored in files below `number`.
+  mutating func removeFiles(below number: UInt64) {
+    let kept = spans.firstIndex { $0.location.logFile >= number } ?? spans.count
     guard kept > 0 else { return }
     let index = spans[kept - 1].last
     guard let term = term(at: index) else { preconditionFailure("every span must have a term") }

@@ -1,4 +1,4 @@
-// LogScanner: reads all segments in order to rebuild the map and the hard state, and classifies the
+// LogScanner: reads all files in order to rebuild the map and the hard state, and classifies the
 // log's tail.
 //
 // Invariants:
@@ -12,26 +12,26 @@ import Raft
 
 /// The result of a scan.
 struct ScannedLog {
-  /// A segment with a readable head.
-  struct Segment {
+  /// A file with a readable head.
+  struct File {
     var number: UInt64
-    var head: SegmentHead
+    var head: LogFileHead
     var header: BlockHeader
     var chain: UInt32
-    /// The claim stored in the segment's head.
+    /// The claim stored in the file's head.
     var claim: LogClaim
-    /// Whether the segment supersedes all segments between its `previousSegment` and itself.
+    /// Whether the file supersedes all files between its `previousFile` and itself.
     var isRepair: Bool
-    var report: LogReport.Segment
+    var report: LogReport.File
   }
 
-  var segments: [Segment] = []
-  /// Segments that were created but never used (`blank`) or have a partially written head (`torn`).
+  var logFiles: [File] = []
+  /// Files that were created but never used (`blank`) or have a partially written head (`torn`).
   var blank: [UInt64] = []
   var torn: [UInt64] = []
-  /// Segments that a repair replaced.
+  /// Files that a repair replaced.
   var superseded: [UInt64] = []
-  /// The number of leading `segments` that are intact. The last may be intact only up to
+  /// The number of leading `logFiles` that are intact. The last may be intact only up to
   /// `nextBlock`.
   var intact = 0
   var map = LogMap(base: .zero)
@@ -42,7 +42,7 @@ struct ScannedLog {
   /// The last group's sequence and chain value.
   var sequence: UInt64 = 0
   var chain: UInt32 = 0
-  /// The first unwritten block of the last segment.
+  /// The first unwritten block of the last file.
   var nextBlock = 0
   var tail = Tail.empty
   var damage: LogCorruption?
@@ -50,7 +50,7 @@ struct ScannedLog {
   var claim = LogClaim.none
   /// The highest sequence number of any readable group.
   var newestSequence: UInt64 = 0
-  /// The numbers of all segment files, in order.
+  /// The numbers of all log files, in order.
   var numbers: [UInt64] = []
 }
 
@@ -61,18 +61,18 @@ struct LogScanner {
   private var skipsCorruption = false
   /// Files with a corrupt head. The scan stops at the first of them.
   private var damagedHeads: [(number: UInt64, damage: LogCorruption)] = []
-  /// The number of segments before the first corrupt head.
+  /// The number of files before the first corrupt head.
   private var usable = 0
 
   /// Scans the log in `directory`.
   ///
   /// - Parameters:
-  ///   - first: segments below this number are ignored, as if they had been removed.
-  ///   - skipsCorruption: skip corruption in the first segment, and start the log after the next
+  ///   - first: files below this number are ignored, as if they had been removed.
+  ///   - skipsCorruption: skip corruption in the first file, and start the log after the next
   ///     intact group.
   /// - Throws: if the directory or a file's size cannot be read. Corruption is reported in the
   ///   result.
-  /// - Complexity: O(bytes of the log), with one segment in memory at a time.
+  /// - Complexity: O(bytes of the log), with one file in memory at a time.
   static func scan(
     disk: any Disk, directory: String, from first: UInt64 = 0, skipsCorruption: Bool = false
   ) throws(StorageError) -> ScannedLog {
@@ -88,19 +88,19 @@ struct LogScanner {
   }
 
   private mutating func run(from first: UInt64) throws(StorageError) {
-    let numbers = try disk.list(directory).compactMap { LogFormat.segmentNumber($0) }
+    let numbers = try disk.list(directory).compactMap { LogFormat.fileNumber($0) }
       .filter { $0 >= first }.sorted()
     log.numbers = numbers
     for number in numbers {
-      let small = try SegmentImage.load(
+      let small = try LogFileImage.load(
         disk, directory: directory, number: number, limit: LogFormat.headBlocks)
       if readHead(small) { continue }
-      _ = readHead(try SegmentImage.load(disk, directory: directory, number: number))
+      _ = readHead(try LogFileImage.load(disk, directory: directory, number: number))
     }
     dropSuperseded()
     let recordCorruptHead = damagedHeads.min { $0.number < $1.number }
-    usable = log.segments.prefix { $0.number < recordCorruptHead?.number ?? .max }.count
-    for position in 0..<usable where log.damage == nil { try scanSegment(position) }
+    usable = log.logFiles.prefix { $0.number < recordCorruptHead?.number ?? .max }.count
+    for position in 0..<usable where log.damage == nil { try scanFile(position) }
     if log.damage == nil { log.damage = recordCorruptHead?.damage }
     checkLeftovers()
     log.newestSequence = log.sequence
@@ -113,15 +113,15 @@ struct LogScanner {
     if log.hardState.commit > log.map.last.index { log.hardState.commit = log.map.last.index }
   }
 
-  /// Classifies a file by its head as a valid, blank, torn or corrupt segment. Returns `false` if
+  /// Classifies a file by its head as a valid, blank, torn or corrupt file. Returns `false` if
   /// that requires the entire file and `image` holds only its start.
-  private mutating func readHead(_ image: SegmentImage) -> Bool {
+  private mutating func readHead(_ image: LogFileImage) -> Bool {
     let number = image.number
     let isWhole = image.bytes.count >= image.fileBytes
     let expected = GroupExpectation(kind: .head)
     switch GroupScan.next(image, at: 0, limit: min(LogFormat.headBlocks, image.blocks), expected) {
     case .group(let group):
-      guard case .head(let head) = group.records.first, head.segment == number,
+      guard case .head(let head) = group.records.first, head.logFile == number,
         group.header.identity == LogFormat.checksum(of: head.identity)
       else {
         recordCorruptHead(image, 0, "the head does not belong to this file")
@@ -131,10 +131,10 @@ struct LogScanner {
         recordCorruptHead(
           image, 0, "the file size does not match its head (\(head.blocks) blocks)")
       }
-      let report = LogReport.Segment(
+      let report = LogReport.File(
         file: image.path, number: number, groups: 0, bytesUsed: 0, entries: 0)
-      log.segments.append(
-        ScannedLog.Segment(
+      log.logFiles.append(
+        ScannedLog.File(
           number: number, head: head, header: group.header, chain: group.chain,
           claim: Self.claim(in: group.records), isRepair: group.records.contains(.repair),
           report: report))
@@ -152,7 +152,7 @@ struct LogScanner {
     return true
   }
 
-  private mutating func recordCorruptHead(_ image: SegmentImage, _ block: Int, _ reason: String) {
+  private mutating func recordCorruptHead(_ image: LogFileImage, _ block: Int, _ reason: String) {
     let offset = block * LogFormat.blockBytes
     damagedHeads.append(
       (image.number, LogCorruption(file: image.path, offset: offset, reason: reason)))
@@ -163,19 +163,19 @@ struct LogScanner {
     return .none
   }
 
-  /// Excludes the segments that a repair superseded. A later repair can supersede an earlier one.
+  /// Excludes the files that a repair superseded. A later repair can supersede an earlier one.
   private mutating func dropSuperseded() {
     var floor = UInt64.max
-    for segment in log.segments.reversed() where segment.number < floor && segment.isRepair {
+    for logFile in log.logFiles.reversed() where logFile.number < floor && logFile.isRepair {
       let replaced =
-        segment.head.previousSegment
+        logFile.head.previousFile
         + 1..<max(
-          segment.head.previousSegment + 1, segment.number)
+          logFile.head.previousFile + 1, logFile.number)
       floor = replaced.lowerBound
-      log.superseded += log.segments.map(\.number).filter(replaced.contains)
+      log.superseded += log.logFiles.map(\.number).filter(replaced.contains)
       log.superseded += damagedHeads.map(\.number).filter(replaced.contains)
       log.superseded += log.torn.filter(replaced.contains)
-      log.segments.removeAll { replaced.contains($0.number) }
+      log.logFiles.removeAll { replaced.contains($0.number) }
       log.torn.removeAll(where: replaced.contains)
       damagedHeads.removeAll { replaced.contains($0.number) }
     }
@@ -184,14 +184,14 @@ struct LogScanner {
   /// Reads past the corruption to determine what the log may have lost.
   private mutating func assess() throws(StorageError) {
     var reader = ClaimReader()
-    let identity = log.segments.first?.header.identity
-    let first = log.intact > 0 ? log.segments[log.intact - 1].number : 0
+    let identity = log.logFiles.first?.header.identity
+    let first = log.intact > 0 ? log.logFiles[log.intact - 1].number : 0
     // Nothing is ever written after a torn head, so those files can be skipped.
     let skipped = Set(log.superseded + log.torn)
     for number in log.numbers where number >= first && !skipped.contains(number) {
-      let image = try SegmentImage.load(disk, directory: directory, number: number)
+      let image = try LogFileImage.load(disk, directory: directory, number: number)
       let isFirst = number == first && log.intact > 0
-      let next = log.segments.first { $0.head.previousSegment == number && $0.isRepair }
+      let next = log.logFiles.first { $0.head.previousFile == number && $0.isRepair }
       reader.read(
         image, from: isFirst ? log.nextBlock : 0,
         limit: next.map { Int($0.head.previousBlocks) } ?? image.blocks, identity: identity)
@@ -202,10 +202,10 @@ struct LogScanner {
       log.newestSequence = max(log.newestSequence, newest.sequence)
       adopt(newest.hardState)
       if newest.flags & BlockHeader.holdsClaim != 0 {
-        // A claim starts in a segment head and every later head repeats it. Use the claim in the
-        // newest group's own segment, because a claim from before the corruption may have been
+        // A claim starts in a file head and every later head repeats it. Use the claim in the
+        // newest group's own file, because a claim from before the corruption may have been
         // cleared since.
-        let head = log.segments.first { $0.number == reader.newestSegment }
+        let head = log.logFiles.first { $0.number == reader.newestFile }
         let claim = head?.claim ?? .none
         found = found.joined(
           claim == .none ? LogClaim(suspect: .unknown, voteUnreadable: true) : claim)
@@ -223,15 +223,15 @@ struct LogScanner {
     if kept != log.map.last { log.map.truncate(after: kept) }
   }
 
-  private mutating func scanSegment(_ position: Int) throws(StorageError) {
-    let segment = log.segments[position]
-    let image = try SegmentImage.load(disk, directory: directory, number: segment.number)
-    guard begin(image, segment, isFirst: position == 0) else { return }
-    // The segment's head is intact.
+  private mutating func scanFile(_ position: Int) throws(StorageError) {
+    let logFile = log.logFiles[position]
+    let image = try LogFileImage.load(disk, directory: directory, number: logFile.number)
+    guard begin(image, logFile, isFirst: position == 0) else { return }
+    // The file's head is intact.
     log.intact = position + 1
     log.nextBlock = LogFormat.headBlocks
     let isLast = position == usable - 1
-    let limit = isLast ? image.blocks : Int(log.segments[position + 1].head.previousBlocks)
+    let limit = isLast ? image.blocks : Int(log.logFiles[position + 1].head.previousBlocks)
     guard limit <= image.blocks, limit >= LogFormat.headBlocks else {
       return damaged(image, image.blocks - 1, "the next segment expects \(limit) blocks here")
     }
@@ -240,7 +240,7 @@ struct LogScanner {
     scan: while block < limit {
       let expected = GroupExpectation(
         kind: .group, sequence: log.sequence + 1, previous: log.chain,
-        identity: segment.header.identity)
+        identity: logFile.header.identity)
       switch GroupScan.next(image, at: block, limit: limit, expected) {
       case .end:
         if !isLast { damaged(image, block, "a group is missing here") }
@@ -263,7 +263,7 @@ struct LogScanner {
         damaged(image, bad, reason)
         break scan
       case .group(let group):
-        guard replay(group, in: segment.number) else {
+        guard replay(group, in: logFile.number) else {
           damaged(image, block, "the group's records do not follow the ones before them")
           break scan
         }
@@ -272,7 +272,7 @@ struct LogScanner {
       }
     }
     log.nextBlock = block
-    log.segments[position].report.bytesUsed = block * LogFormat.blockBytes
+    log.logFiles[position].report.bytesUsed = block * LogFormat.blockBytes
     let untouched = log.map.last == .zero && log.hardState == HardState()
     if isLast, log.tail == .clean, untouched { log.tail = .empty }
   }
@@ -281,9 +281,9 @@ struct LogScanner {
   /// that group. Returns `false` if there is no such group, if it is an older, misplaced group, or
   /// if it carries a claim, whose details can no longer be read.
   private mutating func skipCorruption(
-    _ image: SegmentImage, _ block: inout Int, _ bad: Int, _ limit: Int
+    _ image: LogFileImage, _ block: inout Int, _ bad: Int, _ limit: Int
   ) -> Bool {
-    let expected = GroupExpectation(kind: .group, identity: log.segments[0].header.identity)
+    let expected = GroupExpectation(kind: .group, identity: log.logFiles[0].header.identity)
     for next in bad + 1..<max(bad + 1, limit) {
       guard case .whole(let start) = image.state(next), start.number == 0,
         case .group(let group) = GroupScan.next(image, at: next, limit: limit, expected)
@@ -304,26 +304,26 @@ struct LogScanner {
     return false
   }
 
-  /// Checks that a segment continues the log read so far, and applies its head.
+  /// Checks that a file continues the log read so far, and applies its head.
   private mutating func begin(
-    _ image: SegmentImage, _ segment: ScannedLog.Segment, isFirst: Bool
+    _ image: LogFileImage, _ logFile: ScannedLog.File, isFirst: Bool
   ) -> Bool {
-    let header = segment.header
+    let header = logFile.header
     if isFirst {
       log.map = LogMap(base: header.last)
     } else {
-      let before = log.segments.last { $0.number < segment.number }
-      guard before?.number == segment.head.previousSegment else {
-        let name = LogFormat.segmentName(segment.head.previousSegment)
+      let before = log.logFiles.last { $0.number < logFile.number }
+      guard before?.number == logFile.head.previousFile else {
+        let name = LogFormat.fileName(logFile.head.previousFile)
         damaged(image, 0, "the segment before it, \(name), is missing or has no readable head")
         return false
       }
       let follows =
-        segment.isRepair ? header.sequence > log.sequence : header.sequence == log.sequence + 1
+        logFile.isRepair ? header.sequence > log.sequence : header.sequence == log.sequence + 1
       let isHeld = log.map.term(at: header.last.index) == header.last.term
       guard follows, header.previous == log.chain,
-        segment.isRepair ? isHeld : header.last == log.map.last,
-        header.identity == log.segments[0].header.identity
+        logFile.isRepair ? isHeld : header.last == log.map.last,
+        header.identity == log.logFiles[0].header.identity
       else {
         damaged(image, 0, "the segment does not follow the one before it")
         return false
@@ -331,17 +331,17 @@ struct LogScanner {
       if header.last != log.map.last { log.map.truncate(after: header.last) }
     }
     log.sequence = header.sequence
-    log.chain = segment.chain
+    log.chain = logFile.chain
     log.hardState = header.hardState
     log.storedState = header.hardState
-    log.claim = segment.claim
+    log.claim = logFile.claim
     return true
   }
 
   /// Applies a group's records to the map. Returns `false` if they do not continue the log.
-  private mutating func replay(_ group: ScannedGroup, in segment: UInt64) -> Bool {
+  private mutating func replay(_ group: ScannedGroup, in logFile: UInt64) -> Bool {
     let location = GroupLocation(
-      segment: segment, block: group.blocks.lowerBound, blocks: group.blocks.count)
+      logFile: logFile, block: group.blocks.lowerBound, blocks: group.blocks.count)
     for record in group.records {
       switch record {
       case .truncate(let id):
@@ -376,25 +376,25 @@ struct LogScanner {
     }
   }
 
-  /// Records a corruption if a segment's predecessor exists but has no head.
+  /// Records a corruption if a file's predecessor exists but has no head.
   private mutating func checkLeftovers() {
-    guard log.damage == nil, let last = log.segments.last else { return }
-    let named = Set(log.segments.map(\.head.previousSegment))
+    guard log.damage == nil, let last = log.logFiles.last else { return }
+    let named = Set(log.logFiles.map(\.head.previousFile))
     for number in log.blank + log.torn where named.contains(number) {
       log.damage = LogCorruption(
-        file: DiskPath.join(directory, LogFormat.segmentName(number)), offset: 0,
+        file: DiskPath.join(directory, LogFormat.fileName(number)), offset: 0,
         reason: "the segment's head is missing, but later segments refer to it")
     }
     if let torn = log.torn.last, torn > last.number { log.tail = .torn }
   }
 
   private mutating func count(_ group: ScannedGroup, _ position: Int) {
-    log.segments[position].report.groups += 1
-    for case .entry in group.records { log.segments[position].report.entries += 1 }
+    log.logFiles[position].report.groups += 1
+    for case .entry in group.records { log.logFiles[position].report.entries += 1 }
   }
 
   /// Records a corruption, unless an earlier one is already recorded.
-  private mutating func damaged(_ image: SegmentImage, _ block: Int, _ reason: String) {
+  private mutating func damaged(_ image: LogFileImage, _ block: Int, _ reason: String) {
     guard log.damage == nil else { return }
     log.damage = LogCorruption(
       file: image.path, offset: block * LogFormat.blockBytes, reason: reason)

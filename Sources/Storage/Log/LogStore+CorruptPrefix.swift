@@ -14,8 +14,8 @@ import Raft
 /// The part of a log that remains after its corrupt prefix is discarded.
 struct LogRemainder: Sendable {
   var found: ScannedLog
-  /// The entry after which the log must be rewritten, because its first remaining segment is
-  /// corrupt. `nil` if all remaining segments are intact.
+  /// The entry after which the log must be rewritten, because its first remaining file is
+  /// corrupt. `nil` if all remaining files are intact.
   var applied: EntryID?
 }
 
@@ -39,8 +39,8 @@ extension LogStore {
     return recovered(tail: .clean)
   }
 
-  /// Returns the intact segments after the corruption, if the state covers all entries before them.
-  /// Otherwise returns the log starting just after the corruption, within the corrupt segment.
+  /// Returns the intact files after the corruption, if the state covers all entries before them.
+  /// Otherwise returns the log starting just after the corruption, within the corrupt file.
   private func rest(after damage: UInt64, _ applied: EntryID) throws(StorageError) -> LogRemainder?
   {
     var damaged = damage
@@ -55,9 +55,9 @@ extension LogStore {
       next = found.numbers.first { $0 > first && $0 >= damaged }
     }
     let found = try scan(from: damaged, skipsCorruption: true)
-    guard found.damage == nil, found.segments.first?.number == damaged,
+    guard found.damage == nil, found.logFiles.first?.number == damaged,
       found.map.base.index <= applied.index, found.holds(applied),
-      found.bytes(after: applied) <= LogOptions.segmentBytesMax
+      found.bytes(after: applied) <= LogOptions.fileBytesMax
     else { return nil }
     return LogRemainder(found: found, applied: applied)
   }
@@ -77,22 +77,22 @@ extension LogStore {
       found = try scan(from: number)
       try adopt(found)
     }
-    guard let first = found.segments.first?.number else {
+    guard let first = found.logFiles.first?.number else {
       preconditionFailure("a log must have a segment")
     }
     // Sync after each removal, so that a crash cannot leave a gap.
     for name in try disk.list(directory) {
-      guard let number = LogFormat.segmentNumber(name), number < first else { continue }
+      guard let number = LogFormat.fileNumber(name), number < first else { continue }
       try disk.remove(path(number))
       try disk.syncDirectory(directory)
     }
-    try removeBlankSegments(found)
+    try removeBlankFiles(found)
   }
 
-  /// Rewrites the entries after `applied` into one new segment that supersedes all others. The
-  /// segment is built in a scratch directory and then renamed, which makes the switch atomic.
+  /// Rewrites the entries after `applied` into one new file that supersedes all others. The
+  /// file is built in a scratch directory and then renamed, which makes the switch atomic.
   private func rewrite(_ found: ScannedLog, after applied: EntryID) throws(StorageError) -> UInt64 {
-    var options = LogOptions(segmentBytes: found.bytes(after: applied))
+    var options = LogOptions(fileBytes: found.bytes(after: applied))
     options.reserve = self.options.reserve
     let work = DiskPath.join(directory, Self.workName)
     try disk.removeTree(work)
@@ -120,7 +120,7 @@ extension LogStore {
       position = end.index
     }
     precondition(
-      copy.writer.withLock { $0.segment } == number, "the rewritten log must fit in one segment")
+      copy.writer.withLock { $0.logFile } == number, "the rewritten log must fit in one segment")
     try disk.rename(copy.path(number), to: path(number))
     try disk.syncDirectory(directory)
     try disk.removeTree(work)
@@ -131,11 +131,11 @@ extension LogStore {
 extension ScannedLog {
   fileprivate func holds(_ id: EntryID) -> Bool { map.term(at: id.index) == id.term }
 
-  /// Returns the first segment whose base entry is at or before `id` and is still in the log. A
+  /// Returns the first file whose base entry is at or before `id` and is still in the log. A
   /// base that was later replaced is unsafe: if the truncation record were corrupted, it would be
   /// mistaken for a committed entry.
   fileprivate func beginning(below id: EntryID) -> UInt64? {
-    segments.first { $0.header.last.index <= id.index && holds($0.header.last) }?.number
+    logFiles.first { $0.header.last.index <= id.index && holds($0.header.last) }?.number
   }
 
   /// Returns whether the log ends with the newest readable group. A newer group elsewhere is a
@@ -145,7 +145,7 @@ extension ScannedLog {
     sequence + (tail == .torn ? 1 : 0) >= newest
   }
 
-  /// Returns a segment size that fits all entries after `id`. Rewriting merges groups, so few
+  /// Returns a file size that fits all entries after `id`. Rewriting merges groups, so few
   /// blocks are partly filled.
   fileprivate func bytes(after id: EntryID) -> Int {
     let blocks = map.spans.reduce(0) { $0 + ($1.last > id.index ? $1.location.blocks : 0) }

@@ -3,7 +3,7 @@
 // Invariant: on opening, data is trusted only after it has been synced and reread from the device.
 // After a process is killed, the page cache can hold unsynced bytes. After a failed sync, it can
 // hold bytes that will never reach the device.
-// Not here: reading segments (LogScanner).
+// Not here: reading files (LogScanner).
 
 import Disk
 import Raft
@@ -27,8 +27,8 @@ extension LogStore {
     try store.checkOwner(found)
     try store.adopt(found)
     if found.damage == nil {
-      try store.removeBlankSegments(found)
-      if found.segments.isEmpty {
+      try store.removeBlankFiles(found)
+      if found.logFiles.isEmpty {
         try store.guarded { (writer) throws(StorageError) in try store.roll(&writer) }
       }
     }
@@ -54,32 +54,32 @@ extension LogStore {
       }
     }
     return LogReport(
-      identity: found.segments.first?.head.identity, segments: found.segments.map(\.report),
+      identity: found.logFiles.first?.head.identity, logFiles: found.logFiles.map(\.report),
       first: found.map.base.index.next, last: found.map.last, hardState: found.hardState,
       tail: found.tail, corruptions: corruptions)
   }
 
-  /// Returns whether the directory is missing or has only blank segments.
+  /// Returns whether the directory is missing or has only blank files.
   static func isMissing(disk: any Disk, directory: String) throws(StorageError) -> Bool {
     guard try disk.exists(directory) else { return true }
     for name in try disk.list(directory) {
-      guard let number = LogFormat.segmentNumber(name) else { continue }
-      let image = try SegmentImage.load(
+      guard let number = LogFormat.fileNumber(name) else { continue }
+      let image = try LogFileImage.load(
         disk, directory: directory, number: number, limit: LogFormat.headBlocks)
       if !image.isBlank(from: 0) { return false }
     }
     return true
   }
 
-  /// Returns every corrupt block in every file, ignoring blocks past a segment's recorded end.
+  /// Returns every corrupt block in every file, ignoring blocks past a file's recorded end.
   private static func sweep(
     _ disk: any Disk, _ directory: String, _ found: ScannedLog
   ) throws(StorageError) -> [LogCorruption] {
     var corruptions: [LogCorruption] = []
     for name in try disk.list(directory) {
-      guard let number = LogFormat.segmentNumber(name) else { continue }
-      let image = try SegmentImage.load(disk, directory: directory, number: number)
-      let next = found.segments.first { $0.head.previousSegment == number }
+      guard let number = LogFormat.fileNumber(name) else { continue }
+      let image = try LogFileImage.load(disk, directory: directory, number: number)
+      let next = found.logFiles.first { $0.head.previousFile == number }
       let limit = next.map { Int($0.head.previousBlocks) } ?? image.blocks
       for block in 0..<min(limit, image.blocks) {
         guard case .damaged(let reason) = image.state(block) else { continue }
@@ -90,13 +90,13 @@ extension LogStore {
     return corruptions
   }
 
-  /// Removes temporary files, syncs every segment and evicts it from the page cache.
+  /// Removes temporary files, syncs every file and evicts it from the page cache.
   private func settle() throws(StorageError) {
     try disk.removeTree(DiskPath.join(directory, Self.workName))
     for name in try disk.list(directory) {
       let path = DiskPath.join(directory, name)
       if name.hasSuffix(".segment.tmp") { try disk.remove(path) }
-      guard LogFormat.segmentNumber(name) != nil else { continue }
+      guard LogFormat.fileNumber(name) != nil else { continue }
       let file = try disk.open(path, writable: true)
       try file.sync()
       try file.evictFromCache()
@@ -105,7 +105,7 @@ extension LogStore {
   }
 
   private func checkOwner(_ found: ScannedLog) throws(StorageError) {
-    guard let owner = found.segments.first?.head.identity, owner != identity else { return }
+    guard let owner = found.logFiles.first?.head.identity, owner != identity else { return }
     throw StorageError(
       directory,
       "this log belongs to node \(owner.node), incarnation \(owner.incarnation), genesis "
@@ -115,27 +115,27 @@ extension LogStore {
 
   /// Initialises the index and the writer from a scan.
   func adopt(_ found: ScannedLog) throws(StorageError) {
-    var segments: [Index.Segment] = []
-    let intact = found.segments.prefix(found.intact)
-    for segment in intact {
-      segments.append(
-        Index.Segment(
-          number: segment.number,
-          file: try disk.open(segment.report.file, writable: found.damage == nil),
-          blocksUsed: segment.report.bytesUsed / LogFormat.blockBytes,
-          begins: segment.header.last))
+    var logFiles: [Index.File] = []
+    let intact = found.logFiles.prefix(found.intact)
+    for logFile in intact {
+      logFiles.append(
+        Index.File(
+          number: logFile.number,
+          file: try disk.open(logFile.report.file, writable: found.damage == nil),
+          blocksUsed: logFile.report.bytesUsed / LogFormat.blockBytes,
+          begins: logFile.header.last))
     }
-    if let last = segments.indices.last { segments[last].blocksUsed = 0 }
-    let kept = segments
+    if let last = logFiles.indices.last { logFiles[last].blocksUsed = 0 }
+    let kept = logFiles
     index.withLock {
       $0.map = found.map
-      $0.segments = kept
+      $0.logFiles = kept
     }
     writer.withLock { writer in
       if let last = intact.last {
         writer.file = kept.last?.file
-        writer.segment = last.number
-        writer.segmentBlocks = Int(last.head.blocks)
+        writer.logFile = last.number
+        writer.fileBlocks = Int(last.head.blocks)
       }
       writer.nextBlock = found.nextBlock
       writer.mustRoll = found.tail == .torn
@@ -148,22 +148,22 @@ extension LogStore {
       if let damage = found.damage {
         writer.failure = StorageError(damage.file, "offset \(damage.offset): \(damage.reason)")
         writer.repair = Repair(
-          damaged: number(of: damage, found) ?? 0, aside: segmentsToDrop(found, damage),
+          damaged: number(of: damage, found) ?? 0, aside: filesToDrop(found, damage),
           sequence: found.newestSequence)
       }
     }
     spares.withLock { $0.nextNumber = (found.numbers.last ?? 0) + 1 }
   }
 
-  /// Returns the number of the segment that contains `damage`.
+  /// Returns the number of the file that contains `damage`.
   func number(of damage: LogCorruption, _ found: ScannedLog) -> UInt64? {
     found.numbers.first { path($0) == damage.file }
   }
 
-  /// Returns the segments that a repair drops from the log: those after the corruption, and any
+  /// Returns the files that a repair drops from the log: those after the corruption, and any
   /// file that is entirely unusable.
-  private func segmentsToDrop(_ found: ScannedLog, _ damage: LogCorruption) -> [UInt64] {
-    let kept = found.segments.prefix(found.intact).map(\.number)
+  private func filesToDrop(_ found: ScannedLog, _ damage: LogCorruption) -> [UInt64] {
+    let kept = found.logFiles.prefix(found.intact).map(\.number)
     return found.numbers.filter { number in
       guard !kept.contains(number) else { return false }
       return path(number) == damage.file
@@ -173,7 +173,7 @@ extension LogStore {
 
   private static let quarantineSuffix = ".damaged"
 
-  /// Durably renames dropped segments to `.damaged` files. Skips any that no longer exist.
+  /// Durably renames dropped files to `.damaged` files. Skips any that no longer exist.
   func quarantine(_ numbers: [UInt64]) throws(StorageError) {
     var isChanged = false
     for number in numbers where try disk.exists(path(number)) {
@@ -191,18 +191,18 @@ extension LogStore {
     if !names.isEmpty { try disk.syncDirectory(directory) }
   }
 
-  /// Keeps one blank segment as the spare, and removes other blank segments and any with a torn
+  /// Keeps one blank file as the spare, and removes other blank files and any with a torn
   /// head.
-  func removeBlankSegments(_ found: ScannedLog) throws(StorageError) {
+  func removeBlankFiles(_ found: ScannedLog) throws(StorageError) {
     try quarantine(found.superseded)
     if found.claim == .none { try removeQuarantined() }
     var removed = found.torn
     for number in found.blank {
       let file = try disk.open(path(number), writable: true)
       let isUsable =
-        try file.size() == options.segmentBytes && number > found.segments.last?.number ?? 0
+        try file.size() == options.fileBytes && number > found.logFiles.last?.number ?? 0
       let spare = Spare(
-        number: number, file: file, blocks: options.segmentBytes / LogFormat.blockBytes)
+        number: number, file: file, blocks: options.fileBytes / LogFormat.blockBytes)
       if !isUsable || !keepSpare(spare) { removed.append(number) }
     }
     for number in removed { try disk.remove(path(number)) }

@@ -1,7 +1,7 @@
-// LogStore+Scrub: rereads closed segments incrementally, to find corruption while peers can still
+// LogStore+Scrub: rereads closed files incrementally, to find corruption while peers can still
 // supply the data.
 //
-// Invariant: scrubbing never writes, and it ignores blocks past a segment's used length.
+// Invariant: scrubbing never writes, and it ignores blocks past a file's used length.
 // Not here: scheduling the scrub and handling corruption (Node).
 
 import Disk
@@ -9,7 +9,7 @@ import Raft
 
 /// The position of a log scrub, owned by the caller. A new cursor starts at the beginning.
 public struct LogScrubCursor: Equatable, Sendable {
-  var segment: UInt64 = 0
+  var logFile: UInt64 = 0
   var block = 0
   /// The number of completed passes over the log.
   public internal(set) var rounds = 0
@@ -18,27 +18,27 @@ public struct LogScrubCursor: Equatable, Sendable {
 }
 
 extension LogStore {
-  /// Reads the next `bytes` of the closed segments from the device and verifies each block.
+  /// Reads the next `bytes` of the closed files from the device and verifies each block.
   /// Thread-safe.
   ///
-  /// - Returns: the corrupt blocks. A segment is never repaired in place: compact the log past it,
+  /// - Returns: the corrupt blocks. A file is never repaired in place: compact the log past it,
   ///   or restart the node so that it repairs the log from its peers.
   public func scrub(_ cursor: inout LogScrubCursor, bytes: Int) -> [LogCorruption] {
     precondition(bytes > 0, "a scrub step must read at least one byte")
     let wanted = max(1, bytes / LogFormat.blockBytes)
     let next = index.withLock { index in
-      index.segments.dropLast().first {
-        $0.number == cursor.segment && cursor.block < $0.blocksUsed || $0.number > cursor.segment
+      index.logFiles.dropLast().first {
+        $0.number == cursor.logFile && cursor.block < $0.blocksUsed || $0.number > cursor.logFile
       }
     }
     guard let next else {
-      cursor.segment = 0
+      cursor.logFile = 0
       cursor.block = 0
       cursor.rounds += 1
       return []
     }
-    if next.number != cursor.segment {
-      cursor.segment = next.number
+    if next.number != cursor.logFile {
+      cursor.logFile = next.number
       cursor.block = 0
     }
     let blocks = cursor.block..<min(cursor.block + wanted, next.blocksUsed)
@@ -67,7 +67,7 @@ extension LogStore {
         before = nil
         continue
       }
-      switch SegmentImage(number: number, path: file.path, bytes: bytes).state(0) {
+      switch LogFileImage(number: number, path: file.path, bytes: bytes).state(0) {
       case .blank: damaged(block, "the block is all zero")
       case .damaged(let reason): damaged(block, reason)
       case .whole(let header):

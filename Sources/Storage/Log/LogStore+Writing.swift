@@ -56,7 +56,7 @@ private struct PendingGroup {
 
 extension LogStore {
   /// Durably appends the writes, in order, as one group with one sync. Uses several groups if they
-  /// exceed 4 MiB or a segment. The caller handles `afterDurable`. A change to the commit index
+  /// exceed 4 MiB or a file. The caller handles `afterDurable`. A change to the commit index
   /// alone is only a hint and is deferred to the next group.
   ///
   /// - Precondition: the entries continue the log.
@@ -120,7 +120,7 @@ extension LogStore {
       group.reset(to: base)
       try store(&group, &writer)
     }
-    // Roll to a new segment so that the old ones can be compacted. On a full disk this can wait.
+    // Roll to a new file so that the old ones can be compacted. On a full disk this can wait.
     do throws(StorageError) {
       try prepareSpare()
       try guarded { (writer) throws(StorageError) in try roll(&writer) }
@@ -145,8 +145,8 @@ extension LogStore {
   /// Makes the intact part of a suspect log writable, and durably records a claim for the lost
   /// part. Does nothing if the log is not suspect.
   ///
-  /// Nothing is overwritten. The corrupt data stays after its segment's used blocks, and later
-  /// segments are kept as `.damaged` files until `clearSuspect`. After `discardCorruptPrefix`, this
+  /// Nothing is overwritten. The corrupt data stays after its file's used blocks, and later
+  /// files are kept as `.damaged` files until `clearSuspect`. After `discardCorruptPrefix`, this
   /// method instead removes the corrupt prefix and records no claim.
   ///
   /// - Returns: the resulting log. Its `claim` stays active until `clearSuspect`.
@@ -202,7 +202,7 @@ extension LogStore {
       hardState: state, base: base, last: last, tail: tail, claim: claim, store: self)
   }
 
-  /// Creates the next segment in advance if the writes may need it, so that a full disk never
+  /// Creates the next file in advance if the writes may need it, so that a full disk never
   /// leaves a partial group. Releases the space reserve if necessary.
   private func requireSpace(for writes: [LogWrite]) throws(StorageError) {
     var bytes = LogFormat.bodyBytes
@@ -213,13 +213,13 @@ extension LogStore {
     // Each group (at most 4 MiB) can end in a partly filled block.
     let blocks = LogFormat.blocks(for: bytes) + bytes / (1 << 20) + 2
     let isThere = writer.withLock { writer in
-      writer.failure != nil || !writer.mustRoll && writer.nextBlock + blocks <= writer.segmentBlocks
+      writer.failure != nil || !writer.mustRoll && writer.nextBlock + blocks <= writer.fileBlocks
     }
     guard !isThere else { return }
     try requireSpare()
   }
 
-  /// Creates the spare segment if there is none, releasing the space reserve if the disk is full.
+  /// Creates the spare file if there is none, releasing the space reserve if the disk is full.
   func requireSpare() throws(StorageError) {
     guard needsSpare else { return }
     do {
@@ -243,8 +243,8 @@ extension LogStore {
   private func makeSpace(
     for bytes: Int, _ group: inout PendingGroup, _ writer: inout Writer
   ) throws(StorageError) {
-    let segmentBlocks = options.segmentBytes / LogFormat.blockBytes - LogFormat.headBlocks
-    let limit = min(LogFormat.groupBlocksMax, segmentBlocks) * LogFormat.bodyBytes
+    let fileBlocks = options.fileBytes / LogFormat.blockBytes - LogFormat.headBlocks
+    let limit = min(LogFormat.groupBlocksMax, fileBlocks) * LogFormat.bodyBytes
     guard bytes <= limit else {
       throw StorageError(directory, "an entry of \(bytes) bytes does not fit into a segment")
     }
@@ -260,27 +260,27 @@ extension LogStore {
     guard !group.changes.isEmpty || changesVote else { return }
     let blocksMin = changesVote ? 2 : 1
     let blocks = max(blocksMin, LogFormat.blocks(for: group.payload.count))
-    if writer.mustRoll || writer.nextBlock + blocks > writer.segmentBlocks { try roll(&writer) }
+    if writer.mustRoll || writer.nextBlock + blocks > writer.fileBlocks { try roll(&writer) }
     guard let file = writer.file else { preconditionFailure("no segment is open") }
 
     writer.last = group.last
     let header = header(.group, writer, flags: changesVote ? BlockHeader.changesVote : 0)
     let encoded = LogGroup.encode(group.payload.bytes, header: header, blocksMin: blocksMin)
     try persist(encoded.bytes, file, at: writer.nextBlock)
-    let location = GroupLocation(segment: writer.segment, block: writer.nextBlock, blocks: blocks)
+    let location = GroupLocation(logFile: writer.logFile, block: writer.nextBlock, blocks: blocks)
     writer.nextBlock += blocks
     advance(&writer, header, encoded.chain)
     publish(group, location)
     group = PendingGroup(after: group.last)
   }
 
-  /// Switches to a new segment.
+  /// Switches to a new file.
   func roll(_ writer: inout Writer, isRepair: Bool = false) throws(StorageError) {
     let spare = try takeSpare()
-    precondition(spare.number > writer.segment, "segment numbers must increase")
+    precondition(spare.number > writer.logFile, "segment numbers must increase")
     let blocksUsed = writer.nextBlock
-    let head = SegmentHead(
-      segment: spare.number, blocks: UInt32(spare.blocks), previousSegment: writer.segment,
+    let head = LogFileHead(
+      logFile: spare.number, blocks: UInt32(spare.blocks), previousFile: writer.logFile,
       previousBlocks: UInt32(writer.nextBlock), identity: identity)
     var payload = ByteWriter(capacity: 128)
     LogRecord.head(head).encode(into: &payload)
@@ -295,15 +295,15 @@ extension LogStore {
     // Sync the head separately, so that recovery can distinguish a torn head from a torn group.
     try persist(encoded.bytes, spare.file, at: 0)
     writer.file = spare.file
-    writer.segment = spare.number
-    writer.segmentBlocks = spare.blocks
+    writer.logFile = spare.number
+    writer.fileBlocks = spare.blocks
     writer.nextBlock = LogFormat.headBlocks
     writer.mustRoll = false
     advance(&writer, header, encoded.chain)
     index.withLock { index in
-      if let last = index.segments.indices.last { index.segments[last].blocksUsed = blocksUsed }
-      index.segments.append(
-        Index.Segment(
+      if let last = index.logFiles.indices.last { index.logFiles[last].blocksUsed = blocksUsed }
+      index.logFiles.append(
+        Index.File(
           number: spare.number, file: spare.file, blocksUsed: 0, begins: header.last))
     }
   }

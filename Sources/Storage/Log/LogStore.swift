@@ -1,9 +1,9 @@
-// LogStore: one node's Raft log, stored in checksummed segment files. It also serves as the
+// LogStore: one node's Raft log, stored in checksummed log files. It also serves as the
 // write-ahead log (WAL) of the state store. One thread writes; any thread may read.
 //
 // Invariants:
 //   * data is durable when `write` returns; after a write or sync error, all later writes fail
-//   * each byte of a zeroed segment is written once, and segments are never reused
+//   * each byte of a zeroed file is written once, and files are never reused
 //   * the index contains only durable entries
 //   * a suspect log is never written to
 // Lock order: writer, spares, index. Only the writer lock is held while log data is synced.
@@ -21,10 +21,10 @@ public final class LogStore: Sendable {
   /// The write position and the state needed to append the next group.
   struct Writer {
     var file: (any DiskFile)?
-    var segment: UInt64 = 0
-    var segmentBlocks = 0
+    var logFile: UInt64 = 0
+    var fileBlocks = 0
     var nextBlock = 0
-    /// Set after a torn tail. Its blocks cannot be rewritten, so writing resumes in a new segment.
+    /// Set after a torn tail. Its blocks cannot be rewritten, so writing resumes in a new file.
     var mustRoll = false
     /// The sequence number of the last group written.
     var sequence: UInt64 = 0
@@ -40,9 +40,9 @@ public final class LogStore: Sendable {
     var failure: StorageError?
   }
 
-  /// The plan for `repair`: the segments to drop and the sequence number to continue from.
+  /// The plan for `repair`: the files to drop and the sequence number to continue from.
   struct Repair {
-    /// The segment that contains the first corruption.
+    /// The file that contains the first corruption.
     var damaged: UInt64
     var aside: [UInt64] = []
     var sequence: UInt64 = 0
@@ -50,7 +50,7 @@ public final class LogStore: Sendable {
     var rest: LogRemainder?
   }
 
-  /// A zeroed segment, ready for use.
+  /// A zeroed file, ready for use.
   struct Spare {
     var number: UInt64
     var file: any DiskFile
@@ -64,16 +64,16 @@ public final class LogStore: Sendable {
 
   struct Index {
     var map = LogMap(base: .zero)
-    /// All segments with a head, in order.
-    var segments: [Segment] = []
+    /// All files with a head, in order.
+    var logFiles: [File] = []
 
-    struct Segment {
+    struct File {
       var number: UInt64
       var file: any DiskFile
-      /// The number of blocks that belong to the log. Zero for the active segment.
+      /// The number of blocks that belong to the log. Zero for the active file.
       var blocksUsed: Int
-      /// The last entry when the segment was started. It becomes the log's base once all earlier
-      /// segments are compacted.
+      /// The last entry when the file was started. It becomes the log's base once all earlier
+      /// files are compacted.
       var begins: EntryID
     }
   }
@@ -93,9 +93,9 @@ public final class LogStore: Sendable {
 
   init(disk: any Disk, directory: String, identity: LogIdentity, options: LogOptions) {
     precondition(
-      options.segmentBytes % LogFormat.blockBytes == 0
-        && options.segmentBytes >= 4 * LogFormat.blockBytes
-        && options.segmentBytes <= LogOptions.segmentBytesMax, "invalid segment size")
+      options.fileBytes % LogFormat.blockBytes == 0
+        && options.fileBytes >= 4 * LogFormat.blockBytes
+        && options.fileBytes <= LogOptions.fileBytesMax, "invalid segment size")
     self.disk = disk
     self.directory = directory
     self.identity = identity
@@ -106,10 +106,10 @@ public final class LogStore: Sendable {
   /// The number of log data syncs since the log was opened.
   public var syncCount: Int { syncs.load(ordering: .relaxed) }
 
-  /// The bytes written to segments since the log was opened, excluding the zeroing of new segments.
+  /// The bytes written to files since the log was opened, excluding the zeroing of new files.
   public var bytesWritten: Int { written.load(ordering: .relaxed) }
 
-  /// Whether no spare segment is ready. If so, call `prepareSpare()` before the next segment
+  /// Whether no spare file is ready. If so, call `prepareSpare()` before the next file
   /// switch.
   public var needsSpare: Bool { !hasSpare.load(ordering: .relaxed) }
 
@@ -117,9 +117,9 @@ public final class LogStore: Sendable {
   public var hasFailed: Bool { writer.withLock { $0.failure != nil } }
 
   /// The preallocated bytes that can be written even if the disk fills up: the rest of the active
-  /// segment, plus the spare if it is ready.
+  /// file, plus the spare if it is ready.
   public var preallocatedBytes: Int {
-    let rest = writer.withLock { $0.mustRoll ? 0 : max(0, $0.segmentBlocks - $0.nextBlock) }
+    let rest = writer.withLock { $0.mustRoll ? 0 : max(0, $0.fileBlocks - $0.nextBlock) }
     let ready = spares.withLock { $0.ready.map { $0.blocks - LogFormat.headBlocks } ?? 0 }
     return (rest + ready) * LogFormat.blockBytes
   }
@@ -169,30 +169,30 @@ public final class LogStore: Sendable {
     return (after ?? .zero, entries)
   }
 
-  /// Removes old segments whose entries are all at or below `position`, covered by the durable
-  /// state (`stateIsDurable`) and outside the trailing window. Keeps the active segment, and
+  /// Removes old files whose entries are all at or below `position`, covered by the durable
+  /// state (`stateIsDurable`) and outside the trailing window. Keeps the active file, and
   /// ensures that the new base is an entry of the durable state.
   ///
   /// Call this from the writing thread. Each removal waits for the disk and blocks writes.
-  /// Thousands of segments can be due after a follower's long absence, so remove only a few per
+  /// Thousands of files can be due after a follower's long absence, so remove only a few per
   /// call.
   ///
-  /// - Returns: whether more segments can be removed.
+  /// - Returns: whether more files can be removed.
   @discardableResult
   public func compact(
-    upTo position: LogIndex, segmentsMax: Int = .max
+    upTo position: LogIndex, filesMax: Int = .max
   ) throws(StorageError) -> Bool {
-    precondition(segmentsMax > 0, "segmentsMax must be positive")
+    precondition(filesMax > 0, "filesMax must be positive")
     var isMore = false
     try guarded { (writer) throws(StorageError) in
       let durable = LogIndex(stateIndex.load(ordering: .acquiring))
       let removable = index.withLock { index -> [UInt64] in
         let position = min(position, durable, windowStart(index.map))
-        let (numbers, more) = removableSegments(index, upTo: position, writer, segmentsMax)
+        let (numbers, more) = removableFiles(index, upTo: position, writer, filesMax)
         isMore = more
         if let last = numbers.last {
-          index.map.removeSegments(below: last + 1)
-          index.segments.removeAll { $0.number <= last }
+          index.map.removeFiles(below: last + 1)
+          index.logFiles.removeAll { $0.number <= last }
         }
         return numbers
       }
@@ -205,21 +205,21 @@ public final class LogStore: Sendable {
     return isMore
   }
 
-  /// Returns about `segmentsMax` of the oldest removable segments, and whether more remain.
-  private func removableSegments(
-    _ index: Index, upTo position: LogIndex, _ writer: Writer, _ segmentsMax: Int
+  /// Returns about `filesMax` of the oldest removable files, and whether more remain.
+  private func removableFiles(
+    _ index: Index, upTo position: LogIndex, _ writer: Writer, _ filesMax: Int
   ) -> (numbers: [UInt64], isMore: Bool) {
     var numbers: [UInt64] = []
     var sound = 0
-    var newer = index.segments.reduce(0) { $0 + $1.blocksUsed } + writer.nextBlock
-    for (i, segment) in index.segments.enumerated() where segment.number < writer.segment {
-      newer -= segment.blocksUsed
+    var newer = index.logFiles.reduce(0) { $0 + $1.blocksUsed } + writer.nextBlock
+    for (i, logFile) in index.logFiles.enumerated() where logFile.number < writer.logFile {
+      newer -= logFile.blocksUsed
       guard newer * LogFormat.blockBytes >= options.trailingBytes else { break }
-      let last = index.map.spans.last { $0.location.segment == segment.number }?.last
+      let last = index.map.spans.last { $0.location.logFile == logFile.number }?.last
       if let last, last > position { break }
-      if sound >= segmentsMax { return (Array(numbers.prefix(sound)), true) }
-      numbers.append(segment.number)
-      if isSafeBase(index.segments[i + 1].begins, index, position) { sound = numbers.count }
+      if sound >= filesMax { return (Array(numbers.prefix(sound)), true) }
+      numbers.append(logFile.number)
+      if isSafeBase(index.logFiles[i + 1].begins, index, position) { sound = numbers.count }
     }
     return (Array(numbers.prefix(sound)), false)
   }
@@ -238,12 +238,12 @@ public final class LogStore: Sendable {
     return LogIndex(last - min(last, UInt64(options.trailingEntries)))
   }
 
-  /// Preallocates the next segment unless one is ready. May be called from a background thread. A
-  /// full disk is not fatal: the log continues in the active segment, and the next call retries.
+  /// Preallocates the next file unless one is ready. May be called from a background thread. A
+  /// full disk is not fatal: the log continues in the active file, and the next call retries.
   public func prepareSpare() throws(StorageError) {
     do {
       try spares.withLock { (spares) throws(StorageError) in
-        if spares.ready == nil { spares.ready = try makeSegment(&spares) }
+        if spares.ready == nil { spares.ready = try makeFile(&spares) }
         // Set the flag under the lock. Otherwise the disk thread could take the spare first, and
         // the flag would then be stale.
         hasSpare.store(true, ordering: .relaxed)
@@ -271,17 +271,17 @@ public final class LogStore: Sendable {
     }
   }
 
-  /// Returns the spare segment, creating one if none is ready.
+  /// Returns the spare file, creating one if none is ready.
   func takeSpare() throws(StorageError) -> Spare {
     try spares.withLock { (spares) throws(StorageError) in
       hasSpare.store(false, ordering: .relaxed)
-      guard let ready = spares.ready else { return try makeSegment(&spares) }
+      guard let ready = spares.ready else { return try makeFile(&spares) }
       spares.ready = nil
       return ready
     }
   }
 
-  /// Reuses a blank segment from an earlier run as the spare. Returns `false` if there already is
+  /// Reuses a blank file from an earlier run as the spare. Returns `false` if there already is
   /// one.
   func keepSpare(_ spare: Spare) -> Bool {
     spares.withLock { spares in
@@ -302,25 +302,25 @@ public final class LogStore: Sendable {
   }
 
   func path(_ number: UInt64) -> String {
-    DiskPath.join(directory, LogFormat.segmentName(number))
+    DiskPath.join(directory, LogFormat.fileName(number))
   }
 
-  /// Creates a zero-filled segment under a temporary name and then renames it.
-  private func makeSegment(_ spares: inout Spares) throws(StorageError) -> Spare {
+  /// Creates a zero-filled file under a temporary name and then renames it.
+  private func makeFile(_ spares: inout Spares) throws(StorageError) -> Spare {
     let number = spares.nextNumber
     let target = path(number)
     let temporary = target + ".tmp"
     if try disk.exists(temporary) { try disk.remove(temporary) }
     // Check the free space first. An attempt that cannot succeed would temporarily use up the space
     // that the state store needs.
-    guard try disk.freeBytes(directory) >= options.segmentBytes else {
+    guard try disk.freeBytes(directory) >= options.fileBytes else {
       throw StorageError(target, "cannot create the next log segment", code: ENOSPC)
     }
     do throws(StorageError) {
-      let file = try disk.createZeroed(temporary, count: options.segmentBytes)
+      let file = try disk.createZeroed(temporary, count: options.fileBytes)
       if number > 1, disk.injector.has(.spareNotZeroed) {
         let old = try disk.open(path(number - 1), writable: false)
-        try file.write(try old.read(at: 0, count: options.segmentBytes), at: 0)
+        try file.write(try old.read(at: 0, count: options.fileBytes), at: 0)
       }
     } catch {
       try? disk.remove(temporary)
@@ -331,7 +331,7 @@ public final class LogStore: Sendable {
     spares.nextNumber += 1
     return Spare(
       number: number, file: try disk.open(target, writable: true),
-      blocks: options.segmentBytes / LogFormat.blockBytes)
+      blocks: options.fileBytes / LogFormat.blockBytes)
   }
 
   private struct Wanted {
@@ -352,7 +352,7 @@ public final class LogStore: Sendable {
     if let position = index.map.span(holding: next) {
       let span = index.map.spans[position]
       wanted.span = span
-      wanted.file = index.segments.first { $0.number == span.location.segment }?.file
+      wanted.file = index.logFiles.first { $0.number == span.location.logFile }?.file
     }
     return wanted
   }
@@ -363,7 +363,7 @@ public final class LogStore: Sendable {
   ) throws(StorageError) -> [Entry] {
     let offset = span.location.block * LogFormat.blockBytes
     let bytes = try file.read(at: offset, count: span.location.blocks * LogFormat.blockBytes)
-    let image = SegmentImage(number: span.location.segment, path: file.path, bytes: bytes)
+    let image = LogFileImage(number: span.location.logFile, path: file.path, bytes: bytes)
     let expected = GroupExpectation(kind: .group, identity: identityChecksum)
     let scan = GroupScan.next(image, at: 0, limit: image.blocks, expected)
     guard case .group(let group) = scan, group.blocks.count == span.location.blocks else {

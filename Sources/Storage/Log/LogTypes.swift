@@ -4,7 +4,7 @@
 
 import Raft
 
-/// Identifies the owner of a log. Every segment head stores it, and every block stores its
+/// Identifies the owner of a log. Every file head stores it, and every block stores its
 /// checksum.
 public struct LogIdentity: Hashable, Sendable {
   public static let genesisHashBytes = 32
@@ -19,24 +19,24 @@ public struct LogIdentity: Hashable, Sendable {
   }
 }
 
-/// Options for writing a log. They do not affect the format, so segment sizes can vary within a
+/// Options for writing a log. They do not affect the format, so file sizes can vary within a
 /// log.
 public struct LogOptions: Sendable {
-  static let segmentBytesMax = 1 << 30
+  static let fileBytesMax = 1 << 30
 
-  /// The size of new segments, in bytes: a multiple of 4096, at least 16 KiB.
-  public var segmentBytes: Int
+  /// The size of new files, in bytes: a multiple of 4096, at least 16 KiB.
+  public var fileBytes: Int
   /// A delay after each sync, to simulate a slower disk in benchmarks.
   public var addedSyncMicroseconds: Int
 
   /// The minimum number of entries and bytes that `compact` retains for lagging followers.
   public var trailingEntries = 0
   public var trailingBytes = 0
-  /// The reserve to release when the disk is too full for the next segment.
+  /// The reserve to release when the disk is too full for the next file.
   public var reserve: SpaceReserve?
 
-  public init(segmentBytes: Int = 16 << 20, addedSyncMicroseconds: Int = 0) {
-    self.segmentBytes = segmentBytes
+  public init(fileBytes: Int = 16 << 20, addedSyncMicroseconds: Int = 0) {
+    self.fileBytes = fileBytes
     self.addedSyncMicroseconds = addedSyncMicroseconds
   }
 }
@@ -66,8 +66,8 @@ public struct LogCorruption: Equatable, Sendable, CustomStringConvertible {
 
 /// The result of `LogStore.verify`.
 public struct LogReport: Sendable {
-  /// One segment file.
-  public struct Segment: Equatable, Sendable {
+  /// One log file.
+  public struct File: Equatable, Sendable {
     public var file: String
     public var number: UInt64
     /// The number of intact groups, excluding the head.
@@ -77,9 +77,9 @@ public struct LogReport: Sendable {
     public var entries: Int
   }
 
-  /// The node and cluster that own the log, or `nil` if no segment has a readable head.
+  /// The node and cluster that own the log, or `nil` if no file has a readable head.
   public var identity: LogIdentity?
-  public var segments: [Segment]
+  public var logFiles: [File]
   /// The index of the first entry. Greater than `last` if the log is empty.
   public var first: LogIndex
   public var last: EntryID

@@ -1,4 +1,4 @@
-// MergedRows: merges cursors over memory segments, segment files, RocksDB and history files in key order.
+// MergedRows: merges cursors over row buffers, segment files, RocksDB and history files in key order.
 //
 // Invariants: if several cursors have a key, the newest wins; a file's block is read only when it
 // may hold the next row.

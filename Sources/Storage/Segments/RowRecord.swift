@@ -2,7 +2,7 @@
 //
 //   key length u16, value length u32 (all ones for a deletion), key, value; little-endian
 //
-// Not here: the memory that holds records (MemorySegment, SegmentBlock).
+// Not here: the memory that holds records (RowBuffer, SegmentBlock).
 
 import Glibc
 

@@ -1,10 +1,10 @@
-// SlabPool: the memory of segments, in huge pages that are reused.
+// SlabPool: the memory of buffers, in huge pages that are reused.
 //
-// Inserting a row reads records all over its segment. With ordinary pages, most of those reads miss
-// the TLB, and every new segment pays for its page faults again.
-// Invariant: the pool never shrinks. Its size is the most that segments have used at one time, which
+// Inserting a row reads records all over its buffer. With ordinary pages, most of those reads miss
+// the TLB, and every new buffer pays for its page faults again.
+// Invariant: the pool never shrinks. Its size is the most that buffers have used at one time, which
 // StoreBuffer limits.
-// Not here: the contents of a slab (MemorySegment).
+// Not here: the contents of a slab (RowBuffer).
 
 import Synchronization
 import Wire

@@ -1,6 +1,6 @@
 // StateStore+Reading: reads that combine all layers of the store.
 //
-// From newest to oldest, the layers are memory segments, segment files, RocksDB and history files.
+// From newest to oldest, the layers are row buffers, segment files, RocksDB and history files.
 // Invariant: rows only move to older layers, and appear there before they leave the newer one. A
 // read opens the layers from newest to oldest, so it never misses a row that is moving.
 // Not here: moving rows (StateStore+Segments, StateStore+History).
@@ -29,19 +29,19 @@ extension StateStore {
     try scan([], from: from, upTo: upTo, reverse: reverse, isLocal: true, body)
   }
 
-  /// Scans the store as if the memory segments, newest first, had been committed. `isLocal` skips
+  /// Scans the store as if the row buffers, newest first, had been committed. `isLocal` skips
   /// archived rows.
   func scan(
-    _ memory: [MemorySegment], from: [UInt8], upTo: [UInt8], reverse: Bool, isLocal: Bool,
+    _ memory: [RowBuffer], from: [UInt8], upTo: [UInt8], reverse: Bool, isLocal: Bool,
     _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws(StorageError) {
     guard from.lexicographicallyPrecedes(upTo) else { return }
     let range = KeyRange(from: from, upTo: upTo, reverse: reverse)
     let (low, high) = range.kinds
     var cursors: [RowCursor] = []
-    for segment in memory {
-      for kind in low...max(low, high) where segment.has(kind: kind) {
-        cursors.append(MemoryCursor(segment, kind: kind, range))
+    for buffer in memory {
+      for kind in low...max(low, high) where buffer.has(kind: kind) {
+        cursors.append(RowBufferCursor(buffer, kind: kind, range))
       }
     }
     try recordingCorruption { () throws(StorageError) in

@@ -1,40 +1,40 @@
-// StateStore+Segments: commits a memory segment to segment files and RocksDB.
+// StateStore+Segments: commits a row buffer to segment files and RocksDB.
 //
 // A commit writes and syncs one file per series, syncs the directory, and then writes the other rows
 // and the new catalog in one batch. A crash before that batch is flushed leaves unlisted files, and
-// the node replays the segment from the Raft log.
-// Not here: collecting segments (StoreBuffer), merging files (SegmentMerge).
+// the node replays the buffer from the Raft log.
+// Not here: collecting rows (StoreBuffer), merging files (SegmentMerge).
 
 import CRocksDB
 import Disk
 import Wire
 
 extension StateStore {
-  /// Stores a segment atomically. It is visible on return and durable after the next flush. After
+  /// Stores a row buffer atomically. It is visible on return and durable after the next flush. After
   /// an error nothing has changed, so the commit can be retried.
-  func commit(_ segment: MemorySegment) throws(StorageError) {
-    guard segment.writesFiles || segments.isStored else {
+  func commit(_ buffer: RowBuffer) throws(StorageError) {
+    guard buffer.writesFiles || segments.isStored else {
       return try writeBatch { batch in
-        for kind in UInt8.min...UInt8.max { segment.forEach(kind: kind) { batch.add($0) } }
-        for range in segment.removed { batch.remove(from: range.from, upTo: range.upTo) }
+        for kind in UInt8.min...UInt8.max { buffer.forEach(kind: kind) { batch.add($0) } }
+        for range in buffer.removed { batch.remove(from: range.from, upTo: range.upTo) }
       }
     }
     // Outcomes that were written before the store had segment files are deleted where they are.
     var inherited: [UInt8] = []
     for kind in FileSeries.allCases.filter(\.isShortLived).flatMap(\.kinds) {
-      if segment.has(kind: kind), try hasOwnRows(kind: kind) { inherited.append(kind) }
+      if buffer.has(kind: kind), try hasOwnRows(kind: kind) { inherited.append(kind) }
     }
-    let files = try writeFiles(segment)
+    let files = try writeFiles(buffer)
     try changeCatalog(adding: files) { entries, batch in
       entries += files
       for kind in UInt8.min...UInt8.max
-      where segment.has(kind: kind) && !FileSeries.anyOverlaps(kind, kind) {
-        segment.forEach(kind: kind) { batch.add($0) }
+      where buffer.has(kind: kind) && !FileSeries.anyOverlaps(kind, kind) {
+        buffer.forEach(kind: kind) { batch.add($0) }
       }
       for kind in inherited {
-        segment.forEach(kind: kind) { if $0.value == nil { batch.add($0) } }
+        buffer.forEach(kind: kind) { if $0.value == nil { batch.add($0) } }
       }
-      for range in segment.removed {
+      for range in buffer.removed {
         batch.remove(from: range.from, upTo: range.upTo)
         Self.remove(from: range.from, upTo: range.upTo, in: &entries)
       }
@@ -74,17 +74,17 @@ extension StateStore {
     try RocksCursor(self, KeyRange(from: [kind], upTo: [kind + 1])).current.state == .row
   }
 
-  private func writeFiles(_ segment: MemorySegment) throws(StorageError) -> [SegmentEntry] {
+  private func writeFiles(_ buffer: RowBuffer) throws(StorageError) -> [SegmentEntry] {
     var files: [SegmentEntry] = []
     do throws(StorageError) {
-      for series in FileSeries.allCases where series.kinds.contains(where: segment.has) {
+      for series in FileSeries.allCases where series.kinds.contains(where: buffer.has) {
         var writer = try makeWriter(series)
         for kind in series.kinds {
-          try segment.forEach(kind: kind) { record throws(StorageError) in
+          try buffer.forEach(kind: kind) { record throws(StorageError) in
             try writer.add(record.key, record.value)
           }
         }
-        if let file = try writer.finish(tier: 0, stamp: segment.stamp) { files.append(file) }
+        if let file = try writer.finish(tier: 0, stamp: buffer.stamp) { files.append(file) }
       }
     } catch {
       discard(files)

@@ -19,7 +19,7 @@ import Synchronization
 import Wire
 
 /// Size limits of a `StateStore`. The defaults use at most about 100 MiB of memory, excluding the
-/// archive cache and the segments of a `StoreBuffer`.
+/// archive cache and the row buffers of a `StoreBuffer`.
 public struct StateStoreOptions: Sendable {
   /// The size of the block cache, which also holds indexes and filters.
   public var cacheBytes = 32 << 20
@@ -38,8 +38,8 @@ public struct StateStoreOptions: Sendable {
   public var archiveObjectBytes = 8 << 20
   /// The size of the cache of fetched archive rows. The default holds about 200 blocks.
   public var archiveCacheBytes = 32 << 20
-  /// The memory at which a segment is sealed. The default holds about 45,000 requests.
-  public var segmentBytes = 32 << 20
+  /// The memory at which a row buffer is sealed. The default holds about 45,000 requests.
+  public var bufferBytes = 32 << 20
   /// The number of segment files that are merged into one.
   var mergeWidth = 8
   /// Called between the steps of commits and merges.

@@ -1,15 +1,15 @@
-// StoreBuffer: collects row changes in memory segments and commits them to the state store.
+// StoreBuffer: collects row changes in row buffers and commits them to the state store.
 //
 // Most state rows (balances, counters, candles) change many times per second, and only the latest
 // value has to reach the store. History is written once, sorted, in large files.
 //
 // Invariants:
 //   * a read sees every change, and never causes a commit
-//   * each segment contains all changes up to one log index, and segments are committed in order,
+//   * each buffer contains all changes up to one log index, and buffers are committed in order,
 //     so the store is always consistent
-//   * sealed segments hold at most `sealedMax` times `segmentBytes`, plus one applied batch each;
+//   * sealed buffers hold at most `sealedMax` times `bufferBytes`, plus one applied batch each;
 //     beyond that the writer commits them itself
-//   * if the disk is full, segments stay in memory and the next commit retries
+//   * if the disk is full, buffers stay in memory and the next commit retries
 //   * after a permanent write error all later commits fail
 // The buffer needs no log of its own: after a crash, the rows are rebuilt from the Raft log.
 // Not here: when the store is flushed to disk (Node), the meaning of rows.
@@ -18,11 +18,11 @@ import Disk
 import Synchronization
 import Wire
 
-/// The segments that wait to be committed. Thread-safe.
-public final class SealedSegments: Sendable {
+/// The buffers that wait to be committed. Thread-safe.
+public final class SealedBuffers: Sendable {
   fileprivate struct State {
     /// Newest first.
-    var segments: [MemorySegment] = []
+    var buffers: [RowBuffer] = []
     var bytes = 0
     var index: UInt64
     var commits = 0
@@ -43,28 +43,28 @@ public final class SealedSegments: Sendable {
   /// The log index up to which everything has been committed.
   public var writtenIndex: UInt64 { state.withLock { $0.index } }
 
-  /// The number of segments that have been committed.
+  /// The number of buffers that have been committed.
   public var commits: Int { state.withLock { $0.commits } }
 
   /// The error of the last commit, if it failed.
   public var error: StorageError? { state.withLock { $0.error } }
 
-  /// Commits the oldest segment. Returns `false` if there is none.
+  /// Commits the oldest buffer. Returns `false` if there is none.
   @discardableResult public func commitNext() throws(StorageError) -> Bool {
     try committing.withLock { _ throws(StorageError) in
       if let error, !error.resumesWithFreeSpace { throw error }
-      guard let segment = state.withLock({ $0.segments.last }) else { return false }
+      guard let buffer = state.withLock({ $0.buffers.last }) else { return false }
       do throws(StorageError) {
-        if !segment.isEmpty { try store.commit(segment) }
+        if !buffer.isEmpty { try store.commit(buffer) }
       } catch {
         state.withLock { $0.error = error }
         throw error
       }
       state.withLock { state in
-        state.segments.removeLast()
-        state.bytes -= segment.bytes
+        state.buffers.removeLast()
+        state.bytes -= buffer.bytes
         state.commits += 1
-        (state.index, state.error) = (segment.index, nil)
+        (state.index, state.error) = (buffer.index, nil)
       }
       return true
     }
@@ -73,16 +73,16 @@ public final class SealedSegments: Sendable {
 
 /// A write-behind buffer in front of a `StateStore`. Used by one thread.
 public final class StoreBuffer: RowReader {
-  /// The limit on sealed segments, in units of `StateStoreOptions.segmentBytes`.
+  /// The limit on sealed buffers, in units of `StateStoreOptions.bufferBytes`.
   static let sealedMax = 4
 
   private let store: StateStore
-  private var active = MemorySegment()
+  private var active = RowBuffer()
   private var seals = 0
-  /// The log index of the last sealed segment.
+  /// The log index of the last sealed buffer.
   private var sealedIndex: UInt64
 
-  public let sealed: SealedSegments
+  public let sealed: SealedBuffers
   /// Tells another thread to commit `sealed` and to maintain the segment files. If it is `nil`,
   /// `write` does both.
   public var onSeal: (() -> Void)?
@@ -98,23 +98,23 @@ public final class StoreBuffer: RowReader {
   /// Creates an empty buffer in front of `store`, which holds the rows up to log index `index`.
   public init(_ store: StateStore, writtenUpTo index: UInt64) {
     self.store = store
-    sealed = SealedSegments(store, index: index)
+    sealed = SealedBuffers(store, index: index)
     (waitingIndex, sealedIndex) = (index, index)
   }
 
   /// The log index up to which everything has been written to the store.
   public var writtenIndex: UInt64 { sealed.writtenIndex }
 
-  /// The memory that segments use.
+  /// The memory that buffers use.
   public var bytes: Int { active.bytes + sealed.state.withLock { $0.bytes } }
 
   /// An upper estimate of the bytes that committing and flushing everything would write.
   public var unflushedBytes: Int { bytes + store.memory.memtables }
 
-  /// How close `write` is to blocking, from 0 to 1000. It is 0 while one segment is committed and
+  /// How close `write` is to blocking, from 0 to 1000. It is 0 while one buffer is committed and
   /// the next one fills, and grows with every batch after that.
   public var compactionDebt: Int {
-    let unit = store.options.segmentBytes
+    let unit = store.options.bufferBytes
     let uncommitted = (bytes - 2 * unit) * 1000 / ((Self.sealedMax - 2) * unit)
     return min(max(uncommitted, store.mergeDebt, store.compactionDebt), 1000)
   }
@@ -126,8 +126,8 @@ public final class StoreBuffer: RowReader {
     precondition(index >= waitingIndex, "batches must be stored in order")
     active.add(rows, at: stamp)
     waitingIndex = index
-    // Without files, a segment is a single RocksDB batch, which must be well below a memtable's size.
-    let limit = store.options.segmentBytes
+    // Without files, a buffer is a single RocksDB batch, which must be well below a memtable's size.
+    let limit = store.options.bufferBytes
     guard active.bytes >= (writesFiles ? limit : limit / 8) else { return }
     seal()
     guard onSeal != nil else {
@@ -137,18 +137,18 @@ public final class StoreBuffer: RowReader {
     while bytes > Self.sealedMax * limit, try sealed.commitNext() {}
   }
 
-  /// Ends the current segment without waiting for its commit.
+  /// Ends the current buffer without waiting for its commit.
   ///
   /// - Returns: the value of `sealed.commits` at which all changes so far are in the store.
   @discardableResult public func seal() -> Int {
     guard !active.isEmpty || waitingIndex > sealedIndex else { return seals }
-    let segment = active
-    (segment.index, segment.writesFiles) = (waitingIndex, writesFiles)
+    let buffer = active
+    (buffer.index, buffer.writesFiles) = (waitingIndex, writesFiles)
     sealed.state.withLock { state in
-      state.segments.insert(segment, at: 0)
-      state.bytes += segment.bytes
+      state.buffers.insert(buffer, at: 0)
+      state.bytes += buffer.bytes
     }
-    (active, sealedIndex, seals) = (MemorySegment(), waitingIndex, seals + 1)
+    (active, sealedIndex, seals) = (RowBuffer(), waitingIndex, seals + 1)
     onSeal?()
     return seals
   }
@@ -159,8 +159,8 @@ public final class StoreBuffer: RowReader {
     while try sealed.commitNext() {}
   }
 
-  /// Ends the current segment with a deletion of the rows with `from <= key < upTo`. The rows stay
-  /// visible until the segment is committed.
+  /// Ends the current buffer with a deletion of the rows with `from <= key < upTo`. The rows stay
+  /// visible until the buffer is committed.
   public func remove(_ ranges: [(from: [UInt8], upTo: [UInt8])]) {
     guard !ranges.isEmpty else { return }
     active.removed = ranges.filter { $0.from.lexicographicallyPrecedes($0.upTo) }
@@ -168,9 +168,9 @@ public final class StoreBuffer: RowReader {
   }
 
   public func row(_ key: [UInt8]) throws -> [UInt8]? {
-    for segment in segments {
-      defer { withExtendedLifetime(segment) {} }
-      if let record = key.withUnsafeBytes(segment.record) { return record.value.map { Array($0) } }
+    for buffer in buffers {
+      defer { withExtendedLifetime(buffer) {} }
+      if let record = key.withUnsafeBytes(buffer.record) { return record.value.map { Array($0) } }
     }
     return try read { () throws(StorageError) in try store.row(key) }
   }
@@ -179,7 +179,7 @@ public final class StoreBuffer: RowReader {
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws {
     try read { () throws(StorageError) in
-      try store.scan(segments, from: from, upTo: upTo, reverse: reverse, isLocal: false, body)
+      try store.scan(buffers, from: from, upTo: upTo, reverse: reverse, isLocal: false, body)
     }
   }
 
@@ -187,12 +187,12 @@ public final class StoreBuffer: RowReader {
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws {
     try read { () throws(StorageError) in
-      try store.scan(segments, from: from, upTo: upTo, reverse: reverse, isLocal: true, body)
+      try store.scan(buffers, from: from, upTo: upTo, reverse: reverse, isLocal: true, body)
     }
   }
 
-  /// The uncommitted segments, newest first.
-  private var segments: [MemorySegment] { [active] + sealed.state.withLock { $0.segments } }
+  /// The uncommitted buffers, newest first.
+  private var buffers: [RowBuffer] { [active] + sealed.state.withLock { $0.buffers } }
 
   private func read<Value>(_ read: () throws(StorageError) -> Value) throws -> Value {
     do throws(StorageError) { return try read() } catch {

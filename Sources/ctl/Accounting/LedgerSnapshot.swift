@@ -112,7 +112,7 @@ private final class RowsWithoutUsers: RowReader {
   func scan(
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: ([UInt8], [UInt8]) -> Bool
   ) throws {
-    guard from != EngineRows.personPrefix, from != EngineRows.sessionPrefix else { return }
+    guard from != EngineRows.userPrefix, from != EngineRows.sessionPrefix else { return }
     try rows.scan(from: from, upTo: upTo, reverse: reverse, body)
   }
 

@@ -64,7 +64,7 @@ struct BackupScheduler {
     return saved
   }
 
-  private mutating func archiveLog() throws(CtlFailure) -> LogArchive.Outcome? {
+  private mutating func archiveLog() throws(CtlFailure) -> LogArchive.Progress? {
     guard var archive else { return nil }
     let outcome = try archive.follow(client, snapshot: newest?.index ?? 0, others: snapshotIndexes)
     self.archive = archive

@@ -19,7 +19,7 @@ import Wire
 /// The archived log of one exchange.
 struct LogArchive {
   /// The result of archiving new entries.
-  enum Outcome: Equatable {
+  enum Progress: Equatable {
     /// The archive covers everything up to this index.
     case upTo(UInt64)
     /// Entries after the newest snapshot are neither archived nor available from a node. Only a new snapshot helps.
@@ -77,7 +77,7 @@ struct LogArchive {
   ///     after the oldest snapshot whose log a node still has, so that it leaves no avoidable gap.
   mutating func follow(
     _ client: AdminClient, snapshot: UInt64, others: [UInt64]
-  ) throws(CtlFailure) -> Outcome {
+  ) throws(CtlFailure) -> Progress {
     let now = time(nil)
     if next == nil || now - lastUsedAt > Self.rescanSeconds { try scan() }
     lastUsedAt = now

@@ -70,9 +70,9 @@ struct Replay: ~Copyable {
   /// Erases users who were erased after the restore point.
   ///
   /// - Returns: the users whose data was still present.
-  mutating func erase(again persons: [PersonID]) throws -> [PersonID] {
+  mutating func erase(again users: [UserID]) throws -> [UserID] {
     try store()
-    let erased = machine.erase(again: persons, &events)
+    let erased = machine.erase(again: users, &events)
     try store()
     return erased
   }
@@ -86,10 +86,10 @@ struct Replay: ~Copyable {
   }
 
   /// Applies an entry in memory only, to find the users that it erases. Call it after `finish`.
-  mutating func findErasures(_ entry: Entry, erased: inout [PersonID]) throws {
+  mutating func findErasures(_ entry: Entry, erased: inout [UserID]) throws {
     try machine.apply(entry, &events, &outcomes)
-    for case .people(.personChanged(let person)) in events.events where person.state == .erased {
-      erased.append(person.id)
+    for case .people(.personChanged(let user)) in events.events where user.state == .erased {
+      erased.append(user.id)
     }
     events.removeAll()
     outcomes = AppliedOutcomes()

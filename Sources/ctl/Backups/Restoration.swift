@@ -18,20 +18,20 @@ struct Restoration {
   let path: String
   let node: NodeID
   /// The users to erase again, or `nil` to find them in the archive.
-  let erased: [PersonID]?
+  let erased: [UserID]?
 
   private var exchange: UInt64 = 0
   /// The restored state as the old exchange had it, before any user was erased again.
   private var restored: SnapshotContents?
   /// The time of the state in microseconds since 1970, or `nil` if it was not read.
   private(set) var stamp: Int64?
-  private var erasedAgain: [PersonID] = []
+  private var erasedAgain: [UserID] = []
   /// Whether the users erased after the restore point are known.
   private var isErasureKnown = true
   /// A time was requested, but the destination has no archived log.
   private var lacksLog = false
 
-  init(path: String, node: NodeID, erased: [PersonID]?) {
+  init(path: String, node: NodeID, erased: [UserID]?) {
     self.path = path
     self.node = node
     self.erased = erased
@@ -112,7 +112,7 @@ struct Restoration {
   /// - Returns: the summary of the state, its time, and the users erased after it.
   private static func replay(
     _ path: String, _ archive: LogArchive, _ target: UInt64?, findErased: Bool
-  ) throws -> (SnapshotContents, Int64, [PersonID]) {
+  ) throws -> (SnapshotContents, Int64, [UserID]) {
     var replay = try Replay(path: path)
     try archive.replay(after: replay.applied, upTo: target ?? .max) { try replay.apply($0) }
     if let target, replay.applied.index.value < target {
@@ -121,7 +121,7 @@ struct Restoration {
       )
     }
     let (contents, time) = (try replay.finish(), replay.stamp)
-    var erased: [PersonID] = []
+    var erased: [UserID] = []
     guard findErased, target != nil else { return (contents, time, erased) }
     do {
       try archive.replay(after: replay.applied) { try replay.findErasures($0, erased: &erased) }
@@ -139,7 +139,7 @@ struct Restoration {
   // MARK: Erasure
 
   private mutating func finish(
-    _ path: String, at contents: SnapshotContents, erasing users: [PersonID]
+    _ path: String, at contents: SnapshotContents, erasing users: [UserID]
   ) throws -> SnapshotContents {
     restored = contents
     guard !users.isEmpty else { return contents }
@@ -150,12 +150,12 @@ struct Restoration {
 
   /// Reads the users whose personal data must be erased again (GDPR erasure) from a file of audit records or user
   /// numbers.
-  static func users(in file: String) throws -> [PersonID] {
-    var users: [PersonID] = []
+  static func users(in file: String) throws -> [UserID] {
+    var users: [UserID] = []
     try Lines.each(of: file) { line, lineNumber in
       let text = PlainText.trimmed(String(decoding: line, as: UTF8.self))
       if text.isEmpty { return }
-      if let number = UInt64(text) { return users.append(PersonID(number)) }
+      if let number = UInt64(text) { return users.append(UserID(number)) }
       guard let record = try? JSONValue.parse(line), let action = record["action"]?.text else {
         throw CtlFailure(
           "\(file), line \(lineNumber): expected an audit record or a user number")
@@ -164,7 +164,7 @@ struct Restoration {
       guard let user = record["about"]?.integer.flatMap({ UInt64(exactly: $0) }) else {
         throw CtlFailure("\(file), line \(lineNumber): expected a user number in the field 'about'")
       }
-      users.append(PersonID(user))
+      users.append(UserID(user))
     }
     return users
   }

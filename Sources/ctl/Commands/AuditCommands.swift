@@ -42,7 +42,7 @@ struct AuditCommand: ParsableCommand {
     private static func text(line: [UInt8]) -> String {
       guard let record = try? JSONValue.parse(line) else { return "" }
       var words = [record.cell("number"), record.cell("time"), record.cell("actor")]
-      if let person = record["person"]?.integer { words.append("(user \(person))") }
+      if let user = record["person"]?.integer { words.append("(user \(user))") }
       words.append(record.cell("action"))
       if let about = record["about"]?.integer { words.append("user \(about)") }
       if let details = record["details"]?.text, !details.isEmpty { words.append(details) }

@@ -1,4 +1,4 @@
-// FundsCommands: deposits, transfers, and immediate or two-phase withdrawals.
+// MovementCommands: deposits, transfers, and immediate or two-phase withdrawals.
 
 import ArgumentParser
 import Support

@@ -100,19 +100,19 @@ struct KeyCommand: ParsableCommand {
 
     func run() throws {
       let client = try cluster.client()
-      var (key, person, moved) = (Int64(0), Int64(0), Int64(0))
+      var (key, user, moved) = (Int64(0), Int64(0), Int64(0))
       var lost: [String: [JSONValue]] = ["lostKeys": [], "lostPersons": []]
       while true {
         let part = try Self.send(
           client,
           .post("keys/reseal") {
             $0.field("key", key)
-            $0.field("person", person)
+            $0.field("person", user)
           })
         moved += part["moved"]?.integer ?? 0
         for name in lost.keys { lost[name]? += part[name]?.elements ?? [] }
         key = part["key"]?.integer ?? key
-        person = part["person"]?.integer ?? person
+        user = part["person"]?.integer ?? user
         guard part["done"] == .bool(true) else { continue }
         let response = JSONValue.object([
           .init("secret", part["secret"] ?? .null), .init("moved", .number("\(moved)")),

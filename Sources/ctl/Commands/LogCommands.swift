@@ -132,12 +132,12 @@ struct LogCommand: ParsableCommand {
     }
 
     private static func table(_ report: LogReport) -> String {
-      var segments = Table("SEGMENT", "GROUPS", "ENTRIES", "BYTES")
-      for segment in report.segments {
-        segments.add(
-          segment.file, String(segment.groups), String(segment.entries), String(segment.bytesUsed))
+      var logFiles = Table("SEGMENT", "GROUPS", "ENTRIES", "BYTES")
+      for logFile in report.logFiles {
+        logFiles.add(
+          logFile.file, String(logFile.groups), String(logFile.entries), String(logFile.bytesUsed))
       }
-      var lines = [segments.text, ""]
+      var lines = [logFiles.text, ""]
       let last = report.last.index.value
       let range = report.first.value > last ? "none" : "\(report.first.value) to \(last)"
       lines.append("entries  \(range)")
@@ -154,10 +154,10 @@ struct LogCommand: ParsableCommand {
 
     private static func json(_ report: LogReport, _ data: DataDirectory) -> JSONValue {
       func number(_ value: some BinaryInteger) -> JSONValue { .number(String(value)) }
-      let segments = report.segments.map { segment in
+      let logFiles = report.logFiles.map { logFile in
         JSONValue.object([
-          .init("file", .string(segment.file)), .init("groups", number(segment.groups)),
-          .init("entries", number(segment.entries)), .init("bytes", number(segment.bytesUsed)),
+          .init("file", .string(logFile.file)), .init("groups", number(logFile.groups)),
+          .init("entries", number(logFile.entries)), .init("bytes", number(logFile.bytesUsed)),
         ])
       }
       let corruptions = report.corruptions.map { damage in
@@ -170,7 +170,7 @@ struct LogCommand: ParsableCommand {
         .init("node", number(data.node.value)), .init("first", number(report.first.value)),
         .init("last", number(report.last.index.value)),
         .init("lastTerm", number(report.last.term.value)), .init("tail", .string(tail(report))),
-        .init("segments", .array(segments)), .init("damages", .array(corruptions)),
+        .init("segments", .array(logFiles)), .init("damages", .array(corruptions)),
       ])
     }
   }

@@ -6,7 +6,7 @@
 import ArgumentParser
 import Support
 
-struct UserCommand: ParsableCommand {
+struct UserCommandGroup: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "person", abstract: "Manage users: customers and operators.",
     subcommands: [
@@ -40,11 +40,11 @@ struct UserCommand: ParsableCommand {
       try cluster.show(
         .post("people", isIdempotent: false) { w in
           w.field("name", name)
-          if !role.isEmpty { UserCommand.write(role, to: &w) }
+          if !role.isEmpty { UserCommandGroup.write(role, to: &w) }
           if let account { w.field("account", account) }
           if let level { w.field("level", level) }
           if mail { w.field("mail", true) }
-        }, table: UserCommand.link)
+        }, table: UserCommandGroup.link)
     }
   }
 
@@ -61,7 +61,7 @@ struct UserCommand: ParsableCommand {
     func run() throws {
       try user.cluster.show(
         .post(try user.path("link")) { if mail { $0.field("mail", true) } },
-        table: UserCommand.link)
+        table: UserCommandGroup.link)
     }
   }
 
@@ -103,10 +103,10 @@ struct UserCommand: ParsableCommand {
       }
       cluster.printing.show(.object([.init("people", .array(users))])) {
         var table = Table("USER", "NAME", "STATE", "ROLES", "ACCOUNT", "LEVEL", "2FA")
-        for person in users {
+        for user in users {
           table.add(
-            person.cell("person"), person.cell("name"), person.cell("state"), person.cell("roles"),
-            person.cell("account"), person.cell("level"), person.cell("factor"))
+            user.cell("person"), user.cell("name"), user.cell("state"), user.cell("roles"),
+            user.cell("account"), user.cell("level"), user.cell("factor"))
         }
         return table.text
       }
@@ -130,14 +130,15 @@ struct UserCommand: ParsableCommand {
 
   /// The argument that selects a user.
   struct Selector: ParsableArguments {
-    @Argument(help: "The user's login name or number.") var person: String
+    @Argument(help: ArgumentHelp("The user's login name or number.", valueName: "person")) var user:
+      String
     @OptionGroup var cluster: ClusterOptions
 
     func path(_ action: String? = nil) throws -> String {
-      guard !person.isEmpty, person != ".", person != ".." else {
-        throw ValidationError("'\(person)' is not a valid login name")
+      guard !user.isEmpty, user != ".", user != ".." else {
+        throw ValidationError("'\(user)' is not a valid login name")
       }
-      return "people/\(escaped(person))" + (action.map { "/" + $0 } ?? "")
+      return "people/\(escaped(user))" + (action.map { "/" + $0 } ?? "")
     }
 
   }
@@ -227,7 +228,7 @@ struct UserCommand: ParsableCommand {
       commandName: "roles", abstract: "Replace an operator's roles.")
     @OptionGroup var change: Change
     @Argument(help: "The new roles: support, risk, treasury, admin, auditor.") var roles: [String]
-    func run() throws { try change.send("roles") { UserCommand.write(roles, to: &$0) } }
+    func run() throws { try change.send("roles") { UserCommandGroup.write(roles, to: &$0) } }
   }
 
   struct Level: ParsableCommand {

@@ -233,7 +233,7 @@ private final class NoRows: RowReader {
   func `parses a deposit amount at the asset's scale`(account: String) throws {
     let body = #"{"account":\#(account),"asset":"USDT","amount":"12.5","id":"tx-1"}"#
     let (request, render) = try write(action("POST", "/admin/v1/deposits", body))
-    let funds = Funds(
+    let funds = ManualMovement(
       account: AccountID(1001), asset: AssetID(2), amount: 12_500_000, id: "tx-1")
     #expect(request.command == .deposit(funds))
     let response = render(.reply(.funds(free: 20_000_000, repeated: true), index: 1, stamp: 0))

@@ -55,16 +55,16 @@ import Testing
     throws
   {
     let invited = admin.post("people", #"{"name":"ada@example.com","account":"new"}"#)
-    let person = PersonID(UInt64(try #require(field(invited, "person"))) ?? 0)
+    let user = UserID(UInt64(try #require(field(invited, "person"))) ?? 0)
     let date = CivilTime.text(admin.venue.time + Self.day).prefix(10)
     let reported = #"{"level":2,"until":"\#(date)","note":"case 17"}"#
-    #expect(admin.post("people/\(person.value)/level", reported).status == 200)
-    let found = try #require(admin.venue.model.catalog.directory.person(person))
+    #expect(admin.post("people/\(user.value)/level", reported).status == 200)
+    let found = try #require(admin.venue.model.catalog.directory.user(user))
     let lastDay = (admin.venue.time / Self.day + 1) * Self.day
     #expect(found.level(at: lastDay) == 2 && found.level(at: lastDay + Self.day) == 1)
     #expect(admin.get("audit?last=1").text.contains("note=case-17"))
     for wrong in [
       #"{"level":2,"until":"2001-01-01"}"#, #"{"level":4}"#, #"{"until":"2099-01-01"}"#,
-    ] { #expect(admin.post("people/\(person.value)/level", wrong).status == 400) }
+    ] { #expect(admin.post("people/\(user.value)/level", wrong).status == 400) }
   }
 }

@@ -76,11 +76,11 @@ import Wire
     for (name, factor) in [("ada@example.com", []), ("bob@example.com", [1])] as [(String, [UInt8])]
     {
       let (seal, key) = PersonalDataCipher.generate(admin.vault)
-      let secrets = PersonSecrets(verifier: [1], factor: factor, key: key)
+      let secrets = UserSecrets(verifier: [1], factor: factor, key: key)
       try admin.venue.administer(
         .people(
           .addPerson(
-            AddPerson(
+            AddUser(
               owner: .newAccount, state: .active, roles: [], level: 0,
               name: admin.vault.hash(of: try #require(LoginName(name))), secrets: secrets,
               profile: seal.seal(Profile(login: name))))))
@@ -208,7 +208,7 @@ import Wire
     }
   }
 
-  @Test(arguments: [Behaviour.people, Behaviour.newest])
+  @Test(arguments: [Behaviour.users, Behaviour.newest])
   func `a service has a token and one role`(version: UInt32) throws {
     let admin = try AdminFixture(version: version)
     let made = admin.post("services", #"{"name":"hot-1","role":"custody"}"#)

@@ -62,12 +62,12 @@ import Testing
     _ = try admin.addOperator("ann", "admin")
     start(admin, old, new)
     let directory = admin.venue.model.catalog.directory
-    let ann = try #require(directory.persons(after: nil, limit: 1).first)
+    let ann = try #require(directory.users(after: nil, limit: 1).first)
     let secrets = try #require(try admin.venue.model.secrets(of: ann.id))
     // This node does not yet know that the new secret is in use.
     let late = Vault(ClusterSecrets(old, next: new, genesisHash: genesis))
     let name = try #require(LoginName("ben"))
-    let (ben, _) = AddPerson.generate(name, .none, .invited, .risk, level: 0, late)
+    let (ben, _) = AddUser.generate(name, .none, .invited, .risk, level: 0, late)
     let key = CreateKey(
       account: try #require(directory.account(named: "alice")).id, permissions: .trade,
       apiKey: "late", sealedSecret: SecretBox(late.secrets, for: "api secrets").seal([1, 2, 3]))
@@ -77,10 +77,10 @@ import Testing
     #expect(try reseal(admin).moved == 0)
     // Values read before re-encryption are submitted encrypted with the new secret.
     let set = SetCredentials(
-      person: ann.id, version: ann.version, change: .codes(secrets), admin.vault)
+      user: ann.id, version: ann.version, change: .codes(secrets), admin.vault)
     guard case .codes(let sent) = set.change else { return }
     let alone = Vault(ClusterSecrets(new, genesisHash: genesis))
-    #expect(set.secret == directory.secret && alone.people.open(sent.factor) != nil)
+    #expect(set.secret == directory.secret && alone.personalData.open(sent.factor) != nil)
     #expect(PersonalDataCipher(sent, alone) != nil && PersonalDataCipher(secrets, alone) == nil)
   }
 }

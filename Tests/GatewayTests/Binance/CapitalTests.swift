@@ -163,9 +163,9 @@ import Testing
   @Test func `assigns no deposit address to a locked customer`() throws {
     try funds.venue.administer(
       .money(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first"]))))
-    let person = try funds.customers.person("ada@example.com").id
+    let user = try funds.customers.user("ada@example.com").id
     try funds.venue.administer(
-      .people(.setPerson(SetPerson(person: person, change: .state(.locked)))))
+      .people(.setPerson(SetUser(user: user, change: .state(.locked)))))
     let response = funds.venue.send(
       "GET", "/sapi/v1/capital/deposit/address", "coin=BTC", key: FundsFixture.tradingKey)
     #expect(response.failure.hasPrefix("400 -4042 A locked or closed account"))

@@ -20,7 +20,7 @@ import Testing
           makerRate: 0, takerRate: 0)))
     let alice = try #require(venue.model.catalog.directory.account(named: "alice")?.id)
     try venue.administer(
-      .deposit(Funds(account: alice, asset: bnb, amount: 10_100_000_000, id: "bnb")))
+      .deposit(ManualMovement(account: alice, asset: bnb, amount: 10_100_000_000, id: "bnb")))
     try venue.administer(.setDiscount(DiscountSettings(asset: bnb, factor: 75_000_000)))
     let symbol = try #require(venue.model.catalog.symbol(named: "BTCUSDT")?.id)
     try venue.administer(.setSymbolDiscount(SetSymbolDiscount(symbol: symbol, isOffered: true)))

@@ -68,7 +68,8 @@ import Testing
   @Test func `a withdrawal booked directly by an operator shows its evidence`() throws {
     let bank = try Bank()
     try bank.run(
-      .withdraw(Funds(account: bank.alice, asset: bank.btc, amount: 100_000_000, id: "tx9")))
+      .withdraw(
+        ManualMovement(account: bank.alice, asset: bank.btc, amount: 100_000_000, id: "tx9")))
     let response = bank.venue.send("GET", Self.withdrawals)
     #expect(field(response, "0", "amount") == "1.00000000")
     #expect(field(response, "0", "transactionFee") == "0.00000000")
@@ -79,7 +80,8 @@ import Testing
   @Test func `a deposit has Binance's format`() throws {
     let bank = try Bank()
     try bank.run(
-      .deposit(Funds(account: bank.alice, asset: bank.btc, amount: 150_000_000, id: "tx1")))
+      .deposit(ManualMovement(account: bank.alice, asset: bank.btc, amount: 150_000_000, id: "tx1"))
+    )
     #expect(
       bank.venue.send("GET", Self.deposits, "limit=1").text
         == "[{\"id\":\"tx1\",\"amount\":\"1.50000000\",\"coin\":\"BTC\",\"network\":\"\","
@@ -91,7 +93,7 @@ import Testing
   /// Each kind of movement has its own id namespace, so all of these can use the id "x".
   @Test func `transfers between accounts are neither deposits nor withdrawals`() throws {
     let bank = try Bank()
-    let funds = Funds(account: bank.bob, asset: bank.btc, amount: 100_000_000, id: "x")
+    let funds = ManualMovement(account: bank.bob, asset: bank.btc, amount: 100_000_000, id: "x")
     func transfer(_ id: String) throws {
       try bank.run(
         .transfer(

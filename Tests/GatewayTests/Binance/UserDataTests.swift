@@ -190,7 +190,8 @@ import Testing
     let skipped = bank.venue.runs.count
     try bank.withdraw("paid", [(.approved, ""), (.sent, ""), (.confirmed, "")])
     try bank.withdraw("failed", [(.approved, ""), (.failed, "")])
-    try bank.run(.withdraw(Funds(account: bank.alice, asset: bank.btc, amount: 1, id: "paid")))
+    try bank.run(
+      .withdraw(ManualMovement(account: bank.alice, asset: bank.btc, amount: 1, id: "paid")))
     let reported = try Self.received(bank.venue, 1001, skipped: skipped)
     let position = "outboundAccountPosition -"
     let lock = ["externalLockUpdate 3.00050000", "balanceUpdate -3.00050000", position]

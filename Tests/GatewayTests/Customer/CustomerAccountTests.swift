@@ -126,9 +126,9 @@ import Wire
     #expect(customers.send("GET", "me", by: second).code == "login")
     #expect(customers.trade("GET", "/api/v3/account", by: second).status != 200)
     #expect(customers.login("ada@example.com", by: second).code == "wrong")
-    let person = try customers.person("ada@example.com")
+    let user = try customers.user("ada@example.com")
     try customers.venue.administer(
-      .people(.setPerson(SetPerson(person: person.id, change: .state(.locked)))))
+      .people(.setPerson(SetUser(user: user.id, change: .state(.locked)))))
     #expect(customers.send("GET", "me", by: first).code == "login")
     #expect(
       customers.login("ada@example.com", "another horse, 8 batteries", by: second).code == "locked")
@@ -193,7 +193,7 @@ import Wire
     #expect(choose(#","code":"000000""#).code == "wrong")
     #expect(choose(#","code":"\#(factor.code(at: customers.venue.time))""#).status == 200)
     #expect(customers.send("GET", "me", by: browser).code == "login")
-    #expect(try customers.person("ada@example.com").heldUntil > customers.venue.time)
+    #expect(try customers.user("ada@example.com").heldUntil > customers.venue.time)
   }
 
   @Test func `a code cannot be used for both a login and a password change`() throws {
@@ -224,14 +224,14 @@ import Wire
   @Test func `a password change does not restore an expired lost factor`() throws {
     let browser = try customers.customer("ada@example.com")
     _ = try customers.addFactor(browser)
-    let person = try customers.person("ada@example.com")
+    let user = try customers.user("ada@example.com")
     try customers.venue.administer(
-      .people(.setPerson(SetPerson(person: person.id, change: .factorEnds(true)))))
+      .people(.setPerson(SetUser(user: user.id, change: .factorEnds(true)))))
     #expect(customers.login("ada@example.com", by: browser).code == "code")
     customers.advance(86_401)
     #expect(customers.login("ada@example.com", by: browser).status == 200)
     let new = "another horse, 8 batteries"
-    let ended = try customers.person("ada@example.com")
+    let ended = try customers.user("ada@example.com")
     let secrets = try #require(try customers.venue.model.secrets(of: ended.id))
     #expect(!secrets.factor.isEmpty)
     let sent = secrets.with(.placeholder, of: ended, at: customers.venue.time)
@@ -248,7 +248,7 @@ import Wire
   {
     let alice = try #require(customers.directory.account(named: "alice")).id
     let browser = try customers.customer("alice@example.com", .account(alice))
-    var policy = PeoplePolicy.standard
+    var policy = UserPolicy.standard
     policy.requiresFactor = true
     try customers.venue.administer(.people(.setPolicy(policy)))
     let order = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.01&price=20000"
@@ -284,11 +284,11 @@ import Wire
 
   @Test func `a long statement is complete and is charged its weight`() throws {
     let browser = try customers.customer("ada@example.com")
-    let account = try customers.person("ada@example.com").account
+    let account = try customers.user("ada@example.com").account
     let asset = try #require(customers.venue.model.catalog.asset(named: "BTC")).id
     for number in 0..<6_000 {
       customers.venue.time += 1
-      let funds = Funds(account: account, asset: asset, amount: 1, id: "many-\(number)")
+      let funds = ManualMovement(account: account, asset: asset, amount: 1, id: "many-\(number)")
       try customers.venue.administer(.deposit(funds))
     }
     customers.advance(1)
@@ -361,8 +361,8 @@ import Wire
     let token = try #require(SessionToken(cookie))
     let forged = try #require(SessionToken(String(cookie.dropLast(4)) + "AAAA"))
     #expect(forged.session == token.session)
-    #expect(customers.directory.credential(of: .person(token)) != nil)
-    #expect(customers.directory.credential(of: .person(forged)) == nil)
+    #expect(customers.directory.credential(of: .user(token)) != nil)
+    #expect(customers.directory.credential(of: .user(forged)) == nil)
     let name = "session \(token.session.openingRecord)"
     #expect(customers.directory.credential(of: .key(name)) == nil)
   }
@@ -395,7 +395,7 @@ import Wire
     let token = try customers.token(.freeze, "ada@example.com")
     #expect(
       customers.send("POST", "freeze", #"{"token":"\#(token)"}"#, by: TestBrowser()).status == 200)
-    #expect(try customers.person("ada@example.com").state == .locked)
+    #expect(try customers.user("ada@example.com").state == .locked)
     #expect(customers.send("GET", "me", by: browser).code == "login")
   }
 
@@ -407,11 +407,11 @@ import Wire
         by: TestBrowser())
     }
     #expect(signUp("bob@example.com").status == 503)
-    var policy = PeoplePolicy.standard
+    var policy = UserPolicy.standard
     policy.signUp = .approval
     try customers.venue.administer(.people(.setPolicy(policy)))
     #expect(signUp("bob@example.com").text == signUp("ada@example.com").text)
-    #expect(try customers.person("bob@example.com").state == .pending)
+    #expect(try customers.user("bob@example.com").state == .pending)
     #expect(signUp("no address").code == "input")
     let bob = TestBrowser()
     #expect(customers.login("bob@example.com", by: bob).status == 200)

@@ -103,10 +103,10 @@ import Testing
     try funds.set { $0.takesWithdrawals = false }
     expect("0.5", "closed", "Withdrawals of BTC on BTC are closed.")
     try funds.set { _ in }
-    let person = try funds.customers.person("ada@example.com")
+    let user = try funds.customers.user("ada@example.com")
     let until = funds.venue.time + 3_600_000_000
     try funds.venue.administer(
-      .people(.setPerson(SetPerson(person: person.id, change: .heldUntil(until)))))
+      .people(.setPerson(SetUser(user: user.id, change: .heldUntil(until)))))
     let end = CivilTime.text(until + 59_999_999).dropLast(3)
     expect(
       "0.5", "held", "Withdrawals are on hold until \(end) UTC, because login details were changed."

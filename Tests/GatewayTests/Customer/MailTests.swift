@@ -102,7 +102,7 @@ private final class TestBox {
 
   func add(_ mail: Mail, at time: Int64) -> Bool { box.add(mail, at: time) }
   func next(at time: Int64) -> Mail? { box.next(at: time) }
-  func record(_ outcome: MailOutcome, of mail: Mail, at time: Int64) -> Bool {
+  func record(_ outcome: MailResult, of mail: Mail, at time: Int64) -> Bool {
     box.record(outcome, of: mail, at: time)
   }
 }

@@ -150,7 +150,7 @@ private enum EchoProvider {
     #expect(post("openid/signup", by: try verified("ada")) == "unavailable")
     try customers.open(.approval)
     #expect(post("openid/signup", by: try verified("ada")) == nil)
-    #expect(try customers.person("ada@example.com").state == .pending)
+    #expect(try customers.user("ada@example.com").state == .pending)
   }
 
   @Test func `a matching address gives no access, and an unverified one reveals nothing`() throws {
@@ -171,7 +171,7 @@ private enum EchoProvider {
     _ = try verified("ben", by: ben, start: "openid/link/start")
     #expect(post("openid/link", by: ben) == "password")
     #expect(post("openid/link", #"{"password":"wrong"}"#, by: ben) == "wrong")
-    #expect(try customers.person("ada@example.com").heldUntil > customers.venue.time)
+    #expect(try customers.user("ada@example.com").heldUntil > customers.venue.time)
   }
 
   @Test func `wrong codes cause a lockout, and a locked customer cannot log in`() throws {
@@ -204,7 +204,7 @@ private enum EchoProvider {
   @Test func `a customer without a password must log in to confirm a new address`() throws {
     #expect(post("openid/signup", by: try verified("ada")) == nil)
     let link = Link(
-      .address, for: try customers.person("ada@example.com"), named: LoginName("new@example.com"),
+      .address, for: try customers.user("ada@example.com"), named: LoginName("new@example.com"),
       at: customers.venue.time)
     let body = #"{"token":"\#(link.token(customers.vault))"}"#
     #expect(post("email/confirm", body, by: TestBrowser()) == "login")

@@ -39,9 +39,9 @@ struct RecoveryTests {
     try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.accountRecovery)))
   }
 
-  private func set(_ change: SetPerson.Change) throws {
-    let person = try customers.person(Self.name).id
-    try venue.administer(.people(.setPerson(SetPerson(person: person, change: change))))
+  private func set(_ change: SetUser.Change) throws {
+    let user = try customers.user(Self.name).id
+    try venue.administer(.people(.setPerson(SetUser(user: user, change: change))))
   }
 
   private var livingKeys: [String] {

@@ -36,8 +36,8 @@ struct SignUpTests {
     let browser = TestBrowser()
     #expect(confirm("signup", token, "short", by: browser).code == "input")
     #expect(confirm("signup", token, by: browser).status == 200)
-    let person = try customers.person("ada@example.com")
-    #expect(person.state == .active && person.level == 1)
+    let user = try customers.user("ada@example.com")
+    #expect(user.state == .active && user.level == 1)
     #expect(customers.send("GET", "me", by: browser).json["login"]?.text == "ada@example.com")
     #expect(confirm("signup", token).code == "link")
     #expect(confirm("recover", token).code == "link")
@@ -48,7 +48,7 @@ struct SignUpTests {
     _ = call("signup", "ada@example.com")
     let token = try customers.mailed("ada@example.com", "signup")
     #expect(confirm("signup", token).status == 200)
-    #expect(try customers.person("ada@example.com").state == .pending)
+    #expect(try customers.user("ada@example.com").state == .pending)
     // A link issued before sign-up was closed no longer works.
     _ = call("signup", "bob@example.com")
     let late = try customers.mailed("bob@example.com", "signup")
@@ -79,7 +79,7 @@ struct SignUpTests {
   @Test func `a name gets three emails an hour, and no user is stored before confirmation`() throws
   {
     try customers.open(.open)
-    let people = customers.directory.persons(after: nil, limit: 10).count
+    let users = customers.directory.users(after: nil, limit: 10).count
     for _ in 0..<4 { #expect(call("signup", "ada@example.com").status == 202) }
     #expect(call("recover", "ada@example.com").status == 202)
     #expect(customers.venue.mails.count == 3)
@@ -90,7 +90,7 @@ struct SignUpTests {
     _ = call("signup", "ada@example.com")
     #expect(customers.venue.mails.count == 4)
     for number in 0..<100 { _ = call("signup", "flood\(number)@example.com") }
-    #expect(customers.directory.persons(after: nil, limit: 10).count == people)
+    #expect(customers.directory.users(after: nil, limit: 10).count == users)
   }
 
   @Test func `a password reset also requires the second factor`() throws {
@@ -104,7 +104,7 @@ struct SignUpTests {
     #expect(customers.login("ada@example.com", new, by: TestBrowser()).code == "wrong")
     let code = factor.code(at: customers.venue.time)
     #expect(confirm("recover", token, new, code: code).status == 200)
-    #expect(try customers.person("ada@example.com").heldUntil > customers.venue.time)
+    #expect(try customers.user("ada@example.com").heldUntil > customers.venue.time)
     #expect(confirm("recover", token, new, code: code).code == "link")
   }
 
@@ -137,20 +137,20 @@ struct SignUpTests {
     #expect(customers.venue.mails.count == mails)
     #expect(change("ada@other.example").status == 202)
     let token = try customers.mailed("ada@other.example", "email")
-    #expect(try customers.person("ada@example.com").state == .active)
+    #expect(try customers.user("ada@example.com").state == .active)
     let confirmed = customers.send("POST", "email/confirm", #"{"token":"\#(token)"}"#, by: browser)
     #expect(confirmed.status == 200, "\(confirmed.text)")
-    let person = try customers.person("ada@other.example")
-    #expect(person.heldUntil > customers.venue.time)
+    let user = try customers.user("ada@other.example")
+    #expect(user.heldUntil > customers.venue.time)
     #expect(customers.send("GET", "me", by: browser).code == "login")
     #expect(customers.login("ada@example.com", by: TestBrowser()).code == "wrong")
     #expect(customers.login("ada@other.example", by: TestBrowser()).status == 200)
     let model = customers.venue.model
     let record = try #require(
-      try model.records(of: person.id, before: nil, limit: 10).first {
+      try model.records(of: user.id, before: nil, limit: 10).first {
         $0.note.action == "person.name"
       })
-    let seal = try #require(PersonalDataCipher(try model.secrets(of: person.id), customers.vault))
+    let seal = try #require(PersonalDataCipher(try model.secrets(of: user.id), customers.vault))
     #expect(seal.device(record.note.sealed).formerLogin == "ada@example.com")
   }
 

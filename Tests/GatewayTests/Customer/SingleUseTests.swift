@@ -127,9 +127,9 @@ struct SingleUseTests {
     let token = try requestLink()
     #expect(use(token).status == 200)
     if isErased {
-      let person = try customers.person(Self.name).id
+      let user = try customers.user(Self.name).id
       #expect(customers.send("DELETE", "me", "{\(Self.password)}", by: browser).status == 200)
-      try customers.venue.administer(.people(.erasePerson(person)))
+      try customers.venue.administer(.people(.erasePerson(user)))
     } else {
       customers.send("POST", "email", #"{"name":"new@example.com",\#(Self.password)}"#, by: browser)
       let body = #"{"token":"\#(try customers.mailed("new@example.com", "email"))"}"#

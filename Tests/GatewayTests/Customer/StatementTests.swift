@@ -70,7 +70,7 @@ import Wire
     for number in 0..<count {
       // Put more than a page of movements at one timestamp.
       if !(3_000..<9_000).contains(number) { venue.time += 1 }
-      let funds = Funds(account: alice, asset: asset, amount: 1, id: "many-\(number)")
+      let funds = ManualMovement(account: alice, asset: asset, amount: 1, id: "many-\(number)")
       try venue.administer(.deposit(funds))
     }
     let lines = try Self.lines(of: alice, from: start + 1, to: venue.time + 1, venue.model)
@@ -88,7 +88,7 @@ import Wire
     venue.time += 1
     for number in 0..<count {
       try venue.administer(
-        .deposit(Funds(account: alice, asset: asset, amount: 1, id: "n\(number)")))
+        .deposit(ManualMovement(account: alice, asset: asset, amount: 1, id: "n\(number)")))
     }
     let reader = try StatementReader(
       of: alice, from: start + 1, to: venue.time + 1, start: start + 1, venue.model)
@@ -113,7 +113,7 @@ import Wire
     let bob = try #require(directory.account(named: "bob")).id
     let asset = try #require(venue.model.catalog.asset(named: "BTC")).id
     let amount = Int64.random(in: 1...1_000_000, using: &random)
-    let funds = Funds(account: alice, asset: asset, amount: amount, id: "random-\(step)")
+    let funds = ManualMovement(account: alice, asset: asset, amount: amount, id: "random-\(step)")
     switch step % 60 {
     case 0: _ = venue.apply(.withdraw(funds))
     case 20: _ = venue.apply(.deposit(funds))

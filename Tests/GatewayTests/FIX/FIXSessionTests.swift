@@ -109,9 +109,9 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
   {
     let client = fix.connect()
     let body = "35=A|49=ME|56=SPOT|34=1|52=\(client.now)|\(client.logonFields)|"
-    let answer = try client.send(bytes: FIXClient.frame(body.replacing(old, with: new).utf8))
-    #expect(answer.map { $0[35] } == ["3", "5"])
-    #expect(answer.first?[371] == "\(tag)")
+    let response = try client.send(bytes: FIXClient.frame(body.replacing(old, with: new).utf8))
+    #expect(response.map { $0[35] } == ["3", "5"])
+    #expect(response.first?[371] == "\(tag)")
     #expect(client.ending?.cause == .policy)
   }
 
@@ -148,9 +148,9 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
   ) throws {
     let client = try fix.logOn()
     let entries = fix.venue.runs.count
-    let answer = try client.send(line)
+    let response = try client.send(line)
     #expect(
-      answer.map { [$0[35], $0[45], $0[371], $0[373]] } == [
+      response.map { [$0[35], $0[45], $0[371], $0[373]] } == [
         ["3", "2", tag.map { "\($0)" }, "\(reason)"]
       ])
     #expect(fix.venue.runs.count == entries)
@@ -161,8 +161,8 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
     let client = try fix.logOn()
     let body = "35=D|49=ME|56=SPOT|34=2|52=\(client.now)|11=a|54=1|40=1|38=1|55=?|"
     let bytes = body.utf8.map { $0 == UInt8(ascii: "?") ? 0xE9 : $0 }
-    let answer = try client.send(bytes: FIXClient.frame(bytes))
-    #expect(answer.map { [$0[35], $0[371], $0[373]] } == [["3", "55", "6"]])
+    let response = try client.send(bytes: FIXClient.frame(bytes))
+    #expect(response.map { [$0[35], $0[371], $0[373]] } == [["3", "55", "6"]])
   }
 
   @Test(arguments: [
@@ -174,9 +174,9 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
   {
     let client = try fix.logOn()
     let body = "35=0|49=ME|56=SPOT|34=2|52=\(client.now)|".replacing(old, with: new)
-    let answer = try client.send(bytes: FIXClient.frame(body.utf8))
-    #expect(answer.map { $0[35] } == ["5"])
-    #expect(answer.first?[58]?.contains(tag) == true)
+    let response = try client.send(bytes: FIXClient.frame(body.utf8))
+    #expect(response.map { $0[35] } == ["5"])
+    #expect(response.first?[58]?.contains(tag) == true)
     #expect(client.subscriptions == 0)
   }
 

@@ -51,7 +51,7 @@ final class CustomerFixture {
   /// - Parameter mails: whether there is a mail server.
   init(mails: Bool = false, openID: OpenIDClient? = nil) throws {
     venue = try Venue()
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.people)))
+    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.users)))
     var settings = GatewaySettings()
     settings.login = .loopback
     api = try #require(
@@ -101,29 +101,29 @@ final class CustomerFixture {
   }
 
   /// Invites a user as an operator would, and returns the link's token.
-  func invite(_ name: String, _ owner: AddPerson.Owner = .newAccount) throws -> String {
+  func invite(_ name: String, _ owner: AddUser.Owner = .newAccount) throws -> String {
     let name = try #require(LoginName(name))
     let (seal, key) = PersonalDataCipher.generate(vault)
     try venue.administer(
       .people(
         .addPerson(
-          AddPerson(
+          AddUser(
             owner: owner, state: .invited, roles: [], level: 0, name: vault.hash(of: name),
-            secrets: PersonSecrets(key: key), profile: seal.seal(Profile(login: name.text))))))
+            secrets: UserSecrets(key: key), profile: seal.seal(Profile(login: name.text))))))
     return try token(.invitation, name.text)
   }
 
   func token(_ purpose: Link.Purpose, _ name: String) throws -> String {
-    Link(purpose, for: try person(name), at: venue.time).token(vault)
+    Link(purpose, for: try user(name), at: venue.time).token(vault)
   }
 
-  func person(_ name: String) throws -> Person {
+  func user(_ name: String) throws -> User {
     let name = try #require(LoginName(name))
-    return try #require(vault.person(named: name, in: directory))
+    return try #require(vault.user(named: name, in: directory))
   }
 
   /// Creates a customer and returns their logged-in browser.
-  func customer(_ name: String, _ owner: AddPerson.Owner = .newAccount) throws -> TestBrowser {
+  func customer(_ name: String, _ owner: AddUser.Owner = .newAccount) throws -> TestBrowser {
     let browser = TestBrowser()
     let token = try invite(name, owner)
     let response = send(
@@ -155,8 +155,8 @@ final class CustomerFixture {
   }
 
   /// Sets the sign-up policy.
-  func open(_ signUp: PeoplePolicy.SignUp) throws {
-    var policy = PeoplePolicy.standard
+  func open(_ signUp: UserPolicy.SignUp) throws {
+    var policy = UserPolicy.standard
     policy.signUp = signUp
     try venue.administer(.people(.setPolicy(policy)))
   }

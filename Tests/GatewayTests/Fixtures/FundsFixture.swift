@@ -27,9 +27,10 @@ final class FundsFixture {
     customers = try CustomerFixture()
     bitcoin = try #require(customers.venue.model.catalog.asset(named: "BTC")?.id)
     ada = try customers.customer("ada@example.com")
-    account = try customers.person("ada@example.com").account
+    account = try customers.user("ada@example.com").account
     try customers.venue.administer(
-      .deposit(Funds(account: account, asset: bitcoin, amount: 1_000_000_000, id: "by-hand")))
+      .deposit(
+        ManualMovement(account: account, asset: bitcoin, amount: 1_000_000_000, id: "by-hand")))
     factor = try customers.addFactor(ada).factor
     try customers.venue.administer(.money(.setNetwork(network())))
     try customers.venue.administer(

@@ -56,7 +56,8 @@ final class Venue {
       ]
       for (asset, amount) in gifts {
         let id = try #require(model.catalog.asset(named: asset.name)?.id)
-        let funds = Funds(account: account, asset: id, amount: amount, id: "\(name)-\(asset.name)")
+        let funds = ManualMovement(
+          account: account, asset: id, amount: amount, id: "\(name)-\(asset.name)")
         guard case .funds = apply(.deposit(funds)) else { throw Unexpected(reply: reply) }
       }
     }

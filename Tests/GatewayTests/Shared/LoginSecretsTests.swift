@@ -22,11 +22,11 @@ import Wire
     ClusterSecrets([Array("another cluster".utf8)], genesisHash: [1, 2, 3]))
   static let now: Int64 = 1_795_252_320_000_000
 
-  static func person(version: UInt32 = 1) -> Person {
-    var person = Person(
-      id: PersonID(7), name: .none, state: .active, createdAt: 0)
-    person.version = version
-    return person
+  static func user(version: UInt32 = 1) -> User {
+    var user = User(
+      id: UserID(7), name: .none, state: .active, createdAt: 0)
+    user.version = version
+    return user
   }
 
   // MARK: Codes
@@ -83,7 +83,7 @@ import Wire
     let verifier = PasswordVerifier(job, hash: job.run(), Self.vault)
     let stored = try #require(PasswordVerifier(stored: verifier.stored))
     #expect(stored == verifier)
-    #expect(verifier.stored.count <= PersonSecrets.verifierMax)
+    #expect(verifier.stored.count <= UserSecrets.verifierMax)
     func hash(_ password: String, _ verifier: PasswordVerifier) -> [UInt8] {
       PasswordJob(password, against: verifier, place).run()
     }
@@ -149,12 +149,12 @@ import Wire
   // MARK: Links
 
   @Test func `a link is valid until it expires or the credentials change`() throws {
-    let person = Self.person()
-    let token = Link(.password, for: person, at: Self.now).token(Self.vault)
+    let user = Self.user()
+    let token = Link(.password, for: user, at: Self.now).token(Self.vault)
     let link = try #require(
       Link(" https://castle.example/#password=\(token)\n", Self.vault, at: Self.now))
-    #expect(link.purpose == .password && link.isValid(for: person))
-    #expect(!link.isValid(for: Self.person(version: 2)))
+    #expect(link.purpose == .password && link.isValid(for: user))
+    #expect(!link.isValid(for: Self.user(version: 2)))
     #expect(Link(token, Self.vault, at: Self.now + Link.Purpose.password.life) == nil)
     #expect(Link(token, Self.renewed, at: Self.now) != nil)
     #expect(Link(token, Self.stranger, at: Self.now) == nil)
@@ -171,13 +171,13 @@ import Wire
     let (seal, key) = PersonalDataCipher.generate(Self.vault)
     var profile = Profile(login: "ada@example.com")
     profile.name = "Ada \"the first\""
-    let again = try #require(PersonalDataCipher(PersonSecrets(key: key), Self.vault))
+    let again = try #require(PersonalDataCipher(UserSecrets(key: key), Self.vault))
     #expect(again.profile(seal.seal(profile)) == profile)
     let device = Device(address: "203.0.113.7", program: "Fire\nfox\u{0}é")
     #expect(device.program == "Firefox")
     #expect(again.device(seal.seal(device)) == device)
     #expect(PersonalDataCipher.generate(Self.vault).seal.profile(seal.seal(profile)).login.isEmpty)
-    #expect(PersonalDataCipher(PersonSecrets(key: key), Self.stranger) == nil)
+    #expect(PersonalDataCipher(UserSecrets(key: key), Self.stranger) == nil)
     #expect(PersonalDataCipher(nil, Self.vault) == nil)
   }
 
@@ -186,7 +186,7 @@ import Wire
   @Test func `a token matches only its own session`() throws {
     let secret = Random.bytes(SessionToken.secretBytes)
     let session = Session(
-      id: KeyID(openedIn: 88), person: PersonID(7), scope: .customer,
+      id: KeyID(openedIn: 88), user: UserID(7), scope: .customer,
       token: SessionToken.hash(of: secret), openedAt: 0, usedAt: 0)
     let token = SessionToken(session: session.id, secret: secret)
     #expect(token.text.count == 43 && token.csrf.count == 22)

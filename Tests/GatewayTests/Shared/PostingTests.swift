@@ -92,9 +92,11 @@ import Wire
     let (amount, id) = (Int64.random(in: 1...1_000, using: &random), "id-\(number / 6)")
     switch number % 6 {
     case 0:
-      try venue.administer(.deposit(Funds(account: own, asset: asset, amount: amount, id: id)))
+      try venue.administer(
+        .deposit(ManualMovement(account: own, asset: asset, amount: amount, id: id)))
     case 1:
-      try venue.administer(.withdraw(Funds(account: own, asset: asset, amount: amount, id: id)))
+      try venue.administer(
+        .withdraw(ManualMovement(account: own, asset: asset, amount: amount, id: id)))
     case 2:
       try venue.administer(
         .transfer(InternalTransfer(from: own, to: other, asset: asset, amount: amount, id: id)))
@@ -103,7 +105,8 @@ import Wire
       guard let fees = try venue.model.balances(.fees).first(where: { $0.free > 0 }) else { return }
       try venue.administer(
         .withdraw(
-          Funds(account: .fees, asset: fees.asset, amount: fees.free, id: "network-fee-\(number)")))
+          ManualMovement(
+            account: .fees, asset: fees.asset, amount: fees.free, id: "network-fee-\(number)")))
     default:
       let request = RequestWithdrawal(
         account: own, asset: asset, amount: amount, fee: Int64(number % 4), network: "net",
@@ -122,7 +125,8 @@ import Wire
     venue.time += 1
     for number in 0..<1_001 {
       try venue.administer(
-        .deposit(Funds(account: Self.bob, asset: AssetID(1), amount: 1, id: "many-\(number)")))
+        .deposit(
+          ManualMovement(account: Self.bob, asset: AssetID(1), amount: 1, id: "many-\(number)")))
     }
     let credits = try Self.postings(since: venue.time, venue.model).filter { $0.amount > 0 }
     #expect(credits.count == 1_001 && Set(credits.map(\.reference)).count == 1_001)

@@ -109,11 +109,11 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
     }
   }
 
-  func respond(_ number: UInt64, _ answer: Response) {
+  func respond(_ number: UInt64, _ response: Response) {
     if !records.isEmpty, let record = records.removeValue(forKey: number) {
-      loop.requests.record(record, answer.status)
+      loop.requests.record(record, response.status)
     }
-    update { $0.respond(number, answer) }
+    update { $0.respond(number, response) }
   }
 
   func setRequestID(_ number: UInt64, _ request: RequestID) { records[number]?.request = request }
@@ -163,16 +163,16 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
   }
 
   private func run(_ action: Action, _ number: UInt64, _ method: String?) {
-    var reply = ReplySlot(
+    var slot = ResponseSlot(
       connection: self, number: number, times: method == nil ? nil : loop.metrics.requestTimes)
     if let method, loop.requests.isOn, records[number] == nil {
       records[number] = AccessRecord(
         method: method, path: "fix", address: session.address, apiKey: session.apiKey)
     }
     if let method, loop.tracer != nil {
-      reply.trace = TraceSource(method: "FIX \(method)", path: nil, parent: nil)
+      slot.trace = TraceSource(method: "FIX \(method)", path: nil, parent: nil)
     }
-    runner.run(action, reply, on: loop) { [self] in update { $0.retryLogon() } }
+    runner.run(action, slot, on: loop) { [self] in update { $0.retryLogon() } }
   }
 
   private var metadata: Logger.Metadata {

@@ -14,38 +14,38 @@ struct ActionRunner: Sendable {
   let queues: NodeQueues
   let metrics: Metrics
 
-  /// Runs `action` and responds through `reply`. `retry` is called after a barrier.
+  /// Runs `action` and responds through `slot`. `retry` is called after a barrier.
   func run(
-    _ action: Action, _ reply: ReplySlot, on loop: LoopState, retry: @escaping () -> Void
+    _ action: Action, _ slot: ResponseSlot, on loop: LoopState, retry: @escaping () -> Void
   ) {
     switch action {
-    case .respond(let response): reply.send(response)
+    case .respond(let response): slot.send(response)
     case .write(let command, let render):
-      guard let ticket = loop.issue(.write(reply, render), mayUseReserve: command.mayUseReserve)
+      guard let ticket = loop.issue(.write(slot, render), mayUseReserve: command.mayUseReserve)
       else {
-        return loop.rejectOverloaded(.write(reply, render))
+        return loop.rejectOverloaded(.write(slot, render))
       }
       metrics.submitted.add()
       if loop.requests.isOn {
-        reply.connection.setRequestID(reply.number, command.header.requestID)
+        slot.connection.setRequestID(slot.number, command.header.requestID)
       }
       let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
       loop.offer(event, to: queues.core)
-    case .read(let linearizable, let answer):
-      startRead(answer, linearizable, .read(reply), on: loop)
+    case .read(let linearizable, let render):
+      startRead(render, linearizable, .read(slot), on: loop)
     case .barrier:
-      startRead(nil, true, .barrier(reply, retry), on: loop)
+      startRead(nil, true, .barrier(slot, retry), on: loop)
     case .submit, .readState, .mail, .offload:
-      runStep(action, reply, on: loop, retry: retry)
+      runStep(action, slot, on: loop, retry: retry)
     }
   }
 
   /// Runs one step of a multi-step action, then the action that it yields.
   private func runStep(
-    _ step: Action, _ reply: ReplySlot, on loop: LoopState, retry: @escaping () -> Void
+    _ step: Action, _ slot: ResponseSlot, on loop: LoopState, retry: @escaping () -> Void
   ) {
     let resume: (Action) -> Void = { [unowned loop] next in
-      run(next, reply, on: loop, retry: retry)
+      run(next, slot, on: loop, retry: retry)
     }
     switch step {
     case .submit(let command, let then):
@@ -58,10 +58,10 @@ struct ActionRunner: Sendable {
       let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
       loop.offer(event, to: queues.core)
     case .readState(let then, let failure):
-      let waiting = LoopState.Waiting.step(reply, resume, failure: failure)
-      guard let ticket = loop.issue(waiting) else { return reply.send(failure) }
+      let waiting = LoopState.Waiting.step(slot, resume, failure: failure)
+      guard let ticket = loop.issue(waiting) else { return slot.send(failure) }
       let query = Query(
-        ticket: ticket, answer: .next(then), isLinearizable: true,
+        ticket: ticket, kind: .next(then), isLinearizable: true,
         until: SystemClock.monotonic() + LoopState.requestTimeout)
       loop.offer(.read(query), to: queues.core)
     case .mail(let mail, isAwaited: false, let then):
@@ -75,9 +75,9 @@ struct ActionRunner: Sendable {
       }
     case .offload(let queue, let work, let failure):
       let pool = queues.workers[queue]
-      let waiting = LoopState.Waiting.step(reply, resume, failure: failure)
+      let waiting = LoopState.Waiting.step(slot, resume, failure: failure)
       guard let ticket = loop.issue(waiting, timeout: pool.settings.timeout) else {
-        return reply.send(failure)
+        return slot.send(failure)
       }
       if !pool.offer(work, ticket: ticket, on: loop) { loop.completeUnqueued(.readFailed(ticket)) }
     default: preconditionFailure("not a step of a multi-step action")
@@ -85,14 +85,14 @@ struct ActionRunner: Sendable {
   }
 
   /// Sends a control request to the core thread.
-  func run(_ control: ControlRequest, _ reply: ReplySlot, on loop: LoopState) {
+  func run(_ control: ControlRequest, _ slot: ResponseSlot, on loop: LoopState) {
     var timeout = LoopState.requestTimeout
     switch control {
     case .saveSnapshot, .copySnapshot: timeout = LoopState.snapshotTimeout
     case .cluster, .readLog: break
     }
-    guard let ticket = loop.issue(.control(reply), timeout: timeout, mayUseReserve: true) else {
-      return reply.send(ServiceReply.overloaded)
+    guard let ticket = loop.issue(.control(slot), timeout: timeout, mayUseReserve: true) else {
+      return slot.send(ServiceResponse.overloaded)
     }
     loop.offer(
       .control(control, ticket: ticket), to: queues.core)
@@ -100,28 +100,28 @@ struct ActionRunner: Sendable {
 
   /// Submits an audit record, then runs `control` once its outcome is known.
   func run(
-    _ control: ControlRequest, after record: Request, _ reply: ReplySlot, on loop: LoopState
+    _ control: ControlRequest, after record: Request, _ slot: ResponseSlot, on loop: LoopState
   ) {
-    let resume: (WriteOutcome) -> Void = { [unowned loop] _ in run(control, reply, on: loop) }
+    let resume: (WriteOutcome) -> Void = { [unowned loop] _ in run(control, slot, on: loop) }
     guard let ticket = loop.issue(.submit(resume), mayUseReserve: true) else {
-      return reply.send(ServiceReply.overloaded)
+      return slot.send(ServiceResponse.overloaded)
     }
     loop.offer(
       .submit(Submission(ticket: ticket, request: record)), to: queues.core)
   }
 
   private func startRead(
-    _ answer: (@Sendable (ReadModel) -> Response)?, _ linearizable: Bool,
+    _ render: (@Sendable (ReadModel) -> Response)?, _ linearizable: Bool,
     _ waiting: LoopState.Waiting, on loop: LoopState
   ) {
     guard let ticket = loop.issue(waiting) else { return loop.rejectOverloaded(waiting) }
     let until = SystemClock.monotonic() + LoopState.requestTimeout
     let query = Query(
-      ticket: ticket, answer: answer.map { .response($0) } ?? .passage,
+      ticket: ticket, kind: render.map { .response($0) } ?? .passage,
       isLinearizable: linearizable, until: until)
     if linearizable { return loop.offer(.read(query), to: queues.core) }
     if !queues.publisher.offer(.query(query)) {
-      loop.completeUnqueued(.response(ticket, ServiceReply.overloaded))
+      loop.completeUnqueued(.response(ticket, ServiceResponse.overloaded))
     }
   }
 }

@@ -71,9 +71,9 @@ final class ClientService: HTTPService {
       address, at: SystemClock.monotonic(), limit: apis.settings.socketsPer5Minutes)
   }
 
-  func handle(_ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool) {
+  func handle(_ request: HTTPRequest, _ slot: ResponseSlot, on loop: LoopState, isRetry: Bool) {
     if request.path.hasPrefix(HTTPRequest.castlePrefix), !apis.api.hasRoute(request.path) {
-      return handleCustomer(request, reply, on: loop, isRetry: isRetry)
+      return handleCustomer(request, slot, on: loop, isRetry: isRetry)
     }
     // Read before the catalog, so that the catalog is at least as recent.
     let servesMarketData = shared.servesMarketData.load(ordering: .acquiring)
@@ -81,25 +81,25 @@ final class ClientService: HTTPService {
     let time = shared.clusterTime
     let action = apis.api.handle(
       request, catalog: catalog, secrets: secrets, time: time, limiter: limiter, isRetry: isRetry)
-    runner.run(servesMarketData ? action : Self.whileCatchingUp(action), reply, on: loop) {
+    runner.run(servesMarketData ? action : Self.whileCatchingUp(action), slot, on: loop) {
       [self] in
-      handle(request, reply, on: loop, isRetry: true)
+      handle(request, slot, on: loop, isRetry: true)
     }
   }
 
   /// Serves `/castle/v1/`.
   private func handleCustomer(
-    _ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool
+    _ request: HTTPRequest, _ slot: ResponseSlot, on loop: LoopState, isRetry: Bool
   ) {
     guard let customers else {
-      return reply.send(CustomerService.loginsDisabled)
+      return slot.send(CustomerService.loginsDisabled)
     }
     let catalog = shared.catalog.withLock { $0 }
     let action = customers.handle(
       request, catalog: catalog, secrets: secrets, time: shared.clusterTime, limiter: limiter,
       loginAttempts: loginAttempts, isRetry: isRetry)
-    runner.run(action, reply, on: loop) { [self] in
-      handleCustomer(request, reply, on: loop, isRetry: true)
+    runner.run(action, slot, on: loop) { [self] in
+      handleCustomer(request, slot, on: loop, isRetry: true)
     }
   }
 
@@ -135,18 +135,19 @@ final class ClientService: HTTPService {
     query: [UInt8], address: ClientAddress, browser: BrowserHeaders?
   ) throws(APIError) -> WebSocketAPISession {
     let time = shared.clusterTime
-    let person = try browser.flatMap { headers throws(APIError) in
+    let user = try browser.flatMap { headers throws(APIError) in
       try apis.webSocketAPI.login(headers)
     }
-    let session = try WebSocketAPISession(query: query, address: address, person: person, at: time)
+    let session = try WebSocketAPISession(query: query, address: address, user: user, at: time)
     try limiter.admit(address.group, at: time)
     try limiter.use(WebSocketAPI.connectionWeight, address.group, at: time)
     return session
   }
 
-  /// Handles a WebSocket API request and responds through `reply`, possibly later.
+  /// Handles a WebSocket API request and responds through `slot`, possibly later.
   func handle(
-    _ request: WebSocketRequest, of sender: WebSocketSender, _ reply: ReplySlot, on loop: LoopState,
+    _ request: WebSocketRequest, of sender: WebSocketSender, _ slot: ResponseSlot,
+    on loop: LoopState,
     isRetry: Bool = false
   ) {
     let servesMarketData = shared.servesMarketData.load(ordering: .acquiring)
@@ -155,21 +156,21 @@ final class ClientService: HTTPService {
     let action = apis.webSocketAPI.handle(
       request, of: sender, catalog: catalog, secrets: secrets, time: time, limiter: limiter,
       isRetry: isRetry)
-    runner.run(servesMarketData ? action : Self.whileCatchingUp(action), reply, on: loop) {
+    runner.run(servesMarketData ? action : Self.whileCatchingUp(action), slot, on: loop) {
       [self] in
-      handle(request, of: sender, reply, on: loop, isRetry: true)
+      handle(request, of: sender, slot, on: loop, isRetry: true)
     }
   }
 
   /// Formats a response message. Returns `nil` if the request already has a response.
   func finish(
-    _ answer: Response, _ number: UInt64, of session: inout WebSocketAPISession
+    _ response: Response, _ number: UInt64, of session: inout WebSocketAPISession
   ) -> [UInt8]? {
     let time = shared.clusterTime
     let address = session.sender.address.group
-    let used = limiter.charge(answer.weight, address, at: time)
+    let used = limiter.charge(response.weight, address, at: time)
     return session.end(
-      number, answer, at: time, used: used, weightMax: apis.settings.weightPerMinute)
+      number, response, at: time, used: used, weightMax: apis.settings.weightPerMinute)
   }
 
   /// Adapts an action for a node that has not caught up. Responses based on local state, including
@@ -184,12 +185,12 @@ final class ClientService: HTTPService {
       weight = response.weight
     default: return action
     }
-    var rejection = ServiceReply.catchingUp
+    var rejection = ServiceResponse.catchingUp
     rejection.weight = weight
     return .respond(rejection)
   }
 
-  func finish(_ answer: Response, address: ClientAddress) -> HTTPResponse {
-    apis.api.finish(answer, address: address, time: shared.clusterTime, limiter: limiter)
+  func finish(_ response: Response, address: ClientAddress) -> HTTPResponse {
+    apis.api.finish(response, address: address, time: shared.clusterTime, limiter: limiter)
   }
 }

@@ -13,10 +13,10 @@ import Schema
 
 /// Handles the requests of a port.
 protocol HTTPService: AnyObject, Sendable {
-  /// Responds through `reply`, possibly later. Runs on the connection's event loop.
-  func handle(_ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool)
+  /// Responds through `slot`, possibly later. Runs on the connection's event loop.
+  func handle(_ request: HTTPRequest, _ slot: ResponseSlot, on loop: LoopState, isRetry: Bool)
   /// Converts a result to its HTTP response just before it is sent.
-  func finish(_ answer: Response, address: ClientAddress) -> HTTPResponse
+  func finish(_ response: Response, address: ClientAddress) -> HTTPResponse
 }
 
 /// The last handler of an HTTP pipeline.
@@ -236,7 +236,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       case .accepted(let session, let accept):
         if let record = accessRecord(head, path, sender) { loop.requests.record(record, 101) }
         return becomeWebSocket(session, accept, upgradeContext, of: permit.address)
-      case .rejected(let answer): rejection = answer
+      case .rejected(let response): rejection = response
       case nil: break
       }
     }
@@ -262,11 +262,11 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     request.browser = BrowserHeaders(headers, path: path)
     // Admin requests can take minutes and are left out of the latency histogram.
     let times = permit == nil ? nil : loop.metrics.requestTimes
-    var reply = ReplySlot(connection: self, number: number, times: times)
+    var slot = ResponseSlot(connection: self, number: number, times: times)
     if loop.tracer != nil, permit != nil, head.method != .GET {
-      reply.trace = TraceSource(method: request.method, path: path, parent: TraceParent(headers))
+      slot.trace = TraceSource(method: request.method, path: path, parent: TraceParent(headers))
     }
-    service.handle(request, reply, on: loop, isRetry: false)
+    service.handle(request, slot, on: loop, isRetry: false)
   }
 
   /// Creates an access log record. Returns `nil` if the log is off, and on the admin port, which
@@ -336,17 +336,17 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       loop.requests.isOn && permit != nil
       ? AccessRecord(method: "-", path: "-", address: address, apiKey: nil) : nil
     slots.append(Slot(keepAlive: false, omitBody: false, sender: address, record: record))
-    complete(number, HTTPResponse(ServiceReply.rejection(status)))
+    complete(number, HTTPResponse(ServiceResponse.rejection(status)))
     flushIfNeeded()
   }
 
   // MARK: Responses
 
   /// Accepts the service's response to request `number`.
-  func respond(_ number: UInt64, _ answer: Response) {
+  func respond(_ number: UInt64, _ response: Response) {
     guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
     let slot = slots[offset: Int(number - firstSlot)]
-    let response = service.finish(answer, address: slot.sender)
+    let response = service.finish(response, address: slot.sender)
     guard let headers = slot.headers,
       let compressed = Compression.compress(response, for: headers, on: loop.loop)
     else { return complete(number, response) }

@@ -21,7 +21,7 @@ enum Delivery: Sendable {
   /// The publisher has reached the read index, so the request can be retried.
   case barrier(UInt64)
   case readFailed(UInt64)
-  indirect case control(UInt64, ControlOutcome)
+  indirect case control(UInt64, ControlResult)
   /// The request's next action.
   indirect case next(UInt64, Action)
   case mailed(UInt64, MailReceipt)
@@ -54,15 +54,15 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   /// Describes how a pending request continues when its result arrives.
   enum Waiting {
-    case write(ReplySlot, @Sendable (WriteOutcome) -> Response)
-    case read(ReplySlot)
+    case write(ResponseSlot, @Sendable (WriteOutcome) -> Response)
+    case read(ResponseSlot)
     /// Retries the request after the barrier.
-    case barrier(ReplySlot, () -> Void)
-    case control(ReplySlot)
+    case barrier(ResponseSlot, () -> Void)
+    case control(ResponseSlot)
     /// Continues with the outcome of a write in a multi-step action.
     case submit((WriteOutcome) -> Void)
     /// Continues with the action that a read or a worker returns, or sends `failure`.
-    indirect case step(ReplySlot, (Action) -> Void, failure: Response)
+    indirect case step(ResponseSlot, (Action) -> Void, failure: Response)
     case mail((MailReceipt) -> Void)
   }
 
@@ -188,7 +188,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   private func rejectUnqueued(_ event: CoreEvent) {
     switch event {
     case .submit(let submission): complete(.outcome(submission.ticket, .overloaded))
-    case .read(let query): complete(.response(query.ticket, ServiceReply.overloaded))
+    case .read(let query): complete(.response(query.ticket, ServiceResponse.overloaded))
     default: preconditionFailure("only writes and reads can be rejected")
     }
   }
@@ -201,7 +201,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     switch continuation {
     case .write(let slot, let render): finishWrite(slot, render(.overloaded))
     case .read(let slot), .barrier(let slot, _), .control(let slot):
-      slot.send(ServiceReply.overloaded)
+      slot.send(ServiceResponse.overloaded)
     case .submit(let resume): resume(.overloaded)
     case .mail(let resume): resume(MailReceipt(failure: "this node is busy"))
     case .step(let slot, _, let failure): slot.send(failure)
@@ -295,7 +295,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   /// Sends the response to a write and passes the write to the tracer.
   private func finishWrite(
-    _ slot: ReplySlot, _ response: Response, _ stages: OrderStages? = nil,
+    _ slot: ResponseSlot, _ response: Response, _ stages: OrderStages? = nil,
     order: @autoclosure () -> OrderID? = nil
   ) {
     slot.send(response)
@@ -313,7 +313,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case .submit(let resume): resume(.unknown)
     case .mail(let resume): resume(MailReceipt(failure: "the mail server timed out"))
     case .step(let slot, _, let failure): slot.send(failure)
-    case .read(let slot), .barrier(let slot, _): slot.send(ServiceReply.readFailed)
+    case .read(let slot), .barrier(let slot, _): slot.send(ServiceResponse.readFailed)
     }
   }
 

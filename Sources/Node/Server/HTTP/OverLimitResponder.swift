@@ -34,7 +34,7 @@ final class OverLimitResponder: Sendable {
     typealias OutboundOut = ByteBuffer
 
     private static let timeout = TimeAmount.seconds(5)
-    private var isAnswered = false
+    private var hasResponded = false
 
     func channelActive(context: ChannelHandlerContext) {
       let channel = context.channel
@@ -42,13 +42,13 @@ final class OverLimitResponder: Sendable {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-      if event as? ChannelEvent == .inputClosed, !isAnswered { context.close(promise: nil) }
+      if event as? ChannelEvent == .inputClosed, !hasResponded { context.close(promise: nil) }
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-      guard !isAnswered else { return }
-      isAnswered = true
-      let response = HTTPResponse(ServiceReply.tooManyConnections)
+      guard !hasResponded else { return }
+      hasResponded = true
+      let response = HTTPResponse(ServiceResponse.tooManyConnections)
       var text =
         "HTTP/1.1 429 Too Many Requests\r\nDate: \(CivilTime.header(SystemClock.wall()))\r\n"
       for (name, value) in response.headers { text += "\(name): \(value)\r\n" }

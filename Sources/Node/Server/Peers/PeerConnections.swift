@@ -314,7 +314,7 @@ final class DialledPeer: ChannelInboundHandler {
   ) throws {
     guard let link else { throw PeerError("this node is shutting down") }
     let call = try PeerHandshake.call(
-      answering: challenge, nonce: Random.bytes(PeerHandshake.nonceBytes),
+      responding: challenge, nonce: Random.bytes(PeerHandshake.nonceBytes),
       fingerprint: fingerprint, from: peers.id, to: to.id, handshake: link.introduction.encoded,
       secret: secret)
     state = .called(nonces: call.nonces)

@@ -92,7 +92,7 @@ enum PeerHandshake {
   /// Returns the dialler's response to a challenge and the nonces that the welcome must cover.
   /// `fingerprint` is that of the certificate the dialler received; empty without TLS.
   static func call(
-    answering challenge: [UInt8], nonce: [UInt8], fingerprint: [UInt8], from: NodeID, to: NodeID,
+    responding challenge: [UInt8], nonce: [UInt8], fingerprint: [UInt8], from: NodeID, to: NodeID,
     handshake: [UInt8], secret: PeerSecret
   ) throws -> (bytes: [UInt8], nonces: [UInt8]) {
     var reader = ByteReader(challenge)

@@ -60,8 +60,8 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
       "HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\n"
       + "Content-Length: \(body.utf8.count)\r\nConnection: close\r\n\r\n\(body)"
     let channel = context.channel
-    let answer = ByteBuffer(bytes: refusal?() ?? Array(text.utf8))
-    context.writeAndFlush(Self.wrapOutboundOut(answer)).whenComplete { _ in
+    let response = ByteBuffer(bytes: refusal?() ?? Array(text.utf8))
+    context.writeAndFlush(Self.wrapOutboundOut(response)).whenComplete { _ in
       LingeringClose.close(channel)
     }
   }

@@ -143,8 +143,8 @@ final class UserDataStreams {
       connection.isWritable
     else { return }
     listeners[number]?.isPagePending = true
-    let slot = ReplySlot(connection: connection, number: Self.firstPage + UInt64(number))
-    let page = Action.read(linearizable: true, answer: listener.subscription.nextPage)
+    let slot = ResponseSlot(connection: connection, number: Self.firstPage + UInt64(number))
+    let page = Action.read(linearizable: true, render: listener.subscription.nextPage)
     runner.run(page, slot, on: connection.loop) {}
   }
 

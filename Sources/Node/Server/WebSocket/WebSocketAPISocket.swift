@@ -40,12 +40,12 @@ final class WebSocketAPISocket: WebSocketSession {
     checkLogon(on: connection)
     let number = session.begin(request)
     if connection.loop.requests.isOn { records[number] = accessRecord(request) }
-    var reply = ReplySlot(
+    var slot = ResponseSlot(
       connection: connection, number: number, times: connection.loop.metrics.requestTimes)
     if connection.loop.tracer != nil {
-      reply.trace = TraceSource(method: request.method, path: nil, parent: traceParent)
+      slot.trace = TraceSource(method: request.method, path: nil, parent: traceParent)
     }
-    client.handle(request, of: sender, reply, on: connection.loop)
+    client.handle(request, of: sender, slot, on: connection.loop)
   }
 
   /// Ends the logon if its key is no longer valid. As at Binance, the client learns of it with its next request.
@@ -67,21 +67,21 @@ final class WebSocketAPISocket: WebSocketSession {
   /// Control frames are not rate limited on this API.
   func receivedControlFrame(on connection: WebSocketConnection) {}
 
-  func respond(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection) {
+  func respond(_ number: UInt64, _ response: Response, on connection: WebSocketConnection) {
     if number >= UserDataStreams.firstPage {
-      return users.receivePage(answer, number, on: connection)
+      return users.receivePage(response, number, on: connection)
     }
     // This node may have applied the revocation only while the request waited for the log.
-    if answer.status == 401 { checkLogon(on: connection) }
-    var answer = answer
-    if answer.status == 200, let request = session.userData(number) {
-      answer = client.execute(request, users, unit: session.sender.unit, on: connection)
+    if response.status == 401 { checkLogon(on: connection) }
+    var response = response
+    if response.status == 200, let request = session.userData(number) {
+      response = client.execute(request, users, unit: session.sender.unit, on: connection)
     }
     if let record = records.removeValue(forKey: number) {
-      connection.loop.requests.record(record, answer.status)
+      connection.loop.requests.record(record, response.status)
     }
     session.hasUserData = !users.numbers.isEmpty
-    if let text = client.finish(answer, number, of: &session) {
+    if let text = client.finish(response, number, of: &session) {
       connection.send(text)
     }
   }

@@ -212,9 +212,9 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   // MARK: Outbound
 
   /// Passes a response to the session.
-  func respond(_ number: UInt64, _ answer: Response) {
+  func respond(_ number: UInt64, _ response: Response) {
     guard !isClosing else { return }
-    session.respond(number, answer, on: self)
+    session.respond(number, response, on: self)
     if case .leaving(let reason) = state, !session.isBusy {
       return close(CloseCode.goingAway, reason)
     }

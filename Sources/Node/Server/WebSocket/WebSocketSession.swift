@@ -25,7 +25,7 @@ protocol WebSocketSession: AnyObject {
   /// Called for each ping or pong frame.
   func receivedControlFrame(on connection: WebSocketConnection)
   /// Accepts the response to request `number`.
-  func respond(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection)
+  func respond(_ number: UInt64, _ response: Response, on connection: WebSocketConnection)
   /// Records the id of the write submitted for request `number`, for the access log.
   func setRequestID(_ number: UInt64, _ request: RequestID)
   /// Returns the frame to send for a stream message, or `nil` to skip it.
@@ -124,8 +124,8 @@ final class MarketStreams: WebSocketSession {
   }
 
   /// Replay pages are the only asynchronous responses in this session.
-  func respond(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection) {
-    users.receivePage(answer, number, on: connection)
+  func respond(_ number: UInt64, _ response: Response, on connection: WebSocketConnection) {
+    users.receivePage(response, number, on: connection)
   }
 
   func frame(of message: StreamFrames, on connection: WebSocketConnection) -> ByteBuffer? {

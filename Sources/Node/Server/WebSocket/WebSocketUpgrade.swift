@@ -45,14 +45,14 @@ struct WebSocketUpgrade: Sendable {
         .error(APIError(400, -1000, "Sec-WebSocket-Key must be 16 bytes in base64.")))
     }
     guard shared.servesMarketData.load(ordering: .relaxed) else {
-      return .rejected(ServiceReply.catchingUp)
+      return .rejected(ServiceResponse.catchingUp)
     }
     // A WebSocket belongs to a single client even if a proxy opened the connection.
     guard loop.streams.count < WebSocketLimits.connectionsPerLoop, permit.attribute(to: address),
       client.admitSocket(of: permit.address), permit.becomeStream()
     else {
       loop.metrics.streams.cutPolicy.add()
-      return .rejected(ServiceReply.tooManyConnections)
+      return .rejected(ServiceResponse.tooManyConnections)
     }
     return .accepted(session, accept: accept)
   }
@@ -82,9 +82,9 @@ struct WebSocketUpgrade: Sendable {
       return .error(APIError(400, -1000, "A WebSocket upgrade requires 'Connection: Upgrade'."))
     }
     guard head.headers["sec-websocket-version"] == ["13"] else {
-      var answer = Response.error(APIError(426, -1000, "Sec-WebSocket-Version must be 13."))
-      answer.headers = [("Sec-WebSocket-Version", "13"), ("Upgrade", "websocket")]
-      return answer
+      var response = Response.error(APIError(426, -1000, "Sec-WebSocket-Version must be 13."))
+      response.headers = [("Sec-WebSocket-Version", "13"), ("Upgrade", "websocket")]
+      return response
     }
     return nil
   }

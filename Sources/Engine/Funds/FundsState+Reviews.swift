@@ -1,0 +1,269 @@
+// FundsState+Reviews: holds, releases and returns deposits, and applies screening verdicts.
+//
+// Invariants: a deposit under review stays pending and moves no funds. No report lifts a hold, not even
+// one that drops the deposit. A deposit is credited or returned, never both, and has at most one open
+// return. The audit records of a review have no subject, so the customer does not see them.
+// Not here: reports and credits (FundsState+Deposits), calling the screening endpoint (Node).
+
+import Schema
+
+extension FundsState {
+  /// Keeps a deposit pending if it needs screening or an operator. `deposit.state` must be the state that it would
+  /// have without a review.
+  func applyReview(to deposit: inout Deposit, _ network: Network, _ stamp: Int64) {
+    if deposit.review.isHeld {
+      if deposit.state == .gone { deposit.confirmations = 0 }
+      deposit.state = .pending
+      return
+    }
+    guard deposit.state == .pending || deposit.state == .credited else {
+      deposit.review = .unreviewed
+      return
+    }
+    guard deposit.review.state != .released else { return }
+    if isBookedByHand(deposit) {
+      deposit.review = Review(.held, reason: "bookedByHand")
+    } else if deposit.state == .credited, deposit.review.state != .screening {
+      if network.isScreened, deposit.review.state == .unreviewed {
+        deposit.review = Review(.screening)
+      } else if network.creditMax > 0,
+        deposit.amount > network.creditMax
+          - custody.total(EngineRows.creditedKey(network.asset, network.name), at: stamp)
+      {
+        deposit.review = Review(.held, reason: "creditMax")
+      }
+    }
+    if deposit.review.isHeld || deposit.review.state == .screening { deposit.state = .pending }
+  }
+
+  /// Returns whether an operator has booked a deposit under this deposit's transaction id.
+  private func isBookedByHand(_ deposit: Deposit) -> Bool {
+    let plain = TransactionID.normalised(deposit.transaction)
+    let spellings = [deposit.transaction, plain, plain.uppercased(), "0x" + plain]
+    for id in spellings where movements.contains(.deposit, id) { return true }
+    return false
+  }
+
+  /// Writes the audit record of an automatic hold.
+  func recordHold(
+    _ deposit: Deposit, was old: Review?, _ actor: Actor, _ symbols: borrowing SymbolTable,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) {
+    guard deposit.review.state == .held, old?.isHeld != true else { return }
+    let details = depositText(deposit, symbols) + " reason=\(deposit.review.reason)"
+    let note = AuditNote(subject: .nobody, action: "deposit.hold", details: details)
+    shared.audit.record(note, actor, deposit.updatedAt, &shared.writer, &events)
+  }
+
+  // MARK: Operators
+
+  mutating func reviewDeposit(
+    _ review: ReviewDeposit, _ actor: Actor, _ stamp: Int64, _ users: borrowing UserState,
+    _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    let limit = CommandCodec.Limit.address
+    let isReturn = review.action == .return
+    guard Names.isPrintable(review.note, 0...limit),
+      Names.isPrintable(review.address, isReturn ? 1...limit : 0...0),
+      Names.isPrintable(review.tag, 0...(isReturn ? limit : 0))
+    else { throw .invalidDefinition }
+    guard let old = deposits[review.id] else { throw .depositUnknown }
+    var deposit = old
+    deposit.updatedAt = stamp
+    switch (review.action, old.review.state) {
+    case (.hold, .held): return old.unchanged
+    case (.hold, .unreviewed), (.hold, .screening), (.hold, .passed), (.hold, .released):
+      deposit.review = Review(.held, reason: review.note)
+      store(deposit, insteadOf: old, &shared, &events)
+    case (.release, .held), (.release, .released):
+      try checkOnlyCopy(old)
+      deposit.review.state = .released
+      deposit = try reconsider(deposit, old, actor, users, symbols, &shared, &events)
+      if deposit.state == .pending, old.review.state == .released { return old.unchanged }
+    case (.merge, .held):
+      try checkOnlyCopy(old)
+      try checkMovementLimit(users)
+      (deposit.state, deposit.review.state) = (.credited, .released)
+      store(deposit, insteadOf: old, &shared, &events)
+      movements.add(.deposit, deposit.id, deposit.record)
+    case (.discard, .held):
+      deposit.state = .gone
+      store(deposit, insteadOf: old, &shared, &events)
+    case (.return, .held): try startReturn(&deposit, old, review, users, &shared, &events)
+    case (.return, .returning):
+      let payment = withdrawals.index(of: old.review.reason).map { withdrawals.all[$0] }
+      guard payment?.address == review.address, payment?.tag == review.tag else {
+        throw .reviewRefused
+      }
+      return old.unchanged
+    default: throw .reviewRefused
+    }
+    return deposit.reply
+  }
+
+  /// Rejects a deposit that versions before `Behaviour.custodyChecks` also recorded under another spelling of its
+  /// transaction id.
+  private func checkOnlyCopy(_ deposit: Deposit) throws(Rejection) {
+    let key = DepositIndex.key(deposit.network, deposit.transaction, deposit.output)
+    guard depositIndex.settled(key) == nil, depositIndex.pending(key) == [deposit.id] else {
+      throw .depositDiffers
+    }
+  }
+
+  /// Stores a deposit whose review has changed, and credits it if nothing else stands in the way.
+  private mutating func reconsider(
+    _ reviewed: Deposit, _ old: Deposit, _ actor: Actor, _ users: borrowing UserState,
+    _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
+  ) throws(Rejection) -> Deposit {
+    guard let network = networks[old.asset, old.network] else { throw .networkClosed }
+    var deposit = reviewed
+    deposit.state = try state(of: deposit, network, isGone: false, shared)
+    applyReview(to: &deposit, network, deposit.updatedAt)
+    if deposit.state == .credited { try checkCredit(deposit, shared) }
+    if deposit.state != .pending { try checkMovementLimit(users) }
+    finish(deposit, insteadOf: old, &shared, &events)
+    recordHold(deposit, was: reviewed.review, actor, symbols, &shared, &events)
+    if deposit.state == .credited {
+      let note = AuditNote(
+        subject: users.owner(of: deposit.account, shared), action: "deposit.credited",
+        details: depositText(deposit, symbols))
+      shared.audit.record(note, .node, deposit.updatedAt, &shared.writer, &events)
+    }
+    return deposit
+  }
+
+  // MARK: Returns
+
+  /// Creates the withdrawal that pays a deposit back. Custody owns it and nothing is locked, because the deposit
+  /// never entered the ledger.
+  private mutating func startReturn(
+    _ deposit: inout Deposit, _ old: Deposit, _ review: ReviewDeposit, _ users: borrowing UserState,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) throws(Rejection) {
+    try checkOnlyCopy(old)
+    guard old.isConfirmed else { throw .reviewRefused }
+    guard withdrawals.all.count < OpenWithdrawals.countMax else { throw .limitReached }
+    try checkMovementLimit(users)
+    // The id does not depend on the time, so a connector recognises a return that is ordered again after a restore.
+    var attempt = 1
+    while movements.contains(.request, old.returnID(attempt)) { attempt += 1 }
+    var payment = Withdrawal(
+      id: old.returnID(attempt), account: .custody, asset: old.asset, amount: old.amount, fee: 0,
+      network: old.network, address: review.address, state: .approved, note: "",
+      requestedAt: deposit.updatedAt, updatedAt: deposit.updatedAt)
+    (payment.tag, payment.needed) = (review.tag, 0)
+    deposit.review = Review(.returning, reason: payment.id)
+    store(deposit, insteadOf: old, &shared, &events)
+    movements.add(.request, payment.id, FundsRecord(payment))
+    add(payment, &shared, &events)
+  }
+
+  /// Rejects `sent` for the return of a deposit that the chain no longer confirms. This includes repeats and
+  /// replacements, because a connector broadcasts after every accepted report.
+  func checkReturn(_ payment: Withdrawal, _ next: WithdrawalState) throws(Rejection) {
+    guard next == .sent, payment.account == .custody,
+      let deposit = payment.returnedDeposit.flatMap({ deposits[$0] })
+    else { return }
+    guard deposit.isConfirmed else { throw .reviewRefused }
+  }
+
+  /// Returns whether the deposit's return may already be on the chain.
+  func isReturnSent(_ deposit: Deposit) -> Bool {
+    deposit.review.state == .returning
+      && withdrawals.index(of: deposit.review.reason).map { withdrawals.all[$0].state } == .sent
+  }
+
+  /// Completes the return whose withdrawal has closed. The deposit is held again unless it was paid.
+  mutating func endReturn(
+    _ payment: Withdrawal, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
+  ) {
+    guard let old = payment.returnedDeposit.flatMap({ deposits[$0] }) else { return }
+    var deposit = old
+    deposit.updatedAt = stamp
+    if payment.state == .confirmed {
+      deposit.state = .returned
+      movements.add(.returned, deposit.id, deposit.record)
+    } else {
+      deposit.review = Review(.held, reason: "return-\(payment.state)")
+    }
+    store(deposit, insteadOf: old, &shared, &events)
+  }
+
+  /// Cancels the unclaimed return of a deposit that the chain no longer confirms.
+  mutating func cancelUnconfirmedReturn(
+    of deposit: Deposit, _ shared: inout SharedState, _ events: inout EventBatch
+  ) {
+    guard deposit.review.state == .returning, !deposit.isConfirmed,
+      let index = withdrawals.index(of: deposit.review.reason),
+      withdrawals.all[index].state == .approved
+    else { return }
+    var payment = withdrawals.all[index]
+    payment.state = .cancelled
+    change(index, payment, deposit.updatedAt, &shared, &events)
+  }
+
+  // MARK: Screening
+
+  mutating func screen(
+    deposit id: String, _ verdict: Review, _ actor: Actor, _ stamp: Int64,
+    _ users: borrowing UserState, _ symbols: borrowing SymbolTable, _ shared: inout SharedState,
+    _ events: inout EventBatch
+  ) throws(Rejection) {
+    guard let old = deposits[id], old.review.state == .screening else { throw .reviewRefused }
+    var deposit = old
+    (deposit.review, deposit.updatedAt) = (verdict, stamp)
+    _ = try reconsider(deposit, old, actor, users, symbols, &shared, &events)
+  }
+
+  /// Makes a new withdrawal wait for screening if its network requires it. An unknown network counts as screened if
+  /// any network of the asset is, because `RequestWithdrawal` may name any.
+  func startScreening(_ withdrawal: inout Withdrawal) {
+    let isScreened =
+      networks[withdrawal.asset, withdrawal.network]?.isScreened
+      ?? networks.all.contains { $0.asset == withdrawal.asset && $0.isScreened }
+    if isScreened { (withdrawal.state, withdrawal.review) = (.requested, Review(.screening)) }
+  }
+
+  mutating func screen(
+    withdrawal id: String, _ verdict: Review, _ stamp: Int64, _ shared: inout SharedState,
+    _ events: inout EventBatch
+  ) throws(Rejection) {
+    guard let index = withdrawals.index(of: id), withdrawals.all[index].review.state == .screening
+    else { throw .reviewRefused }
+    var withdrawal = withdrawals.all[index]
+    withdrawal.review = verdict
+    if verdict.isHeld || hasOpenReversal(withdrawal.account, shared) {
+      withdrawal.returnToReview()
+    } else if withdrawal.needed == 0 {
+      withdrawal.state = .approved
+    }
+    change(index, withdrawal, stamp, &shared, &events)
+  }
+
+  /// Adds an item to the rows from which the leader takes its screening work, or removes it.
+  func updateQueue(
+    _ item: ScreeningItem, from old: Review?, to new: Review, _ shared: inout SharedState
+  ) {
+    let (was, waits) = (old?.state == .screening, new.state == .screening)
+    guard was != waits else { return }
+    let row = EngineRows.row(item)
+    shared.writer.write(
+      EngineRows.screeningKey(item), waits ? row : nil, insteadOf: was ? row : nil)
+  }
+}
+
+extension Deposit {
+  /// The reply for this deposit. Stored replies have no room for the review.
+  var reply: Reply {
+    var plain = self
+    plain.review = .unreviewed
+    return .deposit(plain)
+  }
+
+  /// The reply to a command that changed nothing.
+  var unchanged: Reply {
+    var plain = self
+    (plain.seenAt, plain.updatedAt) = (0, 0)
+    return plain.reply
+  }
+}

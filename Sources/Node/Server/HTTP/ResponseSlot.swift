@@ -1,0 +1,43 @@
+// Routes a response back to its request, over HTTP or WebSocket.
+//
+// Not here: connections (HTTPConnection, WebSocketConnection), pending requests (LoopState).
+
+import Gateway
+import Schema
+
+/// A connection that accepts asynchronous responses. Confined to its event loop.
+protocol ResponseSink: AnyObject {
+  /// Accepts the response to request `number`.
+  func respond(_ number: UInt64, _ response: Response)
+  /// Sends what was written since the last flush.
+  func flushIfNeeded()
+  /// Records the id of the write submitted for request `number`, for the access log.
+  func setRequestID(_ number: UInt64, _ request: RequestID)
+}
+
+extension ResponseSink {
+  func setRequestID(_ number: UInt64, _ request: RequestID) {}
+}
+
+/// A handle through which the response to one pending request is sent.
+struct ResponseSlot {
+  let connection: any ResponseSink
+  let number: UInt64
+  /// The histogram that records the request's latency, if any.
+  var times: Histogram?
+  /// The request's trace context. Set only if tracing is on and the request may be a write.
+  var trace: TraceSource?
+  let start = SystemClock.monotonic()
+
+  init(connection: any ResponseSink, number: UInt64, times: Histogram? = nil) {
+    self.connection = connection
+    self.number = number
+    self.times = times
+  }
+
+  /// Sends the response. Must be called once, on the connection's event loop.
+  func send(_ response: Response) {
+    times?.add(since: start)
+    connection.respond(number, response)
+  }
+}

@@ -1,0 +1,143 @@
+// FundsCommand: the commands for customer deposits and withdrawals, with their tags and privileges.
+//
+// Tags are replicated: add new ones, but never renumber. Strings are printable ASCII without
+// spaces, within `CommandCodec.Limit`.
+// Not here: the bodies (FundsCommandBodies), execution (Engine/Funds), deposits and withdrawals booked
+// manually by operators (MovementCommands).
+
+import Wire
+
+/// A command for networks, address books, deposits or withdrawals.
+public enum FundsCommand: Hashable, Sendable {
+  /// Adds or updates a network for an asset. Existing withdrawals keep their terms.
+  case setNetwork(Network)
+  /// Sets 1 to `Allowance.countMax` daily withdrawal limits of one asset, so that a single
+  /// authenticator code and approval cover several verification levels.
+  case setAllowances([Allowance])
+  /// Adds unused deposit addresses, skipping known ones. Returns `Reply.stock`.
+  case addAddresses(AddAddresses)
+  /// Returns the account's deposit address as `Reply.address`. The first call assigns an unused
+  /// one.
+  case takeAddress(AccountID, network: String)
+  /// Reports an on-chain deposit. Returns `Reply.deposit`, unless a credited deposit is reported as
+  /// dropped or changed. That records a `DepositReversal` and returns `Reply.done`.
+  case reportDeposit(ReportDeposit)
+  /// Clears the `DepositReversal` of a deposit. Requires `Behaviour.custodyChecks`. `note` is the reason for the audit
+  /// log: 0 to 128 printable ASCII characters.
+  case clearReversal(id: String, note: String = "")
+  /// Reports the wallets' current holdings of an asset.
+  case reportHolding(asset: AssetID, amount: Int64)
+  /// Adds a payee. Requires a proof and is not available to API keys. Returns `Reply.payee`.
+  case addPayee(AddPayee)
+  case removePayee(AccountID, number: UInt64)
+  /// Requests a customer withdrawal to a payee. Returns `Reply.withdrawal`.
+  case payOut(PayOut)
+  /// Claims an approved withdrawal, so that no other wallet connector can send it. Idempotent.
+  case claim(id: String)
+  /// Returns a claimed withdrawal to `approved` after operators have verified that it was not sent.
+  /// `note` is the reason for the audit log: 0 to 128 printable ASCII characters.
+  case release(id: String, note: String = "")
+  /// Requires `Behaviour.chainCustody`.
+  case custody(CustodyCommand)
+}
+
+extension FundsCommand {
+  /// The privilege that the sender needs.
+  var privilege: Privilege {
+    switch self {
+    case .setNetwork, .setAllowances: .configureNetworks
+    case .addAddresses: .addAddresses
+    case .takeAddress: .takeAddress
+    case .reportDeposit, .reportHolding, .claim: .runConnector
+    case .addPayee, .payOut: .payOut
+    case .removePayee: .removePayee
+    case .release: .releaseWithdrawal
+    case .clearReversal: .clearReversal
+    case .custody(let command): command.privilege
+    }
+  }
+
+  /// The lowest behaviour version at which the command may enter the log.
+  var behaviour: UInt32 {
+    switch self {
+    case .custody: Behaviour.chainCustody
+    case .setNetwork(let network) where network.hasCustodyTerms: Behaviour.chainCustody
+    case .clearReversal: Behaviour.custodyChecks
+    case .setNetwork, .setAllowances, .addAddresses, .takeAddress, .reportDeposit, .reportHolding,
+      .addPayee, .removePayee, .payOut, .claim, .release:
+      Behaviour.users
+    }
+  }
+}
+
+extension FundsCommand: BinaryCodable {
+  private enum Tag: UInt8 {
+    case setNetwork = 1
+    case setAllowances = 2
+    case addAddresses = 3
+    case takeAddress = 4
+    case reportDeposit = 5
+    case reportHolding = 6
+    case addPayee = 7
+    case removePayee = 8
+    case payOut = 9
+    case claim = 10
+    case release = 11
+    case clearReversal = 18
+    /// A network with the settings added by `Behaviour.chainCustody`.
+    case setCustodyNetwork = 19
+    case custody = 20
+  }
+
+  func encode(into w: inout ByteWriter) {
+    switch self {
+    case .setNetwork(let network):
+      w.tagged(network.hasCustodyTerms ? Tag.setCustodyNetwork : .setNetwork, network)
+    case .custody(let command): w.tagged(Tag.custody, command)
+    case .setAllowances(let limits):
+      w.tagged(Tag.setAllowances)
+      w.list(limits)
+    case .addAddresses(let body): w.tagged(Tag.addAddresses, body)
+    case .takeAddress(let account, let network):
+      w.tagged(Tag.takeAddress, account)
+      w.text(network)
+    case .reportDeposit(let body): w.tagged(Tag.reportDeposit, body)
+    case .reportHolding(let asset, let amount): w.tagged(Tag.reportHolding, asset, amount)
+    case .addPayee(let body): w.tagged(Tag.addPayee, body)
+    case .removePayee(let account, let number): w.tagged(Tag.removePayee, account, number)
+    case .payOut(let body): w.tagged(Tag.payOut, body)
+    case .claim(let id):
+      w.tagged(Tag.claim)
+      w.text(id)
+    case .release(let id, let note):
+      w.tagged(Tag.release)
+      w.text(id)
+      w.text(note)
+    case .clearReversal(let id, let note):
+      w.tagged(Tag.clearReversal)
+      w.text(id)
+      w.text(note)
+    }
+  }
+
+  static func decode(_ r: inout ByteReader) throws(WireError) -> Self {
+    switch try r.tag("funding command") as Tag {
+    case .setNetwork: try .setNetwork(r.read())
+    case .setCustodyNetwork: try .setNetwork(.decode(&r, version: 2))
+    case .custody: try .custody(r.read())
+    case .setAllowances: try .setAllowances(r.list(countMax: Allowance.countMax))
+    case .addAddresses: try .addAddresses(r.read())
+    case .takeAddress: try .takeAddress(r.read(), network: r.text(limit: Limit.network))
+    case .reportDeposit: try .reportDeposit(r.read())
+    case .reportHolding: try .reportHolding(asset: r.read(), amount: r.read())
+    case .addPayee: try .addPayee(r.read())
+    case .removePayee: try .removePayee(r.read(), number: r.read())
+    case .payOut: try .payOut(r.read())
+    case .claim: try .claim(id: r.text(limit: Limit.evidence))
+    case .release:
+      try .release(id: r.text(limit: Limit.evidence), note: r.text(limit: Limit.address))
+    case .clearReversal:
+      try .clearReversal(id: r.text(limit: Limit.evidence), note: r.text(limit: Limit.address))
+    }
+  }
+}
