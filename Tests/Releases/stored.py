@@ -1,6 +1,6 @@
 """stored: a cluster whose nodes start from their configuration files in one folder, as an operator keeps them.
 
-Not here: what was recorded of a release (its folder), comparing (test_stored), making such a folder (record).
+Not here: the recorded data of a release (release), comparing (comparison), making such a folder (record).
 """
 
 import base64
@@ -14,6 +14,7 @@ import urllib.parse
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from castle import BUILD, Customer, exchange, free_ports
+from people import Clock
 
 
 class Ed25519Customer(Customer):
@@ -33,7 +34,11 @@ class StoredCluster:
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
         self.customers: dict[str, Customer] = {}
         self.ports: dict[int, list[int]] = {}
+        # Milliseconds by which the exchange's time is ahead of `clock`.
         self.ahead = 0
+        self.clock = Clock(self)
+        # The file lies outside the folder, so that it does not become part of a recording.
+        self.clock.file = folder.parent / "clock"
         self.tls = None
         self.token_file = "admin.token"
         self.join(*nodes)
@@ -72,14 +77,29 @@ class StoredCluster:
             for name, value in {**self.addresses(node, members or list(nodes)), **settings}.items():
                 command += [f"--{name.replace('_', '-')}", value]
             with open(self.folder / f"node{node}.log", "ab") as log:
-                self.processes[node] = subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=log)
+                self.processes[node] = subprocess.Popen(
+                    command, cwd=self.folder, stdout=log, stderr=log, env={**os.environ, **self.clock.variables(node)})
+
+    def set_time(self, seconds: int) -> None:
+        """Sets the clocks to this Unix time. Call it before the nodes start."""
+        self.clock.ahead = seconds - int(time.time())
+        self.clock.file.write_text(str(self.clock.ahead))
+
+    def alive(self) -> range:
+        """Returns the positions of the running nodes in `client_ports` and `admin_ports`."""
+        return range(len(self.processes))
+
+    def public(self, path: str, place: int = 0) -> object:
+        return exchange(self.client_ports[place], "GET", path)[2]
+
+    def wait_ready(self) -> None:
+        self.ctl("health", "--wait", "60", "--nodes", str(len(self.processes)))
 
     def wait(self) -> None:
-        """Until all running nodes are ready; then the customers follow the cluster's clock."""
-        self.ctl("health", "--wait", "60", "--nodes", str(len(self.processes)))
-        port = self.ports[next(iter(self.processes))][0]
-        _, _, answer = exchange(port, "GET", "/api/v3/time")
-        self.ahead = answer["serverTime"] - int(time.time() * 1000)
+        """Waits until all running nodes are ready and the exchange's time has caught up with their clocks."""
+        self.wait_ready()
+        self.clock.move(0)
+        self.ahead = self.public("/api/v3/time")["serverTime"] - int(self.clock.time() * 1000)
 
     def stop(self, *nodes: int) -> None:
         """Ends these nodes in order, or all."""
@@ -97,9 +117,9 @@ class StoredCluster:
             [str(self.build / "exctl"), *words], cwd=self.folder, capture_output=True, text=True, timeout=120,
             env={**os.environ, "CASTLE_ADMIN_URLS": urls, "CASTLE_ADMIN_TOKEN_FILE": self.token_file})
 
-    def run(self, *words: str) -> str:
+    def run(self, *words: str, node: int | None = None) -> str:
         """What exctl prints for people."""
-        done = self.exctl(*words)
+        done = self.exctl(*words, node=node)
         assert done.returncode == 0, f"exctl {' '.join(words)}: {done.stderr}"
         return done.stdout
 
@@ -121,6 +141,6 @@ class StoredCluster:
         if who is None:
             return exchange(port, method, f"{path}?{urllib.parse.urlencode(parameters)}")[2]
         customer = self.customers[who]
-        now = int(time.time() * 1000) + self.ahead
+        now = int(self.clock.time() * 1000) + self.ahead
         query = customer.sign(parameters, timestamp=now, recv_window=60_000)
         return exchange(port, method, f"{path}?{query}", headers={"X-MBX-APIKEY": customer.key})[2]

@@ -1,0 +1,68 @@
+"""Repeats the recorded requests of a release, and lists the differences between the old and the new responses."""
+
+import itertools
+import json
+
+# These values depend on the binary or the current time, not on the stored data.
+MOVING = {"newestLevel", "serverTime", "updateTime"}
+
+
+def differences(found: object, wanted: object, place: str = "", loose: bool = False) -> list[str]:
+    """Lists what `found` lacks or changes. Additional keys are allowed.
+
+    `loose` allows what changed on purpose after release 0.1: more filters, and another order of a list's legs.
+    """
+    if isinstance(wanted, dict) and isinstance(found, dict):
+        names = [name for name in wanted if not (loose and name in MOVING)]
+        lost = [f"{place}.{name} is gone" for name in names if name not in found]
+        return lost + [
+            line for name in names if name in found
+            for line in differences(found[name], wanted[name], f"{place}.{name}", loose)]
+    if loose and place.endswith(".filters"):
+        found, wanted = ({entry["filterType"]: entry for entry in entries} for entries in (found, wanted))
+        return differences(found, wanted, place, loose)
+    if loose and place.endswith(".orders"):
+        found, wanted = (sorted(entries, key=lambda order: order["orderId"]) for entries in (found, wanted))
+    if isinstance(wanted, list) and isinstance(found, list) and len(wanted) == len(found):
+        return [
+            line for i, (one, other) in enumerate(zip(found, wanted, strict=True))
+            for line in differences(one, other, f"{place}[{i}]", loose)]
+    is_equal = type(found) is type(wanted) and found == wanted
+    return [] if is_equal else [f"{place} was {wanted!r:.200} and is {found!r:.200}"]
+
+
+def api_differences(release, questions):
+    """Asks every node, because some read old rows from history files and others from the state store."""
+    cluster, wrong = release.cluster, []
+    for question, (place, node) in itertools.product(questions, enumerate(cluster.processes)):
+        found = cluster.call("GET", question["path"], question["as"], place, **question["parameters"])
+        name = f"node {node}: {question['path']} {question['parameters']} as {question['as']}"
+        wrong += differences(found, question["answer"], name, loose=not release.users)
+    return wrong
+
+
+def response_differences(release, recorded):
+    """Compares the APIs for programs, customers and operators, and exctl. The users must be logged in."""
+    wrong = api_differences(release, recorded["answers"])
+    for question in recorded.get("pages", []):
+        _, headers, text = release.browsers[question["as"]].raw("GET", f"/castle/v1/{question['path']}")
+        found = json.loads(text) if "json" in headers["Content-Type"] else text.decode()
+        wrong += differences(found, question["answer"], f"page {question['path']} as {question['as']}")
+    for question in recorded.get("admin", []):
+        _, found = release.send(question["as"], "GET", question["path"])
+        wrong += differences(found, question["answer"], f"admin {question['path']} as {question['as']}")
+    if release.users:
+        release.use_exctl_as(release.names.admin)
+    for question in recorded["operator"]:
+        found = release.cluster.ctl(*question["exctl"])
+        wrong += differences(found, question["answer"], f"exctl {' '.join(question['exctl'])}", not release.users)
+    return wrong
+
+
+def prefix_differences(text, wanted, place):
+    """Compares the first JSON lines of a log that has grown since the recording."""
+    return differences([json.loads(line) for line in text.splitlines()[:len(wanted)]], wanted, place)
+
+
+def assert_none(wrong):
+    assert not wrong, f"{len(wrong)} differences:\n" + "\n".join(wrong[:50])

@@ -1,0 +1,125 @@
+"""A copy of the stored data of one release, with its recorded responses and the logins of its users.
+
+Not here: running the nodes (stored), comparing responses (comparison).
+"""
+
+import collections
+import contextlib
+import json
+import pathlib
+import shutil
+import tarfile
+import tempfile
+
+from browser import Browser
+from castle import ROOT, exchange
+from people import App
+from stored import StoredCluster
+
+HOUR, DAY = 3600, 86_400
+RELEASES = sorted(path.parent.name for path in pathlib.Path(__file__).parent.glob("*/expected.json"))
+RELEASES_WITH_USERS = [name for name in RELEASES if name != "e1fb382"]
+RELEASES_SINCE_0_3 = [name for name in RELEASES_WITH_USERS if name != "fe94dda"]
+
+# The users of each data set by their purpose, as keys of "people" in expected.json.
+Names = collections.namedtuple("Names", "admin auditor with_factor without_factor erased locked")
+NAMES = {
+    "fe94dda": Names("ann", "cleo", "ada", "bob", "eve", ["lou"]),
+    "12c14f2": Names("admin-1", "auditor-1", "secure", "plain", "erased", ["locked", "reversed"])}
+
+
+def read_expected(source):
+    """Returns the recorded responses, with the corrections that later releases made on purpose."""
+    expected = json.loads((source / "expected.json").read_text(encoding="utf-8"))
+    if "connector" in expected:
+        # Release 0.2 recorded a single response of the admin API, under keys of its own.
+        expected["tokens"] = {"connector": expected["connectorToken"]}
+        expected["admin"] = [{"as": "connector", "path": "custody/withdrawals", "answer": expected["connector"]}]
+    repaired = source / "repaired.json"
+    for repair in json.loads(repaired.read_text()) if repaired.exists() else []:
+        request_keys = {key: value for key, value in repair.items() if key not in ("why", "answer")}
+        questions = [q for kind in ("answers", "operator", "pages", "admin") for q in expected.get(kind, [])]
+        question, = (q for q in questions if request_keys.items() <= q.items())
+        question["answer"] = repair["answer"]
+    return expected
+
+
+@contextlib.contextmanager
+def unpacked(name):
+    """Yields a `Release` whose nodes do not run yet."""
+    source = pathlib.Path(__file__).with_name(name)
+    scratch = pathlib.Path(tempfile.mkdtemp(prefix="castle-", dir=ROOT / ".build"))
+    try:
+        with tarfile.open(source / "data.tar.xz") as archive:
+            archive.extractall(scratch, filter="data")
+        release = Release(name, read_expected(source), scratch / "data")
+        with release.cluster:
+            yield release
+    finally:
+        shutil.rmtree(scratch)
+
+
+class Release:
+    """The stored cluster and its clients. `who` is a key of "people" or "tokens" in expected.json."""
+
+    def __init__(self, name, expected, folder):
+        self.name, self.expected, self.folder = name, expected, folder
+        self.users = expected.get("people", {})
+        self.names = NAMES[name] if self.users else None
+        self.nodes = sorted(int(path.stem.removeprefix("node")) for path in folder.glob("node*.conf"))
+        self.cluster = StoredCluster(folder, self.nodes)
+        self.cluster.know(expected["keys"])
+        self.tokens, self.browsers = dict(expected.get("tokens", {})), {}
+        self.apps = {
+            who: App(user["factor"], self.cluster.clock) for who, user in self.users.items() if "factor" in user}
+        for who, step in expected.get("steps", {}).items():
+            self.apps[who].last = step
+
+    def start(self, *nodes, seconds_later=HOUR, **settings):
+        """Starts these nodes, or all stored ones. Their clocks show `seconds_later` after the recording on any date."""
+        if "ended" in self.expected:
+            self.cluster.set_time(self.expected["ended"] // 1000 + seconds_later)
+        self.cluster.start(*nodes or self.nodes, **settings)
+        self.cluster.wait()
+
+    def restore(self, source, *options):
+        """Restores into a new cluster whose only member is node 9, and returns the output of exctl."""
+        output = self.cluster.run("snapshot", "restore", source, "--data-dir", "node9", "--id", "9", *options)
+        shutil.copy(self.folder / "node1.conf", self.folder / "node9.conf")
+        self.cluster.join(9)
+        self.start(9, id="9", data_dir="node9")
+        assert [member["id"] for member in self.cluster.ctl("member", "list")] == [9]
+        return output
+
+    def send(self, who, method, path, body=None, with_code=False):
+        """Sends a request to the admin port, and returns its status and its response."""
+        headers = {"Authorization": f"Bearer {self.tokens[who]}"} if who else {}
+        if with_code:
+            headers["X-Castle-Code"] = self.apps[who].code()
+        raw = b"" if body is None else json.dumps(body).encode()
+        status, _, answer = exchange(self.cluster.admin_ports[0], method, f"/admin/v1/{path}", raw, headers)
+        return status, answer.decode() if isinstance(answer, bytes) else answer
+
+    def admin(self, *request, **options):
+        """Like `send`, for a request that must succeed."""
+        status, answer = self.send(*request, **options)
+        assert status < 300, answer
+        return answer
+
+    def credentials(self, who):
+        body = {"name": self.users[who]["name"], "password": self.users[who]["password"]}
+        return {**body, "code": self.apps[who].code()} if who in self.apps else body
+
+    def log_in(self, who):
+        """Logs an operator in at the admin port, or a customer in a new browser."""
+        if "roles" in self.users[who]:
+            self.tokens[who] = self.admin(None, "POST", "login", self.credentials(who))["token"]
+        else:
+            self.browsers[who] = Browser(self.cluster)
+            assert self.browsers[who].send("POST", "login", self.credentials(who))["account"]
+
+    def use_exctl_as(self, who):
+        path = self.folder / f"{who}.login"
+        path.touch(0o600)
+        path.write_text(self.tokens[who])
+        self.cluster.token_file = path.name

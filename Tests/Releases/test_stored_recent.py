@@ -1,0 +1,73 @@
+"""State that Castle keeps for only a minute, a day or a month must survive an upgrade, too.
+
+The nodes start with their clocks set back to the moment at which the data was recorded.
+"""
+
+import pytest
+
+from browser import Browser
+from castle import exchange
+from comparison import assert_none, differences, response_differences
+from release import RELEASES_SINCE_0_3
+
+DUPLICATE_ORDER = -2010
+
+
+def check_retries(release):
+    """A request that is repeated byte for byte gets its stored response, on every node."""
+    cluster, wrong = release.cluster, []
+    for request in release.expected["outcomes"]:
+        headers = {"X-MBX-APIKEY": cluster.customers[request["as"]].key}
+        for node, port in zip(release.nodes, cluster.client_ports, strict=True):
+            found = exchange(port, "POST", f"{request['path']}?{request['query']}", headers=headers)[2]
+            wrong += differences(found, request["answer"], f"node {node}: retry of {request['path']}")
+    assert_none(wrong)
+
+
+def check_sessions_and_fee_tiers(release):
+    """Nobody logs in, so the requests use the stored cookies and tokens."""
+    for who, cookies in release.expected["cookies"].items():
+        release.browsers[who] = Browser(release.cluster)
+        release.browsers[who].cookies = dict(cookies)
+    assert_none(response_differences(release, release.expected["recent"]))
+
+
+def check_closed_order_ids(cluster):
+    def place(name):
+        return cluster.call(
+            "POST", "/api/v3/order", "maker", symbol="SOLUSDT", side="BUY", type="LIMIT_MAKER", price="140",
+            quantity="1", newClientOrderId=name)
+
+    # These orders closed on the last day. Their ids are stored in a full block or in the chunks that follow it.
+    for name in (*(f"late{batch}-7" for batch in range(15)), "late14-19"):
+        assert place(name).get("code") == DUPLICATE_ORDER, name
+    # These closed two days earlier.
+    for name in ("replaced-1", "early0-0"):
+        assert place(name).get("clientOrderId") == name
+
+
+def check_rebate(cluster):
+    """A stored resting order earns the rebate that applied when it was placed."""
+    order = cluster.call("POST", "/api/v3/order", "taker", symbol="SOLUSDT", side="BUY", type="MARKET", quantity="1")
+    trade, = cluster.call("GET", "/api/v3/myTrades", "maker", symbol="SOLUSDT", limit=1)
+    assert trade["id"] == order["fills"][-1]["tradeId"]
+    assert (trade["commission"], trade["commissionAsset"]) == ("-0.00010000", "SOL")
+
+
+def check_open_proposal(release):
+    """The API key in the stored proposal works once a second operator has approved it."""
+    key = release.expected["keys"]["proposed"]
+    release.admin(release.names.auditor, "POST", f"proposals/{key['proposal']}/approve", {}, with_code=True)
+    assert release.cluster.call("GET", "/api/v3/account", "proposed").get("uid") == key["accountId"]
+
+
+@pytest.mark.parametrize("release", RELEASES_SINCE_0_3, indirect=True)
+def test_short_lived_state_continues_at_the_time_of_the_stop(release):
+    release.start(seconds_later=1)
+    # The retries come first, because their signatures are valid for one minute.
+    check_retries(release)
+    check_sessions_and_fee_tiers(release)
+    check_closed_order_ids(release.cluster)
+    check_rebate(release.cluster)
+    check_open_proposal(release)
+    assert release.cluster.ctl("verify")["equal"] is True
