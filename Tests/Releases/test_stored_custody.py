@@ -1,21 +1,17 @@
 """Deposits, withdrawals and the connector continue from the stored data, and nothing is credited or paid twice."""
 
-import contextlib
 import hashlib
-import shutil
 from decimal import Decimal
 
 import pytest
 
 from castle import until
-from chain import Connector, Litecoind
 from release import RELEASES_SINCE_0_3
+from stored_chain import stored_chain
 
 pytestmark = pytest.mark.parametrize("release", RELEASES_SINCE_0_3, indirect=True)
 
 TREASURER = "treasury-1"
-# The chain was mined at this time. With a later clock, litecoind would consider itself out of date.
-CHAIN_TIME = "-mocktime=1700000000"
 
 
 def test_stored_deposits_and_withdrawals_continue(release):
@@ -50,36 +46,10 @@ def test_stored_deposits_and_withdrawals_continue(release):
     assert cluster.ctl("verify")["equal"] is True
 
 
-@contextlib.contextmanager
-def stored_chain(release):
-    """Yields the stored chain node and connector, which do not run yet. Only their ports differ from the recording."""
-    assert shutil.which("litecoind"), "litecoind is missing; run: apt-get install litecoind"
-    node = Litecoind(release.folder)
-    node.folder = release.folder / "chain"
-    connector = Connector(release.cluster, node, release.tokens["chain-1"])
-    node.cookie = node.folder / "regtest" / ".cookie"
-    ports = {
-        name.replace("_", "-"): connector.settings[name] for name in ("admin_urls", "rpc_url", "metrics_listen")}
-    connector.config = release.folder / "connector.conf"
-    connector.settings = dict(line.split(" = ") for line in connector.config.read_text().splitlines())
-    connector.configure(**ports)
-    try:
-        yield node, connector
-    finally:
-        connector.kill()
-        if node.process:
-            node.kill()
-
-
 def test_the_connector_finishes_its_open_payment_without_paying_again(release):
     payment = release.expected["payment"]
     release.start()
     with stored_chain(release) as (node, connector):
-        node.start(CHAIN_TIME, catch_up=False)
-        assert node.call("getnetworkinfo")["networkactive"] is False
-        node.miner = node.address("outside")
-        connector.start()
-        connector.wait_health()
         assert connector.metrics()["payments_open"] == 1
 
         def is_paid():
