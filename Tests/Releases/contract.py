@@ -1,25 +1,32 @@
 """contract: what the programs offer, one item a line, as scripts and dashboards of other people depend on it.
 
 Run as a program it adds what is new to contract.txt; nothing takes a line away.
+This file probes the programs' flags and the basic admin routes; the contract_ files have the other probes.
 Not here: routes and streams for customers (Tests/GatewayTests/Binance/ContractTests.swift), comparing (test_contract).
 """
 
+import functools
 import json
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Cluster"))
-from castle import BUILD, Cluster, Unanswered, exchange, free_ports, until  # noqa: E402
-from contract_users import keys, user_routes  # noqa: E402
+from castle import BUILD, Cluster, Unanswered, ended, exchange, free_ports, until  # noqa: E402
+from contract_bench import benchmark_results  # noqa: E402
+from contract_deploy import deployment_files, installation  # noqa: E402
+from contract_lines import LIST, fields, keys, metrics  # noqa: E402
+from contract_settings import NAMES, PATHS, connector_settings, environment_variables  # noqa: E402
+from contract_stored import stored_cluster  # noqa: E402
+from contract_trading import trading_interfaces  # noqa: E402
+from contract_users import user_routes  # noqa: E402
 
-LIST = pathlib.Path(__file__).with_name("contract.txt")
 PROGRAMS = ("exnode", "exctl", "exbench", "excustody")
-KINDS = (*PROGRAMS, "admin", "page", "metric")
 
 # Where each verb of a withdrawal leads to: after these others.
 WITHDRAWALS = {
@@ -54,6 +61,10 @@ ADMIN = [
     ("POST", "symbols/BTCQUOT/discount", {"offered": True}),
     ("POST", "discount", {"asset": "QUOT", "factor": "0.75"}),
     ("POST", "fee-tiers", {"asset": "QUOT", "tiers": [{"volume": "0", "maker": "-0.0001", "taker": "0.001"}]}),
+    *(("POST", "fee-tiers", body) for body in (
+        {"none": True},
+        {"asset": "QUOT", "tiers": [{"volume": "0", "maker": "0", "taker": "0.001"}], "exceptSymbols": ["BTCUSDT"]},
+        {"asset": "QUOT", "tiers": [{"volume": "0", "maker": "0", "taker": "0.001"}], "symbols": ["BTCQUOT"]})),
     ("GET", "fee-tiers", None), ("GET", "accounts/below/fee-tier", None),
     ("POST", "features", {"refused": ["icebergs"]}),
     ("POST", "limits", {"maxOrders": 50, "maxAlgoOrders": 5, "maxIcebergOrders": 5, "maxOrderLists": 5}),
@@ -134,7 +145,7 @@ def programs() -> Iterator[str]:
         yield from verbs(json.loads(dump)["command"], program)
         if program == "exnode":
             names = re.findall(r'"kind" : "long",\s+"name" : "([^"]+)"', dump)
-            yield from variables([f"--{name}" for name in sorted(set(names) - {"help", "version"})])
+            yield from variables([f"--{name}" for name in sorted(set(names) - {"help", "version", *NAMES, *PATHS})])
 
 
 def ask(cluster: Cluster, method: str, path: str, body: object) -> tuple[int, object]:
@@ -157,9 +168,7 @@ def served(cluster: Cluster) -> Iterator[str]:
     cluster.leader()
     until(60, "no node has counted the withdrawals", lambda: any(
         name.startswith("castle_withdrawals_open") for node in range(3) for name in cluster.metrics(node)))
-    for name in [name for node in range(3) for name in cluster.metrics(node)]:
-        # Bounds, nodes, roles, states and versions are values of the moment; the others are names.
-        yield "metric " + re.sub(r'(le|peer|role|state|version)="[^"]*"', r"\1", name)
+    yield from metrics(name for node in range(3) for name in cluster.metrics(node))
     newest = cluster.told(0)["newestLevel"]
     for method, path, body in [("POST", "level", {"level": newest}), *ADMIN]:
         status, answer = ask(cluster, method, path, body)
@@ -170,19 +179,58 @@ def served(cluster: Cluster) -> Iterator[str]:
         if status == 405 or "no such path" in str(answer):
             continue
         yield f"admin {method} {path}"
+        if status < 300:
+            yield from fields(f"admin {method} {path}", body)
         for key in keys(answer):
             yield f"admin {method} {path}: {key}" if status < 300 else f"admin refusal: {key}"
 
 
-def offered() -> set[str]:
-    """Everything that today's programs offer."""
+def new_cluster() -> set[str]:
     with Cluster() as cluster:
-        found = {*programs(), *served(cluster)}
-    return found | user_routes()
+        return set(served(cluster))
+
+
+# Each probe with the kinds of lines that it yields. The kind of a line is its first word.
+PROBES = {
+    programs: PROGRAMS,
+    environment_variables: ("exnode", "variable", "metric"),
+    connector_settings: ("setting",),
+    new_cluster: ("admin", "metric"),
+    user_routes: ("admin", "page", "screening"),
+    stored_cluster: ("admin", "page", "metric", "event", "output"),
+    trading_interfaces: ("fix", "message", "response"),
+    benchmark_results: ("bench",),
+    deployment_files: ("alert", "terraform", "make", "path", "variable"),
+    installation: ("installed",)}
+KINDS = sorted({kind for kinds in PROBES.values() for kind in kinds})
+
+
+def kind_of(line: str) -> str:
+    return line.partition(" ")[0]
+
+
+@functools.cache
+def probed(probe: Callable[[], Iterable[str]]) -> set[str]:
+    """Runs a probe once, and removes the folders of its clusters."""
+    lines = set(probe())
+    while ended:
+        shutil.rmtree(ended.pop())
+    return lines
+
+
+def offered(kind: str) -> set[str]:
+    """Returns the lines of one kind that today's programs offer."""
+    return {line for probe, kinds in PROBES.items() if kind in kinds for line in probed(probe) if kind_of(line) == kind}
+
+
+def assert_still_offered(kind: str) -> None:
+    promised = {line for line in LIST.read_text().splitlines() if kind_of(line) == kind}
+    gone = sorted(promised - offered(kind))
+    assert promised and not gone, "released, and gone now; an old name goes on beside a new one:\n" + "\n".join(gone)
 
 
 if __name__ == "__main__":
     listed = set(LIST.read_text().splitlines()) if LIST.exists() else set()
-    new = offered() - listed
+    new = {line for kind in KINDS for line in offered(kind)} - listed
     LIST.write_text("".join(f"{line}\n" for line in sorted(listed | new)))
     print(f"{len(new)} new lines in {LIST.name}")

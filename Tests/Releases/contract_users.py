@@ -1,42 +1,40 @@
 """Calls the routes for users, funds and the web page, and lists each route with the JSON keys of its response.
 
-Not here: the rest of the contract (contract.py), or whether the responses are correct (Tests/Cluster).
+Not here: custody (contract_custody), the rest of the contract (contract.py), or whether the responses are correct
+(Tests/Cluster).
 """
 
 import itertools
 import json
 import re
 
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+
 from browser import PASSWORD, Browser
 from castle import Cluster, exchange, until
+from contract_custody import custody, screening_endpoint
+from contract_lines import fields, with_keys
 from mail_server import Mailbox
 from people import App, Clock
+from providers import Scripted, flags
+from test_openid import visit
 
 ADDRESS = "bc1qar0srrr7xfkvy5l643lydnw9re59gtzzwf5mdq"
 DAY = 86_400
 
 
-def keys(answer, place=""):
-    """Yields the keys of a JSON value, including those of nested objects."""
-    if isinstance(answer, dict):
-        for name, value in answer.items():
-            yield f"{place}{name}"
-            yield from keys(value, f"{place}{name}.")
-    elif isinstance(answer, list):
-        for value in answer:
-            yield from keys(value, place)
-
-
 class Recorder:
     """Sends requests and collects contract lines. A `{name}` in a path is filled from the keyword arguments."""
 
-    def __init__(self, cluster, clock, mailbox):
+    def __init__(self, cluster, clock, mailbox, provider, endpoint):
         self.cluster, self.clock, self.mailbox = cluster, clock, mailbox
+        self.provider, self.endpoint = provider, endpoint
         self.lines = set()
 
-    def record(self, kind, method, path, answer):
+    def record(self, kind, method, path, answer, body=None):
         route = f"{kind} {method} {path.partition('?')[0]}"
-        self.lines |= {route, *(f"{route}: {key}" for key in keys(answer))}
+        self.lines |= with_keys(route, answer) | fields(route, body)
         return answer
 
     def send(self, method, path, body=None, token=None, code=None):
@@ -50,10 +48,10 @@ class Recorder:
     def admin(self, method, path, body=None, token=None, code=None, **names):
         status, answer = self.send(method, path.format(**names), body, token, code)
         assert status < 300, f"{method} {path}: {status} {answer}"
-        return self.record("admin", method, path, answer)
+        return self.record("admin", method, path, answer, body)
 
     def page(self, browser, method, path, body=None, **names):
-        return self.record("page", method, path, browser.send(method, path.format(**names), body))
+        return self.record("page", method, path, browser.send(method, path.format(**names), body), body)
 
     def customer(self, name):
         browser = Browser(self.cluster)
@@ -72,12 +70,16 @@ class Recorder:
 
 def configuration(r):
     r.admin("POST", "behaviour", {"level": r.admin("GET", "settings")["newestLevel"]})
-    r.admin("POST", "policy", {"signUp": "open", "newAddressHours": 0})
+    r.admin("POST", "policy", {
+        "signUp": "open", "newAddressHours": 0, "requiresFactor": False, "requiresPeople": False, "auditDays": 0,
+        "movementsMax": 1_000_000})
     r.admin("POST", "networks", {
         "asset": "BTC", "network": "BTC", "deposits": True, "withdrawals": True, "default": True, "fee": "0.0001",
         "min": "0.001", "aloneMax": "1", "oneMax": "5", "confirmations": 2, "addressPattern": "bc1[a-z0-9]+"})
     r.admin("POST", "allowances", {"asset": "BTC", "levels": [{"level": 0, "amount": "3"}]})
     r.admin("POST", "notice", {"text": "Maintenance on Sunday.", "until": "2098-06-01T06:30"})
+    r.admin("POST", "notice", {
+        "text": "Upgrade on Sunday.", "from": "2098-06-01T06:00", "until": "2098-06-01T06:30", "stops": True})
     r.admin("POST", "mail/test", {"address": "test@example.com"})
     for path in ("policy", "networks", "allowances", "notice", "node/settings", "node/log"):
         r.admin("GET", path)
@@ -113,7 +115,8 @@ def funds(r):
     buyer = r.cluster.customer("buyer", USDT=1000)
     buy = {"symbol": "BTCUSDT", "side": "BUY", "type": "MARKET", "quantity": "0.01"}
     buyer.send_signed("POST", "/api/v3/order", buyer.sign(buy, int(r.clock.time() * 1000), 60_000))
-    r.admin("GET", "orders?symbol=BTCUSDT")
+    number = r.admin("GET", "orders?symbol=BTCUSDT")["orders"][0]["order"]["orderId"]
+    r.admin("POST", "orders/cancel", {"account": login["account"], "symbol": "BTCUSDT", "orderId": number})
     r.admin("POST", "orders/cancel", {"account": login["account"]})
 
     key = r.page(ada, "POST", "keys", {"label": "bot", "addresses": ["127.0.0.0/8"], "code": codes.pop()})["apiKey"]
@@ -157,6 +160,77 @@ def logins(r):
     r.page(r.customer("eve@example.com"), "DELETE", "me", {"password": PASSWORD})
 
 
+def openid(r):
+    """One customer signs up through the provider and logs in again. Another links and unlinks an identity."""
+    def verify(browser, subject, start="openid/start"):
+        r.page(browser, "POST", start)
+        now = int(r.clock.time())
+        r.page(browser, "POST", "openid/callback", visit(browser, r.provider, subject, start, iat=now, exp=now + 600))
+        # `visit` has checked the redirect.
+        r.record("page", "GET", "openid/return", None)
+        return browser
+
+    r.page(verify(Browser(r.cluster), "ida"), "POST", "openid/signup")
+    r.page(verify(Browser(r.cluster), "ida"), "POST", "openid/login")
+    joe = verify(r.customer("joe@example.com"), "joe", "openid/link/start")
+    r.page(joe, "POST", "openid/link", {"password": PASSWORD})
+    r.page(joe, "GET", "me")
+    r.admin("GET", "people/{name}", name="joe@example.com")
+    r.admin("POST", "people/{name}/profile", name="joe@example.com")
+    r.admin("GET", "customers/{account}", account=joe.send("GET", "me")["account"])
+    r.page(joe, "DELETE", "openid/link", {"password": PASSWORD})
+
+
+def optional_fields(r):
+    """Sends the optional fields of markets, API keys and users that the other scenarios leave out."""
+    band, rates = {"up": "5", "down": "0.2"}, {"maker": "0.001", "taker": "0.001"}
+    steps = {"tickSize": "0.0001", "stepSize": "0.001"}
+    r.admin("POST", "symbols", {
+        "name": "ETHBTC", "base": "ETH", "quote": "BTC", **steps, "halted": True, "makerFee": "0", "takerFee": "0.001",
+        "minNotional": "0.001", "averagePriceMinutes": 5})
+    r.admin("POST", "symbols/{symbol}/filters", {
+        **steps, "applyMinToMarket": True, "applyMaxToMarket": True,
+        **dict.fromkeys(("minPrice", "minQuantity", "marketMinQuantity", "marketStepSize", "minNotional"), "0.001"),
+        **dict.fromkeys(("maxPrice", "maxQuantity", "marketMaxQuantity", "maxNotional", "maxPosition"), "100"),
+        **dict.fromkeys(("maxOpenOrders", "maxAlgoOrders", "maxIcebergOrders", "maxOrderLists"), 5),
+        "icebergParts": 5, "maxOrderAmends": 5,
+        **dict.fromkeys(("percentPrice", "percentPriceBid", "percentPriceAsk", "executionBid", "executionAsk"), band),
+        "trailingDelta": {"minAbove": 10, "maxAbove": 100, "minBelow": 10, "maxBelow": 100}}, symbol="ETHBTC")
+    for body in ({"standard": rates, "tax": rates, "special": rates}, {"none": True}):
+        r.admin("POST", "symbols/{symbol}/commission", body, symbol="ETHBTC")
+    for body in ({}, {"after": 0}):
+        r.admin("POST", "symbols/{symbol}/delist", body, symbol="ETHBTC")
+
+    def public_key():
+        key = Ed25519PrivateKey.generate().public_key()
+        return key.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()
+
+    kim, tomorrow = r.customer("kim@example.com"), int(r.clock.time() + DAY) * 1_000_000
+    account, terms = kim.send("GET", "me")["account"], {"label": "bot", "addresses": ["127.0.0.0/8"], "permissions": []}
+    r.admin("POST", "keys", {**terms, "account": account, "publicKey": public_key(), "until": tomorrow})
+    r.admin("POST", "keys", {"account": account, "days": 1})
+    r.page(kim, "POST", "keys", {**terms, "publicKey": public_key(), "days": 1, "password": PASSWORD})
+    r.admin("POST", "people/{name}/level", {"level": 1, "until": tomorrow}, name="kim@example.com")
+    r.admin("POST", "people/{name}/link", {"mail": True}, name="kim@example.com")
+    r.admin("POST", "people/{name}/lock", {"note": "seen"}, name="kim@example.com")
+    r.admin("POST", "people", {"name": "max@example.com", "account": "new", "mail": True})
+
+
+def console(r):
+    """The routes that only the console uses."""
+    r.admin("GET", "demo")
+    # The node only writes this number to a file. The demo's script would kill the node.
+    r.admin("POST", "demo/kill", {"id": 2})
+    port = r.cluster.admin_ports[0]
+    _, headers, ticket = exchange(
+        port, "POST", "/admin/v1/tickets", b"{}", {"Authorization": f"Bearer {r.cluster.token}"})
+    r.record("admin", "POST", "tickets", ticket)
+    status, _, ended = exchange(port, "POST", "/admin/v1/tickets/end", b"{}", {
+        "Authorization": f"Ticket {ticket['key']}", "Cookie": headers["Set-Cookie"].partition(";")[0]})
+    assert status == 200, ended
+    r.record("admin", "POST", "tickets/end", ended)
+
+
 def administration(r):
     """Operators manage a customer and decide two proposals."""
     r.customer("lou@example.com")
@@ -197,14 +271,17 @@ def operations(r):
 
 def user_routes():
     """Returns the contract lines."""
-    with Mailbox() as mailbox:
+    with Mailbox() as mailbox, Scripted() as provider, screening_endpoint() as endpoint:
         cluster = Cluster(extra=[
             "--mail-url", f"smtp://127.0.0.1:{mailbox.port}", "--mail-from", "venue@castle.example",
-            "--request-weight-per-minute", "1000000"])
-        cluster.extra += ["--public-url", f"http://127.0.0.1:{cluster.client_ports[0]}"]
+            "--request-weight-per-minute", "1000000", "--screening-url", f"http://127.0.0.1:{endpoint.server_port}/"])
+        cluster.extra += flags(provider.issuer, cluster.folder, f"http://127.0.0.1:{cluster.client_ports[0]}")
         clock = Clock(cluster)
-        with cluster.environment(clock.variables), cluster:
-            recorder = Recorder(cluster, clock, mailbox)
-            for scenario in (configuration, funds, logins, administration, operations):
+        demo = {"EXNODE_DRILL_DEMO": str(cluster.folder)}
+        with cluster.environment(lambda node: clock.variables(node) | demo), cluster:
+            recorder = Recorder(cluster, clock, mailbox, provider, endpoint)
+            for scenario in (
+                    configuration, funds, custody, logins, openid, optional_fields, console, administration,
+                    operations):
                 scenario(recorder)
             return recorder.lines

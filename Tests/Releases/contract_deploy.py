@@ -1,0 +1,92 @@
+"""Probes the files with which operators deploy Castle: alerts, Terraform modules, the Makefile and installed paths."""
+
+import os
+import pathlib
+import re
+import subprocess
+import tempfile
+
+import yaml
+
+from castle import BUILD, ROOT
+from contract_lines import recorded
+
+DEPLOY = ROOT / "deploy"
+
+
+def alerts():
+    """Yields the names of the Prometheus alerts and of the CloudWatch alarms."""
+    for group in yaml.safe_load((DEPLOY / "monitoring" / "castle.rules.yaml").read_text())["groups"]:
+        yield from (f"alert prometheus {rule['alert']}" for rule in group["rules"] if "alert" in rule)
+    alarms = without_comments(DEPLOY / "aws" / "cluster" / "alarms.tf")
+    for key, named in re.findall(r"^ +(Castle\w+) += \{|alarm_name += .*?(Castle\w+)", alarms, re.M):
+        yield f"alert cloudwatch {key or named}"
+
+
+def without_comments(path):
+    return re.sub(r"^\s*#.*", "", path.read_text(), flags=re.M)
+
+
+def terraform():
+    """Yields the outputs and variables of each module, and the attributes of variables that are objects."""
+    for path in (DEPLOY / "aws").rglob("*.tf"):
+        if ".terraform" in path.parts:
+            continue
+        for block, name, body in re.findall(r'^(variable|output) "(\w+)" \{(.*?)^\}', path.read_text(), re.M | re.S):
+            item = f"terraform {path.parent.relative_to(ROOT)} {block} {name}"
+            yield item
+            for attributes in re.findall(r"^  type += object\(\{(.*?)\}\)", body, re.M | re.S):
+                yield from (f"{item}.{attribute}" for attribute in re.findall(r"(\w+) +=", attributes))
+
+
+def make():
+    """Yields the targets, and the variables that reach their commands."""
+    def commands(*arguments):
+        done = subprocess.run(["make", "--dry-run", *arguments], cwd=ROOT, capture_output=True, text=True)
+        return done.stdout if done.returncode == 0 and "Nothing to be done" not in done.stdout else ""
+
+    text = without_comments(ROOT / "Makefile")
+    markers = {name: f"value-of-{name}." for name in re.findall(r"\$\(([A-Z_]+)\)", text)}
+    for target in re.findall(r"^([a-z-]+):", text, re.M):
+        if printed := commands(target, *(f"{name}={marker}" for name, marker in markers.items())):
+            yield f"make {target}"
+            yield from (f"make {target} {name}" for name, marker in markers.items() if marker in printed)
+
+
+def paths():
+    """Yields the files of the repository that the manual tells operators to use, and the paths of the services."""
+    pages = [ROOT / "README.md", *ROOT.glob("docs/operating/*.md"), *ROOT.glob("docs/reference/*.md")]
+    mentioned = {
+        path.rstrip("./") for page in pages
+        for path in re.findall(r"(?<![\w-])(?:deploy|demo|scripts|web)/[\w@./-]+", page.read_text())}
+    # A path stays valid if the manual no longer mentions it.
+    for path in {*mentioned, *recorded("path repository")}:
+        if (ROOT / path).exists():
+            yield f"path repository {path}"
+    for file in (*(DEPLOY / "deb").glob("*.service"), DEPLOY / "deb" / "postinst", DEPLOY / "docker" / "Dockerfile"):
+        for path in re.findall(r"/(?:etc|var/lib)/castle[\w%./-]*", without_comments(file)):
+            yield f"path {file.name} {path.rstrip('./')}"
+
+
+def demo_variables():
+    """Yields the variables that the demo's scripts expand."""
+    for script in (ROOT / "demo").glob("*.sh"):
+        yield from (f"variable demo {name}" for name in re.findall(r"\$\{(CASTLE_\w+)", without_comments(script)))
+
+
+def deployment_files():
+    for probe in (alerts, terraform, make, paths, demo_variables):
+        yield from probe()
+
+
+def installation():
+    """Yields the files that `make install` creates, except the libraries of the Swift toolchain."""
+    with tempfile.TemporaryDirectory() as folder:
+        done = subprocess.run(
+            ["make", "install", f"DESTDIR={folder}", "PREFIX=/usr/local"], cwd=ROOT, capture_output=True, text=True,
+            env=os.environ | {"CASTLE_BUILD": str(BUILD.resolve())}, timeout=300)
+        assert done.returncode == 0, done.stdout + done.stderr
+        prefix = pathlib.Path(folder, "usr", "local")
+        return [
+            f"installed {path.relative_to(prefix)}" for path in prefix.rglob("*")
+            if path.is_file() and ".so" not in path.suffixes]
