@@ -24,7 +24,6 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("CASTLE_BUILD", ROOT / ".build" / "release"))
 
 
-
 def isolate_from_aws():
     """Keeps the tests and their child processes away from the user's AWS account and from instance metadata.
 
@@ -43,12 +42,29 @@ def isolate_from_aws():
 
 CLOSED_ENDPOINT = isolate_from_aws()
 
-# Outside of the ports that Linux gives to outgoing connections: of those, one that is free now can be taken before a
-# node listens on it. No run hands a port out twice, so that a stopped node finds its own again. Two runs side by side
-# (pytest-xdist) keep out of each other's ports, and of those that an `exbench --spawn` of the other one draws from.
-SIDE_BY_SIDE = {"gw0": range(2_000, 7_000), "gw1": range(61_000, 65_536)}
-PORTS = SIDE_BY_SIDE.get(os.environ.get("PYTEST_XDIST_WORKER"), range(12_000, 32_768))
-ports_left = iter(PORTS[random.randrange(len(PORTS) - 4_000):])
+# Linux gives the ports from 32768 to 60999 to outgoing connections, which could take one before a node listens on it.
+# `exbench --spawn` draws from 12000 to 32767, and the demo's default ports lie between 7000 and 10000.
+PORT_BLOCK = 250
+PORT_BLOCKS = [*range(2_000, 7_000, PORT_BLOCK), *range(10_000, 12_000, PORT_BLOCK), *range(61_000, 65_500, PORT_BLOCK)]
+
+
+def claim_ports():
+    """Yields ports that no other test process uses. None is yielded twice, so a stopped node finds its own again."""
+    claims = []
+    for first in random.sample(PORT_BLOCKS, len(PORT_BLOCKS)):
+        # An abstract socket name is a lock that the kernel releases when this process ends.
+        claim = socket.socket(socket.AF_UNIX)
+        try:
+            claim.bind(f"\0castle-test-ports-{first}")
+        except OSError:
+            claim.close()
+            continue
+        claims.append(claim)
+        yield from range(first, first + PORT_BLOCK)
+    raise AssertionError("all ports for tests are in use; end other test runs")
+
+
+ports_left = claim_ports()
 
 
 def free_ports(count):
@@ -56,6 +72,8 @@ def free_ports(count):
     run = []
     while len(run) < count:
         port = next(ports_left)
+        if run and port != run[-1] + 1:
+            run = []
         with socket.socket() as s:
             try:
                 s.bind(("127.0.0.1", port))
@@ -201,6 +219,13 @@ class Customer:
         params.setdefault("newOrderRespType", "FULL")
         full = {"symbol": symbol, "side": side, "type": kind, **params}
         return self.send("POST", "/api/v3/order", full, node, timeout=timeout)
+
+    def batch(self, symbol, orders, node=0):
+        """Places up to 20 orders with one request, which is the quick way to fill a log or a store."""
+        params = {"symbol": symbol, "batchOrders": json.dumps(orders)}
+        results = self.send("POST", "/castle/v1/batchOrders", params, node, in_body=True)["orders"]
+        assert all("orderId" in result for result in results), results
+        return results
 
     def get(self, path, node=0, **params):
         return self.send("GET", path, params, node)

@@ -8,9 +8,8 @@ from castle import ended
 
 # The slowest modules start first, so that no worker is left with one of them at the end.
 SLOWEST = (
-    "chain", "disk", "repair", "bench", "history_archive", "exctl", "event_export", "failover", "login", "clocks",
-    "members", "handover", "custody", "tls", "partition", "history", "manual", "s3_backups", "recover", "opening",
-    "fix")
+    "bench", "disk", "chain", "repair", "recover", "history_archive", "exctl", "handover", "partition", "abuse", "demo",
+    "event_export", "custody", "restore", "s3_backups", "fix", "failover", "history", "members", "login")
 
 
 def pytest_configure(config):

@@ -87,16 +87,15 @@ class RawSocket(contextlib.AbstractContextManager):
             assert first == 0x89, (first, payload)
 
     def end(self):
-        """The code of the server's close frame, and after how many seconds TCP ended."""
+        """Returns the code of the server's close frame. Raises TimeoutError unless the server also closes TCP."""
         while True:
             first, payload = self.read()
             if first == 0x88:
                 break
-        began = time.monotonic()
         with contextlib.suppress(EOFError, ConnectionError):
             while True:
                 self.fill()
-        return int.from_bytes(payload[:2], "big"), time.monotonic() - began
+        return int.from_bytes(payload[:2], "big")
 
 
 def signed(customer, **params):

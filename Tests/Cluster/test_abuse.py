@@ -223,10 +223,12 @@ def test_half_open_connections_do_not_disturb_others(cluster):
     try:
         for s in sockets:
             s.sendall(b"GET /api/v3/time HTT")
-        started = time.time()
         for _ in range(20):
             assert cluster.public("/api/v3/ping") == {}
-        assert time.time() - started < 10
+        # The connections are still open, so the pings did not wait for them to time out.
+        for s in sockets:
+            s.sendall(b"P/1.1\r\nHost: x\r\n\r\n")
+            assert s.recv(12) == b"HTTP/1.1 200"
     finally:
         for s in sockets:
             s.close()

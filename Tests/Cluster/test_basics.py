@@ -186,15 +186,15 @@ def test_kill_all_nodes_at_once_and_everything_is_there_again():
         assert after["appliedIndex"] >= before["appliedIndex"]
 
 
-def test_sigterm_ends_a_node_within_five_seconds_and_loses_nothing():
+def test_sigterm_stops_a_node_cleanly_and_loses_nothing():
     with Cluster() as cluster:
         buyer = cluster.customer("buyer", USDT=1_000_000)
         cluster.wait_level()
         leader = cluster.leader()
         order = buyer.order("BTCUSDT", "BUY", node=leader, quantity="0.01", price="50000")
-        started = time.time()
         assert cluster.kill(leader, signal.SIGTERM) == 0
-        assert time.time() - started < 5
+        # A node that reaches its shutdown timeout also exits with 0, but without this line.
+        assert cluster.log(leader).rstrip().endswith("stopped")
         other = (leader + 1) % 3
         read = buyer.get("/api/v3/order", other, symbol="BTCUSDT", orderId=order["orderId"])
         assert read["status"] == "NEW"

@@ -83,26 +83,32 @@ class Disks:
 class Trader(Worker):
     """Sends orders that trade or expire at once, to all nodes that answer in turn."""
 
-    def __init__(self, customer, number):
+    def __init__(self, customer, number, batch=1):
         super().__init__()
-        self.customer, self.number = customer, number
+        self.customer, self.number, self.batch = customer, number, batch
         self.node = number % customer.cluster.count
         self.acknowledged, self.unknown = {}, set()
 
     def one(self):
-        name = uuid.uuid4().hex
-        side = "BUY" if (self.number + len(self.acknowledged)) % 2 else "SELL"
+        orders = [self.terms(len(self.acknowledged) + offset) for offset in range(self.batch)]
+        names = [order["newClientOrderId"] for order in orders]
         try:
-            order = self.customer.order(
-                "BTCUSDT", side, node=self.node, timeInForce="IOC", quantity="0.001",
-                price="60000.00", newClientOrderId=name, newOrderRespType="ACK")
+            if self.batch > 1:
+                results = self.customer.batch("BTCUSDT", orders, self.node)
+            else:
+                results = [self.customer.order("BTCUSDT", node=self.node, **orders[0])]
         except (Unanswered, Refused) as failure:
             assert isinstance(failure, Unanswered) or failure.status >= 500, failure
-            self.unknown.add(name)
+            self.unknown.update(names)
             self.node = (self.node + 1) % self.customer.cluster.count
             time.sleep(0.01)
             return
-        self.acknowledged[name] = order["orderId"]
+        self.acknowledged.update(zip(names, (result["orderId"] for result in results), strict=True))
+
+    def terms(self, count):
+        return {
+            "side": "BUY" if (self.number + count) % 2 else "SELL", "type": "LIMIT", "timeInForce": "IOC",
+            "quantity": "0.001", "price": "60000.00", "newClientOrderId": uuid.uuid4().hex, "newOrderRespType": "ACK"}
 
 
 def prove(cluster, traders, node):
@@ -164,9 +170,7 @@ def test_a_node_with_a_full_disk_stands_still_until_there_is_space_and_loses_not
                 traders[0].customer.balances(full)
             assert (refused.value.status, refused.value.code) == (503, -1008)
             assert cluster.public("/api/v3/ticker/price?symbol=BTCUSDT", full)["price"]
-            time.sleep(2)
-        after = [len(t.acknowledged) for t in traders]
-        assert sum(after) - sum(before) > 20, "the others do not go on"
+            until(30, "the others do not go on", lambda: sum(len(t.acknowledged) for t in traders) > sum(before) + 200)
 
         warnings = [line for line in cluster.log(full).splitlines() if "free some space" in line]
         assert len(warnings) == 1, "it goes on while its present segment has room, and says so once"
@@ -209,11 +213,10 @@ def test_a_state_store_that_cannot_be_written_ends_the_node_and_loses_nothing():
 
 
 def test_a_state_store_without_space_for_its_rows_waits_for_some():
-    # Slow syncs make large groups: the log has room for many more orders than the store.
-    cluster = Cluster(nodes=1, extra=[
-        "--low-space-mib", "0", "--request-weight-per-minute", "1000000", "--added-sync-delay-us", "20000"])
+    cluster = Cluster(nodes=1, extra=["--low-space-mib", "0", "--request-weight-per-minute", "1000000"])
     with Disks(cluster) as disks, cluster:
-        traders = [Trader(cluster.customer(f"trader{i}", **FUNDS), i) for i in range(32)]
+        # With batches, the log has room for many more orders than the store.
+        traders = [Trader(cluster.customer(f"trader{i}", **FUNDS), i, batch=20) for i in range(THREADS)]
         disks.fill(0)
         with at_work(traders):
             until(120, "its store never waits", lambda: "no space for the state store" in cluster.log(0))

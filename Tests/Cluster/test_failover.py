@@ -66,6 +66,13 @@ class Trader(Worker):
             pass  # filled meanwhile, or unknown: the order's end is checked below
 
 
+def wait_for_orders(traders, count=30):
+    """Waits until every trader has had this many more orders acknowledged."""
+    goals = [len(trader.acknowledged) + count for trader in traders]
+    until(30, lambda: f"trading stalled: {[trader.error for trader in traders]}", lambda: all(
+        len(trader.acknowledged) >= goal for trader, goal in zip(traders, goals, strict=True)))
+
+
 def test_no_acknowledged_order_is_lost_when_leaders_die():
     with Cluster() as cluster:
         customers = [cluster.customer(f"trader{i}", **FUNDS) for i in range(3)]
@@ -73,12 +80,12 @@ def test_no_acknowledged_order_is_lost_when_leaders_die():
         traders = [Trader(c, i, seed=i) for i, c in enumerate(customers)]
         with at_work(traders):
             for _ in range(KILLS):
-                time.sleep(1.0)
+                wait_for_orders(traders)
                 leader = cluster.leader()
                 cluster.kill(leader)
-                time.sleep(1.0)
+                wait_for_orders(traders)
                 cluster.serve(leader)
-            time.sleep(0.5)
+            wait_for_orders(traders)
         prove(cluster, traders)
 
 
@@ -99,11 +106,15 @@ def test_an_order_without_an_id_is_placed_once_while_leaders_die():
                     continue
                 acknowledged.append(price)
 
+        def wait_for_more(count):
+            goal = len(acknowledged) + count
+            until(30, "trading stalled", lambda: len(acknowledged) > goal)
+
         with concurrent.futures.ThreadPoolExecutor(6) as threads:
             trading = [threads.submit(trade, n % 3) for n in range(6)]
             try:
                 for _ in range(3):
-                    time.sleep(0.5)
+                    wait_for_more(50)
                     leader = cluster.leader()
                     cluster.kill(leader)
                     cluster.leader()

@@ -57,7 +57,7 @@ class Crowd:
     def __enter__(self):
         self.work = at_work(self.threads)
         self.work.__enter__()
-        time.sleep(0.5)
+        self.goes_on(100)
         return self
 
     def __exit__(self, kind, value, trace):
@@ -190,7 +190,7 @@ def test_leadership_moves_when_asked_and_nobody_notices(cluster):
             leader = cluster.leader()
             cluster.admin("POST", "/admin/v1/leader/transfer", node=leader)
             until(30, "nobody took over", lambda: cluster.leader() != leader)
-            time.sleep(0.2)
+            crowd.goes_on(50)
     assert crowd.troubles() == []
 
 

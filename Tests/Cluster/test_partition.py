@@ -203,7 +203,7 @@ def test_a_node_that_is_cut_off_closes_private_streams_and_keeps_public_ones(cut
         private.ask("userDataStream.subscribe.signature", **signed(bot))
         assert private.answer()["status"] == 200
         cuts.cut(node, *(other for other in range(3) if other != node))
-        assert private.end()[0] == 1013
+        assert private.end() == 1013
         assert public.market("LIST_SUBSCRIPTIONS")["result"] == ["btcusdt@trade"]
 
 

@@ -8,6 +8,7 @@ node would need another one each time.
 import pathlib
 import random
 import re
+import secrets
 import signal
 import threading
 import time
@@ -55,10 +56,15 @@ def follower(cluster):
     return (cluster.leader() + 1) % 3
 
 
-def trade_on(crowd, count=4000, seconds=120):
-    """Until the crowd has so many more orders: more than the nodes keep of their logs."""
-    goal = crowd.acknowledged() + count
-    until(seconds, "the crowd is too slow", lambda: crowd.acknowledged() >= goal)
+def trade_on(crowd, count=4000):
+    """Adds that many orders beside the crowd's. The default is more than the nodes keep of their logs."""
+    cluster, node = crowd.cluster, crowd.cluster.leader()
+    customer = cluster.customer(f"bulk-{secrets.token_hex(4)}", node, BTC=1000, USDT=50_000_000)
+    terms = {"type": "LIMIT", "timeInForce": "IOC", "quantity": "0.001", "price": "60000", "newOrderRespType": "ACK"}
+    for _ in range(count // 20):
+        orders = [{"side": side, "newClientOrderId": secrets.token_hex(16), **terms} for side in ("BUY", "SELL") * 10]
+        customer.batch("BTCUSDT", orders, node)
+    crowd.goes_on()
 
 
 def stop_and_leave_behind(cluster, crowd, node):
@@ -149,7 +155,7 @@ def test_a_snapshot_that_was_damaged_after_it_was_made_is_replaced_by_another(cl
 def test_a_damaged_log_is_repaired_from_the_others(cluster, place):
     with Crowd(cluster) as crowd:
         node = follower(cluster)
-        time.sleep(1)
+        crowd.goes_on(500)
         cluster.kill(node)
         last = max(
             (p for p in segments(cluster, node) if p.read_bytes().rstrip(b"\0")),
@@ -224,7 +230,7 @@ def test_damage_in_history_that_nobody_reads_is_found_and_the_store_replaced(clu
 def test_a_node_with_a_damaged_pointer_to_its_state_store_gets_a_peers(cluster):
     with Crowd(cluster) as crowd:
         node = follower(cluster)
-        trade_on(crowd, 500)
+        crowd.goes_on(500)
         cluster.kill(node)
         (cluster.folder / f"node{node + 1}" / "CURRENT").write_bytes(b"state")
         cluster.start(node)
@@ -238,7 +244,7 @@ def test_damage_in_an_old_part_of_the_log_is_found_while_the_node_runs(cluster):
     with Crowd(cluster) as crowd:
         node = follower(cluster)
         until(60, "the log does not grow", lambda: len(segments(cluster, node)) >= 4)
-        trade_on(crowd, 200)
+        crowd.goes_on(200)
     # Nobody trades: the log is cut no further.
     time.sleep(1)
     old = segments(cluster, node)[0]

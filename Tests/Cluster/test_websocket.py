@@ -31,8 +31,7 @@ def cluster():
 def test_the_closing_handshake_has_its_code_and_ends_tcp(cluster, path, sent, code):
     with RawSocket(cluster.client_ports[0], path) as s:
         s.send(sent)
-        closed, seconds = s.end()
-        assert closed == code and seconds < 2
+        assert s.end() == code
 
 
 def test_a_request_that_cannot_become_a_websocket_hears_why(cluster):
@@ -207,7 +206,7 @@ def test_a_stop_is_announced_and_requests_on_their_way_are_answered():
             message = combined.answer()
             assert message["stream"] == "!serverShutdown" and message["data"]["e"] == "serverShutdown"
             assert api.answer()["event"]["e"] == "serverShutdown"
-            assert [s.end()[0] for s in (raw, combined, api)] == [1001] * 3
+            assert [s.end() for s in (raw, combined, api)] == [1001] * 3
 
 
 def test_orders_over_a_socket_survive_the_leader():
