@@ -16,4 +16,8 @@ need_minio() {
 }
 
 # Installs Chromium and the JavaScript checkers for the tests of the web pages.
-need_browser() { need_packages chromium eslint nodejs node-typescript; }
+need_browser() {
+  need_packages chromium-headless-shell eslint nodejs node-typescript
+  # web-assets.sh downloads the chart library with pip.
+  python3 -m pip --version >/dev/null 2>&1 || need_packages python3-pip
+}

@@ -19,8 +19,9 @@ expect.set_options(timeout=30_000)
 
 @pytest.fixture(scope="session")
 def browser() -> Iterator[Browser]:
-    program = shutil.which("chromium")
-    assert program, "chromium is missing: apt-get install chromium"
+    # The full browser needs twice the CPU time, because it builds a window for each context.
+    program = shutil.which("chromium-headless-shell")
+    assert program, "Chromium is missing; run apt-get install chromium-headless-shell"
     with sync_playwright() as tools:
         running = tools.chromium.launch(executable_path=program)
         yield running

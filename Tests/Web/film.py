@@ -80,7 +80,7 @@ def main() -> None:
     folder = pathlib.Path(os.environ.get("CASTLE_DEMO_DIR", "data/demo"))
     port = int(os.environ.get("CASTLE_ADMIN_PORT", "7081"))
     with sync_playwright() as tools:
-        browser = tools.chromium.launch(executable_path="/usr/bin/chromium")
+        browser = tools.chromium.launch(executable_path="/usr/bin/chromium-headless-shell")
         page = browser.new_page(viewport=SIZE, color_scheme="dark")
         film = record(page, port, (folder / "admin.token").read_text().strip())
         browser.close()
