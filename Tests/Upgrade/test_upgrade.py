@@ -49,7 +49,7 @@ class Fleet:
     def program(self, node):
         return BUILD if node in self.today else RELEASE
 
-    def move(self, forward):
+    def move(self, forward, crowd):
         """All nodes change their program, one after another, the leader last."""
         leader = self.cluster.leader()
         for node in sorted(range(3), key=lambda node: node == leader):
@@ -57,7 +57,7 @@ class Fleet:
             self.today ^= {node}
             self.cluster.start(node)
             self.cluster.wait_ready()
-            time.sleep(1)
+            crowd.goes_on(300)
         assert self.today == ({0, 1, 2} if forward else set())
         # Under load the nodes are hardly ever seen at one index by chance; this has all of them tell their hash of one.
         ok(self.cluster, "verify")
@@ -122,11 +122,13 @@ class Connector(Worker):
         return next(float(one["free"]) for one in balances if one["asset"] == "BTC")
 
 
-@pytest.fixture
-def fleet():
-    """Founded by three nodes of the last release."""
+@pytest.fixture(params=[{}, {"EXNODE_DRILL_NEWEST_LEVEL": "6"}], ids=["newest behaviour version", "never raised"])
+def fleet(request):
+    """Three nodes of the last release, at its newest behaviour version or at that of release 0.2."""
     fleet = Fleet()
-    with fleet.cluster:
+    with contextlib.ExitStack() as running:
+        with fleet.cluster.environment(lambda node: request.param):
+            running.enter_context(fleet.cluster)
         yield fleet
 
 
@@ -135,18 +137,19 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
     cluster.customer("vault", USDT=1_000_000)
     cluster.customer("petty")
     operator = Operator(cluster)
+    level = ok(cluster, "settings")["level"]
     with Crowd(cluster) as crowd, Connector(cluster) as connector:
         operator.start()
         for forward in (True, False, True):
-            fleet.move(forward)
+            fleet.move(forward, crowd)
         assert not any("in plain" in cluster.log(node) for node in range(3))
         assert all("by TLS" in cluster.log(node) for node in range(3))
         newest = {node["newestLevel"] for node in ok(cluster, "status")}
-        assert len(newest) == 1 and ok(cluster, "settings")["level"] < max(newest)
-        assert ok(cluster, "settings", "level", str(max(newest)))["level"] == max(newest)
-        before = crowd.acknowledged()
-        time.sleep(3)
-        assert crowd.acknowledged() > before + 50, "nobody trades at the newest level"
+        assert len(newest) == 1 and ok(cluster, "settings")["level"] == level
+        if level < max(newest):
+            ok(cluster, "settings", "level", str(max(newest)))
+        assert ok(cluster, "settings")["level"] == max(newest)
+        crowd.goes_on(1000)
         operator.stop = True
         operator.join(timeout=20)
     assert operator.error is None, operator.error
