@@ -1,4 +1,4 @@
-# Runs every part of `make test` on each push. A tag such as 0.2.0 publishes the package, archive and image of that
+# Runs every part of `make test-all` on each push. A tag such as 0.2.0 publishes the package, archive and image of that
 # version, with their checksums.
 stages: [build, test, package, publish]
 
@@ -12,7 +12,7 @@ workflow:
   before_script:
     - apt-get update && apt-get install -y --no-install-recommends git make
 
-# Builds once, and runs the parts of `make test` that need the build directory.
+# Builds once, and runs the parts of `make test-all` that need the build directory.
 build:
   extends: .swift
   stage: build

@@ -1,11 +1,13 @@
 # Entry points for building, testing and packaging. Most targets run a script in scripts/.
 
-.PHONY: help run test test-chain test-web test-upgrade test-packages deploy-check drill soak check build docs install deb bench compat sim mutants rules fuzz clean
+.PHONY: help run test test-all unit test-chain test-web test-upgrade test-packages deploy-check drill soak check build docs install deb bench compat sim mutants rules fuzz clean
 
 help:
 	@echo "make run            start a local three-node demo with funded accounts and a market maker"
 	@echo "                    CHAIN=regtest adds a Litecoin node, for deposits and withdrawals of real coins"
-	@echo "make test           install missing dependencies and run the test suite"
+	@echo "make test           install missing dependencies, and run the Swift tests and a sample of the others"
+	@echo "make test-all       run make test and the remaining cluster, browser, client and deployment tests"
+	@echo "make unit           build and run the Swift tests of one module (MODULE=Raft, optionally FILTER=regex)"
 	@echo "make test-chain     kill the connector, the chain node and the leader after every step of a payment"
 	@echo "make test-web       test the web pages in a browser, killing or freezing a node twenty times"
 	@echo "make test-upgrade   test a rolling upgrade from the last release under load"
@@ -13,7 +15,7 @@ help:
 	@echo "make deploy-check   check the files in deploy/; PARTS=\"moto root\" runs the slow checks"
 	@echo "make drill          restore a backup into three new nodes and trade (PLACE=s3://... SECRET=FILE)"
 	@echo "make soak           run for 30 minutes under load with every feature on, killing nodes (MINUTES=n)"
-	@echo "make check          check formatting, lint and project rules"
+	@echo "make check          check formatting, lint and project rules, without building the product"
 	@echo "make build          build exnode, exctl, excustody and exbench in release mode (.build/release)"
 	@echo "make docs           regenerate docs/reference from the help output of the binaries"
 	@echo "make install        install binaries, man pages and systemd unit (PREFIX=/usr/local, DESTDIR)"
@@ -30,15 +32,18 @@ run:
 	@$(if $(CHAIN),CASTLE_CHAIN="$(CHAIN)") exec demo/demo.sh
 
 test:
+	@exec scripts/test.sh --quick
+
+test-all:
 	@exec scripts/test.sh
 
-test-chain:
-	@bash -c '. scripts/common.sh && . scripts/python.sh && need_build_packages litecoind python3-venv && \
-	  build_products && need_python'
-	@CASTLE_CHAIN_MATRIX=full exec .venv/bin/python3 -m pytest -q -x Tests/Cluster/test_chain.py
+unit:
+	@exec scripts/unit.sh '$(MODULE)' '$(FILTER)'
 
-test-web:
-	@bash -c '. scripts/common.sh && need_build_packages && build_products'
+test-chain: $(if $(CASTLE_BUILD),,build)
+	@exec scripts/chain.sh
+
+test-web: $(if $(CASTLE_BUILD),,build)
 	@CASTLE_WEB_ROUNDS=10 CASTLE_WEB_SECONDS=600 exec scripts/web.sh
 
 test-upgrade:
@@ -60,7 +65,7 @@ check:
 	@exec scripts/check.sh
 
 build:
-	@bash -c '. scripts/common.sh && need_build_packages && build_products'
+	@exec scripts/build.sh
 
 docs: $(if $(CASTLE_BUILD),,build)
 	@exec python3 -B scripts/reference.py

@@ -468,10 +468,7 @@ if [[ ${1:-} == code ]]; then
   echo
   exit
 fi
-if [[ -z ${CASTLE_BUILD:-} ]]; then
-  need_build_packages
-  build_products
-fi
+[[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh exnode exctl exbench ${CASTLE_CHAIN:+excustody}
 [[ -z ${CASTLE_CHAIN:-} ]] || need_chain
 mkdir -p "$folder"
 folder=$(cd "$folder" && pwd)

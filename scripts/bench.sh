@@ -49,7 +49,7 @@ part() {
       ;;
     match)
       [[ -n ${ORDERS:-} ]] || die "ORDERS is not set; set it to the workload file for the match benchmark"
-      swift build -c release --quiet --product castle-match || die "the build failed"
+      scripts/build.sh Match >&2
       # shellcheck disable=SC2086 # PEERS are several.
       "$exbench" match --orders "$ORDERS" .build/release/libcastle-match.so ${PEERS:-}
       ;;
@@ -59,7 +59,7 @@ part() {
 }
 
 need_build_packages python3
-[[ -n ${CASTLE_BUILD:-} ]] || build_products
+[[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh >&2
 mkdir -p "$dir"
 for name in $parts; do
   echo "== $name" >&2

@@ -1,11 +1,17 @@
 #!/usr/bin/env bash
-# check.sh: formatting, linters and the house rules (make check).
+# check.sh: runs the linters and the tidy tests, without building the product (make check).
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
+. scripts/progress.sh
+. scripts/suites.sh
 
 need_build_packages python3 python3-venv
-scripts/lint.sh
-swift build -c release --build-tests --quiet || die "the build failed"
-swift test -c release --skip-build --quiet --filter '^TidyTests\.' || die "the tidy tests failed"
+stop_jobs_on_exit
+scripts/unit.sh Tidy &
+tidy=$!
+suite lint scripts/lint.sh
+wait "$tidy" || tidy=failed
+finish_suites
+[[ $tidy != failed ]] || exit 1
 echo "All checks passed"

@@ -33,27 +33,5 @@ need_build_packages() {
 }
 
 # The programs that are built and installed.
+# shellcheck disable=SC2034 # used by the scripts that source this one
 products=(exnode exctl exbench excustody)
-
-# The time of this file is the start of the last build that made all products.
-built_mark=.build/castle-built
-
-# True if the products are there and no source is newer than their build.
-is_built() {
-  local product
-  for product in "${products[@]}"; do [[ -x .build/release/$product ]] || return 1; done
-  [[ -f $built_mark && -z $(find Package.swift Sources web -newer "$built_mark" -print -quit) ]]
-}
-
-# Builds the products in release, unless they are up to date.
-build_products() {
-  is_built && return
-  echo "Building in release mode (the first build takes several minutes)"
-  local product
-  mkdir -p .build
-  touch "$built_mark.new"
-  for product in "${products[@]}"; do
-    swift build -c release --quiet --product "$product" || die "failed to build $product"
-  done
-  mv "$built_mark.new" "$built_mark"
-}

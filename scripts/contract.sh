@@ -8,7 +8,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 need_build_packages python3 python3-venv
 need_python
-swift build -c release --build-tests --quiet || die "the build failed"
-CASTLE_CONTRACT=write swift test -c release --skip-build --quiet --filter '^GatewayTests\.ContractTests' ||
+scripts/build.sh
+CASTLE_CONTRACT=write scripts/unit.sh Gateway ContractTests ||
   die "the contract tests failed; keep every name in Tests/Releases/contract.txt available"
 .venv/bin/python3 Tests/Releases/contract.py

@@ -13,7 +13,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=(monitoring aws kubernetes package)
-test=(.venv/bin/python3 -m pytest -q -rs --tb=short)
+test=(.venv/bin/python3 -m pytest "${pytest_options[@]}" -rs)
 
 leave_out() {
   [[ -z ${CI:-} || " ${CASTLE_LEAVE_OUT:-} " == *" $part "* ]] || die "$part: $1 (set CASTLE_LEAVE_OUT=$part to skip this check)"
@@ -72,7 +72,7 @@ need_deb() {
 # Terraform mostly computes, on one core.
 check_aws() { alone "${test[@]}" -n 2 Tests/Deploy/test_aws.py; }
 
-check_moto() { alone "${test[@]}" -x Tests/Deploy/test_moto.py; }
+check_moto() { alone "${test[@]}" Tests/Deploy/test_moto.py; }
 
 check_package() {
   need_packages lintian systemd
@@ -99,13 +99,13 @@ check_root() (
   echo "deb [trusted=yes] file:/srv/debian ./" >"$root/etc/apt/sources.list"
   : >"$root/etc/resolv.conf"
   system apt-get update -qq
-  apart "${test[@]}" -x Tests/Deploy/test_units.py
-  apart "${test[@]}" -x Tests/Deploy/test_boot.py
+  apart "${test[@]}" Tests/Deploy/test_units.py
+  apart "${test[@]}" Tests/Deploy/test_boot.py
 )
 
 need_build_packages python3 python3-venv \
   iproute2 jq openssl shellcheck
-[[ -n ${CASTLE_BUILD:-} ]] || build_products
+[[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh
 if [[ " ${parts[*]} " =~ \ (package|moto|root)\  ]]; then need_python Tests/Deploy/tools.txt; else need_python; fi
 mkdir -p "$tools"
 for part in "${parts[@]}"; do

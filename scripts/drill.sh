@@ -119,10 +119,7 @@ start_restored() {
   "$bin/exctl" health --nodes 1 --wait 120 >/dev/null
 }
 
-if [[ -z ${CASTLE_BUILD:-} ]]; then
-  need_build_packages
-  build_products
-fi
+[[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh
 bin=$(realpath -- "${CASTLE_BUILD:-.build/release}")
 [[ -z $place || -n $secret ]] ||
   die "SECRET is not set; set it to the cluster secret file of the exchange that wrote the backup"

@@ -72,15 +72,14 @@ case $target in
     # CGzip has no module map of its own, because SwiftPM generates one.
     echo "module CGzip { header \"$PWD/Sources/CGzip/include/cgzip.h\" }" >"$out/module.modulemap"
     for name in Wire Support Schema Raft; do room $name "${watched[@]}"; done
-    for name in Engine Market; do room $name; done
+    for name in Engine Market Reserves; do room $name; done
     for name in Replica Gateway BinanceAPI FIX; do room $name "${watched[@]}"; done
     link Tests/GatewayTests/Parser{Fuzz,Fuzz+FIX,Seeds}.swift Tests/GatewayTests/Fixtures/SigningKey.swift \
       Tests/Fuzz/ParserTarget.swift
     export CASTLE_SEEDS=$out/corpus
     ;;
   sockets)
-    need_packages librocksdb-dev liblz4-dev
-    build_products
+    scripts/build.sh
     link_sockets
     ;;
   engine)

@@ -71,10 +71,7 @@ install_demo() {
 
 need_packages binutils patchelf python3
 python3 -m pip --version >/dev/null 2>&1 || need_packages python3-pip
-if [[ -z ${CASTLE_BUILD:-} ]]; then
-  need_build_packages
-  build_products
-fi
+[[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh
 bin=${CASTLE_BUILD:-.build/release}
 umask 022
 install_programs

@@ -1,14 +1,24 @@
 # python.sh: the Python environments in which the tests run. Sourced after common.sh.
 
+# One line for each test, with a count that progress.sh can show.
+# shellcheck disable=SC2034 # used by the scripts that source this one
+pytest_options=(-v -x --tb=short -o console_output_style=count -p no:cacheprovider)
+
 # Creates or completes .venv with the packages pinned in Tests/requirements.txt and in the named files.
-need_python() {
-  local wanted stamp=.venv/requirements.done files=(Tests/requirements.txt "$@")
-  wanted=$(sha256sum "${files[@]}")
-  [[ -f $stamp && $(cat "$stamp") == "$wanted" ]] && return
-  echo "Preparing .venv"
-  [[ -x .venv/bin/python3 ]] || python3 -m venv .venv || die "python3 -m venv failed"
-  .venv/bin/pip install --quiet --disable-pip-version-check "${files[@]/#/--requirement=}" || die "pip install failed"
-  echo "$wanted" >"$stamp"
+need_python() { need_venv .venv Tests/requirements.txt "$@"; }
+
+# Creates the linters' environment. It is separate so that make check need not wait for the tests' packages.
+need_linters() { need_venv .build/python/lint scripts/requirements.txt; }
+
+need_venv() { # need_venv FOLDER REQUIREMENTS ...
+  local folder=$1 wanted
+  shift
+  wanted=$(sha256sum "$@")
+  [[ -f $folder/requirements.done && $(cat "$folder/requirements.done") == "$wanted" ]] && return
+  echo "Preparing $folder"
+  [[ -x $folder/bin/python3 ]] || python3 -m venv "$folder" || die "python3 -m venv failed"
+  "$folder/bin/pip" install --quiet --disable-pip-version-check "${@/#/--requirement=}" || die "pip install failed"
+  echo "$wanted" >"$folder/requirements.done"
 }
 
 # Creates the environments of the trading bots. They are separate because hummingbot's wheel requires Python 3.12,

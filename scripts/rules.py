@@ -64,7 +64,7 @@ def take_out(cases: list[Case]) -> None:
                 text = re.sub(r"\n\n", "\n\nimport Wire\n\n", text, count=1)
             texts[file] = text.replace("\n".join(rule), "\n".join(instead))
     tracked = subprocess.run(
-        ["git", "ls-files", "-co", "--exclude-standard", "Sources", "Tests", "web",
+        ["git", "ls-files", "-co", "--exclude-standard", "Sources", "Tests", "web", "scripts",
          "Package.swift", "Package.resolved"],
         cwd=ROOT, check=True, capture_output=True, text=True).stdout.split("\n")
     files = {name for name in tracked if name and (ROOT / name).is_file()} | set(texts)
@@ -83,7 +83,7 @@ def take_out(cases: list[Case]) -> None:
 @functools.cache
 def run(suite: str, rule: int) -> tuple[int, str]:
     """What a suite ends with and says while a rule is taken out; 0: none is."""
-    binary = next((COPY / ".build/debug").glob("*PackageTests.xctest"))
+    binary = next((COPY / ".build/unit/debug").glob("*PackageTests.xctest"))
     done = subprocess.run(
         [binary, "--testing-library", "swift-testing", "--filter", f"^{re.escape(suite)}/"], cwd=COPY,
         env={**os.environ, "CASTLE_RULE_OUT": str(rule)}, capture_output=True, text=True, errors="replace", check=False)
@@ -105,7 +105,9 @@ def main() -> None:
     wanted = [int(word) for word in sys.argv[1:]] or [case.number for case in cases]
     take_out(cases)
     if "CASTLE_RULES_BUILT" not in os.environ:
-        subprocess.run(["swift", "build", "--build-tests", "--quiet"], cwd=COPY, check=True)
+        targets = sorted({case.suite.partition(".")[0] for case in cases})
+        if subprocess.run(["bash", COPY / "scripts/build.sh", "--debug", *targets], check=False).returncode != 0:
+            sys.exit(1)
     missed = 0
     for case in (one for one in cases if one.number in wanted):
         outcome = "ALWAYS FAILS" if fails(case, 0) else "detected" if fails(case, case.number) else "NOT DETECTED"

@@ -9,7 +9,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/tools.sh
 
 need_build_packages litecoind python3 python3-venv
-[[ -n ${CASTLE_BUILD:-} ]] || build_products
+[[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh
 need_python
 need_minio >/dev/null
 exec .venv/bin/python3 -B scripts/soak.py --minutes "${MINUTES:-30}" "$@"

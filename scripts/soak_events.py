@@ -11,7 +11,7 @@ import select
 import sys
 from collections.abc import Iterable, Iterator
 
-import boto3  # type: ignore[import-untyped]
+import boto3  # type: ignore[import-not-found]
 
 EVENT = re.compile(
     rb'\{"sequence":"(\d+)-(\d+)-\d+","time":\d+,"type":"(\w+)"'

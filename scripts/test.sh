@@ -1,99 +1,125 @@
 #!/usr/bin/env bash
-# test.sh: every test, from a clean clone on (make test). With arguments: only these parts (lint, swift,
-# sim, cluster, web, releases, packages, compat, deploy). ALL=1 adds the clients of compat that take minutes to install.
+# test.sh [--quick | --rest] [PART ...]: builds and runs the tests, from a clean clone on (make test-all).
 #
-# Products and tests are built once, in release, in one folder. Each suite prints one line; a failing one prints all.
-# If CASTLE_BUILD names a directory of prebuilt binaries, only the parts swift, sim and packages need that build.
+# The parts are lint, swift, sim, cluster, web, releases, packages, compat and deploy; the default is all of them.
+# --quick (make test) runs lint, swift, sim and the files in Tests/quick.txt. --rest runs everything else.
+# ALL=1 adds the trading bots to compat, which take minutes to install.
+# If CASTLE_BUILD names a directory of prebuilt binaries, only the parts swift, sim and packages need a build.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
+. scripts/progress.sh
 . scripts/python.sh
+. scripts/suites.sh
 . scripts/tools.sh
 
+all_parts=(lint swift sim cluster web releases packages compat deploy)
+selection=all
+case ${1:-} in
+  --quick) selection=quick all_parts=(lint swift sim cluster web releases compat) && shift ;;
+  --rest) selection=rest all_parts=(cluster web releases packages compat deploy) && shift ;;
+esac
 parts=("$@")
-((${#parts[@]} > 0)) || parts=(lint swift sim cluster web releases packages compat deploy)
-failed=()
+((${#parts[@]} > 0)) || parts=("${all_parts[@]}")
+for part in "${parts[@]}"; do
+  [[ " ${all_parts[*]} " == *" $part "* ]] || die "unknown part '$part'; expected one of: ${all_parts[*]}"
+done
 
-# Runs the rest of the arguments as suite $1, with its output in a file that is shown if it fails.
-suite() {
-  local name=$1 log=.build/test-logs/$1.log start=$SECONDS
-  shift
-  if "$@" >"$log" 2>&1; then
-    printf '%-14s ok      %4d s  %s\n' "$name" $((SECONDS - start)) "$(summary "$log")"
-  else
-    printf '%-14s FAILED  %4d s\n' "$name" $((SECONDS - start))
-    cat "$log"
-    failed+=("$name")
-  fi
-}
+has() { [[ " ${parts[*]} " == *" $1 "* ]]; }
 
-# Runs the Swift tests of one target. A filter that finds no test is a failure, not a success.
-swift_suite() {
-  swift test -c release --skip-build --quiet --filter "^$1\\." 2>&1 |
-    tee ".build/test-logs/$1.raw" || return 1
-  grep -qaE 'Test run with [1-9]' ".build/test-logs/$1.raw" || { echo "no tests ran" && return 1; }
-}
-
-# How many tests a log speaks of.
-summary() {
-  grep -aoE 'Test run with [0-9]+ tests?|[0-9]+ passed.* in [0-9.]+s|[0-9]+ seeds, [0-9]+ failed|skipped because .*' "$1" | tail -n 1 | sed 's/Test run with //' || true
-}
-
-build() {
-  echo "Building products and tests in release mode (the first build takes several minutes)"
-  mkdir -p .build
-  touch "$built_mark.new"
-  swift build -c release --build-tests --quiet || die "the build failed"
-  mv "$built_mark.new" "$built_mark"
-}
-
-# Installs the slowest dependencies of the selected parts.
+# Installs the tools of the selected parts. No suite installs any later, because suites run side by side.
 install_tools() {
   for part in "${parts[@]}"; do
     case $part in
+      lint) need_linters ;;
       cluster) need_python && need_minio && need_packages litecoind ;;
-      web) need_browser ;;
-      compat) need_packages g++ libquickfix-dev && { [[ -z ${ALL:-} ]] || need_bots; } ;;
-    esac
+      web) need_python && need_browser && scripts/web-assets.sh ;;
+      releases) need_python && need_packages litecoind ;;
+      packages) need_python && need_packages binutils patchelf ;;
+      compat) need_python && need_packages g++ libquickfix-dev && { [[ -z ${ALL:-} ]] || need_bots; } ;;
+      deploy) need_python && need_packages iproute2 jq openssl shellcheck ;;
+    esac || return
   done
 }
 
-# Runs each trading bot's test in the Python environment that contains the bot.
-test_bots() {
-  local pair
-  for pair in freqtrade:bots hummingbot:bots nautilus1:nautilus1 nautilus2:nautilus2; do
-    suite "${pair%:*}" ".build/python/${pair#*:}/bin/python3" -m pytest -q --tb=short "Tests/Compat/test_${pair%:*}.py"
-  done
+# Runs pytest on the selected files of a directory of Tests.
+python_tests() { # python_tests DIRECTORY [OPTION ...]
+  local quick files=("Tests/$1")
+  mapfile -t quick < <(sed -n "s|^$1/|Tests/&|p" Tests/quick.txt)
+  [[ $selection != quick ]] || files=("${quick[@]}")
+  [[ $selection != rest ]] || files+=("${quick[@]/#/--ignore=}")
+  .venv/bin/python3 -m pytest "${pytest_options[@]}" "${@:2}" "${files[@]}"
 }
+
+# The suites that only compute, longest first.
+computing_suites() {
+  ! has sim || echo sim
+  if has swift; then
+    echo EngineTests
+    swift_targets | grep -vx EngineTests
+    echo allocations
+  fi
+}
+
+run_suite() {
+  local pair
+  case $1 in
+    *Tests) suite "$1" swift_tests .build/release "^$1\\." ;;
+    allocations) suite allocations scripts/allocations.sh ;;
+    sim) suite sim scripts/sim.sh ci ;;
+    cluster) suite cluster python_tests Cluster -n "$cluster_workers" --dist loadscope ;;
+    web)
+      [[ $selection == rest ]] || suite javascript scripts/web.sh modules
+      suite web python_tests Web
+      ;;
+    releases | packages) suite "$1" python_tests "${1^}" ;;
+    compat)
+      suite compat python_tests Compat
+      # Each trading bot's test runs in the Python environment that contains the bot.
+      for pair in ${ALL:+freqtrade:bots hummingbot:bots nautilus1:nautilus1 nautilus2:nautilus2}; do
+        suite "${pair%:*}" ".build/python/${pair#*:}/bin/python3" -m pytest "${pytest_options[@]}" \
+          "Tests/Compat/test_${pair%:*}.py"
+      done
+      ;;
+    deploy) for pair in monitoring aws kubernetes; do suite "$pair" scripts/deploy-check.sh "$pair"; done ;;
+  esac
+}
+
+# Runs the named suites in order, up to $1 at a time.
+side_by_side() {
+  local width=$1 name
+  shift
+  for name in "$@"; do
+    while (($(jobs -rp | wc -l) >= width)); do wait -n || true; done
+    run_suite "$name" &
+  done
+  wait
+}
+
+# The cluster tests mostly wait, so there are more workers than cores.
+cluster_workers=${CASTLE_TEST_WORKERS:-3}
 
 need_build_packages librdkafka1 python3 python3-venv
-mkdir -p .build/test-logs
-# The build often uses only one core, so the installation runs beside it.
-install_tools &
-installer=$!
-if [[ -z ${CASTLE_BUILD:-} || " ${parts[*]} " =~ \ (swift|sim|packages)\  ]]; then build; fi
-wait "$installer" || die "the test tools could not be installed"
-for part in "${parts[@]}"; do
-  case $part in
-    lint) suite lint scripts/lint.sh ;;
-    swift)
-      for folder in Tests/*Tests; do
-        suite "${folder#Tests/}" swift_suite "${folder#Tests/}"
-      done
-      suite allocations scripts/allocations.sh
-      ;;
-    sim) suite sim scripts/sim.sh ci ;;
-    web) suite web scripts/web.sh ;;
-    deploy) for name in monitoring aws kubernetes; do suite "$name" scripts/deploy-check.sh "$name"; done ;;
-    cluster | releases | packages | compat)
-      need_python
-      # Tests of real clusters mostly wait: two at a time take little more than half as long.
-      [[ $part == cluster ]] && side_by_side=(-n 2 --dist loadscope) || side_by_side=()
-      suite "$part" .venv/bin/python3 -m pytest -q -x --tb=short "${side_by_side[@]}" "Tests/${part^}"
-      [[ $part != compat || -z ${ALL:-} ]] || test_bots
-      ;;
-    *) die "unknown part '$part'; expected lint, swift, sim, cluster, web, releases, packages, compat or deploy" ;;
-  esac
-done
-((${#failed[@]} == 0)) || die "these suites failed: ${failed[*]}"
-echo "All tests passed in $SECONDS s"
+stop_jobs_on_exit
+# The installation and the linters use the time in which the build leaves a core idle.
+(
+  renice 19 "$BASHPID" >/dev/null
+  suite tools install_tools
+  ! has lint || suite lint scripts/lint.sh
+) &
+if has swift; then
+  scripts/build.sh all
+elif [[ -z ${CASTLE_BUILD:-} ]] || has sim || has packages; then
+  scripts/build.sh "${products[@]}" CastleEngine exsim
+fi
+wait
+! grep -qsx tools "$suite_failures" || finish_suites
+export CASTLE_BUILD=${CASTLE_BUILD:-$PWD/.build/release}
+
+mapfile -t names < <(computing_suites)
+side_by_side 2 "${names[@]}"
+names=()
+for part in cluster web releases compat packages deploy; do ! has "$part" || names+=("$part"); done
+side_by_side 2 "${names[@]}"
+finish_suites
+echo "All tests passed in $(minutes "$SECONDS")"

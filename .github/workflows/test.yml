@@ -1,4 +1,4 @@
-# Runs every part of `make test` on each push. The first job builds and runs the parts that need the build directory.
+# Runs every part of `make test-all` on each push. The first job builds and runs the parts that need the build directory.
 # The other parts run in parallel against its binaries.
 name: test
 

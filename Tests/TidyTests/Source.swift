@@ -26,10 +26,13 @@ struct Source: CustomStringConvertible {
 
   /// Returns the sorted paths of the files that git would commit, relative to the repository root.
   static func paths(under folder: String) -> [String] {
-    guard let walk = FileManager.default.enumerator(atPath: root + "/" + folder) else { return [] }
+    allPaths.filter { folder.isEmpty || $0.hasPrefix(folder + "/") }
+  }
+
+  private static let allPaths: [String] = {
+    guard let walk = FileManager.default.enumerator(atPath: root) else { return [] }
     var found: [String] = []
-    for case let name as String in walk {
-      let path = folder.isEmpty ? name : folder + "/" + name
+    for case let path as String in walk {
       let last = path.split(separator: "/").last ?? ""
       guard !last.hasPrefix(".") || last == ".ci", path != "data", last != "__pycache__" else {
         walk.skipDescendants()
@@ -40,7 +43,7 @@ struct Source: CustomStringConvertible {
       if !isDirectory.boolValue { found.append(path) }
     }
     return found.sorted()
-  }
+  }()
 
   /// Reads the text files whose names end in one of `suffixes`.
   static func files(_ suffixes: [String], under folder: String = "") -> [Source] {

@@ -1,0 +1,55 @@
+#!/usr/bin/env bash
+# build.sh [--debug] [TARGET ...]: builds targets of Package.swift in one invocation, and shows the progress.
+#
+# The default targets are the four programs. "all" is every target, including the tests. The optimised build goes to
+# .build/release. --debug builds incrementally and without optimisation into .build/unit/debug.
+# DEBUG_INFO=dwarf adds line numbers and variables for a debugger. Changing it rebuilds everything.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+. scripts/common.sh
+. scripts/progress.sh
+
+folder=.build
+configuration=release
+if [[ ${1:-} == --debug ]]; then
+  folder=.build/unit
+  configuration=debug
+  shift
+fi
+targets=${*:-${products[*]}}
+log=$folder/build.log
+# SwiftPM would otherwise reuse the plan that it made for other targets.
+flags=(--configuration "$configuration" --scratch-path "$folder" --disable-build-manifest-caching
+  -debug-info-format "${DEBUG_INFO:-none}")
+[[ $targets != all && $targets != *Tests* ]] || flags+=(--build-tests)
+[[ $configuration == release ]] || flags+=(-Xswiftc -index-ignore-system-modules)
+
+# Precompiles the C++ standard headers, which otherwise take 40 % of the time to compile BoringSSL. The flags must
+# match those that SwiftPM passes.
+precompile_headers() {
+  local resources optimisation=-O2
+  resources=$(swiftc -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')
+  [[ $configuration == release ]] || optimisation=-O0
+  "${CC:-$resources/../../bin/clang}" -x c++-header -std=c++17 "$optimisation" -fblocks -fPIC \
+    -fpch-instantiate-templates scripts/precompiled.h -o "$header"
+}
+
+build() { with_progress build "$log" env CASTLE_TARGETS="${targets#all}" swift build "${flags[@]}" "$@"; }
+
+need_build_packages
+if [[ -d $folder/$configuration || $configuration == debug ]]; then
+  echo "Building $targets ($configuration)"
+else
+  echo "Building $targets (release). The first build takes about ten minutes on two cores."
+fi
+mkdir -p "$folder"
+header=$PWD/$folder/precompiled.pch
+if precompile_headers 2>"$log"; then
+  build -Xcxx -include-pch -Xcxx "$header" && exit
+fi
+# Another toolchain may reject the precompiled headers. They only save time.
+if [[ ! -f $header ]] || grep -qaiE 'error:.*(precompiled|PCH|AST file)' "$log"; then
+  build && exit
+fi
+grep -avE '^\[[0-9]+/[0-9]+\] ' "$log" >&2
+die "the build failed; see above, or $log"
