@@ -14,10 +14,10 @@ func utf8(_ text: String) -> [UInt8] { Array(text.utf8) }
 func string(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 
 /// Parses the file `node.conf` as `exnode config check` does, so required settings may be absent.
-func parseSources(_ text: String) throws -> SettingSources {
+func parseSources(_ text: String, flags: [SettingName: String] = [:]) throws -> SettingSources {
   var errors: [SettingError] = []
   let sources = SettingSources(
-    file: "node.conf", try PlainText(utf8(text)), flags: [:], environment: [:], &errors)
+    file: "node.conf", try PlainText(utf8(text)), flags: flags, environment: [:], &errors)
   if let first = errors.first { throw first }
   return sources
 }

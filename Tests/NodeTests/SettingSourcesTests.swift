@@ -17,9 +17,9 @@ import Testing
   }
 
   /// Returns the errors that `exnode config check` finds in a file.
-  private func check(_ file: String) throws -> [SettingError] {
+  private func check(_ file: String, flags: [SettingName: String] = [:]) throws -> [SettingError] {
     var errors: [SettingError] = []
-    _ = ConfigCheck.validate(try parseSources(file), &errors)
+    _ = ConfigCheck.validate(try parseSources(file, flags: flags), &errors)
     return errors
   }
 
@@ -92,6 +92,19 @@ import Testing
     let errors = try check("zone = /nowhere/logo.svg\nweb-logo = /nowhere/logo.svg\nslow-ms = x")
     #expect(errors.compactMap(\.line).sorted() == [2, 3])
     #expect(errors.contains { $0.description.hasPrefix("node.conf line 2: cannot read the logo") })
+  }
+
+  @Test func `the configuration check gives the line of peers without ids`() throws {
+    let errors = try check("peers = node1:9081,node2:9081\nlog-level = loud")
+    #expect(errors.compactMap(\.line).sorted() == [1, 2])
+  }
+
+  @Test func `the configuration check names a flag once`() throws {
+    let errors = try check("", flags: [.peerListen: "0.0.0.0:9081"])
+    #expect(
+      errors.map { $0.description.split(separator: " ").prefix(2) } == [
+        ["--peer-listen", "0.0.0.0:9081"]
+      ])
   }
 
   @Test func `the configuration check finds listeners that share a port`() throws {

@@ -62,7 +62,9 @@ struct ConfigCheck: ParsableCommand {
       // Do not report an error that arises only because an invalid setting was removed above.
       guard !error.related.contains(where: removed.contains) else { return }
       guard let value = error.setting.flatMap({ sources[$0] }) else { return errors.append(error) }
-      let message = error.namesOrigin ? error.description : "\(value.origin): \(error)"
+      // Messages are written for the command line, so a flag needs no prefix.
+      let isFlag = value.origin == "--\(value.name.rawValue)"
+      let message = error.namesOrigin || isFlag ? error.description : "\(value.origin): \(error)"
       errors.append(SettingError(message, line: value.line))
     }
     while true {

@@ -192,8 +192,8 @@ struct NodeSettings {
 
   private static func nodeID(_ sources: SettingSources) throws(SettingError) -> NodeID {
     // If a partial file gives no id, check it as if this node were the first in its peer list.
-    let first = sources[.peers]?.text.prefix { $0 != "=" }
-    let value = try required(.id, sources, orElse: first.map { String($0) } ?? "1")
+    let first = sources[.peers].flatMap { UInt64($0.text.prefix { $0 != "=" }) } ?? 1
+    let value = try required(.id, sources, orElse: "\(max(first, 1))")
     guard let number = UInt64(value.text), number > 0 else {
       throw value.invalid("'\(value.text)' is not a node id (a positive integer)")
     }
