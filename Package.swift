@@ -18,7 +18,8 @@ let testable: [SwiftSetting] =
 /// For the single-threaded simulator, where exclusivity checks take a seventh of the run time.
 let singleThreaded: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"])]
 
-/// For code that runs briefly or only calls other modules. Optimising it triples its build time.
+/// Optimising the test code takes many times longer than running it unoptimised. The modules under
+/// test are still optimised.
 let unoptimised: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 let strict: [SwiftSetting] =
@@ -47,13 +48,9 @@ func module(
   .target(name: name, dependencies: dependencies, swiftSettings: strict + settings)
 }
 
-func executable(
-  _ name: String, _ folder: String, _ dependencies: [Target.Dependency],
-  _ settings: [SwiftSetting] = []
-) -> Target {
+func executable(_ name: String, _ folder: String, _ dependencies: [Target.Dependency]) -> Target {
   .executableTarget(
-    name: name, dependencies: dependencies, path: "Sources/\(folder)",
-    swiftSettings: strict + settings)
+    name: name, dependencies: dependencies, path: "Sources/\(folder)", swiftSettings: strict)
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
@@ -132,7 +129,7 @@ let package = Package(
       [
         "Storage", "Gateway", "Admin", "Market", "Replica", "Raft", "Schema", "Wire", "Remote",
         "Support", "Disk", "Reserves", arguments,
-      ], unoptimised),
+      ]),
     executable(
       "exbench", "Bench",
       [

@@ -1,6 +1,6 @@
 // DepositReviewCommands: holds, releases and returns a deposit that has not been credited.
 //
-// Not here: listing deposits (MovementCommands), credited deposits (ReversalCommands).
+// Not here: listing deposits (FundsCommands), credited deposits (ReversalCommands).
 
 import ArgumentParser
 import Support

@@ -1,4 +1,4 @@
-// MovementCommands: deposits, transfers, and immediate or two-phase withdrawals.
+// FundsCommands: deposits, transfers, and immediate or two-phase withdrawals.
 
 import ArgumentParser
 import Support

@@ -1,6 +1,6 @@
 // NetworkCommands: blockchain networks, daily withdrawal limits and deposit addresses.
 //
-// Not here: individual funds movements (MovementCommands), the custody connector, which calls the
+// Not here: individual funds movements (FundsCommands), the custody connector, which calls the
 // admin API directly.
 
 import ArgumentParser
