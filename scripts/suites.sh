@@ -31,8 +31,9 @@ finish_suites() {
   rm -f "$suite_failures"
   for name in "${names[@]}"; do
     printf '\n======== %s ========\n' "$suite_logs/$name.log"
-    grep -avE '^. (Test|Suite) .*( started\.| passed after [0-9.]+ seconds\.)$| PASSED |^Tests/[^ ]*::.* $|^$' \
-      "$suite_logs/$name.log" || true
+    # The arguments of a Swift test case can span lines.
+    sed '/^◇ /{:more; / started\.$/d; N; b more}' "$suite_logs/$name.log" |
+      grep -avE '^✔ | PASSED |^Tests/[^ ]*::.* $|^$' || true
   done
   ((${#names[@]} == 0)) || die "these suites failed: ${names[*]}"
 }

@@ -4,6 +4,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -23,7 +24,7 @@ import Wire
     return batch
   }
 
-  @Test(arguments: 1...6)
+  @Test(arguments: seeds(1...6))
   func `a batch has the replies, events and state of its single commands`(seed: UInt64) {
     var whole = Self.world(accounts: 4, funds: 40_000)
     var single = Self.world(accounts: 4, funds: 40_000)

@@ -4,6 +4,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -96,7 +97,7 @@ import Wire
     return run
   }
 
-  @Test(arguments: 1...10)
+  @Test(arguments: seeds(1...10))
   func `commission is converted through a third asset at prices from the last day`(seed: UInt64) {
     let run = Self.run(seed)
     let violations = run.violations

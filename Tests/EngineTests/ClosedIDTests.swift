@@ -3,6 +3,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -18,7 +19,7 @@ import Wire
     world.rows.rows.filter { $0.key[0] == RowKind.closedID }
   }
 
-  @Test(arguments: 1...6 as ClosedRange<UInt64>)
+  @Test(arguments: seeds(1...6 as ClosedRange<UInt64>))
   func `shared rows reject the same ids as single rows, whenever they are stored or loaded`(
     seed: UInt64
   ) throws {

@@ -2,6 +2,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -254,7 +255,7 @@ import Wire
   @Test func `random and corrupt bytes never trap`() {
     var random = SeededRandom(test: 5)
     let replies = Self.everyReply(&random).map { ReplyCodec.encode($0, at: 5) }
-    for round in 0..<30_000 {
+    for round in 0..<rounds(30_000) {
       var bytes = (0..<random.pick(0...300)).map { _ in UInt8(random.pick(0...255)) }
       if round % 2 == 0 {
         var writer = ByteWriter()

@@ -3,6 +3,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -30,7 +31,7 @@ import Wire
     return run
   }
 
-  @Test(arguments: 1...20)
+  @Test(arguments: seeds(1...20))
   func `every property of conditional orders holds after every command`(seed: UInt64) {
     let run = Self.run(seed, .none)
     let violated = run.violated
@@ -100,7 +101,7 @@ import Wire
     return run
   }
 
-  @Test(arguments: 1...6)
+  @Test(arguments: seeds(1...6))
   func `extreme amounts are rejected or exact, and never overflow`(seed: UInt64) {
     let sound = Self.extremes(seed, .none)
     let violated = sound.violated
@@ -170,7 +171,7 @@ import Wire
     return reported
   }
 
-  @Test(arguments: 1...8)
+  @Test(arguments: seeds(1...8))
   func `client order ids and other client options never affect matching`(seed: UInt64) {
     let named = Self.outcome(seed, plain: false)
     #expect(named.count > 100)

@@ -4,6 +4,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -258,7 +259,7 @@ private struct NaiveCustody {
       ?? 0
   }
 
-  @Test(arguments: 1...10)
+  @Test(arguments: seeds(1...10))
   func `a deposit is credited or returned at most once, and fees are charged once`(seed: UInt64)
     throws
   {

@@ -3,6 +3,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -12,7 +13,7 @@ import Wire
     1 << 61, (1 << 61) + 1, 1 << 62, .max - 1, .max,
   ]
 
-  @Test(arguments: 1...20)
+  @Test(arguments: seeds(1...20))
   func `decodable commands with extreme values never trap`(seed: UInt64) throws {
     var random = SeededRandom(test: seed)
     var world = World(horizon: StateTests.horizon)

@@ -3,6 +3,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -82,7 +83,7 @@ import Wire
     return rebates
   }
 
-  @Test(arguments: 0..<4)
+  @Test(arguments: seeds(0...3))
   func `the engine agrees with the naive engine on tiers and rebates`(part: UInt64) throws {
     var rebates = 0
     for seed in part * 6..<part * 6 + 6 { rebates += try #require(try compare(seed)) }

@@ -5,6 +5,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -270,7 +271,7 @@ struct RandomFundsCommands {
     return deposits == wanted ? nil : "\(deposits), not \(wanted)"
   }
 
-  @Test(arguments: 1...20)
+  @Test(arguments: seeds(1...20))
   func `the engine agrees with the naive engine on customer funds`(seed: UInt64) throws {
     let found = try difference(seed, nil)
     #expect(found == nil, "\(found ?? "")")

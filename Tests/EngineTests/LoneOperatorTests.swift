@@ -7,6 +7,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -234,7 +235,7 @@ private struct BreachChecker {
     return found
   }
 
-  @Test(arguments: 1...16)
+  @Test(arguments: seeds(1...16))
   func `a single operator cannot credit or redirect funds, or access an account`(seed: UInt64)
     throws
   {

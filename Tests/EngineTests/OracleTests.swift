@@ -3,6 +3,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -15,12 +16,12 @@ import Wire
 
   static let horizon = ClientIDHorizon(duration: 200_000_000, perAccountMax: 40, totalMax: 90)
 
-  @Test(arguments: 1...40)
+  @Test(arguments: seeds(1...40))
   func `the engine agrees with the naive engine on a random stream`(seed: UInt64) throws {
     try compare(seed, filters: Self.filters, funds: 30_000, horizon: Self.horizon)
   }
 
-  @Test(arguments: 41...60)
+  @Test(arguments: seeds(41...60))
   func `the engine agrees with the naive engine when funds and order limits run out`(
     seed: UInt64
   ) throws {
@@ -30,7 +31,7 @@ import Wire
       limits: OrderLimits(per10Seconds: 25, perDay: 120))
   }
 
-  @Test(arguments: 61...90)
+  @Test(arguments: seeds(61...90))
   func `the engine agrees with the naive engine on bands, positions, features and versions`(
     seed: UInt64
   ) throws {
@@ -41,7 +42,7 @@ import Wire
       limits: OrderLimits(per10Seconds: 40, perDay: 400), withSettings: true)
   }
 
-  @Test(arguments: 101...160)
+  @Test(arguments: seeds(101...160))
   func `the engine agrees with the naive engine on conditional orders`(
     seed: UInt64
   ) throws {
@@ -54,7 +55,7 @@ import Wire
       withConditionals: true)
   }
 
-  @Test(arguments: 201...240)
+  @Test(arguments: seeds(201...240))
   func `the engine agrees with the naive engine on commissions in the discount asset`(
     seed: UInt64
   ) throws {
@@ -65,7 +66,7 @@ import Wire
       withDiscounts: true, withConditionals: seed % 2 == 0)
   }
 
-  @Test(arguments: 401...420)
+  @Test(arguments: seeds(401...420))
   func `the engine agrees with the naive engine on expiring countdowns`(
     seed: UInt64
   ) throws {
@@ -87,7 +88,7 @@ import Wire
     var replaces: Set<String> = []
   }
 
-  @Test(arguments: 301...304)
+  @Test(arguments: seeds(301...304))
   func
     `the engine agrees with the naive engine on amended legs and on activations that are left over`(
       part: UInt64
@@ -109,7 +110,7 @@ import Wire
         && reached.rejectedAfterActivations > 0, "\(reached)")
   }
 
-  @Test(arguments: 51...53)
+  @Test(arguments: seeds(51...53))
   func `the engine agrees with the naive engine on all-or-nothing replaces`(part: UInt64) throws {
     var reached = Coverage()
     for seed in (part * 10)..<(part * 10 + 8) {
@@ -130,7 +131,7 @@ import Wire
     #expect(expected.subtracting(reached.replaces) == [])
   }
 
-  @Test(arguments: 601...606)
+  @Test(arguments: seeds(601...606))
   func `the engine agrees with the naive engine on batches`(seed: UInt64) throws {
     var reached = Coverage()
     try compare(

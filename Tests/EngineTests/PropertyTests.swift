@@ -3,6 +3,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -30,7 +31,7 @@ import Wire
     return run.violated
   }
 
-  @Test(arguments: 1...20)
+  @Test(arguments: seeds(1...20))
   func `every property holds after every command`(seed: UInt64) throws {
     let violated = try Self.violations(seed, .none)
     #expect(violated.isEmpty, "seed \(seed)")
@@ -89,7 +90,7 @@ import Wire
     }
   }
 
-  @Test(arguments: 1...6)
+  @Test(arguments: seeds(1...6))
   func `replicas that collect rows at different times have the same hash, unless one has a bug`(
     seed: UInt64
   ) {
@@ -135,7 +136,7 @@ import Wire
     #expect(hashes.count == 1)
   }
 
-  @Test(arguments: 1...5)
+  @Test(arguments: seeds(1...5))
   func `a behaviour version takes effect at its log index and not before`(seed: UInt64) {
     var old = World()
     var new = World()

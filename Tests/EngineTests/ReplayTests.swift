@@ -4,6 +4,7 @@
 import Engine
 import Foundation
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -227,7 +228,7 @@ import Wire
     return differences
   }
 
-  @Test(arguments: 1...4)
+  @Test(arguments: seeds(1...4))
   func `an exchange restarted at any index emits the same events with the same ids`(
     seed: UInt64
   ) throws {

@@ -1,7 +1,7 @@
 // ScenarioFile: a text file that demonstrates one rule in terms a trader can read. Each command is
 // on its own line, with the expected output indented below it.
 //
-// Empty lines and `# ...` lines are ignored. `SCENARIO_REWRITE=1 swift test --filter ScenarioTests`
+// Empty lines and `# ...` lines are ignored. `SCENARIO_REWRITE=1 make unit MODULE=Engine`
 // overwrites the expected output. Review the diff before committing it.
 // Not here: the commands (ScenarioVenue) and the output format (ScenarioReport).
 

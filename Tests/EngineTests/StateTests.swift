@@ -2,13 +2,14 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
 @Suite struct StateTests {
   static let horizon = ClientIDHorizon(duration: 300_000_000, perAccountMax: 30, totalMax: 70)
 
-  @Test(arguments: 1...25)
+  @Test(arguments: seeds(1...25))
   func `an exchange rebuilt from rows behaves exactly like the original`(seed: UInt64) throws {
     var world = World(horizon: Self.horizon)
     world.begin(World.setUp(accounts: 4, funds: 40_000, filters: OracleTests.filters))
@@ -42,7 +43,7 @@ import Wire
     #expect(twin.collect() == world.exchange.stateHash)
   }
 
-  @Test(arguments: 1...10)
+  @Test(arguments: seeds(1...10))
   func `the state hash does not depend on when rows were collected`(seed: UInt64) {
     var often = World(horizon: Self.horizon)
     var once = World(horizon: Self.horizon)
@@ -142,7 +143,7 @@ import Wire
     let world = try Self.worldWithEveryRow()
     var random = SeededRandom(test: 5)
     let keys = world.rows.rows.keys.sorted(by: RowTable.less)
-    for _ in 0..<3_000 {
+    for _ in 0..<rounds(3_000) {
       let table = RowTable()
       for (key, value) in world.rows.rows where !random.chance(1) { table.replace(key, value) }
       for _ in 0..<random.pick(0...2) {

@@ -1,6 +1,7 @@
 // StructureTests: compares price levels, the slot map, arithmetic and short texts with simple
 // models.
 
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -8,7 +9,7 @@ import Testing
 @testable import Wire
 
 @Suite struct StructureTests {
-  @Test(arguments: 1...20)
+  @Test(arguments: seeds(1...20))
   func `the price level trie agrees with a sorted array`(seed: UInt64) {
     var random = SeededRandom(test: seed)
     var levels = Levels()
@@ -47,7 +48,7 @@ import Testing
     #expect(ladder.best == -1 && ladder.height == 0 && levels.used == 0 && levels.nodesUsed == 0)
   }
 
-  @Test(arguments: 1...10)
+  @Test(arguments: seeds(1...10))
   func `the slot map finds exactly the inserted entries`(seed: UInt64) {
     var random = SeededRandom(test: seed)
     var map = SlotMap(bits: 3)

@@ -1,6 +1,7 @@
 // TableTests: compares the compact tables of definitions, fingerprints and orders with simple
 // models.
 
+import TestSupport
 import Testing
 import Wire
 
@@ -8,7 +9,7 @@ import Wire
 @testable import Schema
 
 @Suite struct TableTests {
-  @Test(arguments: 1...5)
+  @Test(arguments: seeds(1...5))
   func `the word map agrees with a dictionary`(seed: UInt64) {
     var random = SeededRandom(test: seed)
     var map = FingerprintMap(bits: 2)
@@ -73,7 +74,7 @@ import Wire
     }
   }
 
-  @Test(arguments: 1...10)
+  @Test(arguments: seeds(1...10))
   func `an order stored in parts is reassembled unchanged`(seed: UInt64) {
     var random = SeededRandom(test: seed)
     var slab = OrderSlab()

@@ -5,6 +5,7 @@
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -263,7 +264,7 @@ struct RandomUserCommands {
     return nil
   }
 
-  @Test(arguments: 1...30)
+  @Test(arguments: seeds(1...30))
   func `the engine agrees with the naive engine on users`(seed: UInt64) throws {
     #expect(try difference(seed, nil) == nil)
   }

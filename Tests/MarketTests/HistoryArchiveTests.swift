@@ -133,7 +133,7 @@ private final class ArchivingStore {
     }
   }
 
-  @Test(arguments: [(UInt64(71), false), (72, true), (73, true), (74, true)])
+  @Test(arguments: seeds([(UInt64(72), true), (71, false), (73, true), (74, true)]))
   func `rows and query results are unchanged by archiving`(
     seed: UInt64, isArchived: Bool
   ) throws {

@@ -149,7 +149,7 @@ import Wire
     #expect(table.points.map(\.index) == (5...12).map { 32 * $0 })
   }
 
-  @Test(arguments: 1...20 as ClosedRange<UInt64>)
+  @Test(arguments: seeds(1...20 as ClosedRange<UInt64>))
   func `only the newest contradiction between each pair of voters is retained`(seed: UInt64) throws
   {
     var random = SeededRandom(seed)

@@ -1,6 +1,7 @@
 // WriteThrottleTests: the admission policy's rate, fairness and reserves.
 
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -86,7 +87,7 @@ import Wire
     #expect(abs(admitted[2] - admitted[3]) < admitted[3] / 10, "\(admitted)")
   }
 
-  @Test(arguments: 1...8 as ClosedRange<UInt64>)
+  @Test(arguments: seeds(1...8 as ClosedRange<UInt64>))
   func `a random flood never stops orders or rejects a quiet customer`(seed: UInt64) {
     var random = SeededRandom(seed)
     var model = ThrottleModel(slots: Self.slots)

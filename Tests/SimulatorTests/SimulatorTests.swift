@@ -1,5 +1,6 @@
 // SimulatorTests: the simulator is deterministic, passes on correct code and finds injected bugs.
 
+import TestSupport
 import Testing
 
 @testable import Simulator
@@ -26,7 +27,7 @@ import Testing
     #expect(Simulation.run(seed: 1).digest != Simulation.run(seed: 2).digest)
   }
 
-  @Test(arguments: 100...105 as ClosedRange<UInt64>)
+  @Test(arguments: seeds(100...105 as ClosedRange<UInt64>))
   func `seeds without an injected bug pass`(seed: UInt64) {
     let report = Simulation.run(seed: seed)
     #expect(report.failure == nil, "seed \(seed): \(String(describing: report.failure))")
@@ -85,7 +86,7 @@ import Testing
     }
   }
 
-  @Test(arguments: 0...3 as ClosedRange<UInt64>)
+  @Test(arguments: seeds(0...3 as ClosedRange<UInt64>))
   func `a cluster that lost a majority of its disks halts without contradicting a response`(
     seed: UInt64
   ) {

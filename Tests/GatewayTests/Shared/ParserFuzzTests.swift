@@ -20,7 +20,7 @@ import Wire
   func `the parsers pass on mutated seeds`(seed: UInt64) {
     var random = SeededRandom(seed)
     let seeds = ParserFuzz.seeds
-    for _ in 0..<20_000 {
+    for _ in 0..<rounds(20_000) {
       let input = Self.mutated(seeds, &random)
       do {
         try ParserFuzz.run(input)
