@@ -22,6 +22,9 @@ let singleThreaded: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchec
 /// test are still optimised.
 let unoptimised: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
+/// For the programs that the demo uses only lightly. `scripts/build.sh --demo` sets the variable.
+let tool = Context.environment["CASTLE_UNOPTIMISED_TOOLS"] == nil ? [] : unoptimised
+
 let strict: [SwiftSetting] =
   [.treatAllWarnings(as: .error), .enableUpcomingFeature("ExistentialAny")] + testable
 
@@ -48,9 +51,13 @@ func module(
   .target(name: name, dependencies: dependencies, swiftSettings: strict + settings)
 }
 
-func executable(_ name: String, _ folder: String, _ dependencies: [Target.Dependency]) -> Target {
+func executable(
+  _ name: String, _ folder: String, _ dependencies: [Target.Dependency],
+  _ settings: [SwiftSetting] = []
+) -> Target {
   .executableTarget(
-    name: name, dependencies: dependencies, path: "Sources/\(folder)", swiftSettings: strict)
+    name: name, dependencies: dependencies, path: "Sources/\(folder)",
+    swiftSettings: strict + settings)
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
@@ -129,13 +136,13 @@ let package = Package(
       [
         "Storage", "Gateway", "Admin", "Market", "Replica", "Raft", "Schema", "Wire", "Remote",
         "Support", "Disk", "Reserves", arguments,
-      ]),
+      ], tool),
     executable(
       "exbench", "Bench",
       [
         "Admin", "Replica", "Raft", "Storage", "Disk", "Market", "Schema", "Support", "Wire",
         "CMatch", "COpenSSL",
-      ] + nio + [webSocket, arguments, histogram]),
+      ] + nio + [webSocket, arguments, histogram], tool),
     executable(
       "excustody", "Custody", ["Disk", "Remote", "Support", "Wire", arguments] + nioHTTP),
 

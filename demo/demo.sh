@@ -468,7 +468,7 @@ if [[ ${1:-} == code ]]; then
   echo
   exit
 fi
-[[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh exnode exctl exbench ${CASTLE_CHAIN:+excustody}
+[[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh --demo exnode exctl exbench ${CASTLE_CHAIN:+excustody}
 [[ -z ${CASTLE_CHAIN:-} ]] || need_chain
 mkdir -p "$folder"
 folder=$(cd "$folder" && pwd)

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# build.sh [--debug] [TARGET ...]: builds targets of Package.swift in one invocation, and shows the progress.
+# build.sh [--debug | --demo] [TARGET ...]: builds targets of Package.swift in one invocation, and shows the progress.
 #
 # The default targets are the four programs. "all" is every target, including the tests. The optimised build goes to
 # .build/release. --debug builds incrementally and without optimisation into .build/unit/debug.
+# --demo saves over a minute by not optimising exctl and exbench, until a build without this option has done so.
 # DEBUG_INFO=dwarf adds line numbers and variables for a debugger. Changing it rebuilds everything.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -11,11 +12,18 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 folder=.build
 configuration=release
-if [[ ${1:-} == --debug ]]; then
-  folder=.build/unit
-  configuration=debug
-  shift
-fi
+optimised=.build/release-is-optimised
+case ${1:-} in
+  --debug)
+    folder=.build/unit configuration=debug
+    shift
+    ;;
+  --demo)
+    [[ -f $optimised ]] || export CASTLE_UNOPTIMISED_TOOLS=1
+    shift
+    ;;
+  *) mkdir -p .build && touch "$optimised" ;;
+esac
 targets=${*:-${products[*]}}
 log=$folder/build.log
 # SwiftPM would otherwise reuse the plan that it made for other targets.
