@@ -48,7 +48,7 @@ need_build_packages
 if [[ -d $folder/$configuration || $configuration == debug ]]; then
   echo "Building $targets ($configuration)"
 else
-  echo "Building $targets (release). The first build takes about ten minutes on two cores."
+  echo "Building $targets (release). The first build takes about eleven minutes on two cores."
 fi
 mkdir -p "$folder"
 header=$PWD/$folder/precompiled.pch
