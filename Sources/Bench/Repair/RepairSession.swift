@@ -35,7 +35,7 @@ final class RepairSession {
   /// out.
   func fill(mebibytes: Int, seconds: Double) throws {
     let start = monotonicSeconds()
-    let plan = LoadPlan(connections: 128, seconds: seconds)
+    let plan = LoadPlan(transport: .webSocket, connections: 6, inFlight: 768, seconds: seconds)
     var progress = ProgressLine("fill (MiB)", total: mebibytes)
     let result = try underLoad(plan, nodes: [0, 1, 2]) {
       while monotonicSeconds() - start < seconds {
