@@ -33,15 +33,20 @@ def measure(cluster: Cluster) -> object:
 def logins(cluster: Cluster, names: list[str], stop: threading.Event, done: list[str | None]) -> None:
     """Logs in at a steady rate, each time in another browser."""
     number, start = 0, time.monotonic()
+    threads: list[threading.Thread] = []
     while not stop.is_set():
         browser, name, node = Browser(cluster), names[number % len(names)], number % 3
 
         def one(browser: Browser = browser, name: str = name, node: int = node) -> None:
             done.append(browser.refusal("POST", "login", {"name": name, "password": PASSWORD}, node=node))
 
-        threading.Thread(target=one).start()
+        threads.append(threading.Thread(target=one))
+        threads[-1].start()
         number += 1
         time.sleep(max(0, start + number / LOGINS - time.monotonic()))
+    # Logins that are still queued would disturb the next round, or fail when the cluster stops.
+    for thread in threads:
+        thread.join()
 
 
 if __name__ == "__main__":
