@@ -19,8 +19,10 @@ let testable: [SwiftSetting] =
 let singleThreaded: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"])]
 
 /// Optimising the test code takes many times longer than running it unoptimised. The modules under
-/// test are still optimised.
-let unoptimised: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+/// test are still optimised. Without the second flag, the compiler reads the code twice.
+let unoptimised: [SwiftSetting] = [
+  .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
+]
 
 /// For the programs that the demo uses only lightly. `scripts/build.sh --demo` sets the variable.
 let tool = Context.environment["CASTLE_UNOPTIMISED_TOOLS"] == nil ? [] : unoptimised
