@@ -51,21 +51,11 @@ python_tests() { # python_tests DIRECTORY [OPTION ...]
   .venv/bin/python3 -m pytest "${pytest_options[@]}" "${@:2}" "${files[@]}"
 }
 
-# The suites that only compute, longest first.
-computing_suites() {
-  ! has sim || echo sim
-  if has swift; then
-    echo EngineTests
-    swift_targets | grep -vx EngineTests
-    echo allocations
-  fi
-}
-
 run_suite() {
   local pair
   case $1 in
     *Tests) suite "$1" swift_tests .build/release "^$1\\." ;;
-    allocations) suite allocations scripts/allocations.sh ;;
+    allocations | lint) suite "$1" "scripts/$1.sh" ;;
     sim) suite sim scripts/sim.sh ci ;;
     cluster) suite cluster python_tests Cluster -n "$cluster_workers" --dist loadscope ;;
     web)
@@ -101,12 +91,7 @@ cluster_workers=${CASTLE_TEST_WORKERS:-3}
 
 need_build_packages librdkafka1 python3 python3-venv
 stop_jobs_on_exit
-# The installation and the linters use the time in which the build leaves a core idle.
-(
-  renice 19 "$BASHPID" >/dev/null
-  suite tools install_tools
-  ! has lint || suite lint scripts/lint.sh
-) &
+suite tools install_tools &
 if has swift; then
   scripts/build.sh all
 elif [[ -z ${CASTLE_BUILD:-} ]] || has sim || has packages; then
@@ -116,10 +101,20 @@ wait
 ! grep -qsx tools "$suite_failures" || finish_suites
 export CASTLE_BUILD=${CASTLE_BUILD:-$PWD/.build/release}
 
-mapfile -t names < <(computing_suites)
-side_by_side 2 "${names[@]}"
-names=()
-for part in cluster web releases compat packages deploy; do ! has "$part" || names+=("$part"); done
-side_by_side 2 "${names[@]}"
+# The long suites that only compute have the lowest priority, so they use the time in which the others wait.
+background=() foreground=()
+for part in lint sim; do ! has "$part" || background+=("$part"); done
+if has swift; then
+  background+=(EngineTests)
+  mapfile -t foreground < <(swift_targets | grep -vx EngineTests && echo allocations)
+fi
+# The longest come first.
+for part in cluster web deploy releases compat packages; do ! has "$part" || foreground+=("$part"); done
+(
+  renice 19 "$BASHPID" >/dev/null
+  side_by_side 2 "${background[@]}"
+) &
+side_by_side 2 "${foreground[@]}" &
+wait
 finish_suites
 echo "All tests passed in $(minutes "$SECONDS")"
