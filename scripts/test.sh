@@ -114,7 +114,10 @@ for part in cluster web deploy releases compat packages; do ! has "$part" || for
   renice 19 "$BASHPID" >/dev/null
   side_by_side 2 "${background[@]}"
 ) &
+runners=("$!")
 side_by_side 2 "${foreground[@]}" &
-wait
+runners+=("$!")
+# A plain wait would report success for a runner that failed before it started its suites.
+for runner in "${runners[@]}"; do wait "$runner" || die "some suites could not be started; see above"; done
 finish_suites
 echo "All tests passed in $(minutes "$SECONDS")"
