@@ -92,12 +92,17 @@ class Trader(Worker):
     def one(self):
         orders = [self.terms(len(self.acknowledged) + offset) for offset in range(self.batch)]
         names = [order["newClientOrderId"] for order in orders]
+        deadline = int(time.time() * 1000) + 5000
         try:
             if self.batch > 1:
                 results = self.customer.batch("BTCUSDT", orders, self.node)
             else:
                 results = [self.customer.order("BTCUSDT", node=self.node, **orders[0])]
         except (Unanswered, Refused) as failure:
+            if isinstance(failure, Refused) and failure.code == -1021:
+                # The order expired while it waited for a leader. `prove` checks that it was never executed.
+                assert time.time() * 1000 >= deadline, "an order expired within its recvWindow"
+                return
             assert isinstance(failure, Unanswered) or failure.status >= 500, failure
             self.unknown.update(names)
             self.node = (self.node + 1) % self.customer.cluster.count
