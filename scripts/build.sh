@@ -13,6 +13,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 folder=.build
 configuration=release
 optimised=.build/release-is-optimised
+first_build="10 to 20 minutes"
 case ${1:-} in
   --debug)
     folder=.build/unit configuration=debug
@@ -20,6 +21,7 @@ case ${1:-} in
     ;;
   --demo)
     [[ -f $optimised ]] || export CASTLE_UNOPTIMISED_TOOLS=1
+    first_build="about eleven minutes"
     shift
     ;;
   *) mkdir -p .build && touch "$optimised" ;;
@@ -48,7 +50,7 @@ need_build_packages
 if [[ -d $folder/$configuration || $configuration == debug ]]; then
   echo "Building $targets ($configuration)"
 else
-  echo "Building $targets (release). The first build takes about eleven minutes on two cores."
+  echo "Building $targets (release). The first build takes $first_build on two cores."
 fi
 mkdir -p "$folder"
 header=$PWD/$folder/precompiled.pch
