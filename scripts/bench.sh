@@ -23,7 +23,8 @@ part() {
   local store=$dir/size
   case $1 in
     load) "$exbench" load --spawn --data-dir "$dir" --rounds 3 ;;
-    rate) "$exbench" load --spawn --data-dir "$dir" --rounds 3 --rate 500 ;;
+    # In a short round, a single stall of the disk would determine the p99.
+    rate) "$exbench" load --spawn --data-dir "$dir" --rounds 3 --rate 500 --seconds 60 ;;
     batch) "$exbench" load --spawn --data-dir "$dir" --rounds 3 --batch 20 ;;
     sockets) "$exbench" sockets --data-dir "$dir" ;;
     streams) "$exbench" streams --data-dir "$dir" ;;
