@@ -549,6 +549,10 @@ def test_a_log_in_use_is_left_alone(cluster):
 
 def test_the_next_node_is_asked_when_one_is_down(cluster):
     leader = cluster.leader()
+    for node in range(3):
+        until(30, "a node has no report from the leader", lambda node=node: any(
+            one.get("leader") and one["id"] == leader + 1
+            for one in cluster.admin("GET", "/admin/v1/nodes", node=node)["nodes"]))
     cluster.kill(leader)
     try:
         order = [cluster.admin_ports[leader]] + [
@@ -561,6 +565,8 @@ def test_the_next_node_is_asked_when_one_is_down(cluster):
         assert exctl(cluster, "health", "--nodes", "2", "--wait", "20", urls=urls)[0] == DONE
         code, out, _ = exctl(cluster, "status", "-o", "json", urls=urls)
         assert code == DONE and ["error" in n for n in json.loads(out)] == [True, False, False, True]
+        # The killed node's last report still says that it leads.
+        assert json.loads(out)[-1]["leader"] is False and json.loads(out)[-1]["ready"] is False
         code, table, err = exctl(cluster, "verify", "--wait", "5", urls=urls)
         assert code == FAILED and "not compared (unreachable" in err, err
         # Once, by its number.

@@ -21,15 +21,17 @@ struct UnreachableMember {
       let now = overview["time"]?.integer
     else { return [] }
     return (overview["nodes"]?.elements ?? []).filter { unseen.contains($0["id"]?.integer ?? 0) }
-      .compactMap { UnreachableMember($0, now: now) }
+      .compactMap { UnreachableMember($0, now: now, otherLeads: poll.leader != nil) }
   }
 
-  private init?(_ node: JSONValue, now: Int64) {
+  /// - Parameter otherLeads: whether a node that responded is the leader.
+  private init?(_ node: JSONValue, now: Int64, otherLeads: Bool) {
     guard case .object(var fields) = node else { return nil }
     let silence = node["lastSeen"]?.integer.map { max(0, now - $0) / 1_000_000 }
-    let isHeard = (silence ?? .max) <= Self.silentSecondsMax
-    // A silent member's last report is stale, so do not show it as leader or ready.
-    for index in fields.indices where !isHeard && ["leader", "ready"].contains(fields[index].name) {
+    let isDeposed = otherLeads && node["leader"] == .bool(true)
+    let isStale = isDeposed || (silence ?? .max) > Self.silentSecondsMax
+    // A stale report must not show the member as leader or ready.
+    for index in fields.indices where isStale && ["leader", "ready"].contains(fields[index].name) {
       fields[index].value = .bool(false)
     }
     var text = "did not respond or is not among the admin URLs; its peers "
