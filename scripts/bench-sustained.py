@@ -253,13 +253,14 @@ def main() -> None:
     settings.data_dir.mkdir(parents=True, exist_ok=True)
     part, seconds = PARTS[settings.part]
     seconds = settings.seconds or seconds
-    results: dict[pathlib.Path, list[Record]] = {nodes: [] for nodes in settings.nodes}
+    # A directory can be named twice, to measure the noise.
+    results: list[tuple[pathlib.Path, list[Record]]] = [(nodes, []) for nodes in settings.nodes]
     for _ in range(settings.rounds):
-        for nodes, rounds in results.items():
+        for nodes, rounds in results:
             rounds.append(part(Bench(nodes, seconds, settings)))
             print(json.dumps({"part": settings.part, "nodes": str(nodes), "seconds": seconds} | rounds[-1]), flush=True)
     if settings.rounds > 1:
-        for nodes, rounds in results.items():
+        for nodes, rounds in results:
             numbers = [name for name in rounds[0] if all(isinstance(one[name], int | float) for one in rounds)]
             medians = {name: round(statistics.median(one[name] for one in rounds), 3) for name in numbers}
             print(json.dumps({"part": settings.part, "nodes": str(nodes), "medians": medians}))

@@ -1,13 +1,7 @@
 #!/usr/bin/env bash
 # bench.sh: the numbers of docs/internals/benchmarks.md on this machine, one JSON object a line (make bench).
 #
-# PARTS selects some of the parts below. The default, all but rest, light, match and replay, takes about 40 minutes.
-# match needs ORDERS, a workload of flash1-dev/matching-engine-benchmark, and PEERS, libraries with its C interface.
-# replay needs RECORDINGS, files of Binance market data.
-#
-# The parts pipelined, rest, light, wide, mixed, queries and fix measure sustained load (bench-sustained.py). They take
-# DURATION, the seconds of each load; ROUNDS; and NODES, directories with an exnode to measure in alternating rounds.
-# CASTLE_BUILD names a directory of prebuilt binaries.
+# That page describes the parts and the variables that control them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -15,17 +9,20 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 standard=(load rate batch failover stop pipelined wide mixed queries fix sockets streams tls logins repair history
   engine raft size steady)
+sustained=(pipelined rest light wide mixed queries fix)
 parts=${PARTS:-${standard[*]}}
 dir=${BENCH_DIR:-data/bench}
 exbench=${CASTLE_BUILD:-.build/release}/exbench
 
+load() { "$exbench" load --spawn --data-dir "$dir" --rounds "${ROUNDS:-3}" "$@"; }
+
 part() {
   local store=$dir/size
   case $1 in
-    load) "$exbench" load --spawn --data-dir "$dir" --rounds 3 ;;
+    load) load --seconds "${DURATION:-10}" ;;
     # In a short round, a single stall of the disk would determine the p99.
-    rate) "$exbench" load --spawn --data-dir "$dir" --rounds 3 --rate 500 --seconds 60 ;;
-    batch) "$exbench" load --spawn --data-dir "$dir" --rounds 3 --batch 20 ;;
+    rate) load --seconds "${DURATION:-60}" --rate 500 ;;
+    batch) load --seconds "${DURATION:-10}" --batch 20 ;;
     sockets) "$exbench" sockets --data-dir "$dir" ;;
     streams) "$exbench" streams --data-dir "$dir" ;;
     tls) "$exbench" tls --data-dir "$dir" ;;
@@ -67,14 +64,21 @@ part() {
   esac
 }
 
+(($# == 0)) || die "unexpected argument '$1'; the options are variables, see docs/internals/benchmarks.md"
 known="${standard[*]} rest light match replay"
 for name in $parts; do
   [[ " $known " == *" $name "* ]] || die "unknown benchmark '$name'; expected one of: $known"
+  [[ -z ${NODES:-} || " ${sustained[*]} " == *" $name "* ]] ||
+    die "benchmark '$name' does not support NODES; set PARTS to some of: ${sustained[*]}"
 done
 need_build_packages python3
 [[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh >&2
 mkdir -p "$dir"
+number=0
 for name in $parts; do
-  echo "== $name ($(minutes "$SECONDS"))" >&2
+  number=$((number + 1))
+  echo "== [$number/$(wc -w <<<"$parts")] $name ($(minutes "$SECONDS"))" >&2
+  report_progress "$name" /dev/null $$ >&2 &
   part "$name"
+  kill $!
 done
