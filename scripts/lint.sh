@@ -22,7 +22,10 @@ files() { find "${@:2}" -maxdepth 1 -type f -name "*.$1" | sort; }
 mapfile -t python < <(files py scripts demo web)
 failed=()
 echo "[1/4] swift-format"
-swift format lint --strict --parallel --recursive Package.swift Sources Tests || failed+=(swift-format)
+swift format lint --strict --parallel --recursive Package.swift Sources Tests || {
+  echo "To correct the formatting, run: swift format --in-place --recursive Package.swift Sources Tests"
+  failed+=(swift-format)
+}
 echo "[2/4] ruff"
 "$tools"/ruff check --quiet scripts demo web Tests || failed+=(ruff)
 echo "[3/4] mypy"

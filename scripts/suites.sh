@@ -59,6 +59,17 @@ swift_targets() { (cd Tests && printf '%s\n' *Tests); }
 
 # Runs the Swift tests that match a filter. A filter that matches no test is a failure.
 swift_tests() { # swift_tests BUILD_FOLDER FILTER
-  NO_COLOR=1 "$1/castlePackageTests.xctest" --testing-library swift-testing --filter "$2" 2>&1 |
-    awk '{ print; fflush() } /Test run with [1-9]/ { ran = 1 } END { if (!ran) { print "no test run completed"; exit 1 } }'
+  NO_COLOR=1 "$1/castlePackageTests.xctest" --testing-library swift-testing --filter "$2" 2>&1 | FILTER=$2 awk '
+    { print; fflush() }
+    /Test run started/ { started = 1 }
+    /Test run with 0 / { empty = 1 }
+    /Test run with [1-9]/ { ran = 1 }
+    /Fatal error|Precondition failed/ && !cause { cause = $0 }
+    END {
+      if (ran) exit
+      if (empty) print "no test matches the filter " ENVIRON["FILTER"]
+      else if (started || cause) print "the tests crashed" (cause ? ": " cause : "")
+      else print "the tests did not start with the filter " ENVIRON["FILTER"]
+      exit 1
+    }'
 }

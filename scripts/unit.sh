@@ -2,7 +2,7 @@
 # unit.sh MODULE [FILTER]: builds and runs the Swift tests of one module (make unit).
 #
 # The build is incremental and unoptimised, and contains only the modules that these tests need. FILTER is a regular
-# expression for the names of suites and tests.
+# expression for the names of suites and tests, and ignores case.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -29,5 +29,5 @@ if [[ -z $target ]]; then
 fi
 
 scripts/build.sh --debug "$target"
-suite "$target" swift_tests .build/unit/debug "^$target\\..*(${2:-.})"
+suite "$target" swift_tests .build/unit/debug "^$target\\..*(?i:${2:-.})"
 finish_suites
