@@ -2,7 +2,7 @@
 # test.sh [--quick | --rest] [PART ...]: builds and runs the tests, from a clean clone on (make test-all).
 #
 # The parts are lint, swift, sim, cluster, web, releases, packages, compat and deploy; the default is all of them.
-# --quick (make test) runs lint, swift, sim and the files in Tests/quick.txt. --rest runs everything else.
+# --quick (make test) runs lint, swift, some of sim and the files in Tests/quick.txt. --rest runs everything else.
 # ALL=1 adds the trading bots to compat, which take minutes to install.
 # If CASTLE_BUILD names a directory of prebuilt binaries, only the parts swift, sim and packages need a build.
 set -euo pipefail
@@ -17,7 +17,7 @@ all_parts=(lint swift sim cluster web releases packages compat deploy)
 selection=all
 case ${1:-} in
   --quick) selection=quick all_parts=(lint swift sim cluster web releases compat) && shift ;;
-  --rest) selection=rest all_parts=(cluster web releases packages compat deploy) && shift ;;
+  --rest) selection=rest all_parts=(sim cluster web releases packages compat deploy) && shift ;;
 esac
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=("${all_parts[@]}")
@@ -56,7 +56,7 @@ run_suite() {
   case $1 in
     *Tests) suite "$1" swift_tests .build/release "^$1\\." ;;
     allocations | lint) suite "$1" "scripts/$1.sh" ;;
-    sim) suite sim scripts/sim.sh ci ;;
+    sim) suite sim scripts/sim.sh ci "$selection" ;;
     cluster) suite cluster python_tests Cluster -n "$cluster_workers" --dist loadscope ;;
     web)
       [[ $selection == rest ]] || suite javascript scripts/web.sh modules
