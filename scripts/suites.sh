@@ -38,7 +38,7 @@ finish_suites() {
   ((${#names[@]} == 0)) || die "these suites failed: ${names[*]}"
 }
 
-# Makes Ctrl-C and failures end the suites that run in the background, which ignore SIGINT.
+# Makes Ctrl-C and failures end the suites that run in the background.
 stop_jobs_on_exit() {
   trap 'exit 130' INT TERM
   trap 'stop_trees $(jobs -p)' EXIT

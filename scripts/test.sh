@@ -81,7 +81,8 @@ side_by_side() {
   shift
   for name in "$@"; do
     while (($(jobs -rp | wc -l) >= width)); do wait -n || true; done
-    run_suite "$name" &
+    # Without the trap, a part would start its next suite after Ctrl-C has ended the current one.
+    (trap 'exit 130' INT && run_suite "$name") &
   done
   wait
 }
