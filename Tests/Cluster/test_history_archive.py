@@ -163,19 +163,16 @@ def test_the_journal_reaches_into_the_bucket(cluster, store, before, tmp_path, m
 
 def test_a_query_over_too_many_blocks_is_refused_and_a_smaller_one_answered(cluster, scattered, before):
     trader, middle = scattered
-
-    def reaches_the_limit():
-        with pytest.raises(Refused) as refusal:
-            trader.get("/castle/v1/orders", endTime=middle, limit=1)
-        if refusal.value.status != 503:
-            return refusal.value
-        # On a busy machine, a hundred fetches can outlast the request. Cached blocks would not count again.
-        restart(cluster, 0)
-        return None
-
-    refusal = until(120, "the query always times out before it reaches the limit", reaches_the_limit)
-    assert (refusal.status, refusal.code) == (400, -1127)
+    fetches = cluster.metrics(0)["castle_history_fetches_total"]
+    with pytest.raises(Refused) as refusal:
+        trader.get("/castle/v1/orders", endTime=middle, limit=1)
+    assert (refusal.value.status, refusal.value.code) == (400, -1127)
+    assert cluster.metrics(0)["castle_history_fetches_total"] == fetches
     assert len(trader.get("/castle/v1/orders", symbol="C50USDT", endTime=middle + 86_400_000)["orders"]) == 20
+    # With the block of one market cached, the first query is exactly at the limit.
+    newest, = trader.get("/castle/v1/orders", endTime=middle, limit=1)["orders"]
+    assert newest["time"] == middle
+    assert cluster.metrics(0)["castle_history_fetches_total"] == fetches + 101
 
 
 def test_a_damaged_or_missing_object_is_refused_and_named(cluster, traders, store, before):

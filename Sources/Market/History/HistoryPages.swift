@@ -66,9 +66,15 @@ struct HistoryPages<Value> {
   ) throws -> HistoryPage<Value> {
     var page = HistoryPage<Value>()
     var markets: [Market] = []
+    var failure: (any Error)?
+    // A read of archived rows fails until they are fetched. Trying every symbol lets the reader
+    // collect all missing blocks, so that the query does not start again for each one.
     for prefix in try filter.symbol.map({ [key($0)] }) ?? traded() {
-      try insert(try market(prefix, before: filter.before), into: &markets)
+      do { try insert(try market(prefix, before: filter.before), into: &markets) } catch {
+        failure = failure ?? error
+      }
     }
+    if let failure { throw failure }
     var last: HistoryPosition?
     for look in 0... {
       guard var market = markets.popLast(), let (place, value) = market.rows.popLast(),

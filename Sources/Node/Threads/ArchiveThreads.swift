@@ -1,7 +1,7 @@
 // Uploads history to the archive bucket and fetches the blocks that queries need.
 //
 // Invariants: only these threads block on the bucket. A query is either returned to the publisher
-// once its block is cached, or rejected. An object counts as stored only after it is read back.
+// once its blocks are cached, or rejected. An object counts as stored only after it is read back.
 // Not here: object formats (Storage), scheduling (HistoryMover).
 
 import Gateway
@@ -28,7 +28,7 @@ final class ArchiveThreads: Sendable {
   private let shared: NodeShared
   private let loops: [LoopState]
   private let fetches = (0..<fetchers).map { _ in
-    Inbox<(block: ArchiveBlock, query: Query)>(capacity: 256)
+    Inbox<(block: ArchiveBlock, rest: ArraySlice<ArchiveBlock>, query: Query)>(capacity: 256)
   }
   private let stores = Inbox<ArchiveObject>(capacity: 1)
   /// The monotonic time from which the next failure is logged.
@@ -47,25 +47,23 @@ final class ArchiveThreads: Sendable {
   /// for them.
   func start() {
     guard destination != nil else { return }
-    for inbox in fetches { serve(inbox) { self.fetchBlock($0.query, with: $0.block) } }
+    for inbox in fetches { serve(inbox) { self.fetch($0.block, then: $0.rest, for: $0.query) } }
     serve(stores) { self.queues.snapshots.post(.archived(isStored: self.write($0))) }
   }
 
-  /// Fetches a block into the cache and retries the query, or rejects the query.
-  func fetch(_ block: ArchiveBlock, for query: Query) {
+  /// Fetches blocks into the cache and retries the query, or rejects the query.
+  func fetch(_ blocks: [ArchiveBlock], for query: Query) {
     guard destination != nil else {
       reportFailure(
         "a query needs archived history, but this node has no --history-archive")
       return reject(query, ServiceResponse.archiveUnavailable)
     }
-    guard query.blocksMissed < Self.blocksMax else {
+    var query = query
+    query.blocksMissed += blocks.count
+    guard query.blocksMissed <= Self.blocksMax else {
       return reject(query, ServiceResponse.tooManyArchiveBlocks)
     }
-    var query = query
-    query.blocksMissed += 1
-    // Queries for the same block share a thread, so it is fetched only once.
-    let inbox = fetches[Int(block.hashValue.magnitude % UInt(fetches.count))]
-    if !inbox.offer((block, query)) { reject(query, ServiceResponse.overloaded) }
+    schedule(blocks[...], for: query)
   }
 
   /// Uploads an object and reports the result to the snapshot thread.
@@ -82,7 +80,20 @@ final class ArchiveThreads: Sendable {
     }
   }
 
-  private func fetchBlock(_ query: Query, with block: ArchiveBlock) {
+  /// Queues the fetch of the first block, or returns the query to the publisher if no block is left.
+  private func schedule(_ blocks: ArraySlice<ArchiveBlock>, for query: Query) {
+    let isQueued: Bool
+    if let block = blocks.first {
+      // Queries for the same block share a thread, so it is fetched only once.
+      let inbox = fetches[Int(block.hashValue.magnitude % UInt(fetches.count))]
+      isQueued = inbox.offer((block, blocks.dropFirst(), query))
+    } else {
+      isQueued = queues.publisher.offer(.query(query))
+    }
+    if !isQueued { reject(query, ServiceResponse.overloaded) }
+  }
+
+  private func fetch(_ block: ArchiveBlock, then rest: ArraySlice<ArchiveBlock>, for query: Query) {
     guard let destination else { return }
     // The event loop has already reported the timeout to the client.
     guard SystemClock.monotonic() < query.until else {
@@ -99,7 +110,7 @@ final class ArchiveThreads: Sendable {
         try cache.keep(block, bytes)
         shared.metrics.archive.fetched.add()
       }
-      if !queues.publisher.offer(.query(query)) { reject(query, ServiceResponse.overloaded) }
+      schedule(rest, for: query)
     } catch {
       reportFailure("cannot fetch archived history: \(error)")
       reject(query, ServiceResponse.archiveUnavailable)

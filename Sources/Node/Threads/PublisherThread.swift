@@ -304,14 +304,14 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       return .response(query.ticket, ServiceResponse.diskFull)
     }
     let delivery: Delivery
-    state.missing = nil
+    state.missing = []
     switch query.kind {
     case .passage: return .barrier(query.ticket)
     case .response(let render): delivery = .response(query.ticket, render(model))
     case .next(let then): delivery = .next(query.ticket, then(model))
     }
-    if let block = state.missing {
-      archive.fetch(block, for: query)
+    guard state.missing.isEmpty else {
+      archive.fetch(state.missing, for: query)
       return nil
     }
     shared.metrics.reads.add()

@@ -91,9 +91,9 @@ public final class StoreBuffer: RowReader {
   public var writesFiles = false
   /// The log index up to which changes have been accepted.
   public private(set) var waitingIndex: UInt64
-  /// The archive block that a failed read needed. It is kept here because the read's caller does
-  /// not see the cause. The code that fetches the block resets this property.
-  public var missing: ArchiveBlock?
+  /// The archive blocks that failed reads needed. They are kept here because a read's caller does
+  /// not see the cause. The code that fetches the blocks resets this property.
+  public var missing: [ArchiveBlock] = []
 
   /// Creates an empty buffer in front of `store`, which holds the rows up to log index `index`.
   public init(_ store: StateStore, writtenUpTo index: UInt64) {
@@ -196,7 +196,7 @@ public final class StoreBuffer: RowReader {
 
   private func read<Value>(_ read: () throws(StorageError) -> Value) throws -> Value {
     do throws(StorageError) { return try read() } catch {
-      missing = missing ?? error.missing
+      if let block = error.missing, !missing.contains(block) { missing.append(block) }
       throw error
     }
   }
