@@ -45,11 +45,6 @@ part() {
       ;;
     steady) "$exbench" steady --commands 10000000 ;;
     repair) "$exbench" repair --spawn --data-dir "$dir" ;;
-    pipelined | rest | light | wide | mixed | queries | fix)
-      # shellcheck disable=SC2086 # NODES are several.
-      python3 -B scripts/bench-sustained.py "$1" --data-dir "$dir" --rounds "${ROUNDS:-1}" \
-        ${DURATION:+--seconds "$DURATION"} ${NODES:+--nodes $NODES}
-      ;;
     match)
       [[ -n ${ORDERS:-} ]] || die "ORDERS is not set; set it to the workload file for the match benchmark"
       scripts/build.sh Match >&2
@@ -60,6 +55,12 @@ part() {
       [[ -n ${RECORDINGS:-} ]] || die "RECORDINGS is not set; set it to the files for the replay benchmark"
       # shellcheck disable=SC2086 # RECORDINGS are several.
       "$exbench" replay --spawn --data-dir "$dir" --kill-leader-every 30s $RECORDINGS
+      ;;
+    *)
+      # One of the sustained parts.
+      # shellcheck disable=SC2086 # NODES are several.
+      python3 -B scripts/bench-sustained.py "$1" --data-dir "$dir" --rounds "${ROUNDS:-1}" \
+        ${DURATION:+--seconds "$DURATION"} ${NODES:+--nodes $NODES}
       ;;
   esac
 }
