@@ -11,7 +11,7 @@ standard=(load rate batch failover stop pipelined wide mixed queries fix sockets
   engine raft size steady)
 sustained=(pipelined rest light wide mixed queries fix)
 parts=${PARTS:-${standard[*]}}
-dir=${BENCH_DIR:-data/bench}
+root=${BENCH_DIR:-data/bench}
 exbench=${CASTLE_BUILD:-.build/release}/exbench
 
 load() { "$exbench" load --spawn --data-dir "$dir" --rounds "${ROUNDS:-3}" "$@"; }
@@ -74,7 +74,8 @@ for name in $parts; do
 done
 need_build_packages python3
 [[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh >&2
-mkdir -p "$dir"
+mkdir -p "$root"
+dir=$(mktemp -d "$root/run-XXXXXX")
 number=0
 for name in $parts; do
   number=$((number + 1))
@@ -83,3 +84,5 @@ for name in $parts; do
   part "$name"
   kill $!
 done
+# Not after each part, because deleting large files stalls the disk for the next one.
+rm -rf "$dir"
