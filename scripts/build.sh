@@ -21,7 +21,7 @@ case ${1:-} in
     ;;
   --demo)
     [[ -f $optimised ]] || export CASTLE_UNOPTIMISED_TOOLS=1
-    first_build="about eleven minutes"
+    first_build="7 to 11 minutes"
     shift
     ;;
   *) mkdir -p .build && touch "$optimised" ;;
