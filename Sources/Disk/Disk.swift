@@ -7,6 +7,7 @@
 //   * after a failed `sync()`, all bytes written since the last successful one are undefined
 // Not here: formats, retries, policy. RocksDB does its own I/O.
 
+import Glibc
 import Wire
 
 /// The file system operations that Castle needs. All calls block and are thread-safe.
@@ -100,15 +101,20 @@ extension Disk {
 }
 
 extension Disk {
-  /// Removes a directory and its files, if it exists. The removal is not durable until the parent
-  /// is synced.
+  /// Removes a directory and everything in it, if it exists. Symbolic links inside it are not
+  /// followed. The removal is not durable until the parent is synced.
   ///
   /// - Parameter gently: use `removeGradually`, as a node must while it is serving requests.
   public func removeTree(_ directory: String, gently: Bool = false) throws(StorageError) {
     guard try exists(directory) else { return }
     for name in try list(directory) {
       let path = DiskPath.join(directory, name)
-      if gently { try removeGradually(path) } else { try remove(path) }
+      do {
+        if gently { try removeGradually(path) } else { try remove(path) }
+      } catch {
+        guard error.code == EISDIR else { throw error }
+        try removeTree(path, gently: gently)
+      }
     }
     try removeDirectory(directory)
   }
