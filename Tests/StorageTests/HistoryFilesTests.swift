@@ -91,7 +91,7 @@ import Wire
     again.close()
     try disk.remove(path + "/history-00000001-00000002.sst")
     let error = #expect(throws: StorageError.self) { try StateStore.open(path: path) }
-    #expect(error?.message == "the history file that starts at move 1 is missing")
+    #expect(error == StorageError(path + "/history-00000001-00000002.sst", "is missing"))
   }
 
   @Test func `a corrupt history file is named in the error and prevents reopening`() throws {

@@ -34,7 +34,8 @@ public final class ArchiveWriter {
 
   /// The size of the history file.
   public let fileBytes: Int
-  private let files: HistoryFiles
+  private let store: StateStore
+  private var files: HistoryFiles { store.history }
   private let moves: ClosedRange<UInt32>
   private let read: (_ limit: Int) throws(StorageError) -> [HistoryRow]
   private let seriesOf: (HistoryRow) -> RowSeries?
@@ -47,12 +48,12 @@ public final class ArchiveWriter {
   private var waiting: (entries: [IndexEntry], bytes: Int) = ([], 0)
 
   init(
-    _ file: HistoryFile, of files: HistoryFiles, series: @escaping (HistoryRow) -> RowSeries?,
+    _ file: HistoryFile, of store: StateStore, series: @escaping (HistoryRow) -> RowSeries?,
     read: @escaping (_ limit: Int) throws(StorageError) -> [HistoryRow]
   ) throws(StorageError) {
-    (self.files, fileBytes, moves, seriesOf) = (files, file.bytes, file.moves, series)
+    (self.store, fileBytes, moves, seriesOf) = (store, file.bytes, file.moves, series)
     self.read = read
-    index = try TableWriter(files.temporary(file.moves), cache: files.cache)
+    index = try TableWriter(store.history.temporary(file.moves), cache: store.history.cache)
   }
 
   /// Archives the next rows, which takes a few milliseconds, and returns the caller's next action.
@@ -60,6 +61,7 @@ public final class ArchiveWriter {
     if isRead {
       try index.finish()
       _ = try files.take(index.path, moves: moves, isArchived: true)
+      try store.listHistory()
       return .done
     }
     let rows = try read(Self.rowsPerStep)

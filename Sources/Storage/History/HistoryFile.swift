@@ -19,19 +19,24 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
   let moves: ClosedRange<UInt32>
   /// Whether the file is only an index, with most of its rows in the archive (`ArchiveBlock`).
   let isArchived: Bool
-  let bytes: Int
+  let contents: ImmutableFile
+  var bytes: Int { contents.bytes }
   /// The distinct first bytes of the file's keys.
   private(set) var prefixes: Set<UInt8> = []
   fileprivate let file: OpaquePointer
-  private let knownChecksum = Mutex<UInt128?>(nil)
+  private let knownChecksum: Mutex<UInt128?>
 
+  /// - Parameter listed: the file's entry in the catalog, if it has one.
   init(
-    path: String, moves: ClosedRange<UInt32>, isArchived: Bool, cache: OpaquePointer
+    path: String, moves: ClosedRange<UInt32>, isArchived: Bool,
+    listed: SnapshotManifest.File? = nil,
+    cache: OpaquePointer
   ) throws(StorageError) {
     self.path = path
     self.moves = moves
     self.isArchived = isArchived
-    bytes = try LinuxDisk().open(path, writable: false).size()
+    contents = try ImmutableFile(path, bytes: listed?.bytes)
+    knownChecksum = Mutex(listed?.checksum == 0 ? nil : listed?.checksum)
     let settings = RocksSettings.makeForHistory(cache: cache)
     defer { rocksdb_options_destroy(settings) }
     var failure: UnsafeMutablePointer<CChar>?
@@ -63,11 +68,14 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
     throw Self.error(path, "failed verification", failure)
   }
 
-  /// Returns the `FileChecksum`. The first call verifies and reads the whole file.
+  /// The `FileChecksum`, if it is known.
+  var listedChecksum: UInt128? { knownChecksum.withLock { $0 } }
+
+  /// Returns the `FileChecksum`. If it is not known yet, verifies and reads the whole file.
   func checksum() throws(StorageError) -> UInt128 {
-    if let known = knownChecksum.withLock({ $0 }) { return known }
+    if let listedChecksum { return listedChecksum }
     try check()
-    let found = try FileChecksum.of(try LinuxDisk().open(path, writable: false)).checksum
+    let found = try contents.checksum()
     knownChecksum.withLock { $0 = found }
     return found
   }

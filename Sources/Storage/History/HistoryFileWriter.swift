@@ -10,7 +10,7 @@ import Wire
 
 /// A history file that is being written.
 public final class HistoryFileWriter {
-  private let files: HistoryFiles
+  private let store: StateStore
   private let moves: ClosedRange<UInt32>
   private let next: () throws -> [RowChange]?
   private let keep: () throws(StorageError) -> Void
@@ -30,21 +30,21 @@ public final class HistoryFileWriter {
   ///
   /// - Parameters:
   ///   - keep: makes the source of the rows durable. Called before the file becomes visible.
-  ///   - release: removes the source of the rows. Called once the file is visible.
+  ///   - release: removes the source of the rows. Called once the file is visible and listed.
   ///   - next: returns the next rows in key order, or `nil` at the end.
   init(
-    _ files: HistoryFiles, moves: ClosedRange<UInt32>, bytesMax: Int = .max,
+    _ store: StateStore, moves: ClosedRange<UInt32>, bytesMax: Int = .max,
     keep: @escaping () throws(StorageError) -> Void = {},
     release: @escaping () throws(StorageError) -> Void = {},
     _ next: @escaping () throws -> [RowChange]?
   ) throws(StorageError) {
-    self.files = files
+    self.store = store
     self.bytesMax = bytesMax
     self.moves = moves
     self.next = next
     self.keep = keep
     self.release = release
-    writer = try TableWriter(files.temporary(moves), cache: files.cache)
+    writer = try TableWriter(store.history.temporary(moves), cache: store.history.cache)
   }
 
   /// Writes the next rows. After the last step, the file is durable and visible to all reads.
@@ -64,7 +64,8 @@ public final class HistoryFileWriter {
     guard count > 0 else { return false }
     try writer.finish()
     try keep()
-    written = try MergedRows(history: [try files.take(writer.path, moves: moves)])
+    written = try MergedRows(history: [try store.history.take(writer.path, moves: moves)])
+    try store.listHistory()
     try release()
     return false
   }

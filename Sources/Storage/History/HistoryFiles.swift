@@ -11,7 +11,7 @@
 //   * adjacent files with the same number of moves are merged unless the result would be too large,
 //     which keeps the file count low
 //   * files are archived oldest first, and archived files are never merged
-//   * move numbers are contiguous, so a missing file is detected
+//   * move numbers are contiguous, and each file in the catalog exists or is superseded
 //   * a replaced file is kept until its last reader has finished
 // Not here: writing files (HistoryFileWriter, ArchiveWriter), which rows are old (Market), when to move
 // them (Node).
@@ -35,46 +35,61 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   let archive: ArchiveCache
   let options: StateStoreOptions
   private let directory: String
-  private let files: Mutex<Files>
+  private let files = Mutex(Files())
   private let disk = LinuxDisk()
 
-  /// Opens the history files in `directory`. Removes leftover files unless `isReadOnly` is set.
-  init(
-    _ directory: String, options: StateStoreOptions = StateStoreOptions(), isReadOnly: Bool
-  ) throws(StorageError) {
+  init(_ directory: String, options: StateStoreOptions = StateStoreOptions()) {
     self.directory = directory
     self.options = options
     archive = ArchiveCache(bytesMax: options.archiveCacheBytes)
-    var named: [Name] = []
-    let names = try disk.exists(directory) ? disk.list(directory) : []
-    for name in names where name.hasPrefix(Self.prefix) {
-      if let name = Name(name) {
-        named.append(name)
-      } else if !isReadOnly {
-        try disk.remove(DiskPath.join(directory, name))
-      }
+  }
+
+  /// Opens the history files, and then removes leftover files unless `isReadOnly` is set.
+  ///
+  /// - Throws: if a file that the catalog lists is missing or has another size.
+  func load(_ listed: [SnapshotManifest.File], isReadOnly: Bool) throws(StorageError) {
+    let names = try disk.list(directory).filter { $0.hasPrefix(Self.prefix) }
+    let named = names.compactMap { Name($0) }
+    // A crash after merging or archiving can leave the source files behind.
+    let current = named.filter { name in !named.contains { $0.replaces(name) } }
+    for entry in listed {
+      guard let name = Name(entry.name),
+        current.contains(where: { $0.text == entry.name || $0.replaces(name) })
+      else { throw StorageError(DiskPath.join(directory, entry.name), "is missing") }
     }
-    var found = Files()
-    for name in named.sorted(by: { $0.moves.lowerBound < $1.moves.lowerBound }) {
-      let (path, moves) = (DiskPath.join(directory, name.text), name.moves)
-      // A crash after merging or archiving can leave the source files behind.
-      if named.contains(where: { $0.replaces(name) }) {
-        if !isReadOnly { try disk.remove(path) }
-      } else {
-        let next = (found.inUse.last?.moves.upperBound ?? 0) + 1
-        guard moves.lowerBound == next else {
-          throw StorageError(directory, "the history file that starts at move \(next) is missing")
-        }
-        found.inUse.append(
-          try HistoryFile(path: path, moves: moves, isArchived: name.isArchived, cache: cache))
+    var found: [HistoryFile] = []
+    for name in current.sorted(by: { $0.moves.lowerBound < $1.moves.lowerBound }) {
+      let next = (found.last?.moves.upperBound ?? 0) + 1
+      guard name.moves.lowerBound == next else {
+        throw StorageError(directory, "the history file that starts at move \(next) is missing")
       }
+      found.append(
+        try HistoryFile(
+          path: DiskPath.join(directory, name.text), moves: name.moves, isArchived: name.isArchived,
+          listed: listed.first { $0.name == name.text }, cache: cache))
     }
-    files = Mutex(found)
+    let opened = found
+    files.withLock { $0.inUse = opened }
+    guard !isReadOnly else { return }
+    let kept = Set(current.map(\.text))
+    for name in names where !kept.contains(name) { try disk.remove(DiskPath.join(directory, name)) }
   }
 
   deinit { rocksdb_cache_destroy(cache) }
 
   // MARK: Reading
+
+  /// The current files, from oldest to newest.
+  var inUse: [HistoryFile] { files.withLock { $0.inUse } }
+
+  /// The current files as the catalog lists them.
+  var listing: [SnapshotManifest.File] {
+    inUse.map {
+      SnapshotManifest.File(
+        name: Name($0.moves, isArchived: $0.isArchived).text, bytes: $0.bytes,
+        checksum: $0.listedChecksum ?? 0)
+    }
+  }
 
   /// Returns cursors over the files that can have rows in `range`, newest first. `isLocal` skips archived rows.
   func cursors(_ range: KeyRange, isLocal: Bool = false) throws(StorageError) -> [RowCursor] {
@@ -155,7 +170,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   }
 
   /// Renames a finished file to its final name and publishes it in place of the files it
-  /// supersedes.
+  /// supersedes. The caller must then call `StateStore.listHistory`.
   func take(
     _ temporary: String, moves: ClosedRange<UInt32>, isArchived: Bool = false
   ) throws(StorageError) -> HistoryFile {
@@ -163,6 +178,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
     try disk.rename(temporary, to: path)
     try disk.syncDirectory(directory)
     let file = try HistoryFile(path: path, moves: moves, isArchived: isArchived, cache: cache)
+    _ = try file.checksum()
     files.withLock { files in
       files.replaced += files.inUse.filter { moves.contains($0.moves) }
       files.inUse.removeAll { moves.contains($0.moves) }
@@ -182,7 +198,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
       }
       return paths
     }
-    for path in unread { try disk.removeGradually(path) }
+    for path in unread where try disk.exists(path) { try disk.removeGradually(path) }
   }
 
   func temporary(_ moves: ClosedRange<UInt32>) -> String {
@@ -196,9 +212,13 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   private struct Name {
     let moves: ClosedRange<UInt32>
     let isArchived: Bool
+    let text: String
 
     init(_ moves: ClosedRange<UInt32>, isArchived: Bool = false) {
       (self.moves, self.isArchived) = (moves, isArchived)
+      text =
+        "\(HistoryFiles.prefix)\(Hex.encode(moves.lowerBound))-\(Hex.encode(moves.upperBound))"
+        + (isArchived ? ".idx" : ".sst")
     }
 
     init?(_ text: String) {
@@ -208,11 +228,6 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
       else { return nil }
       self.init(first...last, isArchived: text.hasSuffix(".idx"))
       guard self.text == text else { return nil }
-    }
-
-    var text: String {
-      "\(HistoryFiles.prefix)\(Hex.encode(moves.lowerBound))-\(Hex.encode(moves.upperBound))"
-        + (isArchived ? ".idx" : ".sst")
     }
 
     /// Returns whether this file supersedes `other`.

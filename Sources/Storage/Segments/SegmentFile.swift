@@ -134,8 +134,9 @@ final class SegmentFile: Sendable {
   /// Identifies the file within its store.
   let number: UInt64
   let root: SegmentBlock
-  private let file: any DiskFile
-  private let bytes: Int
+  let contents: ImmutableFile
+  private var file: any DiskFile { contents.handle }
+  private var bytes: Int { contents.bytes }
 
   static func name(_ number: UInt64) -> String { "segment-\(Hex.encode(number)).seg" }
 
@@ -143,14 +144,15 @@ final class SegmentFile: Sendable {
 
   /// Opens a file that must have the size `bytes`.
   init(_ directory: String, number: UInt64, bytes: Int) throws(StorageError) {
-    let file = try LinuxDisk().open(DiskPath.join(directory, Self.name(number)), writable: false)
+    let contents = try ImmutableFile(DiskPath.join(directory, Self.name(number)), bytes: bytes)
+    let file = contents.handle
     let count = BlockHandle.size + Self.magic.count
     let trailer = try file.read(at: max(0, bytes - count), count: count + 1)
     guard trailer.count == count, trailer.suffix(Self.magic.count).elementsEqual(Self.magic) else {
       throw Self.corruption(file, "does not end with a trailer at byte \(bytes)")
     }
     root = try Self.block(trailer.withUnsafeBytes { BlockHandle($0) }, file, bytes)
-    (self.number, self.file, self.bytes) = (number, file, bytes)
+    (self.number, self.contents) = (number, contents)
   }
 
   var path: String { file.path }

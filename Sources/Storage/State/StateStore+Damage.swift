@@ -79,7 +79,11 @@ extension StateStore {
     let note = DiskPath.join(path, damageName)
     guard try disk.exists(note) else { return }
     let misread = DiskPath.join(path, misreadName)
-    let mayServe = try !disk.exists(misread) && (try? withReadOnly(path: path) { _ in }) != nil
+    let verify = {
+      try withReadOnly(path: path) { try ($0 as? StateStore)?.compareChecksums(bytesMax: .max) }
+      return true
+    }
+    let mayServe = try !disk.exists(misread) && (try? verify()) == true
     guard mayServe else {
       let text = try disk.open(note, writable: false).read(at: 0, count: 4096)
       throw StorageError(

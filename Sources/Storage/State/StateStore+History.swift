@@ -32,7 +32,7 @@ extension StateStore {
     // Flush first. If a crash left the store older than its history files, it would mistake old
     // trades for the latest ones.
     return try HistoryFileWriter(
-      history, moves: move...move, bytesMax: history.options.historyFileBytes,
+      self, moves: move...move, bytesMax: history.options.historyFileBytes,
       keep: { () throws(StorageError) in try self.flush() }, { try next(own) })
   }
 
@@ -73,7 +73,7 @@ extension StateStore {
     var from: [UInt8] = []
     let move = history.nextMove
     return try HistoryFileWriter(
-      history, moves: move...move, keep: { () throws(StorageError) in try self.flush() },
+      self, moves: move...move, keep: { () throws(StorageError) in try self.flush() },
       release: { () throws(StorageError) in
         try self.changeCatalog { entries, batch in
           entries.removeAll { entry in claim.entries.contains { $0.file === entry.file } }
@@ -122,7 +122,7 @@ extension StateStore {
       return nil
     }
     var rows = try recordingCorruption { () throws(StorageError) in try MergedRows(history: files) }
-    return try HistoryFileWriter(history, moves: old.moves.lowerBound...new.moves.upperBound) {
+    return try HistoryFileWriter(self, moves: old.moves.lowerBound...new.moves.upperBound) {
       let next = try self.recordingCorruption { () throws(StorageError) in
         try rows.copyRows(Self.rowsPerStep)
       }
@@ -144,7 +144,7 @@ extension StateStore {
     var rows = try recordingCorruption { () throws(StorageError) in try MergedRows(history: [file])
     }
     let seriesOf = { (row: HistoryRow) in staysLocal(row.key, row.value) ? nil : series(row.key) }
-    return try ArchiveWriter(file, of: history, series: seriesOf) { limit throws(StorageError) in
+    return try ArchiveWriter(file, of: self, series: seriesOf) { limit throws(StorageError) in
       try self.recordingCorruption { () throws(StorageError) in try rows.copyRows(limit) }
     }
   }

@@ -99,7 +99,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
   ) throws(StorageError) -> StateStore {
     try requireSpace(path)
     try requireIntact(path)
-    let history = try HistoryFiles(path, options: options, isReadOnly: false)
+    let history = HistoryFiles(path, options: options)
     let cache = RocksSettings.makeCache(bytes: options.cacheBytes)
     let settings = RocksSettings.make(options, cache: cache)
     defer { rocksdb_options_destroy(settings) }
@@ -115,12 +115,8 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     removeInfoLogs(path)
     let store = StateStore(
       path: path, database: database, history: history, cache: cache, room: room)
-    try store.loadCatalog()
+    try store.loadCatalogs()
     return store
-  }
-
-  private func loadCatalog() throws(StorageError) {
-    try segments.load(try ownRow(SegmentCatalog.key), from: path, isReadOnly: isReadOnly)
   }
 
   /// Returns whether a file is one of the store's table, segment or history files, which are
@@ -160,7 +156,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     // The page cache may still hold the bad data.
     if try LinuxDisk().exists(DiskPath.join(path, damageName)) { evictFromCache(path) }
     if checksTables { try checkTables(path) }
-    let history = try HistoryFiles(path, isReadOnly: true)
+    let history = HistoryFiles(path)
     let cache = RocksSettings.makeCache(bytes: options.cacheBytes)
     let settings = RocksSettings.make(options, cache: cache)
     defer { rocksdb_options_destroy(settings) }
@@ -172,7 +168,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     }
     let store = StateStore(path: path, database: database, history: history, cache: cache)
     defer { store.close() }
-    try store.loadCatalog()
+    try store.loadCatalogs()
     if checksHistory {
       try history.check()
       for entry in store.segments.entries { _ = try entry.file.verify() }

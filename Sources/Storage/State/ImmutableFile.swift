@@ -1,0 +1,100 @@
+// ImmutableFile: detects that a file of the store was deleted, truncated or replaced, whatever its format.
+//
+// Invariant: the file stays open, so its contents survive a deletion until the process ends.
+// Not here: the lists of files (SegmentCatalog, HistoryCatalog), verifying blocks (SegmentFile, HistoryFile).
+
+import Disk
+import Glibc
+import Synchronization
+
+/// An open file that never changes. Thread-safe.
+final class ImmutableFile: Sendable {
+  /// The size up to which opening a store compares checksums. A larger file is identified by its size, because
+  /// reading all history would delay the start by hours.
+  static let comparedBytesMax = 1 << 20
+
+  let handle: any DiskFile
+  let bytes: Int
+  /// The inode that the path must refer to.
+  private let inode: Mutex<ino_t?>
+
+  /// - Parameter bytes: the size that the catalog lists, if any.
+  init(_ path: String, bytes: Int?) throws(StorageError) {
+    let handle = try LinuxDisk().open(path, writable: false)
+    let size = try handle.size()
+    if let bytes, size != bytes { throw Self.wrongSize(path, size, bytes) }
+    (self.handle, self.bytes) = (handle, size)
+    inode = Mutex(try Self.status(path)?.st_ino)
+  }
+
+  var path: String { handle.path }
+
+  /// Reads the whole file and returns its `FileChecksum`.
+  func checksum() throws(StorageError) -> UInt128 { try FileChecksum.of(handle).checksum }
+
+  /// Throws if the file is intact, but is not the one with the listed checksum.
+  ///
+  /// - Parameter verify: verifies the file's blocks. A corrupt block is left to the reads that need it.
+  func requireListed(_ listed: UInt128, verify: () throws(StorageError) -> Void)
+    throws(StorageError)
+  {
+    guard let found = try? checksum(), found != listed, (try? verify()) != nil else { return }
+    throw wrongChecksum
+  }
+
+  /// Writes the file again from the open handle if its path is missing or refers to another file.
+  ///
+  /// - Returns: whether the file was restored.
+  /// - Throws: a corruption error if the open file has changed too, or the error of writing the copy.
+  func restoreIfLost(_ listed: () throws(StorageError) -> UInt128) throws(StorageError) -> Bool {
+    if let found = try Self.status(path), found.st_ino == inode.withLock({ $0 }),
+      found.st_size == bytes
+    {
+      return false
+    }
+    let size = try handle.size()
+    guard size == bytes else { throw Self.wrongSize(path, size, bytes) }
+    // The next start removes a leftover with this name.
+    let (disk, temporary) = (LinuxDisk(), path + ".restored")
+    do throws(StorageError) {
+      guard try copy(to: disk.create(temporary)) == listed() else { throw wrongChecksum }
+      try disk.rename(temporary, to: path)
+    } catch {
+      try? disk.remove(temporary)
+      throw error
+    }
+    try disk.syncDirectory(DiskPath.parent(of: path) ?? ".")
+    let restored = try Self.status(path)?.st_ino
+    inode.withLock { $0 = restored }
+    return true
+  }
+
+  /// Copies the contents durably and returns their checksum.
+  private func copy(to target: any DiskFile) throws(StorageError) -> UInt128 {
+    var checksum = FileChecksum()
+    for offset in stride(from: 0, to: bytes, by: FileChecksum.chunkBytes) {
+      let chunk = try handle.read(at: offset, count: FileChecksum.chunkBytes)
+      checksum.mix(chunk)
+      try target.write(chunk, at: offset)
+      target.beginWriteOut(at: offset, count: chunk.count)
+    }
+    try target.sync()
+    return checksum.value
+  }
+
+  /// Returns the status of the file at `path`, or `nil` if there is none.
+  static func status(_ path: String) throws(StorageError) -> stat? {
+    var status = stat()
+    if stat(path, &status) == 0 { return status }
+    guard errno == ENOENT else { throw StorageError(path, "cannot look up", code: errno) }
+    return nil
+  }
+
+  static func wrongSize(_ path: String, _ found: Int, _ listed: Int) -> StorageError {
+    StorageError(path, "has \(found) bytes, but the catalog lists \(listed)", isCorruption: true)
+  }
+
+  private var wrongChecksum: StorageError {
+    StorageError(path, "does not have the checksum that the catalog lists", isCorruption: true)
+  }
+}
