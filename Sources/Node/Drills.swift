@@ -12,6 +12,7 @@
 //   EXNODE_DRILL_ABSENCE_MS=N       how long an absent member delays log compaction
 //   EXNODE_DRILL_READER_MS=N        how long a read replica may be unreachable before removal
 //   EXNODE_DRILL_HISTORY_MS=N       history retention in the state store, instead of days
+//   EXNODE_DRILL_CHECK_MS=N         the interval between checks of the store; every 30th audits funds
 //   EXNODE_DRILL_NEWEST_LEVEL=N     simulates a binary that supports behaviour versions up to N
 //   EXNODE_DRILL_HASH_INTERVAL=N    the number of entries between state hash comparisons
 //   EXNODE_DRILL_DEMO=FOLDER        the admin port serves FOLDER/count.json and writes the id of
@@ -116,6 +117,7 @@ enum Drills {
   static func absenceMilliseconds() -> Int? { number("ABSENCE_MS", 10...100_000_000) }
   static func readerMilliseconds() -> Int? { number("READER_MS", 10...100_000_000) }
   static func historyMilliseconds() -> Int? { number("HISTORY_MS", 1...100_000_000) }
+  static func checkMilliseconds() -> Int? { number("CHECK_MS", 10...100_000_000) }
   static func hashInterval() -> Int? { number("HASH_INTERVAL", 1...1_000_000) }
 
   /// The highest behaviour version that this node applies.

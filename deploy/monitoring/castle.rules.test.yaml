@@ -112,6 +112,7 @@ tests:
       - {eval_time: 1h, alertname: CastleNodeNotReady}
       - {eval_time: 1h, alertname: CastleWrongState}
       - {eval_time: 1h, alertname: CastleFault}
+      - {eval_time: 1h, alertname: CastleFundsAudit}
       - {eval_time: 1h, alertname: CastleRestarts}
       - {eval_time: 1h, alertname: CastleElections}
       - {eval_time: 1h, alertname: CastleCutOff}
@@ -370,6 +371,28 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: "castle", instance: "n3"}
             exp_annotations: {summary: "n3 reports a fault that needs an operator."}
+
+  - name: CastleFundsAudit
+    interval: 1m
+    input_series:
+      - {series: 'castle_funds_audit_problems{job="castle", instance="n1"}', values: "0x4 1x4 0x70"}
+      - {series: 'castle_funds_audit_time_seconds{job="castle", instance="n1"}', values: "0+60x80"}
+      - {series: 'castle_start_time_seconds{job="castle", instance="n1"}', values: "0x80"}
+      - {series: 'castle_funds_audit_time_seconds{job="castle", instance="n2"}', values: "0x80"}
+      - {series: 'castle_start_time_seconds{job="castle", instance="n2"}', values: "0x80"}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: CastleFundsAudit}
+      - eval_time: 6m
+        alertname: CastleFundsAudit
+        exp_alerts:
+          - exp_labels: {severity: page, job: "castle", instance: "n1"}
+            exp_annotations: {summary: "The funds audit on n1 has found a problem, or has not finished for an hour."}
+      - {eval_time: 59m, alertname: CastleFundsAudit}
+      - eval_time: 62m
+        alertname: CastleFundsAudit
+        exp_alerts:
+          - exp_labels: {severity: page, job: "castle", instance: "n2"}
+            exp_annotations: {summary: "The funds audit on n2 has found a problem, or has not finished for an hour."}
 
   - name: CastleRestarts
     interval: 15s

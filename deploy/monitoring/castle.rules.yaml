@@ -130,6 +130,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports a fault that needs an operator."
 
+      # A node audits every five minutes, so the second condition means that the audits fail or hang.
+      - alert: CastleFundsAudit
+        expr: |
+          castle_funds_audit_problems > 0
+            or time() - castle_funds_audit_time_seconds > 3600 and time() - castle_start_time_seconds > 3600
+        labels: {severity: page}
+        annotations:
+          summary: "The funds audit on {{ $labels.instance }} has found a problem, or has not finished for an hour."
+
       - alert: CastleRestarts
         expr: changes(castle_start_time_seconds[30m]) > 2
         labels: {severity: ticket}

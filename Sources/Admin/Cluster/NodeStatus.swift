@@ -39,6 +39,8 @@ public struct NodeStatus: Sendable {
   public var ready = false
   /// A short reason why the node is not ready; empty if it is ready.
   public var reason = ""
+  /// The damage that the node has found in its state store or its funds. The node may still be ready.
+  public var storeFaults: [String] = []
   /// The cluster's time in microseconds since 1970.
   public var clusterTime: Int64 = 0
   /// Seconds since the process started.
@@ -86,6 +88,8 @@ public struct NodeStatus: Sendable {
       writeReplica(to: &w)
       w.field("ready", ready)
       w.field("reason", reason)
+      w.key("storeFaults")
+      w.array { w in for fault in storeFaults { w.string(fault) } }
       w.field("clusterTime", clusterTime)
       w.field("timeAhead", replica.clock.ahead)
       w.field("uptimeSeconds", uptimeSeconds)

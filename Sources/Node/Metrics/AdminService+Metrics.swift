@@ -65,6 +65,10 @@ extension AdminService {
           "mail_waiting", "Emails waiting to be sent.",
           "\(shared.mailsWaiting.load(ordering: .relaxed))"
         ),
+        (
+          "funds_audit_problems", "Problems that the last funds audit found.",
+          "\(shared.findings.withLock { $0.auditProblems.count })"
+        ),
         ("resident_bytes", "Resident memory.", "\(AdminService.residentBytes())"),
       ] + replicaGauges(status) + certificateGauges + timeGauges(status) + processGauges,
       labelled: peerLines(status) + shedLines(status) + fundsLines,
@@ -132,6 +136,10 @@ extension AdminService {
         "snapshot_saved_time_seconds",
         "Unix time of the last snapshot saved by an operator; 0 if none since start.",
         seconds(shared.metrics.snapshotSaved.load(ordering: .relaxed))
+      ),
+      (
+        "funds_audit_time_seconds", "Unix time of the last funds audit; 0 if none since start.",
+        seconds(shared.findings.withLock { $0.auditedAt })
       ),
       (
         "backup_time_seconds",

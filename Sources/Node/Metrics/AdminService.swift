@@ -123,6 +123,7 @@ final class AdminService: HTTPService {
     status.newestBehaviour = Drills.newestBehaviour()
     status.ready = isReady(replica)
     status.reason = obstacle ?? Self.reason(replica, status.ready)
+    status.storeFaults = shared.findings.withLock { $0.faults }
     status.clusterTime = shared.clusterTime
     status.uptimeSeconds = (SystemClock.monotonic() - facts.started) / 1_000_000
     status.residentBytes = Self.residentBytes()
@@ -147,6 +148,7 @@ final class AdminService: HTTPService {
   func replicaStatus() -> ReplicaStatus {
     var replica = shared.status.withLock { $0 }
     if let fault = shared.secretFault.withLock({ $0 }) { replica.faults.append(fault.description) }
+    replica.faults += shared.findings.withLock { $0.faults }
     return replica
   }
 

@@ -55,6 +55,8 @@ final class NodeShared: Sendable {
   let watch = ClusterStatistics()
   /// The reserve and withdrawal metrics, which the publisher replaces every few seconds.
   let funds = Mutex(FundsMetrics())
+  /// The results of the periodic checks of the state store.
+  let findings = Mutex(StoreFindings())
   let log: Logger
   private let clusterOffset: Atomic<Int64>
 

@@ -44,8 +44,6 @@ enum SnapshotResult: Sendable {
 final class SnapshotThread: @unchecked Sendable {  // used by its own thread only, after `init`
   private static let retainedCount = 2
   private static let newestBehaviour = Drills.newestBehaviour()
-  /// The interval between scrubs of snapshot files, in microseconds.
-  private static let scrubInterval: Int64 = 10_000_000
 
   private let files: NodeFiles
   private let queues: NodeQueues
@@ -64,6 +62,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private var copies = SnapshotCopies()
   /// Moves old history out of the state store; `nil` once the store has been replaced.
   private var history: HistoryMover?
+  /// Checks the live store; `nil` while the node has none.
+  private var checks: StoreChecks?
 
   /// A pending request for a snapshot.
   private struct PendingRequest {
@@ -82,6 +82,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     self.shared = shared
     self.loops = loops
     if files.storeCorruption == nil {
+      checks = StoreChecks(state: files.state, queues: queues, shared: shared)
       self.history = HistoryMover(
         history.settings, state: files.state, archive: history.archive, queues: queues,
         shared: shared)
@@ -93,7 +94,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     // Lower this thread's priority: verification can take seconds and must not delay clients.
     setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10)
     var batch: [SnapshotEvent] = []
-    var scrubAt = SystemClock.monotonic() + Self.scrubInterval
+    var scrubAt = SystemClock.monotonic() + StoreChecks.interval
     while true {
       queues.snapshots.take(into: &batch, until: history?.isBusy == true ? 0 : scrubAt)
       for event in batch {
@@ -110,8 +111,9 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       history?.step()
       if SystemClock.monotonic() >= scrubAt {
         scrub()
+        checks?.step()
         history?.startIfDue()
-        scrubAt = SystemClock.monotonic() + Self.scrubInterval
+        scrubAt = SystemClock.monotonic() + StoreChecks.interval
       }
     }
   }
@@ -140,7 +142,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     case .write(let chunk, let bytes): write(chunk, bytes)
     case .finish: finish()
     case .discard:
-      try? incoming?.install.discard()
+      if let incoming { discard(incoming.install) }
       incoming = nil
     }
   }
@@ -241,6 +243,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       throw SettingError("the disk is full")
     }
     let start = SystemClock.monotonic()
+    try checks?.checkFiles()
     let snapshots = try opened()
     let snapshot = try snapshots.make(of: files.state) { rows in
       let summary = try StateSummary(of: rows)
@@ -344,13 +347,13 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       try state.install.finish { SnapshotContents(try StateSummary(recounting: $0)) }
     } catch {
       if state.install.isSwapped { Fatal.disk(shared.log, "\(error)") }
-      try? state.install.discard()
+      discard(state.install)
       return failInstall("\(error)")
     }
     let took = (SystemClock.monotonic() - state.since) / 1000
     shared.log.notice("installed the snapshot in \(took) ms; restarting to load it")
     incoming = nil
-    history = nil
+    (history, checks) = (nil, nil)
     Restart.request()
   }
 
@@ -364,6 +367,13 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     try snapshots.removeOld(keeping: 0)
     shared.log.warning(
       "removed \(count) snapshots that may contain the diverged state: \(fenceReason)")
+  }
+
+  /// Removes the files of an abandoned install.
+  private func discard(_ install: SnapshotInstall) {
+    do { try install.discard() } catch {
+      shared.log.warning("cannot remove an abandoned snapshot download: \(error)")
+    }
   }
 
   private func failInstall(_ reason: String) {

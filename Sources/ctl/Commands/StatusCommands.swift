@@ -27,7 +27,10 @@ struct StatusCommand: ParsableCommand {
 struct HealthCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "health", abstract: "Check whether the nodes are ready.",
-    discussion: "Exits with 0 if they are ready, 1 if they are not, and 2 if no node is reachable.")
+    discussion: """
+      Exits with 0 if they are ready, 1 if they are not, and 2 if no node is reachable. Also exits \
+      with 1 if a node has found damage in its state store or its funds.
+      """)
 
   @Option(
     help: ArgumentHelp("The maximum time to wait for readiness, in seconds.", valueName: "seconds"))
@@ -58,6 +61,7 @@ struct HealthCommand: ParsableCommand {
     try poll.requireResponse()
     if let divergence = poll.divergence { throw CtlFailure(divergence) }
     if poll.readyCount < wanted { throw CtlFailure(Self.reasons(poll)) }
+    try poll.requireIntactStores()
   }
 
   /// Describes why each unready node is not ready.
@@ -79,7 +83,7 @@ struct VerifyCommand: ParsableCommand {
     commandName: "verify",
     abstract: "Compare the state of all members at one log index.",
     discussion: """
-      Queries the nodes at the admin URLs. Exits with 1 if a member's state differs, or if a \
+      Queries the nodes at the admin URLs. Exits with 1 if a member's state differs or is damaged, or if a \
       member does not respond or has no admin URL in the list.
       """)
   @OptionGroup var cluster: ClusterOptions
@@ -128,6 +132,7 @@ struct VerifyCommand: ParsableCommand {
           + unseen.joined(separator: ", "))
     }
     guard gaps.isEmpty else { throw CtlFailure(gaps.joined(separator: "; ")) }
+    try poll.requireIntactStores()
   }
 
   private func show(_ found: [Finding], _ index: Int64) {
@@ -158,5 +163,15 @@ struct VerifyCommand: ParsableCommand {
       let at = status["hashes"]?.elements?.first { $0["index"]?.integer == index }
       return Finding(node: "node \(status.cell("id"))", hash: at?["stateHash"]?.text)
     }
+  }
+}
+
+extension StatusPoll {
+  /// Throws if a node has found damage in its state store or its funds.
+  fileprivate func requireIntactStores() throws(CtlFailure) {
+    let faults = statuses.flatMap { status in
+      (status["storeFaults"]?.elements ?? []).map { "node \(status.cell("id")): \($0.text ?? "")" }
+    }
+    guard faults.isEmpty else { throw CtlFailure(faults.joined(separator: "; ")) }
   }
 }
