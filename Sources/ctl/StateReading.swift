@@ -3,6 +3,7 @@
 //
 // Not here: manifests (Storage), the meaning of rows (Replica).
 
+import Disk
 import Replica
 import Storage
 import Wire
@@ -15,14 +16,28 @@ enum StateReading {
     try StateStore.withReadOnly(path: path) { try contents($0) }
   }
 
-  /// Like `contents`, but also returns the asset totals and the time of the state. The caller must
-  /// verify the files' checksums.
+  /// Like `contents`, but also returns the asset totals and the time of the state, and audits the
+  /// funds. The caller must verify the files' checksums.
   static func totals(
     _ path: String
   ) throws -> (contents: SnapshotContents, totals: [AssetTotal], time: Int64) {
     try StateStore.withReadOnly(path: path, isCompared: true) {
       let summary = try StateSummary(recounting: $0)
+      try audit($0, path)
       return (SnapshotContents(summary), try AssetTotal.read($0), summary.marker.stamp)
+    }
+  }
+
+  /// Throws if the funds in a data directory are not conserved.
+  static func audit(dataDirectory path: String) throws {
+    let state = try DataDirectory.openExisting(path: path).statePath
+    try StateStore.withReadOnly(path: state, isCompared: true) { try audit($0, state) }
+  }
+
+  private static func audit(_ rows: any RowReader, _ path: String) throws {
+    let problems = try FundsAudit.problems(in: rows)
+    guard problems.isEmpty else {
+      throw StorageError(path, "the funds audit failed: \(problems.joined(separator: "; "))")
     }
   }
 

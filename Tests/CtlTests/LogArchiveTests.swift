@@ -11,14 +11,15 @@ import Testing
 
   /// Archives from a node that has the entries in `log` and returns them one at a time.
   private func archive(
-    log: ClosedRange<UInt64>, snapshot: UInt64, others: [UInt64] = []
+    log: ClosedRange<UInt64>, snapshot: UInt64, others: [UInt64] = [], term: UInt64 = 1
   ) throws -> LogArchive.Progress {
     let cluster = FakeCluster(nodes: 1) { _, path in
       guard let from = UInt64(path.dropFirst("log?from=".count)) else {
         return .status(200, #"{"ready":true,"commitIndex":\#(log.upperBound)}"#)
       }
       guard from >= log.lowerBound else { return .status(410, #"{"error":"gone","code":"cut"}"#) }
-      return .success(HTTPClientResponse(status: 200, body: logPage(from...from).encoded))
+      let page = logPage(from...from, term: term)
+      return .success(HTTPClientResponse(status: 200, body: page.encoded))
     }
     var archive = backup.archive
     return try archive.follow(cluster.client, snapshot: snapshot, others: others)
@@ -36,6 +37,24 @@ import Testing
     #expect(try archive(log: 8...10, snapshot: 8, others: [2]) == .upTo(10))
     #expect(try backup.replayed(after: 8) == [9, 10])
     #expect(try archive(log: 8...10, snapshot: 2) == .needsSnapshot)
+  }
+
+  @Test func `a backup that is ahead of the cluster is not reported as archived`() {
+    #expect(
+      message { try archive(log: 1...3, snapshot: 7) }
+        .contains("ends at index 7, but the cluster is at index 3"))
+    backup.addLog(1...9)
+    #expect(
+      message { try archive(log: 1...3, snapshot: 0) }
+        .contains("ends at index 9, but the cluster is at index 3"))
+  }
+
+  @Test func `the log of another cluster is not continued`() throws {
+    backup.addLog(1...3)
+    #expect(
+      message { try archive(log: 1...5, snapshot: 0, term: 2) }
+        .contains("the archived entry 3 of exchange \(exchange) differs"))
+    #expect(try backup.replayed(after: 0) == [1, 2, 3])
   }
 
   @Test func `merging small files loses no entry`() throws {

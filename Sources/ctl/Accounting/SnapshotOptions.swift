@@ -59,15 +59,12 @@ struct SnapshotOptions: ParsableArguments {
   private func withPlace<Value>(_ body: (String) throws -> Value) throws -> Value {
     if let snapshot { return try body(snapshot) }
     let client = try cluster.client(defaultTimeout: 3600)
-    let folder = FolderDestination(
-      address: DiskPath.join(scratchFolder, "castle-\(Hex.encode(Random.u64()))"))
-    try folder.requireWritable()
-    defer {
-      for file in (try? folder.list("")) ?? [] { try? folder.remove(file.name) }
-      rmdir(folder.address)
+    return try withScratchFolder(in: scratchFolder) { path in
+      let folder = FolderDestination(address: path)
+      try folder.requireWritable()
+      _ = try SnapshotDownload.save(client, to: folder, mibPerSecond: rateLimit.mibPerSecond)
+      return try body(path)
     }
-    _ = try SnapshotDownload.save(client, to: folder, mibPerSecond: rateLimit.mibPerSecond)
-    return try body(folder.address)
   }
 
   private static func newest(in place: String) throws -> SnapshotCatalog.Item {

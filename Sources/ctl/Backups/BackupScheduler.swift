@@ -27,8 +27,10 @@ struct BackupScheduler {
 
   private var archive: LogArchive?
   private var newest: BackupSnapshot?
-  /// The indexes of the snapshots found by the last scan.
+  /// The indexes of the snapshots that the last scan showed to be this cluster's.
   private var snapshotIndexes: [UInt64] = []
+  /// Whether each snapshot is known to be this cluster's. The answer is kept, because members are replaced.
+  private var isOwn: [BackupSnapshot: Bool] = [:]
   private var nextScan = 0
   /// The last index that the backup is known to cover.
   private(set) var archivedIndex: UInt64?
@@ -65,10 +67,11 @@ struct BackupScheduler {
   }
 
   private mutating func archiveLog() throws(CtlFailure) -> LogArchive.Progress? {
-    guard var archive else { return nil }
-    let outcome = try archive.follow(client, snapshot: newest?.index ?? 0, others: snapshotIndexes)
+    // Without a snapshot of this cluster, the log could end up following another one's.
+    guard var archive, let newest, isOwn[newest] == true else { return nil }
+    let outcome = try archive.follow(client, snapshot: newest.index, others: snapshotIndexes)
     self.archive = archive
-    if case .upTo(let index) = outcome, newest != nil { archivedIndex = index }
+    if case .upTo(let index) = outcome { archivedIndex = index }
     return outcome
   }
 
@@ -76,23 +79,23 @@ struct BackupScheduler {
   private mutating func scan(isNeeded: Bool) throws(CtlFailure) -> SnapshotDownload.Saved? {
     let poll = StatusPoll(client)
     try poll.requireResponse()
-    guard let exchange = poll.statuses.compactMap({ $0["exchangeId"]?.text }).first else {
-      throw CtlFailure("the nodes have not formed a cluster yet", isTransient: true)
-    }
+    let owner = try BackupOwnership(poll.statuses)
+    let exchange = owner.exchange
     if archive?.exchange != exchange {
       archive = LogArchive(destination: destination, exchange: exchange)
     }
     let previous = newest
-    let found = try snapshots(of: exchange)
-    (newest, snapshotIndexes) = (found.last, found.map(\.index))
+    try findSnapshots(of: owner)
     var saved: SnapshotDownload.Saved?
     // Another run may already have saved the snapshot that was needed.
-    if (isNeeded && newest == previous) || age(newest) >= intervalSeconds {
+    if (isNeeded && newest == previous) || age(newest) >= intervalSeconds
+      || newest.map({ isOwn[$0] }) == false
+    {
       let lease = BackupLease(destination: destination, exchange: exchange, after: newest)
       if try lease.acquire(now: time(nil)) {
         defer { lease.release() }
         // The previous lease holder may have saved a snapshot since the scan above.
-        let present = try snapshots(of: exchange).last
+        let present = try owner.snapshots(in: destination).last
         if present == newest {
           let (source, destination, pace) = (
             snapshotClient.withURLs(poll.byLoad), destination, mibPerSecond
@@ -101,7 +104,8 @@ struct BackupScheduler {
             archiveDuringCopy(after: $0)
           }
         }
-        newest = saved?.snapshot ?? present
+        if let saved { isOwn[saved.snapshot] = true }
+        try findSnapshots(of: owner)
       }
     }
     let retention = BackupRetention(
@@ -120,10 +124,22 @@ struct BackupScheduler {
     if outcome != nil { self.archive = archive }
   }
 
-  private func snapshots(of exchange: String) throws(CtlFailure) -> [BackupSnapshot] {
-    BackupSnapshot.complete(try destination.list("\(exchange)/snapshot-")).sorted {
-      $0.time < $1.time
+  /// Lists the exchange's snapshots.
+  ///
+  /// - Throws: if the newest one belongs to another cluster.
+  private mutating func findSnapshots(of owner: BackupOwnership) throws(CtlFailure) {
+    let found = try owner.snapshots(in: destination)
+    newest = found.last
+    isOwn = isOwn.filter { $0.value && found.contains($0.key) }
+    for snapshot in found where isOwn[snapshot] == nil {
+      do {
+        isOwn[snapshot] = try owner.owns(snapshot, in: destination)
+      } catch {
+        // An older one may be left from a cluster that this one has replaced.
+        if error.isTransient || snapshot == newest { throw error }
+      }
     }
+    snapshotIndexes = found.filter { isOwn[$0] == true }.map(\.index)
   }
 
   private func age(_ snapshot: BackupSnapshot?) -> Int {

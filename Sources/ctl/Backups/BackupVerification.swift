@@ -3,7 +3,6 @@
 // Invariants: the backup is not changed; the log is read and replayed by the same code as in a restore.
 // Not here: checking one snapshot (SnapshotCatalog), the output (SnapshotText).
 
-import Disk
 import Raft
 import Storage
 import Support
@@ -140,12 +139,13 @@ struct BackupVerification {
     _ archive: LogArchive, on base: SnapshotCatalog.Item, upTo end: UInt64
   ) -> Int64? {
     guard let (_, snapshot) = Self.locate(base) else { return nil }
-    let path = DiskPath.join(scratch, "castle-\(Hex.encode(Random.u64()))")
-    defer { try? LinuxDisk().removeTree(path) }
-    var restoration = Restoration(path: path, node: NodeID(1), erased: [])
     do {
-      try restoration.run(snapshot, archive.destination, archive, end, notAfter: nil)
-      return restoration.stamp
+      return try withScratchFolder(in: scratch) { path in
+        var restoration = Restoration(path: path, node: NodeID(1), erased: nil, isTrial: true)
+        try restoration.run(snapshot, archive.destination, archive, end, notAfter: nil)
+        try StateReading.audit(dataDirectory: path)
+        return restoration.stamp
+      }
     } catch {
       problems.append("a trial restore of \(base.name) up to index \(end) failed: \(error)")
       return nil

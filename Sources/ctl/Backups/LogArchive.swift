@@ -46,6 +46,8 @@ struct LogArchive {
   let exchange: String
   /// The next entry to archive, once it is known.
   private var next: UInt64?
+  /// The archive's last command, until a node has confirmed that its log has the same one.
+  private var unconfirmed: Entry?
   /// The first index after the last known gap, or the start of the archive.
   private var continuousFrom: UInt64 = 0
   /// The files written since the last merge, and their combined entries.
@@ -82,6 +84,9 @@ struct LogArchive {
     if next == nil || now - lastUsedAt > Self.rescanSeconds { try scan() }
     lastUsedAt = now
     let (client, commitIndex) = try Self.source(client)
+    let end = max((next ?? 1) - 1, snapshot)
+    if end > commitIndex { try requireCommitted(end, client) }
+    try confirmLastCommand(client)
     let starts = others.filter { $0 < snapshot }.sorted() + [snapshot]
     var from = next ?? starts[0] + 1
     var progress = ProgressPrinter()
@@ -110,6 +115,45 @@ struct LogArchive {
     return continuousFrom > snapshot + 1 ? .needsSnapshot : .upTo(max(from - 1, snapshot))
   }
 
+  /// Throws unless some node has committed the index at which the backup ends.
+  private func requireCommitted(_ end: UInt64, _ client: AdminClient) throws(CtlFailure) {
+    var reached: Int64 = 0
+    // The backup may come from a node that is slightly ahead of those that respond.
+    for attempt in 0..<5 {
+      if attempt > 0 { usleep(100_000) }
+      reached = StatusPoll(client).statuses.compactMap { $0["commitIndex"]?.integer }.max() ?? 0
+      if reached >= end { return }
+    }
+    throw CtlFailure(
+      """
+      \(destination.address): the backup of exchange \(exchange) ends at index \(end), but the \
+      cluster is at index \(reached); if another cluster wrote it, give each cluster its own \
+      destination
+      """, isTransient: true)
+  }
+
+  /// Throws if the node has another entry in place of the archive's last command. Commands have timestamps, so two
+  /// clusters never log the same one.
+  private mutating func confirmLastCommand(_ client: AdminClient) throws(CtlFailure) {
+    guard let archived = unconfirmed else { return }
+    var bytes: [UInt8] = []
+    do throws(CtlFailure) {
+      bytes = try client.rawResponse(.get("log?from=\(archived.index)")).0.body
+    } catch {
+      guard error.errorCode == "cut" else { throw error }
+    }
+    if !bytes.isEmpty, let logged = try decode(bytes, "the node's response").entries.first,
+      logged != archived
+    {
+      throw CtlFailure(
+        """
+        \(destination.address): the archived entry \(archived.index) of exchange \(exchange) differs \
+        from the cluster's, so another cluster wrote it; give each cluster its own destination
+        """)
+    }
+    unconfirmed = nil
+  }
+
   /// Returns a client that asks an up-to-date node first, and that node's commit index. A node that is cut off from
   /// the cluster would report no new entries indefinitely.
   private static func source(_ client: AdminClient) throws(CtlFailure) -> (AdminClient, UInt64) {
@@ -131,12 +175,19 @@ struct LogArchive {
   /// Scans the destination to find where the archive ends.
   private mutating func scan() throws(CtlFailure) {
     (pendingFiles, pending, pendingBytes) = ([], nil, 0)
+    unconfirmed = nil
     let files = try files()
     continuousFrom = files.first?.first ?? 0
     let lastMerged = files.compactMap(\.last).max() ?? 0
     next = lastMerged > 0 ? lastMerged + 1 : nil
     for file in files where file.last == nil && file.first > lastMerged {
-      append(try read(file.name), file.name)
+      let page = try read(file.name)
+      unconfirmed = page.entries.last { $0.kind == .command } ?? unconfirmed
+      append(page, file.name)
+    }
+    // A corrupt merged file must not stop the archiving. `snapshot verify` reports it.
+    if unconfirmed == nil, let merged = files.first(where: { $0.last == lastMerged }) {
+      unconfirmed = try? read(merged.name).entries.last { $0.kind == .command }
     }
   }
 

@@ -17,8 +17,10 @@ import Wire
 struct Restoration {
   let path: String
   let node: NodeID
-  /// The users to erase again, or `nil` to find them in the archive.
+  /// The users to erase again besides those in the archive, or `nil` if the operator gave no list.
   let erased: [UserID]?
+  /// Whether the result is discarded, so that no user has to be erased.
+  let isTrial: Bool
 
   private var exchange: UInt64 = 0
   /// The restored state as the old exchange had it, before any user was erased again.
@@ -31,7 +33,8 @@ struct Restoration {
   /// A time was requested, but the destination has no archived log.
   private var lacksLog = false
 
-  init(path: String, node: NodeID, erased: [UserID]?) {
+  init(path: String, node: NodeID, erased: [UserID]?, isTrial: Bool = false) {
+    self.isTrial = isTrial
     self.path = path
     self.node = node
     self.erased = erased
@@ -40,8 +43,8 @@ struct Restoration {
   // MARK: From one snapshot
 
   mutating func run(snapshot: String) throws {
-    isErasureKnown = erased != nil
     let erased = erased ?? []
+    isErasureKnown = !erased.isEmpty
     do throws(StorageError) {
       exchange = try SnapshotRestore.restore(
         from: snapshot, to: path, node: node, incarnation: Random.u64() | 1,
@@ -97,7 +100,7 @@ struct Restoration {
   private mutating func advance(
     _ path: String, _ archive: LogArchive, _ target: UInt64?, notAfter toTime: Int64?
   ) throws -> SnapshotContents {
-    let (contents, time, later) = try Self.replay(path, archive, target, findErased: erased == nil)
+    let (contents, time, later) = try replay(path, archive, target)
     guard time <= toTime ?? .max else {
       throw CtlFailure(
         """
@@ -106,12 +109,12 @@ struct Restoration {
         """)
     }
     stamp = time
-    return try finish(path, at: contents, erasing: erased ?? later)
+    return try finish(path, at: contents, erasing: (erased ?? []) + later)
   }
 
   /// - Returns: the summary of the state, its time, and the users erased after it.
-  private static func replay(
-    _ path: String, _ archive: LogArchive, _ target: UInt64?, findErased: Bool
+  private mutating func replay(
+    _ path: String, _ archive: LogArchive, _ target: UInt64?
   ) throws -> (SnapshotContents, Int64, [UserID]) {
     var replay = try Replay(path: path)
     try archive.replay(after: replay.applied, upTo: target ?? .max) { try replay.apply($0) }
@@ -121,19 +124,28 @@ struct Restoration {
       )
     }
     let (contents, time) = (try replay.finish(), replay.stamp)
-    var erased: [UserID] = []
-    guard findErased, target != nil else { return (contents, time, erased) }
+    var later: [UserID] = []
+    guard !isTrial, target != nil else { return (contents, time, later) }
     do {
-      try archive.replay(after: replay.applied) { try replay.findErasures($0, erased: &erased) }
+      try archive.replay(after: replay.applied) { try replay.findErasures($0, erased: &later) }
     } catch {
-      throw CtlFailure(
+      guard let erased, (error as? CtlFailure)?.isTransient != true else {
+        throw CtlFailure(
+          """
+          cannot read from the archive which users were erased after index \
+          \(contents.applied.index); list them with --erased, or pass an empty file \
+          (\(error))
+          """)
+      }
+      isErasureKnown = !erased.isEmpty
+      printError(
         """
-        cannot read from the archive which users were erased after index \
-        \(contents.applied.index); list them with --erased, or pass an empty file \
-        (\(error))
+        exctl: warning: users erased after index \(replay.applied.index) are erased again only if \
+        --erased lists them (\(error))
+
         """)
     }
-    return (contents, time, erased)
+    return (contents, time, later)
   }
 
   // MARK: Erasure
@@ -200,8 +212,8 @@ struct Restoration {
     if !isErasureKnown {
       lines.append(
         """
-        Users erased after this snapshot are present again. To erase them, restore with \
-        --erased before starting the node.
+        Users erased after this snapshot or its readable log are present again. To erase them, \
+        restore with --erased before starting the node.
         """
       )
     }

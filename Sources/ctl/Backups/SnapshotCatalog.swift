@@ -124,22 +124,28 @@ extension SnapshotCatalog.Item {
     switch source {
     case .files(let store, let snapshot): return Self.check(store, snapshot)
     case .destination(let destination, let folder):
-      let copy = DiskPath.join(scratch, "castle-\(Hex.encode(Random.u64()))")
-      let disk = LinuxDisk()
-      defer { try? disk.removeTree(copy) }
-      do throws(StorageError) {
-        try disk.makeDirectory(copy)
-        for file in manifest.files { try fetch(file, destination, folder, to: copy) }
-        let name = BackupSnapshot.manifestName
-        try disk.create(DiskPath.join(copy, name)).write(manifest.encoded, at: 0)
-        let store = try SnapshotStore.inspect(directory: copy)
-        var finding = Finding(corruptions: [], totals: [])
-        for snapshot in store.snapshots { finding = Self.check(store, snapshot) }
-        finding.corruptions = finding.corruptions.map { $0.replacing(copy, with: self.name) }
-        return finding
-      } catch {
-        throw CtlFailure(error.description.replacing(copy, with: name))
+      return try withScratchFolder(in: scratch) { copy throws(CtlFailure) in
+        try check(destination, folder, in: copy)
       }
+    }
+  }
+
+  private func check(
+    _ destination: any BackupDestination, _ folder: String, in copy: String
+  ) throws(CtlFailure) -> Finding {
+    let disk = LinuxDisk()
+    do throws(StorageError) {
+      try disk.makeDirectory(copy)
+      for file in manifest.files { try fetch(file, destination, folder, to: copy) }
+      let name = BackupSnapshot.manifestName
+      try disk.create(DiskPath.join(copy, name)).write(manifest.encoded, at: 0)
+      let store = try SnapshotStore.inspect(directory: copy)
+      var finding = Finding(corruptions: [], totals: [])
+      for snapshot in store.snapshots { finding = Self.check(store, snapshot) }
+      finding.corruptions = finding.corruptions.map { $0.replacing(copy, with: self.name) }
+      return finding
+    } catch {
+      throw CtlFailure(error.description.replacing(copy, with: name))
     }
   }
 
@@ -147,11 +153,11 @@ extension SnapshotCatalog.Item {
   /// to a temporary folder under `scratch`.
   func withDirectory<Value>(scratch: String, _ body: (String) throws -> Value) throws -> Value {
     guard case .destination(let destination, let folder) = source else { return try body(name) }
-    let copy = DiskPath.join(scratch, "castle-\(Hex.encode(Random.u64()))")
-    defer { try? LinuxDisk().removeTree(copy) }
-    try LinuxDisk().makeDirectory(copy)
-    for file in manifest.files { try fetch(file, destination, folder, to: copy) }
-    return try body(copy)
+    return try withScratchFolder(in: scratch) { copy in
+      try LinuxDisk().makeDirectory(copy)
+      for file in manifest.files { try fetch(file, destination, folder, to: copy) }
+      return try body(copy)
+    }
   }
 
   /// Recomputes the state hash and checks the files in parallel.

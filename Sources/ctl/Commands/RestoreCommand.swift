@@ -51,7 +51,7 @@ extension SnapshotCommand {
       help: ArgumentHelp(
         """
         A file of users to erase again: the output of 'exctl audit export', or one user number \
-        per line. Default: the users erased in the rest of the archived log.
+        per line. The users erased in the rest of the archived log are always erased again.
         """, valueName: "file"))
     var erased: String?
     @OptionGroup var printing: OutputOptions

@@ -39,6 +39,14 @@ struct SnapshotCommand: ParsableCommand {
       }
       let destination = try openDestination(to)
       try destination.requireWritable()
+      if !(destination is TarDestination) {
+        let poll = StatusPoll(try cluster.client())
+        try poll.requireResponse()
+        let owner = try BackupOwnership(poll.statuses)
+        if let newest = try owner.snapshots(in: destination).last {
+          _ = try owner.owns(newest, in: destination)
+        }
+      }
       let saved = try SnapshotDownload.save(
         cluster.client(defaultTimeout: 3600), to: destination, mibPerSecond: rateLimit.mibPerSecond)
       cluster.printing.show(.object(saved.fields(at: to)))
@@ -71,7 +79,7 @@ struct SnapshotCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Check that a backup can be restored, and up to which index and time.",
       discussion: """
-        Checks every file of every snapshot, recomputes each state hash, and prints the amounts owed to customers. \
+        Checks every file of every snapshot, recomputes each state hash, audits the funds, and prints the amounts owed to customers. \
         Checks the archived log for corruption and gaps, and replays it on a copy of the newest intact snapshot. Exits \
         with 1 if it finds a problem.
         """)
