@@ -79,9 +79,9 @@ struct SnapshotCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Check that a backup can be restored, and up to which index and time.",
       discussion: """
-        Checks every file of every snapshot, recomputes each state hash, audits the funds, and prints the amounts owed to customers. \
-        Checks the archived log for corruption and gaps, and replays it on a copy of the newest intact snapshot. Exits \
-        with 1 if it finds a problem.
+        Checks every file of every snapshot, recomputes each state hash, audits the funds, and prints the amounts \
+        owed to customers. Checks the archived log for corruption and gaps, and replays it on a copy of the newest \
+        intact snapshot. Exits with 1 if it finds a problem.
         """)
     @Argument(help: ArgumentHelp(SnapshotCommand.locationHelp)) var place: String
     @Option(
