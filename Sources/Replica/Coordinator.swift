@@ -37,6 +37,7 @@ public struct Coordinator: ~Copyable {
 
   // Client requests.
   var reads: ReadTable
+  var rejections: HeldRejections
   var throttle: WriteThrottle
   var pending: PendingTable
   var queue: ProposalQueue
@@ -137,6 +138,7 @@ public struct Coordinator: ~Copyable {
       stored: marker.applied.index.value)
     reads = ReadTable(
       limit: settings.readsMax, seed: seed, roundTimeMin: settings.resendAfter)
+    rejections = HeldRejections(seed: seed, roundTimeMin: settings.resendAfter)
     configurationChanged()
   }
 
@@ -220,8 +222,12 @@ public struct Coordinator: ~Copyable {
     }
     for read in output.readsReady {
       reads.confirm(read.ticket, index: read.index.value, now.monotonic)
+      rejections.reads.confirm(read.ticket, index: read.index.value, now.monotonic)
     }
-    for read in output.readsFailed { reads.fail(read, now.monotonic, pause: 20_000) }
+    for read in output.readsFailed {
+      reads.fail(read, now.monotonic, pause: 20_000)
+      rejections.reads.fail(read, now.monotonic, pause: 20_000)
+    }
     effects.fetches.append(contentsOf: output.fetches)
     if !output.snapshotsNeeded.isEmpty { sendSnapshotNotices(now, &effects) }
     if output.suspectCleared { effects.suspectCleared = true }

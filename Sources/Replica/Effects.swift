@@ -46,7 +46,8 @@ public enum Outcome: Hashable, Sendable {
   /// passed longer ago than the outcome retention (60 s), so that an earlier attempt cannot be
   /// ruled out, and when the first reply to a retry cannot be read.
   case unknown
-  /// The write was not executed: this node rejected it before passing it on.
+  /// The write was not executed: this node rejected it before passing it on. If it may be a
+  /// retry, no copy of it was committed before it arrived.
   case overloaded
   /// The write was rejected without being logged, for the given one-sentence reason.
   case refused(String)

@@ -55,6 +55,8 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
   case sharesCancelReserve
   /// Reads the first reply to a retry before its row has been passed to the store.
   case readsOutcomeEarly
+  /// Rejects a retry as overloaded without checking whether it was executed.
+  case shedsRetries
 }
 
 extension Coordinator {

@@ -65,6 +65,7 @@ package struct InjectableBug: Sendable {
     "replica:servesFenced": [.wrongState],
     "replica:servesUncompared": [.wrongState, .snapshot, .longAbsence, .lostStore],
     "replica:sendsContradicted": [.wrongState, .snapshot, .longAbsence, .lostStore],
+    "replica:shedsRetries": [.wrongState, .lostStore],
     "replica:forwardsOvertake": [.reordering, .loss],
     "replica:takesOldDisks": [.oldDisk],
     "replica:admitsUnpaced": [.overload],

@@ -183,3 +183,50 @@ def test_of_several_runs_one_saves_and_what_is_old_goes(venue, tmp_path):
         run.communicate(timeout=30)
     assert checked(snapshots()[0])[1] == []
     assert not list(tmp_path.rglob("turn-*"))
+
+
+@pytest.mark.parametrize("deposits", [0, 20])
+def test_a_cluster_does_not_write_into_the_backup_of_another_with_the_same_genesis(venue, tmp_path, deposits):
+    """The other cluster's log is shorter than the backup, or longer."""
+    cluster, customer = venue
+    ok(cluster, "backup", "once", "--to", str(tmp_path))
+    place(customer, 1)
+    ok(cluster, "backup", "once", "--to", str(tmp_path))
+    before = files(tmp_path)
+    with Cluster(nodes=1) as staging:
+        staging.customer("test")
+        for number in range(deposits):
+            ok(staging, "deposit", "test", "USDT", "1000000", "--id", f"test{number}")
+        for command in (("backup", "once"), ("snapshot", "save")):
+            code, out, err = exctl(staging, *command, "--to", str(tmp_path))
+            assert (code, out) == (FAILED, "") and "give each cluster its own destination" in err, err
+    assert files(tmp_path) == before
+
+
+def test_verify_leaves_nothing_in_its_scratch_folder(venue, tmp_path):
+    cluster, customer = venue
+    backup, scratch = tmp_path / "backup", tmp_path / "scratch"
+    scratch.mkdir()
+    saved = ok(cluster, "backup", "once", "--to", str(backup))
+    place(customer, 1)
+    ok(cluster, "backup", "once", "--to", str(backup))
+    code, out, err = offline("snapshot", "verify", backup, "--scratch", scratch, "-o", "json")
+    assert code == DONE and json.loads(out)["restorable"][0]["index"] > saved["index"], err
+    assert not list(scratch.iterdir())
+
+
+def test_a_list_of_erased_users_adds_to_the_erasures_in_the_log(tmp_path):
+    backup, listed = tmp_path / "backup", tmp_path / "erased"
+    with Cluster(nodes=1) as cluster:
+        for name in ("eve", "finn"):
+            ok(cluster, "person", "invite", f"{name}@example.com", "--account", "new")
+        index = ok(cluster, "backup", "once", "--to", str(backup))["index"]
+        ok(cluster, "person", "close", "1")
+        ok(cluster, "person", "erase", "1")
+        ok(cluster, "backup", "once", "--to", str(backup))
+    for text, erased in (("", [1]), ("2\n", [1, 2])):
+        listed.write_text(text)
+        code, out, err = offline(
+            "snapshot", "restore", backup, "--data-dir", tmp_path / f"node{len(erased)}", "--id", 9,
+            "--to-index", index, "--erased", listed, "-o", "json")
+        assert code == DONE and sorted(json.loads(out)["erased"]) == erased, out + err

@@ -1,6 +1,8 @@
 """A retry gets the first response from any node, which reads it from its state store."""
 
-from castle import Cluster
+import pytest
+
+from castle import Cluster, Refused
 
 ORDER = {"symbol": "BTCUSDT", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.001", "price": "20000",
          "newOrderRespType": "FULL"}
@@ -34,3 +36,26 @@ def test_a_retry_gets_the_first_response_on_another_node_and_after_a_snapshot_is
         assert retry(restored) == first
         assert len(taker.trades("BTCUSDT", restored)) == 1
         cluster.check_hashes()
+
+
+def test_a_node_under_repair_does_not_report_an_executed_request_as_failed():
+    with Cluster() as cluster:
+        anna = cluster.customer("anna", USDT=1000)
+        query = anna.sign({**ORDER, "side": "BUY", "newClientOrderId": "once"}, recv_window=60_000)
+        anna.send_signed("POST", "/api/v3/order", query)
+        cluster.wait_level()
+        # Without its peers, the node stays under repair.
+        for node in range(3):
+            cluster.kill(node)
+        (cluster.folder / "node1" / "state" / "CURRENT").write_text("corrupt")
+        cluster.start(0)
+        cluster.wait_answers(0)
+
+        def code(method, path, signed):
+            with pytest.raises(Refused) as refused:
+                anna.send_signed(method, path, signed)
+            return refused.value.code
+
+        assert code("POST", "/api/v3/order", query) == -1007
+        assert code("POST", "/api/v3/order", anna.sign({**ORDER, "side": "BUY"})) == -1001
+        assert code("GET", "/api/v3/account", anna.sign({})) == -1001

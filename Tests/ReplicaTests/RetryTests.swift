@@ -68,6 +68,30 @@ import Wire
     #expect(world.violations == [])
   }
 
+  @Test(arguments: [true, false])
+  func `a lagging node that rejects writes first finds out whether a retry was executed`(
+    isReconnected: Bool
+  ) throws {
+    let world = try World.serving(104)
+    let leader = try #require(world.leader)
+    let node = try #require(world.nodes.first { $0 !== leader })
+    let others = world.nodes.filter { $0 !== node }
+    for other in others { world.setBlocked(other, node, true) }
+    let (executed, new) = (world.register(within: 60_000_000), world.register(within: 60_000_000))
+    for number in [executed, new] { world.operations[number].request?.mayBeRetry = true }
+    world.submit(executed, at: leader)
+    world.run(100_000)
+    let first = world.outcomes(executed)
+    try #require(first.count == 1)
+    node.boot?.coordinator.rejectWrites()
+    for number in [executed, new] { world.submit(number, at: node) }
+    world.run(100_000)
+    if isReconnected { for other in others { world.setBlocked(other, node, false) } }
+    try #require(world.run(upTo: 11_000_000) { !world.waits(executed) && !world.waits(new) })
+    #expect(world.outcomes(executed) == first + (isReconnected ? first : [.unknown]))
+    #expect(world.outcomes(new) == [isReconnected ? .overloaded : .unknown])
+  }
+
   @Test func `one account cannot fill the table of retries`() {
     var table = RetryTable(limit: 3, accountLimit: 2)
     func add(_ ticket: UInt64, of account: UInt64) -> Bool {

@@ -29,7 +29,7 @@ extension RequestPipeline {
           }
           guard let result = try? next(model) else { return .respond(.error(.unexpected)) }
           return action(result, call, bytes, window, caller, failureWeight: failureWeight)
-        }, failure: .error(ErrorCode.noLeader))
+        }, failure: .error(call.isDeduplicated ? ErrorCode.unknown : ErrorCode.noLeader))
     case .read(let linearizable, let response):
       let (key, time) = (caller.key.id, call.parameters.now)
       return Self.indexed(
@@ -45,15 +45,17 @@ extension RequestPipeline {
           }))
     case .write(let command, let kind, let success):
       // Generated once per request: if the leader fails, the node resubmits under the same id.
+      let isDeduplicated = call.isDeduplicated
       let id =
-        Self.isDeduplicated(call)
+        isDeduplicated
         ? bytes.requestID(key: caller.key.id.value, method: call.method, path: call.name)
         : Random.bytes(32)
       let header = CommandHeader(
         requestID: RequestID(bytes: id), key: caller.key.id, timestamp: window.timestamp,
         deadline: window.deadline)
       let limits = caller.account.limits
-      let request = Request(header: header, command: command)
+      var request = Request(header: header, command: command)
+      request.mayBeRetry = isDeduplicated
       let render: @Sendable (WriteOutcome) -> Response = { outcome in
         Self.render(outcome, kind: kind, limits: limits, failureWeight: failureWeight, success)
       }
@@ -87,13 +89,6 @@ extension RequestPipeline {
         response.index = result.index
         return .respond(response)
       }, failure: result)
-  }
-
-  /// Returns whether identical bytes mean a retry. Browser requests have no timestamp, so they need
-  /// an idempotency key.
-  private static func isDeduplicated(_ call: Call) -> Bool {
-    if case .cookie(_, let bytes) = call.credential { return bytes != nil }
-    return call.operation.endpoint.deduplication.isDeduplicated(call.parameters)
   }
 
   static func render(

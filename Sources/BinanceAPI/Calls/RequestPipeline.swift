@@ -20,6 +20,13 @@ struct Call {
   /// The request's API key. A session that has logged on needs none.
   let apiKey: String?
   let credential: RequestCredential
+
+  /// Whether identical bytes mean a retry. Browser requests have no timestamp, so they need an
+  /// idempotency key.
+  var isDeduplicated: Bool {
+    if case .cookie(_, let bytes) = credential { return bytes != nil }
+    return operation.endpoint.deduplication.isDeduplicated(parameters)
+  }
 }
 
 /// Checks calls and dispatches them to handlers. Stateless and safe to share.
@@ -191,7 +198,7 @@ struct RequestPipeline: Sendable {
     return .offload(
       .signature,
       then: { claim.isValid() ? then : .respond(Self.errorResponse(.signature, failureWeight)) },
-      failure: .error(ErrorCode.overloaded))
+      failure: .error(call.isDeduplicated ? ErrorCode.unknown : ErrorCode.overloaded))
   }
 
   /// Returns the bytes that identify the request, and the signature if one is required.

@@ -57,6 +57,12 @@ public struct RESTAPI: Sendable {
     return isOpen ? CrossOrigin.allowingAnyOrigin(action) : action
   }
 
+  /// Returns whether the request is a write whose retries are deduplicated. Parses it again.
+  public func mayBeRetry(_ request: HTTPRequest, time: Int64) -> Bool {
+    let match = routes.match(request.method, request.path[...])
+    return (try? call(request, match, time))?.isDeduplicated == true
+  }
+
   /// Returns whether the path is public and readable from any origin. Such paths support only GET.
   private func isOpenData(_ match: Router<Route>.Match, _ path: String) -> Bool {
     switch match {

@@ -51,16 +51,27 @@ public struct WebSocketAPI: Sendable {
     pipeline.action(
       from: sender.address, at: time, catalog: catalog, secrets: secrets, limiter: limiter,
       isRetry: isRetry
-    ) { () throws(APIError) in
-      if let parseError = request.parseError { throw parseError }
-      let operation = try methods.operation(request.method)
-      let own = request.text("timeUnit")
-      let unit = own == nil ? sender.unit : try TimeUnit(named: own)
-      return Call(
-        operation: operation, method: "", name: request.method,
-        parameters: request.parameters(unit, now: time), apiKey: request.apiKey,
-        credential: credential(request, operation, sender, catalog))
-    }
+    ) { () throws(APIError) in try call(request, sender, catalog, time) }
+  }
+
+  /// Returns whether the request is a write whose retries are deduplicated. Parses it again.
+  public func mayBeRetry(
+    _ request: WebSocketRequest, of sender: WebSocketSender, catalog: Catalog, time: Int64
+  ) -> Bool {
+    (try? call(request, sender, catalog, time))?.isDeduplicated == true
+  }
+
+  private func call(
+    _ request: WebSocketRequest, _ sender: WebSocketSender, _ catalog: Catalog, _ time: Int64
+  ) throws(APIError) -> Call {
+    if let parseError = request.parseError { throw parseError }
+    let operation = try methods.operation(request.method)
+    let own = request.text("timeUnit")
+    let unit = own == nil ? sender.unit : try TimeUnit(named: own)
+    return Call(
+      operation: operation, method: "", name: request.method,
+      parameters: request.parameters(unit, now: time), apiKey: request.apiKey,
+      credential: credential(request, operation, sender, catalog))
   }
 
   /// Selects the credential. A request's own key or signature takes precedence over the logon, and

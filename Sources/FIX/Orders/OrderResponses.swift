@@ -28,6 +28,8 @@ extension FIXRequest {
   /// - Parameter catalog: given if the session wants acknowledgements instead of reports.
   func responding(_ action: Action, acknowledgingWith catalog: Catalog?) -> Action {
     guard case .write(var request, let rest) = action else { return action }
+    // Each message has its own request id.
+    request.mayBeRetry = false
     if case .cancelAllOrders(var cancel) = request.command,
       let id = fields[.clOrdID].flatMap({ ShortText($0) })
     {

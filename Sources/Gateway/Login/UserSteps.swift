@@ -28,7 +28,8 @@ public struct UserSteps: Sendable {
     let header = CommandHeader(
       requestID: RequestID(bytes: id ?? Random.bytes(32)), key: actor, timestamp: 0,
       deadline: time + Self.timeout)
-    let request = Request(header: header, command: command)
+    var request = Request(header: header, command: command)
+    request.mayBeRetry = id != nil
     // An undecodable command in the log would permanently stop `apply` on every node.
     guard CommandCodec.roundTrips(request) else { return Self.fail(.input("A field is too long.")) }
     return .submit(request) { outcome in

@@ -98,6 +98,9 @@ extension CoreEvent {
 extension Request {
   /// Whether the request may use the queue capacity that is reserved for cancels and operators.
   var mayUseReserve: Bool { header.key == .admin || WriteClass(command).isCancel }
+
+  /// The outcome if the request does not reach the core thread, which alone can rule out an earlier execution.
+  var outcomeIfUnqueued: WriteOutcome { mayBeRetry ? .unknown : .overloaded }
 }
 
 /// Work for the disk thread.

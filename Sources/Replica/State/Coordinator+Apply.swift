@@ -98,6 +98,7 @@ extension Coordinator {
   mutating func abandon(_ effects: inout Effects) {
     for id in pending.older(than: .max) { complete(id, .unknown, &effects) }
     abandonRetries(before: .max, &effects)
+    abandonRejections(before: .max, &effects)
     effects.readsFailed.append(contentsOf: reads.takeOlder(than: .max))
   }
 
@@ -113,6 +114,8 @@ extension Coordinator {
       complete(id, .unknown, &effects)
     }
     abandonRetries(before: now.monotonic - settings.requestTimeout, &effects)
+    abandonRejections(before: now.monotonic - settings.requestTimeout, &effects)
+    rejections.reads.giveUp(now.monotonic)
     reads.giveUp(now.monotonic)
     for ticket in reads.takeOlder(than: now.monotonic - settings.requestTimeout) {
       effects.readsFailed.append(ticket)

@@ -66,17 +66,18 @@ extension Coordinator {
     // A duplicate of an in-flight request joins it. It must never be rejected as overloaded, which
     // would promise that it was not executed.
     let isRepetition = isPending || queue.isInFlight(id)
-    let refusal = isRepetition ? Outcome.unknown : .overloaded
     // An undecodable command would permanently halt `apply` on every node. This check catches
     // anything that the gateway's field limits miss. The leader checks forwarded writes too
     // (`take`).
     let bytes = request.encoded
-    guard isPending || (acceptsWrites && machine.decode(bytes) == request) else { return refusal }
+    guard isPending || (acceptsWrites && machine.decode(bytes) == request) else {
+      return isRepetition ? .unknown : holdRejection(of: submission, now)
+    }
     let write = WriteThrottle.Write(
       account: account, kind: .init(request.command, from: account), weight: request.command.weight)
     guard hasCapacity(for: write, isRepetition: isRepetition) else {
       load.shed[write.kind, default: 0] += 1
-      return refusal
+      return isRepetition ? .unknown : holdRejection(of: submission, now)
     }
     let added = pending.add(
       submission.ticket, request, of: account, since: now.monotonic, bytes: bytes)
@@ -84,7 +85,8 @@ extension Coordinator {
       let raise = BehaviourGate.Raise(request: id, version: set.version)
       gate.add(own: raise) { pending.contains($0) }
     }
-    return added == .full ? refusal : nil
+    guard added == .full else { return nil }
+    return isRepetition ? .unknown : holdRejection(of: submission, now)
   }
 
   /// Completes a retry with the result of its `OutcomeRead`, unless it has timed out.
@@ -150,6 +152,7 @@ extension Coordinator {
     flushReports(now, &effects)
     respondToMemberChanges(&effects)
     flushReads(now, &effects)
+    flushRejections(now, &effects)
     releaseRetries(&effects)
     reportCompaction(&effects)
   }

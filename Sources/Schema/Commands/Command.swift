@@ -33,10 +33,22 @@ public struct CommandHeader: Hashable, Sendable {
 public struct Request: Hashable, Sendable {
   public var header: CommandHeader
   public var command: Command
+  /// Whether a client can send this request id again, so that an earlier copy may have been executed. It is neither
+  /// stored in the log nor compared.
+  package var mayBeRetry = false
 
   public init(header: CommandHeader, command: Command) {
     self.header = header
     self.command = command
+  }
+
+  public static func == (a: Request, b: Request) -> Bool {
+    a.header == b.header && a.command == b.command
+  }
+
+  public func hash(into hasher: inout Hasher) {
+    hasher.combine(header)
+    hasher.combine(command)
   }
 }
 

@@ -175,6 +175,9 @@ extension Checker {
   private func check(_ operation: SimOperation, _ executed: [RequestID: ObservedReply]) {
     guard let request = operation.request else { return }
     let truth = executed[request.header.requestID]
+    if request.mayBeRetry, let truth, truth.index <= operation.shedAt {
+      fail("retry", "a retry was rejected as overloaded after its execution at \(truth.index)")
+    }
     switch operation.outcome {
     case .replied(let reply, let index, let stamp):
       let told = ObservedReply(reply: reply, index: index, stamp: stamp)

@@ -17,6 +17,8 @@ struct SimOperation {
   var timeAsked: Int64 = 0
   var attempts = 0
   var outcome = Outcome.open
+  /// The highest commit index at which a node received the request and then rejected it as overloaded.
+  var shedAt: UInt64 = 0
   /// All responses received.
   var completions: [Completion] = []
 
@@ -56,6 +58,8 @@ struct Ticket {
   var node: Int
   /// The node's behaviour version when it received the request.
   var behaviour: UInt32
+  /// The cluster's commit index at that time.
+  var committed: UInt64
 }
 
 /// A simulated client, which runs one operation at a time.

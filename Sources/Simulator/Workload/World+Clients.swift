@@ -110,7 +110,9 @@ extension World {
       requestID: RequestID(seed, UInt64(position), 7, UInt64(operations.count)),
       key: key ?? clients[position].customer.key,
       timestamp: stamp, deadline: stamp + window)
-    return Request(header: header, command: command)
+    var request = Request(header: header, command: command)
+    request.mayBeRetry = true
+    return request
   }
 
   /// Returns the client's estimate of the exchange's time, which it refreshes every few seconds.
@@ -206,7 +208,8 @@ extension World {
     guard let boot = node.boot else { return }
     nextTicket += 1
     tickets[nextTicket] = Ticket(
-      operation: number, node: node.position, behaviour: boot.coordinator.behaviourVersion)
+      operation: number, node: node.position, behaviour: boot.coordinator.behaviourVersion,
+      committed: UInt64(checker.canonical.count))
     let now = node.now(time)
     if let request = operations[number].request {
       checker.submits(request.header.requestID, node)
@@ -240,6 +243,9 @@ extension World {
     }
     let number = ticket.operation
     operations[number].completions.append(completion)
+    if completion.outcome == .overloaded {
+      operations[number].shedAt = max(operations[number].shedAt, ticket.committed)
+    }
     checker.see(completion, operations[number], node, askedAt: ticket.behaviour)
     let position = operations[number].client
     let isCurrent = clients[position].operation == number

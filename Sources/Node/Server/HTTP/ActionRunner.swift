@@ -23,7 +23,7 @@ struct ActionRunner: Sendable {
     case .write(let command, let render):
       guard let ticket = loop.issue(.write(slot, render), mayUseReserve: command.mayUseReserve)
       else {
-        return loop.rejectOverloaded(.write(slot, render))
+        return loop.finishWrite(slot, render(command.outcomeIfUnqueued))
       }
       metrics.submitted.add()
       if loop.requests.isOn {
@@ -32,9 +32,9 @@ struct ActionRunner: Sendable {
       let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
       loop.offer(event, to: queues.core)
     case .read(let linearizable, let render):
-      startRead(render, linearizable, .read(slot), on: loop)
+      startRead(render, linearizable, .read(slot), slot, on: loop)
     case .barrier:
-      startRead(nil, true, .barrier(slot, retry), on: loop)
+      startRead(nil, true, .barrier(slot, retry), slot, on: loop)
     case .submit, .readState, .mail, .offload:
       runStep(action, slot, on: loop, retry: retry)
     }
@@ -52,7 +52,7 @@ struct ActionRunner: Sendable {
       guard
         let ticket = loop.issue(.submit { resume(then($0)) }, mayUseReserve: command.mayUseReserve)
       else {
-        return resume(then(.overloaded))
+        return resume(then(command.outcomeIfUnqueued))
       }
       metrics.submitted.add()
       let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
@@ -84,6 +84,19 @@ struct ActionRunner: Sendable {
     }
   }
 
+  /// Runs a barrier that responds with `failure` whatever stops it.
+  func runBarrier(
+    _ slot: ResponseSlot, on loop: LoopState, failure: Response, retry: @escaping () -> Void
+  ) {
+    guard let ticket = loop.issue(.step(slot, { _ in retry() }, failure: failure)) else {
+      return slot.send(failure)
+    }
+    let query = Query(
+      ticket: ticket, kind: .next { _ in .barrier }, isLinearizable: true,
+      until: SystemClock.monotonic() + LoopState.requestTimeout)
+    loop.offer(.read(query), to: queues.core)
+  }
+
   /// Sends a control request to the core thread.
   func run(_ control: ControlRequest, _ slot: ResponseSlot, on loop: LoopState) {
     var timeout = LoopState.requestTimeout
@@ -112,9 +125,9 @@ struct ActionRunner: Sendable {
 
   private func startRead(
     _ render: (@Sendable (ReadModel) -> Response)?, _ linearizable: Bool,
-    _ waiting: LoopState.Waiting, on loop: LoopState
+    _ waiting: LoopState.Waiting, _ slot: ResponseSlot, on loop: LoopState
   ) {
-    guard let ticket = loop.issue(waiting) else { return loop.rejectOverloaded(waiting) }
+    guard let ticket = loop.issue(waiting) else { return slot.send(ServiceResponse.overloaded) }
     let until = SystemClock.monotonic() + LoopState.requestTimeout
     let query = Query(
       ticket: ticket, kind: render.map { .response($0) } ?? .passage,

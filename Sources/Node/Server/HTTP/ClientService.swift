@@ -81,8 +81,10 @@ final class ClientService: HTTPService {
     let time = shared.clusterTime
     let action = apis.api.handle(
       request, catalog: catalog, secrets: secrets, time: time, limiter: limiter, isRetry: isRetry)
-    runner.run(servesMarketData ? action : Self.whileCatchingUp(action), slot, on: loop) {
-      [self] in
+    run(
+      action, slot, on: loop, isCaughtUp: servesMarketData,
+      mayBeRetry: apis.api.mayBeRetry(request, time: time)
+    ) { [self] in
       handle(request, slot, on: loop, isRetry: true)
     }
   }
@@ -98,7 +100,9 @@ final class ClientService: HTTPService {
     let action = customers.handle(
       request, catalog: catalog, secrets: secrets, time: shared.clusterTime, limiter: limiter,
       loginAttempts: loginAttempts, isRetry: isRetry)
-    runner.run(action, slot, on: loop) { [self] in
+    run(
+      action, slot, on: loop, isCaughtUp: true, mayBeRetry: request.browser?.idempotencyKey != nil
+    ) { [self] in
       handleCustomer(request, slot, on: loop, isRetry: true)
     }
   }
@@ -156,8 +160,10 @@ final class ClientService: HTTPService {
     let action = apis.webSocketAPI.handle(
       request, of: sender, catalog: catalog, secrets: secrets, time: time, limiter: limiter,
       isRetry: isRetry)
-    runner.run(servesMarketData ? action : Self.whileCatchingUp(action), slot, on: loop) {
-      [self] in
+    run(
+      action, slot, on: loop, isCaughtUp: servesMarketData,
+      mayBeRetry: apis.webSocketAPI.mayBeRetry(request, of: sender, catalog: catalog, time: time)
+    ) { [self] in
       handle(request, of: sender, slot, on: loop, isRetry: true)
     }
   }
@@ -173,19 +179,34 @@ final class ClientService: HTTPService {
       number, response, at: time, used: used, weightMax: apis.settings.weightPerMinute)
   }
 
+  /// Runs an action. If this node's state stops a write that may be a retry, the outcome is unknown,
+  /// because another node may have executed it.
+  private func run(
+    _ action: Action, _ slot: ResponseSlot, on loop: LoopState, isCaughtUp: Bool,
+    mayBeRetry: @autoclosure () -> Bool, retry: @escaping () -> Void
+  ) {
+    if case .barrier = action, mayBeRetry() {
+      return runner.runBarrier(slot, on: loop, failure: ServiceResponse.unknown, retry: retry)
+    }
+    guard !isCaughtUp else { return runner.run(action, slot, on: loop, retry: retry) }
+    let rejection = mayBeRetry() ? ServiceResponse.unknown : ServiceResponse.catchingUp
+    runner.run(Self.whileCatchingUp(action, rejection), slot, on: loop, retry: retry)
+  }
+
   /// Adapts an action for a node that has not caught up. Responses based on local state, including
-  /// unknown symbol errors, become 503. Writes, linearizable reads and rate limits are unaffected.
-  private static func whileCatchingUp(_ action: Action) -> Action {
+  /// unknown symbol errors, become `rejection`. Writes, linearizable reads and rate limits are
+  /// unaffected.
+  private static func whileCatchingUp(_ action: Action, _ rejection: Response) -> Action {
     var weight = 0
     switch action {
     case .read(linearizable: false, _): break
     case .offload(.signature, let then, let failure):
-      return .offload(.signature, then: { whileCatchingUp(then()) }, failure: failure)
+      return .offload(.signature, then: { whileCatchingUp(then(), rejection) }, failure: failure)
     case .respond(let response) where response.status != 418 && response.status != 429:
       weight = response.weight
     default: return action
     }
-    var rejection = ServiceResponse.catchingUp
+    var rejection = rejection
     rejection.weight = weight
     return .respond(rejection)
   }

@@ -187,7 +187,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// Completes the ticket of an event that did not fit in the core thread's inbox.
   private func rejectUnqueued(_ event: CoreEvent) {
     switch event {
-    case .submit(let submission): complete(.outcome(submission.ticket, .overloaded))
+    case .submit(let submission):
+      complete(.outcome(submission.ticket, submission.request.outcomeIfUnqueued))
     case .read(let query): complete(.response(query.ticket, ServiceResponse.overloaded))
     default: preconditionFailure("only writes and reads can be rejected")
     }
@@ -195,18 +196,6 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   /// Completes a ticket whose work could not be queued.
   func completeUnqueued(_ delivery: Delivery) { complete(delivery) }
-
-  /// Rejects a request for which no ticket was available.
-  func rejectOverloaded(_ continuation: Waiting) {
-    switch continuation {
-    case .write(let slot, let render): finishWrite(slot, render(.overloaded))
-    case .read(let slot), .barrier(let slot, _), .control(let slot):
-      slot.send(ServiceResponse.overloaded)
-    case .submit(let resume): resume(.overloaded)
-    case .mail(let resume): resume(MailReceipt(failure: "this node is busy"))
-    case .step(let slot, _, let failure): slot.send(failure)
-    }
-  }
 
   /// Delivers results to their connections in one iteration. Thread-safe.
   func deliver(_ deliveries: [Delivery]) {
@@ -294,7 +283,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   }
 
   /// Sends the response to a write and passes the write to the tracer.
-  private func finishWrite(
+  func finishWrite(
     _ slot: ResponseSlot, _ response: Response, _ stages: OrderStages? = nil,
     order: @autoclosure () -> OrderID? = nil
   ) {

@@ -28,6 +28,9 @@ enum ServiceResponse {
       "Server is currently overloaded with other requests. Please try again in a few minutes.",
       retryAfter: 1))
 
+  /// The write may have been executed.
+  static let unknown = Response.error(ErrorCode.unknown)
+
   /// The node is still catching up. Clients treat -1001 as transient.
   static let catchingUp = Response.error(
     APIError(
