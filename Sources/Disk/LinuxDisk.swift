@@ -206,6 +206,11 @@ public enum DiskPath {
     return slash == path.startIndex ? (end == path.startIndex ? nil : "/") : String(path[..<slash])
   }
 
+  /// Returns the part of a path after its last slash.
+  public static func name(of path: String) -> String {
+    path.lastIndex(of: "/").map { String(path[path.index(after: $0)...]) } ?? path
+  }
+
   public static func join(_ directory: String, _ name: String) -> String {
     directory.hasSuffix("/") ? directory + name : directory + "/" + name
   }

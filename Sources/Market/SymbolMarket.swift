@@ -192,15 +192,22 @@ struct SymbolMarket {
     }
   }
 
-  /// Returns the latest consecutive trades in local storage. The archive may be unavailable at
-  /// startup.
+  /// Returns the latest consecutive trades that can be read at startup. The archive may be
+  /// unavailable, and a block of older trades may be damaged.
   private static func lastTrades(
     of symbol: SymbolID, _ rows: any RowReader
   ) throws -> [TradeRecord] {
     let prefix = MarketRows.key(MarketRows.tradePrefix, symbol).bytes
-    let newest = try rows.collect(
-      from: prefix, upTo: RowKey.after(prefix), reverse: true, limit: recentTradesMax, isLocal: true
-    ) { key, value throws(WireError) in try TradeRecord(key: key, value: value) }
+    var found: [(key: [UInt8], value: [UInt8])] = []
+    do {
+      try rows.scanLocal(from: prefix, upTo: RowKey.after(prefix), reverse: true) { key, value in
+        found.append((key, value))
+        return found.count < recentTradesMax
+      }
+    } catch {
+      if found.isEmpty { throw error }
+    }
+    let newest = try found.map { try TradeRecord(key: $0.key, value: $0.value) }
     let unbroken = newest.enumerated().prefix { $1.id.value == newest[0].id.value - Int64($0) }
     return unbroken.reversed().map(\.element)
   }

@@ -3,7 +3,8 @@
 //
 //   EXNODE_DRILL_DISK_HANG=FILE     blocks log writes while FILE exists
 //   EXNODE_DRILL_WRONG_STATE=FILE   when FILE appears, removes it and corrupts a value in memory
-//   EXNODE_DRILL_WRONG_ROW=FILE     when FILE appears, removes it and corrupts a stored row
+//   EXNODE_DRILL_WRONG_ROW=FILE     when FILE appears, removes it and corrupts a stored row; FILE may hold
+//                                   the first byte of the key, in hexadecimal
 //   EXNODE_DRILL_DEAF=FILE          drops messages from the nodes listed in FILE
 //   EXNODE_DRILL_CLOCK=FILE         offsets the wall clock by the seconds in FILE
 //   EXNODE_DRILL_SEGMENT_KIB=N      the size of new log files
@@ -57,7 +58,9 @@ enum Drills {
     func corruptIfTriggered(_ store: StoreBuffer) throws {
       guard access(path, F_OK) == 0 else { return }
       var batch = RowBatch()
-      try store.scan(prefix: EngineRows.balancePrefix(account: .custody)) { key, value in
+      let kind = words(path).first.flatMap { UInt8($0, radix: 16) }
+      let prefix = kind.map { [$0] } ?? EngineRows.balancePrefix(account: .custody)
+      try store.scan(prefix: prefix) { key, value in
         var wrong = value
         wrong[wrong.count - 1] ^= 1
         batch.put(key, wrong)

@@ -51,7 +51,7 @@ struct NodeFiles {
       path: settings.dataDirectory, node: settings.id, genesisHash: genesis.contents.hash,
       randomIncarnation: Random.u64(), genesis: genesis.storedText)
     for note in directory.notes { log.warning("\(note)") }
-    let reserve = directory.spaceReserve(lowBytes: settings.lowSpaceMiB << 20)
+    let reserve = directory.spaceReserve(lowBytes: settings.space.lowMiB << 20)
     let boots = try BootFile.open(directory, nonce: Random.u64())
     if let note = boots.note { log.warning("\(note)") }
     // Check the reserve first, so that it can be released if the log needs the space.

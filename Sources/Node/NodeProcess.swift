@@ -72,7 +72,8 @@ final class NodeProcess: Sendable {
     let shared = NodeShared(
       catalog: loaded.model.catalog,
       status: ReplicaStatus(id: settings.id, incarnation: files.directory.incarnation),
-      storedIndex: applied, tracer: settings.tracing.map { Tracer($0) }, log: log)
+      storedIndex: applied, unarchived: UnarchivedLog(files.directory, settings, log: log),
+      tracer: settings.tracing.map { Tracer($0) }, log: log)
     self.shared = shared
 
     group = MultiThreadedEventLoopGroup(numberOfThreads: Self.loopCount)
@@ -216,7 +217,7 @@ struct NodeThreads {
     let helper = HelperThread(
       store: files.log, state: files.state, queues: queues, shared: shared, loops: loops)
     let snapshots = SnapshotThread(
-      files: files, queues: queues, shared: shared, loops: loops, history: history)
+      files: files, peers: peers, queues: queues, shared: shared, loops: loops, history: history)
     let boots = BootThread(file: files.boots, queues: queues, shared: shared)
     let mail = MailThread(
       mail.settings, composer: mail.composer, queues: queues, shared: shared, loops: loops)
@@ -257,6 +258,9 @@ struct NodeThreads {
     helper.join()
     queues.publisher.post(.stop)
     publisher.join()
+    // Pinned rows must be released before the store is closed.
+    var unread: [SnapshotEvent] = []
+    if isDone { queues.snapshots.take(into: &unread, until: 0) }
     // The log thread may be blocked on a pipe with no reader.
     requests.queue.post(.stop)
     _ = log.join(until: SystemClock.monotonic() + 500_000)

@@ -18,6 +18,14 @@ import Raft
 import Schema
 import Wire
 
+/// The times from which a leader decides whether the log needs an empty entry.
+struct ProposedStamps {
+  /// The timestamp of the last entry that this node proposed in its current term as leader.
+  var last: Int64 = 0
+  /// The end of the latest market data depth window. An order book change opens a window.
+  var windowEnd: Int64 = 0
+}
+
 /// The replication logic of one node.
 public struct Coordinator: ~Copyable {
   let identity: Member
@@ -43,10 +51,7 @@ public struct Coordinator: ~Copyable {
   var queue: ProposalQueue
   var forwarding: Forwarding
   var gate: BehaviourGate
-  /// The timestamp of the last entry that this node proposed in its current term as leader.
-  var lastStamp: Int64 = 0
-  /// The end of the latest market data depth window. An order book change opens a window.
-  var lastWindowEnd: Int64 = 0
+  var stamps = ProposedStamps()
 
   // Membership.
   var bootstrap: BootstrapEntries
@@ -198,7 +203,7 @@ public struct Coordinator: ~Copyable {
       take(refusal, from: peer, &effects)
     case .age(let age): note(age: age, of: peer, &effects)
     // Node handles these messages itself.
-    case .adminRequest, .adminResponse, .statusReport: break
+    case .adminRequest, .adminResponse, .statusReport, .repair: break
     case .handshake(let handshake):
       guard handshake.node == peer else { return }
       _ = greet(handshake, now, &effects)
@@ -244,6 +249,6 @@ public struct Coordinator: ~Copyable {
     forwarding.forgetAll()
     reports.leadershipChanged()
     gate.leadershipChanged()
-    lastStamp = 0
+    stamps.last = 0
   }
 }

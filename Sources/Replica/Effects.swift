@@ -76,6 +76,8 @@ public struct AppliedBatch: Sendable {
   public var lastStamp: Int64
   /// The state hash at `lastIndex`.
   public var stateHash: UInt128
+  /// Whether the replicas compare their states at `lastIndex`, so that each of them ends a batch there.
+  public var isComparisonPoint = false
 
   public init(
     events: EventBatch, rows: RowBatch, lastIndex: UInt64, lastStamp: Int64, stateHash: UInt128

@@ -20,11 +20,11 @@ public struct PeerMessage: Sendable {
     self.body = body
   }
 
-  /// Whether this is a large snapshot message. Bulk messages may queue behind each other, but must
+  /// Whether this is a large snapshot or repair message. Bulk messages may queue behind each other, but must
   /// not delay other messages.
   public var isBulk: Bool {
     switch body {
-    case .snapshot(.manifest), .snapshot(.chunk): true
+    case .snapshot(.manifest), .snapshot(.chunk), .repair(.page): true
     default: false
     }
   }
@@ -51,6 +51,7 @@ public struct PeerMessage: Sendable {
     case adminResponse(ForwardedAdminMessage<ClusterResult>)
     /// The sender's status report for operators. Older versions ignore it.
     case statusReport(NodeStatusReport)
+    case repair(RepairMessage)
   }
 
   /// The leader's reason for not logging a forwarded write.
@@ -154,6 +155,10 @@ public enum PeerCodec {
       writer.u8(11)
       writer.i64(message.wall)
       writer.blob32(statusReport.encoded)
+    case .repair(let body):
+      writer.u8(12)
+      writer.i64(message.wall)
+      body.encode(into: &writer)
     }
   }
 
@@ -188,6 +193,7 @@ public enum PeerCodec {
     case 11:
       body = .statusReport(
         try NodeStatusReport(decoding: try reader.blob32(limit: NodeStatusReport.bytesMax)))
+    case 12: body = .repair(try RepairMessage(decoding: &reader))
     default: throw .invalid("peer message kind")
     }
     try reader.finish()

@@ -10,6 +10,7 @@
 //   DIR/snapshots/   SnapshotStore
 //   DIR/reserve      SpaceReserve
 //   DIR/lives        BootFile
+//   DIR/archived     ArchivePoint
 //   DIR/genesis      the cluster's genesis (DataDirectory+Genesis)
 //
 // Invariants:

@@ -51,6 +51,6 @@ extension SnapshotContents {
     self.init(
       applied: summary.marker.applied, configuration: summary.marker.configuration,
       stateHash: summary.marker.stateHash, genesisHash: summary.marker.genesisHash,
-      behaviour: summary.behaviourVersion)
+      behaviour: summary.behaviourVersion, randomID: summary.marker.randomID)
   }
 }

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import tarfile
 import time
@@ -14,7 +15,9 @@ import pytest
 from castle import BUILD, Cluster, until
 from object_store import ObjectStore
 from test_exctl import DONE, FAILED, USAGE, exctl, ok
+from test_history_repair import fill
 from test_recover import offline, place
+from test_repair import SMALL, segments
 
 
 @pytest.fixture(scope="module")
@@ -185,15 +188,81 @@ def test_of_several_runs_one_saves_and_what_is_old_goes(venue, tmp_path):
     assert not list(tmp_path.rglob("turn-*"))
 
 
+def without_random_id():
+    """Returns a cluster whose id is the start of its genesis hash, as in release 0.3."""
+    cluster = Cluster(nodes=1)
+    cluster.variables = lambda _: {"EXNODE_DRILL_NEWEST_LEVEL": "9"}
+    return cluster
+
+
+def test_clusters_with_the_same_genesis_share_a_destination(tmp_path):
+    backup, statuses = tmp_path / "backup", []
+    for amount in ("100", "1000000"):
+        with Cluster(nodes=1) as cluster:
+            cluster.customer("anna", USDT=amount)
+            ok(cluster, "backup", "once", "--to", str(backup))
+            statuses.append(cluster.told(0))
+            assert cluster.kill(0, signal.SIGTERM) == 0
+            cluster.serve(0)
+            assert cluster.told(0)["exchangeId"] == statuses[-1]["exchangeId"]
+    assert statuses[0]["genesisHash"] == statuses[1]["genesisHash"]
+    assert owed(checked(backup / statuses[0]["exchangeId"])[0]) == {"USDT": "100.00000000"}
+    assert owed(checked(backup / statuses[1]["exchangeId"])[0]) == {"USDT": "1000000.00000000"}
+
+
+def test_the_log_of_another_cluster_is_not_replayed(tmp_path):
+    """Release 0.3 archived the log of one cluster after the snapshot of another."""
+    own, foreign = tmp_path / "own", tmp_path / "foreign"
+    for backup in (own, foreign):
+        with without_random_id() as cluster:
+            cluster.customer("anna")
+            ok(cluster, "backup", "once", "--to", str(backup))
+            ok(cluster, "deposit", "anna", "USDT", "1000000", "--id", "test")
+            ok(cluster, "verify")
+            cluster.wait_level()
+            ok(cluster, "backup", "once", "--to", str(backup))
+    for log in own.glob("*/log-*"):
+        log.unlink()
+    for log in foreign.glob("*/log-*"):
+        shutil.copy(log, own / log.parent.name)
+    for command in (("verify", own), ("restore", own, "--data-dir", tmp_path / "node", "--id", 9)):
+        code, out, err = offline("snapshot", *command)
+        assert code == FAILED and "comes from another cluster" in out + err, out + err
+
+
+@pytest.mark.parametrize("limit", [4096, 1])
+def test_a_node_keeps_the_unarchived_log_up_to_a_limit(tmp_path, limit):
+    cluster = Cluster(nodes=1, extra=["--request-weight-per-minute", "10000000", "--unarchived-log-mib", str(limit)])
+    with cluster.environment(lambda _: SMALL), cluster:
+        assert cluster.metrics(0)["castle_restorable_time_seconds"] == 0
+        start = time.time()
+        index = ok(cluster, "backup", "once", "--to", str(tmp_path))["archivedIndex"]
+        assert cluster.kill(0, signal.SIGTERM) == 0
+        cluster.serve(0)
+        metrics = cluster.metrics(0)
+        assert metrics["castle_archived_index"] == index
+        assert start - 1 < metrics["castle_restorable_time_seconds"] < time.time()
+        first = segments(cluster, 0)[0]
+        fill(cluster, 8000)
+        if limit == 1:
+            until(30, "the log exceeds its limit", lambda: not first.exists())
+        needed_snapshot = ok(cluster, "backup", "once", "--to", str(tmp_path))["directory"] is not None
+        assert needed_snapshot == (limit == 1)
+        until(30, "the archived log is kept", lambda: not first.exists())
+    assert offline("snapshot", "verify", tmp_path)[0] == (FAILED if limit == 1 else DONE)
+
+
 @pytest.mark.parametrize("deposits", [0, 20])
-def test_a_cluster_does_not_write_into_the_backup_of_another_with_the_same_genesis(venue, tmp_path, deposits):
+def test_a_cluster_does_not_write_into_the_backup_of_another_with_the_same_id(tmp_path, deposits):
     """The other cluster's log is shorter than the backup, or longer."""
-    cluster, customer = venue
-    ok(cluster, "backup", "once", "--to", str(tmp_path))
-    place(customer, 1)
-    ok(cluster, "backup", "once", "--to", str(tmp_path))
+    with without_random_id() as cluster:
+        customer = cluster.customer("anna", USDT=1000)
+        place(customer, 5)
+        ok(cluster, "backup", "once", "--to", str(tmp_path))
+        place(customer, 1)
+        ok(cluster, "backup", "once", "--to", str(tmp_path))
     before = files(tmp_path)
-    with Cluster(nodes=1) as staging:
+    with without_random_id() as staging:
         staging.customer("test")
         for number in range(deposits):
             ok(staging, "deposit", "test", "USDT", "1000000", "--id", f"test{number}")

@@ -1,5 +1,6 @@
 """Closed orders and trades leave the state store for files, and every query answers as before, on every node."""
 
+import re
 import shutil
 
 import pytest
@@ -7,7 +8,6 @@ import pytest
 from castle import Cluster, flip, until
 from test_exctl import DONE, exctl, ok
 from test_recover import alone, offline
-from test_repair import wait_anew
 
 SYMBOLS = ["BTCUSDT", "ETHUSDT"]
 
@@ -96,12 +96,13 @@ def test_answers_stay_the_same_when_old_rows_move_into_files(cluster, traders, b
     assert int(cluster.metrics(0)["castle_history_bytes"]) > 1000
 
 
-def test_a_damaged_file_comes_again_from_another_node(cluster, traders, before):
+def test_a_damaged_file_is_repaired_from_another_node(cluster, traders, before):
     node = (cluster.leader() + 1) % 3
     cluster.kill(node)
     flip(files(cluster, node)[0], 40)
-    cluster.serve(node, seconds=60)
-    wait_anew(cluster, node)
+    cluster.start(node)
+    # A block that the start needs takes a peer's snapshot, and any other only its rows.
+    until(60, "no repair", lambda: re.search("rows from peers|installed the snapshot[^$]*serves", cluster.log(node)))
     cluster.wait_ready(60)
     assert answers(cluster, traders, node) == before
 

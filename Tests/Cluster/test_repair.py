@@ -215,14 +215,14 @@ def flip_history(cluster, node):
     flip(table, table.stat().st_size * 7 // 10)
 
 
-def test_damage_in_history_that_nobody_reads_is_found_and_the_store_replaced(cluster):
+def test_damage_in_history_that_nobody_reads_is_found_and_repaired(cluster):
     with Crowd(cluster) as crowd:
         node = follower(cluster)
         trade_on(crowd, 2000)
         assert cluster.kill(node, signal.SIGTERM) == 0
         flip_history(cluster, node)
         cluster.start(node)
-        wait_anew(cluster, node, "restarting without it")
+        cluster.wait_log(node, "rows from peers", seconds=60)
         cluster.wait_ready(60)
     finish(cluster, crowd)
 

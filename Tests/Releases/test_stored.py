@@ -93,7 +93,7 @@ def test_stored_data_answers_as_its_release_did(release, seconds_later):
         user = release.users[release.names.with_factor]
         assert Browser(cluster).login(user["name"], user["password"], code=user["recoveryCodes"][0])["account"]
         release.use_exctl_as(release.names.admin)
-    assert cluster.ctl("verify")["equal"] is True
+    assert cluster.ctl("verify", "--history")["equal"] is True
     # A node that cannot read its store fetches a peer's, which would hide the fault.
     assert stores(release) == own_stores
     cluster.stop()

@@ -70,4 +70,4 @@ def test_short_lived_state_continues_at_the_time_of_the_stop(release):
     check_closed_order_ids(release.cluster)
     check_rebate(release.cluster)
     check_open_proposal(release)
-    assert release.cluster.ctl("verify")["equal"] is True
+    assert release.cluster.ctl("verify", "--history")["equal"] is True

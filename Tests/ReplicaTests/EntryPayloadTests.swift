@@ -105,6 +105,10 @@ import Wire
       .adminResponse(.init(boot: 1, ticket: 2, content: .refused("it lags", code: "lagging"))),
       .adminResponse(.init(boot: 1, ticket: 2, content: .done(index: 7))),
       .statusReport(Self.statusReport),
+      .repair(.request(number: 1, RowRequest(from: [1], upTo: [2, 3], times: 4...5), atLeast: 6)),
+      .repair(
+        .page(number: 1, RowPage(rows: [RowChange(key: [1], value: [2])], isLast: true), index: 3)),
+      .repair(.refused(number: 1)),
     ]
     var random = SeededRandom(6)
     for body in bodies {

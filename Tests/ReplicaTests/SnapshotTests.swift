@@ -61,6 +61,19 @@ import Testing
     #expect(Set(hashes).count == 1)
   }
 
+  @Test func `a node with a damaged store serves until a peer's has arrived`() throws {
+    let world = try World.serving(104, Self.settings())
+    world.trade(100)
+    let node = try #require(world.nodes.first { $0 !== world.leader })
+    node.boot?.coordinator.replaceStore()
+    world.run(20_000)
+    #expect(try world.status(node).ready && world.installs.isEmpty)
+    world.trade(300, every: 5_000)
+    #expect(world.run(upTo: 20_000_000) { world.installs == [node.id] })
+    world.settle()
+    #expect(world.violations == [])
+  }
+
   @Test func `a corrupt store is replaced, and the node votes meanwhile`() throws {
     let world = try World.serving(103, Self.settings())
     world.trade(100)

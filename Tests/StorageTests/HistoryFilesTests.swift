@@ -94,7 +94,7 @@ import Wire
     #expect(error == StorageError(path + "/history-00000001-00000002.sst", "is missing"))
   }
 
-  @Test func `a corrupt history file is named in the error and prevents reopening`() throws {
+  @Test func `a corrupt history file is named in the error and marked for repair`() throws {
     let store = try StateStore.open(path: path)
     var random = SeededRandom(1)
     let noise = (0..<200).map { number in
@@ -113,8 +113,7 @@ import Wire
     let error = #expect(throws: StorageError.self) { try count(again) }
     #expect(error?.path == file)
     #expect(error?.message.hasPrefix("older history cannot be read: Corruption") == true)
-    #expect(again.damage == error, "the node begins anew, and takes a peer's")
-    again.close()
-    #expect(throws: StorageError.self) { try StateStore.open(path: path) }
+    #expect(again.damage == error && again.stateDamage == nil)
+    #expect(again.damagedFiles == ["history-00000001-00000001.sst"])
   }
 }

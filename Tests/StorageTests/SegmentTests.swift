@@ -271,8 +271,9 @@ import Wire
     }
     #expect(error?.path == damaged.file.path && store.damage == error)
     #expect(throws: StorageError.self) { try SegmentModel.read(store) }
-    store.close()
-    #expect(throws: StorageError.self) { try StateStore.open(path: path) }
+    #expect(throws: StorageError.self) { try snapshots.make(of: store) { _ in contents } }
+    #expect(try snapshots.removeAll(containing: damaged.file.contents.name) == 2)
+    #expect(try LinuxDisk().list(snapshots.directory).isEmpty)
   }
 
   @Test(arguments: [false, true])

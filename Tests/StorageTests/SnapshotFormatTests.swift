@@ -28,6 +28,14 @@ import Wire
         behaviour: 3), files: [SnapshotManifest.File(name: "a", bytes: 4, checksum: 0xFF)])
   }
 
+  @Test func `only a manifest with a random id has version 2`() throws {
+    var manifest = try Self.manifest()
+    #expect(manifest.encoded[9] == 1)
+    manifest.contents.randomID = 0x1234
+    #expect(manifest.encoded[9] == 2)
+    #expect(try SnapshotManifest(decoding: manifest.encoded) == manifest)
+  }
+
   @Test func `the snapshot format matches the recorded layout`() throws {
     let manifest = try Self.manifest()
     // Raft owns the encoding of a configuration.

@@ -1,7 +1,7 @@
 // StoreCorruptionTests: a flipped bit in rows that are never queried is detected before a copy is
-// trusted, and the corruption is remembered.
+// trusted.
 //
-// A transient read error is tolerated once.
+// A store that was condemned for a transient read error is reopened once.
 //
 // Not here: the files of finished snapshots (SnapshotCorruptionTests).
 
@@ -54,7 +54,7 @@ import Wire
   }
 
   @Test(arguments: [100, 333, 500, 900])
-  func `corrupt history prevents both a snapshot and reopening the store`(
+  func `corrupt history prevents a snapshot, and reopening the store once it is condemned`(
     part: Int
   ) throws {
     let place = TemporaryDirectory()
@@ -72,6 +72,9 @@ import Wire
     #expect(store.damage == refused && snapshots.snapshots.isEmpty)
     #expect(try LinuxDisk().list(data.snapshotsPath).isEmpty)
     store.close()
+    let reopened = try StateStore.open(path: data.statePath)
+    reopened.condemn(try #require(refused))
+    reopened.close()
     for _ in 1...2 {
       let error = #expect(throws: StorageError.self) { try StateStore.open(path: data.statePath) }
       let text = try #require(error).description
@@ -130,7 +133,7 @@ import Wire
     try #require(count > 0)
   }
 
-  /// Opens a store and makes it hit a read error.
+  /// Opens a store, makes it hit a read error and condemns it.
   private static func injectReadError(_ path: String) throws {
     let store = try StateStore.open(path: path)
     try failReads(path)
@@ -139,7 +142,8 @@ import Wire
       while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 10_000) }
     }
     #expect(error?.description.contains("Input/output error") == true)
-    #expect(store.damage == error)
+    #expect(store.stateDamage == error)
+    store.condemn(try #require(error))
     store.close()
   }
 

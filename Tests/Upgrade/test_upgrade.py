@@ -60,7 +60,7 @@ class Fleet:
             crowd.goes_on(300)
         assert self.today == ({0, 1, 2} if forward else set())
         # Under load the nodes are hardly ever seen at one index by chance; this has all of them tell their hash of one.
-        ok(self.cluster, "verify")
+        ok(self.cluster, "verify", *(["--history"] if forward else []))
 
 
 class Operator(threading.Thread):

@@ -8,13 +8,17 @@
 //   POST nodes/ID/drain    {}
 //   POST nodes/ID/undrain  {}
 //   POST verify            {}
+//   POST verify/history    {}, then {"index": 7}, then {"index": 7, "eventsFrom": 1}
 //   GET  log?from=INDEX    raw committed entries (Storage's LogPage)
+//   POST log/archived      {"exchangeId": "…", "index": 7, "time": 1790000000000000}
 //
 // Not here: executing these requests (Replica, Raft).
 
 import Gateway
+import Market
 import Raft
 import Replica
+import Wire
 
 /// The routes for leadership, membership and the log.
 struct ClusterHandlers: AdminHandlers {
@@ -61,6 +65,30 @@ struct ClusterHandlers: AdminHandlers {
   }
 
   func verify() -> ControlRequest { .cluster(.verify) }
+
+  func verifyHistory() throws(AdminRequestError) -> ControlRequest {
+    let step = try optionalBody { fields throws(AdminFailure) -> HistoryDigestStep? in
+      guard let index = try fields.optionalInteger("index", in: Self.ids) else { return nil }
+      let eventsFrom = try fields.optionalInteger("eventsFrom", in: Self.ids)
+      return .digest(index: UInt64(index), eventsFrom: eventsFrom.map { UInt64($0) })
+    }
+    return .digestHistory(step ?? .prepare)
+  }
+
+  func logArchived() throws(AdminRequestError) -> ControlRequest {
+    let (own, now) = (context.status.replica.exchangeID, context.status.clusterTime)
+    return try context.readBody { fields throws(AdminFailure) in
+      let exchange = try fields.text("exchangeId")
+      guard exchange == own else {
+        throw AdminFailure(
+          409, "the backup is of exchange \(exchange.prefix(32)), but this node belongs to '\(own)'"
+        )
+      }
+      let index = UInt64(try fields.integer("index", in: Self.ids))
+      let time = try fields.optionalInteger("time", in: Self.ids)
+      return .logArchived(index: index, time: min(time ?? 0, now))
+    }
+  }
 
   /// Reads only entries that are both committed and durable on this node. Beyond that point, the
   /// log files may still hold entries that are about to be overwritten.
@@ -123,6 +151,39 @@ extension AdminResponse {
         AdminFailure(
           410, "this node's log begins after index \(index); earlier entries are no longer kept",
           code: "cut"))
+    case .history(let progress): of(progress)
+    }
+  }
+
+  private static func of(_ progress: HistoryDigestProgress) -> Response {
+    func response(_ state: String, _ digest: HistoryDigest) -> Response {
+      .json { w in
+        w.object { w in
+          w.field("state", state)
+          w.key("parts")
+          w.array { w in
+            for part in digest.parts {
+              w.object {
+                $0.field("name", part.name)
+                $0.field("rows", part.rows)
+                $0.field("hash", Hex.encode(part.hash))
+              }
+            }
+          }
+        }
+      }
+    }
+    switch progress {
+    case .waiting: return .json { w in w.object { $0.field("state", "waiting") } }
+    case .ready(let oldestEvent):
+      return .json { w in
+        w.object {
+          $0.field("state", "ready")
+          $0.field("oldestEvent", oldestEvent)
+        }
+      }
+    case .running(let digest): return response("running", digest)
+    case .done(let digest): return response("done", digest)
     }
   }
 

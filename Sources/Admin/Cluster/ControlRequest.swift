@@ -3,6 +3,7 @@
 // Not here: executing them (Node, Replica), their JSON form (ClusterHandlers).
 
 import Gateway
+import Market
 import Raft
 import Replica
 import Schema
@@ -29,6 +30,28 @@ public enum ControlRequest: Hashable, Sendable {
   case readLog(from: UInt64, upTo: UInt64, exchange: UInt64)
   /// Reads part of a snapshot for a backup.
   case copySnapshot(SnapshotCopyStep)
+  /// Records that a backup holds the log up to `index`, and held every committed entry at `time`.
+  case logArchived(index: UInt64, time: Int64)
+  /// Takes part in a comparison of the nodes' history.
+  case digestHistory(HistoryDigestStep)
+}
+
+/// A step in computing this node's digest of history. The steps can be repeated.
+public enum HistoryDigestStep: Hashable, Sendable {
+  /// Keeps the rows of the next comparison points.
+  case prepare
+  /// Asks for the digest of the comparison point `index`. The work starts once `eventsFrom` is given.
+  case digest(index: UInt64, eventsFrom: UInt64?)
+}
+
+/// The progress of a digest of history.
+public enum HistoryDigestProgress: Sendable {
+  /// The node has not reached the comparison point.
+  case waiting
+  /// The node has the rows, with all events from this log index on.
+  case ready(oldestEvent: UInt64)
+  case running(HistoryDigest)
+  case done(HistoryDigest)
 }
 
 /// A step in copying a snapshot from this node. A copy starts with the manifest.
@@ -52,6 +75,7 @@ public enum ControlResult: Sendable {
   case entries([UInt8])
   /// The requested entries were compacted. The log starts after this index.
   case logCompacted(at: UInt64)
+  case history(HistoryDigestProgress)
 }
 
 /// A saved snapshot of a node's state.

@@ -49,7 +49,7 @@ extension ReadModel {
     }
   }
 
-  private var firstRecord: UInt64 { (catalog.directory.auditCut?.number ?? 0) + 1 }
+  var firstRecord: UInt64 { (catalog.directory.auditCut?.number ?? 0) + 1 }
 
   /// Returns an audit record, or `nil` if it does not exist or has expired.
   public func record(_ number: UInt64) throws -> AuditRecord? {

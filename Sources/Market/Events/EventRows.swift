@@ -16,6 +16,15 @@ public struct RowRange: Equatable, Sendable {
   public var upTo: [UInt8]
 }
 
+extension RowRequest {
+  /// Returns whether the request includes events that are no longer among `rows`.
+  public func includesExpiredEvents(of rows: any RowReader) throws -> Bool {
+    guard from.first == MarketRows.eventPrefix else { return false }
+    guard let first = try EventRows.extent(in: rows)?.days.first?.first else { return true }
+    return from.lexicographicallyPrecedes(MarketRows.eventKey(first))
+  }
+}
+
 /// An account that has events in the current block of entries.
 private struct ChangedAccount {
   var account: AccountID
@@ -61,10 +70,8 @@ struct EventRows {
 
   /// Resumes from the stored rows.
   init(rows: any RowReader) throws {
-    guard let value = try rows.row(MarketRows.eventMarkKey) else { return }
-    var reader = try MarketRows.open(value)
-    next = try reader.u64()
-    while reader.left > 0 { days.append(Day(number: try reader.u32(), first: try reader.u64())) }
+    guard let extent = try Self.extent(in: rows) else { return }
+    (next, days) = extent
     guard let first = days.last?.first else { return }
     let start = max(first, next / Self.blockLength * Self.blockLength)
     do {
@@ -82,6 +89,17 @@ struct EventRows {
     }
     for at in new { changedAccounts[at].isNew = false }
     new.removeAll()
+  }
+
+  /// Reads the stored values of `next` and `days`.
+  fileprivate static func extent(in rows: any RowReader) throws -> (next: UInt64, days: [Day])? {
+    guard let value = try rows.row(MarketRows.eventMarkKey) else { return nil }
+    var reader = try MarketRows.open(value)
+    var extent: (next: UInt64, days: [Day]) = (try reader.u64(), [])
+    while reader.left > 0 {
+      extent.days.append(Day(number: try reader.u32(), first: try reader.u64()))
+    }
+    return extent
   }
 
   /// Decodes the events of one log entry from its row.

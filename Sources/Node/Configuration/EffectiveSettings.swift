@@ -37,7 +37,8 @@ extension NodeSettings {
     case .outcomes: String(ReplicaSettings.standardDuplicatesMax)
     case .addedSyncDelay: String(addedSyncMicroseconds)
     case .priority: String(priority)
-    case .lowSpace: String(lowSpaceMiB)
+    case .lowSpace: String(space.lowMiB)
+    case .unarchivedLog: String(space.unarchivedLogMiB)
     case .snapshotSpeed: String(snapshotMiBPerSecond)
     case .clusterState: ClusterState.new.rawValue
     case .eventDays: String(eventDays)

@@ -93,12 +93,6 @@ struct NodeFlags: ParsableArguments {
       """)
   var zone: String?
   @Option(
-    help: """
-      Reject orders while free disk space is below this many MiB; 0 disables the check (default: \
-      256).
-      """)
-  var lowSpaceMib: String?
-  @Option(
     help: "The rate limit for sending snapshots to other nodes, in MiB per second (default: 64).")
   var snapshotMibPerSecond: String?
   @Option(
@@ -140,6 +134,7 @@ struct NodeFlags: ParsableArguments {
   var publicURL: String?
   @Flag(help: "Print the version.") var version = false
   @OptionGroup(title: "Client limits") var limits: LimitFlags
+  @OptionGroup(title: "Disk space") var space: SpaceFlags
   @OptionGroup(title: "Order and trade history") var history: HistoryFlags
   @OptionGroup(title: "Web interface") var pages: WebFlags
   @OptionGroup(title: "Email") var mail: MailFlags
@@ -153,15 +148,35 @@ struct NodeFlags: ParsableArguments {
       (.adminTokenFile, adminTokenFile), (.clusterSecretFile, clusterSecretFile),
       (.nextSecretFile, nextSecretFile), (.genesis, genesis), (.config, config),
       (.outcomes, outcomesMax), (.addedSyncDelay, addedSyncDelayUs), (.priority, priority),
-      (.zone, zone), (.lowSpace, lowSpaceMib), (.snapshotSpeed, snapshotMibPerSecond),
+      (.zone, zone), (.snapshotSpeed, snapshotMibPerSecond),
       (.clusterState, clusterState), (.eventDays, eventsDays),
       (.sharedListen, sharedListen), (.tlsCertificate, tlsCertificate), (.tlsKey, tlsKey),
       (.publicURL, publicURL),
     ]
     let all = [
-      own, limits.values, history.values, pages.values, mail.values, logs.values, endpoints.values,
+      own, limits.values, space.values, history.values, pages.values, mail.values, logs.values,
+      endpoints.values,
     ].joined()
     return Dictionary(uniqueKeysWithValues: all.compactMap { pair in pair.1.map { (pair.0, $0) } })
+  }
+}
+
+struct SpaceFlags: ParsableArguments {
+  @Option(
+    help: """
+      Reject orders while free disk space is below this many MiB; 0 disables the check (default: \
+      256).
+      """)
+  var lowSpaceMib: String?
+  @Option(
+    help: """
+      Keep up to this many MiB of log until a backup has archived it. Applies once a backup has \
+      run (default: 4096).
+      """)
+  var unarchivedLogMib: String?
+
+  var values: [(SettingName, String?)] {
+    [(.lowSpace, lowSpaceMib), (.unarchivedLog, unarchivedLogMib)]
   }
 }
 

@@ -11,6 +11,19 @@ import Replica
 import Support
 import Wire
 
+/// The limits on the use of the data directory's disk.
+struct SpaceSettings {
+  /// Free disk space in MiB below which orders are rejected; 0 disables the check.
+  var lowMiB: Int
+  /// The size up to which the log is kept until a backup has archived it.
+  var unarchivedLogMiB: Int
+
+  init(_ sources: SettingSources) throws(SettingError) {
+    lowMiB = try sources.number(.lowSpace, 0...1_048_576) ?? 256
+    unarchivedLogMiB = try sources.number(.unarchivedLog, 0...1_048_576) ?? 4096
+  }
+}
+
 /// The validated settings of a node.
 struct NodeSettings {
   /// The raw values.
@@ -42,8 +55,7 @@ struct NodeSettings {
   var priority: UInt8
   /// The node's failure domain; empty if not set.
   var zone: String
-  /// Free disk space in MiB below which orders are rejected; 0 disables the check.
-  var lowSpaceMiB: Int
+  var space: SpaceSettings
   /// The total rate limit for sending snapshots. A lower rate slows a joining node but disturbs
   /// clients less.
   var snapshotMiBPerSecond: Int
@@ -100,7 +112,7 @@ struct NodeSettings {
     addedSyncMicroseconds = try sources.number(.addedSyncDelay, 0...10_000_000) ?? 0
     priority = UInt8(try sources.number(.priority, 0...255) ?? 100)
     zone = try Self.zone(sources)
-    lowSpaceMiB = try sources.number(.lowSpace, 0...1_048_576) ?? 256
+    space = try SpaceSettings(sources)
     snapshotMiBPerSecond = try sources.number(.snapshotSpeed, 1...16_384) ?? 64
     eventDays = try sources.number(.eventDays, 0...3_650) ?? 7
     history = try HistorySettings(sources)

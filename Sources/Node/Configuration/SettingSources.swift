@@ -33,6 +33,7 @@ enum SettingName: String, CaseIterable {
   case priority
   case zone
   case lowSpace = "low-space-mib"
+  case unarchivedLog = "unarchived-log-mib"
   case snapshotSpeed = "snapshot-mib-per-second"
   case clusterState = "cluster-state"
   case eventDays = "events-days"

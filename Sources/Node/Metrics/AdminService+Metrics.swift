@@ -65,14 +65,28 @@ extension AdminService {
           "mail_waiting", "Emails waiting to be sent.",
           "\(shared.mailsWaiting.load(ordering: .relaxed))"
         ),
-        (
-          "funds_audit_problems", "Problems that the last funds audit found.",
-          "\(shared.findings.withLock { $0.auditProblems.count })"
-        ),
         ("resident_bytes", "Resident memory.", "\(AdminService.residentBytes())"),
-      ] + replicaGauges(status) + certificateGauges + timeGauges(status) + processGauges,
+      ] + replicaGauges(status) + storeGauges + certificateGauges + timeGauges(status)
+        + processGauges,
       labelled: peerLines(status) + shedLines(status) + fundsLines,
       linesLost: shared.requests.lost)
+  }
+
+  private var storeGauges: [(name: String, help: String, value: String)] {
+    [
+      (
+        "funds_audit_problems", "Problems that the last funds audit found.",
+        "\(shared.findings.withLock { $0.auditProblems.count })"
+      ),
+      (
+        "store_damaged", "1 while a file of the state store is lost or damaged.",
+        shared.findings.withLock { $0.damage == nil } ? "0" : "1"
+      ),
+      (
+        "archived_index", "Last log index that a backup has archived; 0 if none.",
+        "\(shared.unarchived.point?.index ?? 0)"
+      ),
+    ]
   }
 
   private func replicaGauges(
@@ -145,6 +159,11 @@ extension AdminService {
         "backup_time_seconds",
         "Unix time of the last completed backup of this node; 0 if none since start.",
         seconds(shared.metrics.backupSaved.load(ordering: .relaxed))
+      ),
+      (
+        "restorable_time_seconds",
+        "Unix time of the last point that a backup can restore; 0 if none is known.",
+        seconds(shared.unarchived.point?.time ?? 0)
       ),
     ]
   }

@@ -62,6 +62,12 @@ final class Metrics: Sendable {
     let fix = FIXSessions()
   }
 
+  /// The search for damaged data, and its repair.
+  struct Damage {
+    let scrubbedBytes = Counter()
+    let fileRepairs = Counter()
+  }
+
   /// Emails to users.
   struct Mails {
     let sent = Counter()
@@ -108,7 +114,7 @@ final class Metrics: Sendable {
   let snapshotSaved = Atomic<Int64>(0)
   /// When a snapshot last reached a backup destination; 0 if not since start-up.
   let backupSaved = Atomic<Int64>(0)
-  let scrubbedBytes = Counter()
+  let damage = Damage()
   let roleChanges = Counter()
   let passwordsHashed = Counter()
   let mails = Mails()
@@ -163,7 +169,10 @@ final class Metrics: Sendable {
     counter("snapshot_bytes_sent_total", "Bytes of snapshots sent.", snapshots.bytesSent)
     counter("snapshot_bytes_received_total", "Bytes of snapshots fetched.", snapshots.bytesReceived)
     counter(
-      "scrubbed_bytes_total", "Upper bound on log bytes scrubbed for corruption.", scrubbedBytes)
+      "scrubbed_bytes_total", "Upper bound on log bytes scrubbed for corruption.",
+      damage.scrubbedBytes)
+    counter(
+      "store_repairs_total", "Damaged files of history that were repaired.", damage.fileRepairs)
     counter("role_changes_total", "Changes of role, term or leader.", roleChanges)
     addServiceCounters(linesLost: linesLost, counter)
     out += histograms

@@ -1,9 +1,10 @@
 // Uploads history to the archive bucket and fetches the blocks that queries need.
 //
-// Invariants: only these threads block on the bucket. A query is either returned to the publisher
+// Invariants: the publisher never blocks on the bucket. A query is either returned to the publisher
 // once its blocks are cached, or rejected. An object counts as stored only after it is read back.
 // Not here: object formats (Storage), scheduling (HistoryMover).
 
+import Disk
 import Gateway
 import Remote
 import Storage
@@ -66,6 +67,18 @@ final class ArchiveThreads: Sendable {
     schedule(blocks[...], for: query)
   }
 
+  /// Runs a read of the store. If it needs an archive block, fetches that on the calling thread and runs it again.
+  func fetchingBlocks<Value>(_ read: () throws(StorageError) -> Value) throws -> Value {
+    while true {
+      do throws(StorageError) {
+        return try read()
+      } catch {
+        guard let block = error.missing else { throw error }
+        try load(block)
+      }
+    }
+  }
+
   /// Uploads an object and reports the result to the snapshot thread.
   func store(_ object: ArchiveObject) { stores.post(object) }
 
@@ -94,27 +107,32 @@ final class ArchiveThreads: Sendable {
   }
 
   private func fetch(_ block: ArchiveBlock, then rest: ArraySlice<ArchiveBlock>, for query: Query) {
-    guard let destination else { return }
     // The event loop has already reported the timeout to the client.
     guard SystemClock.monotonic() < query.until else {
       return reportFailure("a history query timed out waiting for the archive")
     }
-    var bucket = destination.bucket
-    bucket.timeoutSeconds = Self.fetchTimeout
-    bucket.retry.attemptsMax = min(bucket.retry.attemptsMax, 2)
-    let key = destination.prefix + block.object
     do {
-      if !cache.has(block) {
-        let bytes = try bucket.read(key, at: block.offset, count: block.length)
-        guard let bytes else { throw BucketFailure("the archive has no object \(key)") }
-        try cache.keep(block, bytes)
-        shared.metrics.archive.fetched.add()
-      }
+      try load(block)
       schedule(rest, for: query)
     } catch {
       reportFailure("cannot fetch archived history: \(error)")
       reject(query, ServiceResponse.archiveUnavailable)
     }
+  }
+
+  private func load(_ block: ArchiveBlock) throws {
+    guard let destination else {
+      throw BucketFailure("the history is archived, but this node has no --history-archive")
+    }
+    guard !cache.has(block) else { return }
+    var bucket = destination.bucket
+    bucket.timeoutSeconds = Self.fetchTimeout
+    bucket.retry.attemptsMax = min(bucket.retry.attemptsMax, 2)
+    let key = destination.prefix + block.object
+    let bytes = try bucket.read(key, at: block.offset, count: block.length)
+    guard let bytes else { throw BucketFailure("the archive has no object \(key)") }
+    try cache.keep(block, bytes)
+    shared.metrics.archive.fetched.add()
   }
 
   private func write(_ object: ArchiveObject) -> Bool {

@@ -71,6 +71,8 @@ enum CoreEvent: Sendable {
   /// The log now starts after this entry.
   case compacted(EntryID)
   case snapshot(SnapshotResult)
+  /// The state store is damaged, and a peer's must replace it.
+  case replaceStore
   /// Disk space became low or recovered.
   case space(isLow: Bool)
   /// The data directory's new age is durable.
@@ -135,6 +137,8 @@ enum HelperEvent: Sendable {
   case fetch(LogFetch)
   /// Reads up to `LogPage.payloadBytes` of log entries for an operator.
   case read(from: UInt64, upTo: UInt64, exchange: UInt64, ticket: UInt64)
+  /// A backup reports its progress.
+  case archived(index: UInt64, time: Int64, ticket: UInt64)
   case flush
   case stop
 }

@@ -159,6 +159,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       switch message.body {
       case .adminRequest(let adminMessage): take(adminMessage, from: node, now)
       case .adminResponse(let adminMessage): take(adminMessage)
+      // The sender retries a dropped message.
+      case .repair(let repair): _ = queues.snapshots.offer(.repair(repair, from: node))
       default: coordinator.receive(message, from: node, now, &effects)
       }
     case .greet(let arrival): greet(arrival, now)
@@ -179,6 +181,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       showHandshake()
     case .control(let request, let ticket): control(request, ticket, now)
     case .snapshot(let result): note(result, now)
+    case .replaceStore: coordinator.replaceStore()
     case .compacted(let base): coordinator.logCompacted(to: base)
     case .drain: coordinator.drain()
     case .rejectWrites: coordinator.rejectWrites()

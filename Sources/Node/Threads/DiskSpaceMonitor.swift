@@ -24,10 +24,13 @@ struct DiskSpaceMonitor: Sendable {
   func run() {
     var stop: [WatchEvent] = []
     var isLow = false
+    var hasFailed = false
     var reclaimAt: Int64 = 0
     var countAt: Int64 = 0
     while stop.isEmpty {
-      if let report = try? reserve.check() {
+      do {
+        let report = try reserve.check()
+        hasFailed = false
         shared.freeBytes.store(UInt64(max(0, report.freeBytes)), ordering: .relaxed)
         if report.isLow != isLow {
           isLow = report.isLow
@@ -38,6 +41,9 @@ struct DiskSpaceMonitor: Sendable {
           reclaimAt = now + Self.reclaimInterval
           queues.publisher.post(.makeSpace)
         }
+      } catch {
+        if !hasFailed { shared.log.warning("cannot check the free disk space: \(error)") }
+        hasFailed = true
       }
       if SystemClock.monotonic() >= countAt {
         countAt = SystemClock.monotonic() + Self.countInterval

@@ -26,7 +26,7 @@ struct DiskThread: Sendable {
   /// The interval between file removals, in microseconds. Removing a large backlog at once would
   /// stall writes for seconds on all nodes.
   private static let compactInterval: Int64 = 60_000
-  /// The retry interval while the disk is full, in microseconds.
+  /// The retry interval while the disk is full or the log waits for a backup, in microseconds.
   private static let retryInterval: Int64 = 100_000
   /// The payload limit of one group. A larger write forms its own group.
   private static let groupBytesMax = 4 << 20
@@ -60,8 +60,10 @@ struct DiskThread: Sendable {
       persistAll(&writes)
       if isRepaired, clearSuspect() { isRepaired = false }
       if let wanted = compactUpTo, !stopping, SystemClock.monotonic() >= compactAt {
-        if !compactSome(upTo: wanted) { compactUpTo = nil }
-        compactAt = SystemClock.monotonic() + Self.compactInterval
+        let limit = shared.unarchived.compactionLimit(wanted, of: store, shared)
+        let isMore = compactSome(upTo: limit)
+        if !isMore, limit == wanted { compactUpTo = nil }
+        compactAt = SystemClock.monotonic() + (isMore ? Self.compactInterval : Self.retryInterval)
       }
       let total = store.bytesWritten
       shared.logBytes.store(total, ordering: .relaxed)
@@ -168,7 +170,7 @@ struct HelperThread: Sendable {
   func run() {
     var batch: [HelperEvent] = []
     var retryAt: Int64?
-    var scrub = Scrubber(log: store, state: state, shared: shared)
+    var scrub = Scrubber(log: store, state: state, queues: queues, shared: shared)
     var scrubAt = SystemClock.monotonic() + Scrubber.interval
     var flush = false
     while true {
@@ -182,6 +184,8 @@ struct HelperThread: Sendable {
         case .read(let from, let upTo, let exchange, let ticket):
           let outcome = read(from: LogIndex(from), upTo: LogIndex(upTo), exchange)
           loops[LoopState.index(of: ticket)].deliver([.control(ticket, outcome)])
+        case .archived(let index, let time, let ticket):
+          loops[LoopState.index(of: ticket)].deliver([.control(ticket, noteArchived(index, time))])
         case .flush: flush = true
         case .stop: stopping = true
         }
@@ -253,6 +257,15 @@ struct HelperThread: Sendable {
     } catch {
       shared.log.error("cannot read entries for an operator (\(error))")
       return .ended(.refused("this node cannot read its log; try another node"))
+    }
+  }
+
+  private func noteArchived(_ index: UInt64, _ time: Int64) -> ControlResult {
+    do {
+      try shared.unarchived.record(index: index, time: time)
+      return .ended(.accepted)
+    } catch {
+      return .ended(.refused("cannot store the archived index: \(error)"))
     }
   }
 

@@ -57,10 +57,17 @@ final class NodeShared: Sendable {
   let funds = Mutex(FundsMetrics())
   /// The results of the periodic checks of the state store.
   let findings = Mutex(StoreFindings())
+  /// Until when the publisher pins the rows of comparison points, on the monotonic clock.
+  let pinsHistoryUntil = Atomic<Int64>(0)
+  let unarchived: UnarchivedLog
   let log: Logger
   private let clusterOffset: Atomic<Int64>
 
-  init(catalog: Catalog, status: ReplicaStatus, storedIndex: UInt64, tracer: Tracer?, log: Logger) {
+  init(
+    catalog: Catalog, status: ReplicaStatus, storedIndex: UInt64, unarchived: UnarchivedLog,
+    tracer: Tracer?, log: Logger
+  ) {
+    self.unarchived = unarchived
     self.tracer = tracer
     self.catalog = Mutex(catalog)
     self.status = Mutex(status)

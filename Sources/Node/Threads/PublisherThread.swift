@@ -272,12 +272,25 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     let changed = model.fold(applied.events, into: &rows, updates: &updates)
     state.writesFiles = model.catalog.behaviour >= Behaviour.historySegments
     write(rows, upTo: applied.lastIndex)
+    if applied.isComparisonPoint { pinHistory(at: applied.lastIndex) }
     streams.publish(applied.events, model.catalog)
     shared.metrics.batches.add()
     shared.metrics.rowsStored.add(UInt64(rows.count))
     if changed {
       let catalog = model.catalog
       shared.catalog.withLock { $0 = catalog }
+    }
+  }
+
+  /// Hands the current rows to the snapshot thread, if an operator is comparing history.
+  private func pinHistory(at index: UInt64) {
+    guard SystemClock.monotonic() < shared.pinsHistoryUntil.load(ordering: .relaxed) else { return }
+    do {
+      let rows = try state.pin(from: HistoryDigest.range.from, upTo: HistoryDigest.range.upTo)
+      queues.snapshots.post(
+        .pinned(PinnedHistory(index: index, rows: rows, digest: HistoryDigest(for: model))))
+    } catch {
+      shared.log.error("cannot read the history at index \(index): \(error)")
     }
   }
 

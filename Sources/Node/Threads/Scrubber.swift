@@ -1,9 +1,9 @@
 // Background scrubbing: slowly rereads old log files and the state store, to find corruption
 // while other nodes can still repair it.
 //
-// Invariant: it requests at most one restart. Start-up then repairs the log or fetches a peer's
-// state.
-// Not here: checksums (Storage), snapshot files (SnapshotThread).
+// Invariant: the node keeps its store until a better one is available, from a peer or from a
+// complete log.
+// Not here: checksums (Storage), snapshot files (SnapshotThread), repairing history (HistoryRepairer).
 
 import Disk
 import Raft
@@ -17,13 +17,17 @@ struct Scrubber {
 
   private let log: LogStore
   private let state: StateStore
+  private let queues: NodeQueues
   private let shared: NodeShared
   private var logFiles = LogScrubCursor()
   private var rows = StateScrubCursor()
-  /// Whether corruption has been reported, which ends scrubbing.
+  /// Whether a restart has been requested, which ends scrubbing.
   private var isFinished = false
+  /// Whether a peer's store has been requested.
+  private var isReplacing = false
 
-  init(log: LogStore, state: StateStore, shared: NodeShared) {
+  init(log: LogStore, state: StateStore, queues: NodeQueues, shared: NodeShared) {
+    self.queues = queues
     self.log = log
     self.state = state
     self.shared = shared
@@ -32,36 +36,38 @@ struct Scrubber {
   /// Checks the next portion of the log and the store.
   mutating func step() {
     guard !isFinished else { return }
-    shared.metrics.scrubbedBytes.add(UInt64(Self.bytes))
+    shared.metrics.damage.scrubbedBytes.add(UInt64(Self.bytes))
     if let damage = log.scrub(&logFiles, bytes: Self.bytes).first {
       shared.log.error("the log is damaged (\(damage)); restarting to repair it")
       return restart()
     }
     do {
-      try state.scrub(&rows, bytes: Self.bytes)
+      if state.stateDamage == nil { try state.scrub(&rows, bytes: Self.bytes) }
     } catch {
-      // A persistent error recurs in the next pass.
-      if state.damage == nil { shared.log.error("the state store cannot be read: \(error)") }
-      rows = StateScrubCursor()
+      // A damaged file is skipped from now on. Any other persistent error recurs in the next pass.
+      if !error.isCorruption {
+        shared.log.error("the state store cannot be read: \(error)")
+        rows = StateScrubCursor()
+      }
     }
     // Any reader of the store may have found the corruption.
-    if let damage = state.damage { replaceState(damage) }
+    if let damage = state.damage { replaceStore(damage) }
   }
 
-  /// Restarts the node if it can recover by fetching a peer's state or replaying the whole log.
-  private mutating func replaceState(_ damage: StorageError) {
+  /// Replaces the store with a peer's, unless only its history needs a repair. A single node replays its whole log.
+  private mutating func replaceStore(_ damage: StorageError) {
     let status = shared.status.withLock { $0 }
-    let hasPeers = status.configuration?.members.contains { $0.id != status.id } ?? false
-    if hasPeers || log.bounds.base == .zero {
-      shared.log.error("the state store is damaged (\(damage)); restarting without it")
-      return restart()
+    guard let members = status.configuration?.members else { return }
+    if members.contains(where: { $0.id != status.id }) {
+      guard let damage = state.stateDamage, !isReplacing else { return }
+      isReplacing = true
+      shared.log.error("the state store is damaged (\(damage)); fetching a peer's to replace it")
+      queues.core.post(.replaceStore)
+    } else if log.bounds.base == .zero {
+      shared.log.error("the state store is damaged (\(damage)); restarting to rebuild it")
+      state.condemn(damage)
+      restart()
     }
-    isFinished = true
-    shared.log.error(
-      """
-      the state store is damaged (\(damage)), and no other node has a copy: after a stop, this node needs \
-      `exctl snapshot restore` to start again, unless the start-up check finds the store intact
-      """)
   }
 
   private mutating func restart() {

@@ -86,7 +86,7 @@ struct SegmentThreads: Sendable {
         resumeAt = isPaced ? end + min(3 * (end - start), Self.retryInterval) : end
         try reclaim()
       } catch {
-        // The scrubber restarts the node if a file is corrupt.
+        // Later merges skip a corrupt file of history until it is repaired.
         shared.log.error("cannot merge segment files: \(error)")
         running.removeAll()
         resumeAt = SystemClock.monotonic() + Self.failurePause

@@ -6,6 +6,7 @@
 // Not here: file formats (Storage), deciding who needs a snapshot (Replica).
 
 import Admin
+import Disk
 import Gateway
 import Glibc
 import Logging
@@ -25,6 +26,11 @@ enum SnapshotEvent: Sendable {
   case writtenOut(failure: String?)
   /// An upload to the history archive succeeded or failed.
   case archived(isStored: Bool)
+  /// A peer's message about the repair of history.
+  case repair(RepairMessage, from: NodeID)
+  /// An operator compares the nodes' history.
+  case digest(HistoryDigestStep, ticket: UInt64)
+  case pinned(PinnedHistory)
   /// A request from the replica. Snapshots in `inUse` must be kept.
   case effect(SnapshotEffect, inUse: [EntryID])
   case stop
@@ -64,6 +70,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private var history: HistoryMover?
   /// Checks the live store; `nil` while the node has none.
   private var checks: StoreChecks?
+  private var repairer: HistoryRepairer?
+  private var digests: HistoryDigests?
 
   /// A pending request for a snapshot.
   private struct PendingRequest {
@@ -74,7 +82,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   }
 
   init(
-    files: NodeFiles, queues: NodeQueues, shared: NodeShared, loops: [LoopState],
+    files: NodeFiles, peers: PeerNetwork, queues: NodeQueues, shared: NodeShared,
+    loops: [LoopState],
     history: (settings: HistorySettings, archive: ArchiveThreads)
   ) {
     self.files = files
@@ -83,6 +92,9 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     self.loops = loops
     if files.storeCorruption == nil {
       checks = StoreChecks(state: files.state, queues: queues, shared: shared)
+      repairer = HistoryRepairer(
+        state: files.state, archive: history.archive, peers: peers, queues: queues, shared: shared)
+      digests = HistoryDigests(archive: history.archive, shared: shared)
       self.history = HistoryMover(
         history.settings, state: files.state, archive: history.archive, queues: queues,
         shared: shared)
@@ -96,7 +108,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     var batch: [SnapshotEvent] = []
     var scrubAt = SystemClock.monotonic() + StoreChecks.interval
     while true {
-      queues.snapshots.take(into: &batch, until: history?.isBusy == true ? 0 : scrubAt)
+      let isBusy = history?.isBusy == true || digests?.isBusy == true
+      queues.snapshots.take(into: &batch, until: isBusy ? 0 : min(scrubAt, repairer?.dueAt ?? .max))
       for event in batch {
         switch event {
         case .save(let ticket, let inUse): enqueue(PendingRequest(ticket: ticket, inUse: inUse))
@@ -104,11 +117,21 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
         case .writtenOut(let failure): makeForPendingRequests(failure)
         case .archived(let isStored): history?.archived(isStored)
         case .effect(let effect, let inUse): execute(effect, inUse)
-        case .stop: return
+        case .repair(let message, let peer): repairer?.receive(message, from: peer)
+        case .digest(let step, let ticket):
+          respond(
+            ticket, digests?.perform(step) ?? .ended(.refused("this node has no usable store")))
+        case .pinned(let pinned): digests?.add(pinned)
+        case .stop:
+          digests = nil
+          return
         }
       }
       batch.removeAll(keepingCapacity: true)
       history?.step()
+      digests?.step()
+      if let name = repairer?.step() { removeSnapshots(containing: name) }
+      checks?.showDamage()
       if SystemClock.monotonic() >= scrubAt {
         scrub()
         checks?.step()
@@ -128,6 +151,16 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     } catch {
       // The error may be transient, so keep the snapshots.
       shared.log.error("cannot verify a snapshot: \(error)")
+    }
+  }
+
+  /// Removes the snapshots that still have the damaged version of a repaired file.
+  private func removeSnapshots(containing name: String) {
+    do {
+      let count = try opened().removeAll(containing: name)
+      if count > 0 { shared.log.warning("removed \(count) snapshots with the damaged \(name)") }
+    } catch {
+      shared.log.error("cannot remove the snapshots with the damaged \(name): \(error)")
     }
   }
 
@@ -286,7 +319,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
             + " supports only versions up to \(Self.newestBehaviour): upgrade this node")
       }
       incoming = nil
-      let install = try SnapshotInstall(files.directory, manifest: manifest)
+      guard let install = try makeInstall(manifest) else { return }
       // Empty files have no chunks to wait for.
       for chunk in try install.wanted(chunks: .max) where chunk.count == 0 {
         _ = try install.receive(file: chunk.file, offset: 0, bytes: [])
@@ -300,6 +333,27 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     } catch {
       failInstall("\(error)")
     }
+  }
+
+  /// Starts an install. If the snapshot fits on the disk only without the current store, gives that store up, restarts
+  /// the node and returns `nil`.
+  private func makeInstall(_ manifest: SnapshotManifest) throws(StorageError) -> SnapshotInstall? {
+    do {
+      return try SnapshotInstall(files.directory, manifest: manifest)
+    } catch {
+      guard error.isFull, try files.directory.wouldFitAlone(manifest) else { throw error }
+      shared.log.warning("\(error); removing this node's state store and snapshots, and restarting")
+      store = nil
+      try files.directory.giveUpState()
+      restart()
+      return nil
+    }
+  }
+
+  /// Restarts the node to load another store.
+  private func restart() {
+    (history, checks, repairer) = (nil, nil, nil)
+    Restart.request()
   }
 
   private static func chunk(_ chunk: SnapshotInstall.Chunk) -> SnapshotChunk {
@@ -353,8 +407,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     let took = (SystemClock.monotonic() - state.since) / 1000
     shared.log.notice("installed the snapshot in \(took) ms; restarting to load it")
     incoming = nil
-    (history, checks) = (nil, nil)
-    Restart.request()
+    restart()
   }
 
   /// Removes the snapshots of a diverged state, which have valid checksums but may hold wrong
@@ -402,6 +455,7 @@ extension SnapshotContents {
     let marker = summary.marker
     self.init(
       applied: marker.applied, configuration: marker.configuration, stateHash: marker.stateHash,
-      genesisHash: marker.genesisHash, behaviour: summary.behaviourVersion)
+      genesisHash: marker.genesisHash, behaviour: summary.behaviourVersion,
+      randomID: marker.randomID)
   }
 }

@@ -1,7 +1,7 @@
 // Checks regularly that the state store's files are in place and that its funds are conserved.
 //
 // Invariant: a finding stays in the node's status until a later check passes.
-// Not here: the checks themselves (Storage, Replica), corrupt blocks and the restart after corruption (Scrubber).
+// Not here: the checks themselves (Storage, Replica), corrupt blocks (Scrubber, HistoryRepairer).
 
 import Disk
 import Replica
@@ -17,7 +17,9 @@ struct StoreFindings: Sendable {
 
   /// One line for each fault, with its remedy.
   var faults: [String] {
-    (damage.map { ["the state store is damaged (\($0)): check its disk and its free space"] } ?? [])
+    (damage.map {
+      ["the state store is damaged (\($0)): check its disk, its free space and its peers"]
+    } ?? [])
       + auditProblems.map {
         "the funds audit failed: \($0); halt withdrawals and run `exctl verify`"
       }
@@ -35,6 +37,8 @@ struct StoreChecks {
   private let queues: NodeQueues
   private let shared: NodeShared
   private var steps = 0
+  /// Why the last check of the files failed.
+  private var lostFile: StorageError?
 
   init(state: StateStore, queues: NodeQueues, shared: NodeShared) {
     (self.state, self.queues, self.shared) = (state, queues, shared)
@@ -50,25 +54,28 @@ struct StoreChecks {
   }
 
   /// Restores lost files, and throws if one cannot be restored.
-  func checkFiles() throws(StorageError) {
+  mutating func checkFiles() throws(StorageError) {
+    defer { showDamage() }
+    lostFile = nil
     do {
       for path in try state.checkFiles() {
         shared.log.warning("\(path) was deleted or replaced, and has been restored")
       }
     } catch {
-      if show(damage: error) { shared.log.error("a file of the state store is lost: \(error)") }
+      // The store itself keeps track of corruption.
+      if !error.isCorruption { lostFile = error }
       throw error
     }
-    _ = show(damage: state.damage)
   }
 
-  /// Publishes the damage and returns whether it has changed.
-  private func show(damage: StorageError?) -> Bool {
-    let text = damage?.description
-    return shared.findings.withLock { findings in
+  /// Publishes the store's current damage, and logs it if it is new.
+  func showDamage() {
+    let text = (state.damage ?? lostFile)?.description
+    let isNew = shared.findings.withLock { findings in
       defer { findings.damage = text }
       return findings.damage != text
     }
+    if isNew, let text { shared.log.error("the state store is damaged: \(text)") }
   }
 
   private func audit() {

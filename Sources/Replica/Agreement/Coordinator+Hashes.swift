@@ -40,7 +40,7 @@ extension Coordinator {
     let stamp = nextStamp(now)
     let payload = EntryPayload.encode(stamp: stamp, requests: [], systemEntries: systemEntries)
     guard let entry = consensus.propose(payload, .command, &output) else { return nil }
-    lastStamp = stamp
+    stamps.last = stamp
     collect(now, &effects)
     return entry
   }

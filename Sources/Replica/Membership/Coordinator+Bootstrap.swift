@@ -96,7 +96,7 @@ extension Coordinator {
     let newest = gate.newestForAll(consensus.configuration?.members ?? [], peers: peers)
     let payload = EntryPayload.encode(stamp: stamp, requests: bootstrap.commands(upTo: newest))
     if consensus.propose(payload, .command, &output) != nil {
-      lastStamp = stamp
+      stamps.last = stamp
       bootstrap.genesisProposedIn = consensus.term
     }
     collect(now, &effects)

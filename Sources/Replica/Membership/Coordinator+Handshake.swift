@@ -139,11 +139,14 @@ extension Coordinator {
     return "\(name)-\(Hex.encode(lineage))"
   }
 
-  /// 16 hex digits that distinguish clusters with the same genesis: the lineage if there is one,
-  /// otherwise the start of the genesis hash. Empty while this node has no configuration.
+  /// The exchange id, or an empty string while this node has no configuration or no state.
   var exchangeID: String {
-    guard let lineage = consensus.configuration?.lineage else { return "" }
-    return lineage == 0 ? Hex.encode(Array(bootstrap.hash.prefix(8))) : Hex.encode(lineage)
+    let marker = machine.marker
+    guard let lineage = consensus.configuration?.lineage,
+      lineage != 0 || !marker.genesisHash.isEmpty
+    else { return "" }
+    return ExchangeID.text(
+      lineage: lineage, randomID: marker.randomID, genesisHash: marker.genesisHash)
   }
 
   /// Returns whether the peer joined after this node's latest configuration: it has a higher id,

@@ -1,7 +1,7 @@
 // Coordinator+SnapshotTransfer: transfers a snapshot from a source node to a member that needs it.
 //
 //   1. The member learns from the leader that the entries it needs are compacted (`needed`), or
-//      finds that its own state is unusable. It asks one peer at a time for a manifest.
+//      finds that its own state is unusable or its store is damaged. It asks one peer at a time for a manifest.
 //   2. The source creates a snapshot if it has no recent enough one (`SnapshotEffect.make`), and
 //      asks the voters to compare their states (`compare`). Meanwhile it responds with `preparing`.
 //   3. The member starts the install (`begin`) and requests the missing chunks.
@@ -30,6 +30,17 @@ extension Coordinator {
     }
   }
 
+  /// Fetches a peer's snapshot to replace a damaged store. The node keeps serving until it has arrived.
+  public mutating func replaceStore() { client.isReplacingStore = true }
+
+  /// Whether this node needs a peer's snapshot, however far it has applied the log.
+  private var needsStore: Bool { needsState || client.isReplacingStore }
+
+  /// The index that a fetched snapshot must have reached, because the log may start there.
+  private var oldestUsableSnapshot: LogIndex {
+    max(retention.base.index, retention.compactionIndex)
+  }
+
   mutating func tickSnapshots(_ now: Moment, _ effects: inout Effects) {
     tickFetch(now, &effects)
     endContradicted()
@@ -40,8 +51,8 @@ extension Coordinator {
   }
 
   private mutating func tickFetch(_ now: Moment, _ effects: inout Effects) {
-    if client.isWaiting, needsState || client.isActive {
-      let atLeast = needsState ? retention.base.index.value : client.atLeast
+    if client.isWaiting, needsStore || client.isActive {
+      let atLeast = needsStore ? oldestUsableSnapshot.value : client.atLeast
       client.want(atLeast: atLeast, from: sources, now.monotonic)
     }
     endNeedlessFetch(now, &effects)
@@ -67,12 +78,10 @@ extension Coordinator {
   /// snapshot. Installing an outdated snapshot would corrupt the node.
   private mutating func endNeedlessFetch(_ now: Moment, _ effects: inout Effects) {
     guard client.isActive, client.installing == nil else { return }
-    if !needsState, machine.marker.applied.index.value >= client.atLeast {
+    if !needsStore, machine.marker.applied.index.value >= client.atLeast {
       if client.hasBegun, injector.has(.installsOlder) { return }
       client.cancel(now, &effects)
-    } else if let snapshot = client.snapshot,
-      snapshot.index < max(retention.base.index, retention.compactionIndex)
-    {
+    } else if let snapshot = client.snapshot, snapshot.index < oldestUsableSnapshot {
       client.failed(now.monotonic)
     }
   }

@@ -54,6 +54,8 @@ struct SnapshotClient: Sendable {
     var isHere = false
   }
 
+  /// Whether the store is damaged, so that a peer's must replace it, although the state in memory is intact.
+  var isReplacingStore = false
   private(set) var stage = Stage.idle
   private(set) var atLeast: UInt64 = 0
   private(set) var source: NodeID?

@@ -73,12 +73,14 @@ extension Coordinator {
 
   private mutating func holdBatch(_ events: EventBatch) {
     var rows = RowBatch()
+    let isComparisonPoint = machine.endsBatch
     machine.collectRows(into: &rows)
     let marker = machine.marker
-    applied.hold(
-      AppliedBatch(
-        events: events, rows: rows, lastIndex: marker.applied.index.value,
-        lastStamp: marker.stamp, stateHash: marker.stateHash))
+    var batch = AppliedBatch(
+      events: events, rows: rows, lastIndex: marker.applied.index.value, lastStamp: marker.stamp,
+      stateHash: marker.stateHash)
+    batch.isComparisonPoint = isComparisonPoint
+    applied.hold(batch)
   }
 
   /// Sends `outcome` to every client that is waiting for the request.

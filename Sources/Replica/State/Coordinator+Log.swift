@@ -40,7 +40,7 @@ extension Coordinator {
   }
 
   mutating func reportCompaction(_ effects: inout Effects) {
-    guard !needsState else { return }
+    guard !needsState, !(client.isReplacingStore && client.hasBegun) else { return }
     // When disk space is low, stop retaining the log for a snapshot transfer. Otherwise one slow
     // member could block all writes.
     let limit = retention.compactionLimit(

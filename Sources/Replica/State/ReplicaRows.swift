@@ -25,6 +25,9 @@ public struct AppliedMarker: Hashable, Sendable {
   public var configuration: Configuration?
   /// The end of the open depth window, which a later entry must close, or 0 if none is open.
   public var windowEnd: Int64
+  /// A number that tells clusters with the same genesis apart, or 0 if the cluster was bootstrapped before
+  /// `Behaviour.randomExchangeID`.
+  public var randomID: UInt64 = 0
 
   /// The marker of an empty state.
   public static let initial = AppliedMarker(
@@ -85,7 +88,7 @@ enum ReplicaRows {
 
   static func markerValue(_ marker: AppliedMarker) -> [UInt8] {
     var writer = ByteWriter(capacity: 160)
-    writer.u16(2)
+    writer.u16(marker.randomID == 0 ? 2 : 3)
     writer.u64(marker.applied.index.value)
     writer.u64(marker.applied.term.value)
     writer.i64(marker.stamp)
@@ -94,12 +97,14 @@ enum ReplicaRows {
     writer.text(marker.clusterID)
     writer.blob16(marker.configuration?.encoded ?? [])
     writer.i64(marker.windowEnd)
+    if marker.randomID != 0 { writer.u64(marker.randomID) }
     return writer.bytes
   }
 
   static func marker(_ value: [UInt8]) throws(WireError) -> AppliedMarker {
     var reader = ByteReader(value)
-    guard try reader.u16() == 2 else { throw .invalid("applied marker version") }
+    let version = try reader.u16()
+    guard version == 2 || version == 3 else { throw .invalid("applied marker version") }
     let index = LogIndex(try reader.u64())
     let term = Term(try reader.u64())
     var marker = AppliedMarker.initial
@@ -110,6 +115,7 @@ enum ReplicaRows {
     marker.clusterID = try reader.text(limit: 256)
     let configuration = try reader.blob16()
     marker.windowEnd = try reader.i64()
+    if version == 3 { marker.randomID = try reader.u64() }
     try reader.finish()
     if !configuration.isEmpty {
       marker.configuration = try Configuration(decoding: configuration)

@@ -188,10 +188,14 @@ public struct StateMachine: ~Copyable {
     let levels = events.levelCount
     exchange.passTime(to: payload.stamp, &events)
     let isPlain = requests.isPlain
+    let isNew = marker.genesisHash.isEmpty
     for position in 0..<requests.count {
       commandsApplied += 1
       if position % Exchange.prefetchDistance == 0 { prefetch(position) }
       apply(position, isPlain, at: index, payload.stamp, &events, &outcomes)
+    }
+    if isNew, !marker.genesisHash.isEmpty, behaviourVersion >= Behaviour.randomExchangeID {
+      marker.randomID = drawID()
     }
     weightApplied += requests.others.reduce(requests.count) { $0 + $1.weight - 1 }
     duplicates.seal()
@@ -304,6 +308,12 @@ public struct StateMachine: ~Copyable {
   private mutating func recordGenesis(_ mark: GenesisMark) {
     marker.genesisHash = mark.hash
     marker.clusterID = mark.clusterID
+  }
+
+  /// Derives the id of a new cluster from its first members, whose incarnations are random. It is never 0.
+  private func drawID() -> UInt64 {
+    let hash = RowHash.of(key: marker.genesisHash, value: marker.configuration?.encoded ?? [])
+    return max(UInt64(truncatingIfNeeded: hash), 1)
   }
 
   /// Returns the row that holds a request's outcome, if it is still retained.

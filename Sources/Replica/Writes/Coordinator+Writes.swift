@@ -217,7 +217,7 @@ extension Coordinator {
       let stamp = nextStamp(now)
       let payload = EntryPayload.encode(stamp: stamp, requests: Array(batch))
       guard consensus.propose(payload, .command, &output) != nil else { return }
-      lastStamp = stamp
+      stamps.last = stamp
       queue.drop(batch.count)
       collect(now, &effects)
     }
@@ -234,17 +234,17 @@ extension Coordinator {
     guard queue.count == 0 || machine.agreement.divided != nil else { return }
     let windowEnd = machine.marker.windowEnd
     let stamp = nextStamp(now)
-    let closesWindow = windowEnd > 0 && lastStamp < windowEnd && stamp >= windowEnd
-    let last = max(lastStamp, machine.marker.stamp)
+    let closesWindow = windowEnd > 0 && stamps.last < windowEnd && stamp >= windowEnd
+    let last = max(stamps.last, machine.marker.stamp)
     let moved = stamp - last
-    lastWindowEnd = max(lastWindowEnd, windowEnd)
+    stamps.windowEnd = max(stamps.windowEnd, windowEnd)
     let window = StateMachine.windowLength
-    let isSettled = last >= lastWindowEnd + Self.watchedPause - window
+    let isSettled = last >= stamps.windowEnd + Self.watchedPause - window
     let pause = isSettled ? Self.watchedPause : window
     let isWatched = health.isTimeWatched && stamp / pause > last / pause
     // If an entry leaves countdown work unfinished, propose another once it has been applied.
     let endsCountdown =
-      lastStamp <= machine.marker.stamp && machine.exchange.nextCountdown ?? .max <= stamp
+      stamps.last <= machine.marker.stamp && machine.exchange.nextCountdown ?? .max <= stamp
     let expiresOutcomes = moved >= Self.expiryPause && throttle.needsExpiry(machine.duplicatesUsage)
     let keepsTime = clock.lead > 0 && moved >= Self.aheadPause
     guard closesWindow || expiresOutcomes || keepsTime || isWatched || endsCountdown,
@@ -252,15 +252,15 @@ extension Coordinator {
     else { return }
     let payload = EntryPayload.encode(stamp: stamp, requests: [])
     guard consensus.propose(payload, .command, &output) != nil else { return }
-    lastStamp = stamp
+    stamps.last = stamp
     load.ticksProposed += 1
     collect(now, &effects)
   }
 
   func nextStamp(_ now: Moment) -> Int64 {
-    let stamps = EntryPayload.stamps
-    let stamp = max(clock.stamp(now), lastStamp, machine.marker.stamp)
-    return min(max(stamp, stamps.lowerBound), stamps.upperBound - 1)
+    let range = EntryPayload.stamps
+    let stamp = max(clock.stamp(now), stamps.last, machine.marker.stamp)
+    return min(max(stamp, range.lowerBound), range.upperBound - 1)
   }
 
   // MARK: Followers

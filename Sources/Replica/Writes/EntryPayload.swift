@@ -8,6 +8,7 @@
 //     it must halt `apply` instead of rejecting the requests.
 // Not here: the effect of a request, and choosing the timestamp (ClusterClock, Coordinator).
 
+import Raft
 import Schema
 import Wire
 
@@ -69,6 +70,22 @@ public struct EntryPayload: Sendable {
     var reader = ByteReader(payload)
     guard (try? reader.u32()) != nil, let stamp = try? reader.i64() else { return nil }
     return stamp
+  }
+
+  /// Returns the members of a configuration entry, or the authors of the hash reports in a command entry. Returns none
+  /// for an entry that cannot be decoded.
+  public static func members(namedIn entry: Entry) -> [Member] {
+    if entry.kind == .configuration {
+      return (try? Configuration(decoding: entry.payload))?.members ?? []
+    }
+    // Only version 2 has system entries, so most payloads need not be decoded.
+    guard entry.kind == .command, entry.payload.starts(with: [0, 2]),
+      let payload = try? EntryPayload(decoding: entry.payload)
+    else { return [] }
+    return payload.systemEntries.compactMap {
+      guard case .hash(let report) = $0 else { return nil }
+      return Member(id: report.node, incarnation: report.incarnation)
+    }
   }
 
   /// Decodes a complete payload.

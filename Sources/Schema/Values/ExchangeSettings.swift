@@ -128,6 +128,9 @@ public enum Behaviour {
   /// Customers can log in through an OpenID Connect provider.
   @inlinable public static var openID: UInt32 { 9 }
 
+  /// A cluster that is bootstrapped at this version gets a random exchange id.
+  @inlinable public static var randomExchangeID: UInt32 { 10 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 9 }
+  @inlinable public static var newest: UInt32 { 10 }
 }

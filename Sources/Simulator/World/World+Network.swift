@@ -223,6 +223,7 @@ extension World {
     case .adminRequest: return "adminRequest"
     case .adminResponse: return "adminResponse"
     case .statusReport: return "news"
+    case .repair: return "repair"
     }
   }
 }

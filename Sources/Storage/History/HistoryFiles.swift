@@ -48,7 +48,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   ///
   /// - Throws: if a file that the catalog lists is missing or has another size.
   func load(_ listed: [SnapshotManifest.File], isReadOnly: Bool) throws(StorageError) {
-    let names = try disk.list(directory).filter { $0.hasPrefix(Self.prefix) }
+    let names = try disk.list(directory).filter(Self.isName)
     let named = names.compactMap { Name($0) }
     // A crash after merging or archiving can leave the source files behind.
     let current = named.filter { name in !named.contains { $0.replaces(name) } }
@@ -108,14 +108,17 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
     return try rows.copyRows(1).first?.value
   }
 
-  /// Reads about `bytes` of rows from `start`, which verifies their blocks.
+  /// Reads about `bytes` of rows from `start`, which verifies their blocks. Skips damaged files.
   ///
   /// - Returns: the key to resume from, or `nil` at the end.
   func read(from start: [UInt8], bytes: Int) throws(StorageError) -> [UInt8]? {
     var left = bytes
     var resume: [UInt8]?
-    try StateStore.scan(try cursors(KeyRange(from: start), isLocal: true), reverse: false) {
-      key, value in
+    var cursors: [RowCursor] = []
+    for file in inUse.reversed() where file.contents.damage == nil {
+      cursors.append(try file.cursor(KeyRange(from: start)))
+    }
+    try StateStore.scan(cursors, reverse: false) { key, value in
       left -= key.count + value.count
       if left <= 0 { resume = key + [0] }
       return resume == nil
@@ -180,7 +183,8 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
     let file = try HistoryFile(path: path, moves: moves, isArchived: isArchived, cache: cache)
     _ = try file.checksum()
     files.withLock { files in
-      files.replaced += files.inUse.filter { moves.contains($0.moves) }
+      // A repaired file has taken over its predecessor's path.
+      files.replaced += files.inUse.filter { moves.contains($0.moves) && $0.path != path }
       files.inUse.removeAll { moves.contains($0.moves) }
       let place = files.inUse.partitionPoint { $0.moves.lowerBound < moves.lowerBound }
       files.inUse.insert(file, at: place)
@@ -208,6 +212,8 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   // MARK: Names
 
   private static let prefix = "history-"
+
+  static func isName(_ name: String) -> Bool { name.hasPrefix(prefix) }
 
   private struct Name {
     let moves: ClosedRange<UInt32>

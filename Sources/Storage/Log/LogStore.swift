@@ -136,6 +136,11 @@ public final class LogStore: Sendable {
     index.withLock { ($0.map.base, $0.map.last) }
   }
 
+  /// The size of the log's finished files, in bytes.
+  public var finishedBytes: Int {
+    index.withLock { $0.logFiles.reduce(0) { $0 + $1.blocksUsed } } * LogFormat.blockBytes
+  }
+
   /// Returns the term of an entry from the base to the last entry, or `nil` outside that range.
   public func term(at position: LogIndex) -> Term? { index.withLock { $0.map.term(at: position) } }
 

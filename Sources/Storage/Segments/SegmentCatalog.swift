@@ -143,13 +143,13 @@ final class SegmentCatalog: Sendable {
     }
   }
 
-  /// Claims the files of a series that `choose` returns. It gets `nil` in place of a claimed file.
+  /// Claims the files of a series that `choose` returns. It gets `nil` in place of a claimed or damaged file.
   func claim(_ series: FileSeries, _ choose: ([SegmentEntry?]) -> [SegmentEntry]) -> Claim? {
     let chosen = state.withLock { state in
       let claimed = state.claimed
       let chosen = choose(
         state.entries.filter { $0.series == series }
-          .map { claimed.contains($0.file.number) ? nil : $0 })
+          .map { claimed.contains($0.file.number) || $0.file.contents.damage != nil ? nil : $0 })
       state.claimed.formUnion(chosen.map(\.file.number))
       return chosen
     }

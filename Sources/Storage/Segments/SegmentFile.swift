@@ -145,17 +145,13 @@ final class SegmentFile: Sendable {
   /// Opens a file that must have the size `bytes`.
   init(_ directory: String, number: UInt64, bytes: Int) throws(StorageError) {
     let contents = try ImmutableFile(DiskPath.join(directory, Self.name(number)), bytes: bytes)
-    let file = contents.handle
-    let count = BlockHandle.size + Self.magic.count
-    let trailer = try file.read(at: max(0, bytes - count), count: count + 1)
-    guard trailer.count == count, trailer.suffix(Self.magic.count).elementsEqual(Self.magic) else {
-      throw Self.corruption(file, "does not end with a trailer at byte \(bytes)")
-    }
-    root = try Self.block(trailer.withUnsafeBytes { BlockHandle($0) }, file, bytes)
+    root = try Self.readRoot(contents.handle, bytes)
     (self.number, self.contents) = (number, contents)
   }
 
   var path: String { file.path }
+
+  var firstKey: [UInt8] { withExtendedLifetime(root) { Array(root.child(0).first) } }
 
   var lastKey: [UInt8] { withExtendedLifetime(root) { Array(root[root.count - 1].key) } }
 
@@ -177,6 +173,8 @@ final class SegmentFile: Sendable {
   ///
   /// - Returns: the key to resume from, or `nil` at the end of the file.
   func verify(from key: [UInt8] = [], limit: Int = .max) throws(StorageError) -> [UInt8]? {
+    // Reads use the root in memory, but the next start needs the one on disk.
+    if key.isEmpty { _ = try Self.readRoot(file, bytes) }
     let cursor = try SegmentCursor(self, KeyRange(from: key), cache: nil)
     defer { withExtendedLifetime(cursor) {} }
     var left = limit
@@ -186,6 +184,17 @@ final class SegmentFile: Sendable {
       try cursor.skipBlock()
     }
     return nil
+  }
+
+  private static func readRoot(_ file: any DiskFile, _ bytes: Int) throws(StorageError)
+    -> SegmentBlock
+  {
+    let count = BlockHandle.size + magic.count
+    let trailer = try file.read(at: max(0, bytes - count), count: count + 1)
+    guard trailer.count == count, trailer.suffix(magic.count).elementsEqual(magic) else {
+      throw corruption(file, "does not end with a trailer at byte \(bytes)")
+    }
+    return try block(trailer.withUnsafeBytes { BlockHandle($0) }, file, bytes)
   }
 
   private static func stored(

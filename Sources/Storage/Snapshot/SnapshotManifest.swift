@@ -1,9 +1,9 @@
 // SnapshotManifest: describes a snapshot: its log position, and its files with their checksums.
 //
-// Version 1, big-endian: magic u64, version u16, index u64, term u64, state hash u128, genesis hash
-// (u16 and bytes), behaviour version u32, configuration (u16 and bytes; empty if none), file count
-// u32, then each file's name (u16 and bytes), size u64 and checksum u128, and a CRC32C of all the
-// above.
+// Big-endian: magic u64, version u16, index u64, term u64, state hash u128, genesis hash (u16 and
+// bytes), behaviour version u32, configuration (u16 and bytes; empty if none), random id u64
+// (version 2, which is written only if there is one), file count u32, then each file's name (u16
+// and bytes), size u64 and checksum u128, and a CRC32C of all the above.
 //
 // Invariants: file names are unique, sorted and have no path; decode(encode(x)) == x; corrupt input
 // fails to decode.
@@ -25,16 +25,19 @@ public struct SnapshotContents: Hashable, Sendable {
   public var genesisHash: [UInt8]
   /// The replicated behaviour version at `applied`.
   public var behaviour: UInt32
+  /// The random id that the cluster got at its bootstrap, or 0 if it has none.
+  public var randomID: UInt64
 
   public init(
     applied: EntryID, configuration: Configuration?, stateHash: UInt128, genesisHash: [UInt8],
-    behaviour: UInt32
+    behaviour: UInt32, randomID: UInt64 = 0
   ) {
     self.applied = applied
     self.configuration = configuration
     self.stateHash = stateHash
     self.genesisHash = genesisHash
     self.behaviour = behaviour
+    self.randomID = randomID
   }
 }
 
@@ -55,7 +58,7 @@ public struct SnapshotManifest: Hashable, Sendable {
   }
 
   static let magic: UInt64 = 0x4341_5354_4C45_534E  // "CASTLESN"
-  static let formatVersion: UInt16 = 1
+  static let formatVersion: UInt16 = 2
   /// The maximum number of files in a snapshot.
   public static let filesMax = 1 << 16
   /// The maximum total size of a snapshot's files.
@@ -97,13 +100,14 @@ public struct SnapshotManifest: Hashable, Sendable {
   public var encoded: [UInt8] {
     var writer = ByteWriter(capacity: 256 + 64 * files.count)
     writer.u64(Self.magic)
-    writer.u16(Self.formatVersion)
+    writer.u16(contents.randomID == 0 ? 1 : Self.formatVersion)
     writer.u64(contents.applied.index.value)
     writer.u64(contents.applied.term.value)
     writer.u128(contents.stateHash)
     writer.blob16(contents.genesisHash)
     writer.u32(contents.behaviour)
     writer.blob16(contents.configuration?.encoded ?? [])
+    if contents.randomID != 0 { writer.u64(contents.randomID) }
     writer.u32(UInt32(files.count))
     for file in files {
       writer.text(file.name)
@@ -118,7 +122,8 @@ public struct SnapshotManifest: Hashable, Sendable {
     guard bytes.count > 4, bytes.count <= Self.bytesMax else { throw .invalid("size") }
     var reader = ByteReader(bytes)
     guard try reader.u64() == Self.magic else { throw .invalid("magic") }
-    guard try reader.u16() == Self.formatVersion else { throw .invalid("version") }
+    let version = try reader.u16()
+    guard (1...Self.formatVersion).contains(version) else { throw .invalid("version") }
     var tail = ByteReader(bytes, in: bytes.count - 4..<bytes.count)
     guard try tail.u32() == CRC32C.of(bytes, in: 0..<bytes.count - 4) else { throw .checksum }
     let index = LogIndex(try reader.u64())
@@ -127,6 +132,8 @@ public struct SnapshotManifest: Hashable, Sendable {
     let genesis = try reader.blob16(limit: 64)
     let behaviour = try reader.u32()
     let configuration = try reader.blob16()
+    let randomID = version > 1 ? try reader.u64() : 0
+    guard version == 1 || randomID != 0 else { throw .invalid("random id") }
     let count = Int(try reader.u32())
     guard count <= Self.filesMax else { throw .tooLong(length: count, limit: Self.filesMax) }
     var files: [File] = []
@@ -141,7 +148,7 @@ public struct SnapshotManifest: Hashable, Sendable {
       contents: SnapshotContents(
         applied: applied,
         configuration: configuration.isEmpty ? nil : try Configuration(decoding: configuration),
-        stateHash: stateHash, genesisHash: genesis, behaviour: behaviour),
+        stateHash: stateHash, genesisHash: genesis, behaviour: behaviour, randomID: randomID),
       files: files)
   }
 

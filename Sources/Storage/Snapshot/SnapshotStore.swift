@@ -93,11 +93,12 @@ public final class SnapshotStore: Sendable {
   /// Only RocksDB's files are read. The checksums of the other files are known, and the scrubber
   /// verifies them, so the cost does not grow with history.
   ///
-  /// - Throws: `StorageError`. The files are shared with the store, so any corruption is also
-  ///   recorded in `StateStore.damage`.
+  /// - Throws: `StorageError`, also if the store is known to be damaged. The files are shared with the store, so any
+  ///   corruption is also recorded in `StateStore.damage`.
   public func make(
     of store: StateStore, describe: (any RowReader) throws -> SnapshotContents
   ) throws(StorageError) -> Snapshot {
+    if let damage = store.damage { throw damage }
     do throws(StorageError) {
       return try make(
         linking: { (path) throws(StorageError) in try store.checkpoint(to: path) },
@@ -168,6 +169,18 @@ public final class SnapshotStore: Sendable {
     if !removed.isEmpty { try disk.syncDirectory(directory) }
   }
 
+  /// Removes the snapshots that have a file with this name, and returns their number.
+  public func removeAll(containing name: String) throws(StorageError) -> Int {
+    let removed = state.withLock { state in
+      let found = state.snapshots.filter { $0.manifest.files.contains { $0.name == name } }
+      state.snapshots.removeAll(where: found.contains)
+      return found
+    }
+    for snapshot in removed { try removeFiles(snapshot.directory) }
+    try disk.syncDirectory(directory)
+    return removed.count
+  }
+
   /// Reads a chunk of a snapshot file for transfer. Returns fewer than `count` bytes only at the
   /// end.
   public func read(
@@ -185,7 +198,7 @@ public final class SnapshotStore: Sendable {
   public func isLarge(_ snapshot: Snapshot, file: Int) -> Bool {
     let file = snapshot.manifest.files[file]
     return file.bytes > 64 << 20
-      && (file.name.contains("history-") || SegmentFile.isName(file.name))
+      && (HistoryFiles.isName(file.name) || SegmentFile.isName(file.name))
   }
 
   /// Verifies one file against the manifest. Returns `nil` if it is intact.

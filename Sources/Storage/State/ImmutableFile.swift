@@ -17,6 +17,7 @@ final class ImmutableFile: Sendable {
   let bytes: Int
   /// The inode that the path must refer to.
   private let inode: Mutex<ino_t?>
+  private let firstDamage = Mutex<StorageError?>(nil)
 
   /// - Parameter bytes: the size that the catalog lists, if any.
   init(_ path: String, bytes: Int?) throws(StorageError) {
@@ -28,6 +29,12 @@ final class ImmutableFile: Sendable {
   }
 
   var path: String { handle.path }
+  var name: String { DiskPath.name(of: path) }
+
+  /// The first corruption that was found in the file.
+  var damage: StorageError? { firstDamage.withLock { $0 } }
+
+  func note(_ damage: StorageError) { firstDamage.withLock { $0 = $0 ?? damage } }
 
   /// Reads the whole file and returns its `FileChecksum`.
   func checksum() throws(StorageError) -> UInt128 { try FileChecksum.of(handle).checksum }
@@ -42,11 +49,13 @@ final class ImmutableFile: Sendable {
     throw wrongChecksum
   }
 
-  /// Writes the file again from the open handle if its path is missing or refers to another file.
+  /// Writes the file again from the open handle if its path is missing or refers to another file. A damaged file is
+  /// left to its repair.
   ///
   /// - Returns: whether the file was restored.
   /// - Throws: a corruption error if the open file has changed too, or the error of writing the copy.
   func restoreIfLost(_ listed: () throws(StorageError) -> UInt128) throws(StorageError) -> Bool {
+    guard damage == nil else { return false }
     if let found = try Self.status(path), found.st_ino == inode.withLock({ $0 }),
       found.st_size == bytes
     {

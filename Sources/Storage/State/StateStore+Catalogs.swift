@@ -19,8 +19,9 @@ extension StateStore {
   }
 
   /// Writes the current list of history files.
-  func listHistory() throws(StorageError) {
-    try writeBatch { $0.put(HistoryCatalog.key, HistoryCatalog.encode(history.listing)) }
+  func listHistory(except name: String? = nil) throws(StorageError) {
+    let files = history.listing.filter { $0.name != name }
+    try writeBatch { $0.put(HistoryCatalog.key, HistoryCatalog.encode(files)) }
   }
 
   /// Throws if a file of up to `bytesMax` has been replaced by another one of the same size.
@@ -55,7 +56,9 @@ extension StateStore {
         restored.append(file.path)
       }
       try checkTableSizes()
-      if let file = history.inUse.first(where: { $0.listedChecksum == nil }) {
+      if let file = history.inUse.first(where: {
+        $0.listedChecksum == nil && $0.contents.damage == nil
+      }) {
         _ = try file.checksum()
         try listHistory()
       }

@@ -1,18 +1,17 @@
-// StateStore+Damage: detects corrupt blocks in the state store's table files and records the
-// corruption on disk.
+// StateStore+Damage: detects and records corrupt blocks in the state store's files.
 //
-// RocksDB verifies a block only when reading it, and old history may go unread until a compaction
-// reaches it. The store then rejects all writes, even after a restart, and its files may already
-// have been sent to other nodes. Copies are therefore verified in full before use, and the live
-// store is scrubbed incrementally.
+// A block is verified only when it is read, and old history may go unread for years. Copies are
+// therefore verified in full before use, and the live store is scrubbed incrementally.
 //
 // Invariants:
-//   * a store in which RocksDB found corruption is reopened only if it passes a full verification;
-//     otherwise the state is rebuilt from a peer or from the log
-//   * if it passes, but corruption recurs before a running node completes a scrub, it is not
+//   * corruption that a read finds fails only that read, and does not stop the store from opening
+//   * a condemned store is reopened only if it passes a full verification; otherwise the state is
+//     rebuilt from a peer or from the log
+//   * if it passes, but is condemned again before a running node completes a scrub, it is not
 //     reopened again: a fault that verification misses would otherwise crash the node at every
 //     start
-// Not here: the node's response to corruption (Node), snapshot files (SnapshotStore.scrub).
+// Not here: the node's response to corruption (Node), repairing a file (FileRepair), snapshot files
+// (SnapshotStore.scrub).
 
 import CRocksCheck
 import CRocksDB
@@ -54,16 +53,39 @@ extension StateStore {
   /// node completes a scrub.
   static let misreadName = "misread"
 
-  /// The first corruption that RocksDB reported since the store was opened. If set, the next `open`
-  /// verifies the entire store.
-  public var damage: StorageError? { found.withLock { $0 } }
+  /// A corruption that was found since the store was opened and has not been repaired.
+  public var damage: StorageError? {
+    stateDamage ?? repairableFiles.lazy.compactMap(\.damage).first
+  }
 
-  /// Records a corruption error on disk, so that it survives a restart. Ignores other errors.
+  /// The first corruption outside the files of history and events. Only another store removes it.
+  public var stateDamage: StorageError? { found.withLock { $0 } }
+
+  /// The names of the damaged files that `repair` can rewrite.
+  public var damagedFiles: [String] { repairableFiles.filter { $0.damage != nil }.map(\.name) }
+
+  /// The files of history and events. Outcomes are part of the state.
+  private var repairableFiles: [ImmutableFile] {
+    segments.entries.filter { !$0.series.isShortLived }.map(\.file.contents)
+      + history.inUse.map(\.contents)
+  }
+
+  /// Records a corruption error. Ignores other errors.
   func note(_ error: StorageError) {
     guard !isReadOnly, error.isCorruption else { return }
+    // The path may be a snapshot's link to the file.
+    let name = DiskPath.name(of: error.path)
+    if let file = repairableFiles.first(where: { $0.name == name }) { return file.note(error) }
+    let isOutcomes = segments.entries.contains { $0.file.contents.name == name }
+    let hasLeftStore = !isOutcomes && (SegmentFile.isName(name) || HistoryFiles.isName(name))
+    if !hasLeftStore { found.withLock { $0 = $0 ?? error } }
+  }
+
+  /// Makes the next `open` verify the entire store, and fail unless it is intact. Ignores errors other than corruption.
+  public func condemn(_ error: StorageError) {
+    guard !isReadOnly, error.isCorruption else { return }
     found.withLock { found in
-      guard found == nil else { return }
-      found = error
+      found = found ?? error
       // If the disk is too full for the marker, the corruption will simply be detected again.
       try? LinuxDisk().replace(
         DiskPath.join(path, Self.damageName), with: Array(error.description.utf8))
@@ -104,8 +126,8 @@ extension StateStore {
     }
   }
 
-  /// Reads and verifies about `bytes` more of the rows from the device. Any corruption is recorded
-  /// in `damage`. Thread-safe.
+  /// Reads and verifies about `bytes` more of the rows from the device, skipping `damagedFiles`. Any
+  /// corruption is recorded in `damage`. Thread-safe.
   public func scrub(_ cursor: inout StateScrubCursor, bytes: Int) throws(StorageError) {
     precondition(bytes > 0, "a scrub step must read at least one byte")
     if cursor.isAtStart { Self.evictFromCache(path) }
@@ -122,6 +144,7 @@ extension StateStore {
     while case .segment(let number) = cursor.layer {
       let later = segments.entries.filter {
         $0.file.number >= number && $0.file.number <= cursor.lastSegment
+          && $0.file.contents.damage == nil
       }
       guard let entry = later.min(by: { $0.file.number < $1.file.number }) else {
         cursor.move(to: nil, orElse: .history)

@@ -165,8 +165,7 @@ extension StateStore {
     }
   }
 
-  /// Runs a history read and records any corruption. A node that discards the store fetches the
-  /// history files from a peer as well.
+  /// Runs a read and records any corruption.
   func recordingCorruption<T: ~Copyable>(_ read: () throws(StorageError) -> T) throws(StorageError)
     -> T
   {

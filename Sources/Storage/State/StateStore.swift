@@ -64,7 +64,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
   var isReadOnly: Bool { room == nil }
   /// The files of rows moved out of the store. Reads still include them.
   let history: HistoryFiles
-  /// The first corruption detected.
+  /// The first corruption outside the files that can be repaired.
   let found = Mutex<StorageError?>(nil)
   /// The key ranges deleted since the last flush.
   let removed = Mutex<[(from: [UInt8], upTo: [UInt8])]>([])
@@ -91,7 +91,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     if let room { cr_room_destroy(room) }
   }
 
-  /// Opens a store, creating an empty one if necessary. A store marked corrupt is verified first.
+  /// Opens a store, creating an empty one if necessary. A condemned store is verified first.
   ///
   /// - Throws: `StorageError` if the store cannot be opened or is corrupt.
   public static func open(
@@ -219,7 +219,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
       var batch = RocksBatch()
       build(&batch)
       let (handle, ranges) = (batch.handle, batch.removed)
-      try call("cannot write") { rocksdb_write(opened, writeOptions, handle, &$0) }
+      try write("cannot write") { rocksdb_write(opened, writeOptions, handle, &$0) }
       _ = consume batch
       removed.withLock { $0 += ranges }
       done()
@@ -249,7 +249,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     defer { rocksdb_flushoptions_destroy(options) }
     rocksdb_flushoptions_set_wait(options, 1)
     try segments.flushing { () throws(StorageError) in
-      try call("cannot flush") { rocksdb_flush(opened, options, &$0) }
+      try write("cannot flush") { rocksdb_flush(opened, options, &$0) }
     }
     self.options.reached(.flushed)
     try dropFiles(gone)
@@ -348,6 +348,16 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     let error = Self.error(path, message, failure)
     note(error)
     throw error
+  }
+
+  /// Like `call`. RocksDB rejects all writes once a compaction has met corruption, so the store is then condemned.
+  private func write(
+    _ message: String, _ body: (inout UnsafeMutablePointer<CChar>?) -> Void
+  ) throws(StorageError) {
+    do { try call(message, body) } catch {
+      condemn(error)
+      throw error
+    }
   }
 
   private static func error(

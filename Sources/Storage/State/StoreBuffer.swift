@@ -57,6 +57,7 @@ public final class SealedBuffers: Sendable {
       do throws(StorageError) {
         if !buffer.isEmpty { try store.commit(buffer) }
       } catch {
+        store.condemn(error)
         state.withLock { $0.error = error }
         throw error
       }
@@ -165,6 +166,13 @@ public final class StoreBuffer: RowReader {
     guard !ranges.isEmpty else { return }
     active.removed = ranges.filter { $0.from.lexicographicallyPrecedes($0.upTo) }
     seal()
+  }
+
+  /// Ends the current buffer, and returns the rows with `from <= key < upTo` as they are now.
+  public func pin(from: [UInt8], upTo: [UInt8]) throws(StorageError) -> PinnedRows {
+    seal()
+    return try PinnedRows(
+      store, sealed.state.withLock { $0.buffers }, KeyRange(from: from, upTo: upTo))
   }
 
   public func row(_ key: [UInt8]) throws -> [UInt8]? {

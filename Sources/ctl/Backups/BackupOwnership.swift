@@ -1,16 +1,20 @@
 // BackupOwnership: decides whether a snapshot in a destination comes from the running cluster.
 //
-// Clusters with the same genesis have the same exchange id, but their members have different incarnations, which are
-// random. A cluster never reuses a node id, so one id with two incarnations proves that there are two clusters.
+// Clusters that were bootstrapped from the same genesis before behaviour version 10 have the same exchange id, but
+// their members have different incarnations, which are random. A cluster never reuses a node id, so one id with two
+// incarnations proves that there are two clusters.
 // Not here: the continuity of the archived log (LogArchive).
 
 import Raft
+import Storage
 import Support
 
 /// The identity of a running cluster.
 struct BackupOwnership {
   /// The 16-digit exchange id, as shown by `exctl status`.
   let exchange: String
+  /// Whether the id is random, so that no other cluster has it.
+  private let isUnique: Bool
   private let members: [Member]
 
   /// Reads the identity from the most advanced of the nodes' statuses.
@@ -21,6 +25,7 @@ struct BackupOwnership {
       throw CtlFailure("the nodes have not formed a cluster yet", isTransient: true)
     }
     self.exchange = exchange
+    isUnique = status["genesisHash"]?.text?.hasPrefix(exchange) == false
     members = (status["members"]?.elements ?? []).compactMap { member in
       guard let id = member["id"]?.integer.flatMap({ UInt64(exactly: $0) }),
         let incarnation = member["incarnation"]?.text.flatMap({ UInt64($0, radix: 16) })
@@ -36,20 +41,25 @@ struct BackupOwnership {
     }
   }
 
-  /// Returns whether the snapshot is known to come from this cluster. It is not if its manifest is corrupt, or if
-  /// all members have been replaced since it was saved.
+  /// Returns whether the log may be archived after the snapshot. It may not if the manifest is corrupt or all members
+  /// have been replaced since the snapshot was saved, because nothing then shows that it comes from this cluster.
   ///
   /// - Throws: if it comes from another cluster.
   func owns(_ snapshot: BackupSnapshot, in destination: any BackupDestination) throws(CtlFailure)
     -> Bool
   {
-    let saved: Configuration?
+    if isUnique { return true }
+    let bytes: [UInt8]?
     do {
-      saved = try snapshot.manifest(in: destination).contents.configuration
+      bytes = try snapshot.manifestBytes(in: destination)
     } catch {
       if error.isTransient { throw error }
-      return false
+      // A bucket's policy may deny reading snapshots. The archived log is still compared with the cluster's.
+      printError("exctl: warning: cannot check which cluster saved a snapshot: \(error)\n")
+      return true
     }
+    guard let bytes, let manifest = try? SnapshotManifest(decoding: bytes) else { return false }
+    let saved = manifest.contents.configuration
     let shared = members.filter { !$0.id.isReader && saved?.member($0.id) != nil }
     if shared.contains(where: { saved?.incarnation(of: $0.id) == $0.incarnation }) { return true }
     guard let other = shared.first else { return false }

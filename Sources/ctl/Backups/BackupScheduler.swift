@@ -15,6 +15,8 @@ struct BackupScheduler {
   /// The bounds of the interval between scans of the destination, in seconds.
   private static let scanSecondsMin = 5
   private static let scanSecondsMax = 600
+  /// The minimum interval between two reports to the nodes, in seconds.
+  private static let reportSeconds = 5
 
   let client: AdminClient
   /// A client with a longer timeout, for taking snapshots.
@@ -34,6 +36,9 @@ struct BackupScheduler {
   private var nextScan = 0
   /// The last index that the backup is known to cover.
   private(set) var archivedIndex: UInt64?
+  /// The last cluster time at which the backup covered every committed entry.
+  private var restorableTime: Int64?
+  private var nextReport = 0
 
   init(
     client: AdminClient, snapshotClient: AdminClient, destination: any BackupDestination,
@@ -52,6 +57,7 @@ struct BackupScheduler {
   /// Archives the log and saves a snapshot if one is due. Returns that snapshot, or `nil`.
   mutating func runOnce() throws(CtlFailure) -> SnapshotDownload.Saved? {
     var saved: SnapshotDownload.Saved?
+    defer { if time(nil) >= nextReport || saved != nil { reportProgress() } }
     do throws(CtlFailure) {
       if time(nil) >= nextScan { saved = try scan(isNeeded: false) }
     } catch {
@@ -71,8 +77,25 @@ struct BackupScheduler {
     guard var archive, let newest, isOwn[newest] == true else { return nil }
     let outcome = try archive.follow(client, snapshot: newest.index, others: snapshotIndexes)
     self.archive = archive
-    if case .upTo(let index) = outcome { archivedIndex = index }
+    if case .upTo(let index, let time) = outcome {
+      (archivedIndex, restorableTime) = (index, time ?? restorableTime)
+    }
     return outcome
+  }
+
+  /// Tells every node how far the log is archived, so that it keeps the rest.
+  private mutating func reportProgress() {
+    guard let exchange = archive?.exchange, let archivedIndex else { return }
+    nextReport = time(nil) + Self.reportSeconds
+    let call = AdminClient.Call.post("log/archived") {
+      $0.field("exchangeId", exchange)
+      $0.field("index", archivedIndex)
+      if let restorableTime { $0.field("time", restorableTime) }
+    }
+    var client = client
+    client.seconds = min(client.seconds, 2)
+    // A node that misses a report only keeps more log, and release 0.3 has no such route.
+    for url in client.urls { _ = client.query(call, at: url, connecting: 1) }
   }
 
   /// Scans the destination, saves a snapshot if it is due or `isNeeded`, and removes expired ones.
@@ -83,6 +106,7 @@ struct BackupScheduler {
     let exchange = owner.exchange
     if archive?.exchange != exchange {
       archive = LogArchive(destination: destination, exchange: exchange)
+      (archivedIndex, restorableTime) = (nil, nil)
     }
     let previous = newest
     try findSnapshots(of: owner)
@@ -118,8 +142,13 @@ struct BackupScheduler {
 
   /// Archives the log while a snapshot is being copied, because the nodes may discard entries before the copy ends.
   private mutating func archiveDuringCopy(after snapshot: UInt64) {
-    guard var archive else { return }
     // A failure here is retried, and reported, after the snapshot.
+    if case .upTo? = try? archiveLog() {
+      if time(nil) >= nextReport { reportProgress() }
+      return
+    }
+    // No complete snapshot precedes the log, so it cannot be restored yet.
+    guard var archive else { return }
     let outcome = try? archive.follow(client, snapshot: snapshot, others: snapshotIndexes)
     if outcome != nil { self.archive = archive }
   }
@@ -149,11 +178,12 @@ struct BackupScheduler {
 
 extension StatusPoll {
   /// The URLs in order of preference for a snapshot: ready followers, then the leader, which is
-  /// busiest, then nodes that are not ready and may lag.
+  /// busiest, then nodes that are damaged, or are not ready and may lag.
   var byLoad: [NodeURL] {
     func rank(_ result: Result<JSONValue, CtlFailure>) -> Int {
       guard let status = try? result.get() else { return 3 }
-      guard status["ready"] == .bool(true) else { return 2 }
+      let isIntact = status["storeFaults"]?.elements?.isEmpty ?? true
+      guard status["ready"] == .bool(true), isIntact else { return 2 }
       return status["leader"] == status["id"] ? 1 : 0
     }
     return (0...3).flatMap { wanted in results.filter { rank($0.result) == wanted }.map(\.url) }

@@ -5,6 +5,7 @@
 
 import Glibc
 import Raft
+import Replica
 import Storage
 import Wire
 
@@ -29,9 +30,9 @@ struct BackupSnapshot: Hashable {
   }
 
   init(of contents: SnapshotContents, node: UInt64, time: String) {
-    let lineage = contents.configuration?.lineage ?? 0
-    exchange =
-      lineage == 0 ? Hex.encode(Array(contents.genesisHash.prefix(8))) : Hex.encode(lineage)
+    exchange = ExchangeID.text(
+      lineage: contents.configuration?.lineage ?? 0, randomID: contents.randomID,
+      genesisHash: contents.genesisHash)
     index = contents.applied.index.value
     self.time = time
     self.node = node
@@ -80,7 +81,7 @@ struct BackupSnapshot: Hashable {
 
   func manifest(in destination: any BackupDestination) throws(CtlFailure) -> SnapshotManifest {
     let name = "\(folder)/\(Self.manifestName)"
-    guard let bytes = try destination.read(name, bytesMax: SnapshotManifest.bytesMax) else {
+    guard let bytes = try manifestBytes(in: destination) else {
       throw CtlFailure("\(destination.address): \(name) is missing")
     }
     do throws(WireError) {
@@ -88,5 +89,10 @@ struct BackupSnapshot: Hashable {
     } catch {
       throw CtlFailure("\(destination.address): \(name) is corrupt (\(error))")
     }
+  }
+
+  /// Reads the encoded manifest, or returns `nil` if it is missing.
+  func manifestBytes(in destination: any BackupDestination) throws(CtlFailure) -> [UInt8]? {
+    try destination.read("\(folder)/\(Self.manifestName)", bytesMax: SnapshotManifest.bytesMax)
   }
 }

@@ -20,8 +20,9 @@ import Wire
 struct LogArchive {
   /// The result of archiving new entries.
   enum Progress: Equatable {
-    /// The archive covers everything up to this index.
-    case upTo(UInt64)
+    /// The archive covers everything up to this index. If `time` is set, that includes every entry that was committed
+    /// at that cluster time, in microseconds since 1970.
+    case upTo(UInt64, time: Int64? = nil)
     /// Entries after the newest snapshot are neither archived nor available from a node. Only a new snapshot helps.
     case needsSnapshot
   }
@@ -83,7 +84,7 @@ struct LogArchive {
     let now = time(nil)
     if next == nil || now - lastUsedAt > Self.rescanSeconds { try scan() }
     lastUsedAt = now
-    let (client, commitIndex) = try Self.source(client)
+    let (client, commitIndex, committedAt) = try Self.source(client)
     let end = max((next ?? 1) - 1, snapshot)
     if end > commitIndex { try requireCommitted(end, client) }
     try confirmLastCommand(client)
@@ -112,7 +113,9 @@ struct LogArchive {
       // Another run wrote this file first, so let it continue.
       if !isNew { break }
     }
-    return continuousFrom > snapshot + 1 ? .needsSnapshot : .upTo(max(from - 1, snapshot))
+    guard continuousFrom <= snapshot + 1 else { return .needsSnapshot }
+    let last = max(from - 1, snapshot)
+    return .upTo(last, time: last >= commitIndex ? committedAt : nil)
   }
 
   /// Throws unless some node has committed the index at which the backup ends.
@@ -154,22 +157,28 @@ struct LogArchive {
     unconfirmed = nil
   }
 
-  /// Returns a client that asks an up-to-date node first, and that node's commit index. A node that is cut off from
-  /// the cluster would report no new entries indefinitely.
-  private static func source(_ client: AdminClient) throws(CtlFailure) -> (AdminClient, UInt64) {
+  /// Returns a client that asks an up-to-date node first, that node's commit index and, if it is ready, its time. A
+  /// node that is cut off from the cluster would report no new entries indefinitely.
+  private static func source(
+    _ client: AdminClient
+  ) throws(CtlFailure) -> (AdminClient, UInt64, time: Int64?) {
     var best: (url: NodeURL, index: Int64)?
+    var time: Int64?
     for url in client.urls {
       guard let status = try? client.query(.get("status"), at: url).get(),
         let index = status["commitIndex"]?.integer
       else { continue }
       if index > best?.index ?? -1 { best = (url, index) }
-      if status["ready"] == .bool(true) { break }
+      guard status["ready"] == .bool(true) else { continue }
+      time = status["clusterTime"]?.integer
+      break
     }
     guard let best else {
       try StatusPoll(client).requireResponse()
       throw CtlFailure("no node reported its commit index", isTransient: true)
     }
-    return (client.withURLs([best.url] + client.urls.filter { $0 != best.url }), UInt64(best.index))
+    let urls = [best.url] + client.urls.filter { $0 != best.url }
+    return (client.withURLs(urls), UInt64(best.index), time)
   }
 
   /// Scans the destination to find where the archive ends.

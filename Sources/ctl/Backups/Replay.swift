@@ -2,7 +2,7 @@
 //
 // Invariants: it uses the same state machine and market data aggregation as a node
 // (Node/Threads/PublisherThread), so it reproduces the exchange's rows and state hash. State hashes
-// that voters recorded in the log are checked.
+// that voters recorded in the log are checked, and so are the incarnations of the nodes that it names.
 // Not here: reading the entries (LogArchive).
 
 import Market
@@ -44,9 +44,25 @@ struct Replay: ~Copyable {
   var stamp: Int64 { machine.marker.stamp }
 
   mutating func apply(_ entry: Entry) throws {
+    try requireOwn(entry)
     try machine.apply(entry, &events, &outcomes)
     let isLong = machine.commandsApplied - commandsStored >= Self.commandsPerRun
     if machine.endsBatch || isLong { try store() }
+  }
+
+  /// Throws if an entry names a member with another incarnation. Release 0.3 could archive the log of another cluster
+  /// with the same genesis after a snapshot.
+  private func requireOwn(_ entry: Entry) throws(CtlFailure) {
+    for named in EntryPayload.members(namedIn: entry) where !named.id.isReader {
+      guard let own = machine.marker.configuration?.incarnation(of: named.id),
+        own != named.incarnation
+      else { continue }
+      throw CtlFailure(
+        """
+        the archived entry \(entry.index) comes from another cluster, which has a different node \
+        \(named.id); restore a single snapshot by passing its folder
+        """)
+    }
   }
 
   /// Stores the changed rows and the market data derived from the events.

@@ -26,6 +26,8 @@ struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Save snapshots and archive the log until interrupted.", discussion: discussion)
     @OptionGroup var plan: BackupPlan
+    @Option(help: "The interval at which new log entries are archived, such as 2s or 1m.")
+    var logEvery = Period(seconds: 2)
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -46,7 +48,7 @@ struct BackupCommand: ParsableCommand {
           lastError = error.description
           usleep(10_000_000)
         }
-        usleep(2_000_000)
+        sleep(UInt32(clamping: logEvery.seconds))
       }
     }
   }

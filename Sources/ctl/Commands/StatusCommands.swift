@@ -93,6 +93,13 @@ struct VerifyCommand: ParsableCommand {
       "The maximum time to wait for all state hashes, in seconds.", valueName: "seconds"))
   var wait: Double = 30
 
+  @Flag(
+    help: """
+      Also compare orders, trades, candles, funds movements, the audit log and events. Every node \
+      reads all of its history, including the archive.
+      """)
+  var history = false
+
   /// The state hash that one node reported, if any.
   private struct Finding {
     var node: String
@@ -102,6 +109,7 @@ struct VerifyCommand: ParsableCommand {
 
   func run() throws {
     let client = try cluster.client()
+    var digests = history ? try HistoryComparison(preparing: client) : nil
     let response = try client.send(.post("verify") { _ in })
     guard let index = response["index"]?.integer else {
       throw CtlFailure("the response has no log index")
@@ -117,9 +125,17 @@ struct VerifyCommand: ParsableCommand {
     let unseen = poll.unseenMembers.map { "node \($0)" }
     // A URL that did not respond belongs to one of the unseen members, so avoid listing it twice.
     if !unseen.isEmpty { found.removeAll { !$0.hasResponded } }
-    show(found + unseen.map { Finding(node: $0) }, index)
+    try digests?.run(at: index, reachedBy: HTTPClientRequest.now() + wait)
+    show(found + unseen.map { Finding(node: $0) }, digests, index)
     guard Set(found.compactMap(\.hash)).count <= 1 else {
       throw CtlFailure("the nodes have different state hashes at log index \(index)")
+    }
+    if let parts = digests?.differences, !parts.isEmpty {
+      throw CtlFailure(
+        """
+        the nodes have different history at log index \(index) (\(parts.joined(separator: ", "))); \
+        replace the node that differs from the others
+        """)
     }
     let silent = found.filter { $0.hash == nil }.map(\.node)
     var gaps: [String] = []
@@ -135,22 +151,25 @@ struct VerifyCommand: ParsableCommand {
     try poll.requireIntactStores()
   }
 
-  private func show(_ found: [Finding], _ index: Int64) {
+  private func show(_ found: [Finding], _ digests: HistoryComparison?, _ index: Int64) {
     let hashes = found.map { finding in
       JSONValue.object([
         .init("node", .string(finding.node)),
         .init("stateHash", finding.hash.map { .string($0) } ?? .null),
       ])
     }
-    let isEqual = Set(found.map(\.hash)).count == 1 && found.first?.hash != nil
-    let json = JSONValue.object([
-      .init("index", .number("\(index)")), .init("equal", .bool(isEqual)),
-      .init("hashes", .array(hashes)),
-    ])
+    let isEqual =
+      Set(found.map(\.hash)).count == 1 && found.first?.hash != nil
+      && digests?.differences.isEmpty != false
+    let json = JSONValue.object(
+      [
+        .init("index", .number("\(index)")), .init("equal", .bool(isEqual)),
+        .init("hashes", .array(hashes)),
+      ] + (digests.map { [.init("history", $0.json)] } ?? []))
     cluster.printing.show(json) {
       var table = Table("NODE", "STATE HASH @\(index)")
       for finding in found { table.add(finding.node, finding.hash ?? "-") }
-      return table.text
+      return table.text + (digests.map { "\n\n" + $0.text } ?? "")
     }
   }
 

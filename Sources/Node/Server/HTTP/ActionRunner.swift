@@ -101,8 +101,8 @@ struct ActionRunner: Sendable {
   func run(_ control: ControlRequest, _ slot: ResponseSlot, on loop: LoopState) {
     var timeout = LoopState.requestTimeout
     switch control {
-    case .saveSnapshot, .copySnapshot: timeout = LoopState.snapshotTimeout
-    case .cluster, .readLog: break
+    case .saveSnapshot, .copySnapshot, .digestHistory: timeout = LoopState.snapshotTimeout
+    case .cluster, .readLog, .logArchived: break
     }
     guard let ticket = loop.issue(.control(slot), timeout: timeout, mayUseReserve: true) else {
       return slot.send(ServiceResponse.overloaded)

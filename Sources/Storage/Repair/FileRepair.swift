@@ -1,0 +1,135 @@
+// FileRepair: rewrites a damaged file of history from its readable rows and a peer's rows for the rest.
+//
+// Nodes divide history into files differently, so a gap is described by its keys. The gap is found by probing with
+// cursors, which works for any file format.
+// Invariants:
+//   * the damaged file stays in use until its replacement is complete
+//   * a peer's row may be newer than the lost one, so the caller finishes only after the store has caught up with it
+// Not here: the file formats (FileRewrite), choosing a peer (Node).
+
+import Disk
+import Wire
+
+/// A repair in progress. It is abandoned when it is released. Use it on the thread that takes snapshots.
+public final class FileRepair {
+  /// The caller's next action.
+  public enum Step: Equatable {
+    case goOn
+    /// Pass a page of these rows from a peer to `supply`.
+    case fetch(RowRequest)
+    case finish
+  }
+
+  private static let rowsPerStep = 2000
+  /// The length of the keys that locate a gap. No key of history is longer.
+  private static let probeBytes = 64
+  /// A key above all rows.
+  private static let end: [UInt8] = [0xFF]
+
+  private let file: any FileRewrite
+  /// The rows below this key have been written.
+  private var position: [UInt8]
+  /// The key at which the file is readable again, while rows before it are missing.
+  private var gapEnd: [UInt8]?
+  /// The number of rows that peers have supplied.
+  public private(set) var rowsFetched = 0
+
+  init(_ file: any FileRewrite) {
+    self.file = file
+    position = file.start
+  }
+
+  /// The name of the damaged file.
+  public var name: String { file.name }
+
+  /// Does a few milliseconds of work and returns the caller's next action.
+  public func step() throws(StorageError) -> Step {
+    if let request { return .fetch(request) }
+    (position, gapEnd) = (gapEnd ?? position, nil)
+    let (rows, error) = read(from: position, limit: Self.rowsPerStep)
+    for row in rows { try file.copy(row) }
+    if let last = rows.last { position = last.key + [0] }
+    guard let error else { return rows.isEmpty ? .finish : .goOn }
+    guard error.isCorruption else { throw error }
+    gapEnd = findGapEnd()
+    return .goOn
+  }
+
+  /// Adds the next page of the rows that `step` asked for.
+  public func supply(_ page: RowPage) throws(StorageError) {
+    guard let request else { preconditionFailure("no rows were requested") }
+    for row in page.rows {
+      guard let value = row.value, !row.key.lexicographicallyPrecedes(max(position, request.from)),
+        row.key.lexicographicallyPrecedes(request.upTo)
+      else { throw StorageError(name, "a peer sent a row that was not requested") }
+      try file.insert((row.key, value))
+      position = row.key + [0]
+    }
+    rowsFetched += page.rows.count
+    if page.isLast { position = request.upTo }
+  }
+
+  /// Replaces the damaged file. The store must hold every log entry that the supplied rows reflect.
+  public func finish() throws(StorageError) { try file.finish() }
+
+  /// The missing rows of the first kind that has any. A gap can span kinds that the file never holds.
+  private var request: RowRequest? {
+    guard let gapEnd else { return nil }
+    for kind in file.kinds {
+      let (from, upTo) = (max(position, [kind]), min(gapEnd, [kind + 1]))
+      if from.lexicographicallyPrecedes(upTo) {
+        return RowRequest(from: from, upTo: upTo, times: file.times)
+      }
+    }
+    return nil
+  }
+
+  /// Returns the file's next rows, and the error that ended them early.
+  private func read(from key: [UInt8], limit: Int) -> (rows: [HistoryRow], error: StorageError?) {
+    var rows: [HistoryRow] = []
+    guard key.lexicographicallyPrecedes(Self.end) else { return (rows, nil) }
+    do throws(StorageError) {
+      var merged = MergedRows(newestFirst: [try file.cursor(from: key)])
+      while rows.count < limit, let row = try merged.next() {
+        if let value = row.value { rows.append((Array(row.key), Array(value))) }
+      }
+    } catch {
+      return (rows, error)
+    }
+    return (rows, nil)
+  }
+
+  /// Returns the end of the gap that starts at `position`, by a binary search over keys.
+  ///
+  /// The gap includes the first readable row, because an entry of an archive index also stands for the rows before it.
+  private func findGapEnd() -> [UInt8] {
+    var unreadable = Array(
+      (position + repeatElement(0, count: Self.probeBytes)).prefix(Self.probeBytes))
+    while true {
+      for bit in 0..<8 * Self.probeBytes {
+        let key = Self.adding(bit: bit, to: unreadable)
+        let probe = read(from: key, limit: 1)
+        if probe.error != nil {
+          unreadable = key
+        } else if bit == 8 * Self.probeBytes - 1 {
+          return probe.rows.first.map { $0.key + [0] } ?? key
+        }
+      }
+    }
+  }
+
+  /// Treats a key as a big-endian number and adds one bit, counted from the highest. Returns `end` on overflow.
+  private static func adding(bit: Int, to key: [UInt8]) -> [UInt8] {
+    var (key, carry) = (key, 0x80 >> (bit % 8))
+    for place in (0...bit / 8).reversed() {
+      carry += Int(key[place])
+      key[place] = UInt8(truncatingIfNeeded: carry)
+      carry >>= 8
+    }
+    return carry == 0 ? key : end
+  }
+}
+
+private func max(_ a: [UInt8], _ b: [UInt8]) -> [UInt8] { a.lexicographicallyPrecedes(b) ? b : a }
+
+private func min(_ a: [UInt8], _ b: [UInt8]) -> [UInt8] { a.lexicographicallyPrecedes(b) ? a : b }

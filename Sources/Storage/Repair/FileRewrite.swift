@@ -1,0 +1,120 @@
+// FileRewrite: reads a damaged segment or history file and writes its replacement in the same format.
+//
+// Invariant: the replacement takes the place of the damaged file among the store's layers, or is discarded if that file
+// has left the store meanwhile.
+// Not here: finding and filling the gaps (FileRepair).
+
+import Disk
+import Wire
+
+/// The format-specific part of a repair. Rows are written in key order.
+protocol FileRewrite: AnyObject {
+  var name: String { get }
+  /// The first bytes of the keys that the file can hold, in ascending order.
+  var kinds: [UInt8] { get }
+  /// No row of the file precedes this key.
+  var start: [UInt8] { get }
+  /// A period of log time that includes all writes in the file.
+  var times: ClosedRange<Int64> { get }
+
+  /// Returns a cursor over the file's records.
+  func cursor(from key: [UInt8]) throws(StorageError) -> RowCursor
+  /// Writes a record that a cursor returned.
+  func copy(_ record: HistoryRow) throws(StorageError)
+  /// Writes a row from a peer.
+  func insert(_ row: HistoryRow) throws(StorageError)
+  func finish() throws(StorageError)
+}
+
+/// The rewrite of a segment file.
+final class SegmentRewrite: FileRewrite {
+  let times: ClosedRange<Int64>
+  private let store: StateStore
+  private let entry: SegmentEntry
+  private var writer: SegmentWriter
+
+  init(_ entry: SegmentEntry, of store: StateStore) throws(StorageError) {
+    let older = store.segments.entries.prefix { $0.file !== entry.file }
+    let since = older.last { $0.series == .history }?.stamp ?? 0
+    // Only history files have reliable timestamps. The keys of events already follow time.
+    times = entry.series == .history ? min(since, entry.stamp)...entry.stamp : 0...Int64.max
+    (self.store, self.entry) = (store, entry)
+    writer = try store.makeWriter(entry.series)
+  }
+
+  var name: String { entry.file.contents.name }
+  var kinds: [UInt8] { entry.series.kinds }
+
+  var start: [UInt8] {
+    let first = entry.file.firstKey
+    return first.lexicographicallyPrecedes(entry.floor) ? entry.floor : first
+  }
+
+  func cursor(from key: [UInt8]) throws(StorageError) -> RowCursor {
+    try entry.cursor(KeyRange(from: key), nil)
+  }
+
+  func copy(_ record: HistoryRow) throws(StorageError) { try insert(record) }
+
+  func insert(_ row: HistoryRow) throws(StorageError) {
+    try row.key.withUnsafeBytes { key in
+      row.value.withUnsafeBytes { value in
+        Result { () throws(StorageError) in try writer.add(key, value) }
+      }
+    }.get()
+  }
+
+  func finish() throws(StorageError) {
+    let output = try writer.finish(tier: entry.tier, stamp: entry.stamp).map { [$0] } ?? []
+    try store.changeCatalog(adding: output) { entries, _ in
+      guard let place = entries.firstIndex(where: { $0.file === entry.file }) else { return }
+      let floor = entries[place].floor
+      entries.replaceSubrange(place...place, with: output)
+      if !output.isEmpty { entries[place].floor = floor }
+    }
+    try store.flush()
+  }
+}
+
+/// The rewrite of a history file or an archive index. In an index, the peer's rows stay on local disk.
+final class HistoryRewrite: FileRewrite {
+  let start: [UInt8] = []
+  let times: ClosedRange<Int64>
+  private let store: StateStore
+  private let file: HistoryFile
+  private let writer: TableWriter
+
+  init(_ file: HistoryFile, of store: StateStore) throws(StorageError) {
+    // Candles move here from RocksDB, which a peer reads for any period that starts at 0.
+    let oldestSegment = store.segments.entries.first { $0.series == .history }
+    times = 0...(oldestSegment?.stamp ?? .max)
+    (self.store, self.file) = (store, file)
+    writer = try TableWriter(file.path + ".repaired", cache: store.history.cache)
+  }
+
+  var name: String { file.contents.name }
+  var kinds: [UInt8] { file.prefixes.sorted() }
+
+  func cursor(from key: [UInt8]) throws(StorageError) -> RowCursor {
+    try HistoryCursor(file, KeyRange(from: key))
+  }
+
+  func copy(_ record: HistoryRow) throws(StorageError) {
+    try writer.put(RowChange(key: record.key, value: record.value))
+  }
+
+  func insert(_ row: HistoryRow) throws(StorageError) {
+    try copy(file.isArchived ? (row.key, IndexEntry(row: row).encoded) : row)
+  }
+
+  func finish() throws(StorageError) {
+    guard store.history.inUse.contains(where: { $0 === file }) else { return }
+    try writer.finish()
+    // The new file has the same name but another size, so a crash must find neither in the catalog.
+    try store.listHistory(except: name)
+    try store.flush()
+    _ = try store.history.take(writer.path, moves: file.moves, isArchived: file.isArchived)
+    try store.listHistory()
+    try store.flush()
+  }
+}

@@ -1,0 +1,205 @@
+// FileRepairTests: a damaged file is rewritten with rows from a peer whose files are divided differently.
+//
+// Not here: detecting damage (StoreCorruptionTests), the messages between nodes (Tests/Cluster/test_history_repair.py).
+
+import Disk
+import Glibc
+import TestSupport
+import Testing
+import Wire
+
+@testable import Storage
+
+@Suite struct FileRepairTests {
+  /// A store that is fed the batches of a `SegmentModel`.
+  private final class Node {
+    let path: String
+    let buffer: StoreBuffer
+    var model: SegmentModel
+    var store: StateStore { buffer.sealed.store }
+
+    init(_ path: String, seed: UInt64) throws {
+      var options = StateStoreOptions()
+      (options.mergeWidth, options.archiveBlockBytes) = (3, 2000)
+      self.path = path
+      buffer = StoreBuffer(try StateStore.open(path: path, options: options), writtenUpTo: 0)
+      (buffer.writesFiles, buffer.onSeal) = (true, {})
+      model = SegmentModel(seed: seed)
+    }
+
+    /// Writes the batches up to `index`, and commits after every `count`. A batch's timestamp is its index.
+    func advance(to index: UInt64, commitEvery count: UInt64) throws {
+      while model.index < index {
+        try buffer.write(model.next(), upTo: model.index, at: Int64(model.index))
+        if model.index % count == 0 { try buffer.writeOut() }
+      }
+      try buffer.writeOut()
+    }
+
+    func moveToHistory(before time: Int64) throws {
+      while let copy = try store.moveSegmentsToHistory(before: time) { while try copy.step() {} }
+    }
+
+    /// Scrubs until no new damage is found.
+    func scrub() {
+      var cursor = StateScrubCursor()
+      while cursor.rounds == 0 { try? store.scrub(&cursor, bytes: 1 << 20) }
+    }
+
+    /// Repairs every damaged file, asking the peers in turn. Returns the number of rows fetched.
+    @discardableResult func repair(from peers: [Node]) throws -> Int {
+      var fetched = 0
+      for name in store.damagedFiles {
+        let repair = try #require(try store.repair(name))
+        while case let step = try repair.step(), step != .finish {
+          guard case .fetch(let request) = step else { continue }
+          let pages = peers.lazy.compactMap { try? $0.store.page(of: request) }
+          try repair.supply(try #require(pages.first, "no peer has the rows"))
+        }
+        try repair.finish()
+        fetched += repair.rowsFetched
+      }
+      return fetched
+    }
+
+    func expectIntact() throws {
+      scrub()
+      #expect(store.damage == nil)
+      let expected = try SegmentModel.read(model.rows)
+      let isSame = try SegmentModel.read(store) == expected
+      store.close()
+      let isSameOnDisk =
+        try StateStore.withReadOnly(path: path) { try SegmentModel.read($0) } == expected
+      #expect(isSame && isSameOnDisk)
+    }
+  }
+
+  private let folder = TemporaryDirectory("repair")
+
+  private func flip(_ file: ImmutableFile, at offset: Int) throws {
+    let handle = try LinuxDisk().open(file.path, writable: true)
+    try handle.write([try handle.read(at: offset, count: 1)[0] ^ 4], at: offset)
+  }
+
+  private func segments(_ node: Node, _ series: FileSeries) -> [ImmutableFile] {
+    node.store.segments.entries.filter { $0.series == series }.map(\.file.contents)
+  }
+
+  @Test(arguments: 1...12 as ClosedRange<UInt64>)
+  func `any damage is repaired from a peer that is ahead and has other files`(seed: UInt64) throws {
+    var random = SeededRandom(seed)
+    let (node, peer) = (
+      try Node(folder.file("node"), seed: seed), try Node(folder.file("peer"), seed: seed)
+    )
+    for (each, end) in [(node, 600), (peer, 650)] as [(Node, UInt64)] {
+      try each.advance(to: end, commitEvery: UInt64(20 + Int.random(in: 0..<150, using: &random)))
+      if Int.random(in: 0..<2, using: &random) == 0 { try each.store.maintainSegments() }
+      try each.moveToHistory(before: Int64(Int.random(in: 0..<500, using: &random)))
+    }
+    let files =
+      segments(node, .history) + segments(node, .events) + node.store.history.inUse.map(\.contents)
+    for _ in 0..<4 {
+      let file = files[Int.random(in: 0..<files.count, using: &random)]
+      // The end of a history file is its index, which stays in memory.
+      let end = SegmentFile.isName(file.name) ? file.bytes : file.bytes * 8 / 10
+      try flip(file, at: Int.random(in: 0..<end, using: &random))
+    }
+    if seed % 4 == 0 { try #require(truncate(files[0].path, files[0].bytes / 3) == 0) }
+    for file in files { try? node.store.verify(file: file.name) }
+    try #require(!node.store.damagedFiles.isEmpty && node.store.stateDamage == nil)
+    // Merges leave the damaged files alone.
+    try node.advance(to: 650, commitEvery: 10)
+    try node.store.maintainSegments()
+    try node.repair(from: [peer])
+    try node.expectIntact()
+  }
+
+  @Test func `nodes with damage in different blocks repair each other`() throws {
+    let nodes = try (0..<3).map { try Node(folder.file("node\($0)"), seed: 20) }
+    for (number, node) in nodes.enumerated() {
+      try node.advance(to: 400, commitEvery: 400)
+      let file = segments(node, .history)[0]
+      try flip(file, at: file.bytes * (40 + 3 * number) / 100)
+      #expect(throws: StorageError.self) { try SegmentModel.read(node.store) }
+      #expect(try node.store.row(SegmentModel.key(0x45, 0, 8)) != nil, "other rows stay readable")
+    }
+    for node in nodes { try node.repair(from: nodes.filter { $0 !== node }) }
+    for node in nodes { try node.expectIntact() }
+  }
+
+  @Test func `a block of a small file costs few rows, however long the history`() throws {
+    let (node, peer) = (
+      try Node(folder.file("node"), seed: 21), try Node(folder.file("peer"), seed: 21)
+    )
+    try node.advance(to: 1000, commitEvery: 500)
+    try node.advance(to: 1003, commitEvery: 500)
+    try peer.advance(to: 1003, commitEvery: 20)
+    try flip(try #require(segments(node, .history).last), at: 10)
+    node.scrub()
+    #expect((1..<400).contains(try node.repair(from: [peer])), "of 8,000 orders")
+    try node.expectIntact()
+  }
+
+  @Test func `an archive index is repaired with rows that stay local`() throws {
+    let (node, peer) = (
+      try Node(folder.file("node"), seed: 22), try Node(folder.file("peer"), seed: 22)
+    )
+    for each in [node, peer] { try each.advance(to: 3000, commitEvery: 1000) }
+    try node.moveToHistory(before: .max)
+    var objects: [String: [UInt8]] = [:]
+    let writer = try node.store.archiveHistory(bytesMin: 0) { RowSeries(prefix: $0.prefix(11)) }
+    while let step = try writer?.step() {
+      if case .done = step { break }
+      if case .store(let object) = step { objects[object.name] = object.bytes }
+    }
+    let index = try #require(node.store.history.inUse.first)
+    try flip(index.contents, at: index.bytes / 2)
+    try? node.store.verify(file: index.contents.name)
+    #expect(try node.repair(from: [peer]) > 0 && node.store.damage == nil)
+
+    let pinned = try node.buffer.pin(from: [], upTo: [0xFF])
+    var rows: [RowChange] = []
+    for _ in 0..<100_000 {
+      do throws(StorageError) {
+        guard try pinned.read(limit: 100, { rows.append(RowChange(key: $0, value: $1)) }) else {
+          break
+        }
+      } catch {
+        let block = try #require(error.missing)
+        let object = try #require(objects[block.object])
+        try node.store.archiveCache.keep(block, Array(object[block.offset...].prefix(block.length)))
+      }
+    }
+    let isSame = try rows == SegmentModel.read(node.model.rows)
+    #expect(isSame)
+  }
+
+  @Test func `rows that were not requested are rejected`() throws {
+    let node = try Node(folder.file("node"), seed: 23)
+    try node.advance(to: 100, commitEvery: 100)
+    try flip(segments(node, .history)[0], at: 10)
+    node.scrub()
+    let name = try #require(node.store.damagedFiles.first)
+    #expect(throws: StorageError.self) { try node.store.repair(name) { _ in false } }
+    let repair = try #require(try node.store.repair(name))
+    while try repair.step() == .goOn {}
+    let page = RowPage(rows: [RowChange(key: SegmentModel.key(0x15, 1), value: [1])], isLast: true)
+    #expect(throws: StorageError.self) { try repair.supply(page) }
+  }
+
+  @Test func `pinned rows stay as they were while the store changes`() throws {
+    let node = try Node(folder.file("node"), seed: 24)
+    try node.advance(to: 200, commitEvery: 20)
+    try node.buffer.write(node.model.next(), upTo: node.model.index, at: 201)
+    let expected = try SegmentModel.read(node.model.rows)
+    let pinned = try node.buffer.pin(from: [], upTo: [0xFF])
+    try node.advance(to: 400, commitEvery: 20)
+    try node.store.maintainSegments()
+    try node.moveToHistory(before: 300)
+    try node.store.maintainSegments()
+    var rows: [RowChange] = []
+    while try pinned.read(limit: 50, { rows.append(RowChange(key: $0, value: $1)) }) {}
+    let isSame = rows == expected
+    #expect(isSame)
+  }
+}
