@@ -92,13 +92,14 @@ def test_a_backup_finishes_while_customers_trade_and_is_restored_by_the_restore_
 
 @needs_minio
 def test_neither_role_can_do_more_than_its_job(s3):
-    manifest = s3.back_up("roles")[0]["directory"].removeprefix(f"s3://{BUCKET}/") + "/manifest"
-    version = s3.store.client.head_object(Bucket=BUCKET, Key=manifest)["VersionId"]
+    # The backup role may read a snapshot's manifest, but none of its data.
+    file = s3.back_up("roles")[0]["directory"].removeprefix(f"s3://{BUCKET}/") + "/CURRENT"
+    version = s3.store.client.head_object(Bucket=BUCKET, Key=file)["VersionId"]
     writer, reader = s3.store.connect("s3", s3.writer), s3.store.connect("s3", s3.reader)
     for call, options in ((writer.get_object, {}), (writer.delete_object, {"VersionId": version}),
                           (reader.delete_object, {}), (reader.put_object, {"Body": b""})):
         with pytest.raises(Exception, match="AccessDenied|WORM protected"):
-            call(Bucket=BUCKET, Key=manifest, **options)
+            call(Bucket=BUCKET, Key=file, **options)
 
 
 def test_log_objects_are_merged_and_leftovers_removed_with_the_shipped_policy(s3):

@@ -1,10 +1,12 @@
 """The Terraform module as far as a plan goes, and its machines' scripts beside a real node and a pretended AWS."""
 
+import contextlib
 import json
 import os
 import random
 import re
 import shutil
+import signal
 import ssl
 import subprocess
 from pathlib import Path
@@ -153,10 +155,14 @@ def test_an_upgrade_takes_the_leader_last_and_ends_at_a_node_that_is_not_ready(b
     assert (done.returncode == 0) == (not broken)
 
 
-def run_script(name: str, etc: Path, env: dict[str, str]) -> subprocess.CompletedProcess[str]:
+def script_command(name: str, etc: Path) -> list[str]:
     """One of the machines' scripts, with a folder in the place of /etc."""
     script = f"mount --bind '{etc}' /etc && exec bash '{FOLDER}/cluster/node/{name}'"
-    return subprocess.run(["unshare", "--mount", "sh", "-c", script], env=env, capture_output=True, text=True)
+    return ["unshare", "--mount", "sh", "-c", script]
+
+
+def run_script(name: str, etc: Path, env: dict[str, str]) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(script_command(name, etc), env=env, capture_output=True, text=True)
 
 
 class Machine:
@@ -182,6 +188,17 @@ class Machine:
         assert done.returncode == 0, done.stderr
         return done.stdout.strip()
 
+    @contextlib.contextmanager
+    def running(self, name: str):
+        """Runs a script that does not end, and yields its output."""
+        env = {**self.aws.env, "PATH": f"{BUILD}:{self.aws.env['PATH']}"}
+        with subprocess.Popen(script_command(name, self.etc), env=env, stdout=subprocess.PIPE, text=True,
+                              start_new_session=True) as process:
+            try:
+                yield process.stdout
+            finally:
+                os.killpg(process.pid, signal.SIGTERM)
+
 
 def test_a_machine_gets_its_certificate_tells_how_it_is_and_saves_backups(tmp_path: Path) -> None:
     cluster = Cluster(nodes=1)
@@ -204,10 +221,15 @@ def test_a_machine_gets_its_certificate_tells_how_it_is_and_saves_backups(tmp_pa
             anna.order("BTCUSDT", "BUY", quantity="0.001", price="5000")
             # The members tell each other how fast they are every five seconds.
             until(30, "there are no figures", lambda: cluster.admin("GET", "/admin/v1/figures")["figures"])
+            with machine.running("backup.sh") as output:
+                backup = output.readline().strip()
+                cluster.customer("ben")
+                index = cluster.told(0)["commitIndex"]
+                until(60, "the log is not archived", lambda: cluster.metrics(0)["castle_archived_index"] >= index)
             machine.run("report.sh")
-            backup = machine.run("backup.sh")
         names = aws.aws("cloudwatch", "list-metrics", "--namespace", "Castle", "--query", "Metrics[].MetricName")
-        assert set(names.split()) == {"Leader", "FreeBytes", "Trouble", "CommitSeconds", "SyncSeconds", "Backups"}
+        assert set(names.split()) == {
+            "Leader", "FreeBytes", "Trouble", "CommitSeconds", "SyncSeconds", "Backups", "RestorableAge"}
         aws.aws("s3", "cp", "--recursive", backup, str(tmp_path / "backup"))
         done = subprocess.run(
             [BUILD / "exctl", "snapshot", "verify", tmp_path / "backup"], capture_output=True, text=True)

@@ -104,10 +104,11 @@ def test_three_machines_found_an_exchange_on_their_volumes(cloud: Cloud) -> None
 def test_what_the_timers_start_does_its_work(cloud: Cloud) -> None:
     machine, aws = cloud.nodes["1"], cloud.module.aws
     before = machine.shell("cat /etc/castle/tls.pem")
-    for name in ("report", "backup", "certificate", "members"):
+    for name in ("report", "certificate", "members"):
         machine.shell(f"systemctl is-active castle-{name}.timer; systemctl start castle-{name}.service")
     assert machine.shell("cat /etc/castle/tls.pem") != before
-    # By its timer another node may be the one that saves.
+    machine.shell("systemctl is-active castle-backup")
+    # Another node may be the one that saves.
     machine.wait("aws cloudwatch list-metrics --namespace Castle | grep Backups")
     names = aws.aws("cloudwatch", "list-metrics", "--namespace", "Castle", "--query", "Metrics[].MetricName")
     assert {"Leader", "FreeBytes", "Trouble"} <= set(names.split())

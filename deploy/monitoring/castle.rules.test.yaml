@@ -86,6 +86,9 @@ tests:
       - {series: 'castle_write_outcomes_total{job="castle", instance="n3", outcome="reply"}', values: "0+9000x60"}
       - {series: 'castle_write_outcomes_total{job="castle", instance="n3", outcome="unknown"}', values: "0+1x60"}
       - {series: 'castle_backup_time_seconds{job="castle", instance="n1"}', values: "-3600+0x60"}
+      - {series: 'castle_restorable_time_seconds{job="castle", instance="n1"}', values: "0+60x60"}
+      - {series: 'castle_store_damaged{job="castle", instance="n1"}', values: "0+0x60"}
+      - {series: 'castle_store_repairs_total{job="castle", instance="n1"}', values: "0+0x60"}
       - {series: 'castle_tls_certificate_end_seconds{job="castle", instance="n1"}', values: "7776000+0x60"}
       - {series: 'castle_tls_certificate_refused{job="castle", instance="n1"}', values: "0+0x60"}
       - {series: 'castle_holdings_missing{job="castle", instance="n1", asset="BTC"}', values: "0+0x60"}
@@ -113,6 +116,7 @@ tests:
       - {eval_time: 1h, alertname: CastleWrongState}
       - {eval_time: 1h, alertname: CastleFault}
       - {eval_time: 1h, alertname: CastleFundsAudit}
+      - {eval_time: 1h, alertname: CastleStoreDamaged}
       - {eval_time: 1h, alertname: CastleRestarts}
       - {eval_time: 1h, alertname: CastleElections}
       - {eval_time: 1h, alertname: CastleCutOff}
@@ -127,6 +131,7 @@ tests:
       - {eval_time: 1h, alertname: CastleTimeAhead}
       - {eval_time: 1h, alertname: CastleCertificate}
       - {eval_time: 1h, alertname: CastleNoBackup}
+      - {eval_time: 1h, alertname: CastleBackupBehind}
 
   - name: CastleNoLeader
     interval: 5m
@@ -394,6 +399,25 @@ tests:
           - exp_labels: {severity: page, job: "castle", instance: "n2"}
             exp_annotations: {summary: "The funds audit on n2 has found a problem, or has not finished for an hour."}
 
+  - name: CastleStoreDamaged
+    interval: 1m
+    input_series:
+      - {series: 'castle_store_damaged{job="castle", instance="n1"}', values: "0x4 1x4 0x80"}
+      - {series: 'castle_store_repairs_total{job="castle", instance="n2"}', values: "0x19 1x70"}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: CastleStoreDamaged}
+      - eval_time: 6m
+        alertname: CastleStoreDamaged
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
+            exp_annotations: {summary: "The state store of n1 is damaged, or was repaired in the last hour."}
+      - eval_time: 30m
+        alertname: CastleStoreDamaged
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n2"}
+            exp_annotations: {summary: "The state store of n2 is damaged, or was repaired in the last hour."}
+      - {eval_time: 85m, alertname: CastleStoreDamaged}
+
   - name: CastleRestarts
     interval: 15s
     input_series:
@@ -568,6 +592,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle"}
             exp_annotations: {summary: "No backup has been saved outside the nodes for more than 26 hours."}
+
+  # The cluster in the job "new" has never had a backup.
+  - name: CastleBackupBehind
+    interval: 1m
+    input_series:
+      - {series: 'castle_restorable_time_seconds{job="castle", instance="n1"}', values: "0+60x5 300x30"}
+      - {series: 'castle_restorable_time_seconds{job="castle", instance="n2"}', values: "60x36"}
+      - {series: 'castle_restorable_time_seconds{job="new", instance="n1"}', values: "0x36"}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: CastleBackupBehind}
+      - eval_time: 20m
+        alertname: CastleBackupBehind
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle"}
+            exp_annotations: {summary: "The last point that a backup can restore is more than ten minutes old."}
 
   - name: healthy connector
     interval: 1m

@@ -139,6 +139,13 @@ groups:
         annotations:
           summary: "The funds audit on {{ $labels.instance }} has found a problem, or has not finished for an hour."
 
+      # Most repairs take seconds, so the alert stays for an hour after one.
+      - alert: CastleStoreDamaged
+        expr: castle_store_damaged > 0 or increase(castle_store_repairs_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "The state store of {{ $labels.instance }} is damaged, or was repaired in the last hour."
+
       - alert: CastleRestarts
         expr: changes(castle_start_time_seconds[30m]) > 2
         labels: {severity: ticket}
@@ -245,6 +252,13 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "No backup has been saved outside the nodes for more than 26 hours."
+
+      - alert: CastleBackupBehind
+        expr: time() - max by (job) (castle_restorable_time_seconds != 0) > 600
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The last point that a backup can restore is more than ten minutes old."
 
   # These rules expect each excustody process in the job castle-custody.
   - name: castle-custody

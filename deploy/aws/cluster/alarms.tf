@@ -1,6 +1,6 @@
 # CloudWatch alarms for sites without Prometheus. Each is named after an alert and has a runbook in docs/operating/alerts.md.
 #
-# Every minute, the nodes publish seven metrics under the cluster's name. Each alarm uses the maximum or minimum over all nodes.
+# Every minute, the nodes publish these metrics under the cluster's name. Each alarm uses the maximum or minimum over all nodes.
 
 resource "aws_cloudwatch_log_group" "nodes" {
   name              = "/${var.name}/nodes"
@@ -9,12 +9,13 @@ resource "aws_cloudwatch_log_group" "nodes" {
 
 locals {
   alarms = {
-    CastleNoLeader    = { metric = "Leader", statistic = "Maximum", below = 1, minutes = 2, missing = "breaching" }
-    CastleFault       = { metric = "Trouble", statistic = "Maximum", above = 0, minutes = 1 }
-    CastleSlowCommits = { metric = "CommitSeconds", statistic = "Maximum", above = 0.1, minutes = 5 }
-    CastleSlowDisk    = { metric = "SyncSeconds", statistic = "Maximum", above = 0.05, minutes = 10 }
-    CastleDiskFillsUp = { metric = "FreeBytes", statistic = "Minimum", below = 0.15 * var.volume.gib * pow(2, 30), minutes = 5 }
-    CastleNoBackup    = { metric = "Backups", statistic = "Sum", below = 1, minutes = 1, period = 86400, missing = "breaching" }
+    CastleNoLeader     = { metric = "Leader", statistic = "Maximum", below = 1, minutes = 2, missing = "breaching" }
+    CastleFault        = { metric = "Trouble", statistic = "Maximum", above = 0, minutes = 1 }
+    CastleSlowCommits  = { metric = "CommitSeconds", statistic = "Maximum", above = 0.1, minutes = 5 }
+    CastleSlowDisk     = { metric = "SyncSeconds", statistic = "Maximum", above = 0.05, minutes = 10 }
+    CastleDiskFillsUp  = { metric = "FreeBytes", statistic = "Minimum", below = 0.15 * var.volume.gib * pow(2, 30), minutes = 5 }
+    CastleNoBackup     = { metric = "Backups", statistic = "Sum", below = 1, minutes = 1, period = 86400, missing = "breaching" }
+    CastleBackupBehind = { metric = "RestorableAge", statistic = "Minimum", above = 600, minutes = 2 }
   }
 }
 

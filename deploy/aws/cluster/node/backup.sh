@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# backup.sh: carries the log into the locked bucket and, once a day, a snapshot (every ten minutes, on each node).
+# backup.sh: archives the log in the locked bucket every ten seconds, and saves a snapshot once a day (on each node).
 #
 # Whichever node comes first does it. The bucket's lifecycle rule, not --keep, removes expired backups.
 set -euo pipefail
 . /etc/castle/node.env
 export AWS_DEFAULT_REGION CASTLE_ADMIN_URLS CASTLE_ADMIN_TOKEN_FILE CASTLE_CA
-saved=$(exctl backup once --to "$BACKUPS" --keep 36500d -o json)
-saved=$(jq -r '.directory // empty' <<<"$saved")
-[[ -n $saved ]] || exit 0
-aws cloudwatch put-metric-data --namespace Castle --metric-name Backups --dimensions "Exchange=$NAME" --value 1
-echo "$saved"
+exctl backup run --to "$BACKUPS" --keep 36500d --log-every 10s -o json | jq --unbuffered -r .directory |
+  while read -r saved; do
+    aws cloudwatch put-metric-data --namespace Castle --metric-name Backups --dimensions "Exchange=$NAME" --value 1 ||
+      echo "cannot report the snapshot to CloudWatch" >&2
+    echo "$saved"
+  done

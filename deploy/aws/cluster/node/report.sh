@@ -11,9 +11,10 @@ ask() { # ask PATH: of this node's admin port; the token stays out of the list o
 }
 
 # What needs an operator, in one number: faults, a state that must not be used, writes refused for want of space.
-numbers=$(ask /metrics | awk '
+numbers=$(ask /metrics | awk -v now="$(date +%s)" '
   $1 == "castle_is_leader" { print "Leader", $2 }
   $1 == "castle_free_bytes" { print "FreeBytes", $2 }
+  $1 == "castle_restorable_time_seconds" && $2 > 0 { printf "RestorableAge %d\n", now - $2 }
   $1 ~ /^castle_(faults|fenced|hash_mismatches|low_space)$/ { trouble += $2 }
   END { print "Trouble", trouble + 0 }')
 # The slowest 99 of 100, of the last five seconds that the members told each other.
