@@ -2,7 +2,7 @@
 
 import pytest
 
-from castle import Cluster, Refused
+from castle import Cluster, Refused, until
 
 ORDER = {"symbol": "BTCUSDT", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.001", "price": "20000",
          "newOrderRespType": "FULL"}
@@ -49,7 +49,7 @@ def test_a_node_under_repair_does_not_report_an_executed_request_as_failed():
             cluster.kill(node)
         (cluster.folder / "node1" / "state" / "CURRENT").write_text("corrupt")
         cluster.start(0)
-        cluster.wait_answers(0)
+        until(30, "the client port is closed", lambda: cluster.log(0).count("serves clients") == 2)
 
         def code(method, path, signed):
             with pytest.raises(Refused) as refused:
