@@ -12,6 +12,7 @@ import Wire
     #expect(FileSeries.events.kinds == [MarketRows.eventPrefix])
     #expect(
       FileSeries.history.kinds == ArchivableRows.kinds.filter { $0 != MarketRows.candlePrefix })
+    #expect(FileSeries.movedKinds == ArchivableRows.kinds)
   }
 
   @Test func `a key consists of the prefix, shard and big-endian fields`() throws {

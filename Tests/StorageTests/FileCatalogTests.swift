@@ -105,6 +105,19 @@ import Wire
     }
   }
 
+  @Test func `a restored file is read instead of the deleted one`() throws {
+    let path = folder.file("state")
+    let store = try makeStore(path, seed: 1)
+    let rows = try SegmentModel.read(store)
+    let moved = try files(path).dropFirst()
+    for file in moved { try disk.rename(file, to: folder.file(DiskPath.name(of: file))) }
+    #expect(try store.checkFiles().count == moved.count)
+    // The removal of a snapshot truncates its last link to a file.
+    for file in moved { try #require(truncate(folder.file(DiskPath.name(of: file)), 0) == 0) }
+    for file in moved { try store.verify(file: DiskPath.name(of: file)) }
+    #expect(try SegmentModel.read(store) == rows && store.damage == nil)
+  }
+
   /// Release 0.3 adds and merges history files without changing the catalog.
   @Test(arguments: [true, false])
   func `history files that an earlier release wrote are listed at the next start`(

@@ -114,6 +114,24 @@ import Wire
     try node.expectIntact()
   }
 
+  @Test(arguments: [true, false])
+  func `a store opens with a damaged first block in a history file`(isListed: Bool) throws {
+    let nodes = try (0..<2).map { try Node(folder.file("node\($0)"), seed: 19) }
+    for node in nodes { try node.advance(to: 400, commitEvery: 400) }
+    try nodes[0].moveToHistory(before: .max)
+    try flip(try #require(nodes[0].store.history.inUse.first).contents, at: 40)
+    var batch = RowBatch()
+    if !isListed { batch.delete(HistoryCatalog.key) }
+    try nodes[0].store.write(batch)
+    try nodes[0].store.flush()
+    nodes[0].store.close()
+    let reopened = try Node(folder.file("node0"), seed: 19)
+    reopened.model = nodes[0].model
+    reopened.scrub()
+    #expect(try reopened.repair(from: [nodes[1]]) > 0)
+    try reopened.expectIntact()
+  }
+
   @Test func `nodes with damage in different blocks repair each other`() throws {
     let nodes = try (0..<3).map { try Node(folder.file("node\($0)"), seed: 20) }
     for (number, node) in nodes.enumerated() {
@@ -137,6 +155,40 @@ import Wire
     try flip(try #require(segments(node, .history).last), at: 10)
     node.scrub()
     #expect((1..<400).contains(try node.repair(from: [peer])), "of 8,000 orders")
+    try node.expectIntact()
+  }
+
+  @Test func `a repaired history file does not duplicate the rows of other files`() throws {
+    let (node, peer) = (
+      try Node(folder.file("node"), seed: 25), try Node(folder.file("peer"), seed: 25)
+    )
+    for end in [1000, 1003] as [UInt64] {
+      try node.advance(to: end, commitEvery: 500)
+      try node.moveToHistory(before: .max)
+    }
+    try peer.advance(to: 1003, commitEvery: 500)
+    let file = try #require(node.store.history.inUse.last).contents
+    try flip(file, at: 10)
+    node.store.close()
+    let reopened = try Node(folder.file("node"), seed: 25)
+    reopened.model = node.model
+    reopened.scrub()
+    #expect(try reopened.repair(from: [peer]) > 1000)
+    #expect(try #require(reopened.store.history.inUse.last).bytes < 2 * file.bytes)
+    try reopened.expectIntact()
+  }
+
+  @Test func `a file that is being moved is not repaired meanwhile`() throws {
+    let node = try Node(folder.file("node"), seed: 26)
+    try node.advance(to: 300, commitEvery: 100)
+    let move = try #require(try node.store.moveSegmentsToHistory(before: .max))
+    let file = segments(node, .history)[1]
+    // The move has the root of the file's index in memory.
+    try flip(file, at: file.bytes - 1)
+    node.scrub()
+    #expect(node.store.damagedFiles == [file.name])
+    #expect(try node.store.repair(file.name) == nil)
+    while try move.step() {}
     try node.expectIntact()
   }
 

@@ -80,7 +80,7 @@ struct HistoryRepairer {
     let repair = try state.repair(names[failures % names.count]) {
       [shared] in shared.hasCapacity(toFlush: $0)
     }
-    guard let repair else { return }
+    guard let repair else { return wait(Self.idleInterval) }
     // The file may be from a commit that the publisher has not announced yet.
     let marker = try? AppliedMarker.load(state)
     job = Job(repair: repair, atLeast: marker?.applied.index.value ?? storedIndex)
@@ -88,6 +88,10 @@ struct HistoryRepairer {
 
   private mutating func advance() throws(StorageError) -> String? {
     guard let job else { return nil }
+    // The replacement can be larger than the damaged file, and must leave space for the log.
+    guard shared.hasCapacity(toFlush: job.repair.bytesAdded) else {
+      throw StorageError(job.repair.name, "its repair needs more free space")
+    }
     switch try job.repair.step() {
     case .goOn: break
     case .fetch(let rows): ask(for: rows, atLeast: job.atLeast)

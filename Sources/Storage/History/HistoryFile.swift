@@ -28,8 +28,7 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
 
   /// - Parameter listed: the file's entry in the catalog, if it has one.
   init(
-    path: String, moves: ClosedRange<UInt32>, isArchived: Bool,
-    listed: SnapshotManifest.File? = nil,
+    path: String, moves: ClosedRange<UInt32>, isArchived: Bool, listed: HistoryCatalog.Entry? = nil,
     cache: OpaquePointer
   ) throws(StorageError) {
     self.path = path
@@ -44,11 +43,26 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
       throw Self.error(path, "cannot be opened", failure)
     }
     self.file = file
-    var rows = try HistoryCursor(self, KeyRange())
-    while let prefix = rows.firstByte {
-      prefixes.insert(prefix)
-      rows = try HistoryCursor(self, KeyRange(from: [prefix + 1]))
+    if let listed { prefixes = Set(listed.kinds) } else { prefixes = Set(try findKinds()) }
+  }
+
+  /// Reads the distinct first bytes of the keys. A corrupt block is assumed to hold every kind that it could.
+  private func findKinds() throws(StorageError) -> [UInt8] {
+    var kinds: [UInt8] = []
+    var next: UInt8 = 0
+    while next < .max {
+      do {
+        guard let kind = try HistoryCursor(self, KeyRange(from: [next])).firstByte else { break }
+        kinds.append(kind)
+        next = kind + 1
+      } catch {
+        guard error.isCorruption else { throw error }
+        contents.note(error)
+        if FileSeries.movedKinds.contains(next) { kinds.append(next) }
+        next += 1
+      }
     }
+    return kinds
   }
 
   deinit { cr_file_close(file) }
@@ -66,6 +80,11 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
   func check() throws(StorageError) {
     guard let failure = cr_file_check(file) else { return }
     throw Self.error(path, "failed verification", failure)
+  }
+
+  var catalogEntry: HistoryCatalog.Entry {
+    HistoryCatalog.Entry(
+      name: contents.name, bytes: bytes, checksum: listedChecksum ?? 0, kinds: prefixes.sorted())
   }
 
   /// The `FileChecksum`, if it is known.

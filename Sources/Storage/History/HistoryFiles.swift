@@ -47,7 +47,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   /// Opens the history files, and then removes leftover files unless `isReadOnly` is set.
   ///
   /// - Throws: if a file that the catalog lists is missing or has another size.
-  func load(_ listed: [SnapshotManifest.File], isReadOnly: Bool) throws(StorageError) {
+  func load(_ listed: [HistoryCatalog.Entry], isReadOnly: Bool) throws(StorageError) {
     let names = try disk.list(directory).filter(Self.isName)
     let named = names.compactMap { Name($0) }
     // A crash after merging or archiving can leave the source files behind.
@@ -83,13 +83,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   var inUse: [HistoryFile] { files.withLock { $0.inUse } }
 
   /// The current files as the catalog lists them.
-  var listing: [SnapshotManifest.File] {
-    inUse.map {
-      SnapshotManifest.File(
-        name: Name($0.moves, isArchived: $0.isArchived).text, bytes: $0.bytes,
-        checksum: $0.listedChecksum ?? 0)
-    }
-  }
+  var listing: [HistoryCatalog.Entry] { inUse.map(\.catalogEntry) }
 
   /// Returns cursors over the files that can have rows in `range`, newest first. `isLocal` skips archived rows.
   func cursors(_ range: KeyRange, isLocal: Bool = false) throws(StorageError) -> [RowCursor] {
@@ -170,6 +164,16 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   func nextToArchive(bytesMin: Int) -> HistoryFile? {
     let local = files.withLock { $0.inUse }.filter { !$0.isArchived }
     return local.contains { $0.bytes >= bytesMin } ? local.first : nil
+  }
+
+  /// Opens a restored file again, because RocksDB still reads the deleted one.
+  func reopen(_ old: HistoryFile) throws(StorageError) {
+    let file = try HistoryFile(
+      path: old.path, moves: old.moves, isArchived: old.isArchived, listed: old.catalogEntry,
+      cache: cache)
+    files.withLock { files in
+      if let place = files.inUse.firstIndex(where: { $0 === old }) { files.inUse[place] = file }
+    }
   }
 
   /// Renames a finished file to its final name and publishes it in place of the files it

@@ -33,6 +33,8 @@ public final class FileRepair {
   private var gapEnd: [UInt8]?
   /// The number of rows that peers have supplied.
   public private(set) var rowsFetched = 0
+  /// The uncompressed size of the peers' rows that were written.
+  public private(set) var bytesAdded = 0
 
   init(_ file: any FileRewrite) {
     self.file = file
@@ -62,7 +64,10 @@ public final class FileRepair {
       guard let value = row.value, !row.key.lexicographicallyPrecedes(max(position, request.from)),
         row.key.lexicographicallyPrecedes(request.upTo)
       else { throw StorageError(name, "a peer sent a row that was not requested") }
-      try file.insert((row.key, value))
+      if !file.isRedundant((row.key, value)) {
+        try file.insert((row.key, value))
+        bytesAdded += row.key.count + value.count
+      }
       position = row.key + [0]
     }
     rowsFetched += page.rows.count

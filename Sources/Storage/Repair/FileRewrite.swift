@@ -21,6 +21,8 @@ protocol FileRewrite: AnyObject {
   func cursor(from key: [UInt8]) throws(StorageError) -> RowCursor
   /// Writes a record that a cursor returned.
   func copy(_ record: HistoryRow) throws(StorageError)
+  /// Returns whether reads find this row from a peer without the file.
+  func isRedundant(_ row: HistoryRow) -> Bool
   /// Writes a row from a peer.
   func insert(_ row: HistoryRow) throws(StorageError)
   func finish() throws(StorageError)
@@ -55,6 +57,8 @@ final class SegmentRewrite: FileRewrite {
   }
 
   func copy(_ record: HistoryRow) throws(StorageError) { try insert(record) }
+
+  func isRedundant(_ row: HistoryRow) -> Bool { false }
 
   func insert(_ row: HistoryRow) throws(StorageError) {
     try row.key.withUnsafeBytes { key in
@@ -101,6 +105,15 @@ final class HistoryRewrite: FileRewrite {
 
   func copy(_ record: HistoryRow) throws(StorageError) {
     try writer.put(RowChange(key: record.key, value: record.value))
+  }
+
+  /// The peer cannot tell which of its old rows were in this file, so it sends all rows in the gap.
+  func isRedundant(_ row: HistoryRow) -> Bool {
+    let others = store.history.inUse.reversed().filter { $0 !== file && !$0.isArchived }
+    let range = KeyRange(from: row.key, upTo: row.key + [0])
+    guard let cursors = try? others.map({ try $0.cursor(range) }) else { return false }
+    var rows = MergedRows(newestFirst: cursors)
+    return (try? rows.copyRows(1))?.first?.value == row.value
   }
 
   func insert(_ row: HistoryRow) throws(StorageError) {

@@ -6,7 +6,7 @@ import Disk
 import Wire
 
 extension StateStore {
-  /// Starts repairing one of `damagedFiles`. Returns `nil` if that file is no longer damaged.
+  /// Starts repairing one of `damagedFiles`. Returns `nil` if that file is no longer damaged, or is being merged.
   ///
   /// - Parameter hasCapacity: returns whether the disk has space for the given number of bytes.
   public func repair(
@@ -20,6 +20,9 @@ extension StateStore {
     }
     guard damagedFiles.contains(name) else { return nil }
     if let entry = segments.entries.first(where: { $0.file.contents.name == name }) {
+      // A merge would not remove the replacement, whose old rows would then hide newer ones. No later merge takes a
+      // damaged file.
+      guard !segments.isClaimed(entry.file) else { return nil }
       try requireSpace(entry.bytes)
       return FileRepair(try SegmentRewrite(entry, of: self))
     }

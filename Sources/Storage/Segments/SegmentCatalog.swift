@@ -156,6 +156,11 @@ final class SegmentCatalog: Sendable {
     return chosen.isEmpty ? nil : Claim(chosen, self)
   }
 
+  /// Returns whether a merge or a move is reading a file.
+  func isClaimed(_ file: SegmentFile) -> Bool {
+    state.withLock { $0.claimed.contains(file.number) }
+  }
+
   // MARK: Changing
 
   /// Returns the row that lists `entries`.

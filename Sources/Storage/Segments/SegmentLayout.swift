@@ -21,6 +21,9 @@ enum FileSeries: UInt8, CaseIterable {
     }
   }
 
+  /// The kinds that move to history files: those of `history`, and candles.
+  static let movedKinds = (history.kinds + [0x44]).sorted()
+
   /// Whether the rows live for only about a minute, so that compressing them is not worthwhile.
   var isShortLived: Bool { self == .outcomes }
 

@@ -13,10 +13,10 @@ final class ImmutableFile: Sendable {
   /// reading all history would delay the start by hours.
   static let comparedBytesMax = 1 << 20
 
-  let handle: any DiskFile
+  let path: String
   let bytes: Int
-  /// The inode that the path must refer to.
-  private let inode: Mutex<ino_t?>
+  /// The open file, and the inode that the path must refer to.
+  private let opened: Mutex<(handle: any DiskFile, inode: ino_t?)>
   private let firstDamage = Mutex<StorageError?>(nil)
 
   /// - Parameter bytes: the size that the catalog lists, if any.
@@ -24,11 +24,11 @@ final class ImmutableFile: Sendable {
     let handle = try LinuxDisk().open(path, writable: false)
     let size = try handle.size()
     if let bytes, size != bytes { throw Self.wrongSize(path, size, bytes) }
-    (self.handle, self.bytes) = (handle, size)
-    inode = Mutex(try Self.status(path)?.st_ino)
+    (self.path, self.bytes) = (path, size)
+    opened = Mutex((handle, try Self.status(path)?.st_ino))
   }
 
-  var path: String { handle.path }
+  var handle: any DiskFile { opened.withLock { $0.handle } }
   var name: String { DiskPath.name(of: path) }
 
   /// The first corruption that was found in the file.
@@ -56,7 +56,7 @@ final class ImmutableFile: Sendable {
   /// - Throws: a corruption error if the open file has changed too, or the error of writing the copy.
   func restoreIfLost(_ listed: () throws(StorageError) -> UInt128) throws(StorageError) -> Bool {
     guard damage == nil else { return false }
-    if let found = try Self.status(path), found.st_ino == inode.withLock({ $0 }),
+    if let found = try Self.status(path), found.st_ino == opened.withLock({ $0.inode }),
       found.st_size == bytes
     {
       return false
@@ -73,8 +73,9 @@ final class ImmutableFile: Sendable {
       throw error
     }
     try disk.syncDirectory(DiskPath.parent(of: path) ?? ".")
-    let restored = try Self.status(path)?.st_ino
-    inode.withLock { $0 = restored }
+    // The old inode may be linked from a snapshot, whose removal truncates it.
+    let restored = (try disk.open(path, writable: false), try Self.status(path)?.st_ino)
+    opened.withLock { $0 = restored }
     return true
   }
 

@@ -53,6 +53,7 @@ extension StateStore {
         restored.append(entry.file.path)
       }
       for file in history.inUse where try file.contents.restoreIfLost(file.checksum) {
+        try history.reopen(file)
         restored.append(file.path)
       }
       try checkTableSizes()
