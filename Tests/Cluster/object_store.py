@@ -12,6 +12,7 @@ import pathlib
 import secrets
 import shutil
 import socket
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -140,7 +141,12 @@ class ObjectStore:
     def forward(self, request):
         """Sends a request that a `stand_in` received to the store, and returns the response."""
         target = urllib.parse.urlsplit(request.path)._replace(scheme="", netloc="").geturl()
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)) as connection:
+        if self.tls:
+            trust = ssl.create_default_context(cafile=os.environ["AWS_CA_BUNDLE"])
+            connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=60, context=trust)
+        else:
+            connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
+        with contextlib.closing(connection):
             connection.request(request.command, target, request.body or None, dict(request.headers))
             response = connection.getresponse()
             return response.status, response.read(), dict(response.getheaders())

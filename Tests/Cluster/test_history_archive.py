@@ -14,7 +14,7 @@ import pytest
 
 from castle import Cluster, Refused, until
 from object_store import REGION, ObjectStore
-from test_exctl import DONE, ok
+from test_exctl import DONE, exctl, ok
 from test_history import answers, files, past
 from test_recover import offline
 from test_tls import HEAVY, Issuer
@@ -28,6 +28,7 @@ class Store:
 
     def __init__(self, store, folder):
         self.server, self.key, self.secret = store.process, store.key, store.secret
+        self.delayed = store.delayed
         self.client, self.keys = store.client, folder / "credentials"
         self.variables = {
             "AWS_ENDPOINT_URL": store.url, "AWS_REGION": REGION, "AWS_SHARED_CREDENTIALS_FILE": str(self.keys),
@@ -148,6 +149,18 @@ def test_answers_stay_the_same_when_old_rows_are_in_the_bucket(cluster, traders,
     assert metrics["castle_history_fetches_total"] > 5 and metrics["castle_history_archived_bytes_total"] > 1000
     assert answers(cluster, traders, 0) == before
     assert cluster.metrics(0)["castle_history_fetches_total"] == metrics["castle_history_fetches_total"]
+
+
+def test_history_is_compared_while_the_bucket_is_slow(cluster, store, before):
+    variables = cluster.variables
+    with store.delayed(0.05) as url:
+        cluster.variables = lambda node: {**variables(node), "AWS_ENDPOINT_URL": url}
+        restart(cluster, 0)
+        # Hashing all blocks takes longer than one request may.
+        code, out, err = exctl(cluster, "verify", "--history", "--timeout", "3", seconds=120)
+    cluster.variables = variables
+    restart(cluster, 0, 1, 2)
+    assert code == DONE, out + err
 
 
 def test_the_journal_reaches_into_the_bucket(cluster, store, before, tmp_path, monkeypatch):

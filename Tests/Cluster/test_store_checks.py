@@ -48,9 +48,35 @@ def test_a_file_that_is_deleted_under_a_running_node_is_restored():
             file.unlink()
         assert exctl(cluster, "snapshot", "verify", ok(cluster, "snapshot", "save")["directory"])[0] == DONE
         assert "was deleted or replaced, and has been restored" in cluster.log(0)
+        assert cluster.metrics(0)["castle_store_repairs_total"] == len(deleted)
+        # These replace the snapshot that shares the deleted files.
+        for _ in range(3):
+            orders += place(customer, 1)
+            ok(cluster, "snapshot", "save")
+        assert exctl(cluster, "verify", "--history")[0] == DONE
         assert cluster.kill(0, signal.SIGTERM) == 0
         cluster.serve(0)
         assert [order["orderId"] for order in customer.orders("BTCUSDT")] == orders
+
+
+def test_nodes_that_all_lack_a_file_recover_once_one_has_it_back():
+    with Cluster() as cluster:
+        customer = cluster.customer("anna", USDT=1000)
+        orders = place(customer, 5)
+        cluster.wait_level()
+        for node in range(3):
+            assert cluster.kill(node, signal.SIGTERM) == 0
+        lost = [segment_files(cluster, node)[0] for node in range(3)]
+        saved = lost[0].read_bytes()
+        for node in range(3):
+            lost[node].unlink()
+            cluster.start(node)
+        cluster.wait_answers(0, 1, 2)
+        until(10, "no alert", lambda: all(cluster.metrics(node)["castle_store_damaged"] for node in range(3)))
+        cluster.kill(0)
+        lost[0].write_bytes(saved)
+        cluster.serve(0, seconds=90)
+        assert [order["orderId"] for order in customer.orders("BTCUSDT", 2)] == orders
 
 
 @pytest.fixture

@@ -80,7 +80,7 @@ extension AdminService {
       ),
       (
         "store_damaged", "1 while a file of the state store is lost or damaged.",
-        shared.findings.withLock { $0.damage == nil } ? "0" : "1"
+        shared.findings.withLock { $0.damage != nil || $0.isStoreUnusable } ? "1" : "0"
       ),
       (
         "archived_index", "Last log index that a backup has archived; 0 if none.",

@@ -172,7 +172,7 @@ final class Metrics: Sendable {
       "scrubbed_bytes_total", "Upper bound on log bytes scrubbed for corruption.",
       damage.scrubbedBytes)
     counter(
-      "store_repairs_total", "Damaged files of history that were repaired.", damage.fileRepairs)
+      "store_repairs_total", "Lost or damaged files that were repaired.", damage.fileRepairs)
     counter("role_changes_total", "Changes of role, term or leader.", roleChanges)
     addServiceCounters(linesLost: linesLost, counter)
     out += histograms

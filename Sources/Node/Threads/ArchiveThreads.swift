@@ -120,7 +120,8 @@ final class ArchiveThreads: Sendable {
     }
   }
 
-  private func load(_ block: ArchiveBlock) throws {
+  /// Fetches a block into the cache on the calling thread.
+  func load(_ block: ArchiveBlock) throws {
     guard let destination else {
       throw BucketFailure("the history is archived, but this node has no --history-archive")
     }

@@ -94,14 +94,22 @@ struct HistoryDigests {
       guard case .running(let rows) = jobs[place].stage else { continue }
       var digest = jobs[place].digest
       do {
-        let hasMore = try archive.fetchingBlocks { () throws(StorageError) in
-          try rows.read(limit: Self.rowsPerStep) { digest.add(key: $0, value: $1) }
-        }
-        if !hasMore { jobs[place].stage = .done }
+        if try !hashSome(rows, into: &digest) { jobs[place].stage = .done }
       } catch {
         jobs[place].stage = .failed("\(error)")
       }
       jobs[place].digest = digest
+    }
+  }
+
+  /// Returns whether rows may remain. Fetches at most one archive block, because the thread has other work.
+  private func hashSome(_ rows: PinnedRows, into digest: inout HistoryDigest) throws -> Bool {
+    do throws(StorageError) {
+      return try rows.read(limit: Self.rowsPerStep) { digest.add(key: $0, value: $1) }
+    } catch {
+      guard let block = error.missing else { throw error }
+      try archive.load(block)
+      return true
     }
   }
 }

@@ -90,6 +90,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     self.queues = queues
     self.shared = shared
     self.loops = loops
+    shared.findings.withLock { $0.isStoreUnusable = files.storeCorruption != nil }
     if files.storeCorruption == nil {
       checks = StoreChecks(state: files.state, queues: queues, shared: shared)
       repairer = HistoryRepairer(

@@ -11,6 +11,8 @@ import Storage
 struct StoreFindings: Sendable {
   /// Why a file of the store is missing or corrupt.
   var damage: String?
+  /// Whether the node started without its store. The replica reports that fault itself.
+  var isStoreUnusable = false
   var auditProblems: [String] = []
   /// When the last funds audit finished, in microseconds since 1970, or 0.
   var auditedAt: Int64 = 0
@@ -60,6 +62,7 @@ struct StoreChecks {
     do {
       for path in try state.checkFiles() {
         shared.log.warning("\(path) was deleted or replaced, and has been restored")
+        shared.metrics.damage.fileRepairs.add()
       }
     } catch {
       // The store itself keeps track of corruption.

@@ -44,7 +44,7 @@ struct SnapshotClient: Sendable {
     case beginning(since: Int64)
     case fetching
     /// Waiting for the driver to verify the snapshot and swap it in.
-    case finishing(since: Int64)
+    case finishing
   }
 
   private struct Asked: Sendable {
@@ -231,7 +231,7 @@ struct SnapshotClient: Sendable {
     }
     guard asked.isEmpty else { return }
     effects.send(.snapshot(.done(transfer: transfer)), to: source, now)
-    stage = .finishing(since: now.monotonic)
+    stage = .finishing
     effects.snapshots.append(.finish)
   }
 
@@ -249,7 +249,9 @@ struct SnapshotClient: Sendable {
       } else if now.monotonic - since > Self.responseMax, at == .max {
         leave(now.monotonic)
       }
-    case .beginning(let since), .finishing(let since):
+    // Verifying a large store can take hours, and the driver always ends it with a failure or a restart.
+    case .finishing: break
+    case .beginning(let since):
       if now.monotonic - since > Self.stepMax { leave(now.monotonic) }
     case .fetching: repeatLost(now, &effects)
     }
