@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# upgrade.sh: brings the package that `terraform apply` uploaded to all nodes, one after another, the leader last.
+# upgrade.sh: installs the package and scripts that `terraform apply` uploaded, one node after another, the leader last.
 #
 # A node hands over and gets no customers before it stops, and the next one follows only when it serves again. The first
 # that does not ends this, with the others untouched: look at it (docs/operating/upgrades.md), then run this again.
@@ -42,6 +42,9 @@ file=$(read_output .upgrade.package)
 install="aws s3 cp --only-show-errors s3://$(read_output .upgrade.files)/$file /tmp/$file
   echo '$(read_output .upgrade.sha256)  /tmp/$file' | sha256sum --check --quiet
   DEBIAN_FRONTEND=noninteractive apt-get install -y -q /tmp/$file >/dev/null
+  aws s3 cp --only-show-errors --recursive s3://$(read_output .upgrade.files)/node/ /usr/local/lib/castle/
+  chmod 755 /usr/local/lib/castle/*.sh
+  /usr/local/lib/castle/services.sh
   systemctl restart castle
   exctl health --wait 120"
 for id in $(printf '%s\n' "${ids[@]}" | grep -vx "$leader") "$leader"; do

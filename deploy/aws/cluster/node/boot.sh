@@ -1,6 +1,6 @@
 # boot.sh: makes a new machine a node (user data; the module puts the settings above this line). May run again.
 #
-# Not here: what goes on afterwards (the other scripts beside this file, started by timers).
+# Not here: what goes on afterwards (the other scripts beside this file, which services.sh schedules).
 set -euo pipefail
 exec > >(logger --tag castle-boot --stderr) 2>&1
 export AWS_DEFAULT_REGION=$REGION DEBIAN_FRONTEND=noninteractive HOME=/root
@@ -117,27 +117,7 @@ if [[ ! -s /etc/castle/castle.conf ]]; then
   } >/etc/castle/castle.conf
 fi
 
-# -- what happens by the clock
-
-service() { # service NAME USER [SETTING ...]
-  printf '%s\n' "[Unit]" "Description=Castle: $1" "[Service]" "User=$2" "Nice=10" \
-    "EnvironmentFile=/etc/castle/node.env" "ExecStart=/usr/local/lib/castle/$1.sh" "${@:3}" \
-    >"/etc/systemd/system/castle-$1.service"
-}
-timer() { # timer NAME USER WHEN
-  service "$1" "$2" Type=oneshot
-  printf '[Timer]\nOnCalendar=%s\n[Install]\nWantedBy=timers.target\n' "$3" >"/etc/systemd/system/castle-$1.timer"
-}
-# On each node but readers, so that one that is down stops no backups.
-[[ -n $is_reader ]] || service backup castle Restart=always RestartSec=10 "[Install]" WantedBy=multi-user.target
-# Release 0.3 ran the backups from a timer.
-rm -f /etc/systemd/system/castle-backup.timer /etc/systemd/system/timers.target.wants/castle-backup.timer
-timer report castle "minutely"
-timer members root "minutely"
-[[ $SCHEME == http ]] || timer certificate root "weekly"
-systemctl daemon-reload
-for unit in /etc/systemd/system/castle-*.timer; do systemctl enable --now "$(basename "$unit")"; done
-[[ -n $is_reader ]] || systemctl enable --now castle-backup
+/usr/local/lib/castle/services.sh
 
 # -- the node; once its exchange lives, it founds no other one, whatever disks are lost
 
