@@ -15,7 +15,7 @@ import pytest
 from castle import BUILD, Cluster, until
 from object_store import ObjectStore
 from test_exctl import DONE, FAILED, USAGE, exctl, ok
-from test_history_repair import fill
+from test_history_repair import UNLIMITED, fill
 from test_recover import offline, place
 from test_repair import SMALL, segments
 
@@ -208,6 +208,76 @@ def test_clusters_with_the_same_genesis_share_a_destination(tmp_path):
     assert statuses[0]["genesisHash"] == statuses[1]["genesisHash"]
     assert owed(checked(backup / statuses[0]["exchangeId"])[0]) == {"USDT": "100.00000000"}
     assert owed(checked(backup / statuses[1]["exchangeId"])[0]) == {"USDT": "1000000.00000000"}
+    restore = ("snapshot", "restore", backup, "--data-dir", tmp_path / "node", "--id", 9, "-o", "json")
+    code, _, err = offline(*restore)
+    assert code == FAILED and "choose one with --exchange" in err, err
+    code, out, err = offline(*restore, "--exchange", statuses[0]["exchangeId"])
+    assert code == DONE and json.loads(out)["sourceExchangeId"] == statuses[0]["exchangeId"], err
+
+
+def test_a_running_backup_does_not_follow_a_cluster_that_replaces_its_own(tmp_path):
+    backup, errors = tmp_path / "backup", tmp_path / "errors"
+    with without_random_id() as cluster, errors.open("w") as output:
+        cluster.customer("anna", USDT=100)
+        run = subprocess.Popen(
+            [BUILD / "exctl", "backup", "run", "--to", backup, "--log-every", "1s",
+             "--admin-urls", f"http://127.0.0.1:{cluster.admin_ports[0]}",
+             "--admin-token-file", cluster.folder / "admin.token"], stdout=output, stderr=output)
+        try:
+            until(30, "no snapshot is saved", lambda: cluster.metrics(0)["castle_archived_index"] > 0)
+            ok(cluster, "deposit", "anna", "USDT", "1", "--id", "more")
+            until(30, "no log is archived", lambda: list(backup.glob("*/log-*")))
+            run.send_signal(signal.SIGSTOP)
+            cluster.kill(0)
+            shutil.rmtree(cluster.folder / "node1")
+            cluster.serve(0)
+            cluster.customer("test")
+            for number in range(20):
+                ok(cluster, "deposit", "test", "USDT", "1000000", "--id", f"test{number}")
+            before = files(backup)
+            run.send_signal(signal.SIGCONT)
+            until(40, errors.read_text, lambda: "its own destination" in errors.read_text())
+            assert files(backup) == before
+        finally:
+            run.kill()
+            run.wait()
+
+
+def test_a_copy_of_a_cluster_is_not_mixed_with_the_original(tmp_path):
+    backup, other = tmp_path / "backup", tmp_path / "other"
+    with Cluster(nodes=1) as cluster:
+        def deposit(amount, count):
+            for number in range(count):
+                ok(cluster, "deposit", "anna", "USDT", amount, "--id", f"d{number}")
+
+        cluster.customer("anna")
+        ok(cluster, "backup", "once", "--to", str(backup))
+        assert cluster.kill(0, signal.SIGTERM) == 0
+        shutil.copytree(cluster.folder / "node1", tmp_path / "copy")
+        cluster.serve(0)
+        deposit("1", 8)
+        ok(cluster, "backup", "once", "--to", str(backup))
+        assert cluster.kill(0, signal.SIGTERM) == 0
+        shutil.rmtree(cluster.folder / "node1")
+        shutil.move(tmp_path / "copy", cluster.folder / "node1")
+        cluster.serve(0)
+        deposit("1000000", 4)
+        foreign = pathlib.Path(ok(cluster, "snapshot", "save", "--to", str(other))["directory"])
+        code, _, err = exctl(cluster, "snapshot", "save", "--to", str(backup))
+        assert code == FAILED and "its own destination" in err, err
+    shutil.move(foreign, backup / foreign.parent.name)
+    for command in (("verify", backup), ("restore", backup, "--data-dir", tmp_path / "node", "--id", 9)):
+        code, out, err = offline("snapshot", *command)
+        assert code == FAILED and "comes from another cluster than the archived log" in out + err, out + err
+
+
+def test_a_backup_fails_while_a_dead_run_holds_the_lease_for_the_first_snapshot(venue, tmp_path):
+    cluster, _ = venue
+    lease = tmp_path / cluster.told(0)["exchangeId"] / "turn-0-1"
+    lease.parent.mkdir()
+    lease.write_text(str(int(time.time())))
+    code, _, err = exctl(cluster, "backup", "once", "--to", str(tmp_path))
+    assert code == FAILED and "cannot be restored until another run has saved" in err, err
 
 
 def test_the_log_of_another_cluster_is_not_replayed(tmp_path):
@@ -246,8 +316,8 @@ def test_a_node_keeps_the_unarchived_log_up_to_a_limit(tmp_path, limit):
         fill(cluster, 8000)
         if limit == 1:
             until(30, "the log exceeds its limit", lambda: not first.exists())
-        needed_snapshot = ok(cluster, "backup", "once", "--to", str(tmp_path))["directory"] is not None
-        assert needed_snapshot == (limit == 1)
+        code, out, err = exctl(cluster, "backup", "once", "--to", str(tmp_path))
+        assert code == DONE and out.startswith("saved ") == ("no longer have the log" in err) == (limit == 1), out + err
         until(30, "the archived log is kept", lambda: not first.exists())
     assert offline("snapshot", "verify", tmp_path)[0] == (FAILED if limit == 1 else DONE)
 
@@ -284,6 +354,21 @@ def test_verify_leaves_nothing_in_its_scratch_folder(venue, tmp_path):
     assert not list(scratch.iterdir())
 
 
+@pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGTERM])
+def test_an_interrupted_verify_leaves_nothing_in_its_scratch_folder(tmp_path, how):
+    backup, scratch = tmp_path / "backup", tmp_path / "scratch"
+    scratch.mkdir()
+    with Cluster(nodes=1, extra=UNLIMITED) as cluster:
+        ok(cluster, "backup", "once", "--to", str(backup))
+        fill(cluster, 10_000)
+        ok(cluster, "backup", "once", "--to", str(backup))
+    with subprocess.Popen([BUILD / "exctl", "snapshot", "verify", backup, "--scratch", scratch]) as run:
+        while run.poll() is None and not glob.glob(f"{scratch}/*/*"):
+            pass
+        run.send_signal(how)
+    assert run.returncode != DONE and not list(scratch.iterdir())
+
+
 def test_a_list_of_erased_users_adds_to_the_erasures_in_the_log(tmp_path):
     backup, listed = tmp_path / "backup", tmp_path / "erased"
     with Cluster(nodes=1) as cluster:
@@ -299,3 +384,16 @@ def test_a_list_of_erased_users_adds_to_the_erasures_in_the_log(tmp_path):
             "snapshot", "restore", backup, "--data-dir", tmp_path / f"node{len(erased)}", "--id", 9,
             "--to-index", index, "--erased", listed, "-o", "json")
         assert code == DONE and sorted(json.loads(out)["erased"]) == erased, out + err
+
+
+def test_a_restore_warns_if_no_log_shows_the_later_erasures(venue, tmp_path):
+    cluster, customer = venue
+    backup = tmp_path / "backup"
+    first = ok(cluster, "snapshot", "save", "--to", str(backup))
+    place(customer, 1)
+    ok(cluster, "snapshot", "save", "--to", str(backup))
+    for number, source in enumerate([(backup, "--to-index", first["index"]), (first["directory"],)]):
+        code, _, err = offline(
+            "snapshot", "restore", *source, "--data-dir", tmp_path / f"node{number}", "--id", 9, "--erased", os.devnull,
+            "-o", "json")
+        assert code == DONE and "users who were erased later are present again" in err, err

@@ -9,20 +9,35 @@ import Testing
 @Suite struct LogArchiveTests {
   private let backup = MemoryDestination()
 
-  /// Archives from a node that has the entries in `log` and returns them one at a time.
-  private func archive(
-    log: ClosedRange<UInt64>, snapshot: UInt64, others: [UInt64] = [], term: UInt64 = 1
-  ) throws -> LogArchive.Progress {
-    let cluster = FakeCluster(nodes: 1) { _, path in
+  /// Returns a node that has the entries in `log` and returns them one at a time.
+  private func node(log: ClosedRange<UInt64>, term: UInt64 = 1) -> AdminClient {
+    FakeCluster(nodes: 1) { _, path in
       guard let from = UInt64(path.dropFirst("log?from=".count)) else {
         return .status(200, #"{"ready":true,"commitIndex":\#(log.upperBound)}"#)
       }
       guard from >= log.lowerBound else { return .status(410, #"{"error":"gone","code":"cut"}"#) }
       let page = logPage(from...from, term: term)
       return .success(HTTPClientResponse(status: 200, body: page.encoded))
-    }
+    }.client
+  }
+
+  private func archive(
+    log: ClosedRange<UInt64>, snapshot: UInt64, others: [UInt64] = [], term: UInt64 = 1
+  ) throws -> LogArchive.Progress {
     var archive = backup.archive
-    return try archive.follow(cluster.client, snapshot: snapshot, others: others)
+    return try archive.follow(node(log: log, term: term), snapshot: snapshot, others: others)
+  }
+
+  @Test(arguments: 0..<4)
+  func `a file that is removed behind a running backup requires a new snapshot`(file: Int) throws {
+    var archive = backup.archive
+    // Three merged files, and then three single ones.
+    #expect(try archive.follow(node(log: 1...771), snapshot: 0, others: []) == .upTo(771))
+    try archive.recheck()
+    #expect(try archive.follow(node(log: 1...771), snapshot: 0, others: []) == .upTo(771))
+    try backup.remove(try backup.list("")[file].name)
+    try archive.recheck()
+    #expect(try archive.follow(node(log: 1...772), snapshot: 0, others: []) == .needsSnapshot)
   }
 
   @Test func `archiving starts after the oldest snapshot and resumes where it stopped`() throws {
@@ -55,6 +70,20 @@ import Testing
       message { try archive(log: 1...5, snapshot: 0, term: 2) }
         .contains("the archived entry 3 of exchange \(exchange) differs"))
     #expect(try backup.replayed(after: 0) == [1, 2, 3])
+  }
+
+  @Test func `a snapshot must have the timestamp of the archived entry at its index`() throws {
+    backup.addLog(1...3, 7...9)
+    func check(_ index: UInt64, second: Int) -> String {
+      message {
+        try backup.archive.requireSameHistory(as: "it", index: index, stamp: microseconds(second))
+      }
+    }
+    for index in [1, 3, 7, 9] {
+      #expect(check(UInt64(index), second: index) == "")
+      #expect(check(UInt64(index), second: 50).contains("whose entry \(index) differs"))
+    }
+    for index in [0, 5, 10] as [UInt64] { #expect(check(index, second: 50) == "") }
   }
 
   @Test func `merging small files loses no entry`() throws {

@@ -34,6 +34,19 @@ struct BackupOwnership {
     }
   }
 
+  /// Throws if the newest snapshot or the archived log under the cluster's exchange id comes from another cluster.
+  static func require(of destination: any BackupDestination, by client: AdminClient)
+    throws(CtlFailure)
+  {
+    let poll = StatusPoll(client)
+    try poll.requireResponse()
+    let owner = try BackupOwnership(poll.statuses)
+    let newest = try owner.snapshots(in: destination).last
+    if let newest { _ = try owner.owns(newest, in: destination) }
+    var archive = LogArchive(destination: destination, exchange: owner.exchange)
+    try archive.requireOwn(client, snapshot: newest?.index ?? 0)
+  }
+
   /// Returns the exchange's complete snapshots in a destination, oldest first.
   func snapshots(in destination: any BackupDestination) throws(CtlFailure) -> [BackupSnapshot] {
     BackupSnapshot.complete(try destination.list("\(exchange)/snapshot-")).sorted {

@@ -17,6 +17,8 @@ struct BackupScheduler {
   private static let scanSecondsMax = 600
   /// The minimum interval between two reports to the nodes, in seconds.
   private static let reportSeconds = 5
+  /// The error code of a run that needs a snapshot while another run holds the lease.
+  static let leasedCode = "leased"
 
   let client: AdminClient
   /// A client with a longer timeout, for taking snapshots.
@@ -66,10 +68,19 @@ struct BackupScheduler {
       if newest != nil { _ = try? archiveLog() }
       throw error
     }
-    guard try archiveLog() == .needsSnapshot else { return saved }
-    saved = try scan(isNeeded: true) ?? saved
-    _ = try archiveLog()
-    return saved
+    var progress = try archiveLog()
+    if progress == .needsSnapshot {
+      saved = try scan(isNeeded: true) ?? saved
+      progress = try archiveLog()
+    }
+    if case .upTo? = progress { return saved }
+    if let saved { return saved }
+    nextScan = 0
+    throw CtlFailure(
+      """
+      \(destination.address): the current state cannot be restored until another run has saved \
+      its snapshot; if that run has died, its lease expires within an hour
+      """, errorCode: Self.leasedCode, isTransient: true)
   }
 
   private mutating func archiveLog() throws(CtlFailure) -> LogArchive.Progress? {
@@ -108,6 +119,8 @@ struct BackupScheduler {
       archive = LogArchive(destination: destination, exchange: exchange)
       (archivedIndex, restorableTime) = (nil, nil)
     }
+    // `follow` reports a destination that cannot be read.
+    try? archive?.recheck()
     let previous = newest
     try findSnapshots(of: owner)
     var saved: SnapshotDownload.Saved?
@@ -115,6 +128,8 @@ struct BackupScheduler {
     if (isNeeded && newest == previous) || age(newest) >= intervalSeconds
       || newest.map({ isOwn[$0] }) == false
     {
+      let (client, index) = (client, newest?.index ?? 0)
+      try archive?.requireOwn(client, snapshot: index)
       let lease = BackupLease(destination: destination, exchange: exchange, after: newest)
       if try lease.acquire(now: time(nil)) {
         defer { lease.release() }
@@ -160,10 +175,13 @@ struct BackupScheduler {
     let found = try owner.snapshots(in: destination)
     newest = found.last
     isOwn = isOwn.filter { $0.value && found.contains($0.key) }
-    for snapshot in found where isOwn[snapshot] == nil {
+    // The newest is checked every time, because another cluster may have taken over the admin URLs.
+    for snapshot in found where isOwn[snapshot] == nil || snapshot == newest {
+      let wasOwn = isOwn[snapshot] == true
       do {
-        isOwn[snapshot] = try owner.owns(snapshot, in: destination)
+        isOwn[snapshot] = try owner.owns(snapshot, in: destination) || wasOwn
       } catch {
+        if !error.isTransient { isOwn[snapshot] = nil }
         // An older one may be left from a cluster that this one has replaced.
         if error.isTransient || snapshot == newest { throw error }
       }

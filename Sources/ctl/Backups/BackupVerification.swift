@@ -86,6 +86,15 @@ struct BackupVerification {
       let log = LogArchive(destination: try openDestination(destination), exchange: series.exchange)
       ends = try checkLog(log, after: members.map(\.item.applied))
       archive = log
+      for (item, finding) in members where finding.corruptions.isEmpty {
+        do {
+          try log.requireSameHistory(
+            as: item.name, index: item.applied.index.value, stamp: finding.time)
+        } catch {
+          if error.isTransient { throw error }
+          problems.append(error.description)
+        }
+      }
     }
     guard let (base, finding) = members.last(where: { $0.finding.corruptions.isEmpty }) else {
       return
@@ -142,7 +151,8 @@ struct BackupVerification {
     do {
       return try withScratchFolder(in: scratch) { path in
         var restoration = Restoration(path: path, node: NodeID(1), erased: nil, isTrial: true)
-        try restoration.run(snapshot, archive.destination, archive, end, notAfter: nil)
+        try restoration.run(
+          RestorePlan(snapshot, archive, upTo: end), archive.destination, notAfter: nil)
         try StateReading.audit(dataDirectory: path)
         return restoration.stamp
       }

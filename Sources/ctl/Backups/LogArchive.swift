@@ -41,14 +41,16 @@ struct LogArchive {
   /// After this many idle seconds the archive is rescanned, because other runs may have merged its
   /// files.
   private static let rescanSeconds = 60
+  /// The error code of a backup that another cluster wrote.
+  private static let foreignCode = "foreignBackup"
 
   let destination: any BackupDestination
   /// The 16-digit exchange id, as shown by `exctl status`.
   let exchange: String
   /// The next entry to archive, once it is known.
   private var next: UInt64?
-  /// The archive's last command, until a node has confirmed that its log has the same one.
-  private var unconfirmed: Entry?
+  /// The archive's last command, which the cluster's log must have too.
+  private var lastCommand: Entry?
   /// The first index after the last known gap, or the start of the archive.
   private var continuousFrom: UInt64 = 0
   /// The files written since the last merge, and their combined entries.
@@ -56,6 +58,8 @@ struct LogArchive {
   private var pending: LogPage?
   private var pendingBytes = 0
   private var lastUsedAt = 0
+  /// The index of the snapshot that ends the last gap that was reported.
+  private var reportedGap: UInt64 = 0
 
   init(destination: any BackupDestination, exchange: String) {
     self.destination = destination
@@ -81,13 +85,7 @@ struct LogArchive {
   mutating func follow(
     _ client: AdminClient, snapshot: UInt64, others: [UInt64]
   ) throws(CtlFailure) -> Progress {
-    let now = time(nil)
-    if next == nil || now - lastUsedAt > Self.rescanSeconds { try scan() }
-    lastUsedAt = now
-    let (client, commitIndex, committedAt) = try Self.source(client)
-    let end = max((next ?? 1) - 1, snapshot)
-    if end > commitIndex { try requireCommitted(end, client) }
-    try confirmLastCommand(client)
+    let (client, commitIndex, committedAt) = try connect(client, snapshot: snapshot)
     let starts = others.filter { $0 < snapshot }.sorted() + [snapshot]
     var from = next ?? starts[0] + 1
     var progress = ProgressPrinter()
@@ -99,6 +97,15 @@ struct LogArchive {
         guard error.errorCode == "cut" else { throw error }
         // A newer snapshot closes the gap.
         guard let start = starts.first(where: { $0 >= from }) else { return .needsSnapshot }
+        if next != nil, start > reportedGap {
+          reportedGap = start
+          printError(
+            """
+            exctl: warning: the nodes no longer have the log from index \(from), so no point \
+            between that and the snapshot at index \(start) can be restored
+
+            """)
+        }
         from = start + 1
         continue
       }
@@ -111,11 +118,35 @@ struct LogArchive {
       from = kept.last.index.value + 1
       progress.update("archived the log up to index \(from - 1) of \(max(commitIndex, from - 1))")
       // Another run wrote this file first, so let it continue.
-      if !isNew { break }
+      guard !isNew else { continue }
+      if from <= snapshot, continuousFrom <= snapshot + 1 { return .upTo(from - 1) }
+      break
     }
     guard continuousFrom <= snapshot + 1 else { return .needsSnapshot }
     let last = max(from - 1, snapshot)
     return .upTo(last, time: last >= commitIndex ? committedAt : nil)
+  }
+
+  /// Throws if the archive, or the snapshot at the given index, is known to come from another cluster. Any other
+  /// failure is left to `follow`, so that it does not prevent a snapshot.
+  mutating func requireOwn(_ client: AdminClient, snapshot: UInt64) throws(CtlFailure) {
+    do { _ = try connect(client, snapshot: snapshot) } catch {
+      if error.errorCode == Self.foreignCode { throw error }
+    }
+  }
+
+  /// Finds the end of the archive, and checks that the cluster's log continues it. Returns the result of `source`.
+  private mutating func connect(
+    _ client: AdminClient, snapshot: UInt64
+  ) throws(CtlFailure) -> (AdminClient, UInt64, time: Int64?) {
+    let now = time(nil)
+    if next == nil || now - lastUsedAt > Self.rescanSeconds { try scan() }
+    lastUsedAt = now
+    let (client, commitIndex, committedAt) = try Self.source(client)
+    let end = max((next ?? 1) - 1, snapshot)
+    if end > commitIndex { try requireCommitted(end, client) }
+    try confirmLastCommand(client)
+    return (client, commitIndex, committedAt)
   }
 
   /// Throws unless some node has committed the index at which the backup ends.
@@ -132,13 +163,13 @@ struct LogArchive {
       \(destination.address): the backup of exchange \(exchange) ends at index \(end), but the \
       cluster is at index \(reached); if another cluster wrote it, give each cluster its own \
       destination
-      """, isTransient: true)
+      """, errorCode: Self.foreignCode, isTransient: true)
   }
 
   /// Throws if the node has another entry in place of the archive's last command. Commands have timestamps, so two
   /// clusters never log the same one.
-  private mutating func confirmLastCommand(_ client: AdminClient) throws(CtlFailure) {
-    guard let archived = unconfirmed else { return }
+  private func confirmLastCommand(_ client: AdminClient) throws(CtlFailure) {
+    guard let archived = lastCommand else { return }
     var bytes: [UInt8] = []
     do throws(CtlFailure) {
       bytes = try client.rawResponse(.get("log?from=\(archived.index)")).0.body
@@ -152,9 +183,8 @@ struct LogArchive {
         """
         \(destination.address): the archived entry \(archived.index) of exchange \(exchange) differs \
         from the cluster's, so another cluster wrote it; give each cluster its own destination
-        """)
+        """, errorCode: Self.foreignCode)
     }
-    unconfirmed = nil
   }
 
   /// Returns a client that asks an up-to-date node first, that node's commit index and, if it is ready, its time. A
@@ -181,22 +211,44 @@ struct LogArchive {
     return (client.withURLs(urls), UInt64(best.index), time)
   }
 
+  /// Notices files that were removed from the destination since they were written.
+  mutating func recheck() throws(CtlFailure) {
+    guard let next else { return }
+    let files = try files()
+    let names = Set(files.map(\.name))
+    let lastMerged = files.compactMap(\.last).max() ?? 0
+    if pendingFiles.isEmpty ? lastMerged + 1 == next : pendingFiles.allSatisfy(names.contains) {
+      continuousFrom = max(continuousFrom, Self.lastGapEnd(files))
+    } else {
+      try scan()
+    }
+  }
+
+  /// Returns the first index after the last gap that the files' names show, or the start of the archive.
+  private static func lastGapEnd(_ files: [File]) -> UInt64 {
+    var (start, covered) = (files.first?.first ?? 0, UInt64(0))
+    for (file, following) in zip(files, files.dropFirst()) {
+      // The name of a single page does not show where it ends.
+      covered = max(covered, file.last ?? following.first - 1)
+      if following.first > covered + 1 { start = following.first }
+    }
+    return start
+  }
+
   /// Scans the destination to find where the archive ends.
   private mutating func scan() throws(CtlFailure) {
     (pendingFiles, pending, pendingBytes) = ([], nil, 0)
-    unconfirmed = nil
+    lastCommand = nil
     let files = try files()
-    continuousFrom = files.first?.first ?? 0
+    continuousFrom = Self.lastGapEnd(files)
     let lastMerged = files.compactMap(\.last).max() ?? 0
     next = lastMerged > 0 ? lastMerged + 1 : nil
     for file in files where file.last == nil && file.first > lastMerged {
-      let page = try read(file.name)
-      unconfirmed = page.entries.last { $0.kind == .command } ?? unconfirmed
-      append(page, file.name)
+      append(try read(file.name), file.name)
     }
     // A corrupt merged file must not stop the archiving. `snapshot verify` reports it.
-    if unconfirmed == nil, let merged = files.first(where: { $0.last == lastMerged }) {
-      unconfirmed = try? read(merged.name).entries.last { $0.kind == .command }
+    if lastCommand == nil, let merged = files.first(where: { $0.last == lastMerged }) {
+      lastCommand = try? read(merged.name).entries.last { $0.kind == .command }
     }
   }
 
@@ -204,6 +256,7 @@ struct LogArchive {
   /// same files, so they merge the same ones.
   private mutating func append(_ page: LogPage, _ name: String) {
     let first = page.after.index.value + 1
+    lastCommand = page.entries.last { $0.kind == .command } ?? lastCommand
     if first > next ?? continuousFrom { continuousFrom = first }
     next = max(next ?? 0, page.last.index.value + 1)
     if let pending, pending.last != page.after { mergePending() }
@@ -310,6 +363,36 @@ struct LogArchive {
         try body(entry)
         last = entry.id
       }
+    }
+  }
+
+  /// Throws if the archive has the last command of a snapshot with another timestamp. Clusters with one exchange id
+  /// have equal indexes and terms, but never log a command in the same microsecond.
+  ///
+  /// - Parameters:
+  ///   - index: the snapshot's index.
+  ///   - stamp: the time of the snapshot's state.
+  func requireSameHistory(as snapshot: String, index: UInt64, stamp: Int64) throws(CtlFailure) {
+    var end = index
+    for file in try files().reversed() where file.first <= end {
+      let page: LogPage
+      do { page = try read(file.name) } catch {
+        if error.isTransient { throw error }
+        // A restore from this snapshot may not need the file.
+        return
+      }
+      guard page.last.index.value >= end else { return }
+      let command = page.entries.last { $0.index.value <= end && $0.kind == .command }
+      guard let command else {
+        end = file.first - 1
+        continue
+      }
+      if Self.timestamp(command) == stamp { return }
+      throw CtlFailure(
+        """
+        \(snapshot) comes from another cluster than the archived log, whose entry \(command.index) \
+        differs; move the snapshot away, or restore it alone by passing its folder
+        """)
     }
   }
 

@@ -28,8 +28,10 @@ struct Restoration {
   /// The time of the state in microseconds since 1970, or `nil` if it was not read.
   private(set) var stamp: Int64?
   private var erasedAgain: [UserID] = []
-  /// Whether the users erased after the restore point are known.
-  private var isErasureKnown = true
+  /// The id of the exchange whose backup was restored, or `nil` for a single snapshot.
+  private var sourceExchange: String?
+  /// Why users who were erased after the restore point may be present again.
+  private var erasureGap: String?
   /// A time was requested, but the destination has no archived log.
   private var lacksLog = false
 
@@ -44,7 +46,7 @@ struct Restoration {
 
   mutating func run(snapshot: String) throws {
     let erased = erased ?? []
-    isErasureKnown = !erased.isEmpty
+    erasureGap = "a single snapshot has no log"
     do throws(StorageError) {
       exchange = try SnapshotRestore.restore(
         from: snapshot, to: path, node: node, incarnation: Random.u64() | 1,
@@ -66,15 +68,16 @@ struct Restoration {
   ) throws {
     let plan = try RestorePlan(destination, exchange: wanted, toIndex: toIndex, toTime: toTime)
     lacksLog = toTime != nil && plan.target == nil
-    try run(plan.snapshot, destination, plan.archive, plan.target, notAfter: toTime)
+    try run(plan, destination, notAfter: toTime)
   }
 
-  /// Restores `source` and applies the archived log up to `target`, or to its end.
+  /// Restores the plan's snapshot and applies the archived log up to its target.
   mutating func run(
-    _ source: BackupSnapshot, _ destination: any BackupDestination, _ archive: LogArchive,
-    _ target: UInt64?,
-    notAfter toTime: Int64?
+    _ plan: RestorePlan, _ destination: any BackupDestination, notAfter toTime: Int64?
   ) throws {
+    let source = plan.snapshot
+    sourceExchange = source.exchange
+    erasureGap = plan.successor.map { "the later backup of exchange \($0) is not read" }
     let manifest = try source.manifest(in: destination)
     func read(_ file: String, _ offset: Int, _ count: Int) throws(StorageError) -> [UInt8] {
       let name = "\(source.folder)/\(file)"
@@ -88,7 +91,7 @@ struct Restoration {
     do throws(StorageError) {
       exchange = try SnapshotRestore.restore(
         manifest, to: path, node: node, incarnation: Random.u64() | 1,
-        advance: { path, _ in try advance(path, archive, target, notAfter: toTime) },
+        advance: { path, _ in try advance(path, plan, notAfter: toTime) },
         describe: StateReading.contents, read: read
       ).lineage
     } catch {
@@ -96,15 +99,15 @@ struct Restoration {
     }
   }
 
-  /// Applies the log up to `target`, then erases the users that the rest of the log erases.
+  /// Applies the log up to the target, then erases the users that the rest of the log erases.
   private mutating func advance(
-    _ path: String, _ archive: LogArchive, _ target: UInt64?, notAfter toTime: Int64?
+    _ path: String, _ plan: RestorePlan, notAfter toTime: Int64?
   ) throws -> SnapshotContents {
-    let (contents, time, later) = try replay(path, archive, target)
+    let (contents, time, later) = try replay(path, plan)
     guard time <= toTime ?? .max else {
       throw CtlFailure(
         """
-        \(archive.destination.address): the requested time is before the earliest restorable \
+        \(plan.archive.destination.address): the requested time is before the earliest restorable \
         time, \(CivilTime.text(time)) UTC; use --to-index to restore an older snapshot
         """)
     }
@@ -114,9 +117,12 @@ struct Restoration {
 
   /// - Returns: the summary of the state, its time, and the users erased after it.
   private mutating func replay(
-    _ path: String, _ archive: LogArchive, _ target: UInt64?
+    _ path: String, _ plan: RestorePlan
   ) throws -> (SnapshotContents, Int64, [UserID]) {
+    let (archive, target) = (plan.archive, plan.target)
     var replay = try Replay(path: path)
+    try archive.requireSameHistory(
+      as: plan.snapshot.folder, index: plan.snapshot.index, stamp: replay.stamp)
     try archive.replay(after: replay.applied, upTo: target ?? .max) { try replay.apply($0) }
     if let target, replay.applied.index.value < target {
       throw CtlFailure(
@@ -128,8 +134,12 @@ struct Restoration {
     guard !isTrial, target != nil else { return (contents, time, later) }
     do {
       try archive.replay(after: replay.applied) { try replay.findErasures($0, erased: &later) }
+      if replay.applied.index.value < plan.newestIndex {
+        erasureGap =
+          "the archived log ends at index \(replay.applied.index), before the newest snapshot"
+      }
     } catch {
-      guard let erased, (error as? CtlFailure)?.isTransient != true else {
+      guard erased != nil, (error as? CtlFailure)?.isTransient != true else {
         throw CtlFailure(
           """
           cannot read from the archive which users were erased after index \
@@ -137,13 +147,7 @@ struct Restoration {
           (\(error))
           """)
       }
-      isErasureKnown = !erased.isEmpty
-      printError(
-        """
-        exctl: warning: users erased after index \(replay.applied.index) are erased again only if \
-        --erased lists them (\(error))
-
-        """)
+      erasureGap = "\(error)"
     }
     return (contents, time, later)
   }
@@ -187,12 +191,23 @@ struct Restoration {
   private var index: UInt64 { restored?.applied.index.value ?? 0 }
   private var hash: String { Hex.encode(restored?.stateHash ?? 0) }
 
+  /// A warning if erased users may be present again.
+  var warning: String? {
+    erasureGap.map {
+      """
+      users who were erased later are present again unless --erased lists them (\($0)); check \
+      this before you start the node
+      """
+    }
+  }
+
   var json: JSONValue {
     .object([
       .init("directory", .string(path)), .init("id", .number("\(node)")),
       .init("index", .number("\(index)")), .init("stateHash", .string(hash)),
       .init("time", stamp.map { .number("\($0)") } ?? .null),
       .init("exchangeId", .string(exchangeID)),
+      .init("sourceExchangeId", sourceExchange.map { .string($0) } ?? .null),
       .init("erased", .array(erasedAgain.map { .number("\($0.value)") })),
     ])
   }
@@ -201,6 +216,7 @@ struct Restoration {
     var lines = [
       "\(path): node \(node) at index \(index), the only member", "State hash \(hash)",
     ]
+    if let sourceExchange { lines.append("From the backup of exchange \(sourceExchange)") }
     if let stamp { lines.append("As of \(CivilTime.text(stamp)) UTC") }
     if lacksLog {
       lines.append("No log is archived, so any changes after this snapshot are missing.")
@@ -208,14 +224,6 @@ struct Restoration {
     if !erasedAgain.isEmpty {
       let names = erasedAgain.map { "\($0.value)" }.joined(separator: ", ")
       lines.append("Users erased again: \(names). Their accounts keep the restored balances.")
-    }
-    if !isErasureKnown {
-      lines.append(
-        """
-        Users erased after this snapshot or its readable log are present again. To erase them, \
-        restore with --erased before starting the node.
-        """
-      )
     }
     lines.append(
       """

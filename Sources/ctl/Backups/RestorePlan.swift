@@ -2,6 +2,7 @@
 //
 // Not here: restoring them (Restoration).
 
+import Storage
 import Support
 
 /// The parts of a backup that reproduce the requested state.
@@ -11,6 +12,15 @@ struct RestorePlan {
   let archive: LogArchive
   /// The last index to apply, or `nil` for the end of the archived log.
   let target: UInt64?
+  /// The highest index of any snapshot of the exchange.
+  let newestIndex: UInt64
+  /// An exchange with the same origin whose backup is newer.
+  private(set) var successor: String?
+
+  init(_ snapshot: BackupSnapshot, _ archive: LogArchive, upTo target: UInt64) {
+    (self.snapshot, self.archive, self.target) = (snapshot, archive, target)
+    newestIndex = snapshot.index
+  }
 
   /// - Parameters:
   ///   - wanted: the exchange to restore, or `nil` for the most recently saved one.
@@ -26,6 +36,15 @@ struct RestorePlan {
         run' or 'exctl snapshot save'
         """
       )
+    }
+    let origins = Self.origins(all, in: destination)
+    guard wanted != nil || Set(origins.map(\.randomID)).count == 1 else {
+      let choices = origins.map { "\($0.newest.exchange) (saved \($0.newest.time))" }
+      throw CtlFailure(
+        """
+        \(destination.address) holds backups of several clusters; choose one with --exchange: \
+        \(choices.joined(separator: ", "))
+        """)
     }
     let exchange = PlainText.trimmed(wanted ?? newest.exchange).lowercased()
     let snapshots = all.filter { $0.exchange == exchange }
@@ -63,5 +82,18 @@ struct RestorePlan {
     snapshot = source
     self.archive = archive
     self.target = target
+    newestIndex = snapshots.map(\.index).max() ?? source.index
+    let later = origins.drop { $0.newest.exchange != exchange }
+    successor = later.dropFirst().last { $0.randomID == later.first?.randomID }?.newest.exchange
+  }
+
+  /// Returns each exchange's newest snapshot, oldest first. A restored or recovered cluster has a new exchange id, but
+  /// keeps the random id of its origin, which is `nil` if the manifest cannot be read.
+  private static func origins(
+    _ snapshots: [BackupSnapshot], in destination: any BackupDestination
+  ) -> [(newest: BackupSnapshot, randomID: UInt64?)] {
+    Dictionary(snapshots.map { ($0.exchange, $0) }) { $0.time < $1.time ? $1 : $0 }.values
+      .sorted { $0.time < $1.time }
+      .map { ($0, try? $0.manifest(in: destination).contents.randomID) }
   }
 }

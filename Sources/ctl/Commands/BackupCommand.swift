@@ -62,13 +62,23 @@ struct BackupCommand: ParsableCommand {
         Run it more often than --every to archive the log more often. A snapshot is due after \
         90% of --every, so a timer that fires slightly early does not skip one.
         """)
+    /// How long to wait for another run's snapshot, if nothing can be restored without it.
+    private static let leaseWaitSeconds = 20
     @OptionGroup var plan: BackupPlan
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
       var scheduler = try plan.scheduler(cluster, every: plan.every.seconds * 9 / 10)
-      let saved = try scheduler.runOnce()
-      plan.report(saved, archivedIndex: scheduler.archivedIndex, cluster.printing)
+      let end = time(nil) + Self.leaseWaitSeconds
+      while true {
+        do throws(CtlFailure) {
+          let saved = try scheduler.runOnce()
+          return plan.report(saved, archivedIndex: scheduler.archivedIndex, cluster.printing)
+        } catch {
+          guard error.errorCode == BackupScheduler.leasedCode, time(nil) < end else { throw error }
+          sleep(1)
+        }
+      }
     }
   }
 }

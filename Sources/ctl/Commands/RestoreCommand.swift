@@ -42,8 +42,8 @@ extension SnapshotCommand {
     @Option(
       help: ArgumentHelp(
         """
-        The exchange id from 'exctl status', if the destination holds several exchanges. \
-        Default: the most recently saved.
+        The exchange id from 'exctl status', if the destination holds several exchanges. Required if \
+        they were created separately. Default: the most recently saved.
         """,
         valueName: "number"))
     var exchange: String?
@@ -100,6 +100,7 @@ extension SnapshotCommand {
         let destination = try openDestination(backup)
         try restoration.run(destination, exchange: exchange, toIndex: toIndex, toTime: try moment())
       }
+      if let warning = restoration.warning { printError("exctl: warning: \(warning)\n") }
       printing.show(restoration.json) { restoration.text }
     }
   }

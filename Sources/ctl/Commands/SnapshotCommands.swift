@@ -40,12 +40,7 @@ struct SnapshotCommand: ParsableCommand {
       let destination = try openDestination(to)
       try destination.requireWritable()
       if !(destination is TarDestination) {
-        let poll = StatusPoll(try cluster.client())
-        try poll.requireResponse()
-        let owner = try BackupOwnership(poll.statuses)
-        if let newest = try owner.snapshots(in: destination).last {
-          _ = try owner.owns(newest, in: destination)
-        }
+        try BackupOwnership.require(of: destination, by: try cluster.client())
       }
       let saved = try SnapshotDownload.save(
         cluster.client(defaultTimeout: 3600), to: destination, mibPerSecond: rateLimit.mibPerSecond)
