@@ -107,7 +107,7 @@ def test_each_alarm_is_a_heading_of_the_manual() -> None:
     manual = (ROOT / "docs" / "operating" / "alerts.md").read_text()
     text = (FOLDER / "cluster" / "alarms.tf").read_text()
     names = set(re.findall(r"\bCastle[A-Z]\w+", text))
-    assert len(names) == 8 and all(f"\n## {name}\n" in manual for name in names)
+    assert len(names) == 9 and all(f"\n## {name}\n" in manual for name in names)
 
 
 def test_shellcheck_finds_nothing_in_the_scripts() -> None:
