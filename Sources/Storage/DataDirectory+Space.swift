@@ -1,4 +1,4 @@
-// DataDirectory+Space: makes room for a peer's snapshot on a disk that cannot hold two stores.
+// DataDirectory+Space: frees space for a peer's snapshot on a disk that cannot hold two stores.
 //
 // Invariant: the log is never touched, so the node keeps its votes and every entry that it has acknowledged.
 // Not here: deciding that a peer's state is better (Replica), the download (SnapshotInstall).

@@ -2,7 +2,7 @@
 //
 // The publisher pins the rows at each comparison point while an operator is waiting for one. The digest is then
 // computed in the background, so that every node describes the same log index.
-// Invariant: pinned rows are released once nobody asks for them, because they keep replaced files on disk.
+// Invariant: pinned rows are released after an idle timeout, because they keep replaced files on disk.
 // Not here: the digest's contents (Market), comparing digests (exctl).
 
 import Admin
@@ -23,7 +23,7 @@ struct HistoryDigests {
   private static let rowsPerStep = 5000
   /// How long after the last request rows are pinned or kept, in microseconds.
   private static let idleTimeout: Int64 = 30_000_000
-  /// The limit on pinned points that nobody has asked for.
+  /// The maximum number of pinned comparison points whose digest has not been requested.
   private static let unclaimedMax = 8
 
   private enum Stage {
@@ -86,7 +86,7 @@ struct HistoryDigests {
     }
   }
 
-  /// Hashes the next rows, and drops the jobs that nobody asks for.
+  /// Hashes the next rows, and removes the jobs that have reached the idle timeout.
   mutating func step() {
     let now = SystemClock.monotonic()
     jobs.removeAll { now - $0.usedAt > Self.idleTimeout }

@@ -1,6 +1,6 @@
 // ExchangeID: the id under which an exchange's backups, connectors and proofs are kept apart from others.
 //
-// Not here: drawing a lineage (Storage) or a random id (StateMachine).
+// Not here: generating a lineage (Storage) or a random id (StateMachine).
 
 import Wire
 

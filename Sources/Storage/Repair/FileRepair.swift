@@ -57,7 +57,7 @@ public final class FileRepair {
     return .goOn
   }
 
-  /// Adds the next page of the rows that `step` asked for.
+  /// Writes a peer's response to the request that `step` returned.
   public func supply(_ page: RowPage) throws(StorageError) {
     guard let request else { preconditionFailure("no rows were requested") }
     for row in page.rows {

@@ -21,7 +21,7 @@ protocol FileRewrite: AnyObject {
   func cursor(from key: [UInt8]) throws(StorageError) -> RowCursor
   /// Writes a record that a cursor returned.
   func copy(_ record: HistoryRow) throws(StorageError)
-  /// Returns whether reads find this row from a peer without the file.
+  /// Returns whether another local file already holds a peer's row.
   func isRedundant(_ row: HistoryRow) -> Bool
   /// Writes a row from a peer.
   func insert(_ row: HistoryRow) throws(StorageError)
@@ -38,7 +38,7 @@ final class SegmentRewrite: FileRewrite {
   init(_ entry: SegmentEntry, of store: StateStore) throws(StorageError) {
     let older = store.segments.entries.prefix { $0.file !== entry.file }
     let since = older.last { $0.series == .history }?.stamp ?? 0
-    // Only history files have reliable timestamps. The keys of events already follow time.
+    // Only the history series has reliable timestamps. The keys of events already follow time.
     times = entry.series == .history ? min(since, entry.stamp)...entry.stamp : 0...Int64.max
     (self.store, self.entry) = (store, entry)
     writer = try store.makeWriter(entry.series)
