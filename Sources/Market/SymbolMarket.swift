@@ -198,16 +198,16 @@ struct SymbolMarket {
     of symbol: SymbolID, _ rows: any RowReader
   ) throws -> [TradeRecord] {
     let prefix = MarketRows.key(MarketRows.tradePrefix, symbol).bytes
-    var found: [(key: [UInt8], value: [UInt8])] = []
+    var newest: [TradeRecord] = []
     do {
-      try rows.scanLocal(from: prefix, upTo: RowKey.after(prefix), reverse: true) { key, value in
-        found.append((key, value))
-        return found.count < recentTradesMax
-      }
+      _ = try rows.collect(
+        from: prefix, upTo: RowKey.after(prefix), reverse: true, limit: recentTradesMax,
+        isLocal: true
+      ) { key, value throws(WireError) in newest.append(try TradeRecord(key: key, value: value)) }
     } catch {
-      if found.isEmpty { throw error }
+      // Only the last trade is required. Queries read older ones from the store.
+      if newest.isEmpty || error is WireError { throw error }
     }
-    let newest = try found.map { try TradeRecord(key: $0.key, value: $0.value) }
     let unbroken = newest.enumerated().prefix { $1.id.value == newest[0].id.value - Int64($0) }
     return unbroken.reversed().map(\.element)
   }

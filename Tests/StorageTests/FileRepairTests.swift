@@ -232,11 +232,29 @@ import Wire
     try flip(segments(node, .history)[0], at: 10)
     node.scrub()
     let name = try #require(node.store.damagedFiles.first)
-    #expect(throws: StorageError.self) { try node.store.repair(name) { _ in false } }
     let repair = try #require(try node.store.repair(name))
     while try repair.step() == .goOn {}
     let page = RowPage(rows: [RowChange(key: SegmentModel.key(0x15, 1), value: [1])], isLast: true)
     #expect(throws: StorageError.self) { try repair.supply(page) }
+  }
+
+  @Test func `a repair stops when the disk has no space for it`() throws {
+    let node = try Node(folder.file("node"), seed: 25)
+    try node.advance(to: 100, commitEvery: 100)
+    try flip(segments(node, .history)[0], at: 10)
+    node.scrub()
+    let name = try #require(node.store.damagedFiles.first)
+    let files = try LinuxDisk().list(node.store.path).sorted()
+    #expect(throws: StorageError.self) { try node.store.repair(name) { _ in false } }
+    do {
+      var hasSpace = true
+      let repair = try #require(try node.store.repair(name) { _ in hasSpace })
+      #expect(try repair.step() == .goOn)
+      hasSpace = false
+      let error = #expect(throws: StorageError.self) { try repair.step() }
+      #expect(error?.message.contains("free space") == true)
+    }
+    #expect(try LinuxDisk().list(node.store.path).sorted() == files)
   }
 
   @Test func `pinned rows stay as they were while the store changes`() throws {

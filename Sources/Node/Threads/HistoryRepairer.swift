@@ -88,10 +88,6 @@ struct HistoryRepairer {
 
   private mutating func advance() throws(StorageError) -> String? {
     guard let job else { return nil }
-    // The replacement can be larger than the damaged file, and must leave space for the log.
-    guard shared.hasCapacity(toFlush: job.repair.bytesAdded) else {
-      throw StorageError(job.repair.name, "its repair needs more free space")
-    }
     switch try job.repair.step() {
     case .goOn: break
     case .fetch(let rows): ask(for: rows, atLeast: job.atLeast)

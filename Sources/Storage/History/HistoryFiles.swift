@@ -85,20 +85,27 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   /// The current files as the catalog lists them.
   var listing: [HistoryCatalog.Entry] { inUse.map(\.catalogEntry) }
 
-  /// Returns cursors over the files that can have rows in `range`, newest first. `isLocal` skips archived rows.
-  func cursors(_ range: KeyRange, isLocal: Bool = false) throws(StorageError) -> [RowCursor] {
+  /// Returns cursors over the included files that can have rows in `range`, newest first. `isLocal` skips archived
+  /// rows.
+  func cursors(
+    _ range: KeyRange, isLocal: Bool = false,
+    where isIncluded: (HistoryFile) -> Bool = { _ in true }
+  ) throws(StorageError) -> [RowCursor] {
     let (low, high) = range.kinds
     var cursors: [RowCursor] = []
     for file in files.withLock({ $0.inUse }).reversed()
-    where !file.prefixes.isDisjoint(with: low...max(low, high)) {
+    where !file.prefixes.isDisjoint(with: low...max(low, high)) && isIncluded(file) {
       cursors.append(try file.cursor(range, archive: isLocal ? nil : archive))
     }
     return cursors
   }
 
-  func row(_ key: [UInt8]) throws(StorageError) -> [UInt8]? {
+  func row(
+    _ key: [UInt8], where isIncluded: (HistoryFile) -> Bool = { _ in true }
+  ) throws(StorageError) -> [UInt8]? {
     if files.withLock({ $0.inUse.isEmpty }) { return nil }
-    var rows = MergedRows(newestFirst: try cursors(KeyRange(from: key, upTo: key + [0])))
+    let range = KeyRange(from: key, upTo: key + [0])
+    var rows = MergedRows(newestFirst: try cursors(range, where: isIncluded))
     return try rows.copyRows(1).first?.value
   }
 
@@ -108,11 +115,8 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   func read(from start: [UInt8], bytes: Int) throws(StorageError) -> [UInt8]? {
     var left = bytes
     var resume: [UInt8]?
-    var cursors: [RowCursor] = []
-    for file in inUse.reversed() where file.contents.damage == nil {
-      cursors.append(try file.cursor(KeyRange(from: start)))
-    }
-    try StateStore.scan(cursors, reverse: false) { key, value in
+    let intact = try cursors(KeyRange(from: start), isLocal: true) { $0.contents.damage == nil }
+    try StateStore.scan(intact, reverse: false) { key, value in
       left -= key.count + value.count
       if left <= 0 { resume = key + [0] }
       return resume == nil

@@ -27,6 +27,7 @@ public final class FileRepair {
   private static let end: [UInt8] = [0xFF]
 
   private let file: any FileRewrite
+  private let hasCapacity: (_ bytes: Int) -> Bool
   /// The rows below this key have been written.
   private var position: [UInt8]
   /// The key at which the file is readable again, while rows before it are missing.
@@ -34,11 +35,15 @@ public final class FileRepair {
   /// The number of rows that peers have supplied.
   public private(set) var rowsFetched = 0
   /// The uncompressed size of the peers' rows that were written.
-  public private(set) var bytesAdded = 0
+  private var bytesAdded = 0
 
-  init(_ file: any FileRewrite) {
-    self.file = file
+  /// - Throws: unless the disk has space for `bytes`, the size of the damaged file.
+  init(
+    _ file: any FileRewrite, bytes: Int, _ hasCapacity: @escaping (_ bytes: Int) -> Bool
+  ) throws(StorageError) {
+    (self.file, self.hasCapacity) = (file, hasCapacity)
     position = file.start
+    try requireSpace(bytes)
   }
 
   /// The name of the damaged file.
@@ -46,6 +51,8 @@ public final class FileRepair {
 
   /// Does a few milliseconds of work and returns the caller's next action.
   public func step() throws(StorageError) -> Step {
+    // The replacement can be larger than the damaged file, and must leave space for the log.
+    try requireSpace(bytesAdded)
     if let request { return .fetch(request) }
     (position, gapEnd) = (gapEnd ?? position, nil)
     let (rows, error) = read(from: position, limit: Self.rowsPerStep)
@@ -76,6 +83,11 @@ public final class FileRepair {
 
   /// Replaces the damaged file. The store must hold every log entry that the supplied rows reflect.
   public func finish() throws(StorageError) { try file.finish() }
+
+  private func requireSpace(_ bytes: Int) throws(StorageError) {
+    guard !hasCapacity(bytes) else { return }
+    throw StorageError(name, "its repair needs \(bytes) bytes of free space above the reserve")
+  }
 
   /// The missing rows of the first kind that has any. A gap can span kinds that the file never holds.
   private var request: RowRequest? {

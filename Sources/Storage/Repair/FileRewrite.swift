@@ -109,11 +109,7 @@ final class HistoryRewrite: FileRewrite {
 
   /// The peer cannot tell which of its old rows were in this file, so it sends all rows in the gap.
   func isRedundant(_ row: HistoryRow) -> Bool {
-    let others = store.history.inUse.reversed().filter { $0 !== file && !$0.isArchived }
-    let range = KeyRange(from: row.key, upTo: row.key + [0])
-    guard let cursors = try? others.map({ try $0.cursor(range) }) else { return false }
-    var rows = MergedRows(newestFirst: cursors)
-    return (try? rows.copyRows(1))?.first?.value == row.value
+    (try? store.history.row(row.key) { $0 !== file && !$0.isArchived }) == row.value
   }
 
   func insert(_ row: HistoryRow) throws(StorageError) {

@@ -10,27 +10,19 @@ extension StateStore {
   ///
   /// - Parameter hasCapacity: returns whether the disk has space for the given number of bytes.
   public func repair(
-    _ name: String, _ hasCapacity: (_ bytes: Int) -> Bool = { _ in true }
+    _ name: String, _ hasCapacity: @escaping (_ bytes: Int) -> Bool = { _ in true }
   ) throws(StorageError) -> FileRepair? {
-    func requireSpace(_ bytes: Int) throws(StorageError) {
-      guard hasCapacity(bytes) else {
-        throw StorageError(
-          DiskPath.join(path, name), "its repair needs \(bytes) bytes of free space")
-      }
-    }
     guard damagedFiles.contains(name) else { return nil }
     if let entry = segments.entries.first(where: { $0.file.contents.name == name }) {
       // A merge would not remove the replacement, whose old rows would then hide newer ones. No later merge takes a
       // damaged file.
       guard !segments.isClaimed(entry.file) else { return nil }
-      try requireSpace(entry.bytes)
-      return FileRepair(try SegmentRewrite(entry, of: self))
+      return try FileRepair(SegmentRewrite(entry, of: self), bytes: entry.bytes, hasCapacity)
     }
     guard let file = history.inUse.first(where: { $0.contents.name == name }) else {
       return nil
     }
-    try requireSpace(file.bytes)
-    return FileRepair(try HistoryRewrite(file, of: self))
+    return try FileRepair(HistoryRewrite(file, of: self), bytes: file.bytes, hasCapacity)
   }
 
   /// Reads the first rows of a request. The page ends early before a row that cannot be read.

@@ -165,20 +165,24 @@ public final class SnapshotStore: Sendable {
       state.ignored.removeAll { damaged.contains($0) }
       return old.map(\.directory) + ignored
     }
-    for path in removed { try removeFiles(path) }
-    if !removed.isEmpty { try disk.syncDirectory(directory) }
+    try remove(removed)
   }
 
-  /// Removes the snapshots that have a file with this name, and returns their number.
+  /// Removes the snapshots that have a damaged file with this name, and returns their number. Snapshots in use are
+  /// removed too, because no transfer of them can succeed.
   public func removeAll(containing name: String) throws(StorageError) -> Int {
     let removed = state.withLock { state in
       let found = state.snapshots.filter { $0.manifest.files.contains { $0.name == name } }
       state.snapshots.removeAll(where: found.contains)
       return found
     }
-    for snapshot in removed { try removeFiles(snapshot.directory) }
-    try disk.syncDirectory(directory)
+    try remove(removed.map(\.directory))
     return removed.count
+  }
+
+  private func remove(_ paths: [String]) throws(StorageError) {
+    for path in paths { try removeFiles(path) }
+    if !paths.isEmpty { try disk.syncDirectory(directory) }
   }
 
   /// Reads a chunk of a snapshot file for transfer. Returns fewer than `count` bytes only at the
