@@ -310,6 +310,15 @@ import Wire
     #expect(fetch.client.source == nil, "the source is left")
   }
 
+  @Test func `verifying an installed snapshot never times out`() {
+    let fetch = Fetch()
+    fetch.begin([])
+    #expect(fetch.effects.last == .finish)
+    let before = fetch.effects.count
+    for _ in 0..<10 { fetch.tick(SnapshotClient.stepMax + 1) }
+    #expect(fetch.client.installing == Self.id && fetch.effects.count == before)
+  }
+
   @Test func `a fetch can be cancelled until all chunks are written`() {
     for chunks in 0..<4 {
       let fetch = Fetch()

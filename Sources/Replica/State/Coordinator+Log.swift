@@ -40,6 +40,7 @@ extension Coordinator {
   }
 
   mutating func reportCompaction(_ effects: inout Effects) {
+    // A replacement for a damaged store can be older than that store, and then needs the log after it.
     guard !needsState, !(client.isReplacingStore && client.hasBegun) else { return }
     // When disk space is low, stop retaining the log for a snapshot transfer. Otherwise one slow
     // member could block all writes.

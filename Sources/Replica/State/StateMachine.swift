@@ -195,7 +195,7 @@ public struct StateMachine: ~Copyable {
       apply(position, isPlain, at: index, payload.stamp, &events, &outcomes)
     }
     if isNew, !marker.genesisHash.isEmpty, behaviourVersion >= Behaviour.randomExchangeID {
-      marker.randomID = drawID()
+      marker.randomID = deriveID()
     }
     weightApplied += requests.others.reduce(requests.count) { $0 + $1.weight - 1 }
     duplicates.seal()
@@ -311,7 +311,7 @@ public struct StateMachine: ~Copyable {
   }
 
   /// Derives the id of a new cluster from its first members, whose incarnations are random. It is never 0.
-  private func drawID() -> UInt64 {
+  private func deriveID() -> UInt64 {
     let hash = RowHash.of(key: marker.genesisHash, value: marker.configuration?.encoded ?? [])
     return max(UInt64(truncatingIfNeeded: hash), 1)
   }
