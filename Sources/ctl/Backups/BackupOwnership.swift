@@ -18,8 +18,9 @@ struct BackupOwnership {
   private let members: [Member]
 
   /// Reads the identity from the most advanced of the nodes' statuses.
-  init(_ statuses: [JSONValue]) throws(CtlFailure) {
-    let status = statuses.filter { $0["exchangeId"]?.text != nil }
+  init(_ poll: StatusPoll) throws(CtlFailure) {
+    try poll.requireResponse()
+    let status = poll.statuses.filter { $0["exchangeId"]?.text != nil }
       .max { $0["commitIndex"]?.integer ?? 0 < $1["commitIndex"]?.integer ?? 0 }
     guard let status, let exchange = status["exchangeId"]?.text else {
       throw CtlFailure("the nodes have not formed a cluster yet", isTransient: true)
@@ -38,9 +39,7 @@ struct BackupOwnership {
   static func require(of destination: any BackupDestination, by client: AdminClient)
     throws(CtlFailure)
   {
-    let poll = StatusPoll(client)
-    try poll.requireResponse()
-    let owner = try BackupOwnership(poll.statuses)
+    let owner = try BackupOwnership(StatusPoll(client))
     let newest = try owner.snapshots(in: destination).last
     if let newest { _ = try owner.owns(newest, in: destination) }
     var archive = LogArchive(destination: destination, exchange: owner.exchange)

@@ -112,8 +112,7 @@ struct BackupScheduler {
   /// Scans the destination, saves a snapshot if it is due or `isNeeded`, and removes expired ones.
   private mutating func scan(isNeeded: Bool) throws(CtlFailure) -> SnapshotDownload.Saved? {
     let poll = StatusPoll(client)
-    try poll.requireResponse()
-    let owner = try BackupOwnership(poll.statuses)
+    let owner = try BackupOwnership(poll)
     let exchange = owner.exchange
     if archive?.exchange != exchange {
       archive = LogArchive(destination: destination, exchange: exchange)

@@ -88,8 +88,9 @@ struct LogArchive {
     let (client, commitIndex, committedAt) = try connect(client, snapshot: snapshot)
     let starts = others.filter { $0 < snapshot }.sorted() + [snapshot]
     var from = next ?? starts[0] + 1
+    var isOvertaken = false
     var progress = ProgressPrinter()
-    while from <= commitIndex {
+    while from <= commitIndex, !isOvertaken {
       let bytes: [UInt8]
       do throws(CtlFailure) {
         bytes = try client.rawResponse(.get("log?from=\(from)")).0.body
@@ -118,12 +119,11 @@ struct LogArchive {
       from = kept.last.index.value + 1
       progress.update("archived the log up to index \(from - 1) of \(max(commitIndex, from - 1))")
       // Another run wrote this file first, so let it continue.
-      guard !isNew else { continue }
-      if from <= snapshot, continuousFrom <= snapshot + 1 { return .upTo(from - 1) }
-      break
+      isOvertaken = !isNew
     }
     guard continuousFrom <= snapshot + 1 else { return .needsSnapshot }
-    let last = max(from - 1, snapshot)
+    // The nodes must keep the log that the other run has yet to archive.
+    let last = isOvertaken ? from - 1 : max(from - 1, snapshot)
     return .upTo(last, time: last >= commitIndex ? committedAt : nil)
   }
 
