@@ -74,7 +74,11 @@ def test_a_fourth_node_touches_no_other_and_founds_nothing(module: Module) -> No
 
 def test_a_node_that_goes_takes_only_its_own_along(module: Module) -> None:
     del module.variables["nodes"]["2"]
-    assert actions(module.plan()) == {f'{name}["2"]': "delete" for name in OF_A_NODE} | NEW_LIST
+    with pytest.raises(AssertionError, match="Instance cannot be destroyed"):
+        module.plan()
+    module.terraform("state", "rm", 'module.castle.aws_ebs_volume.node["2"]')
+    gone = {f'{name}["2"]': "delete" for name in OF_A_NODE if name != "aws_ebs_volume.node"}
+    assert actions(module.plan()) == gone | NEW_LIST
     module.apply(*APPLIED)
     assert zones(module) == {"1": "a", "3": "c", "4": "b"}
 

@@ -59,7 +59,9 @@ resource "aws_vpc_endpoint" "s3" {
 }
 
 locals {
-  nodes     = var.nodes != null ? var.nodes : tomap({ for id in [1, 2, 3] : id => element(var.zones, id - 1) })
+  # Moving a node would replace its volume, so the order of zones matters only in a region without a, b or c.
+  homes     = length(setsubtract(["a", "b", "c"], var.zones)) == 0 ? tolist(["a", "b", "c"]) : var.zones
+  nodes     = var.nodes != null ? var.nodes : tomap({ for id in [1, 2, 3] : id => element(local.homes, id - 1) })
   places    = { for place, letter in split("", "abcdefghijklmnopqrstuvwxyz") : letter => place }
   addresses = { for id, zone in local.nodes : id => cidrhost(cidrsubnet(var.cidr, 8, local.places[zone]), 10 + tonumber(id)) }
 }

@@ -30,8 +30,9 @@ locals {
       cluster-secret-file = "/etc/castle/cluster.secret"
       admin-token-file    = "/etc/castle/admin.token"
       genesis             = "/etc/castle/genesis.json"
-      trusted-proxies     = var.cidr
     },
+    # The other load balancer preserves the client's address, so it needs no trust.
+    var.cdn ? { trusted-proxies = local.page_range } : {},
     local.is_secure ? {
       public-url      = "https://${local.names.page}"
       tls-certificate = "/etc/castle/tls.pem"
@@ -87,6 +88,10 @@ resource "aws_ebs_volume" "node" {
   throughput        = var.volume.mibs
   encrypted         = true
   tags              = { Name = "${var.name}-${each.key}", Note = "Never put back a copy of it: the others refuse it." }
+
+  lifecycle {
+    prevent_destroy = true
+  }
 }
 
 resource "aws_instance" "node" {

@@ -1,10 +1,12 @@
 # With cdn = true, CloudFront and WAF serve the web page's domain. Static files are cached at the edge. Other requests
 # go through a VPC origin to a second load balancer, which forwards the client's IP address.
 #
-# Only this load balancer is listed in trusted-proxies. It is not reachable from the internet.
+# Only this load balancer's subnets are listed in trusted-proxies. It is not reachable from the internet.
 
 locals {
   page = var.cdn ? toset(["page"]) : toset([])
+  # The third-octet range 64 to 95 holds only this load balancer, whose own addresses change.
+  page_range = cidrsubnet(var.cidr, 3, 2)
   # The published ids of AWS managed policies.
   cache_nothing  = "4135ea2d-6df8-44a3-9df3-4b5a84be39ad"
   cache_files    = "658327ea-f89d-4fab-a63d-7e88639e58f6"
@@ -44,12 +46,20 @@ resource "aws_vpc_security_group_egress_rule" "page" {
   to_port                      = each.value
 }
 
+resource "aws_subnet" "page" {
+  for_each          = var.cdn ? toset(var.zones) : []
+  vpc_id            = aws_vpc.own.id
+  availability_zone = aws_subnet.zone[each.key].availability_zone
+  cidr_block        = cidrsubnet(local.page_range, 5, local.places[each.key])
+  tags              = { Name = "${var.name}-page-${each.key}" }
+}
+
 resource "aws_lb" "page" {
   for_each           = local.page
   name               = "${var.name}-page"
   load_balancer_type = "application"
   internal           = true
-  subnets            = [for zone in var.zones : aws_subnet.zone[zone].id]
+  subnets            = [for zone in var.zones : aws_subnet.page[zone].id]
   security_groups    = [aws_security_group.page["page"].id]
   # Longer than the 20 s between WebSocket pings. Shorter than the node's idle timeout of 75 s, or the balancer could
   # reuse a connection that the node is closing and return 502.

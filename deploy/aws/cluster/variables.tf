@@ -50,7 +50,8 @@ variable "cdn" {
 
 variable "nodes" {
   description = <<-EOT
-    The nodes, as id = zone letter. Ids count up and are never reused. Null: nodes 1 to 3, spread over the first zones.
+    The nodes, as id = zone letter. Ids count up and are never reused. Null: nodes 1 to 3 in the zones a, b and c, or
+    in the first zones if one of those is not listed.
   EOT
   type        = map(string)
   default     = null
@@ -72,7 +73,7 @@ variable "founders" {
 }
 
 variable "zones" {
-  description = "The letters of the availability zones, such as a, c and d in ap-northeast-1. More may be added at the end."
+  description = "The letters of the availability zones, such as a, c and d in ap-northeast-1. Set nodes before you add one."
   type        = list(string)
   default     = ["a", "b", "c"]
   nullable    = false

@@ -83,6 +83,22 @@ run "default_nodes_follow_the_zones" {
   }
 }
 
+run "the_order_of_zones_moves_no_node" {
+  command = plan
+  variables {
+    zones = ["d", "c", "a", "b"]
+  }
+
+  assert {
+    condition     = local.nodes == tomap({ "1" = "a", "2" = "b", "3" = "c" })
+    error_message = "The default nodes have moved: ${jsonencode(local.nodes)}"
+  }
+  assert {
+    condition     = !contains(keys(local.configuration), "trusted-proxies")
+    error_message = "A proxy is trusted without a CDN, so a client in the VPC could spoof its address."
+  }
+}
+
 run "a_missing_zone_is_rejected" {
   command = plan
   variables {
@@ -161,6 +177,10 @@ run "cloudfront_stands_before_the_page_alone" {
   assert {
     condition     = aws_lb.page["page"].internal && aws_vpc_security_group_ingress_rule.page["page"].cidr_ipv4 == null
     error_message = "The page's load balancer is exposed, so a caller could spoof any client address."
+  }
+  assert {
+    condition     = local.configuration["trusted-proxies"] == "10.71.64.0/19" && aws_subnet.page["c"].cidr_block == "10.71.66.0/24"
+    error_message = "Only the subnets of the page's load balancer may be trusted."
   }
   assert {
     condition     = aws_wafv2_web_acl.page["page"].scope == "CLOUDFRONT" && aws_acm_certificate.page["page"].region == "us-east-1"
