@@ -4,6 +4,7 @@
 // Not here: checks that need the chain node or Castle (Connector).
 
 import Disk
+import Glibc
 import Support
 import Wire
 
@@ -104,6 +105,27 @@ struct Settings {
     }
   }
 
+  /// One line per setting in the syntax of the file, with the value in effect. Secrets appear only as file names.
+  var effectiveLines: [String] {
+    let values: [String: String?] = [
+      "asset": asset, "network": network,
+      "admin-urls": adminURLs.map { "\($0)" }.joined(separator: ","),
+      "admin-token-file": adminTokenFile, "admin-ca-file": adminCAFile, "journal": journal,
+      "chain": chain,
+      "genesis-block": genesis, "rpc-url": "\(rpcURL)", "rpc-cookie-file": rpcCookieFile,
+      "hot-wallet": hotWallet,
+      "hot-min": Amount.text(hotMin), "cold-wallet": cold?.wallet, "cold-address": cold?.address,
+      "hot-max": cold.map { Amount.text($0.hotMax) },
+      "hot-target": cold.map { Amount.text($0.hotTarget) },
+      "fee-rate-min": String(fees.rateMin), "fee-rate-max": String(fees.rateMax),
+      "fee-target-blocks": String(fees.targetBlocks), "bump-after-blocks": String(fees.bumpBlocks),
+      "address-stock": String(addressStock), "poll-milliseconds": String(pollMilliseconds),
+      "metrics-listen": metricsAddress?.description,
+    ]
+    return Self.keys.map { key, _ in values[key]?.map { "\(key) = \($0)" } ?? "# \(key) is not set"
+    }
+  }
+
   private static func cold(_ lines: inout SettingLines, hotWallet: String, hotMin: Int64) -> Cold? {
     let keys = ["cold-wallet", "cold-address", "hot-max", "hot-target"]
     guard keys.contains(where: { lines.text($0) != nil }) else { return nil }
@@ -154,9 +176,15 @@ private struct SettingLines {
 
   func text(_ key: String) -> String? { lines[key]?.value }
 
-  func path(_ key: String) -> String? {
-    guard let path = text(key), !path.hasPrefix("/"), let folder else { return text(key) }
-    return DiskPath.join(folder, path)
+  mutating func path(_ key: String) -> String? {
+    guard let line = lines[key] else { return nil }
+    let resolved = { [folder] (path: String) in
+      path.hasPrefix("/") ? path : folder.map { DiskPath.join($0, path) } ?? path
+    }
+    if let problem = ShellPath.problem(line.value, exists: { access(resolved($0), F_OK) == 0 }) {
+      errors.append("line \(line.number): \(key): \(problem)")
+    }
+    return resolved(line.value)
   }
 
   mutating func value<Value>(_ key: String, _ expected: String, _ parse: (String) -> Value?)

@@ -38,9 +38,9 @@ struct ClusterGenesis {
     guard let path = settings.genesisFile else { return try withoutFile(settings) }
     do {
       let file = try read(path)
-      if settings.mayBootstrap, let fee = file.contents.unconfirmedFee {
+      if settings.mayBootstrap, let mistake = file.contents.likelyMistake {
         throw SettingError(
-          "\(path): \(fee) (a node that joins an existing cluster can use --cluster-state existing)",
+          "\(path): \(mistake) (a node that joins an existing cluster can use --cluster-state existing)",
           related: [.clusterState]
         )
       }

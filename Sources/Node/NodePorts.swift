@@ -69,17 +69,18 @@ struct NodePorts {
         settings: settings, clusterID: venue, genesisHash: files.directory.genesisHash,
         clientAddress: settings.clientListen.description), loops: loops, peers: peers,
       certificate: certificate)
+    let httpCertificate = settings.tls == nil ? nil : certificate
     // Bind the admin port first, so that readiness can be checked once the client port is open.
     let adminServer = try bind("admin", settings.adminListen) {
       try HTTPServer.bind(
         $0, group: group, loops: loops, connectionsMax: connections,
         options: HTTPServer.Options(
           service: admin, site: WebSite(settings.web, for: .operators, settings.adminLogin),
-          certificate: certificate, proxies: { addresses.proxies }))
+          certificate: httpCertificate, proxies: { addresses.proxies }))
     }
     let options = HTTPServer.Options(
       service: client, site: WebSite(settings.web, for: .customers, settings.clientLogin),
-      certificate: certificate, proxies: { addresses.proxies })
+      certificate: httpCertificate, proxies: { addresses.proxies })
     let fix = FIXServer.Options(
       client: client, shared: shared, addresses: addresses, certificate: certificate,
       connectionsMax: connections)

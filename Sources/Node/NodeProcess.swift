@@ -49,7 +49,7 @@ final class NodeProcess: Sendable {
     self.log = log
     self.settings = Mutex(settings)
     if let problem = StartupCheck(settings).problems.first { throw problem }
-    if let files = settings.tls {
+    if let files = settings.certificate {
       certificate = try CertificateReloader(files, log: log)
     } else {
       certificate = nil

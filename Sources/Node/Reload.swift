@@ -7,7 +7,9 @@ import Logging
 
 extension NodeSettings {
   /// Whether the node has anything to reload on SIGHUP.
-  var reloadsOnSIGHUP: Bool { tls != nil || logs.accessLog != nil || sources[.config] != nil }
+  var reloadsOnSIGHUP: Bool {
+    certificate != nil || logs.accessLog != nil || sources[.config] != nil
+  }
 }
 
 extension NodeProcess {

@@ -191,7 +191,7 @@ class Scripted:
         return urllib.parse.urlencode({"code": code, "state": sent["state"]})
 
     def respond(self, path, authorization, form):
-        if path == "/tenant/.well-known/openid-configuration":
+        if path.partition("?")[0] == "/tenant/.well-known/openid-configuration":
             return 200, {"issuer": self.issuer, "authorization_endpoint": f"{self.base}/authorize?policy=a",
                          "token_endpoint": f"{self.base}/token", "jwks_uri": f"{self.base}/keys",
                          "userinfo_endpoint": f"{self.base}/userinfo"}

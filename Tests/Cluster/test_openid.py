@@ -166,6 +166,20 @@ def test_the_client_secret_can_be_posted_and_the_address_can_come_from_userinfo(
     assert emil.send("GET", "me")["login"] == "emil@example.org"
 
 
+def test_a_user_of_entra_id_signs_up(provider):
+    entra = Cluster(nodes=1)
+    entra.extra += flags(f"{provider.issuer}?appid=0a1b-2c", entra.folder, SITE)
+    with entra:
+        set_policy(entra, "open")
+        for claims in [{"email_verified": None}, {"email_verified": None, "xms_edov": False},
+                       {"email_verified": False, "xms_edov": True}]:
+            assert verified(Browser(entra), provider, "x", **claims).refusal("POST", "openid/signup") == "unverified"
+        browser = verified(Browser(entra), provider, "o'neil", email_verified=None, xms_edov=True)
+        browser.send("POST", "openid/signup")
+        assert browser.send("GET", "me")["login"] == "o'neil@example.com"
+    assert "/tenant/.well-known/openid-configuration?appid=0a1b-2c" in provider.requests
+
+
 def test_a_link_needs_a_session_and_the_second_factor_still_applies(cluster, provider, mailbox):
     fay = customer(cluster, "fay@example.com")
     secret, codes = fay.add_factor()

@@ -39,13 +39,13 @@ tls-key = {tmp_path}/no.key
     assert code == 1
     assert lines == [
         "line 2: unknown setting 'peer-lsten'; did you mean 'peer-listen'?",
-        "line 3: 'nowhere' is not host:port",
+        "line 3: client-listen: 'nowhere' is not host:port",
         "line 4: unknown setting 'nothing like it'",
         "line 5: expected 'key = value'",
-        "line 6: '300' is not a number from 0 to 255",
-        "line 7: 'loud' is not a log level (trace, debug, info, notice, warning, error)",
+        "line 6: priority: '300' is not a number from 0 to 255",
+        "line 7: log-level: 'loud' is not a log level (trace, debug, info, notice, warning, error)",
         "line 9: 'peers' is given twice",
-        f"line 10: the admin token file {token} has mode 0644: others can read it, use 0600",
+        f"line 10: admin-token-file: the admin token file {token} has mode 0644: others can read it, use 0600",
         "--tls-certificate is missing (or EXNODE_TLS_CERTIFICATE)",
     ]
     # What a file leaves to flags is no mistake of it.
@@ -74,6 +74,11 @@ def high_fee_genesis(**more: bool) -> str:
     ({"data-dir": "token/data"}, "Not a directory"),
     ({"data-dir": "/proc/castle/data"}, "cannot use the data directory /proc/castle/data"),
     ({"data-dir": "."}, "is not empty and not a data directory"),
+    ({"data-dir": "~/data"}, "data-dir: the ~ in ~/data is not expanded"),
+    ({"data-dir": "'data'"}, "data-dir: single quotes would be part of the path"),
+    ({"genesis": "null.json"}, "assets[0].scale is null"),
+    ({"tls-ports": "fix"}, "tls-ports needs --fix-listen"),
+    ({"tls-ports": "all"}, "tls-ports needs --tls-certificate"),
     ({"access-log": "missing/access.log"}, "cannot write the access log"),
     ({"history-archive": "s3://bucket/folder"}, "no AWS credentials found"),
 ])
@@ -81,6 +86,7 @@ def test_the_check_rejects_what_start_up_rejects(tmp_path: pathlib.Path, wrong: 
     (tmp_path / "token").write_text("x" * 32)
     (tmp_path / "token").chmod(0o600)
     (tmp_path / "broken.json").write_text("{")
+    (tmp_path / "null.json").write_text('{"clusterId": "x", "assets": [{"name": "A", "scale": null}]}')
     (tmp_path / "dear.json").write_text(high_fee_genesis())
     file = tmp_path / "castle.conf"
     settings = {"id": 1, "data-dir": "data", "admin-token-file": "token", **wrong}
@@ -136,7 +142,7 @@ def test_a_running_node_takes_what_needs_no_start(single):
         return status, answer
 
     # One wrong line, and all stays as it was.
-    reload("request-weight-per-minute = 40\npriority = no\n", "castle.conf line 2: 'no' is not a number from 0 to 255; "
+    reload("request-weight-per-minute = 40\npriority = no\n", "line 2: priority: 'no' is not a number from 0 to 255; "
            "keeping the previous settings")
     assert info()[1]["rateLimits"][0]["limit"] == 6000
 

@@ -17,6 +17,16 @@ import Testing
         == Settings.Cold(wallet: "c", address: "a", hotMax: 30_000_002, hotTarget: 20_000_001))
   }
 
+  @Test func `the printed settings have every value in effect`() throws {
+    let lines = try settings(
+      minimalSettings + "cold-wallet = c\ncold-address = a\nhot-max = 2\nadmin-ca-file = ca.pem\n"
+        + "metrics-listen = 127.0.0.1:1\ngenesis-block = \(String(repeating: "0", count: 64))"
+    ).effectiveLines
+    #expect(lines.count == Settings.keys.count && !lines.contains { $0.hasPrefix("#") })
+    #expect(
+      lines.contains("admin-ca-file = /etc/ca.pem") && lines.contains("hot-target = 1.00000000"))
+  }
+
   @Test(arguments: [
     ("hot-mn = 1", "line 9: unknown setting 'hot-mn' (did you mean 'hot-min'?)"),
     ("chain = main", "line 9: chain is already set in line 6"),
@@ -25,6 +35,8 @@ import Testing
     ("hot-max = 5", "cold-wallet is required; cold-address is required"),
     ("cold-wallet = c\ncold-address = a\nhot-max = 5\nhot-min = 5", "must increase in this order"),
     ("fee-rate-min = 300", "fee-rate-min must not exceed fee-rate-max"),
+    ("admin-ca-file = ~/ca.pem", "line 9: admin-ca-file: the ~ in ~/ca.pem is not expanded"),
+    ("admin-ca-file = 'ca.pem'", "line 9: admin-ca-file: single quotes would be part of the path"),
     ("address-stock = 1001", "from 1 to 1000, got '1001'"),
   ])
   func `an invalid setting is named`(line: String, message: String) {

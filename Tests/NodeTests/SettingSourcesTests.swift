@@ -91,7 +91,10 @@ import Testing
     // The zone is also the name of the missing logo, so only the error itself can identify the setting.
     let errors = try check("zone = /nowhere/logo.svg\nweb-logo = /nowhere/logo.svg\nslow-ms = x")
     #expect(errors.compactMap(\.line).sorted() == [2, 3])
-    #expect(errors.contains { $0.description.hasPrefix("node.conf line 2: cannot read the logo") })
+    #expect(
+      errors.contains {
+        $0.description.hasPrefix("node.conf line 2: web-logo: cannot read the logo")
+      })
   }
 
   @Test func `the configuration check gives the line of peers without ids`() throws {

@@ -98,14 +98,17 @@ import Testing
     "web-privacy-url = https://example.com/" + String(repeating: "a", count: 2000),
     "network-names = Bitcoin", "network-names = BTC=", "network-names = B C=Bitcoin",
     "network-names = BTC=Bitcoin TRX=Tron", "network-names = BTC=One,btc=Two",
+    "network-names = BTC=Bitcoin; fee=low", "web = maybe", "web-dir = ~/web",
+    "web-logo = 'logo.svg'",
     "network-names = BTC=" + String(repeating: "a", count: 41),
   ])
   func `an invalid link or network name is rejected`(line: String) {
     #expect(throws: SettingError.self) { try parseSettings(line) }
   }
 
-  @Test func `the web interface can be turned off`() throws {
-    #expect(WebSite(try parseSettings("web = off").web, for: .customers, .loopback) == nil)
+  @Test(arguments: ["off", "Off", "false", "NO", "0"])
+  func `the web interface can be turned off`(word: String) throws {
+    #expect(WebSite(try parseSettings("web = \(word)").web, for: .customers, .loopback) == nil)
   }
 
   @Test func `a matching ETag gives 304`() throws {

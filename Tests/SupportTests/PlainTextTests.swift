@@ -103,6 +103,8 @@ import Wire
 
   @Test func `reports a malformed line by its number`() {
     #expect(failure(Array("a = 1\r\n\r\nb: 2\r\n".utf8)) == "line 3: expected 'key = value'")
-    #expect(failure(Array("a = 1\r\rb = \"2\r".utf8)) == "line 3: missing closing quotation mark")
+    #expect(
+      failure(Array("a = 1\r\rb = \"2\r".utf8))
+        == "line 3: missing closing quotation mark in the value of b")
   }
 }

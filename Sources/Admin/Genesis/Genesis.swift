@@ -64,9 +64,9 @@ public enum Genesis {
     public var text: [UInt8]
     /// The commands of the first log entry, starting with the genesis mark.
     public var commands: [Command]
-    /// Set if a commission above `usualFeeMax` is not confirmed. This stops a new cluster only, so
+    /// Set if a commission above `usualFeeMax` is not confirmed, or a scale is null. This stops a new cluster only, so
     /// that existing ones still start.
-    public var unconfirmedFee: GenesisError?
+    public var likelyMistake: GenesisError?
 
     init(clusterID: String, hash: [UInt8], text: [UInt8], commands: [Command]) {
       self.clusterID = clusterID
@@ -179,7 +179,8 @@ public enum Genesis {
     // A new cluster starts at the newest behaviour version. An operator raises the version of an upgraded cluster.
     commands.append(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
     var contents = Contents(clusterID: clusterID, hash: hash, text: text, commands: commands)
-    if !allowsHighFees { contents.unconfirmedFee = highFee(in: commands) }
+    contents.likelyMistake =
+      nullScale(in: assetValues) ?? (allowsHighFees ? nil : highFee(in: commands))
     return contents
   }
 
@@ -188,6 +189,14 @@ public enum Genesis {
   private static func withoutConfirmation(_ json: JSONValue) -> JSONValue {
     guard case .object(let fields) = json else { return json }
     return .object(fields.filter { $0.name != feeConfirmation })
+  }
+
+  private static func nullScale(in assets: [JSONValue]) -> GenesisError? {
+    assets.firstIndex { $0["scale"] == .null }.map {
+      GenesisError(
+        "assets[\($0)].scale is null, and a scale can never be changed; give the number of decimal places, 0 to 8"
+      )
+    }
   }
 
   private static func highFee(in commands: [Command]) -> GenesisError? {

@@ -51,7 +51,7 @@ struct SeedDemoCommand: ParsableCommand {
     guard let bytes = readFile(genesis) else { throw BenchError("cannot read \(genesis)") }
     let contents = try Genesis.read(bytes)
     // A node checks this only while its directory is empty.
-    if let fee = contents.unconfirmedFee { throw fee }
+    if let mistake = contents.likelyMistake { throw mistake }
     return contents
   }
 }

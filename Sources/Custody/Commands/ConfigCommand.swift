@@ -8,7 +8,7 @@ struct ConfigCommand: ParsableCommand {
 
   struct Check: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Check the configuration file, the chain node and the connection to Castle.",
+      abstract: "Print the settings, and check them, the chain node and the connection to Castle.",
       discussion: "The command changes nothing, and works while the connector is running.")
     @OptionGroup var options: ConfigOption
     @Flag(help: "Check only the file and the token, and contact no server.")
@@ -16,6 +16,7 @@ struct ConfigCommand: ParsableCommand {
 
     func run() throws {
       let settings = try Settings(file: options.config)
+      for line in settings.effectiveLines { writeLine(line) }
       let castle = try settings.makeClient()
       writeLine("configuration: ok")
       if offline { return }

@@ -39,7 +39,7 @@ public struct LoginName: Hashable, Sendable {
       (0x61...0x7A).contains(byte) || (0x30...0x39).contains(byte) || byte == UInt8(ascii: ".")
         || byte == UInt8(ascii: "-")
     }
-    return parts[0].utf8.allSatisfy { isPlain($0) || "_%+".utf8.contains($0) }
+    return parts[0].utf8.allSatisfy { isPlain($0) || "_%+'".utf8.contains($0) }
       && parts[1].utf8.allSatisfy(isPlain)
   }
 }

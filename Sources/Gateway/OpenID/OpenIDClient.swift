@@ -19,6 +19,8 @@ public struct OpenIDRegistration: Sendable {
   /// The provider's name on the web page.
   public let label: String
   public let redirectURI: String
+  /// The query of the discovery document's URL, including the `?`, or empty.
+  public var discoveryQuery = ""
 
   public init(
     issuer: ProviderURL, clientID: String, clientSecret: String, label: String, site: PublicURL
@@ -163,7 +165,10 @@ public final class OpenIDClient: Sendable {
 
   private func discover() throws(ProviderFailure) -> Endpoints {
     let issuer = registration.issuer
-    guard let url = ProviderURL(issuer.description + ProviderURL.discoveryPath) else {
+    guard
+      let url = ProviderURL(
+        issuer.description + ProviderURL.discoveryPath + registration.discoveryQuery)
+    else {
       throw .unavailable("\(issuer) is not an issuer URL")
     }
     let document = try fetch(ProviderRequest(url: url))

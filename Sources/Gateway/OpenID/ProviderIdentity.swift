@@ -28,9 +28,11 @@ public struct ProviderIdentity: Hashable, Sendable {
   mutating func readEmail(_ claims: JSONValue) {
     guard let name = claims["email"]?.text.flatMap({ LoginName($0) }) else { return }
     email = name.text
-    // Amazon Cognito sends the flag as a string.
-    isEmailVerified = [JSONValue.bool(true), .string("true")].contains(
-      claims["email_verified"] ?? .null)
+    // Amazon Cognito sends the flag as a string. Entra ID omits it, but can report that it has verified the owner of
+    // the address's domain.
+    let flag = claims["email_verified"] ?? claims["xms_edov"] ?? .null
+    isEmailVerified = [JSONValue.bool(true), .string("true"), .string("1"), .number("1")].contains(
+      flag)
   }
 
   func encode(into w: inout ByteWriter) {

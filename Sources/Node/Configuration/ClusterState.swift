@@ -21,7 +21,7 @@ enum ClusterState: String {
       self = .new
       return
     }
-    guard let state = ClusterState(rawValue: value.text) else {
+    guard let state = ClusterState(rawValue: value.text.lowercased()) else {
       throw value.invalid(
         "'\(value.text)' is not a cluster state (new, existing, reader)")
     }

@@ -64,7 +64,7 @@ struct ConfigCheck: ParsableCommand {
       guard let value = error.setting.flatMap({ sources[$0] }) else { return errors.append(error) }
       // Messages are written for the command line, so a flag needs no prefix.
       let isFlag = value.origin == "--\(value.name.rawValue)"
-      let message = error.namesOrigin || isFlag ? error.description : "\(value.origin): \(error)"
+      let message = error.namesOrigin || isFlag ? error.description : "\(value.label): \(error)"
       errors.append(SettingError(message, line: value.line))
     }
     while true {

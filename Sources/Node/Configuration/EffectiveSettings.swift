@@ -45,6 +45,7 @@ extension NodeSettings {
     case .historyDays: String(history.days)
     case .historyArchiveSize: history.archive == nil ? nil : String(history.archivedBytesMin >> 20)
     case .web: "on"
+    case .tlsPorts: certificate == nil ? nil : "all"
     case .webName: web.name
     case .mailHeloName: mail?.server.heloName
     case .oidcLabel: services.openID?.registration.label

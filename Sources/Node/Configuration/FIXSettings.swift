@@ -15,11 +15,16 @@ struct OptionalPorts {
   /// FIX order entry and drop copy.
   var fix: NodeAddress?
   var fixMarket: NodeAddress?
+  var isTLSOnlyForFIX: Bool
 
   init(_ sources: SettingSources) throws(SettingError) {
     shared = try sources.address(.sharedListen)
     fix = try Self.fixAddress(.fixListen, sources)
     fixMarket = try Self.fixAddress(.fixMarketListen, sources)
+    isTLSOnlyForFIX = try sources.choice(.tlsPorts, ["all": false, "fix": true]) ?? false
+    if isTLSOnlyForFIX, fix == nil, fixMarket == nil, let value = sources[.tlsPorts] {
+      throw value.needs(.fixListen, ", or no port would use TLS")
+    }
   }
 
   private static func fixAddress(
@@ -72,6 +77,12 @@ struct FIXFlags: ParsableArguments {
       """)
   var fixMarketListen: String?
   @Option(
+    help: """
+      The ports that use --tls-certificate: all, or fix to leave the client and admin ports without TLS \
+      (default: all).
+      """)
+  var tlsPorts: String?
+  @Option(
     name: .customLong("fix-messages-per-10-seconds"),
     help: """
       The maximum number of messages that an order entry session may send in 10 seconds (default: \
@@ -118,6 +129,7 @@ struct FIXFlags: ParsableArguments {
       (.fixMarketMessages, fixMarketMessagesPerMinute), (.fixConnections, fixConnectionsPerAccount),
       (.fixMarketConnections, fixMarketConnectionsPerAccount), (.fixLogons, fixLogons),
       (.fixMarketLogons, fixMarketLogons), (.fixMarketStreams, fixMarketStreams),
+      (.tlsPorts, tlsPorts),
     ]
   }
 }

@@ -16,7 +16,7 @@ struct LogSettings {
   init(_ sources: SettingSources) throws(SettingError) {
     level = .info
     if let value = sources[.logLevel] {
-      guard let known = Logger.Level(rawValue: value.text) else {
+      guard let known = Logger.Level(rawValue: value.text.lowercased()) else {
         throw value.invalid(
           "'\(value.text)' is not a log level (trace, debug, info, notice, warning, error)"
         )
@@ -24,15 +24,7 @@ struct LogSettings {
       level = known
     }
     accessLog = sources[.accessLog]?.text
-    isJSON = try Self.isJSON(sources)
+    isJSON = try sources.choice(.logFormat, ["text": false, "json": true]) ?? false
     slowMilliseconds = try sources.number(.slow, 0...60_000) ?? 0
-  }
-
-  private static func isJSON(_ sources: SettingSources) throws(SettingError) -> Bool {
-    guard let value = sources[.logFormat] else { return false }
-    guard ["text", "json"].contains(value.text) else {
-      throw value.invalid("'\(value.text)' is not a log format (text, json)")
-    }
-    return value.text == "json"
   }
 }

@@ -69,8 +69,8 @@ struct NodeSettings {
   var limits: LimitSettings
   var logs: LogSettings
   var web: WebSettings
-  /// If set, the client and admin ports use TLS.
-  var tls: TLSFiles?
+  /// If set, the FIX ports use TLS.
+  var certificate: TLSFiles?
   /// The URL at which customers reach the exchange.
   var publicURL: PublicURL?
   /// The mail server settings; `nil` disables email.
@@ -83,6 +83,7 @@ struct NodeSettings {
 
   init(_ sources: SettingSources) throws(SettingError) {
     self.sources = sources
+    try sources.checkPaths()
     dataDirectory = try Self.required(.dataDirectory, sources, orElse: ".").text
     guard !dataDirectory.isEmpty else {
       throw SettingError("--data-dir is empty", in: .dataDirectory)
@@ -119,7 +120,7 @@ struct NodeSettings {
     trustedProxies = try Self.trustedProxies(sources)
     optionalPorts = try OptionalPorts(sources)
     web = try WebSettings(sources)
-    tls = try Self.tls(sources)
+    certificate = try Self.certificate(sources)
     publicURL = try Self.publicURL(sources)
     mail = try MailSettings(sources, publicURL)
     tracing = try TraceSettings(sources)
@@ -133,6 +134,9 @@ struct NodeSettings {
       sources[name].map { NodeSetting(name: name.rawValue, value: $0.text, origin: $0.origin) }
     }
   }
+
+  /// If set, the client and admin ports use TLS.
+  var tls: TLSFiles? { optionalPorts.isTLSOnlyForFIX ? nil : certificate }
 
   /// The other voters.
   var others: [PeerAddress] { peers.filter { $0.id != id } }
@@ -283,8 +287,11 @@ struct NodeSettings {
     return proxies
   }
 
-  private static func tls(_ sources: SettingSources) throws(SettingError) -> TLSFiles? {
-    guard sources[.tlsCertificate] != nil || sources[.tlsKey] != nil else { return nil }
+  private static func certificate(_ sources: SettingSources) throws(SettingError) -> TLSFiles? {
+    guard sources[.tlsCertificate] != nil || sources[.tlsKey] != nil else {
+      try sources.reject([.tlsPorts], without: .tlsCertificate)
+      return nil
+    }
     return TLSFiles(
       certificate: try required(.tlsCertificate, sources).text,
       key: try required(.tlsKey, sources).text)

@@ -10,7 +10,7 @@ import Support
 
 /// The provider through which customers may log in.
 struct OpenIDSettings: Sendable {
-  let registration: OpenIDRegistration
+  private(set) var registration: OpenIDRegistration
   let caFile: String?
 
   /// Parses the provider's settings. Returns `nil` if `--oidc-issuer` is not set.
@@ -20,10 +20,14 @@ struct OpenIDSettings: Sendable {
         [.oidcClientID, .oidcClientSecretFile, .oidcLabel, .oidcCAFile], without: .oidcIssuer)
       return nil
     }
-    guard let issuer = ProviderURL(issuer: value.text) else {
+    // Entra ID lists an application's own signing keys only if the discovery URL names the application.
+    let typed = PlainText.trimmed(value.text)
+    let query = typed.firstMatch(of: #/\?appid=[A-Za-z0-9-]{1,64}$/#)?.output ?? ""
+    guard let issuer = ProviderURL(issuer: String(typed.dropLast(query.count))) else {
       throw value.invalid(
         "expected a URL such as https://accounts.google.com, of at most 255 bytes and without "
-          + "credentials or a query string; http:// is allowed only on loopback")
+          + "credentials or a query string other than ?appid=ID; http:// is allowed only on loopback"
+      )
     }
     func required(_ name: SettingName) throws(SettingError) -> SettingValue {
       guard let found = sources[name] else {
@@ -43,6 +47,7 @@ struct OpenIDSettings: Sendable {
     if !sources.isPartial { _ = try required(.clusterSecretFile) }
     registration = OpenIDRegistration(
       issuer: issuer, clientID: id, clientSecret: secret, label: label, site: publicURL)
+    registration.discoveryQuery = String(query)
   }
 
   private static func line(_ value: SettingValue, lengthMax: Int) throws(SettingError) -> String {

@@ -26,14 +26,17 @@ struct SettingError: Error, CustomStringConvertible {
 }
 
 extension SettingValue {
+  /// The origin, followed by the setting's name if the origin is a line of a file.
+  var label: String { line == nil ? origin : "\(origin): \(name.rawValue)" }
+
   /// Returns the error for a problem with this value.
   func invalid(_ problem: String, related: [SettingName] = []) -> SettingError {
-    error("\(origin): \(problem)", related)
+    error("\(label): \(problem)", related)
   }
 
   /// Returns the error for a setting that is useless without `other`. `purpose` continues the sentence.
   func needs(_ other: SettingName, _ purpose: String = "") -> SettingError {
-    error("\(origin) needs --\(other.rawValue)\(purpose)", [other])
+    error("\(label) needs --\(other.rawValue)\(purpose)", [other])
   }
 
   /// Passes this value to `read` as a path, and attributes any error to this setting.

@@ -65,6 +65,7 @@ enum SettingName: String, CaseIterable {
   case reservesFile = "reserves-file"
   case tlsCertificate = "tls-certificate"
   case tlsKey = "tls-key"
+  case tlsPorts = "tls-ports"
   case publicURL = "public-url"
   case mailURL = "mail-url"
   case mailFrom = "mail-from"
@@ -96,6 +97,12 @@ enum SettingName: String, CaseIterable {
     .fixMarketMessages, .fixConnections, .fixMarketConnections, .fixLogons, .fixMarketLogons,
     .fixMarketStreams,
   ]
+
+  /// Whether the value is the path of a file or directory.
+  var isPath: Bool {
+    rawValue.hasSuffix("-file") || rawValue.hasSuffix("-dir")
+      || [.genesis, .config, .webLogo, .tlsCertificate, .tlsKey, .accessLog].contains(self)
+  }
 
   /// The environment variable, such as `EXNODE_DATA_DIR`.
   var variable: String {
@@ -215,6 +222,29 @@ extension SettingSources {
       throw value.invalid("'\(value.text)' is not host:port")
     }
     return address
+  }
+
+  /// Parses a setting that is one of a few words, in any case. Returns `nil` if it is not set.
+  func choice<Value>(_ name: SettingName, _ choices: KeyValuePairs<String, Value>)
+    throws(SettingError) -> Value?
+  {
+    guard let value = self[name] else { return nil }
+    let word = PlainText.trimmed(value.text).lowercased()
+    guard let choice = choices.first(where: { $0.key == word }) else {
+      throw value.invalid(
+        "'\(value.text)' is not valid; use one of \(choices.map(\.key).joined(separator: ", "))")
+    }
+    return choice.value
+  }
+
+  /// Rejects the paths that were written for a shell.
+  func checkPaths() throws(SettingError) {
+    for name in SettingName.allCases where name.isPath {
+      guard let value = self[name],
+        let problem = ShellPath.problem(value.text, exists: { access($0, F_OK) == 0 })
+      else { continue }
+      throw value.invalid(problem)
+    }
   }
 
   /// Parses an integer setting within `range`. Returns `nil` if it is not set.

@@ -38,7 +38,7 @@ struct StartupCheck {
           message, in: isGiven ? listener.setting : other.setting,
           related: [listener.setting, other.setting]))
     }
-    if let tls = settings.tls { check(.tlsCertificate) { _ = try ServerCertificate(tls) } }
+    if let tls = settings.certificate { check(.tlsCertificate) { _ = try ServerCertificate(tls) } }
     if let path = settings.logs.accessLog { check(.accessLog) { try Self.checkAccessLog(path) } }
     // The genesis is used only for a new directory. A partial file may leave the directory to the command line.
     var needsGenesis = settings.genesisFile != nil

@@ -9,7 +9,7 @@ import Wire
 /// The validated web settings.
 struct WebSettings {
   /// Whether the web interface is served.
-  var isOn = true
+  var isOn: Bool
   /// A directory whose files override the embedded ones.
   var folder: String?
   /// The directory of the chart library.
@@ -28,12 +28,11 @@ struct WebSettings {
   var reservesFile: String?
 
   init(_ sources: SettingSources) throws(SettingError) {
-    if let value = sources[.web] {
-      guard ["on", "off"].contains(value.text) else {
-        throw value.invalid("'\(value.text)' is not valid; use 'on' or 'off'")
-      }
-      isOn = value.text == "on"
-    }
+    let switches: KeyValuePairs = [
+      "on": true, "off": false, "true": true, "false": false, "yes": true, "no": false, "1": true,
+      "0": false,
+    ]
+    isOn = try sources.choice(.web, switches) ?? true
     folder = sources[.webFolder]?.text
     vendorFolder = sources[.webVendorFolder]?.text
     reservesFile = sources[.reservesFile]?.text
@@ -99,6 +98,13 @@ struct WebSettings {
     var names = NetworkNames()
     let pairs = value.text.split { $0 == "," || $0 == ";" || $0.isNewline }.map {
       PlainText.trimmed($0)
+    }
+    // In `BTC=Bitcoin; fee=low`, only the case shows that the semicolon belongs to the name.
+    if value.text.prefixMatch(of: #/\s*[A-Z0-9-]+\s*=/#) != nil,
+      let rest = value.text.firstMatch(of: #/;\s*[a-z][^,;]*/#)?.output
+    {
+      throw value.invalid(
+        "a name cannot contain '\(rest)'; remove the semicolon, or separate networks with commas")
     }
     for pair in pairs where !pair.isEmpty {
       let halves = pair.split(separator: "=").map { PlainText.trimmed($0) }

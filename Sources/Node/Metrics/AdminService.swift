@@ -35,7 +35,7 @@ final class AdminService: HTTPService {
   let facts: NodeInfo
   let loops: [LoopState]
   let peers: PeerNetwork
-  /// The certificate of the client and admin ports; `nil` without TLS.
+  /// The node's certificate; `nil` without TLS.
   let certificate: CertificateReloader?
   private let stopping = Atomic<Bool>(false)
   private let demo = Drills.demo()

@@ -49,10 +49,11 @@ public struct SettingLine: Equatable, Sendable {
       throw PlainText.Failure(line: number, "expected 'key = value'")
     }
     let rest = line.unicodeScalars[equals...].dropFirst()
-    guard let value = Self.value(of: PlainText.trimmed(String(rest))) else {
-      throw PlainText.Failure(line: number, "missing closing quotation mark")
-    }
     let key = PlainText.trimmed(line[..<equals])
+    guard let value = Self.value(of: PlainText.trimmed(String(rest))) else {
+      throw PlainText.Failure(
+        line: number, "missing closing quotation mark in the value of \(key.prefix(64))")
+    }
     try PlainText.check(key + value, line: number)
     self.init(number: number, key: Self.plain(key), value: value)
   }

@@ -26,7 +26,7 @@ struct GenesisCommand: ParsableCommand {
           .init("fileHash", .string(Genesis.hex(SHA256.of(bytes)))),
           .init("commands", .number(String(genesis.commands.count))),
         ]))
-      if let fee = genesis.unconfirmedFee { throw fee }
+      if let mistake = genesis.likelyMistake { throw mistake }
     } catch {
       throw CtlFailure("\(file): \(error)")
     }

@@ -17,6 +17,12 @@ import Wire
     }
   }
 
+  @Test func `a null scale stops a new cluster`() throws {
+    let genesis = try Genesis.read(
+      Array(#"{"clusterId":"x","assets":[{"name":"A"},{"name":"B","scale":null}]}"#.utf8))
+    #expect(genesis.likelyMistake?.description.contains("assets[1].scale is null") == true)
+  }
+
   @Test func `a fee above 1 percent needs a confirmation that does not change the hash`() throws {
     func read(fee: String, _ extra: String = "") throws -> Genesis.Contents {
       let json = """
@@ -25,12 +31,12 @@ import Wire
         """
       return try Genesis.read(Array(json.utf8))
     }
-    #expect(try read(fee: "0.01").unconfirmedFee == nil)
+    #expect(try read(fee: "0.01").likelyMistake == nil)
     let high = try read(fee: "0.1")
-    let message = try #require(high.unconfirmedFee).description
+    let message = try #require(high.likelyMistake).description
     #expect(message.contains("takerFee of AB is a commission of 10 %"))
     let confirmed = try read(fee: "0.1", #""allowHighFees":true,"#)
-    #expect(confirmed.unconfirmedFee == nil)
+    #expect(confirmed.likelyMistake == nil)
     #expect(confirmed.hash == high.hash && confirmed.text == high.text)
   }
 
