@@ -69,7 +69,6 @@ struct AdminContext {
 
   /// Returns the user with this id or login name.
   func user(_ text: String) throws(AdminRequestError) -> User {
-    let text = Self.unescaped(text[...])
     let byNumber = text.allSatisfy(\.isNumber) ? UInt64(text).map { UserID($0) } : nil
     if let user = byNumber.flatMap({ catalog.directory.user($0) }) { return user }
     if let name = LoginName(text), let authenticator,
@@ -146,7 +145,8 @@ struct AdminContext {
     return nil
   }
 
-  private static func unescaped(_ text: Substring) -> String {
+  /// Decodes the percent escapes of a path segment or query value.
+  static func unescaped(_ text: Substring) -> String {
     var bytes: [UInt8] = []
     var rest = text.utf8[...]
     while let byte = rest.popFirst() {

@@ -40,7 +40,7 @@ struct ReportCommand: ParsableCommand {
       var (table, next) = ([UInt8](), String?("days=\(days)"))
       while let query = next {
         let (page, _) = try client.rawResponse(
-          .get("accounts/\(escaped(account))/statement?\(query)"))
+          .get("accounts/\(try pathPart(account))/statement?\(query)"))
         // Keep the header row of the first page only.
         let head = page.body.firstIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? 0
         table += table.isEmpty ? page.body[...] : page.body[head...]

@@ -37,6 +37,27 @@ import Testing
     }
   }
 
+  @Test(arguments: ["a-b", "a.b", "a_b", "-", "Z9.-_z"])
+  func `a name in a path works with every legal character, plain or escaped`(name: String) throws {
+    let admin = try AdminFixture()
+    #expect(admin.post("accounts", #"{"name":"\#(name)"}"#).status == 200)
+    #expect(admin.post("people", #"{"name":"\#(name)","account":"\#(name)"}"#).status == 200)
+    let escaped = name.utf8.map { "%" + String($0, radix: 16) }.joined()
+    for route in AdminRoute.all where route.path.contains("{") {
+      let spellings =
+        route.path.contains("{symbol}")
+        ? ["BTCUSDT", "BTC%55SDT"]
+        : route.path.contains("{asset}") ? ["BTC", "%42TC"] : [name, escaped]
+      guard ["{account}", "{user}", "{symbol}", "{asset}"].contains(where: route.path.contains)
+      else { continue }
+      // An erased user cannot be named a second time.
+      for spelling in spellings.suffix(route.path.hasSuffix("/erase") ? 1 : 2) {
+        let response = admin.send(route.method, path(route, spelling))
+        #expect(response.status != 404, "\(route.path) with \(spelling): \(response.text)")
+      }
+    }
+  }
+
   @Test(arguments: ["custody", "identity"])
   func `a service cannot find out who is a customer`(role: String) throws {
     let admin = try AdminFixture()
