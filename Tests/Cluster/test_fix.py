@@ -279,6 +279,39 @@ def test_market_data_builds_the_book_of_rest(node, pair):
 # -- keys, bad input and limits
 
 
+def test_subscribers_learn_of_a_halt_and_a_resumption(node, pair):
+    def set_status(status):
+        node.admin("POST", f"/admin/v1/symbols/{SYMBOL}/status", {"status": status})
+
+    subscription = f"262=t|263=1|146=1|55={SYMBOL}|267=1|269=2"
+    with Session(pair[0].fix, market=True).log_on() as early, Session(pair[0].fix, market=True).log_on() as late:
+        early.send("V", subscription)
+        early.ask("1", "112=subscribed").has("35=0")
+        set_status("HALT")
+        early.read().has(f"35=f|55={SYMBOL}|326=2|58=HALT")
+        late.ask("V", subscription).has("35=f|326=2")
+        set_status("TRADING")
+        for session in early, late:
+            session.read().has("35=f|326=17|58=TRADING")
+
+
+def test_exec_ids_do_not_repeat_across_symbols():
+    with FIXCluster(nodes=1) as cluster, Session(trader(cluster).fix).log_on("25045=1") as session:
+        reports = []
+        for symbol in [SYMBOL, "ETHUSDT"]:
+            reports.append(session.ask("D", f"11={symbol}1|55={symbol}|54=1|40=2|59=1|38=2.|44=1000"))
+            reports.append(session.ask("XAK", f"11={symbol}2|41={symbol}1|55={symbol}|38=.5").has("150=5"))
+        assert len({report[17] for report in reports}) == 4
+
+
+def test_a_drained_node_sends_news_to_a_new_session():
+    with FIXCluster() as cluster:
+        anna = trader(cluster)
+        cluster.admin("POST", "/admin/v1/nodes/1/drain", {})
+        with Session(anna.fix).log_on() as session:
+            session.read().has("35=B")
+
+
 def test_logon_checks_the_key(node, pair):
     anna, _ = pair
     refused_logon(Session(anna.fix), seconds_ago=6).has("371=52|373=10|25016=-1021")

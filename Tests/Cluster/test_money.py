@@ -120,3 +120,37 @@ def test_a_second_factor_that_an_operator_ends_counts_for_another_day(cluster, c
     assert refusal(lambda: emil.login(emil.name, node=1))[0] == "code"
     clock.move(500)
     assert emil.login(emil.name, node=2)["account"]
+
+
+def test_the_history_shows_the_customers_own_ids(cluster, clock):
+    program = Owner(cluster, "gus", clock).program()
+    ids = [
+        send(program, clock, "withdraw/apply", coin="BTC", address=COLD, amount="0.1", withdrawOrderId=name)["id"]
+        for name in ["own-1", 'Kim\'s "wallet"', None]]
+
+    def history(**filters):
+        found = send(program, clock, "withdraw/history", "GET", 1, **filters)
+        return {withdrawal["id"]: withdrawal.get("withdrawOrderId") for withdrawal in found}
+
+    assert history() == {ids[0]: "own-1", ids[1]: 'Kim\'s "wallet"', ids[2]: None}
+    assert history(withdrawOrderId="own-1") == history(idList=ids[0]) == {ids[0]: "own-1"}
+    assert history(withdrawOrderId="own-1", status=6) == {}
+
+    cluster.admin("POST", "/admin/v1/withdrawals/approve", {"id": ids[0]})
+    cluster.admin("POST", "/admin/v1/withdrawals/sent", {"id": ids[0], "txId": "first"})
+    for more in [{}, {"output": 0}]:
+        with pytest.raises(Refused, match="do not pay it again"):
+            cluster.admin("POST", "/admin/v1/withdrawals/sent", {"id": ids[0], "txId": "second", **more})
+    assert history()[ids[0]] == "own-1"
+
+
+def test_a_lock_records_the_withdrawals_that_it_cancels(cluster, clock):
+    hal = Owner(cluster, "hal", clock)
+    waiting, claimed = (hal.withdraw("0.1")["id"] for _ in range(2))
+    for step in ["approve", "claim"]:
+        cluster.admin("POST", f"/admin/v1/withdrawals/{step}", {"id": claimed})
+    cluster.admin("POST", f"/admin/v1/people/{hal.name}/lock", {})
+    cluster.admin("POST", "/admin/v1/withdrawals/release", {"id": claimed})
+    records = cluster.admin("GET", "/admin/v1/audit/search?action=withdrawal.cancelled")["records"]
+    for withdrawal in waiting, claimed:
+        assert any(withdrawal in record["details"] and "cause=lock" in record["details"] for record in records)

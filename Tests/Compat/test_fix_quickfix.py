@@ -284,6 +284,9 @@ def test_every_market_data_message_passes_validation(single, client):
         trade = market.wait(f"35=X|262=trades|269=2|2446=2|1003={customer.trades(SYMBOL)[0]['id']}")
         assert (Decimal(trade[270]), Decimal(trade[271])) == (60001, Decimal("0.01"))
         check_book(single, market, "depth", 0)
+        for status, code in [("HALT", 2), ("CANCEL_ONLY", 18), ("TRADING", 17)]:
+            single.admin("POST", f"/admin/v1/symbols/{SYMBOL}/status", {"status": status})
+            market.wait(f"35=f|55={SYMBOL}|326={code}|58={status}")
         market.send("35=V|262=trades|263=2|264=1|")
         check_session_messages(market)
     check_all_types_were_received(market)

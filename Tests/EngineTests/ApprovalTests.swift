@@ -64,7 +64,9 @@ import Wire
     #expect(try venue.send(command, as: Venue.insider, withCode: false) == .rejected(.proofMissing))
     let number = try propose(command, venue)
     #expect(try approve(number, venue, as: Venue.admin).rejection == nil)
-    #expect(venue.records.first?.note.details.hasSuffix("proposal=\(number)") == true)
+    // Closing a customer first cancels their withdrawals.
+    let record = venue.records.first { $0.note.action != "withdrawal.cancelled" }
+    #expect(record?.note.details.hasSuffix("proposal=\(number)") == true)
   }
 
   @Test(arguments: [

@@ -56,6 +56,60 @@ import Wire
     #expect(accepted > 20 && rejected > 20, "seed \(seed)")
   }
 
+  @Test(arguments: seeds(1...6))
+  func `a repeated mass quote keeps its open orders and never places a closed id again`(
+    seed: UInt64
+  ) throws {
+    var world = Self.world(accounts: 4, funds: 4_000_000)
+    world.run(.setBehaviour(SetBehaviour(version: Behaviour.repeatedCancels)))
+    var commands = RandomCommands(seed: seed, clientIDs: 1_000_000_000)
+    var (kept, closed) = (0, 0)
+    for step in 0..<100 {
+      world.stamp += commands.pause()
+      var quote = commands.batch(of: [])
+      quote.cancelAll = World.text("all")
+      guard case .batch(_, let first) = world.run(.batchOrders(quote)) else { continue }
+      // Failed items could succeed now, and trade with the others.
+      let placed = zip(quote.orders, first).compactMap { item, reply in
+        reply.placed.map { (item, $0.order) }
+      }
+      guard !placed.isEmpty else { continue }
+      quote.orders = placed.map(\.0)
+      let (hash, open) = (world.collect(), world.exchange.openOrders)
+      guard case .batch(let cancels, let second) = world.run(.batchOrders(quote)) else {
+        throw ScenarioError("\(world.lastReply)")
+      }
+      #expect(cancels == [.rejected(.noOpenOrders)], "seed \(seed) step \(step)")
+      #expect(
+        world.lastEvents == [] && world.collect() == hash && world.exchange.openOrders == open)
+      for (original, reply) in zip(placed.map(\.1), second) {
+        #expect(
+          reply.placed?.order.id == original.id || reply.rejection != nil,
+          "seed \(seed) step \(step)")
+        if reply.placed == nil { closed += 1 } else { kept += 1 }
+      }
+    }
+    #expect(kept > 20 && closed > 5, "seed \(seed)")
+  }
+
+  @Test func `a mass quote cancels an order whose id it repeats with other terms`() throws {
+    var world = Self.world()
+    world.run(.setBehaviour(SetBehaviour(version: Behaviour.repeatedCancels)))
+    let same = World.limit(0, .buy, 10, at: 9_000, id: "same")
+    for order in [same, World.limit(0, .buy, 10, at: 9_001, id: "changed")] { world.run(order) }
+    var quote = Self.batch(0, [same, World.limit(0, .buy, 20, at: 9_001, id: "changed"), same])
+    quote.cancelAll = World.text("all")
+    guard case .batch(let cancels, let orders) = world.run(.batchOrders(quote)),
+      case .cancelledAll(let cancelled, _) = cancels.first
+    else { throw ScenarioError("\(world.lastReply)") }
+    #expect(cancelled.map(\.order.id) == [OrderID(2)])
+    #expect(orders.map(\.rejection) == [nil, .duplicateClientOrderID, .duplicateClientOrderID])
+    #expect(world.exchange.openOrders == 1)
+    world.run(.setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .halt)))
+    world.run(.batchOrders(quote))
+    #expect(world.exchange.openOrders == 0)
+  }
+
   @Test func `an inconsistent batch or a wrong key is rejected without any change`() {
     var world = Self.world()
     let order = World.limit(0, .buy, 10, at: 10_000, id: "a")

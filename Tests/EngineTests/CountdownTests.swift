@@ -3,6 +3,7 @@
 // Not here: the full set of cancelled orders (OracleTests, Scenarios/countdown.txt).
 
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -54,6 +55,48 @@ import Wire
     #expect(broken.isEmpty)
   }
 
+  /// Sessions log on, renew, log out and fall silent at random. The orders must be cancelled exactly when the last
+  /// session that has not logged out has expired.
+  @Test(arguments: seeds(1...8))
+  func `the orders are protected while any protected session exists`(seed: UInt64) throws {
+    var world = Self.world(orders: 0)
+    world.run(World.countdown(0, 0))
+    var random = RandomCommands(seed: seed).random
+    var deadlines: [UInt64: Int64] = [:]
+    var cancellations = 0
+    for step in 0..<300 {
+      if world.exchange.orderSlots.open == 0 {
+        world.run(World.limit(0, .buy, 100, at: 10_000, id: "o\(step)"))
+      }
+      let (session, duration) = (
+        UInt64(random.pick(1...3)), random.chance(30) ? 0 : Int64(5_000_000)
+      )
+      #expect(world.run(World.countdown(0, duration, session: session)) == .done)
+      deadlines[session] = duration == 0 ? nil : world.stamp + duration
+      world.collect()
+      world.exchange = try Exchange(loading: world.rows)
+      world.stamp += random.pick(0...4) * 1_000_000
+      world.passTime()
+      let (now, open) = (world.stamp, world.exchange.orderSlots.open)
+      let hasExpired = deadlines.values.max().map { $0 <= now } ?? false
+      #expect(open == (hasExpired ? 0 : 1), "seed \(seed) step \(step)")
+      deadlines = deadlines.filter { $0.value > now }
+      if hasExpired { cancellations += 1 }
+    }
+    #expect(cancellations > 5)
+  }
+
+  @Test func `the long countdown of a dead session does not delay that of its successor`() {
+    var world = Self.world(orders: 1)
+    world.run(World.countdown(0, 0))
+    world.run(World.countdown(0, 180_000_000, session: 1))
+    world.stamp += 1
+    world.run(World.countdown(0, 15_000_000, session: 2))
+    world.stamp += 15_000_000
+    world.passTime()
+    #expect(Self.closed(world.lastEvents) == 1)
+  }
+
   @Test func `one account cannot exhaust the countdown capacity`() throws {
     var countdowns = Countdowns()
     for symbol in 0..<Countdowns.perAccountMax {
@@ -90,5 +133,7 @@ import Wire
     var old = World()
     old.begin()
     #expect(old.run(World.countdown(0, 1)).rejection == .levelRefused)
+    old.run(.setBehaviour(SetBehaviour(version: Behaviour.sessionCountdowns - 1)))
+    #expect(old.run(World.countdown(0, 1, session: 1)).rejection == .levelRefused)
   }
 }

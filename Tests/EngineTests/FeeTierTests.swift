@@ -10,6 +10,7 @@ import Wire
 @Suite struct FeeTierTests {
   private static let day: Int64 = 86_400_000_000
   private static let newest = Command.setBehaviour(SetBehaviour(version: Behaviour.feeTiers))
+  private static let paidVolume = Command.setBehaviour(SetBehaviour(version: Behaviour.paidVolume))
 
   private static func schedule(_ commands: inout RandomCommands) -> FeeSchedule {
     if commands.random.chance(8) { return .none }
@@ -33,6 +34,7 @@ import Wire
     _ commands: inout RandomCommands, _ naive: NaiveExchange, _ step: Int, _ seed: UInt64
   ) -> Command {
     if step == 6 { return newest }
+    if step == 150, seed % 4 > 1 { return paidVolume }
     if step == 5 || step == 7 || commands.random.chance(1) {
       return .setFeeSchedule(schedule(&commands))
     }
@@ -99,6 +101,66 @@ import Wire
     let schedule = FeeSchedule(asset: World.quote, tiers: tiers)
     world.begin(World.setUp(funds: funds) + [newest, .setFeeSchedule(schedule)])
     return world
+  }
+
+  /// Two accounts trade at arbitrary prices. The coin is really worth `fair`, at which it has traded before.
+  @Test(arguments: seeds(1...12))
+  func `volume costs commission in proportion at any price`(seed: UInt64) throws {
+    let limits = OrderLimits(per10Seconds: 1_000_000, perDay: 1_000_000)
+    var world = World()
+    world.begin(World.setUp(funds: 1_000_000_000_000_000))
+    var naive = NaiveExchange(horizon: .standard)
+    naive.mirror(world.rows, limits: limits)
+    var random = RandomCommands(seed: seed).random
+    let (fair, rate, asset): (Int64, Int64, AssetID) = (
+      1_000_000, 1_000_000, seed % 2 == 0 ? World.quote : World.base
+    )
+    let schedule = FeeSchedule(asset: asset, tiers: [FeeTier(volume: 0, maker: 0, taker: rate)])
+    var (cost, volume): (Int128, Int64) = (0, 0)
+    for command in [Self.paidVolume, .setFeeSchedule(schedule)] {
+      #expect(world.run(command) == naive.apply(command, world.stamp))
+    }
+    for step in 0..<100 {
+      let price =
+        step == 0 ? fair : [10_000, 600_000, fair, 3_000_000, 900_000_000][Int(random.pick(0...4))]
+      // One side pays its commission in the inflated asset, so the traders prefer it.
+      let side: Side = random.chance(95) == (asset == World.quote) ? .buy : .sell
+      let quantity = random.pick(1...50) * 10_000
+      for (account, side) in [(0, side.opposite), (1, side)] {
+        let order = World.limit(account, side, quantity, at: price, id: "o\(step)")
+        #expect(world.run(order) == naive.apply(order, world.stamp))
+      }
+      for case .trade(let trade) in world.lastEvents {
+        let (fee, worth) = (Int128(trade.takerFee), Int128(fair) / 10_000)
+        cost +=
+          trade.takerFeeAsset == asset ? fee : asset == World.quote ? fee * worth : fee / worth
+      }
+      world.collect()
+      world.exchange = try Exchange(loading: world.rows)
+      let row = try #require(world.rows.row(EngineRows.orderCounts(account: World.account(1))))
+      volume = try EngineRows.decodeActivity(row).volume?.amount ?? 0
+      #expect(
+        Int128(volume) == naive.tiers.trades.reduce(0) { $0 + $1.value } / 2,
+        "seed \(seed) step \(step)")
+    }
+    let proportional = Int128(volume) * Int128(rate) / Int128(Amounts.rateUnit)
+    #expect(volume > 0 && proportional <= 5 * cost, "seed \(seed)")
+  }
+
+  @Test(
+    arguments: [
+      (0, 0, 0), (-10_000, 10_000, 0), (-10_000, 20_000, 1_000_000), (10_000, 0, 1_000_000),
+    ] as [(Int64, Int64, Int64)])
+  func `a trade counts only if the exchange earns commission`(
+    maker: Int64, taker: Int64, volume: Int64
+  ) throws {
+    var world = Self.world([FeeTier(volume: 0, maker: maker, taker: taker)])
+    world.begin([
+      Self.paidVolume, World.limit(0, .buy, 1_000_000, at: 10_000, id: "a"),
+      World.limit(1, .sell, 1_000_000, at: 10_000, id: "b"),
+    ])
+    let row = try #require(world.rows.row(EngineRows.orderCounts(account: World.account(1))))
+    #expect((try EngineRows.decodeActivity(row).volume?.amount ?? 0) == volume)
   }
 
   @Test func `an invalid schedule is rejected and changes nothing`() {

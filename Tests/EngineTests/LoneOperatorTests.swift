@@ -80,8 +80,11 @@ private struct InsiderCommands {
     let movement = ManualMovement(account: from, asset: World.base, amount: 10, id: id)
     var network = FundsTests.network
     network.sharedAddress = "thief"
+    var named = FundsTests.pay(from, 10, id)
+    named.clientID = "own"
     let funds: [FundsCommand] = [
-      .setNetwork(network), .setAllowances([Allowance(asset: World.base, level: 0, amount: 9_999)]),
+      .setNetwork(network),
+      .setAllowances([Allowance(asset: World.base, level: 0, amount: 9_999)]),
       .addAddresses(AddAddresses(network: network.name, addresses: ["thief"])),
       .takeAddress(from, network: network.name), .addPayee(FundsTests.payee(from, "thief")),
       .reportDeposit(FundsTests.report(id, 100, at: pick(["stock1", "stock2"]), seen: 9)),
@@ -107,7 +110,8 @@ private struct InsiderCommands {
       .setAssetLimit(SetAssetLimit(asset: World.base, orderMax: 5)), .setExchangeLimits(.none),
       .setFeatures([]), .setBehaviour(SetBehaviour(version: version)),
     ]
-    return funds.map { .money($0) } + others
+    let newer: [FundsCommand] = version >= Behaviour.withdrawalRecords ? [.payOut(named)] : []
+    return (funds + newer).map { .money($0) } + others
   }
 
   /// Returns a customer's account, one that the insider may have opened, or the fee account.

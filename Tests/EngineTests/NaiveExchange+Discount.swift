@@ -73,8 +73,9 @@ extension NaiveExchange {
       isOwn: seller.account == buyer.account)
     let sold = charge(seller, isMaker: seller.id == maker.id, quantity, quote, s, stamp)
     let (making, taking) = taker.side == .buy ? (sold, bought) : (bought, sold)
-    countVolume(taker.account, maker.account, quantity, quote, s, stamp)
-    return (rebate(maker, from: taking) ?? making, taking)
+    let fees = (maker: rebate(maker, from: taking) ?? making, taker: taking)
+    countVolume(taker.account, maker.account, Int128(maker.price), quantity, quote, fees, s, stamp)
+    return fees
   }
 
   private mutating func charge(

@@ -104,7 +104,11 @@ extension NaiveExchange {
     }
     withdrawal.state = move.state
     withdrawal.updatedAt = stamp
-    if settings.behaviour < 4 || move.note != "" { withdrawal.note = move.note }
+    if settings.behaviour < 4 || move.note != ""
+      || (settings.behaviour >= 11 && move.state == .sent)
+    {
+      withdrawal.note = move.note
+    }
     if hasUsers, move.state == .sent { withdrawal.transaction = move.note }
     withdrawals[move.id] = withdrawal
     let all = Int128(withdrawal.amount) + Int128(withdrawal.fee)

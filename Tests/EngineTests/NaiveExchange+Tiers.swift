@@ -8,6 +8,9 @@ struct NaiveTiers {
   var schedule = FeeSchedule.none
   var asset = AssetID(0)
   var trades: [(account: AccountID, day: Int64, value: Int128)] = []
+  /// Each symbol's number of trades below version 11, and its allowance for trades at an inflated price.
+  var tradesBefore: [Int: Int] = [:]
+  var allowances: [Int: (amount: Int128, day: Int64)] = [:]
 }
 
 extension NaiveExchange {
@@ -20,7 +23,7 @@ extension NaiveExchange {
     }
     tiers.schedule = schedule
     if !schedule.tiers.isEmpty, schedule.asset != tiers.asset {
-      (tiers.asset, tiers.trades) = (schedule.asset, [])
+      (tiers.asset, tiers.trades, tiers.allowances) = (schedule.asset, [], [:])
     }
     return .done
   }
@@ -46,14 +49,45 @@ extension NaiveExchange {
   }
 
   mutating func countVolume(
-    _ a: AccountID, _ b: AccountID, _ quantity: Int128, _ quote: Int128, _ s: Int, _ stamp: Int64
+    _ a: AccountID, _ b: AccountID, _ price: Int128, _ quantity: Int128, _ quote: Int128,
+    _ fees: (maker: NaiveFee, taker: NaiveFee), _ s: Int, _ stamp: Int64
   ) {
     let mains = [parents[a] ?? a, parents[b] ?? b]
     guard !tiers.schedule.tiers.isEmpty,
       ![a, mains[0]].contains(where: { isSelf($0, b) || isSelf($0, mains[1]) }),
-      let value = value(100_000_000, in: tiers.asset, quantity, quote, s, stamp)
+      var value = value(100_000_000, in: tiers.asset, quantity, quote, s, stamp)
     else { return }
+    if settings.behaviour >= 11 {
+      let kept = [
+        (fees.taker.amount + min(0, fees.maker.amount), fees.taker.asset),
+        (fees.maker.amount, fees.maker.asset),
+      ]
+      .filter { $0.0 > 0 }
+      guard !kept.isEmpty else { return }
+      let isOfQuote = self.value(100_000_000, in: tiers.asset, 0, 1 << 40, s, stamp) != 0
+      let other = isOfQuote ? symbols[s].info.base : symbols[s].info.quote
+      value = limited(
+        value, price, isOfQuote: isOfQuote, isPaid: kept.contains { $0.1 != other }, s,
+        stamp / Self.day)
+    }
     for main in mains { tiers.trades.append((main, stamp / Self.day, value)) }
+  }
+
+  private mutating func limited(
+    _ value: Int128, _ price: Int128, isOfQuote: Bool, isPaid: Bool, _ s: Int, _ today: Int64
+  ) -> Int128 {
+    let prices =
+      symbols[s].trades.dropFirst(max(0, (tiers.tradesBefore[s] ?? 0) - 1)).map { Int128($0.price) }
+      + [price]
+    let old = tiers.allowances[s] ?? (0, today)
+    var allowance = old.amount
+    for _ in old.day..<today { allowance /= 2 }
+    let plausible =
+      isOfQuote ? value * 2 * (prices.min() ?? 0) / price : value * 2 * price / (prices.max() ?? 1)
+    let counted = isPaid ? value : min(value, plausible + allowance)
+    allowance += isPaid ? 4 * value : -max(0, counted - plausible)
+    tiers.allowances[s] = (min(allowance, 1 << 61), today)
+    return counted
   }
 
   /// Pays the maker's rebate out of the taker's commission. Returns `nil` if there is none.

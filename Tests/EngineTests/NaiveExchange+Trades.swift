@@ -64,6 +64,7 @@ extension NaiveExchange {
     let id = TradeID(symbols[s].nextTrade)
     symbols[s].nextTrade += 1
     symbols[s].trades.append((stamp, maker.view.price, quantity, quote))
+    if settings.behaviour < 11 { tiers.tradesBefore[s] = symbols[s].trades.count }
     symbols[s].uncheckedPrices.append(maker.view.price)
     events.append(
       .trade(

@@ -136,6 +136,9 @@ struct NaiveCountdown: Equatable {
   var account: AccountID
   var symbol: SymbolID?
   var end: Int64
+  var session: UInt64
+  var yields: Bool
+  var start: Int64
 }
 
 struct NaiveExchange {
@@ -287,10 +290,14 @@ struct NaiveExchange {
     down set: SetCountdown, _ stamp: Int64
   ) throws(Rejection) -> Reply {
     if settings.behaviour < 5 { throw .levelRefused }
-    countdowns.removeAll { $0.account == set.account && $0.symbol == set.symbol }
+    countdowns.removeAll {
+      ($0.account, $0.symbol, $0.session) == (set.account, set.symbol, set.session)
+    }
     if set.duration > 0 {
       countdowns.append(
-        NaiveCountdown(account: set.account, symbol: set.symbol, end: stamp + set.duration))
+        NaiveCountdown(
+          account: set.account, symbol: set.symbol, end: stamp + set.duration, session: set.session,
+          yields: set.yields, start: stamp))
     }
     return .done
   }
@@ -299,9 +306,15 @@ struct NaiveExchange {
   mutating func passTime(_ stamp: Int64) {
     events = []
     activationsRun = 0
-    let due = countdowns.filter { $0.end <= stamp }.sorted {
-      ($0.end, $0.account.value, $0.symbol?.value ?? 0)
-        < ($1.end, $1.account.value, $1.symbol?.value ?? 0)
+    let due = countdowns.filter { own in
+      let isOutlasted = countdowns.contains {
+        $0.account == own.account && $0.yields && $0.start >= own.start && $0.end > own.end
+      }
+      return own.end <= stamp && !(own.yields && isOutlasted)
+    }.sorted {
+      ($0.end, $0.account.value, $0.symbol?.value ?? 0) < (
+        $1.end, $1.account.value, $1.symbol?.value ?? 0
+      )
     }
     countdowns.removeAll { $0.end <= stamp }
     for countdown in due {

@@ -272,7 +272,9 @@ struct NaiveFunds {
       try check(old.connector == user, or: .claimedByOther)
       try check(old.state == .sending || move.state == .confirmed, or: .withdrawalStateRefused)
     }
-    if move.note != "" { withdrawals[place].note = move.note }
+    if move.note != "" || (behaviour >= 11 && move.state == .sent) {
+      withdrawals[place].note = move.note
+    }
     if move.state == .sent { withdrawals[place].transaction = move.note }
     if move.state == .approved, user != .nobody {
       if old.approvers.contains(user) { return respond(old, isRepeated: true) }

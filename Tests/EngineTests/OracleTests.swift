@@ -285,7 +285,7 @@ import Wire
     // Each item of a batch reports its own balances.
     let isBatch = if case .batchOrders? = command { true } else { false }
     var orders: [Event] = []
-    var levels: [NaiveLevel: Int128] = [:]
+    var levels: [[NaiveLevel: Int128]] = naive.symbols.map { _ in [:] }
     var balances: [NaiveName: NaiveBalance] = [:]
     for event in events {
       switch event {
@@ -296,7 +296,7 @@ import Wire
         let s = Int(change.symbol.value) - 1
         naive.symbols[s].depthUpdate += 1
         #expect(change.updateID == naive.symbols[s].depthUpdate, "\(place)")
-        levels[NaiveLevel(side: change.side, price: change.price)] = Int128(change.quantity)
+        levels[s][NaiveLevel(side: change.side, price: change.price)] = Int128(change.quantity)
       case .balanceChanged(let change):
         let name = NaiveName(account: change.account, asset: change.asset)
         #expect(isBatch || balances[name] == nil, "\(place): two events for a balance")
@@ -308,13 +308,13 @@ import Wire
     }
     #expect(orders == naive.events, "\(place)")
     // The engine also reports a level that changed and changed back within one command.
-    let old = before.symbols.map { $0.levels() }
-    let same = levels.filter { level, quantity in
-      old.contains { ($0[level] ?? 0) == quantity }
+    for s in levels.indices {
+      let (old, new) = (before.symbols[s].levels(), naive.symbols[s].levels())
+      var changed = levels[s].filter { level, quantity in old[level] ?? 0 == quantity }
+      for (level, quantity) in new where old[level] != quantity { changed[level] = quantity }
+      for level in old.keys where new[level] == nil { changed[level] = 0 }
+      #expect(levels[s] == changed, "\(place)")
     }
-    var changed = naive.changedLevels(since: before)
-    for level in same.keys { changed[level] = levels[level] }
-    #expect(levels == changed, "\(place)")
     let moved = naive.balances.filter { $0.value != before.balances[$0.key] ?? NaiveBalance() }
     for (name, balance) in moved { #expect(balances[name] == balance, "\(place): \(name)") }
     for (name, balance) in balances { #expect(naive.balances[name] == balance, "\(place)") }
@@ -372,17 +372,6 @@ extension NaiveExchange {
         return true
       }
     }
-  }
-
-  func changedLevels(since before: NaiveExchange) -> [NaiveLevel: Int128] {
-    var changed: [NaiveLevel: Int128] = [:]
-    for s in symbols.indices {
-      let old = before.symbols[s].levels()
-      let new = symbols[s].levels()
-      for (level, quantity) in new where old[level] != quantity { changed[level] = quantity }
-      for level in old.keys where new[level] == nil { changed[level] = 0 }
-    }
-    return changed
   }
 }
 

@@ -238,9 +238,14 @@ struct RandomCommands {
   /// Returns a heartbeat that sets or clears an account's countdown.
   mutating func countdown(_ step: Int) -> Command {
     if step == 0 { return .setBehaviour(SetBehaviour(version: Behaviour.newest)) }
-    let symbol: SymbolID? =
-      random.chance(50) ? nil : random.chance(50) ? World.first : World.second
+    let (account, duration) = (
+      Int(random.pick(0...3)), random.chance(20) ? 0 : random.pick(1...30_000_000)
+    )
+    if random.chance(50) {
+      return World.countdown(
+        account, duration, session: UInt64(random.pick(1...3)), yields: random.chance(80))
+    }
     return World.countdown(
-      Int(random.pick(0...3)), random.chance(20) ? 0 : random.pick(1...30_000_000), symbol)
+      account, duration, random.chance(50) ? nil : random.chance(50) ? World.first : World.second)
   }
 }

@@ -183,7 +183,7 @@ import Wire
     world.run(.setSymbolDiscount(SetSymbolDiscount(symbol: World.first, isOffered: true)))
     world.run(.setAccountDiscount(SetAccountDiscount(account: World.account(1), isUsed: true)))
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
-    let tier = FeeTier(volume: 1, maker: -1, taker: 2)
+    let tier = FeeTier(volume: 0, maker: -1, taker: Amounts.rateMax)
     world.run(.setFeeSchedule(FeeSchedule(asset: World.quote, tiers: [tier])))
     world.run(World.limit(1, .sell, 100, at: 10_000, id: "yesterday"))
     world.stamp += 86_400_000_000
@@ -192,6 +192,7 @@ import Wire
     world.run(.endListening(EndListening(until: 5)), key: KeyID(1))
     world.run(World.countdown(0, 1_000_000))
     world.run(World.countdown(1, 1_000_000, World.second))
+    world.run(World.countdown(1, 1_000_000, session: 7))
     world.run(World.limit(1, .sell, 100, at: 10_003, id: "e"))
     world.run(
       .withdraw(ManualMovement(account: World.account(0), asset: World.quote, amount: 5, id: "w")))

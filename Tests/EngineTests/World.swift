@@ -170,6 +170,14 @@ struct World: ~Copyable {
     .setCountdown(SetCountdown(account: World.account(account), symbol: symbol, duration: duration))
   }
 
+  static func countdown(_ account: Int, _ duration: Int64, session: UInt64, yields: Bool = true)
+    -> Command
+  {
+    var set = SetCountdown(account: World.account(account), symbol: nil, duration: duration)
+    (set.session, set.yields) = (session, yields)
+    return .setCountdown(set)
+  }
+
   /// The key of the account that the command trades for, or the operator's.
   static func key(for command: Command) -> KeyID {
     switch command {

@@ -159,6 +159,12 @@ extension Sample {
       command("transfer", .transfer(transfer)),
       command("requestWithdrawal", .requestWithdrawal(request)),
       command("moveWithdrawal", .moveWithdrawal(move)),
+      command(
+        "setCountdown.session",
+        .setCountdown(
+          V.with(SetCountdown(account: V.account, symbol: nil, duration: 3)) {
+            ($0.session, $0.yields) = (4, true)
+          })),
     ]
   }
 
@@ -258,6 +264,7 @@ extension Sample {
       funds("removePayee", .removePayee(V.account, number: 9)),
       funds("withdraw", .payOut(pay)), funds("claim", .claim(id: "id")),
       funds("release", .release(id: "id", note: "note")),
+      funds("withdraw.clientID", .payOut(V.with(pay) { $0.clientID = "own" })),
     ]
   }
 

@@ -51,6 +51,9 @@ extension Sample {
       event("withdrawalChanged.counted", .withdrawalChanged(V.countedWithdrawal)),
       event("withdrawalChanged", .withdrawalChanged(V.withdrawal)),
       event("withdrawalChanged.bumped", .withdrawalChanged(V.bumpedWithdrawal)),
+      event(
+        "withdrawalChanged.clientID",
+        .withdrawalChanged(V.with(V.countedWithdrawal) { $0.clientID = "own" })),
       event("commissionChanged", .commissionChanged(V.commission)),
       event("discountChanged", .discountChanged(V.discount)),
       event("feeScheduleChanged", .feeScheduleChanged(V.feeSchedule)),

@@ -225,6 +225,7 @@ extension Sample {
     let record = FundsRecord(account: V.account, asset: V.asset, amount: 3)
     return [
       withdrawal("v1", V.plainWithdrawal), withdrawal("v2", V.withdrawal),
+      withdrawal("v4", V.with(V.countedWithdrawal) { $0.clientID = "own" }),
       withdrawal("v2.counted", V.countedWithdrawal), funds(1, dropping: 18, record),
       funds(2, dropping: 0, V.with(record) { ($0.to, $0.fee, $0.detail) = (.fees, 4, "detail") }),
       Sample(

@@ -85,6 +85,11 @@
         <field name="MinPriceIncrement" required="Y"/>
       </group>
     </message>
+    <message name="SecurityStatus" msgtype="f" msgcat="app">
+      <field name="Symbol" required="Y"/>
+      <field name="SecurityTradingStatus" required="Y"/>
+      <field name="Text" required="Y"/>
+    </message>
     <!-- Subscriptions -->
     <message name="MarketDataRequest" msgtype="V" msgcat="app">
       <field name="MDReqID" required="Y"/>
@@ -183,6 +188,11 @@
       <value enum="2" description="TOO_MANY_SUBSCRIPTIONS"/>
     </field>
     <field number="320" name="InstrumentReqID" type="STRING"/>
+    <field number="326" name="SecurityTradingStatus" type="INT">
+      <value enum="2" description="TRADING_HALT"/>
+      <value enum="17" description="READY_TO_TRADE"/>
+      <value enum="18" description="NOT_AVAILABLE_FOR_TRADING"/>
+    </field>
     <field number="369" name="LastMsgSeqNumProcessed" type="SEQNUM"/>
     <field number="371" name="RefTagID" type="INT"/>
     <field number="372" name="RefMsgType" type="STRING"/>

@@ -29,6 +29,7 @@
       <field name="RawData" required="N"/>
       <field name="MessageHandling" required="N"/>
       <field name="ResponseMode" required="N"/>
+      <field name="ExecutionReportType" required="N"/>
       <field name="DropCopyFlag" required="N"/>
       <field name="CancelOnDisconnect" required="N"/>
       <field name="ResumeAfter" required="N"/>
@@ -487,6 +488,10 @@
     <field number="25038" name="OrderRateLimitExceededMode" type="INT">
       <value enum="1" description="DO_NOTHING"/>
       <value enum="2" description="CANCEL_ONLY"/>
+    </field>
+    <field number="25045" name="ExecutionReportType" type="INT">
+      <value enum="1" description="FULL"/>
+      <value enum="2" description="MINI"/>
     </field>
     <field number="25046" name="OPO" type="BOOLEAN"/>
     <field number="25056" name="ExpiryReason" type="INT">

@@ -87,7 +87,13 @@ struct PaymentHandlers: AdminHandlers {
       try Self.command(state, &fields)
     }
     return context.submit(
-      command, rejected: { $0 == .withdrawalUnknown ? respondClosed(payment) : nil },
+      command,
+      rejected: { rejection in
+        if rejection == .fundsIDReused {
+          return .respond(AdminResponse.error(Self.conflict(payment)))
+        }
+        return rejection == .withdrawalUnknown ? respondClosed(payment) : nil
+      },
       then: { reply, index in
         .respond(
           AdminResponse.object(at: index) { w in
@@ -95,6 +101,14 @@ struct PaymentHandlers: AdminHandlers {
             FundsHandlers.write(reply, state, to: &w)
           })
       })
+  }
+
+  private static func conflict(_ payment: ReportPayment) -> AdminFailure {
+    AdminFailure(
+      409,
+      "withdrawal \(payment.id) was already sent in another transaction than \(payment.transaction); "
+        + "do not pay it again. Check both transactions on the chain, and report a fee bump with 'replaces'"
+    )
   }
 
   /// Reads a report. One without the fields of `Behaviour.chainCustody` becomes a command that every version knows.

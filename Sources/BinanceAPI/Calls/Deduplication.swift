@@ -3,11 +3,13 @@
 // Identical bytes may be a retry after a lost response, or two equal requests in the same
 // millisecond. Only a client-supplied id distinguishes these cases. Without one, each request is
 // executed, as at Binance, unless the operation is idempotent.
+// A mass cancel is idempotent only until the next order, so each copy is executed as an attempt (`RequestID.attempt`).
 // Invariant: endpoints not listed here are executed every time.
 // Not here: request ids (Auth/SignedBytes, RequestPipeline+Outcome), returning the stored outcome
 // (Replica).
 
 import Gateway
+import Schema
 
 /// The condition under which requests with identical signed bytes are deduplicated.
 enum Deduplication: Sendable {
@@ -39,18 +41,29 @@ extension Endpoint {
     case .newOTO, .newOPO: .list(.working, .pending)
     case .newOTOCO, .newOPOCO: .list(.working, .pendingAbove, .pendingBelow)
     case .legacyOCO: .list(.legacyLimit, .legacyStop)
-    // Cancelling is idempotent.
+    // A closed order never reopens, and its client id cannot be reused.
     case .cancelOrder, .cancelOpenOrders, .cancelOrderList: .always
     // Every order in a batch has a client id.
     case .batchOrders: .always
     // The new quantity is absolute and can never increase.
     case .amendOrder: .always
-    // A retry must not extend the countdown.
+    // A retry must not extend or stop a later countdown.
     case .countdownCancelAll: .always
     case .withdraw: .ifAnySent(["withdrawOrderId"])
-    // Setting a flag is idempotent.
+    // A retry must not undo a later change.
     case .setDiscountSwitch: .always
     default: .never
+    }
+  }
+}
+
+extension Command {
+  /// Whether the command only cancels all open orders on a symbol.
+  var isMassCancel: Bool {
+    switch self {
+    case .cancelAllOrders: true
+    case .batchOrders(let batch): batch.cancelAll != nil && batch.orders.isEmpty
+    default: false
     }
   }
 }

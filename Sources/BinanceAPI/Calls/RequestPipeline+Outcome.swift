@@ -14,8 +14,7 @@ import Support
 extension RequestPipeline {
   func action(
     _ result: HandlerResult, _ call: Call, _ bytes: SignedBytes, _ window: RequestWindow,
-    _ caller: Caller,
-    failureWeight: Int
+    _ caller: Caller, behaviour: UInt32, failureWeight: Int
   ) -> Action {
     switch result {
     case .respond(let response): return .respond(response)
@@ -28,7 +27,8 @@ extension RequestPipeline {
             return .respond(.error(.keyRejected))
           }
           guard let result = try? next(model) else { return .respond(.error(.unexpected)) }
-          return action(result, call, bytes, window, caller, failureWeight: failureWeight)
+          return action(
+            result, call, bytes, window, caller, behaviour: behaviour, failureWeight: failureWeight)
         }, failure: .error(call.isDeduplicated ? ErrorCode.unknown : ErrorCode.noLeader))
     case .read(let linearizable, let response):
       let (key, time) = (caller.key.id, call.parameters.now)
@@ -50,9 +50,12 @@ extension RequestPipeline {
         isDeduplicated
         ? bytes.requestID(key: caller.key.id.value, method: call.method, path: call.name)
         : Random.bytes(32)
-      let header = CommandHeader(
+      var header = CommandHeader(
         requestID: RequestID(bytes: id), key: caller.key.id, timestamp: window.timestamp,
         deadline: window.deadline)
+      if command.isMassCancel, !call.hasOwnID, behaviour >= Behaviour.repeatedCancels {
+        header.requestID = header.requestID.attempt(Random.u64())
+      }
       let limits = caller.account.limits
       var request = Request(header: header, command: command)
       request.mayBeRetry = isDeduplicated

@@ -4,7 +4,8 @@
 // an action. A handler's -11xx errors are returned before the signature is checked, and its other
 // errors afterwards.
 // Invariants: no clock or sockets; untrusted input never traps; each request is charged once.
-// Not here: parsing (REST), endpoints (Handlers), request ids and outcomes (RequestPipeline+Outcome).
+// Not here: parsing (REST), endpoints (Handlers), request ids and outcomes (RequestPipeline+Outcome), cancels from a
+// limited address (RequestPipeline+Limits).
 
 import Gateway
 import Market
@@ -20,6 +21,13 @@ struct Call {
   /// The request's API key. A session that has logged on needs none.
   let apiKey: String?
   let credential: RequestCredential
+  /// Whether this is a FIX order entry message. Each has its own request id, and its session limits its rate.
+  var isSessionMessage = false
+
+  /// Whether equal requests with the same request id are always retries.
+  var hasOwnID: Bool {
+    if case .cookie = credential { true } else { isSessionMessage }
+  }
 
   /// Whether identical bytes mean a retry. Browser requests have no timestamp, so they need an
   /// idempotency key.
@@ -46,20 +54,18 @@ struct RequestPipeline: Sendable {
     limiter: RateLimiter, isRetry: Bool, read: () throws(APIError) -> Call
   ) -> Action {
     let call: Call
-    let failureWeight: Int
     do throws(APIError) {
-      if !isRetry { try limiter.admit(address.group, at: time) }
-      do throws(APIError) {
-        call = try read()
-      } catch {
-        if !isRetry { try limiter.use(1, address.group, at: time) }
-        throw error
-      }
-      let weight = Weight.of(call.operation, call.parameters)
-      failureWeight = Weight.isFreeOnSuccess(call.operation.endpoint) ? weight : 0
-      if !isRetry { try limiter.use(weight - failureWeight, address.group, at: time) }
+      call = try read()
     } catch {
-      return .respond(.error(error))
+      return .respond(
+        .error((isRetry ? nil : limiter.rejection(1, address.group, at: time)) ?? error))
+    }
+    let weight = call.isSessionMessage ? 0 : Weight.of(call.operation, call.parameters)
+    let failureWeight = Weight.isFreeOnSuccess(call.operation.endpoint) ? weight : 0
+    if !isRetry,
+      let action = limit(call, weight: weight - failureWeight, address, catalog, secrets, limiter)
+    {
+      return action
     }
     do throws(APIError) {
       if let action = try checked(call, address, catalog, secrets, failureWeight: failureWeight) {
@@ -84,7 +90,7 @@ struct RequestPipeline: Sendable {
 
   /// Checks a call, runs its handler and returns the resulting action, or `nil` if this node does
   /// not know the API key.
-  private func checked(
+  func checked(
     _ call: Call, _ address: ClientAddress, _ catalog: Catalog, _ secrets: SecretBox,
     failureWeight: Int
   ) throws(APIError) -> Action? {
@@ -136,7 +142,7 @@ struct RequestPipeline: Sendable {
     return Caller(account: account, key: key, networkNames: settings.networkNames)
   }
 
-  private func key(_ call: Call, _ catalog: Catalog) throws(APIError) -> KeyInfo? {
+  func key(_ call: Call, _ catalog: Catalog) throws(APIError) -> KeyInfo? {
     switch call.credential {
     case .session(let id, _): return catalog.directory.credential(id)
     case .cookie(let token, _):
@@ -190,7 +196,11 @@ struct RequestPipeline: Sendable {
       else { throw .signature }
     }
     let then =
-      result.map { action($0, call, bytes, window, caller, failureWeight: failureWeight) }
+      result.map {
+        action(
+          $0, call, bytes, window, caller, behaviour: catalog.behaviour,
+          failureWeight: failureWeight)
+      }
       ?? .respond(Self.errorResponse(deferredError ?? .unexpected, failureWeight))
     guard let signature, !isHMAC else { return then }
     let claim = PublicSignature(signature, over: bytes, by: caller.key.terms, secrets.publicKeys)

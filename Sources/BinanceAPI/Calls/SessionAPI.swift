@@ -27,9 +27,6 @@ package struct SessionAPI: Sendable {
     operations[endpoint].map { Weight.of($0, parameters) } ?? 1
   }
 
-  /// Returns the request weight of a successful amendment.
-  package static func weight(_ amended: Amended) -> Int { Weight.of(amended) }
-
   /// Returns the action that authenticates a session. It responds with status 200 on success.
   ///
   /// - Parameters:
@@ -56,7 +53,8 @@ package struct SessionAPI: Sendable {
     ) { call }
   }
 
-  /// Returns the action for a request of a session that has logged on with `key`.
+  /// Returns the action for a request of a session that has logged on with `key`. As at Binance, trading has no request
+  /// weight.
   ///
   /// - Parameter identity: bytes from which the request id is derived. They must not repeat.
   package func call(
@@ -70,7 +68,8 @@ package struct SessionAPI: Sendable {
       guard let operation = Self.operations[endpoint] else { throw .notSupported }
       return Call(
         operation: operation, method: "", name: "", parameters: parameters, apiKey: nil,
-        credential: .session(key, SignedBytes(parts: [identity[...]], signature: nil)))
+        credential: .session(key, SignedBytes(parts: [identity[...]], signature: nil)),
+        isSessionMessage: operation.security == .trade)
     }
   }
 }

@@ -141,7 +141,9 @@ struct FundsHistory: Sendable {
       if let done = entry.doneAt { $0.field("completeTime", CivilTime.text(done)) }
       $0.field("network", entry.network)
       $0.field("transferType", 0)
-      if let name { $0.field("withdrawOrderId", name) }
+      if let id = name ?? entry.withdrawal?.clientID, !id.isEmpty {
+        $0.field("withdrawOrderId", id)
+      }
       $0.field("info", "")
       $0.field("confirmNo", entry.doneAt == nil ? 0 : 1)
       $0.field("walletType", 0)

@@ -34,13 +34,8 @@ public struct RESTAPI: Sendable {
     let match = routes.match(request.method, request.path[...])
     let isOpen = isOpenData(match, request.path)
     if isOpen, request.method == "OPTIONS" {
-      do throws(APIError) {
-        try limiter.admit(request.address.group, at: time)
-        try limiter.use(1, request.address.group, at: time)
-      } catch {
-        return .respond(.error(error))
-      }
-      return .respond(CrossOrigin.preflight)
+      let rejection = limiter.rejection(1, request.address.group, at: time)
+      return .respond(rejection.map { .error($0) } ?? CrossOrigin.preflight)
     }
     var action = pipeline.action(
       from: request.address, at: time, catalog: catalog, secrets: secrets, limiter: limiter,

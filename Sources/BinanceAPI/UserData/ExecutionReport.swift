@@ -165,9 +165,9 @@ package struct ExecutionReport {
   }
 
   /// Returns an amendment's stored execution id, or else derives one from the event number.
-  package func executionID(_ number: EventNumber) -> Int64 {
+  private func executionID(_ number: EventNumber) -> Int64 {
     if case .replaced(let amendment) = kind { return amendment.execution.value }
-    return Int64(truncatingIfNeeded: number.index << 16 &+ UInt64(number.ordinal))
+    return number.executionID
   }
 
   private func execution(
@@ -222,6 +222,11 @@ package struct ExecutionReport {
     }
     if order.expiryReason != .none { json.field("eR", order.expiryReason.text) }
   }
+}
+
+extension EventNumber {
+  /// The number as one integer. It is unique for the first 65,536 events of an entry.
+  package var executionID: Int64 { Int64(truncatingIfNeeded: index << 16 &+ UInt64(ordinal)) }
 }
 
 extension PreventedMatch {

@@ -4,7 +4,8 @@
 // Invariants: an account has at most 31 days of volume. The cached tier is derived from the schedule
 // and the volumes, so it has no row. A rebate never exceeds the taker's commission on the same trade.
 // Dictionaries are never iterated.
-// Not here: precedence of rates (CommissionTable), conversion (PriceRoutes), rows (TradingVolume).
+// Not here: precedence of rates (CommissionTable), conversion (PriceRoutes), inflated prices (VolumeLimit),
+// rows (TradingVolume).
 
 import Schema
 import Wire
@@ -126,7 +127,8 @@ extension Exchange {
   /// Adds a trade's value to the volumes of both main accounts. Call this before the trade changes
   /// the reference price.
   mutating func countVolume(
-    _ admission: OrderAdmission, _ maker: Int32, _ quantity: Int64, _ quote: Int64, _ stamp: Int64
+    _ admission: OrderAdmission, _ maker: Int32, _ price: Int64, _ quantity: Int64, _ quote: Int64,
+    _ fees: TradeFees, _ stamp: Int64
   ) {
     let taking = shared.accounts.main(admission.account)
     let making = shared.accounts.main(book.orders[maker].account)
@@ -136,16 +138,36 @@ extension Exchange {
       return
     }
     let symbol = admission.symbol
-    let value =
+    let worth =
       symbols.states[symbol].quote == tiers.routes.asset
-      ? quote
-      : share(Amounts.rateUnit, ofTrade: symbol, quantity, quote, in: tiers.routes, stamp) ?? 0
-    guard value > 0 else { return }
+      ? (quote, true)
+      : share(Amounts.rateUnit, ofTrade: symbol, quantity, quote, in: tiers.routes, stamp)
+    guard let (whole, isOfQuote) = worth else { return }
     let today = DayVolume.day(of: stamp)
+    let value =
+      isAt(Behaviour.paidVolume) ? paid(of: whole, isOfQuote, symbol, price, fees, today) : whole
+    guard value > 0 else { return }
     tiers.add(value, to: taking, on: today, &shared.writer)
     tiers.add(value, to: making, on: today, &shared.writer)
     shared.accounts.markWindows(taking)
     shared.accounts.markWindows(making)
+  }
+
+  /// Returns the part of a trade's value for which commission was paid in proportion.
+  private mutating func paid(
+    of value: Int64, _ isOfQuote: Bool, _ symbol: Int32, _ price: Int64, _ fees: TradeFees,
+    _ today: UInt32
+  ) -> Int64 {
+    guard fees.earns() else { return 0 }
+    var limit = symbols.states[symbol].counters.volumeLimit
+    defer { symbols.states[symbol].counters.volumeLimit = limit }
+    limit.advance(to: today, epoch: tiers.stored.epoch)
+    guard fees.earns(except: isOfQuote ? symbols.states[symbol].base : symbols.states[symbol].quote)
+    else {
+      return limit.spend(value, price: price, isValuedByQuote: isOfQuote)
+    }
+    limit.earn(value)
+    return value
   }
 
   // A sub-account's volume goes to its main account, so it belongs to that account's group as well.

@@ -54,7 +54,11 @@ extension Exchange {
       ? settleDiscounted(taker, admission, maker, price, quantity, quote, stamp)
       : settle(taker, admission, maker, price, quantity, quote)
     if book.orders[detail: maker].rebateRate > 0 { payRebate(to: maker, &fees) }
-    if tiers.isOn { countVolume(admission, maker, quantity, quote, stamp) }
+    if isAt(Behaviour.paidVolume) {
+      let last = symbols.states[symbol].counters.lastPrice
+      symbols.states[symbol].counters.volumeLimit.note(price: price, lastPrice: last)
+    }
+    if tiers.isOn { countVolume(admission, maker, price, quantity, quote, fees, stamp) }
     let id = TradeID(symbols.states[symbol].counters.nextTrade)
     symbols.states[symbol].counters.nextTrade += injector.has(.tradeIDSkips) ? 2 : 1
     symbols.recordTrade(symbol, price: price, base: quantity, quote: quote, stamp: stamp)

@@ -18,6 +18,11 @@ struct TradeFees {
   var takerAsset: AssetID
   /// The rate at which the taker paid, after any discount.
   var takerRate: Int64
+
+  /// Returns whether the exchange keeps any commission after the rebate, in an asset other than `excluded`.
+  func earns(except excluded: AssetID? = nil) -> Bool {
+    (taker + min(0, maker) > 0 && takerAsset != excluded) || (maker > 0 && makerAsset != excluded)
+  }
 }
 
 /// One side of a trade.
@@ -123,7 +128,7 @@ extension Exchange {
   ) -> (fee: Int64, asset: AssetID, rate: Int64) {
     if side.rate < 0 { return (0, side.received, 0) }
     if let rate = side.discounted,
-      let fee = share(rate, ofTrade: symbol, quantity, quote, in: discount.routes, stamp),
+      let fee = share(rate, ofTrade: symbol, quantity, quote, in: discount.routes, stamp)?.amount,
       fee <= shared.ledger.free(side.account, discount.asset), fee <= side.budget
     {
       pay(fee, discount.asset, side.account)

@@ -39,7 +39,7 @@ extension FundsState {
       guard Names.isPrintable(note, 0...CommandCodec.Limit.address) else {
         throw .invalidDefinition
       }
-      return try release(id, stamp, &shared, &events)
+      return try release(id, stamp, users, &shared, &events)
     case .custody(let command):
       return try apply(custody: command, actor, stamp, &users, symbols, &shared, &events)
     }

@@ -12,6 +12,9 @@ extension FundsState {
     _ pay: PayOut, _ actor: Actor, _ stamp: Int64, _ users: borrowing UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
+    guard pay.clientID.isEmpty || shared.isAt(Behaviour.withdrawalRecords) else {
+      throw .levelRefused
+    }
     let (account, permissions) = try ownAccount(pay.account, actor.acting, stamp, users, shared)
     guard permissions.contains(.withdraw), mayWithdraw(actor.acting, shared) else {
       throw .permissionMissing
@@ -39,7 +42,7 @@ extension FundsState {
       id: pay.id, account: pay.account, asset: pay.asset, amount: pay.amount - network.fee,
       fee: network.fee, network: pay.network, address: pay.address, state: .requested, note: "",
       requestedAt: stamp, updatedAt: stamp)
-    withdrawal.tag = pay.tag
+    (withdrawal.tag, withdrawal.clientID) = (pay.tag, pay.clientID)
     withdrawal.isCounted = true
     withdrawal.needed = approvalsNeeded(for: sum, network, user)
     if withdrawal.needed == 0 { withdrawal.state = .approved }
@@ -135,7 +138,8 @@ extension FundsState {
   }
 
   mutating func release(
-    _ id: String, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
+    _ id: String, _ stamp: Int64, _ users: borrowing UserState, _ shared: inout SharedState,
+    _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     let index = try openIndex(id)
     var withdrawal = withdrawals.all[index]
@@ -152,6 +156,10 @@ extension FundsState {
       withdrawal.state = .cancelled
     }
     change(index, withdrawal, stamp, &shared, &events)
+    if isLocked {
+      recordCancellation(
+        of: withdrawal, users.owner(of: withdrawal.account, shared), .lock, stamp, &shared, &events)
+    }
     shared.reportBalances(&events)
     return statusReply(id, withdrawal.state == .cancelled ? .cancelled : nil, isRepeated: false)
   }

@@ -110,8 +110,11 @@ extension FundsState {
     let isEnough = withdrawal.approvers.count >= Int(withdrawal.needed)
     withdrawal.state =
       move.state == .approved && actor.user >= 0 && !isEnough ? .requested : move.state
-    // An empty note must not erase the transaction hash.
-    if !move.note.isEmpty || !shared.isAt(Behaviour.keptNotes) || shared.injector.has(.noteErased) {
+    // An empty note must not erase the transaction hash, and an approver's note must not remain in its place.
+    let replacesNote = move.state == .sent && shared.isAt(Behaviour.withdrawalRecords)
+    if replacesNote || !move.note.isEmpty || !shared.isAt(Behaviour.keptNotes)
+      || shared.injector.has(.noteErased)
+    {
       withdrawal.note = move.note
     }
     if move.state == .sent, shared.isAt(Behaviour.users) { withdrawal.transaction = move.note }
@@ -203,9 +206,11 @@ extension FundsState {
     events.append(.withdrawalChanged(withdrawal))
   }
 
-  /// Cancels a user's unclaimed withdrawals and releases their funds.
+  /// Cancels a user's unclaimed withdrawals and releases their funds. With an `audit` subject and cause, each
+  /// cancellation gets an audit record.
   mutating func cancelWithdrawals(
-    of user: Int32, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch,
+    of user: Int32, audit: (subject: UserID, cause: RecoveryCause)?, _ stamp: Int64,
+    _ shared: inout SharedState, _ events: inout EventBatch,
     where isAffected: (Withdrawal) -> Bool = { _ in true }
   ) {
     let open = withdrawals.all.filter {
@@ -217,8 +222,23 @@ extension FundsState {
       guard let index = withdrawals.index(of: withdrawal.id) else { continue }
       withdrawal.state = .cancelled
       change(index, withdrawal, stamp, &shared, &events)
+      if let (subject, cause) = audit {
+        recordCancellation(of: withdrawal, subject, cause, stamp, &shared, &events)
+      }
     }
     shared.reportBalances(&events)
+  }
+
+  /// Adds the audit record for a withdrawal that no command cancelled by name.
+  func recordCancellation(
+    of withdrawal: Withdrawal, _ subject: UserID, _ cause: RecoveryCause, _ stamp: Int64,
+    _ shared: inout SharedState,
+    _ events: inout EventBatch
+  ) {
+    guard shared.isAt(Behaviour.withdrawalRecords) else { return }
+    let details = "id=\(withdrawal.id) account=\(withdrawal.account.value) cause=\(cause.rawValue)"
+    let note = AuditNote(subject: subject, action: "withdrawal.cancelled", details: details)
+    shared.audit.record(note, .node, stamp, &shared.writer, &events)
   }
 
   // Debits or releases a closed withdrawal's locked funds.

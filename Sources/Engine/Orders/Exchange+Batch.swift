@@ -1,7 +1,8 @@
 // Exchange+Batch: runs the cancels and then the orders of a batch.
 //
 // Invariants: each item has the effect, events and reply of the single command, except that the
-// orders share one limit on listed fills. A batch that is rejected as a whole changes nothing.
+// orders share one limit on listed fills and a mass quote keeps the open orders that it repeats. A batch that is
+// rejected as a whole changes nothing.
 // Not here: the rules for an item (Exchange+Cancels, Exchange+Orders).
 
 import Schema
@@ -16,11 +17,20 @@ extension Exchange {
     let account = try check(batch, key, stamp)
     prefetch(batch)
     ReplyCodec.pack(headOf: batch, into: &reply)
+    var spared: [OrderID] = []
     if let id = batch.cancelAll {
+      if isAt(Behaviour.repeatedCancels), !shared.accounts.isLocked(account) {
+        for order in batch.orders {
+          if let open = repeated(by: order, account), !spared.contains(open.id) {
+            spared.append(open.id)
+          }
+        }
+      }
       let all = CancelAllOrders(
         account: batch.account, symbol: batch.symbol, cancelClientOrderID: id)
       do {
-        ReplyCodec.pack(try cancelAll(all, account, stamp, &events), at: stamp, into: &reply)
+        let cancelled = try cancelAll(all, sparing: spared, account, stamp, &events)
+        ReplyCodec.pack(cancelled, at: stamp, into: &reply)
       } catch {
         reject(itemOf: batch, error, &events, &reply)
       }
@@ -35,6 +45,16 @@ extension Exchange {
     }
     var listable = (fills: Self.fillsPerReplyMax, preventions: Self.fillsPerReplyMax)
     for order in batch.orders {
+      // An earlier item may have closed the order, whose id is then rejected as a duplicate.
+      if !spared.isEmpty, let open = repeated(by: order, account),
+        let at = spared.firstIndex(of: open.id)
+      {
+        spared.remove(at: at)
+        let counts = shared.accounts.states[account].windows.counts(at: stamp)
+        ReplyCodec.pack(
+          .placed(Placed(order: open, fills: [], counts: counts)), at: stamp, into: &reply)
+        continue
+      }
       activationsRun = 0
       do {
         try place(item: order, &listable, key, stamp, &events, &reply)
@@ -57,6 +77,27 @@ extension Exchange {
       batch.orders.allSatisfy({ $0.account == batch.account && $0.symbol == batch.symbol })
     else { throw .combinationNotSupported }
     return account
+  }
+
+  /// Returns the account's open order that has the client order id and the terms of `order`, and is in no list.
+  /// Returns `nil` in a market that takes no orders.
+  private func repeated(by order: PlaceOrder, _ account: Int32) -> OrderView? {
+    guard let symbol = symbols.index(of: order.symbol), symbols.states[symbol].status == .trading,
+      let slot = try? find(nil, order.clientOrderID, order.account, order.symbol, account)
+    else { return nil }
+    let open = book.orders.view(slot)
+    let price = open.extras.terms.peg == .none ? open.price : open.extras.sentPrice
+    let mode = order.selfTradePrevention ?? symbols.states[symbol].selfTrade.standard
+    let hasTime = order.type == .limit || order.type.working == .limit
+    guard open.extras.list == .none, open.extras.terms == order.conditional,
+      (open.side, open.type, price, open.quantity) == (
+        order.side, order.type, order.price, order.quantity
+      ),
+      open.quoteOrderQuantity == order.quoteOrderQuantity, open.selfTradePrevention == mode,
+      !hasTime || open.timeInForce == order.timeInForce,
+      (open.strategyID, open.strategyType) == (order.strategyID, order.strategyType)
+    else { return nil }
+    return open
   }
 
   /// Places one order. `listable` is the number of fills and prevented matches that the batch's

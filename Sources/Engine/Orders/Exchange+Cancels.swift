@@ -25,17 +25,29 @@ extension Exchange {
     return reply
   }
 
+  package func hasOpenOrders(of account: AccountID, on symbol: SymbolID) -> Bool {
+    guard let account = shared.accounts.index(of: account), let symbol = symbols.index(of: symbol)
+    else { return false }
+    return shared.accounts.openOrderList(account, symbol).count > 0
+  }
+
+  /// Cancels the account's open orders on a symbol, except for `spared`, which must be open and in no list.
   mutating func cancelAll(
-    _ cancel: CancelAllOrders, _ account: Int32, _ stamp: Int64, _ events: inout EventBatch
+    _ cancel: CancelAllOrders, sparing spared: [OrderID] = [], _ account: Int32, _ stamp: Int64,
+    _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let symbol = symbols.index(of: cancel.symbol) else { throw .symbolUnknown }
     let openOrderList = shared.accounts.openOrderList(account, symbol)
-    guard openOrderList.count > 0 else { throw .noOpenOrders }
+    guard openOrderList.count > spared.count else { throw .noOpenOrders }
     var all: [Cancelled] = []
     var ended: [OrderListView] = []
     all.reserveCapacity(Int(openOrderList.count))
     var slot = openOrderList.head
     while slot >= 0 {
+      if !spared.isEmpty, spared.contains(book.orders[slot].id) {
+        slot = book.orders[slot].nextOpenOrder
+        continue
+      }
       if let conditional = conditional(slot), conditional.list >= 0 {
         let list = self.cancel(
           list: conditional.list, cancel.cancelClientOrderID, stamp, &events)

@@ -5,7 +5,9 @@
 // timestamp reaches the deadline does this before applying its requests. If there is too much work
 // for one entry, later entries continue it; neither a late renewal nor a new order changes the
 // remaining work.
-// Invariants: an account has at most one running countdown per symbol, plus one for all symbols.
+// A session with cancel on disconnect has its own countdown, so that no other session can stop it. It yields to a
+// later one, because the client may have moved to that session.
+// Invariants: an account has at most one running countdown per symbol and per session, plus one for all symbols.
 // One entry cancels at most `countdownCancelsPerEntryMax` orders, counting a list as one, and scans
 // a bounded number of symbols.
 // Not here: proposing an entry when a countdown expires (Replica).
@@ -19,9 +21,22 @@ struct Countdown: Comparable {
   var account: Int32
   /// The symbol index, or -1 for all symbols.
   var symbol: Int32
+  /// See `SetCountdown.session`.
+  var session: UInt64 = 0
+  /// The time of the renewal if the countdown yields (`SetCountdown.yields`), and otherwise `nil`.
+  var renewedAt: Int64?
+
+  /// The value of the countdown's row. The key holds all other data.
+  var row: [UInt8] {
+    guard let renewedAt else { return [1] }
+    var writer = ByteWriter(capacity: 9)
+    writer.u8(2)
+    writer.i64(renewedAt)
+    return writer.bytes
+  }
 
   static func < (a: Self, b: Self) -> Bool {
-    (a.deadline, a.account, a.symbol) < (b.deadline, b.account, b.symbol)
+    (a.deadline, a.account, a.symbol, a.session) < (b.deadline, b.account, b.symbol, b.session)
   }
 }
 
@@ -33,25 +48,28 @@ struct Countdowns {
   static let perAccountMax: Int32 = 100
 
   private var sorted: [Countdown] = []
-  /// The latest deadline of each account and symbol.
-  private var deadlines: [UInt64: Int64] = [:]
-  /// The number of countdowns per account.
-  private var counts: [Int32: Int32] = [:]
+  private var byAccount: [Int32: [Countdown]] = [:]
 
   var first: Countdown? { sorted.first }
 
   func hasCapacity(for account: Int32) -> Bool {
-    sorted.count < Self.countMax && counts[account] ?? 0 < Self.perAccountMax
+    sorted.count < Self.countMax && byAccount[account]?.count ?? 0 < Self.perAccountMax
   }
 
-  private static func name(_ account: Int32, _ symbol: Int32) -> UInt64 {
-    UInt64(UInt32(bitPattern: account)) << 32 | UInt64(UInt32(bitPattern: symbol))
+  /// Returns the countdown that is running at `stamp` and that `new` replaces, if any.
+  func replaced(by new: Countdown, at stamp: Int64) -> Countdown? {
+    byAccount[new.account]?.first {
+      $0.symbol == new.symbol && $0.session == new.session && $0.deadline > stamp
+    }
   }
 
-  /// Returns the countdown that is running at `stamp`, if any.
-  func running(_ account: Int32, _ symbol: Int32, at stamp: Int64) -> Countdown? {
-    guard let deadline = deadlines[Self.name(account, symbol)], deadline > stamp else { return nil }
-    return Countdown(deadline: deadline, account: account, symbol: symbol)
+  /// Returns whether the countdown yields to one that was renewed since and expires later. An older one may belong
+  /// to a dead session.
+  func isOutlasted(_ countdown: Countdown) -> Bool {
+    guard let own = countdown.renewedAt, let others = byAccount[countdown.account] else {
+      return false
+    }
+    return others.contains { $0.renewedAt ?? .min >= own && $0.deadline > countdown.deadline }
   }
 
   private func index(of countdown: Countdown) -> Int {
@@ -60,16 +78,13 @@ struct Countdowns {
 
   mutating func add(_ countdown: Countdown) {
     sorted.insert(countdown, at: index(of: countdown))
-    deadlines[Self.name(countdown.account, countdown.symbol)] = countdown.deadline
-    counts[countdown.account, default: 0] += 1
+    byAccount[countdown.account, default: []].append(countdown)
   }
 
   mutating func remove(_ countdown: Countdown) {
     sorted.remove(at: index(of: countdown))
-    let name = Self.name(countdown.account, countdown.symbol)
-    if deadlines[name] == countdown.deadline { deadlines[name] = nil }
-    let left = (counts[countdown.account] ?? 1) - 1
-    counts[countdown.account] = left > 0 ? left : nil
+    byAccount[countdown.account]?.removeAll { $0 == countdown }
+    if byAccount[countdown.account]?.isEmpty == true { byAccount[countdown.account] = nil }
   }
 }
 
@@ -90,8 +105,15 @@ extension Exchange {
     events.claim()
     activationsRun = 0
     var left = countdownCancelsMax
-    while left > 0, let due = countdowns.first, due.deadline <= stamp {
+    while left > 0, var due = countdowns.first, due.deadline <= stamp {
       left -= 1
+      if due.renewedAt != nil {
+        end(due)
+        if countdowns.isOutlasted(due) { continue }
+        // A session that starts later must not stop the remaining work.
+        due.renewedAt = nil
+        start(due)
+      }
       if cancelOrders(of: due, &left, stamp, &events) { end(due) }
     }
     report(&events)
@@ -136,39 +158,45 @@ extension Exchange {
     _ set: SetCountdown, _ key: KeyID, _ stamp: Int64
   ) throws(Rejection) -> Reply {
     let account = try trader(key, for: set.account, at: stamp)
-    guard isAt(Behaviour.countdowns) else { throw .levelRefused }
-    guard (0...SetCountdown.durationMax).contains(set.duration) else { throw .invalidDefinition }
+    guard isAt(set.session == 0 ? Behaviour.countdowns : Behaviour.sessionCountdowns) else {
+      throw .levelRefused
+    }
+    guard (0...SetCountdown.durationMax).contains(set.duration),
+      set.session == 0 ? !set.yields : set.symbol == nil
+    else { throw .invalidDefinition }
     var symbol: Int32 = -1
     if let id = set.symbol {
       guard let known = symbols.index(of: id) else { throw .symbolUnknown }
       symbol = known
     }
-    let old = countdowns.running(account, symbol, at: stamp)
+    let new = Countdown(
+      deadline: stamp + set.duration, account: account, symbol: symbol, session: set.session,
+      renewedAt: set.yields ? stamp : nil)
+    let old = countdowns.replaced(by: new, at: stamp)
     guard old != nil || set.duration == 0 || countdowns.hasCapacity(for: account) else {
       throw .limitReached
     }
     if let old { end(old) }
-    guard set.duration > 0 else { return .done }
-    let new = Countdown(deadline: stamp + set.duration, account: account, symbol: symbol)
-    countdowns.add(new)
-    shared.writer.write(row(new), Self.countdownRow, replacing: 0)
+    if set.duration > 0 { start(new) }
     return .done
+  }
+
+  private mutating func start(_ countdown: Countdown) {
+    countdowns.add(countdown)
+    shared.writer.write(key(countdown), countdown.row, insteadOf: nil)
   }
 
   private mutating func end(_ countdown: Countdown) {
     countdowns.remove(countdown)
-    let key = row(countdown)
-    shared.writer.delete(key, hash: RowHash.of(key: key, value: Self.countdownRow))
+    shared.writer.write(key(countdown), nil, insteadOf: countdown.row)
   }
 
   // MARK: Rows
 
-  /// The value of every countdown's row. It is only a version byte, because the key holds all the data.
-  private static let countdownRow: [UInt8] = [1]
-
-  private func row(_ countdown: Countdown) -> [UInt8] {
+  private func key(_ countdown: Countdown) -> [UInt8] {
     let symbol = countdown.symbol < 0 ? 0 : SymbolTable.id(countdown.symbol).value
-    return RowKeys.countdown(countdown.deadline, shared.accounts.id(countdown.account), symbol)
+    return RowKeys.countdown(
+      countdown.deadline, shared.accounts.id(countdown.account), symbol, session: countdown.session)
   }
 
   mutating func loadCountdowns(_ rows: any RowReader) throws {
@@ -178,11 +206,19 @@ extension Exchange {
       let deadline = try k.i64()
       let account = AccountID(try k.u64())
       let id = SymbolID(try k.u32())
-      try k.finish()
-      guard value == Self.countdownRow, let index = exchange.shared.accounts.index(of: account),
+      let session = k.left > 0 ? try k.u64() : 0
+      guard let index = exchange.shared.accounts.index(of: account),
         let symbol = id.value == 0 ? -1 : exchange.symbols.index(of: id)
       else { throw .invalid("countdown row") }
-      exchange.countdowns.add(Countdown(deadline: deadline, account: index, symbol: symbol))
+      var v = ByteReader(value)
+      let yields = try v.rowVersion(upTo: 2) == 2
+      let countdown = Countdown(
+        deadline: deadline, account: index, symbol: symbol, session: session,
+        renewedAt: session != 0 && yields ? try v.i64() : nil)
+      guard key == exchange.key(countdown), value == countdown.row else {
+        throw .invalid("countdown row")
+      }
+      exchange.countdowns.add(countdown)
     }
   }
 }

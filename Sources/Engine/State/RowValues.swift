@@ -27,13 +27,14 @@ struct SymbolCounters: Equatable {
   var lastPrice: Int64 = 0
   var nextPrevented: Int64 = 1
   var nextExecution: Int64 = 1
+  var volumeLimit = VolumeLimit()
 
   /// An upper bound for all counters. At a million increments per second, it lasts 146,000 years.
   static let countMax: UInt64 = 1 << 62
 
   var isValid: Bool {
     nextOrder > 0 && nextTrade > 0 && depthUpdate >= 0 && lastPrice >= 0 && nextPrevented > 0
-      && nextExecution > 0
+      && nextExecution > 0 && volumeLimit.isValid
       && UInt64(max(nextPrevented, nextExecution)) <= Self.countMax
       && UInt64(max(nextOrder, nextTrade, depthUpdate)) <= Self.countMax
       && nextPriority <= Self.countMax
@@ -118,7 +119,7 @@ enum RowValues {
   }
 
   static func counters(_ c: SymbolCounters, into packer: inout Packer) {
-    packer.u8(2)
+    packer.u8(c.volumeLimit.low == 0 ? 2 : 3)
     packer.i64(c.nextOrder)
     packer.i64(c.nextTrade)
     packer.i64(c.depthUpdate)
@@ -126,17 +127,28 @@ enum RowValues {
     packer.i64(c.lastPrice)
     packer.i64(c.nextPrevented)
     packer.i64(c.nextExecution)
+    guard c.volumeLimit.low != 0 else { return }
+    packer.i64(c.volumeLimit.low)
+    packer.i64(c.volumeLimit.high)
+    packer.u32(c.volumeLimit.epoch)
+    packer.u32(c.volumeLimit.day)
+    packer.i64(c.volumeLimit.allowance)
   }
 
   static func counters(_ value: [UInt8]) throws(WireError) -> SymbolCounters {
     var v = ByteReader(value)
-    let version = try v.rowVersion(upTo: 2)
+    let version = try v.rowVersion(upTo: 3)
     var counters = SymbolCounters(
       nextOrder: try v.i64(), nextTrade: try v.i64(), depthUpdate: try v.i64(),
       nextPriority: try v.u64(), lastPrice: try v.i64())
     if version > 1 {
       counters.nextPrevented = try v.i64()
       counters.nextExecution = try v.i64()
+    }
+    if version > 2 {
+      counters.volumeLimit = VolumeLimit(
+        low: try v.i64(), high: try v.i64(), epoch: try v.u32(), day: try v.u32(),
+        allowance: try v.i64())
     }
     try v.finish()
     return counters

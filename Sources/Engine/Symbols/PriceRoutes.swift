@@ -66,24 +66,21 @@ struct PriceRoutes {
 }
 
 extension Exchange {
-  /// Returns `rate` times the value of a trade in the target asset, or `nil` if no usable price
-  /// exists. `rate` is a commission rate, or `Amounts.rateUnit` for the whole value.
+  /// Returns `rate` times the value of a trade in the target asset and whether it comes from the quote amount, or
+  /// `nil` if no usable price exists. `rate` is a commission rate, or `Amounts.rateUnit` for the whole value.
   func share(
     _ rate: Int64, ofTrade symbol: Int32, _ quantity: Int64, _ quote: Int64,
     in routes: PriceRoutes, _ stamp: Int64
-  ) -> Int64? {
+  ) -> (amount: Int64, isOfQuote: Bool)? {
     let base = symbols.states[symbol].base
     let quoteAsset = symbols.states[symbol].quote
-    if base == routes.asset { return Amounts.commission(on: quantity, rate: rate) }
-    if quoteAsset == routes.asset { return Amounts.commission(on: quote, rate: rate) }
-    if let share = converted(rate, quoteAsset, quote, routes, stamp)
-      ?? converted(rate, base, quantity, routes, stamp)
-    {
-      return share
-    }
+    if base == routes.asset { return (Amounts.commission(on: quantity, rate: rate), false) }
+    if quoteAsset == routes.asset { return (Amounts.commission(on: quote, rate: rate), true) }
+    if let share = converted(rate, quoteAsset, quote, routes, stamp) { return (share, true) }
+    if let share = converted(rate, base, quantity, routes, stamp) { return (share, false) }
     guard isAt(Behaviour.bridgedDiscount) else { return nil }
-    return bridged(rate, quoteAsset, quote, routes, stamp)
-      ?? bridged(rate, base, quantity, routes, stamp)
+    if let share = bridged(rate, quoteAsset, quote, routes, stamp) { return (share, true) }
+    return bridged(rate, base, quantity, routes, stamp).map { ($0, false) }
   }
 
   private func converted(

@@ -58,7 +58,7 @@ extension UserState {
       ? [] : funds.removePayees(of: account, usableAfter: stamp - Self.recentPayeeAge, &shared)
     if !payees.isEmpty {
       changes += payees.map { ("payee.remove", "payee=\($0.number)") }
-      funds.cancelWithdrawals(of: user, stamp, &shared, &events) { withdrawal in
+      funds.cancelWithdrawals(of: user, audit: (id, cause), stamp, &shared, &events) { withdrawal in
         let fingerprint = PayeeEntry.fingerprint(
           withdrawal.network, withdrawal.address, withdrawal.tag)
         return payees.contains { $0.fingerprint == fingerprint }

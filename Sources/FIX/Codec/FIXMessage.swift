@@ -66,15 +66,35 @@ public struct FIXMessage: Sendable {
 }
 
 extension ArraySlice<UInt8> {
-  /// The value of a run of digits; `nil` for other text or beyond 63 bits.
+  /// The value of a FIX integer; `nil` for other text, below zero or beyond 63 bits.
   var number: Int64? {
+    let digits = withoutMinusOfZero
     var value: Int64 = 0
-    for byte in self {
+    for byte in digits {
       let digit = Int64(byte &- Byte.zero)
       guard digit < 10, value <= (.max - digit) / 10 else { return nil }
       value = value * 10 + digit
     }
-    return isEmpty ? nil : value
+    return digits.isEmpty ? nil : value
+  }
+
+  /// The significant digits before and after the point of a FIX decimal; `nil` for other text or below zero.
+  var decimalParts: (whole: Self, fraction: Self)? {
+    let text = withoutMinusOfZero
+    let point = text.firstIndex(of: Byte.point) ?? text.endIndex
+    var (whole, fraction) = (text[..<point], text[point...].dropFirst())
+    guard whole.count + fraction.count > 0, whole.allSatisfy(Byte.isDigit),
+      fraction.allSatisfy(Byte.isDigit)
+    else { return nil }
+    while whole.first == Byte.zero { whole.removeFirst() }
+    while fraction.last == Byte.zero { fraction.removeLast() }
+    return (whole, fraction)
+  }
+
+  private var withoutMinusOfZero: Self {
+    let isZero =
+      first == UInt8(ascii: "-") && dropFirst().allSatisfy { $0 == Byte.zero || $0 == Byte.point }
+    return isZero ? dropFirst() : self
   }
 
   var string: String { String(decoding: self, as: UTF8.self) }

@@ -66,6 +66,7 @@ public enum FIXTag: Int, Sendable, CaseIterable {
   case mdUpdateAction = 279
   case mdReqRejReason = 281
   case instrumentReqID = 320
+  case securityTradingStatus = 326
   case lastMsgSeqNumProcessed = 369
   case refTagID = 371
   case refMsgType = 372
@@ -145,6 +146,7 @@ public enum FIXTag: Int, Sendable, CaseIterable {
   case marketMinQtyIncrement = 25042
   case firstBookUpdateID = 25043
   case lastBookUpdateID = 25044
+  case executionReportType = 25045
   case opo = 25046
   case expiryReason = 25056
 
@@ -167,6 +169,8 @@ public enum FIXTag: Int, Sendable, CaseIterable {
     case name(lengthMax: Int)
     /// One of the given characters.
     case choice(StaticString)
+    /// An integer whose value is one of the given digits.
+    case digit(StaticString)
   }
 
   /// The syntax that an incoming value must have.
@@ -181,21 +185,23 @@ public enum FIXTag: Int, Sendable, CaseIterable {
       .integer
     case .orderQty, .price, .maxFloor, .cashOrderQty, .triggerPrice, .recvWindow: .decimal
     case .sendingTime: .time
-    case .side, .subscriptionRequestType, .contingencyType, .cancelRestrictions, .listTriggerAction,
-      .orderCancelRequestAndNewOrderSingleMode, .messageHandling, .responseMode,
-      .orderRateLimitExceededMode:
-      .choice("12")
-    case .dropCopyFlag, .sor, .opo, .cancelOnDisconnect: .choice("YN")
-    case .resetSeqNumFlag, .aggregatedBook: .choice("Y")
-    case .massCancelRequestType, .pegMoveType, .triggerAction: .choice("1")
+    case .contingencyType, .cancelRestrictions, .orderCancelRequestAndNewOrderSingleMode,
+      .messageHandling,
+      .responseMode, .orderRateLimitExceededMode, .executionReportType:
+      .digit("12")
+    case .encryptMethod: .digit("0")
+    case .instrumentListRequestType: .digit("04")
+    case .pegMoveType: .digit("1")
+    case .pegOffsetType: .digit("3")
+    case .pegPriceType: .digit("45")
+    case .side, .subscriptionRequestType, .listTriggerAction: .choice("12")
+    case .dropCopyFlag, .sor, .opo, .cancelOnDisconnect, .resetSeqNumFlag: .choice("YN")
+    case .aggregatedBook: .choice("Y")
+    case .massCancelRequestType, .triggerAction: .choice("1")
     case .execInst: .choice("6")
     case .ordType: .choice("1234P")
     case .timeInForce: .choice("134")
-    case .encryptMethod: .choice("0")
     case .mdEntryType: .choice("012")
-    case .instrumentListRequestType: .choice("04")
-    case .pegOffsetType: .choice("3")
-    case .pegPriceType: .choice("45")
     case .triggerType: .choice("4")
     case .triggerPriceType: .choice("2")
     case .triggerPriceDirection: .choice("UD")
@@ -212,6 +218,9 @@ enum Byte {
   static var soh: UInt8 { 1 }
   static var equals: UInt8 { UInt8(ascii: "=") }
   static var zero: UInt8 { UInt8(ascii: "0") }
+  static var point: UInt8 { UInt8(ascii: ".") }
   /// Ends each unframed message that `FIXWriter` writes. It never occurs in a value.
   static var newline: UInt8 { UInt8(ascii: "\n") }
+
+  static func isDigit(_ byte: UInt8) -> Bool { byte &- zero < 10 }
 }

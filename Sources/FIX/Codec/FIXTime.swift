@@ -51,6 +51,7 @@ struct FIXTime: Sendable {
     }
     guard text.count == 17 || (19...27).contains(text.count) && text[at + 17] == UInt8(ascii: "."),
       text[at + 8] == UInt8(ascii: "-"), text[at + 11] == UInt8(ascii: ":"),
+      !text.dropFirst(9).contains(UInt8(ascii: "-")),
       text[at + 14] == UInt8(ascii: ":"), let year = number(0, 4, 1970...9999),
       let month = number(4, 2, 1...12), let day = number(6, 2, 1...31),
       let hour = number(9, 2, 0...23), let minute = number(12, 2, 0...59),

@@ -31,9 +31,9 @@ struct Fields: Sendable {
 
   subscript(tag: FIXTag) -> ArraySlice<UInt8>? { range(tag).map { bytes[$0] } }
 
-  /// The value of an enumerated field.
+  /// The value of an enumerated field, without leading zeros.
   func choice(_ tag: FIXTag) -> Unicode.Scalar? {
-    range(tag).map { Unicode.Scalar(bytes[$0.lowerBound]) }
+    range(tag).map { Unicode.Scalar(bytes[$0.upperBound - 1]) }
   }
 
   /// The entries of the group that `count` introduces.
@@ -113,10 +113,12 @@ struct Fields: Sendable {
       if value.number != nil { return }
       expected = "a whole number from 0 to \(Int64.max)"
     case .decimal:
-      if isDecimal(value) { return }
+      if let parts = value.decimalParts, max(parts.whole.count, parts.fraction.count) <= 20 {
+        return
+      }
       expected =
-        "a decimal number such as 12 or 0.5, without a sign or exponent, and with at most 20 digits "
-        + "on each side of the point"
+        "a decimal number such as 12 or 0.5 that is not negative, without an exponent, and with at most 20 "
+        + "significant digits on each side of the point"
     case .time:
       if FIXTime.parse(value) != nil { return }
       expected = "a UTC time such as 20260131-09:30:47.123"
@@ -124,22 +126,23 @@ struct Fields: Sendable {
       if value.count <= lengthMax, value.allSatisfy(isNameByte) { return }
       expected = "1 to \(lengthMax) letters, digits, '-' or '_'"
     case .choice(let choices):
-      let allowed = UnsafeBufferPointer(start: choices.utf8Start, count: choices.utf8CodeUnitCount)
-      if value.count == 1, allowed.contains(value[value.startIndex]) { return }
-      let list = choices.description.map(String.init).joined(separator: " or ")
-      throw .value(tag, "must be \(list), not '\(value.prefix(40).string)'")
+      return try check(value, value.count == 1 ? value.last : nil, choices, tag)
+    case .digit(let choices):
+      return try check(value, value.number ?? 10 < 10 ? value.last : nil, choices, tag)
     }
     throw FIXError(
       -1100, "\(tag.label) must be \(expected), not '\(value.prefix(40).string)'.", tag: tag,
       reason: .wrongFormat)
   }
 
-  private static func isDecimal(_ value: ArraySlice<UInt8>) -> Bool {
-    let point = value.firstIndex(of: UInt8(ascii: ".")) ?? value.endIndex
-    func isDigits(_ part: ArraySlice<UInt8>) -> Bool {
-      (1...20).contains(part.count) && part.allSatisfy { $0 &- Byte.zero < 10 }
-    }
-    return isDigits(value[..<point]) && (point == value.endIndex || isDigits(value[(point + 1)...]))
+  /// Checks that `choice`, which is the meaning of `value`, is one of `choices`.
+  private static func check(
+    _ value: ArraySlice<UInt8>, _ choice: UInt8?, _ choices: StaticString, _ tag: FIXTag
+  ) throws(FIXError) {
+    let allowed = UnsafeBufferPointer(start: choices.utf8Start, count: choices.utf8CodeUnitCount)
+    if let choice, allowed.contains(choice) { return }
+    let list = choices.description.map(String.init).joined(separator: " or ")
+    throw .value(tag, "must be \(list), not '\(value.prefix(40).string)'")
   }
 
   private static func isNameByte(_ byte: UInt8) -> Bool {

@@ -71,7 +71,7 @@ private enum Layouts {
     [
       .encryptMethod, .heartBtInt, .rawDataLength, .rawData, .resetSeqNumFlag, .username,
       .messageHandling,
-    ], [.responseMode, .dropCopyFlag, .cancelOnDisconnect, .resumeAfter])
+    ], [.responseMode, .dropCopyFlag, .cancelOnDisconnect, .resumeAfter, .executionReportType])
 
   static let order = Layout(
     required: [.clOrdID, .ordType, .side, .symbol],

@@ -20,6 +20,8 @@ struct Subscriptions {
 
   private(set) var bySymbol: [SymbolID: [MarketStream]] = [:]
   private var byRequest: [String: [MarketStream]] = [:]
+  /// The last status sent for each symbol. Without one, the client assumes that the symbol is trading.
+  private var statuses: [SymbolID: SymbolStatus] = [:]
   /// The book streams that wait for their snapshot, oldest first.
   var withoutSnapshot: [MarketStream] = []
   /// The number of streams.
@@ -64,10 +66,16 @@ struct Subscriptions {
     for stream in streams {
       let others = bySymbol[stream.symbol.id, default: []].filter { $0 !== stream }
       bySymbol[stream.symbol.id] = others.isEmpty ? nil : others
+      if others.isEmpty { statuses[stream.symbol.id] = nil }
     }
     withoutSnapshot.removeAll { $0.request == id }
     count -= streams.count
     return streams
+  }
+
+  /// Records a symbol's status, and returns whether the client must be informed.
+  mutating func setStatus(_ status: SymbolStatus, of symbol: SymbolID) -> Bool {
+    bySymbol[symbol] != nil && statuses.updateValue(status, forKey: symbol) ?? .trading != status
   }
 
   private static func kind(_ request: Fields) throws(Refusal) -> (MarketStream.Kind, levels: Int) {

@@ -30,7 +30,7 @@ extension FIXWriter {
     _ report: ExecutionReport, _ number: EventNumber?, _ symbol: Instrument, _ catalog: Catalog
   ) {
     let order = report.order
-    if let number { int(.execID, report.executionID(number)) }
+    if let number { executionID(number) }
     switch report.kind {
     case .canceled(let id):
       text(.clOrdID, id)
@@ -87,6 +87,12 @@ extension FIXWriter {
   }
 
   // MARK: Parts
+
+  /// Writes an ExecID that no other report has. An amendment's stored id would repeat across symbols.
+  private mutating func executionID(_ number: EventNumber) {
+    guard number.ordinal <= UInt16.max else { return text(.execID, number.description) }
+    int(.execID, number.executionID)
+  }
 
   private mutating func terms(_ order: OrderView, _ symbol: Instrument) {
     let terms = order.extras.terms

@@ -7,7 +7,6 @@
 import BinanceAPI
 import Gateway
 import Schema
-import Support
 
 extension OrderCall {
   mutating func addList(_ list: Fields) throws(FIXError) {
@@ -65,13 +64,10 @@ extension OrderCall {
   }
 
   private static func checkPair(_ below: Fields, _ above: Fields) throws(FIXError) {
-    func quantity(_ leg: Fields) -> Int64? {
-      leg[.orderQty].flatMap { try? Decimal.parse($0, scale: 8) }
-    }
     let problem = "must be the same in both orders that cancel each other"
     guard below[.side] == above[.side] else { throw .combination(.side, problem) }
-    let isEqual = quantity(below) != nil && quantity(below) == quantity(above)
-    guard isEqual || below[.orderQty] == above[.orderQty] else {
+    let (low, high) = (below[.orderQty]?.decimalParts, above[.orderQty]?.decimalParts)
+    guard low?.whole == high?.whole, low?.fraction == high?.fraction else {
       throw .combination(.orderQty, problem)
     }
   }

@@ -43,23 +43,19 @@ extension FIXRequest {
     return .write(request) { [self] outcome in
       guard case .reply(let reply, let index, let stamp) = outcome else { return rest(outcome) }
       var writer = FIXWriter()
-      var (weight, hasReports) = (0, true)
+      var hasReports = true
       if let catalog { writer.acknowledge(reply, catalog) }
       switch reply {
       case .rejected: return rest(outcome)
-      case .amended(let amended): weight = SessionAPI.weight(amended)
       case .cancelledAll(let all, _): massCancelReport(.success(all.count), &writer)
       case .replaced(let replaced) where !replaced.isCancelled || !replaced.isPlaced:
         hasReports = replaced.isCancelled || replaced.isPlaced
-        let response = rest(outcome)
-        weight = response.weight
-        refuse(replaced, replacement ?? .cancelReplace, response.limits, at: stamp, &writer)
+        refuse(replaced, replacement ?? .cancelReplace, rest(outcome).limits, at: stamp, &writer)
       default: break
       }
       var response = Response(body: writer.count == 0 ? [] : writer.bytes)
       // Later answers wait for the reports of this log entry, if there are any.
       response.index = hasReports ? index : nil
-      response.weight = weight
       return response
     }
   }

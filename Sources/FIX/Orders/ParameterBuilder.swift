@@ -20,7 +20,17 @@ struct ParameterBuilder {
 
   /// Adds a field's value, if the field is present.
   mutating func add(_ name: StaticString, _ fields: Fields, _ tag: FIXTag) {
-    if let value = fields.range(tag) { add(name, at: value) }
+    guard let range = fields.range(tag) else { return }
+    let value = fields.bytes[range]
+    // REST needs a digit at each end, and limits the length of a number.
+    let isPlain =
+      value.count <= 20 && value.first.map(Byte.isDigit) == true && value.last != Byte.point
+    guard !isPlain, tag.isNumber, let (whole, fraction) = value.decimalParts else {
+      return add(name, at: range)
+    }
+    add(
+      name,
+      text: (whole.isEmpty ? "0" : whole.string) + (fraction.isEmpty ? "" : "." + fraction.string))
   }
 
   /// Adds a constant.
@@ -72,6 +82,13 @@ struct ParameterBuilder {
 }
 
 extension FIXTag {
+  fileprivate var isNumber: Bool {
+    switch format {
+    case .integer, .decimal: true
+    default: false
+    }
+  }
+
   /// The endings of REST parameter names and their tags, most specific first.
   private static let parameterTags: [(ending: String, tag: FIXTag)] = [
     ("symbol", .symbol), ("stopprice", .triggerPrice), ("price", .price),

@@ -1,8 +1,7 @@
-// Cancel on disconnect, built on the account's replicated countdown, which expires even if this node
-// dies.
+// Cancel on disconnect, built on a replicated countdown, which expires even if this node dies.
 //
-// The account's sessions on all nodes share the countdown. A client that can no longer reach this
-// session may have moved to another, whose orders this one must not cancel.
+// Each session has its own countdown. A client that can no longer reach this session may have moved to another, so the
+// countdown yields to that session's. Below `Behaviour.sessionCountdowns`, all sessions share the account's countdown.
 // Invariant: a session changes the countdown only while its own last renewal is still running.
 // Not here: cancelling the orders (Engine).
 
@@ -26,8 +25,11 @@ extension FIXSession {
   private var countdownLength: Int64 { 3 * (logon?.interval ?? 0) }
 
   func startCountdown() {
+    if hasOwnCountdowns { countdownID = Random.u64() | 1 }
     if let action = write(countdown: countdownLength) { run(.firstCountdown, action) }
   }
+
+  private var hasOwnCountdowns: Bool { catalog().behaviour >= Behaviour.sessionCountdowns }
 
   /// Renews the countdown once per heartbeat interval while the client is alive. Ends the session
   /// if the countdown has expired, so that the client does not rely on it.
@@ -36,34 +38,38 @@ extension FIXSession {
     guard clock.uptime - last.confirmed < countdownLength else {
       return close(.server, FIXError(-1035, "The cancel-on-disconnect countdown has expired."))
     }
-    guard last.hasFailed || last.isClientAlive && clock.uptime - last.submitted >= logon.interval,
-      let action = write(countdown: countdownLength)
+    guard last.hasFailed || last.isClientAlive && clock.uptime - last.submitted >= logon.interval
     else { return }
     countdown = Countdown(at: clock.uptime)
     countdown?.confirmed = last.confirmed
-    run(.countdown, action)
+    if countdownID == 0, hasOwnCountdowns {
+      (countdownID, isLeavingSharedCountdown) = (Random.u64() | 1, true)
+    }
+    if let action = write(countdown: countdownLength) { run(.countdown, action) }
   }
 
   func receiveRenewal(_ response: Response) {
     guard let submitted = countdown?.submitted else { return }
     if response.status == 200 {
       countdown?.confirmed = submitted
+      isLeavingSharedCountdown = false
     } else {
       countdown?.hasFailed = true
     }
   }
 
   /// Stops the countdown after the client's Logout, and lets it expire now if the client closed the
-  /// connection or broke a rule. Otherwise it keeps running, and a new session can renew it.
+  /// connection or broke a rule. Otherwise it keeps running, and a new session can outlast it.
   func endCountdown(_ cause: Ending.Cause) {
     guard let last = countdown else { return }
     countdown = nil
     guard clock.uptime - last.confirmed < countdownLength else { return }
-    // After News, a client leaves this session for a new one, which now relies on the countdown.
+    // After News, a client leaves this session for a new one. Its orders stay only if it gets there.
     if let announced = activity.announced, clock.uptime - announced < 60_000_000 { return }
     switch cause {
     case .server, .silence, .slowReader: break
-    case .lost, .policy: if let action = write(countdown: 1) { run(.countdown, action) }
+    case .lost, .policy:
+      if let action = write(countdown: 1, yields: false) { run(.countdown, action) }
     case .logout:
       // The Logout is confirmed only after the countdown has stopped, or a Reject says it has not.
       guard let request = logoutRequest, let action = write(countdown: 0) else { return }
@@ -71,15 +77,25 @@ extension FIXSession {
     }
   }
 
-  /// Returns the write that sets the countdown. It bypasses the address's rate limits, because a
+  /// Returns the action that sets the session's countdown. After an upgrade, it then stops the account's.
+  private func write(countdown duration: Int64, yields: Bool = true) -> Action? {
+    let own = write(duration, session: countdownID, yields: yields)
+    guard isLeavingSharedCountdown, case .write(let request, let render)? = own,
+      let stop = write(0, session: 0, yields: false)
+    else { return own }
+    return .submit(request) { render($0).status == 200 ? stop : .respond(render($0)) }
+  }
+
+  /// Returns the write that sets a countdown. It bypasses the address's rate limits, because a
   /// client that exceeds them must still be protected.
-  private func write(countdown duration: Int64) -> Action? {
+  private func write(_ duration: Int64, session: UInt64, yields: Bool) -> Action? {
     guard let key else { return nil }
     let window = RequestWindow(from: clock.time)
     let header = CommandHeader(
       requestID: RequestID(bytes: Random.bytes(32)), key: key.id, timestamp: window.timestamp,
       deadline: window.deadline)
-    let command = SetCountdown(account: key.account, symbol: nil, duration: duration)
+    var command = SetCountdown(account: key.account, symbol: nil, duration: duration)
+    if session != 0 { (command.session, command.yields) = (session, yields) }
     return .write(Request(header: header, command: .setCountdown(command))) { outcome in
       switch outcome {
       case .reply(.rejected(let rejection), _, _):

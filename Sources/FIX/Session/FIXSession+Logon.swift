@@ -30,6 +30,11 @@ struct Logon {
   init(_ request: FIXRequest, on port: FIXSession.Port) throws(FIXError) {
     let fields = request.fields
     self.request = request
+    guard fields.choice(.resetSeqNumFlag) == "Y" else {
+      throw .value(
+        .resetSeqNumFlag, "must be Y, because every session starts at sequence number 1",
+        code: -1175)
+    }
     let isDropCopy = fields.choice(.dropCopyFlag) == "Y"
     if isDropCopy, port == .marketData {
       throw .value(.dropCopyFlag, "must not be Y on the market data port", code: -1184)
@@ -153,7 +158,7 @@ extension FIXSession {
   private func accept() {
     guard let logon, let key else { return }
     state = .open
-    activity.received = clock.uptime
+    (activity.received, activity.loggedOn) = (clock.uptime, clock.uptime)
     _ = messages.admit(limits.messages(logon.kind), at: clock.uptime)
     let (uuid, start) = (gateway.uuid, reports?.start)
     send("A") {

@@ -33,6 +33,20 @@ extension FIXSession {
     closeSlowReader()
   }
 
+  /// Sends a SecurityStatus if the session watches the symbol and the client does not know its status.
+  public func reportStatus(of id: SymbolID) {
+    guard let symbol = catalog().symbol(id), subscriptions.setStatus(symbol.status, of: id) else {
+      return
+    }
+    send("f") {
+      $0.text(.symbol, symbol.name)
+      $0.code(
+        .securityTradingStatus,
+        symbol.status == .trading ? "17" : symbol.status == .halt ? "2" : "18")
+      $0.text(.text, symbol.status.text)
+    }
+  }
+
   func subscribe(_ request: FIXRequest) throws(FIXError) {
     let hasSnapshots = request.fields.entries(.noMDEntryTypes).count > 1
     try admit(
@@ -48,6 +62,8 @@ extension FIXSession {
         ? try subscriptions.add(fields, symbols, streamsMax: limits.marketStreams)
         : try subscriptions.remove(fields)
       effects += streams.map { .watch($0.symbol.id, change: isAdding ? 1 : -1) }
+      // The status of a book follows its snapshot.
+      for stream in streams where stream.kind == .trades { reportStatus(of: stream.symbol.id) }
     } catch {
       send("Y") {
         $0.copy(.mdReqID, fields[.mdReqID])
@@ -107,6 +123,7 @@ extension FIXSession {
     subscriptions.withoutSnapshot.removeFirst()
     pending.stream.start(depth, &writer)
     sendWritten()
+    reportStatus(of: pending.stream.symbol.id)
   }
 
   // MARK: Instruments

@@ -92,6 +92,8 @@ public final class FIXSession {
   static var logonTimeout: Int64 { 5_000_000 }
   static var leavingTimeout: Int64 { 12_000_000 }
   static var stalledTimeout: Int64 { 60_000_000 }
+  /// A client that reconnects after each News stays within the limit on logons.
+  static var newsInterval: Int64 { 10_000_000 }
 
   /// Set by the connection before each call.
   public var clock: Clock
@@ -99,6 +101,8 @@ public final class FIXSession {
   public var unsentBytes = 0
   /// Whether this node has caught up with its cluster. Set by the connection.
   public var isServing = true
+  /// Whether an operator has drained this node. Set by the connection.
+  public var isDrained = false
   public var address: ClientAddress
   public var output = FIXOutput()
   /// The effects that the connection has yet to carry out, in order.
@@ -122,6 +126,10 @@ public final class FIXSession {
   var nextSequence: UInt32 = 1
   /// `nil` unless the session cancels on disconnect.
   var countdown: Countdown?
+  /// The value of `SetCountdown.session`.
+  var countdownID: UInt64 = 0
+  /// Whether the account's countdown, which the session used before it had its own, may still be running.
+  var isLeavingSharedCountdown = false
   /// The client's Logout, once it has been read.
   var logoutRequest: FIXRequest?
   /// Makes request ids unique, even if two sessions send identical bytes.
@@ -138,6 +146,7 @@ public final class FIXSession {
     var drained: Int64
     /// When News asked the client to move to another server.
     var announced: Int64?
+    var loggedOn: Int64 = 0
   }
 
   /// - Parameter catalog: returns the node's current catalog.
@@ -270,6 +279,9 @@ public final class FIXSession {
       activity.tested = now
       let time = clock.time
       send("1") { $0.int(.testReqID, time) }
+    }
+    if isDrained, now - (activity.announced ?? activity.loggedOn) >= Self.newsInterval {
+      announceShutdown()
     }
     // Ticks are a second apart, so send early rather than late.
     if now - activity.sent > logon.interval - 1_000_000 { send("0") { _ in } }

@@ -1,10 +1,11 @@
-// RateLimiter: per-address rate limits and bans, in calendar-aligned windows.
+// RateLimiter: per-address rate limits and bans, and per-account cancel budgets, in calendar-aligned windows.
 //
 // State is local to a node. Callers pass cluster time in microseconds.
 // Invariants: at most `addressesMax` addresses are tracked, and the least recently seen are evicted
 // first; every call is O(1).
 // Not here: ORDERS limits, which are replicated (Engine).
 
+import Schema
 import Synchronization
 
 /// Counts request weight and raw requests per address.
@@ -12,6 +13,23 @@ import Synchronization
 /// An address may have connections on several event loops, so all loops share one limiter. Each
 /// call holds its lock for a single table lookup.
 public final class RateLimiter: Sendable {
+  /// A request's share of its account's cancel budget.
+  public enum Cancels: Sendable {
+    case single(Int)
+    case mass
+
+    /// The position of the counter, and the amount to add to an account's.
+    fileprivate var share: (kind: Int, count: Int) {
+      if case .single(let count) = self { (0, count) } else { (1, 1) }
+    }
+  }
+
+  /// The single cancels, and the mass cancels, that an account may send per minute from limited addresses. They are
+  /// counted separately, so that single cancels cannot crowd out a mass cancel.
+  public static let cancelsPerMinute = 600
+  /// The cancels of each kind per minute from a limited address that may fail a check, such as that of the signature.
+  public static let failedChecksPerMinute = 100
+
   private struct Usage {
     var minute: Int64 = 0
     var weight = 0
@@ -21,11 +39,14 @@ public final class RateLimiter: Sendable {
     var strikes = 0
     var bannedUntil: Int64 = 0
     var bans: Int64 = 0
+    /// This minute's single and mass cancels. For an address, these are the checks that have failed or are in progress.
+    var cancels = SIMD2<Int>.zero
 
     /// Resets the counters of windows that ended before `time`.
     mutating func advance(to time: Int64) {
       if time / RateLimiter.minute > minute {
         (minute, weight, strikes) = (time / RateLimiter.minute, 0, 0)
+        cancels = .zero
       }
       if time / RateLimiter.rawWindow > rawWindow {
         (rawWindow, raw) = (time / RateLimiter.rawWindow, 0)
@@ -106,6 +127,60 @@ public final class RateLimiter: Sendable {
         retryAfter: Self.seconds(Self.minute - time % Self.minute))
     }
     if let rejection { throw rejection }
+  }
+
+  /// Calls `admit` and `use`, and returns their error, if any.
+  public func rejection(_ weight: Int, _ address: String, at time: Int64) -> APIError? {
+    do {
+      try admit(address, at: time)
+      try use(weight, address, at: time)
+      return nil
+    } catch {
+      return error
+    }
+  }
+
+  /// Counts a request and its weight if `admit` and `use` would accept it. Otherwise changes nothing.
+  public func tryUse(_ weight: Int, _ address: String, at time: Int64) -> Bool {
+    update(address, at: time) { usage, settings in
+      guard usage.bannedUntil <= time, usage.raw < settings.rawRequestsPer5Minutes,
+        usage.weight + weight <= settings.weightPerMinute
+      else { return false }
+      usage.raw += 1
+      usage.weight += weight
+      return true
+    }
+  }
+
+  public func isBanned(_ address: String, at time: Int64) -> Bool {
+    update(address, at: time) { usage, _ in usage.bannedUntil > time }
+  }
+
+  /// Returns whether a cancel from a limited address may be checked. The check counts as failed until `passCheck`.
+  public func beginCheck(_ cancels: Cancels, _ address: String, at time: Int64) -> Bool {
+    update(address, at: time) { usage, _ in
+      guard usage.cancels[cancels.share.kind] < Self.failedChecksPerMinute else { return false }
+      usage.cancels[cancels.share.kind] += 1
+      return true
+    }
+  }
+
+  public func passCheck(_ cancels: Cancels, _ address: String, at time: Int64) {
+    update(address, at: time) { usage, _ in
+      usage.cancels[cancels.share.kind] = max(0, usage.cancels[cancels.share.kind] - 1)
+    }
+  }
+
+  /// Returns whether the account's budget covers the cancels, and takes them from it if `spending`.
+  public func affords(_ cancels: Cancels, _ account: AccountID, spending: Bool, at time: Int64)
+    -> Bool
+  {
+    update("account \(account.value)", at: time) { usage, _ in
+      let (kind, count) = cancels.share
+      guard usage.cancels[kind] + count <= Self.cancelsPerMinute else { return false }
+      if spending { usage.cancels[kind] += count }
+      return true
+    }
   }
 
   /// Adds weight regardless of the limit, and returns the total used in this minute.

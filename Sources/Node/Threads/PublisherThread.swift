@@ -278,7 +278,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     shared.metrics.rowsStored.add(UInt64(rows.count))
     if changed {
       let catalog = model.catalog
-      shared.catalog.withLock { $0 = catalog }
+      let old = shared.catalog.withLock { exchange(&$0, with: catalog) }
+      streams.publishStatuses(from: old, to: catalog)
     }
   }
 

@@ -65,6 +65,11 @@ extension Coordinator {
       queue.applied(request)
       guard pending.contains(request) else { continue }
       let outcome = outcomes.outcome(position)
+      if request.sharedID != nil, [.done, .rejected(.deadlinePassed)].contains(outcome.reply),
+        retry(attempt: request, isExpired: outcome.reply != .done, &effects)
+      {
+        continue
+      }
       complete(
         request, .reply(outcome.reply, index: outcome.index, stamp: outcome.stamp), &effects)
     }
@@ -88,6 +93,31 @@ extension Coordinator {
     pending.remove(id) { effects.completions.append(Completion(ticket: $0, outcome: outcome)) }
   }
 
+  /// Turns a pending attempt of a mass cancel into a retry of the attempt that cancelled orders. Returns `false` if
+  /// there is none.
+  private mutating func retry(attempt id: RequestID, isExpired: Bool, _ effects: inout Effects)
+    -> Bool
+  {
+    guard let shared = id.sharedID, let row = machine.outcomeRow(of: shared),
+      let item = pending.item(id)
+    else { return false }
+    // An attempt that never ran must not report success while orders are open.
+    var reader = ByteReader(item.bytes)
+    if isExpired,
+      (try? CommandCodec.decode(&reader)).map({ machine.wouldCancel($0.command) }) ?? true
+    {
+      complete(id, .unknown, &effects)
+      return true
+    }
+    pending.remove(id) { _ in }
+    for ticket in [item.ticket] + item.laterTickets {
+      let read = OutcomeRead(ticket: ticket, request: shared, row: row)
+      if pending.retries.add(read, of: item.account, since: item.since) { continue }
+      effects.completions.append(Completion(ticket: ticket, outcome: .unknown))
+    }
+    return true
+  }
+
   /// Answers the retries that arrived before `moment` as unknown.
   private mutating func abandonRetries(before moment: Int64, _ effects: inout Effects) {
     for ticket in pending.retries.takeOlder(than: moment) {
@@ -109,7 +139,8 @@ extension Coordinator {
     // Expiry is final even if entries are still unapplied. Their timestamps are no earlier than the
     // last applied one, so `apply` will reject the request.
     let marker = machine.marker
-    for id in pending.expired(at: marker.stamp) {
+    for id in pending.expired(at: marker.stamp) where !retry(attempt: id, isExpired: true, &effects)
+    {
       complete(id, .expired(index: marker.applied.index.value), &effects)
     }
     for id in pending.older(than: now.monotonic - settings.requestTimeout) {

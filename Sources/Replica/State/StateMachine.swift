@@ -263,13 +263,46 @@ public struct StateMachine: ~Copyable {
         recordGenesis(mark)
       }
     }
+    if !isPlain, !isKnown, let shared = id.sharedID, behaviourVersion >= Behaviour.repeatedCancels {
+      return record(attempt: header, of: shared, at: index, stamp, &outcomes, from: start)
+    }
     outcomes.end(id, index: index, stamp: stamp, from: start)
-    if isKnown { return }
-    let account = account(of: header.key)
-    outcomes.withReply(from: start) { reply in
-      duplicates.put(
-        new: id, index: index, stamp: stamp, deadline: header.deadline, account: account,
-        reply: reply)
+    if !isKnown { outcomes.withReply(from: start) { store($0, as: id, header, at: index, stamp) } }
+  }
+
+  /// Stores the reply to a request under `id`.
+  @inline(__always)
+  private mutating func store(
+    _ reply: UnsafeRawBufferPointer, as id: RequestID, _ header: CommandHeader, at index: UInt64,
+    _ stamp: Int64
+  ) {
+    duplicates.put(
+      new: id, index: index, stamp: stamp, deadline: header.deadline,
+      account: account(of: header.key),
+      reply: reply)
+  }
+
+  /// Records an attempt of a mass cancel (`RequestID.attempt`), whose reply begins at `start`. If it cancelled nothing
+  /// but an earlier attempt did, its reply becomes `.done`, which refers to the reply under `shared`.
+  private mutating func record(
+    attempt header: CommandHeader, of shared: RequestID, at index: UInt64, _ stamp: Int64,
+    _ outcomes: inout AppliedOutcomes, from start: Int
+  ) {
+    var (reply, start) = (outcomes.reply(from: start, at: stamp), start)
+    if case .batch(let cancels, _) = reply, let only = cancels.first { reply = only }
+    switch reply {
+    case .cancelledAll where !duplicates.holds(shared):
+      outcomes.withReply(from: start) { store($0, as: shared, header, at: index, stamp) }
+    case .rejected(.noOpenOrders):
+      guard duplicates.holds(shared) else { break }
+      start = outcomes.bytes.count
+      ReplyCodec.pack(.done, at: stamp, into: &outcomes.bytes)
+    default: break
+    }
+    outcomes.end(header.requestID, index: index, stamp: stamp, from: start)
+    // No client sends an attempt's id again, so its own reply is never read.
+    ReplyCodec.encode(.done, at: stamp).withUnsafeBytes {
+      store($0, as: header.requestID, header, at: index, stamp)
     }
   }
 
@@ -408,6 +441,15 @@ public struct StateMachine: ~Copyable {
 
   /// The number of open orders across all accounts.
   package var exchangeOpenOrders: Int { exchange.openOrders }
+
+  /// Returns whether a mass cancel would find open orders now.
+  func wouldCancel(_ command: Command) -> Bool {
+    switch command {
+    case .cancelAllOrders(let all): exchange.hasOpenOrders(of: all.account, on: all.symbol)
+    case .batchOrders(let batch): exchange.hasOpenOrders(of: batch.account, on: batch.symbol)
+    default: false
+    }
+  }
 
   /// Returns the exchange's violated invariants, if any. For tests.
   public borrowing func checkInvariants() -> [String] { exchange.checkInvariants() }

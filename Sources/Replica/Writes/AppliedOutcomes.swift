@@ -2,7 +2,7 @@
 //
 // Usually only the node with the waiting client needs a reply, so replies are decoded on demand.
 // They share one buffer, which avoids an allocation per reply.
-// Invariant: `bytes` holds the replies contiguously, in request order.
+// Invariant: `bytes` holds the replies in request order.
 // Not here: the waiting clients (Coordinator), and duplicate detection (OutcomeTable).
 
 import Schema

@@ -62,6 +62,8 @@ extension Coordinator {
       let account = machine.account(of: header.key)
       return pending.retries.add(read, of: account, since: now.monotonic) ? nil : .unknown
     }
+    // The reply of an earlier attempt of a mass cancel would hide the orders placed since.
+    if let shared = id.sharedID, machine.outcomeRow(of: shared) != nil { return .unknown }
     let mayExecute = pending.contains(id) || queue.isInFlight(id)
     return mayExecute || !machine.remembers(deadline: header.deadline) ? .unknown : .overloaded
   }

@@ -71,6 +71,8 @@ struct PendingTable: ~Copyable {
 
   func contains(_ id: RequestID) -> Bool { slots[id] != nil }
 
+  func item(_ id: RequestID) -> Item? { slots[id].flatMap { items[$0 - first] } }
+
   /// Attaches a ticket to the pending item for the same request, or appends a new item with the
   /// encoded request `bytes`.
   mutating func add(

@@ -153,8 +153,8 @@ package enum CommandKind: UInt16, CaseIterable {
     switch self {
     // Version 2 adds the symbol rules. Version 3 has the same fields and lists the symbol as halted.
     case .addSymbol: 3
-    // Version 2 adds order flags, the parent account and the key terms, respectively.
-    case .placeOrder, .createAccount, .createKey: 2
+    // Version 2 adds order flags, the parent account, the key terms and the session, respectively.
+    case .placeOrder, .createAccount, .createKey, .setCountdown: 2
     default: 1
     }
   }
@@ -183,6 +183,8 @@ extension Command {
     case .amendOrder: (.amendOrder, .order(.trade))
     case .placeOrderList: (.placeOrderList, .order(.trade))
     case .cancelOrderList: (.cancelOrderList, .order(.cancelOrders))
+    case .setCountdown(let set) where set.session != 0:
+      (.setCountdown, .order(.trade, Behaviour.sessionCountdowns))
     case .setCountdown: (.setCountdown, .order(.trade, Behaviour.countdowns))
     case .endListening: (.endListening, .order(.trade, Behaviour.endedListenKeys))
     case .batchOrders: (.batchOrders, .order(.trade, Behaviour.batchOrders))
@@ -229,7 +231,7 @@ extension Command {
     case .amendOrder: try .amendOrder(CommandCodec.amendOrder(&r))
     case .placeOrderList: try .placeOrderList(CommandCodec.placeOrderList(&r))
     case .cancelOrderList: try .cancelOrderList(CommandCodec.cancelOrderList(&r))
-    case .setCountdown: try .setCountdown(CommandCodec.setCountdown(&r))
+    case .setCountdown: try .setCountdown(CommandCodec.setCountdown(&r, version: version))
     case .endListening: try .endListening(EndListening(until: r.i64()))
     case .batchOrders: try .batchOrders(CommandCodec.batchOrders(&r))
     case .createAccount: try .createAccount(.decode(&r, version: version))

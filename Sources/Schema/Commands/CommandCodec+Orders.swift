@@ -219,13 +219,21 @@ extension CommandCodec {
     writer.u64(set.account.value)
     writer.u32(set.symbol?.value ?? 0)
     writer.i64(set.duration)
+    guard set.session != 0 else { return }
+    writer.u64(set.session)
+    writer.bool(set.yields)
   }
 
-  static func setCountdown(_ r: inout ByteReader) throws(WireError) -> SetCountdown {
+  static func setCountdown(_ r: inout ByteReader, version: UInt16) throws(WireError) -> SetCountdown
+  {
     let account = AccountID(try r.u64())
     let symbol = try r.u32()
-    return SetCountdown(
+    var set = SetCountdown(
       account: account, symbol: symbol == 0 ? nil : SymbolID(symbol), duration: try r.i64())
+    guard version >= 2 else { return set }
+    (set.session, set.yields) = (try r.u64(), try r.bool())
+    guard set.session != 0 else { throw .invalid("countdown session") }
+    return set
   }
 }
 

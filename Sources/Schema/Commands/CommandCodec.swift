@@ -64,7 +64,7 @@ public enum CommandCodec {
   public static func encode(_ request: Request, into writer: inout ByteWriter) {
     let (kind, body) = request.command.parts
     writer.u16(kind.rawValue)
-    writer.u16(version(of: body, kind))
+    writer.u16(version(of: request.command, body, kind))
     let lengthOffset = writer.count
     writer.u32(0)
     let id = request.header.requestID.words
@@ -150,7 +150,7 @@ public enum CommandCodec {
   package static func encode(inner command: Command, into writer: inout ByteWriter) {
     let (kind, body) = command.parts
     writer.u16(kind.rawValue)
-    writer.u16(version(of: body, kind))
+    writer.u16(version(of: command, body, kind))
     encodeBody(command, body, into: &writer)
   }
 
@@ -168,8 +168,12 @@ public enum CommandCodec {
   }
 
   /// Returns the layout version in which a command is written.
-  private static func version(of body: Command.Body, _ kind: CommandKind) -> UInt16 {
-    if case .admin(let command) = body { command.layoutVersion } else { kind.newestVersion }
+  private static func version(of command: Command, _ body: Command.Body, _ kind: CommandKind)
+    -> UInt16
+  {
+    if case .admin(let command) = body { return command.layoutVersion }
+    if case .setCountdown(let set) = command, set.session == 0 { return 1 }
+    return kind.newestVersion
   }
 
   private static func encodeBody(

@@ -95,6 +95,12 @@ public struct SetCountdown: Hashable, Sendable {
   /// The length of the countdown in microseconds from the entry timestamp, at most `durationMax`. 0
   /// stops the countdown.
   public var duration: Int64
+  /// A random number that identifies the session which owns the countdown, or 0 for the account's own. A session's
+  /// countdown covers all symbols and requires `Behaviour.sessionCountdowns`.
+  public var session: UInt64 = 0
+  /// Whether a session's countdown expires without effect if another such countdown of the account was renewed since
+  /// and outlasts it.
+  public var yields = false
 
   /// The longest countdown: 30 days.
   public static let durationMax: Int64 = 30 * 86_400_000_000

@@ -26,9 +26,8 @@ extension EventCodec {
       OrderListCodec.encode(list, into: &w)
     case .fundsMoved(let funds): w.tagged(Kind.funds, funds)
     case .withdrawalChanged(let withdrawal):
-      let kind: Kind =
-        withdrawal.isPlain ? .withdrawal : withdrawal.hasCustodyFields ? .payment : .payOut
-      w.tagged(kind, withdrawal)
+      let kinds: [Kind] = [.withdrawal, .payOut, .payment, .withdrawalWithClientID]
+      w.tagged(kinds[Int(withdrawal.rowVersion) - 1], withdrawal)
     case .commissionChanged(let commission): w.tagged(Kind.commission, commission)
     case .discountChanged(let discount): w.tagged(Kind.discount, discount)
     case .feeScheduleChanged(let schedule): w.tagged(Kind.feeSchedule, schedule)
@@ -56,6 +55,7 @@ extension EventCodec {
     case .withdrawal: return .withdrawalChanged(try .decode(&r, version: 1))
     case .payOut: return .withdrawalChanged(try .decode(&r, version: 2))
     case .payment: return .withdrawalChanged(try .decode(&r, version: 3))
+    case .withdrawalWithClientID: return .withdrawalChanged(try .decode(&r, version: 4))
     case .commission: return .commissionChanged(try r.read())
     case .discount: return .discountChanged(try r.read())
     case .feeSchedule: return .feeScheduleChanged(try r.read())

@@ -35,6 +35,7 @@ public enum EventCodec {
     /// A withdrawal with the fields added by `Behaviour.chainCustody`.
     case payment = 29
     case feeSchedule = 30
+    case withdrawalWithClientID = 31
   }
 
   /// Appends an event of the entry with timestamp `stamp`. Skips events that are not stored.

@@ -63,6 +63,7 @@ extension FundsCommand {
     case .custody: Behaviour.chainCustody
     case .setNetwork(let network) where network.hasCustodyTerms: Behaviour.chainCustody
     case .clearReversal: Behaviour.custodyChecks
+    case .payOut(let pay) where !pay.clientID.isEmpty: Behaviour.withdrawalRecords
     case .setNetwork, .setAllowances, .addAddresses, .takeAddress, .reportDeposit, .reportHolding,
       .addPayee, .removePayee, .payOut, .claim, .release:
       Behaviour.users
@@ -87,6 +88,7 @@ extension FundsCommand: BinaryCodable {
     /// A network with the settings added by `Behaviour.chainCustody`.
     case setCustodyNetwork = 19
     case custody = 20
+    case payOutWithClientID = 21
   }
 
   func encode(into w: inout ByteWriter) {
@@ -105,7 +107,7 @@ extension FundsCommand: BinaryCodable {
     case .reportHolding(let asset, let amount): w.tagged(Tag.reportHolding, asset, amount)
     case .addPayee(let body): w.tagged(Tag.addPayee, body)
     case .removePayee(let account, let number): w.tagged(Tag.removePayee, account, number)
-    case .payOut(let body): w.tagged(Tag.payOut, body)
+    case .payOut(let body): w.tagged(body.clientID.isEmpty ? Tag.payOut : .payOutWithClientID, body)
     case .claim(let id):
       w.tagged(Tag.claim)
       w.text(id)
@@ -133,6 +135,7 @@ extension FundsCommand: BinaryCodable {
     case .addPayee: try .addPayee(r.read())
     case .removePayee: try .removePayee(r.read(), number: r.read())
     case .payOut: try .payOut(r.read())
+    case .payOutWithClientID: try .payOut(.decode(&r, version: 2))
     case .claim: try .claim(id: r.text(limit: Limit.evidence))
     case .release:
       try .release(id: r.text(limit: Limit.evidence), note: r.text(limit: Limit.address))

@@ -126,6 +126,8 @@ public struct PayOut: Hashable, Sendable {
   /// The withdrawal's id, which is permanently unique, like `RequestWithdrawal.id`. The API layer
   /// derives it from the account and the customer's own id for the withdrawal.
   public var id: String
+  /// The customer's own id, or empty. Requires `Behaviour.withdrawalRecords`.
+  public var clientID = ""
 
   public init(
     account: AccountID, asset: AssetID, amount: Int64, network: String, address: String,
@@ -142,12 +144,17 @@ public struct PayOut: Hashable, Sendable {
 }
 
 extension PayOut: Record {
+  var layoutVersion: UInt16 { clientID.isEmpty ? 1 : 2 }
+
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(
+    var pay = try Self(
       account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
       network: c.text(v?.network, limit: Limit.network),
       address: c.text(v?.address, limit: Limit.address), tag: c.text(v?.tag, limit: Limit.address),
       id: c.text(v?.id, limit: Limit.evidence))
+    if c.version == 2 { pay.clientID = try c.text(v?.clientID, limit: Limit.address) }
+    try c.check(pay.layoutVersion == c.version, "withdrawal")
+    return pay
   }
 }
 

@@ -70,7 +70,7 @@ package enum RowKind {
 
 /// Builds row keys. Each key starts with the kind byte and the shard.
 package enum RowKeys {
-  /// The maximum key length, except for keys that contain a string.
+  /// The maximum key length, except for countdowns and keys that contain a string.
   package static let bytesMax = 23
 
   package static func of(_ kind: UInt8) -> [UInt8] { Packer.bytes(3) { $0.key(kind) } }
@@ -105,14 +105,15 @@ package enum RowKeys {
     }
   }
 
-  /// Returns the key of a countdown. Symbol 0 means all symbols.
+  /// Returns the key of a countdown. Symbol 0 means all symbols, and session 0 is omitted.
   package static func countdown(
-    _ deadline: Int64, _ account: AccountID, _ symbol: UInt32
+    _ deadline: Int64, _ account: AccountID, _ symbol: UInt32, session: UInt64
   ) -> [UInt8] {
     var writer = RowKey.start(RowKind.countdown)
     writer.i64(deadline)
     writer.u64(account.value)
     writer.u32(symbol)
+    if session != 0 { writer.u64(session) }
     return writer.bytes
   }
 

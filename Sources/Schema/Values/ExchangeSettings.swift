@@ -131,6 +131,18 @@ public enum Behaviour {
   /// A cluster that is bootstrapped at this version gets a random exchange id.
   @inlinable public static var randomExchangeID: UInt32 { 10 }
 
+  /// An identical mass cancel executes again if orders are open, and a mass quote keeps the orders that it repeats.
+  @inlinable public static var repeatedCancels: UInt32 { 11 }
+
+  /// Each session with cancel on disconnect has its own countdown.
+  @inlinable public static var sessionCountdowns: UInt32 { 11 }
+
+  /// A trade counts for a fee tier only as far as its commission has a proportional value.
+  @inlinable public static var paidVolume: UInt32 { 11 }
+
+  /// A withdrawal stores its `withdrawOrderId`, and an automatic cancellation has an audit record.
+  @inlinable public static var withdrawalRecords: UInt32 { 11 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 10 }
+  @inlinable public static var newest: UInt32 { 11 }
 }

@@ -83,6 +83,8 @@ public struct Withdrawal: Hashable, Sendable {
   public var replaced: [String] = []
   /// The withdrawal cannot be approved while it is screened.
   public var review = Review.unreviewed
+  /// The `withdrawOrderId` of the request, or empty.
+  public var clientID = ""
 
   /// The maximum number of fee bumps per withdrawal.
   public static let replacedMax = 32
@@ -112,7 +114,7 @@ extension Withdrawal {
   /// encoding.
   package var isPlain: Bool {
     tag.isEmpty && transaction.isEmpty && connector == .nobody && approvers.isEmpty && needed == 1
-      && !isCounted && !hasCustodyFields
+      && !isCounted && !hasCustodyFields && clientID.isEmpty
   }
 
   /// Whether the withdrawal uses a field added by `Behaviour.chainCustody`.
@@ -132,8 +134,8 @@ extension Withdrawal {
 
 extension Withdrawal: RowRecord {
   var rowID: String { id }
-  var rowVersion: UInt8 { isPlain ? 1 : hasCustodyFields ? 3 : 2 }
-  static var newestRowVersion: UInt8 { 3 }
+  var rowVersion: UInt8 { isPlain ? 1 : !clientID.isEmpty ? 4 : hasCustodyFields ? 3 : 2 }
+  static var newestRowVersion: UInt8 { 4 }
 
   static func rowLayout(_ v: Self?, id: String, _ c: inout FieldCoder) throws(WireError) -> Self {
     var withdrawal = try Self(
@@ -149,11 +151,12 @@ extension Withdrawal: RowRecord {
     withdrawal.approvers = try c.list(v?.approvers, countMax: 255)
     withdrawal.needed = try c.field(v?.needed)
     withdrawal.isCounted = try c.field(v?.isCounted)
-    if c.version == 3 {
+    if c.version >= 3 {
       withdrawal.output = try c.optional(v.map { $0.output })
       withdrawal.replaced = try c.texts(v?.replaced, countMax: replacedMax, limit: Limit.address)
       withdrawal.review = try c.field(v?.review)
     }
+    if c.version >= 4 { withdrawal.clientID = try c.text(v?.clientID, limit: Limit.address) }
     try c.check(withdrawal.rowVersion == c.version, "withdrawal")
     return withdrawal
   }

@@ -86,7 +86,19 @@ import Testing
       let action = fixture.signed(sent.method, sent.path, sent.parameters)
       return try #require(action.request, "\(action.response?.failure ?? "")")
     }
-    #expect((requests[0].header.requestID == requests[1].header.requestID) == sent.isDeduplicated)
+    let ids = requests.map(\.header.requestID)
+    // Each copy of a mass cancel is executed, and shares only its stored reply with the others.
+    let isMassCancel = sent.path.hasSuffix("/openOrders") || sent.parameters.contains("cancelAll=")
+    #expect((ids[0] == ids[1]) == (sent.isDeduplicated && !isMassCancel))
+    #expect(ids[0].sharedID == ids[1].sharedID && (ids[0].sharedID != nil) == isMassCancel)
+  }
+
+  @Test func `a mass cancel keeps its plain id below its behaviour version`() throws {
+    var fixture = RESTFixture()
+    let ids = (0..<2).map { _ in
+      fixture.signed("DELETE", "/api/v3/openOrders", "symbol=BTCUSDT").request?.header.requestID
+    }
+    #expect(ids[0] != nil && ids[0] == ids[1] && ids[0]?.sharedID == nil)
   }
 
   // Withdrawals need a customer with a login, so CapitalTests covers their repeats.

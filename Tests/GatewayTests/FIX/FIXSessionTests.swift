@@ -115,6 +115,13 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
     #expect(client.ending?.cause == .policy)
   }
 
+  @Test func `a Logon without a sequence reset gets Binance's code`() throws {
+    let client = fix.connect()
+    #expect(
+      try client.send("A|" + client.logonFields.replacing("141=Y", with: "141=N")).first?[25016]
+        == "-1175")
+  }
+
   @Test func `a node that has not caught up refuses logons, and a silent connection times out`()
     throws
   {
@@ -155,6 +162,31 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
       ])
     #expect(fix.venue.runs.count == entries)
     #expect(try client.send("1|112=alive").first?[112] == "alive")
+  }
+
+  @Test(arguments: [
+    ("38=0.01", "38=.01"), ("38=0.01", "38=000000000000000000000000.010000000000000000000000"),
+    ("44=50000", "44=50000."),
+    ("44=50000", "44=050000.000000000"), ("44=50000", "44=50000|847=0001000000|7940=-0"),
+  ])
+  func `every spelling of a number gives the same order`(old: String, new: String) throws {
+    let client = try fix.logOn()
+    #expect(try client.send("D|" + order.replacing(old, with: new)).isEmpty)
+    #expect(
+      try fix.publish(to: client).map { [$0[150], $0[38], $0[44]] } == [
+        ["0", "0.01000000", "50000.00000000"]
+      ])
+  }
+
+  @Test func `a drained node repeats its News, also to a new session`() throws {
+    let client = try fix.logOn()
+    client.session.isDrained = true
+    var news = 0
+    for _ in 0..<7 {
+      try client.send("0")
+      news += try client.wait(seconds: 3).count { $0[35] == "B" }
+    }
+    #expect(news == 2)
   }
 
   @Test func `a symbol that is not UTF-8 gets a Reject that names its tag`() throws {
@@ -329,6 +361,21 @@ private let order = "11=a|55=BTCUSDT|54=1|40=2|59=1|38=0.01|44=50000"
     // The client may have moved to another node, so its silence only stops the renewals.
     _ = try client.wait(seconds: 6)
     #expect(client.ending?.cause == .silence && fix.countdowns.count == 3)
+  }
+
+  @Test func `a session moves to its own countdown when the behaviour version rises`() throws {
+    let client = try fix.logOn("|8013=Y")
+    try fix.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.sessionCountdowns)))
+    try client.send("0")
+    _ = try client.wait(seconds: 5)
+    #expect(client.session.countdownID != 0)
+    // The account's countdown would cancel the orders if it had not been stopped.
+    for _ in 0..<4 {
+      fix.order("BUY")
+      try client.send("0")
+      _ = try client.wait(seconds: 5)
+    }
+    #expect(try fix.publish(to: client).map { $0[150] } == ["0", "0", "0", "0"])
   }
 
   @Test func `a client that does not read is not kept alive`() throws {

@@ -102,6 +102,7 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
   func sweep(now: Int64) {
     update { session in
       measureBacklog()
+      session.isDrained = Restart.isDrained.load(ordering: .relaxed)
       session.tick()
       // Without a leader, this node can neither trade nor learn of revocations.
       guard now - shared.leaderKnownAt.load(ordering: .relaxed) >= 10_000_000 else { return }

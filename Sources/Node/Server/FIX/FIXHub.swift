@@ -49,7 +49,7 @@ final class FIXFeed: Sendable {
 }
 
 /// The FIX connections of one event loop and their subscriptions.
-final class FIXHub: @unchecked Sendable {  // loop-bound, except for `publish` and `count`
+final class FIXHub: @unchecked Sendable {  // loop-bound, except where noted
   private let loop: any EventLoop
   private let feed: FIXFeed
   private var connections: Set<FIXConnection> = []
@@ -104,6 +104,15 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except for `publish` a
   }
 
   // MARK: Delivery
+
+  /// Lets the sessions that watch a symbol report its status. Thread-safe.
+  func reportStatus(of symbol: SymbolID) {
+    loop.execute { [self] in
+      for connection in (watchers[symbol] ?? [:]).keys {
+        connection.update { $0.reportStatus(of: symbol) }
+      }
+    }
+  }
 
   fileprivate func publish(_ batch: ReportBatch) {
     enqueue(bytes: batch.size) { [self] in

@@ -51,6 +51,14 @@ struct StreamPublisher {
     for loop in loops { loop.deliver(batch) }
   }
 
+  /// Announces the symbols whose trading status has changed. The loops must already see the new catalog.
+  func publishStatuses(from old: Catalog, to new: Catalog) {
+    guard old.symbols != new.symbols else { return }
+    for symbol in new.symbols where old.symbol(symbol.id)?.status != symbol.status {
+      for loop in loops { loop.fix.reportStatus(of: symbol.id) }
+    }
+  }
+
   private mutating func takeChanges() {
     for (key, count) in feed.takeChanges() {
       interest.change(key, by: count)
