@@ -163,12 +163,12 @@ extension CustomerCall {
     let limit = Int(min(max(1, try Self.integer("limit", parameters) ?? 50), Self.linesMax))
     return read(caller) { [self] model, user in
       let seal = PersonalDataCipher(try model.secrets(of: user.id), vault)
-      let records = try model.records(of: user.id, before: before, limit: limit)
-      return .json(capacity: 256 * records.count + 32) {
+      let page = try CustomerActivity(of: user.id, before: before, limit: limit, model)
+      return .json(capacity: 256 * page.records.count + 32) {
         $0.object {
           $0.key("records")
           $0.array { json in
-            for record in records {
+            for record in page.records {
               let device = seal?.device(record.note.sealed)
               json.object {
                 $0.field("number", record.number)
@@ -177,16 +177,14 @@ extension CustomerCall {
                 $0.field("details", record.note.details)
                 $0.field("address", device?.address ?? "")
                 $0.field("program", device?.program ?? "")
-                $0.field("byOther", record.user != user.id && record.user != .nobody)
+                $0.field(
+                  "byOther",
+                  record.user == .nobody ? record.actor == .admin : record.user != user.id)
               }
             }
           }
           $0.key("next")
-          if records.count == limit, let last = records.last {
-            $0.int(last.number)
-          } else {
-            $0.null()
-          }
+          if let next = page.next { $0.int(next) } else { $0.null() }
         }
       }
     }
