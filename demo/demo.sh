@@ -4,10 +4,10 @@
 # It stands in the sources, whose programs it builds, or where install.sh has put it; data/demo is then below the folder
 # where it was started.
 # Ports and folder: CASTLE_CLIENT_PORT (8081, and the next two), CASTLE_SHARED_PORT (8080, which leads to whichever node
-# runs), CASTLE_PEER_PORT (9081), CASTLE_ADMIN_PORT (7081), CASTLE_DEMO_DIR (data/demo). Everything is kept in the
-# folder; a second run finds it again. CASTLE_BUILD names a folder with programs that were built before, CASTLE_GENESIS
-# a genesis file in place of the standard one; it must have BTCUSDT and ETHUSDT. CASTLE_CHAIN=regtest adds real
-# Litecoin (regtest.sh).
+# runs), CASTLE_PEER_PORT (9081), CASTLE_ADMIN_PORT (7081), CASTLE_FIX_PORT (9000; each node takes two ports),
+# CASTLE_DEMO_DIR (data/demo). Everything is kept in the folder; a second run finds it again. CASTLE_BUILD names a
+# folder with programs that were built before, CASTLE_GENESIS a genesis file in place of the standard one; it must have
+# BTCUSDT and ETHUSDT. CASTLE_CHAIN=regtest adds real Litecoin (regtest.sh).
 #
 # A new demo starts with generated trades, and sign-up is open. This script, not the nodes, funds the new customers.
 #
@@ -35,6 +35,7 @@ fi
 client=${CASTLE_CLIENT_PORT:-8081}
 peer=${CASTLE_PEER_PORT:-9081}
 admin=${CASTLE_ADMIN_PORT:-7081}
+fix=${CASTLE_FIX_PORT:-9000}
 folder=${CASTLE_DEMO_DIR:-data/demo}
 genesis=${CASTLE_GENESIS:+$(realpath -- "$CASTLE_GENESIS")}
 nodes=(1 2 3)
@@ -44,6 +45,7 @@ plugs_pid=
 welcome_pid=
 wallet_pid=
 stopping=
+has_fix=yes
 chain_pids=()
 case ${CASTLE_CHAIN:-} in
   '') ;;
@@ -54,7 +56,7 @@ case ${CASTLE_CHAIN:-} in
   *) die "unknown chain '$CASTLE_CHAIN'; use regtest, or none for the simulated wallet alone" ;;
 esac
 
-for port in "$client" "$peer" "$admin" ${CASTLE_SHARED_PORT:+"$CASTLE_SHARED_PORT"}; do
+for port in "$client" "$peer" "$admin" "$fix" ${CASTLE_SHARED_PORT:+"$CASTLE_SHARED_PORT"}; do
   [[ $port =~ ^[0-9]+$ ]] && ((port > 0 && port <= 65533)) ||
     die "'$port' is not a valid port; use a number from 1 to 65533"
 done
@@ -112,6 +114,42 @@ check_ports() {
   done
 }
 
+# Creates the FIX ports' certificate and the Ed25519 key of the account demo. Fails if the demo must run without FIX,
+# which it does rather than compete with another demo for the default ports.
+prepare_fix() {
+  local port
+  for port in "$fix"+{0..5}; do
+    if (exec 3<>"/dev/tcp/127.0.0.1/$((port))") 2>/dev/null; then
+      echo "port $((port)) is in use; choose other ports with CASTLE_FIX_PORT" >&2
+      return 1
+    fi
+  done
+  (
+    umask 077
+    [[ -s $folder/fix-private.pem ]] || openssl genpkey -algorithm ed25519 -out "$folder/fix-private.pem" || exit
+    [[ -s $folder/fix-ca.pem ]] && openssl x509 -checkend 86400 -in "$folder/fix-ca.pem" >/dev/null ||
+      openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj '/CN=Castle demo' \
+        -addext subjectAltName=IP:127.0.0.1,DNS:localhost -keyout "$folder/fix-tls.key" -out "$folder/fix-ca.pem"
+  )
+}
+
+# Prints the lines of nodeN.sh that open the FIX ports of node $1, unless its environment configures FIX or TLS.
+fix_settings() {
+  [[ -n $has_fix ]] || return 0
+  cat <<END
+[ -n "\${EXNODE_FIX_LISTEN:-}\${EXNODE_FIX_MARKET_LISTEN:-}\${EXNODE_TLS_CERTIFICATE:-}\${EXNODE_CONFIG:-}" ] ||
+  export EXNODE_FIX_LISTEN=127.0.0.1:$((fix + 2 * $1 - 2)) EXNODE_FIX_MARKET_LISTEN=127.0.0.1:$((fix + 2 * $1 - 1)) \\
+    EXNODE_TLS_CERTIFICATE="$folder/fix-ca.pem" EXNODE_TLS_KEY="$folder/fix-tls.key" EXNODE_TLS_PORTS=fix
+END
+}
+
+register_fix_key() {
+  [[ -n $has_fix && ! -s $folder/fix.json ]] || return 0
+  openssl pkey -in "$folder/fix-private.pem" -pubout -out "$folder/fix-public.pem" &&
+    "$bin/exctl" key create demo --permission trade --public-key "$folder/fix-public.pem" -o json >"$folder/fix.new" &&
+    mv "$folder/fix.new" "$folder/fix.json"
+}
+
 # A new file of mode 0600 with 64 random hexadecimal digits, unless it is there.
 secret_file() {
   [[ -s $1 ]] || (umask 077 && head -c 32 /dev/urandom | od -An -tx1 | tr -d ' \n' >"$1.new" && mv "$1.new" "$1")
@@ -138,6 +176,7 @@ start_node() {
 # Starts node $node of the demo in place of this shell; its log goes to node$node.log.
 echo \$\$ >"$folder/node$node.pid"
 export EXNODE_DRILL_DEMO="$folder/drill"
+$(fix_settings "$node")
 exec "$bin/exnode" --id $node --data-dir "$folder/node$node" \\
   --client-listen 127.0.0.1:$((client + i)) --shared-listen 127.0.0.1:$shared --peer-listen 127.0.0.1:$((peer + i)) \\
   --admin-listen 127.0.0.1:$((admin + i)) --peers $peers \\
@@ -379,6 +418,12 @@ export CASTLE_ADMIN_URLS=$CASTLE_ADMIN_URLS
 export CASTLE_ADMIN_TOKEN_FILE=$CASTLE_ADMIN_TOKEN_FILE
 [ "\$(command -v exctl)" -ef "$bin/exctl" ] || export PATH="$bin:\$PATH"
 END
+    [[ -z $has_fix ]] || cat >>"$folder/demo.env" <<END
+export CASTLE_FIX=127.0.0.1:$fix,127.0.0.1:$((fix + 2)),127.0.0.1:$((fix + 4))
+export CASTLE_FIX_API_KEY=$(member fix apiKey)
+export CASTLE_FIX_PRIVATE_KEY_FILE="$folder/fix-private.pem"
+export CASTLE_FIX_CA_FILE="$folder/fix-ca.pem"
+END
   )
 }
 
@@ -390,6 +435,16 @@ Deposit and withdraw on a simulated blockchain (log: $1/wallet.log):
   $wallet $1/chain deposit BTC 0.5 ADDRESS   # use the deposit address on ada's wallet page
   $wallet $1/chain address BTC               # prints a valid address for the address book
   As ada, withdraw to "My own wallet". Then, as ann, approve the first withdrawal in the operator console.
+END
+}
+
+introduce_fix() {
+  [[ -n $has_fix ]] || return 0
+  cat <<END
+
+Place an order over FIX (order entry on port $fix, market data on $((fix + 1)), with TLS):
+  pip install binance-fix-connector
+  . $1/demo.env && $2 ${here#"$PWD"/}/fix_order.py
 END
 }
 
@@ -432,7 +487,8 @@ Try these commands in another terminal (for the second, run "pip install ccxt" f
   curl '$url/api/v3/depth?symbol=BTCUSDT&limit=5'
   $python -c "import ccxt; x = ccxt.binance({'options': {'fetchMarkets': {'types': ['spot']}}}); x.urls['api'] = {k: '$url' + ('/sapi/v1' if k.startswith('sapi') else '/api/v3') for k in x.urls['api']}; print(x.fetch_ticker('BTC/USDT'))"
   . $short/demo.env && exctl status
-$(introduce_money "$short" && [[ -n ${CASTLE_CHAIN:-} ]] && introduce_chain "$short")
+$(introduce_fix "$short" "$python"
+  introduce_money "$short" && [[ -n ${CASTLE_CHAIN:-} ]] && introduce_chain "$short")
 Press Ctrl-C to stop the demo. Its data is kept in $short.
 Castle is ready.
 END
@@ -482,7 +538,7 @@ node_pids=()
 secret_file "$folder/cluster.secret"
 secret_file "$folder/admin.token"
 if [[ ! -d $folder/node1 && ! -d $folder/node2 && ! -d $folder/node3 ]]; then
-  rm -rf "$folder"/{demo,guest,maker,witness}.json "$folder"/{ann,ada,bob}.txt \
+  rm -rf "$folder"/{demo,fix,guest,maker,witness}.json "$folder"/{ann,ada,bob}.txt \
     "${folder:?}"/{wallet.token,chain,chain.journal,custody.token,litecoin,seed,signup.opened}
   seed_history
 fi
@@ -493,10 +549,15 @@ export CASTLE_URLS CASTLE_ADMIN_URLS CASTLE_ADMIN_TOKEN_FILE
 trap 'exit 0' INT TERM
 trap stop_all EXIT
 
+if ! problem=$(prepare_fix 2>&1); then
+  has_fix=
+  echo "The demo starts without FIX: ${problem##*$'\n'}"
+fi
 echo "Starting three nodes"
 for node in "${nodes[@]}"; do start_node "$node"; done
 wait_ready
 account demo --permission trade --permission withdraw
+register_fix_key
 account guest
 account witness --per-10-seconds 500 --per-day 2000000
 account maker --per-10-seconds 2000 --per-day 20000000

@@ -19,7 +19,7 @@ import pytest
 
 from castle import ROOT, Cluster, Customer, free_ports, until
 from chain import ASSET, CONFIRMATIONS, Custody
-from test_demo import Demo
+from test_demo import Demo, demo_ports
 from test_exctl import ok
 from test_manual import commands
 
@@ -477,7 +477,7 @@ def test_the_guide_connects_a_chain(tmp_path):
 
 def test_the_demo_takes_and_pays_real_coins(tmp_path, monkeypatch):
     monkeypatch.setenv("CASTLE_CHAIN_PORT", str(free_ports(1)[0]))
-    ports = [free_ports(4)[1] for _ in range(3)]
+    ports = demo_ports()
     demo = Demo(tmp_path, ports, command=("make", "-s", "run", "CHAIN=regtest"))
 
     def shell(command):

@@ -17,16 +17,22 @@ from castle import BUILD, ROOT, Unanswered, exchange, free_ports, until
 DEMO_FUNDS = {"BTC": Decimal("0.1"), "ETH": 1, "USDT": 10_000}
 
 
+def demo_ports():
+    """The first client, peer, admin and FIX port."""
+    # The shared port precedes the first client port.
+    return [free_ports(4)[1], *(free_ports(count)[0] for count in (3, 3, 6))]
+
+
 class Demo:
     """One run of demo/demo.sh with ports and a folder of its own."""
 
     def __init__(self, folder, ports, command=("make", "-s", "run")):
         self.folder, self.ports = folder, ports
-        client, peer, admin = ports
+        client, peer, admin, fix = ports
         environment = {
             **os.environ, "CASTLE_CLIENT_PORT": str(client), "CASTLE_PEER_PORT": str(peer),
             "CASTLE_ADMIN_PORT": str(admin), "CASTLE_DEMO_DIR": str(folder),
-            "CASTLE_BUILD": str(BUILD)}
+            "CASTLE_FIX_PORT": str(fix), "CASTLE_BUILD": str(BUILD)}
         self.output = folder / f"output-{time.time_ns()}.txt"
         with open(self.output, "wb") as out:
             self.process = subprocess.Popen(
@@ -88,7 +94,7 @@ class Demo:
 @pytest.fixture
 def run():
     runs = []
-    ports = [free_ports(3)[0] for _ in range(3)]
+    ports = demo_ports()
     folder = ROOT / ".build" / f"demo-{os.getpid()}-{time.time_ns()}"
     folder.mkdir()
 
@@ -116,7 +122,12 @@ def test_the_demo_runs_twice_and_survives_the_loss_of_a_node(run):
     for wanted in ("curl ", "ccxt", "exctl status", f"http://127.0.0.1:{demo.ports[0] + 2}"):
         assert wanted in text
     key = demo.key("demo")
+    settings = demo.admin("settings")
+    assert settings["level"] == settings["newestLevel"]
     quoted(demo)
+    command = next(line for line in text.splitlines() if line.endswith("fix_order.py"))
+    order = subprocess.run(["bash", "-c", command], cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
+    assert order.returncode == 0 and "|150=0|" in order.stdout, order
 
     pid = int((demo.folder / "node1.pid").read_text())
     os.kill(pid, signal.SIGKILL)

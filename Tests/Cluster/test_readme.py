@@ -4,8 +4,8 @@ import json
 import re
 import subprocess
 
-from castle import ROOT, free_ports
-from test_demo import Demo
+from castle import ROOT
+from test_demo import Demo, demo_ports
 
 
 def blocks():
@@ -24,7 +24,7 @@ def test_the_first_result_stands_within_forty_lines():
 def test_the_block_that_kills_the_leader_shows_the_order_on_the_other_two(tmp_path):
     start, kill = blocks()
     assert start.splitlines()[-1] == "exctl demo"  # which starts what `make run` does: demo/demo.sh
-    ports = [free_ports(3)[0] for _ in range(3)]
+    ports = demo_ports()
     demo = Demo(tmp_path, ports)
     try:
         demo.wait("Castle is ready.")

@@ -11,8 +11,8 @@ import shutil
 import subprocess
 
 import pytest
-from castle import BUILD, ROOT, free_ports
-from test_demo import Demo
+from castle import BUILD, ROOT
+from test_demo import Demo, demo_ports
 
 PROGRAMS = ("exnode", "exctl", "exbench", "excustody")
 
@@ -70,11 +70,11 @@ def test_the_connector_has_a_unit_a_manual_and_a_valid_example(prefix, tmp_path)
     (tmp_path / "btc.token").touch(0o600)
     (tmp_path / "btc.token").write_text("token")
     checked = said(prefix / "bin/excustody", "config", "check", "--offline", "--config", tmp_path / "custody.conf")
-    assert checked == "configuration: ok\n"
+    assert checked.startswith("asset = BTC\n") and checked.endswith("configuration: ok\n")
 
 
 def test_the_demonstration_starts_without_the_sources(prefix, tmp_path):
-    demo = Demo(tmp_path, [free_ports(3)[0] for _ in range(3)], command=[prefix / "bin/exctl", "demo"])
+    demo = Demo(tmp_path, demo_ports(), command=[prefix / "bin/exctl", "demo"])
     try:
         demo.wait("Castle is ready.")
         assert demo.depth()["lastUpdateId"] > 0

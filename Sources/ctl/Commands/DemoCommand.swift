@@ -13,7 +13,7 @@ struct DemoCommand: ParsableCommand {
       Data is stored in ./data/demo or $CASTLE_DEMO_DIR, and is reused at the next start. \
       Press Ctrl-C to stop. All ports are on 127.0.0.1. The nodes share $CASTLE_SHARED_PORT \
       (8080), and use consecutive ports from $CASTLE_CLIENT_PORT (8081), $CASTLE_PEER_PORT \
-      (9081) and $CASTLE_ADMIN_PORT (7081).
+      (9081), $CASTLE_ADMIN_PORT (7081) and $CASTLE_FIX_PORT (9000).
       """)
   @Argument(
     help: ArgumentHelp(
