@@ -82,6 +82,9 @@ static const unsigned char js_market_draft_js[] = {
 static const unsigned char js_market_feed_js[] = {
 #embed "../../web/js/market/feed.js"
 };
+static const unsigned char js_market_fees_js[] = {
+#embed "../../web/js/market/fees.js"
+};
 static const unsigned char js_market_history_js[] = {
 #embed "../../web/js/market/history.js"
 };
@@ -410,6 +413,7 @@ static const cweb_file files[] = {
   {"js/market/candles.js", js_market_candles_js, sizeof js_market_candles_js},
   {"js/market/draft.js", js_market_draft_js, sizeof js_market_draft_js},
   {"js/market/feed.js", js_market_feed_js, sizeof js_market_feed_js},
+  {"js/market/fees.js", js_market_fees_js, sizeof js_market_fees_js},
   {"js/market/history.js", js_market_history_js, sizeof js_market_history_js},
   {"js/market/money.js", js_market_money_js, sizeof js_market_money_js},
   {"js/market/orders.js", js_market_orders_js, sizeof js_market_orders_js},

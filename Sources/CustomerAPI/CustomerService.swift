@@ -124,7 +124,9 @@ struct CustomerCall: Sendable {
       }
       try api.site.check(request.method, headers, token)
       let action = try handler(self, caller, arguments)
-      guard caller.session.isStale(at: time) else { return action }
+      // An open wallet page polls these lists, also while it is unattended.
+      let isPolled = route.method == "GET" && ["deposits", "withdrawals"].contains(route.path)
+      guard !isPolled, caller.session.isStale(at: time) else { return action }
       return .submit(caller.use(at: time)) { _ in action }
     }
   }

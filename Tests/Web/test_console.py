@@ -12,7 +12,7 @@ from browser import Browser as CustomerBrowser
 from castle import BUILD, Cluster, Refused, exchange, until
 from desk import ALL_PICTURES, PAINTED, PICTURES, resize
 from money import COLD, open_money
-from people import PASSWORD, App, Operator
+from people import PASSWORD, App, Clock, Operator
 from playwright.sync_api import Browser, Locator, Page, expect
 
 EMAIL, NAME = "ada@example.com", "<b>Ada</b> \u202eLovelace"
@@ -281,6 +281,32 @@ def test_a_reload_keeps_the_login_and_no_script_can_read_the_token(console: Cons
     expect(page.get_by_label("Admin token")).to_be_visible()
     until(30, "a copy of the ticket works on another node", lambda: status_of_copy() == 401)
     assert console.context.cookies() == []
+
+
+def test_an_unattended_console_logs_out(browser: Browser) -> None:
+    venue = Cluster(nodes=1)
+    clock = Clock(venue)
+    with venue.environment(clock.variables), venue:
+        link = venue.admin("POST", "/admin/v1/people", {"name": "ida", "roles": ["admin"]})["link"]
+        operator = Operator(venue, "ida", link, clock=clock)
+        attended, unattended = (Console(browser, venue).as_operator(operator) for _ in range(2))
+        # Only the exchange's time passes, so the node must end the session.
+        unattended.page.wait_for_timeout(2000)
+        for _ in range(2):
+            clock.move(8 * 60)
+            with attended.page.expect_response(lambda response: "x-castle-active" in response.request.headers):
+                attended.page.keyboard.press("Shift")
+            unattended.page.wait_for_timeout(1500)
+        expect(unattended.page.get_by_role("button", name="Log in")).to_be_visible()
+        expect(attended.page.get_by_role("button", name="Log out")).to_be_visible()
+
+        # The admin token has no session, so the page ends its login.
+        by_token = Console(browser, venue).with_token(venue.token)
+        by_token.page.clock.install()
+        by_token.page.clock.fast_forward("15:01")
+        expect(by_token.page.get_by_role("button", name="Log in")).to_be_visible()
+        for console in attended, unattended, by_token:
+            console.close()
 
 
 def test_a_failed_logout_can_be_retried(console: Console) -> None:

@@ -1,5 +1,7 @@
 """Fee tiers in the browser: an operator sets them in the console, and a customer sees their tier."""
 
+import time
+
 from axe_playwright_python.sync_playwright import Axe
 from castle import ROOT, Cluster
 from desk import PICTURES, Desk, Venue, resize
@@ -24,6 +26,25 @@ def set_tiers(console: Console, cluster: Cluster) -> None:
     console.confirm("Save tiers")
     expect(console.row("fee-tiers", "Tier 2")).to_contain_text("≥ 1,000,000 USDT0.01 % rebate0.08 %")
     assert not Axe().run(console.page).response["violations"]
+    expect(console.row("markets", "BTC/USDT")).to_contain_text("By tier")
+    console.press("Fees", console.row("markets", "BTC/USDT"))
+    expect(console.dialog).to_contain_text("Fee tiers override this market's fees.")
+    console.page.keyboard.press("Escape")
+
+
+def follow_new_tiers(desk: Desk, cluster: Cluster) -> None:
+    """The page shows a new fee without any input, and the old one again at the next input."""
+    tiers = [{name: tier[name] for name in ("volume", "maker", "taker")}
+             for tier in cluster.admin("GET", "/admin/v1/fee-tiers")["tiers"]]
+    desk.field("Amount", "0.01")
+    ticket = desk.page.locator(".ticket")
+    expect(ticket).to_contain_text("0.00001000 BTC")
+    time.sleep(4)  # Longer than the pause between two requests on input.
+    cluster.admin("POST", "/admin/v1/fee-tiers", {"asset": "USDT", "tiers": [{**tiers[0], "taker": "0.004"}]})
+    expect(ticket).to_contain_text("0.00004000 BTC")
+    cluster.admin("POST", "/admin/v1/fee-tiers", {"asset": "USDT", "tiers": tiers})
+    desk.field("Amount", "0.02")
+    expect(ticket).to_contain_text("0.00002000 BTC", timeout=10_000)
 
 
 def test_an_operator_sets_tiers_and_a_customer_sees_the_next_one(browser: Browser) -> None:
@@ -41,6 +62,7 @@ def test_an_operator_sets_tiers_and_a_customer_sees_the_next_one(browser: Browse
         expect(visitor.locator(".fees .fee-tiers tbody tr").last).to_contain_text("0.01 % rebate")
         visitor.close()
         desk = Desk(context.new_page(), venue.url).open().log_in(taker, "993,999.00")
+        follow_new_tiers(desk, cluster)
         desk.page.evaluate("location.hash = 'wallet'")
         panel = desk.page.locator(".wallet .fee-tiers")
         expect(panel).to_contain_text("Your tierTier 1")

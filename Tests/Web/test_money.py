@@ -123,9 +123,6 @@ def test_a_deposit_is_seen_and_credited(wallet: Page, owner: Owner, venue: Venue
     found = {"network": "BTC", "txId": "9ab0c0ffee", "output": 1, "address": address, "asset": "BTC", "amount": "0.125"}
     for confirmations, said in ((1, "1/2 confirmations"), (2, "Credited")):
         venue.change("custody/deposits", {**found, "confirmations": confirmations})
-        if confirmations == 1:
-            wallet.evaluate("location.hash = 'trade'")
-            wallet.evaluate("location.hash = 'wallet'")
         expect(line(wallet, "+0.125 BTC")).to_contain_text(said)
     until(30, "the balance stays", lambda: float(held.inner_text().replace(",", "")) == before + 0.125 or None)
 

@@ -147,6 +147,22 @@ def test_nodes_of_two_versions_answer_while_the_page_loads(browser: Browser, tmp
         context.close()
 
 
+def test_an_open_page_offers_a_reload_after_the_files_have_changed(browser: Browser, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "logo.svg").write_text('<svg xmlns="http://www.w3.org/2000/svg"></svg>')
+    with Cluster(nodes=1) as cluster:
+        context = browser.new_context()
+        desk = Desk(context.new_page(), Venue(cluster, cluster.client_ports[0]).url).open()
+        cluster.kill(0)
+        cluster.serve(0, **{"--web-logo": tmp_path / "logo.svg"})
+        desk.page.evaluate("location.hash = 'markets'")
+        offer = desk.page.get_by_role("dialog", name="Reload")
+        offer.wait_for()
+        assert desk.notes("bad") == []
+        offer.get_by_role("button", name="Reload").click()
+        desk.page.locator(".page.overview").wait_for()
+        context.close()
+
+
 def test_compression_is_only_for_who_takes_it(venue: Venue) -> None:
     port = venue.cluster.client_ports[0]
     plain = exchange(port, "GET", "/")[2]

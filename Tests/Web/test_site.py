@@ -207,12 +207,14 @@ def test_triggers_are_edited_and_a_triggered_order_does_not_wait_again(desk: Des
         return order
 
     stop = trader.order("BTCUSDT", "SELL", "STOP_LOSS", quantity="0.1", stopPrice="57000")
-    for typed, problem in (("58,000", "Did you mean 58000 or 58.000?"), ("58000.001", "multiple of 0.01"),
-                           ("61000", "would trigger immediately")):
+    for typed, problem in (("58,000", "Did you mean 58000 or 58?"), ("55.000", "Did you mean 55000 or 55?"),
+                           ("58000.001", "multiple of 0.01"), ("61000", "would trigger immediately")):
         edit(stop, Trigger_price=typed)
         expect(dialog.locator(".field", has_text="Trigger price")).to_contain_text(problem)
         expect(dialog.get_by_label("Trigger price")).to_have_value(typed)
     review(desk.page, "trigger")
+    dialog.get_by_label("Trigger price").fill("55")
+    expect(dialog).to_contain_text("This trigger price is 99.9 % below the market.")
     assert [one["orderId"] for one in trader.get("/api/v3/openOrders")] == [stop["orderId"]]
     edit(stop, Trigger_price=" 58 000,5 USDT")
     order = replacement()

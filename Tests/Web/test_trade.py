@@ -270,6 +270,19 @@ def test_what_is_wrong_stands_beside_the_field_and_nothing_typed_is_lost(desk: D
     assert desk.page.locator(".ticket").get_by_label("Price", exact=True).input_value() == "60015"
 
 
+def test_an_implausible_trigger_is_questioned(desk: Desk, venue: Venue) -> None:
+    customer = venue.customer()
+    desk.log_in(customer)
+    desk.page.locator(".ticket-side.SELL").click()
+    desk.page.locator(".ticket select:has([value=stopMarket])").select_option("stopMarket")
+    desk.field("Trigger price", "55")
+    desk.field("Amount", "1")
+    desk.page.locator(".ticket-go").click()
+    expect(desk.page.get_by_role("dialog")).to_contain_text("This trigger price is 99.9 % below the market.")
+    desk.answer(".button.quiet")
+    assert customer.get("/api/v3/openOrders") == []
+
+
 def test_keys_alone_place_an_order_and_typed_thousands_are_no_decimals(desk: Desk, venue: Venue) -> None:
     customer = venue.customer()
     keys = desk.log_in(customer).page.keyboard

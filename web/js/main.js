@@ -11,7 +11,7 @@ import { footer, header } from './views/header.js';
 import { ladder } from './views/ladder.js';
 import { marketURL } from './views/lists.js';
 import { market } from './views/market.js';
-import { messages, note } from './views/messages.js';
+import { later, messages, note } from './views/messages.js';
 import { notice } from './views/notice.js';
 import { orders } from './views/orders.js';
 import { comeBack, signin, signout } from './views/signin.js';
@@ -119,16 +119,19 @@ async function turn() {
   opened.get(page)?.show();
 }
 
-const go = () =>
-  void turn().catch(() => {
-    // Its file did not come. What is open stays, with the login that would be lost with the page.
-    note('bad', words.nobody);
-    location.hash = 'trade';
-  });
+function go() {
+  const { hash } = location;
+  const turning = turn();
+  // Its file did not come. What is open stays, with the login that would be lost with the page.
+  turning.catch(() => (location.hash = 'trade'));
+  void later(turning, hash);
+}
 addEventListener('hashchange', go);
 go();
 
-store.on(['account'], () => (state.session || state.ended) && import('./views/banner.js').catch(() => {}));
+store.on(['account'], () => {
+  if (state.session || state.ended) void later(Promise.all([import('./views/banner.js'), import('./market/fees.js')]));
+});
 
 store.on(['link'], () => {
   lost.hidden = !(state.link === 'lost' && state.isOld);

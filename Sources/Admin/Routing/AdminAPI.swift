@@ -79,7 +79,8 @@ public struct AdminAPI: Sendable {
       // The status route must work without a quorum, so it skips the barrier.
       let isPlain = request.method == "GET" && request.path == Self.prefix + "status"
       if !isRetry, login == nil || !isPlain {
-        return .exchange(authenticator.refresh(login, at: time))
+        return .exchange(
+          ConsoleTicket.isPolling(request) ? .barrier : authenticator.refresh(login, at: time))
       }
       guard let login else {
         return .exchange(

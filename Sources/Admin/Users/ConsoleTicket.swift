@@ -57,6 +57,11 @@ enum ConsoleTicket {
     return paths.contains { request.path == AdminAPI.prefix + $0 }
   }
 
+  /// Returns whether the console may have sent the request unattended, so that it must not extend the session.
+  static func isPolling(_ request: HTTPRequest) -> Bool {
+    request.method == "GET" && key(of: request) != nil && request.browser?.isActive != true
+  }
+
   /// Returns the key in `Authorization: Ticket KEY`.
   static func key(of request: HTTPRequest) -> [UInt8]? {
     AdminAPI.credentials(request, scheme: "ticket").flatMap { Base64URL.decode($0) }

@@ -23,6 +23,8 @@ public struct BrowserHeaders: Sendable {
   public var program: String
   /// `X-Castle-Code`: an operator's second-factor code for a command.
   public var code: String?
+  /// `X-Castle-Active`: whether the operator has just used the console, as opposed to the console's polling.
+  public var isActive = false
 
   public init(
     cookies: [String] = [], csrf: String? = nil, origin: String? = nil, host: String? = nil,

@@ -38,6 +38,11 @@ test('one meaning, however it is written', () => {
 
 test('two meanings are not guessed', () => {
   assert.deepEqual(typed('1,234'), { problem: 'twofold', one: '1234', other: '1.234' });
+  for (const written of ['55.000', '55,000', '055.000 ']) {
+    assert.deepEqual(typed(written), { problem: 'twofold', one: '55000', other: '55' }, written);
+  }
+  assert.deepEqual(typed('1.250'), { problem: 'twofold', one: '1250', other: '1.25' });
+  for (const value of ['1.234', '0.500', '55.00', '55.0000', '1055.000']) assert.deepEqual(typed(value), { value });
 });
 
 test('a unit counts only in its own field', () => {

@@ -44,13 +44,15 @@ export function typed(raw, unit = '') {
     if (!isGrouped(text, mark)) return { problem: 'number' };
     result = text.replaceAll(mark, '');
   } else if (commas) {
-    const [whole, part] = text.split(',');
-    const [one, other] = [whole + part, `${whole}.${part}`];
-    if (/^[1-9]\d{0,2}$/.test(whole) && /^\d{3}$/.test(part)) return { problem: 'twofold', one, other };
-    result = other;
+    result = text.replace(',', '.');
   }
   if (!/^(\d+\.?\d*|\.\d+)$/.test(result)) return { problem: 'number' };
-  return { value: result.replace(/^0+(?=\d)/, '').replace(/^\./, '0.') };
+  const value = result.replace(/^0+(?=\d)/, '').replace(/^\./, '0.');
+  // After a point, only a needless last zero suggests thousands. Otherwise 1.234 could not be entered.
+  if (/^[1-9]\d{0,2}\.\d{3}$/.test(value) && (commas || value.endsWith('0'))) {
+    return { problem: 'twofold', one: value.replace('.', ''), other: value.replace(/\.?0+$/, '') };
+  }
+  return { value };
 }
 
 /** @param {string} text @param {string} mark */

@@ -162,8 +162,11 @@ export async function fetchMovements(isMore = false) {
     found = await movementsOfKey();
   }
   if (session !== store.state.session || number !== asked.movements) return;
-  money.state.next = next;
-  money.state.movements = [...(isMore ? movements : []), ...found].sort((a, b) => b.time - a.time);
+  // A refresh reads only the first pages, so it keeps the older ones.
+  const key = (/** @type {Movement} */ one) => `${one.isOut} ${one.id}`;
+  const all = new Map([...movements, ...found].map((one) => [key(one), one]));
+  if (isMore || all.size === found.length) money.state.next = next;
+  money.state.movements = [...all.values()].sort((a, b) => b.time - a.time);
   money.state.isKnown = true;
   money.mark('movements');
 }

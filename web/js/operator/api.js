@@ -10,6 +10,23 @@ const STORED = 'castle.console';
 let key = sessionStorage.getItem(STORED) ?? '';
 /** @type {() => Promise<string | undefined>} */
 let askCode = async () => undefined;
+const INPUT = 'castle.input';
+/** The time of the operator's latest input. It is stored, so that a reload does not restart the timeout. */
+let inputAt = Number(sessionStorage.getItem(INPUT));
+/** Milliseconds without input after which the login ends. */
+const IDLE_MAX = 15 * 60_000;
+
+export const isIdle = () => key !== '' && Date.now() - inputAt >= IDLE_MAX;
+
+function noteInput() {
+  // The first input after a computer wakes up must not revive the login.
+  if (isIdle()) return;
+  inputAt = Date.now();
+  if (key) sessionStorage.setItem(INPUT, String(inputAt));
+}
+for (const type of ['pointerdown', 'keydown', 'input', 'wheel']) {
+  addEventListener(type, noteInput, { capture: true, passive: true });
+}
 
 /** A request that failed, with the reason in one sentence. */
 export class Refused extends Error {
@@ -25,13 +42,15 @@ export const hasTicket = () => key !== '';
 
 export function dropTicket() {
   key = '';
-  sessionStorage.removeItem(STORED);
+  for (const name of [STORED, INPUT]) sessionStorage.removeItem(name);
 }
 
 /** @param {string} token the admin token or a session token */
 export async function takeTicket(token) {
   key = JSON.parse(await request('POST', 'tickets', {}, { Authorization: `Bearer ${token}` })).key;
   sessionStorage.setItem(STORED, key);
+  inputAt = Date.now();
+  noteInput();
 }
 
 /** @param {() => Promise<string | undefined>} ask prompts the operator for a new authenticator code */
@@ -44,6 +63,8 @@ export const onCode = (ask) => void (askCode = ask);
 async function request(method, path, body, headers) {
   const patience = new AbortController();
   const timer = setTimeout(() => patience.abort(), 12_000);
+  // Only a request that follows an input extends the session.
+  if (Date.now() - inputAt < 2000) headers = { ...headers, 'X-Castle-Active': '1' };
   let response, text;
   try {
     response = await fetch(`/admin/v1/${path}`, {

@@ -87,12 +87,18 @@ function editFilters(market) {
   });
 }
 
+/**
+ * Returns the text of a market's fee in the table.
+ * @param {Market} market @param {string} rate
+ */
+const feeText = ({ tiers }, rate) => (!tiers ? percent(rate) : tiers.isTotal ? w.byTier : w.belowTiers(percent(rate)));
+
 /** @param {Market} market */
 function editFees(market) {
   const { standard, tax, special } = market.commission;
   confirm({
     title: `${w.editFees}: ${pair(market)}`,
-    text: w.feesText,
+    text: market.tiers ? w.overridden(market.tiers.isTotal) : w.feesText,
     fields: [
       { name: 'standard.maker', label: w.maker, kind: 'percent', value: standard.maker },
       { name: 'standard.taker', label: w.taker, kind: 'percent', value: standard.taker },
@@ -152,6 +158,10 @@ export function markets(isShort = false) {
       const q = search.input.value.trim();
       const page = await read('symbols', { q, sort: 'status', offset, limit: isShort ? SHORT : PAGE });
       if (page.total > SHORT) search.element.hidden = false;
+      const { symbols, tiers } = isShort ? { symbols: [], tiers: [] } : await read('fee-tiers');
+      for (const market of page.symbols) {
+        market.tiers = symbols.includes(market.name) && { isTotal: Number(tiers[0].volume) === 0 };
+      }
       return { items: /** @type {Market[]} */ (page.symbols), next: page.next };
     },
     cells(market) {
@@ -162,7 +172,7 @@ export function markets(isShort = false) {
       return [
         ...first,
         ...[market.tickSize, market.stepSize, market.minNotional].map(number),
-        ...[market.commission.standard.maker, market.commission.standard.taker].map(percent),
+        ...[market.commission.standard.maker, market.commission.standard.taker].map((rate) => feeText(market, rate)),
         actions(
           action(w.editFilters, () => editFilters(market)),
           action(w.editFees, () => editFees(market)),

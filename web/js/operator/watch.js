@@ -4,7 +4,7 @@
 // Not here: requests (api), the lists of single pages (list).
 
 import { words } from '../text/operator.js';
-import { Refused, dropTicket, metrics, read, sentence } from './api.js';
+import { Refused, dropTicket, isIdle, metrics, read, sentence, write } from './api.js';
 import { store } from './state.js';
 
 const { state, mark } = store;
@@ -91,13 +91,24 @@ export function enter(who) {
 }
 
 /** Continues the login of this tab after a reload. The first request ends it if it has expired. */
-export const resume = () => enter(sessionStorage.getItem(WHO) ?? '');
+export function resume() {
+  enter(sessionStorage.getItem(WHO) ?? '');
+  endIfIdle();
+}
 
 function expire() {
   dropTicket();
   Object.assign(state, { isIn: false, isExpired: true });
   mark('session');
 }
+
+function endIfIdle() {
+  if (!isIdle()) return;
+  // The request takes the ticket before it is dropped. The admin token has no session that would expire by itself.
+  write(state.who ? 'logout' : 'tickets/end').catch(() => {});
+  expire();
+}
+setInterval(endIfIdle, 1000);
 
 /** Forgets the login and everything that was shown. The cookie is useless without the ticket's key. */
 export function leave() {

@@ -4,7 +4,7 @@
 import { over, text } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { line } from '../core/shape.js';
-import { fetchMovements, fetchTerms, money } from '../market/money.js';
+import { fetchMovements, fetchTerms } from '../market/money.js';
 import { lately } from '../market/past.js';
 import { store } from '../market/state.js';
 import { holdings, priceIn, quote, usual } from '../market/worth.js';
@@ -98,11 +98,8 @@ export function wallet() {
     await Promise.all([fetchTerms(), fetchMovements(), lookBack()]).catch(() => {});
   }
   setInterval(() => {
-    // What is on its way changes without an event of the account.
-    const isWaiting = money.state.movements.some((one) =>
-      ['pending', 'requested', 'approved', 'sending', 'sent'].includes(one.state),
-    );
-    if (isWaiting && !element.hidden && !document.hidden) void fetchMovements().catch(() => {});
+    // No stream reports a deposit that is still confirming, or a withdrawal's progress.
+    if (!element.hidden && !document.hidden) void fetchMovements().catch(() => {});
   }, PAUSE);
 
   store.on(['balances', 'account', 'tickers', 'markets'], paint);

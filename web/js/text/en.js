@@ -95,6 +95,8 @@ export const words = {
   close: 'Close',
   back: 'Back',
   nobody: 'The exchange is not responding. Try again.',
+  reload: 'Reload',
+  outdated: 'The exchange was updated. Reload the page to continue. Your orders stay open.',
 
   markets: 'Markets',
   findMarket: 'Search markets',
@@ -204,8 +206,8 @@ export const words = {
     },
   },
   doubts: {
-    /** @param {string} part @param {boolean} isBuying */
-    price: (part, isBuying) => `This price is ${part} ${isBuying ? 'above' : 'below'} the market.`,
+    /** @param {string} part @param {boolean} isAbove */
+    price: (part, isAbove, name = 'price') => `This ${name} is ${part} ${isAbove ? 'above' : 'below'} the market.`,
     /** @param {string} part */ worst: (part) => `Slippage may reach ${part}.`,
     book: 'Insufficient liquidity. The order will not fill completely.',
   },

@@ -69,6 +69,8 @@ const customers = {
       label: 'Lock',
       text:
         'The customer is logged out everywhere and cannot log in, place orders or move funds. ' +
+        'Withdrawals that are not yet being sent are cancelled, recently added withdrawal addresses are removed, ' +
+        'and API keys that can withdraw are revoked. Unlocking does not restore them. ' +
         'Open orders stay in the book until they are cancelled.',
       isBad: true,
     },
@@ -286,6 +288,12 @@ const markets = {
   },
   editFees: 'Fees',
   feesText: 'These rates apply to new orders of all customers who have no rates of their own.',
+  /** @param {boolean} isTotal whether every customer has a tier */
+  overridden: (isTotal) =>
+    `Fee tiers override this market's fees${isTotal ? '' : ' for customers who reach the first tier'}. ` +
+    'Edit the tiers to change those fees.',
+  byTier: 'By tier',
+  /** @param {string} rate */ belowTiers: (rate) => `${rate} or by tier`,
   delist: 'Delist',
   delistText: /** @param {number} orders @param {number} accounts @param {boolean} hasMore */ (
     orders,

@@ -146,8 +146,8 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
 
   function tell() {
     say(effect, effectOf(order, terms()));
-    const last = isFree && order.isWorking ? (state.tickers.get(order.symbol)?.last ?? 0n) : 0n;
-    const draft = /** @type {const} */ ({ side: order.side, kind: 'limit', price: terms().price });
+    const last = isFree ? (state.tickers.get(order.symbol)?.last ?? 0n) : 0n;
+    const draft = /** @type {const} */ ({ ...terms(), side: order.side, kind: waits ? 'stopMarket' : 'limit' });
     say(doubt, doubtsOf(draft, /** @type {Market} */ (market), last).join(' '));
     doubt.hidden = !doubt.textContent;
   }

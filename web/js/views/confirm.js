@@ -3,7 +3,7 @@
 
 import { ONE, over, text, times } from '../core/decimal.js';
 import { el } from '../core/dom.js';
-import { sizeOf } from '../market/draft.js';
+import { FIELDS, sizeOf } from '../market/draft.js';
 import { choose, store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { words } from '../text/en.js';
@@ -32,6 +32,10 @@ export function doubtsOf(draft, market, last) {
     const off = over(draft.price - last, last);
     if (isBuying ? off > FAR : off < -FAR) doubts.push(words.doubts.price(percent(off), isBuying));
   }
+  const stop = FIELDS[draft.kind].includes('stop') && draft.stop;
+  if (stop && last > 0n && (stop > last * 2n || stop * 2n < last)) {
+    doubts.push(words.doubts.price(percent(over(stop - last, last)), stop > last, words.ticket.stop.toLowerCase()));
+  }
   if (draft.kind === 'market') {
     const met = state.book.meet(draft.side, sizeOf(draft, market), ONE);
     const off = last > 0n && met.worst > 0n ? over(met.worst - last, last) : 0n;
@@ -50,14 +54,16 @@ export function confirmOrder(draft, market, doubts) {
   const amount = draft.total ? `${text(draft.total)} ${market.quote}` : `${text(draft.amount)} ${market.base}`;
   const met = state.book.meet(draft.side, sizeOf(draft, market), ONE);
   const about = met.amount ? `${text(over(met.total, met.amount), market.priceDecimals)} ${market.quote}` : '';
-  const price =
-    draft.kind === 'market' ? words.atMarket(about) : `${text(draft.price, market.priceDecimals)} ${market.quote}`;
+  const priced = (/** @type {bigint} */ value) => `${text(value, market.priceDecimals)} ${market.quote}`;
+  const has = FIELDS[draft.kind];
+  const price = has.includes('price') ? priced(draft.price) : words.atMarket(draft.kind === 'market' ? about : '');
   /** @type {[string, string][]} */
   const facts = [
     [words.side, words.ways[draft.side]],
     [words.amount, amount],
     [words.price, price],
   ];
+  if (has.includes('stop')) facts.push([words.ticket.stop, priced(draft.stop)]);
   if (draft.kind === 'limit')
     facts.push([words.total, `${text(times(draft.price, draft.amount), usual(market.quote))} ${market.quote}`]);
   const list = factList(facts.length);

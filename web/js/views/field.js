@@ -94,7 +94,8 @@ export function amountField({ name, step = () => 0n, onchange, extra }) {
      * @param {bigint | undefined} amount @param {number} [decimals]
      */
     set(amount, decimals) {
-      const text = amount === undefined || amount === 0n ? '' : plain(amount, decimals);
+      const padded = amount ? plain(amount, decimals) : '';
+      const text = 'value' in typed(padded) ? padded : plain(units(padded));
       if (input.value !== text) input.value = text;
       fault('');
     },

@@ -9,6 +9,7 @@ import { average, partText } from '../market/orders.js';
 import { watchAlerts } from '../market/alerts.js';
 import { store } from '../market/state.js';
 import { words } from '../text/en.js';
+import { ask } from './confirm.js';
 import { alertPrice, marketName } from './lists.js';
 
 const { state, mark } = store;
@@ -97,11 +98,27 @@ export function messages() {
   return element;
 }
 
+let isOffering = false;
+
 /**
- * Opens a dialog whose file is fetched for it.
- * @param {Promise<unknown>} opening
+ * Waits for a module that is fetched on demand. If it fails although a node responds, the files have changed.
+ * @param {Promise<unknown>} opening @param {string} [hash] the address to open after a reload
  */
-export const later = (opening) => opening.catch(() => note('bad', words.nobody));
+export const later = (opening, hash = location.hash) =>
+  opening.catch(async () => {
+    if (isOffering) return;
+    isOffering = true;
+    const isUp = await fetch('/', { method: 'HEAD' }).then(
+      ({ ok }) => ok,
+      () => false,
+    );
+    if (!isUp) note('bad', words.nobody);
+    else if (await ask({ title: words.reload, body: [el('p', {}, words.outdated)], yes: words.reload })) {
+      history.replaceState(null, '', hash);
+      location.reload();
+    }
+    isOffering = false;
+  });
 
 /** Removes the note about the previous action, after a success that the page shows in another way. */
 export function clearResult() {

@@ -226,7 +226,9 @@ export function orders() {
     const { session } = state;
     if (!session || which === 'open') return;
     try {
-      const found = await (await import('./past.js')).latestTable(which);
+      const module = import('./past.js');
+      void later(module);
+      const found = await (await module).latestTable(which);
       if (session !== state.session) return;
       known.set(which, found);
       paint();

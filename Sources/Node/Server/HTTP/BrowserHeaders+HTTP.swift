@@ -20,5 +20,6 @@ extension BrowserHeaders {
       idempotencyKey: headers.first(name: "idempotency-key"),
       program: headers.first(name: "user-agent") ?? "")
     code = headers.first(name: "x-castle-code")
+    isActive = headers.contains(name: "x-castle-active")
   }
 }
