@@ -289,7 +289,7 @@ def test_keys_alone_place_an_order_and_typed_thousands_are_no_decimals(desk: Des
     keys.type("s0,25")
     keys.press("Escape")
     keys.type("p61,000")
-    expect(desk.page.locator(".ticket-form")).to_contain_text("Did you mean 61000 or 61.000?")
+    expect(desk.page.locator(".ticket-form")).to_contain_text("Did you mean 61000 or 61?")
     keys.type(".5\n")
     desk.placed(1)
     assert [(one["side"], one["price"], one["origQty"]) for one in customer.orders("BTCUSDT")] == [
