@@ -68,6 +68,7 @@ def copy(folder: Path) -> Path:
 
 def terraform(folder: Path, verb: str, *words: str, env: dict[str, str] | None = None) -> str:
     done = subprocess.run(
-        ["terraform", verb, "-no-color", *words], cwd=folder, env=env, capture_output=True, text=True, timeout=1200)
+        ["terraform", *verb.split(), "-no-color", *words], cwd=folder, env=env, capture_output=True, text=True,
+        timeout=1200)
     assert done.returncode == 0, done.stdout[-6000:] + done.stderr[-3000:]
     return done.stdout

@@ -76,7 +76,7 @@ def test_a_node_that_goes_takes_only_its_own_along(module: Module) -> None:
     del module.variables["nodes"]["2"]
     with pytest.raises(AssertionError, match="Instance cannot be destroyed"):
         module.plan()
-    module.terraform("state", "rm", 'module.castle.aws_ebs_volume.node["2"]')
+    module.terraform("state rm", 'module.castle.aws_ebs_volume.node["2"]')
     gone = {f'{name}["2"]': "delete" for name in OF_A_NODE if name != "aws_ebs_volume.node"}
     assert actions(module.plan()) == gone | NEW_LIST
     module.apply(*APPLIED)
