@@ -31,6 +31,8 @@ struct CustomerRoute: RouteRow {
   let weight: Int
   /// Whether the route counts towards the limit on password, code and link attempts.
   let isAttempt: Bool
+  /// Whether an unattended page polls the route, which therefore must not extend the session.
+  var isPolled = false
 
   static let router = Router(all)
 
@@ -119,9 +121,13 @@ struct CustomerRoute: RouteRow {
     authenticated("DELETE", "payees/{id}") { call, caller, path in
       try call.removePayee(path[0], caller)
     },
-    authenticated("GET", "deposits") { call, caller, _ in try call.listDeposits(caller) },
+    authenticated("GET", "deposits", isPolled: true) { call, caller, _ in
+      try call.listDeposits(caller)
+    },
     authenticated("GET", "deposits/address") { call, caller, _ in try call.depositAddress(caller) },
-    authenticated("GET", "withdrawals") { call, caller, _ in try call.listWithdrawals(caller) },
+    authenticated("GET", "withdrawals", isPolled: true) { call, caller, _ in
+      try call.listWithdrawals(caller)
+    },
     authenticated("POST", "withdrawals", isAttempt: true) { call, caller, _ in
       try call.withdraw(caller)
     },
@@ -140,10 +146,10 @@ struct CustomerRoute: RouteRow {
 
   private static func authenticated(
     _ method: String, _ path: String, weight: Int = defaultWeight, isAttempt: Bool = false,
-    _ handler: @escaping UserHandler
+    isPolled: Bool = false, _ handler: @escaping UserHandler
   ) -> CustomerRoute {
     CustomerRoute(
       method: method, path: path, access: .authenticated(handler), weight: weight,
-      isAttempt: isAttempt)
+      isAttempt: isAttempt, isPolled: isPolled)
   }
 }

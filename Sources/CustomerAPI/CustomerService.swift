@@ -63,12 +63,7 @@ public struct CustomerService: Sendable {
       request.method, request.path.dropFirst(HTTPRequest.castlePrefix.count))
     let weight =
       if case .found(let route, _) = match { route.weight } else { CustomerRoute.defaultWeight }
-    do throws(APIError) {
-      if !isRetry {
-        try limiter.admit(address, at: time)
-        try limiter.use(weight, address, at: time)
-      }
-    } catch {
+    if !isRetry, let error = limiter.rejection(weight, address, at: time) {
       return UserSteps.fail(.wait(error.retryAfter ?? 60))
     }
     do {
@@ -124,9 +119,7 @@ struct CustomerCall: Sendable {
       }
       try api.site.check(request.method, headers, token)
       let action = try handler(self, caller, arguments)
-      // An open wallet page polls these lists, also while it is unattended.
-      let isPolled = route.method == "GET" && ["deposits", "withdrawals"].contains(route.path)
-      guard !isPolled, caller.session.isStale(at: time) else { return action }
+      guard !route.isPolled, caller.session.isStale(at: time) else { return action }
       return .submit(caller.use(at: time)) { _ in action }
     }
   }

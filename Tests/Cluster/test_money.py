@@ -154,3 +154,13 @@ def test_a_lock_records_the_withdrawals_that_it_cancels(cluster, clock):
     records = cluster.admin("GET", "/admin/v1/audit/search?action=withdrawal.cancelled")["records"]
     for withdrawal in waiting, claimed:
         assert any(withdrawal in record["details"] and "cause=lock" in record["details"] for record in records)
+
+
+def test_polling_the_wallet_does_not_extend_a_session(cluster, clock):
+    active, unattended = (Owner(cluster, name, clock) for name in ["ivy", "jon"])
+    clock.move(40 * 60)
+    active.send("GET", "me")
+    for path in ["deposits", "withdrawals"]:
+        unattended.send("GET", path)
+    clock.move(30 * 60)
+    assert [owner.refusal("GET", "me") for owner in (active, unattended)] == [None, "login"]

@@ -143,8 +143,9 @@ final class ClientService: HTTPService {
       try apis.webSocketAPI.login(headers)
     }
     let session = try WebSocketAPISession(query: query, address: address, user: user, at: time)
-    try limiter.admit(address.group, at: time)
-    try limiter.use(WebSocketAPI.connectionWeight, address.group, at: time)
+    if let error = limiter.rejection(WebSocketAPI.connectionWeight, address.group, at: time) {
+      throw error
+    }
     return session
   }
 
