@@ -362,11 +362,12 @@ def test_an_interrupted_verify_leaves_nothing_in_its_scratch_folder(tmp_path, ho
         ok(cluster, "backup", "once", "--to", str(backup))
         fill(cluster, 10_000)
         ok(cluster, "backup", "once", "--to", str(backup))
-    with subprocess.Popen([BUILD / "exctl", "snapshot", "verify", backup, "--scratch", scratch]) as run:
-        while run.poll() is None and not glob.glob(f"{scratch}/*/*"):
-            pass
-        run.send_signal(how)
-    assert run.returncode != DONE and not list(scratch.iterdir())
+    for _ in range(5):
+        with subprocess.Popen([BUILD / "exctl", "snapshot", "verify", backup, "--scratch", scratch]) as run:
+            while run.poll() is None and not glob.glob(f"{scratch}/*/*"):
+                pass
+            run.send_signal(how)
+        assert run.returncode in (128 + how, -how) and not list(scratch.iterdir())
 
 
 def test_a_list_of_erased_users_adds_to_the_erasures_in_the_log(tmp_path):
