@@ -186,8 +186,7 @@ public enum FIXTag: Int, Sendable, CaseIterable {
     case .orderQty, .price, .maxFloor, .cashOrderQty, .triggerPrice, .recvWindow: .decimal
     case .sendingTime: .time
     case .contingencyType, .cancelRestrictions, .orderCancelRequestAndNewOrderSingleMode,
-      .messageHandling,
-      .responseMode, .orderRateLimitExceededMode, .executionReportType:
+      .messageHandling, .responseMode, .orderRateLimitExceededMode, .executionReportType:
       .digit("12")
     case .encryptMethod: .digit("0")
     case .instrumentListRequestType: .digit("04")

@@ -204,9 +204,6 @@ public final class FIXSession {
 
   /// Accepts the response to an action. Call `advance` next.
   public func respond(_ number: UInt64, _ response: Response) {
-    if response.weight > 0 {
-      _ = gateway.limiter.charge(response.weight, address.group, at: clock.time)
-    }
     guard !isClosed else { return }
     if let request = responses.request(number) {
       let isDone = response.status == 200
