@@ -4,6 +4,7 @@ import base64
 import datetime
 import itertools
 import socket
+import time
 
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -40,8 +41,8 @@ class Key:
 
 
 def timestamp(seconds_ago=0):
-    time = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=seconds_ago)
-    return time.strftime("%Y%m%d-%H:%M:%S.%f")
+    moment = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=seconds_ago)
+    return moment.strftime("%Y%m%d-%H:%M:%S.%f")
 
 
 def frame(body):
@@ -125,10 +126,10 @@ class Session:
         return self.read()
 
     def send_logon(self, fields="", interval=30, seconds_ago=0):
-        number, time = next(self.sent), timestamp(seconds_ago)
-        signed = self.key.private.sign(SOH.join(["A", self.name, "SPOT", str(number), time]).encode())
+        number, sent = next(self.sent), timestamp(seconds_ago)
+        signed = self.key.private.sign(SOH.join(["A", self.name, "SPOT", str(number), sent]).encode())
         self.socket.sendall(frame(
-            f"35=A|49={self.name}|56=SPOT|34={number}|52={time}|98=0|108={interval}|141=Y|25035=2|"
+            f"35=A|49={self.name}|56=SPOT|34={number}|52={sent}|98=0|108={interval}|141=Y|25035=2|"
             f"553={self.key.api_key}|95=88|96={base64.b64encode(signed).decode()}|" + (fields + "|" if fields else "")))
 
     def log_on(self, fields="", **options):
@@ -153,7 +154,9 @@ class Session:
 
     def read(self):
         """The next message other than a periodic heartbeat. Answers a TestRequest."""
+        deadline = time.monotonic() + 60
         while message := self.read_any():
+            assert time.monotonic() < deadline, "only heartbeats arrived for a minute"
             if message[35] == "1":
                 self.send("0", f"112={message[112]}")
             elif message[35] != "0" or message[112]:
