@@ -22,6 +22,9 @@ private struct NaiveCustody {
   static let creditMax: Int64 = 400
   static let networkFeeMax: Int64 = 17
 
+  /// Whether the rules of `Behaviour.custodyNotes` apply.
+  var hasNotes = false
+  var discarded: Set<Int> = []
   var isScreened = false
   var entries: [Int: Entry] = [:]
   var bookedByHand: Set<Int> = []
@@ -42,7 +45,7 @@ private struct NaiveCustody {
     guard var entry = entries[number], ![.held, .returning].contains(entry.review) else { return }
     defer { entries[number] = entry }
     let (amount, hour) = (Self.amount(number), stamp / NaiveFunds.hour)
-    if entry.review != .released, bookedByHand.contains(number) {
+    if entry.review != .released, bookedByHand.contains(number) || discarded.contains(number) {
       entry.review = .held
       return
     }
@@ -53,7 +56,11 @@ private struct NaiveCustody {
     }
     if entry.review != .released {
       let recent = automatic.filter { $0.hour > hour - 24 }.map(\.amount).reduce(0, +)
-      guard recent + amount <= Self.creditMax else {
+      let mayReplace = entries.values.contains {
+        $0.state == .pending && $0.confirmations < Self.needed
+          && [.held, .returning].contains($0.review)
+      }
+      guard recent + amount <= Self.creditMax, !(hasNotes && mayReplace) else {
         entry.review = .held
         return
       }
@@ -87,7 +94,15 @@ private struct NaiveCustody {
     case (.hold, let review) where review != .returning: entry.review = .held
     case (.release, .held), (.release, .released): entry.review = .released
     case (.merge, .held): (entry.state, entry.review) = (.credited, .released)
-    case (.discard, .held): return entries.removeValue(forKey: number) != nil
+    case (.discard, .held):
+      if hasNotes {
+        let mayBeReplaced = entries.values.contains {
+          $0.state == .pending && [.unreviewed, .screening, .passed].contains($0.review)
+        }
+        if entry.confirmations < Self.needed, mayBeReplaced { return false }
+        discarded.insert(number)
+      }
+      return entries.removeValue(forKey: number) != nil
     case (.return, .held) where entry.confirmations >= Self.needed:
       (entry.review, entry.payment) = (.returning, .approved)
     case (.return, .returning): return true
@@ -159,6 +174,12 @@ private struct NaiveCustody {
       .bind(ConnectorBinding(user: UserID(1), networks: chains)),
       .reviewDeposit(ReviewDeposit(id: "d", action: .return, note: long, address: long, tag: long)),
       .screen(ScreeningItem(.withdrawal, id: "requested"), passes: true, reason: long),
+      .reportFinding(
+        ConnectorFinding(
+          network: chain, id: long, text: String(repeating: "a", count: ConnectorFinding.textMax),
+          isDismissible: true)),
+      .removeFinding(network: chain, id: long),
+      .dismissFinding(network: chain, id: long, note: long),
     ]
     return [.setNetwork(network)] + commands.map { .custody($0) }
   }()
@@ -199,6 +220,14 @@ private struct NaiveCustody {
       report.isGone = !isCredited && random.chance(15)
       naive.report(number, report.confirmations, isGone: report.isGone, stamp)
       return (.money(.reportDeposit(report)), true)
+    case 30...39 where naive.hasNotes:
+      // Otherwise one dropped deposit would make the rest of the run hold everything.
+      let open = naive.entries.filter { $0.value.state == .pending && $0.value.payment == nil }
+      let other = open.filter { $0.value.review != .held }.keys.min()
+      let (chosen, action): (Int, ReviewDeposit.Action) =
+        other.map { ($0, .hold) } ?? (open.keys.min() ?? number, .discard)
+      let review = ReviewDeposit(id: Self.report(chosen).id, action: action)
+      return (.money(.custody(.reviewDeposit(review))), naive.decide(action, chosen, stamp))
     case 30...59:
       let actions: [ReviewDeposit.Action] =
         [.hold, .hold, .return, .return] + ReviewDeposit.Action.allCases
@@ -270,6 +299,10 @@ private struct NaiveCustody {
     let start = try free(Self.account, &world)
     for count in 0..<600 {
       world.stamp += random.pick(1...3_600) * 1_000_000
+      if count == 200, seed % 3 > 0 {
+        world.run(.setBehaviour(SetBehaviour(version: Behaviour.custodyNotes)), key: .admin)
+        naive.hasNotes = true
+      }
       let number = count / 15 + Int(random.pick(0...2))
       let feeSender = number % 4 == 0 ? .admin : FundsTests.login(&world, 1, .service)
       let (command, isAccepted) = try step(&naive, number, &random, &world)
@@ -298,6 +331,34 @@ private struct NaiveCustody {
       #expect(after == before, place)
     }
     #expect(naive.entries.values.contains { $0.state == .credited })
+  }
+
+  @Test func `the replacement of a held deposit is held, also at a sub-account`() throws {
+    var world = World()
+    begin(&world)
+    let sub = World.account(1)
+    func decide(_ action: ReviewDeposit.Action) -> Command {
+      .money(.custody(.reviewDeposit(ReviewDeposit(id: Self.report(1).id, action: action))))
+    }
+    func replacement(seen: UInt32) -> ReportDeposit {
+      FundsTests.report("cd", 50, at: "a2", seen: seen)
+    }
+    for command in [
+      .setBehaviour(SetBehaviour(version: Behaviour.custodyNotes)),
+      .createAccount(
+        CreateAccount(
+          name: "sub", permissions: .trade, limits: .standard, apiKey: "k", sealedSecret: [],
+          parent: Self.account)),
+      .money(.takeAddress(sub, network: Self.name)), .money(.reportDeposit(Self.report(1, 1))),
+      decide(.hold), .money(.reportDeposit(replacement(seen: 1))), Self.dropped,
+    ] as [Command] {
+      try #require(world.run(command, key: .admin).rejection == nil, "\(command)")
+    }
+    #expect(world.run(decide(.discard), key: .admin) == .rejected(.reviewRefused))
+    world.run(.money(.reportDeposit(replacement(seen: 9))), key: .admin)
+    let found = try #require(try deposit(replacement(seen: 9).id, &world))
+    #expect(found.account == sub && found.review == Review(.held, reason: "mayReplaceHeld"))
+    #expect(world.run(decide(.discard), key: .admin).rejection == nil)
   }
 
   private static func move(_ id: String, _ state: WithdrawalState, _ note: String = "") -> Command {
@@ -413,13 +474,21 @@ private struct NaiveCustody {
       #expect(command.behaviour == Behaviour.chainCustody)
       #expect(world.run(command, key: .admin) == .rejected(.levelRefused))
     }
+    world.run(.setBehaviour(SetBehaviour(version: Behaviour.custodyNotes - 1)))
+    let removal = Command.money(.custody(.removeFinding(network: Self.name, id: "f")))
+    #expect(
+      removal.behaviour == Behaviour.custodyNotes
+        && world.run(removal, key: .admin) == .rejected(.levelRefused))
     #expect(Command.money(.setNetwork(FundsTests.network)).behaviour == Behaviour.users)
   }
 
-  @Test func `wallets, bindings and retired addresses are rows that the state hash covers`() throws
+  @Test
+  func `wallets, bindings, findings and retired addresses are rows that the state hash covers`()
+    throws
   {
     var world = World()
     begin(&world)
+    world.run(.setBehaviour(SetBehaviour(version: Behaviour.custodyNotes)), key: .admin)
     world.run(.people(UserTests.add(ShortHash(bits: 1), .none, .custody)))
     let wallet = WalletHolding(asset: World.base, network: Self.name, wallet: "hot", amount: 5)
     for command in [
@@ -428,6 +497,10 @@ private struct NaiveCustody {
       .retireAddresses(AddAddresses(network: Self.name, addresses: [])),
       .removeWallet(asset: World.base, network: Self.name, wallet: "hot"),
       .bind(ConnectorBinding(user: UserID(1), networks: [])),
+      .reportFinding(
+        ConnectorFinding(network: Self.name, id: "f", text: "a b", isDismissible: true)),
+      .dismissFinding(network: Self.name, id: "f", note: ""),
+      .removeFinding(network: Self.name, id: "f"),
     ] {
       let stock = AddAddresses(network: Self.name, addresses: ["a3"])
       world.run(.money(.addAddresses(stock)), key: .admin)

@@ -68,6 +68,9 @@ extension Sample {
       ("retireAddresses", .retireAddresses(AddAddresses(network: "ETH", addresses: ["a"]))),
       ("bind", .bind(V.binding)), ("reviewDeposit", .reviewDeposit(review)),
       ("screen", .screen(ScreeningItem(.withdrawal, id: "id"), passes: false, reason: "why")),
+      ("reportFinding", .reportFinding(V.finding)),
+      ("removeFinding", .removeFinding(network: "ETH", id: "id")),
+      ("dismissFinding", .dismissFinding(network: "ETH", id: "id", note: "note")),
     ]
     return [funds("setNetwork.v2", .setNetwork(V.custodyNetwork))]
       + commands.map { funds($0, .custody($1)) }

@@ -28,6 +28,9 @@ extension Sample {
         "row.wallet", V.wallet, encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeWallet(key: [], value: $0) }),
       Sample(
+        "row.finding", V.finding, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeFinding(key: [], value: $0) }),
+      Sample(
         "row.networkFee", V.networkFee, encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeNetworkFee(key: [], value: $0) }),
       Sample(

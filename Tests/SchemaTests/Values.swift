@@ -129,6 +129,11 @@ enum Values {
   static let wallet = with(WalletHolding(asset: asset, network: "ETH", wallet: "hot", amount: 3)) {
     ($0.inFlight, $0.height, $0.reportedAt) = (4, 5, 6)
   }
+  static let finding = with(
+    ConnectorFinding(network: "ETH", id: "id", text: "a text", isDismissible: true)
+  ) {
+    $0.foundAt = 4
+  }
   static let networkFee = with(
     NetworkFee(network: "ETH", transaction: "tx", asset: asset, amount: 3)
   ) { $0.bookedAt = 4 }

@@ -97,7 +97,8 @@ struct FundsHandlers: AdminHandlers {
     let request = try context.readBody { fields throws(AdminFailure) in
       _ = (fields.value("account"), fields.value("asset"))
       let fee = try fields.optionalAmount("fee", scale: Int(asset.scale)) ?? 0
-      let network = try fields.optionalText("network") ?? ""
+      let named = PlainText.trimmed(try fields.optionalText("network") ?? "")
+      let network = context.catalog.network(asset.id, named.uppercased())?.name ?? named
       guard isPrintable(network, 0...CommandCodec.Limit.network) else {
         throw fields.invalid(
           "network", "must be up to 20 printable ASCII characters without spaces")
@@ -112,10 +113,19 @@ struct FundsHandlers: AdminHandlers {
         account: account.id, asset: asset.id, amount: try fields.amount(of: asset), fee: fee,
         network: network, address: address, id: try fields.movementID())
     }
-    return context.write(.requestWithdrawal(request)) { reply, w in
+    let write = context.write(.requestWithdrawal(request)) { reply, w in
       w.field("account", account.name)
       w.field("fee", decimal: request.fee, scale: Int(asset.scale))
       Self.write(asset, request.amount, request.id, reply, to: &w)
+    }
+    guard context.catalog.network(asset.id, request.network) == nil else { return write }
+    // Where connectors pay the asset, none of them would take this withdrawal. Elsewhere the name is only a label.
+    return .withState { model in
+      let served = Set(try model.wallets(of: asset.id).map(\.network)).sorted()
+      guard try !served.isEmpty && model.withdrawal(request.id) == nil else { return write }
+      let problem =
+        "network must be a network of \(asset.name), such as \(served[0]), not '\(request.network)'"
+      return .respond(AdminResponse.error(AdminFailure(400, problem)))
     }
   }
 

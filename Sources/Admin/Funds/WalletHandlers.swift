@@ -127,13 +127,21 @@ struct WalletHandlers: AdminHandlers {
       })
   }
 
-  /// Lists the booked network fees in id order: `?network=&after=&limit=`.
+  /// Lists the booked network fees in id order: `?network=&after=&limit=`, or one of them: `?network=&txId=`.
   func listFees() throws(AdminRequestError) -> Action {
     let query = try PageQuery(context)
-    return .reading { model in
-      let page = try model.networkFeePage(after: query.after, limit: query.limit) {
-        query.includes($0.network)
+    let id = try context.queryText("txId").map { transaction throws(AdminRequestError) in
+      guard let network = query.network else {
+        throw .failure(AdminFailure(400, "txId needs the parameter network"))
       }
+      return NetworkFee(network: network, transaction: transaction, asset: AssetID(0), amount: 0).id
+    }
+    return .reading { model in
+      let page =
+        try id.map { try model.networkFeePage(id: $0) }
+        ?? model.networkFeePage(after: query.after, limit: query.limit) {
+          query.includes($0.network)
+        }
       return AdminResponse.page("fees", page.items, next: page.next, at: model.appliedIndex) {
         fee, w in
         let asset = model.catalog.terms(of: fee.asset)

@@ -1,5 +1,5 @@
-// CustodyTable: wallet holdings, connector bindings, unpaid network fees and recent credits and
-// fees, each with its row.
+// CustodyTable: wallet holdings, connector bindings, unpaid network fees, recent credits and
+// fees, findings and discarded deposits, each with its row.
 //
 // Invariant: every change writes its row, so the table equals what `load` reads.
 // Not here: the rules (FundsState+Custody, FundsState+Reviews).
@@ -13,6 +13,10 @@ struct CustodyTable {
   private var wallets: [[UInt8]: WalletHolding] = [:]
   private var totals: [[UInt8]: Withdrawn] = [:]
   private var unpaid: [AssetID: Int64] = [:]
+  /// The findings by network and id.
+  private var findings: [String: [String: ConnectorFinding]] = [:]
+  /// The row keys of the discarded deposits.
+  private var discarded: Set<[UInt8]> = []
 
   var walletCount: Int { wallets.count }
 
@@ -58,6 +62,32 @@ struct CustodyTable {
     totals[key] = new
   }
 
+  func finding(_ network: String, _ id: String) -> ConnectorFinding? { findings[network]?[id] }
+
+  func findingCount(_ network: String) -> Int { findings[network]?.count ?? 0 }
+
+  mutating func set(
+    finding new: ConnectorFinding?, _ network: String, _ id: String, _ writer: inout RowWriter
+  ) {
+    let old = finding(network, id)
+    guard new != old else { return }
+    writer.write(
+      EngineRows.findingKey(network, id), new.map { EngineRows.row($0) },
+      insteadOf: old.map { EngineRows.row($0) })
+    findings[network, default: [:]][id] = new
+  }
+
+  func wasDiscarded(_ deposit: Deposit) -> Bool {
+    discarded.contains(EngineRows.discardedKey(deposit))
+  }
+
+  mutating func addDiscarded(_ deposit: Deposit, _ writer: inout RowWriter) {
+    let key = EngineRows.discardedKey(deposit)
+    if discarded.insert(key).inserted {
+      writer.write(key, EngineRows.row(amount: deposit.updatedAt), insteadOf: nil)
+    }
+  }
+
   mutating func load(_ rows: any RowReader, _ shared: inout SharedState) throws {
     try shared.each(rows, RowKind.wallet) { _, key, value, _ throws(WireError) in
       wallets[key] = try EngineRows.decodeWallet(key: key, value: value)
@@ -72,6 +102,18 @@ struct CustodyTable {
     }
     try shared.each(rows, RowKind.credited) { _, key, value, _ throws(WireError) in
       totals[key] = try EngineRows.decodeCredited(value: value)
+    }
+    try shared.each(rows, RowKind.custodyNote) { _, key, value, _ throws(WireError) in
+      if key.starts(with: EngineRows.discardedPrefix) {
+        _ = try EngineRows.decodeDiscarded(value: value)
+        discarded.insert(key)
+      } else {
+        let finding = try EngineRows.decodeFinding(key: key, value: value)
+        guard key == EngineRows.findingKey(finding.network, finding.id) else {
+          throw .invalid("finding row")
+        }
+        findings[finding.network, default: [:]][finding.id] = finding
+      }
     }
     // These rows only index the deposits and withdrawals for the read model.
     try shared.each(rows, RowKind.screening) { _, key, value, _ throws(WireError) in

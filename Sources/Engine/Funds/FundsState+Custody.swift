@@ -13,7 +13,7 @@ extension FundsState {
     custody command: CustodyCommand, _ actor: Actor, _ stamp: Int64, _ users: inout UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard shared.isAt(Behaviour.chainCustody) else { throw .levelRefused }
+    guard shared.isAt(command.behaviour) else { throw .levelRefused }
     switch command {
     case .reportPayment(let payment):
       return try reportPayment(payment, actor, stamp, &users, &shared, &events)
@@ -47,6 +47,15 @@ extension FundsState {
       case .withdrawal: try screen(withdrawal: item.id, review, stamp, &shared, &events)
       }
       return .done
+    case .reportFinding(let finding):
+      try checkBinding(actor, finding.network, users)
+      return try reportFinding(finding, stamp, &shared)
+    case .removeFinding(let network, let id):
+      try checkBinding(actor, network, users)
+      custody.set(finding: nil, network, id, &shared.writer)
+      return .done
+    case .dismissFinding(let network, let id, let note):
+      return try dismissFinding(network, id, note: note, &shared)
     }
   }
 
@@ -61,7 +70,8 @@ extension FundsState {
         : payment.replaces.isEmpty ? "withdrawal.sent" : "withdrawal.replace"
     case .bookFee: "fee.book"
     case .takeFeeAddress: "fee.address"
-    case .reportWallet: nil
+    case .reportWallet, .reportFinding, .removeFinding: nil
+    case .dismissFinding: "finding.dismiss"
     case .removeWallet: "holding.remove"
     case .retireAddresses: "address.retire"
     case .bind: "connector.bind"

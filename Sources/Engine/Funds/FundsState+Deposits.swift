@@ -215,7 +215,9 @@ extension FundsState {
       return .deposit(deposit)
     }
     deposit.state = try state(of: deposit, network, isGone: isGone, shared)
-    if shared.isAt(Behaviour.chainCustody) { applyReview(to: &deposit, network, stamp) }
+    if shared.isAt(Behaviour.chainCustody) {
+      applyReview(to: &deposit, network, stamp, users, shared)
+    }
     // A held deposit is kept when it is dropped, but the connector may stop reporting it.
     var reported = deposit
     if isGone { reported.state = .gone }
@@ -275,7 +277,7 @@ extension FundsState {
     _ deposit: Deposit, insteadOf old: Deposit?, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) {
-    updateIndexes(deposit)
+    updateIndexes(deposit, shared)
     updateQueue(
       ScreeningItem(.deposit, id: deposit.id), from: old?.review, to: deposit.review, &shared)
     shared.writer.write(

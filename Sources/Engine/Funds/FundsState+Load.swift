@@ -125,7 +125,7 @@ extension FundsState {
       case .returned: movements.add(.returned, deposit.id, record)
       case .gone: throw .invalid("deposit row")
       }
-      updateIndexes(deposit)
+      updateIndexes(deposit, shared)
     }
   }
 }

@@ -10,7 +10,10 @@ import Schema
 extension FundsState {
   /// Keeps a deposit pending if it needs screening or an operator. `deposit.state` must be the state that it would
   /// have without a review.
-  func applyReview(to deposit: inout Deposit, _ network: Network, _ stamp: Int64) {
+  func applyReview(
+    to deposit: inout Deposit, _ network: Network, _ stamp: Int64, _ users: borrowing UserState,
+    _ shared: borrowing SharedState
+  ) {
     if deposit.review.isHeld {
       if deposit.state == .gone { deposit.confirmations = 0 }
       deposit.state = .pending
@@ -23,17 +26,34 @@ extension FundsState {
     guard deposit.review.state != .released else { return }
     if isBookedByHand(deposit) {
       deposit.review = Review(.held, reason: "bookedByHand")
+    } else if custody.wasDiscarded(deposit) {
+      deposit.review = Review(.held, reason: "discarded")
     } else if deposit.state == .credited, deposit.review.state != .screening {
       if network.isScreened, deposit.review.state == .unreviewed {
         deposit.review = Review(.screening)
-      } else if network.creditMax > 0,
-        deposit.amount > network.creditMax
-          - custody.total(EngineRows.creditedKey(network.asset, network.name), at: stamp)
-      {
-        deposit.review = Review(.held, reason: "creditMax")
+      } else if let reason = reasonNotToCredit(deposit, network, stamp, users, shared) {
+        deposit.review = Review(.held, reason: reason)
       }
     }
     if deposit.review.isHeld || deposit.review.state == .screening { deposit.state = .pending }
+  }
+
+  /// Returns why a confirmed and screened deposit needs an operator. A sender can cause these holds, so they start
+  /// last: an earlier hold would skip the screening, and keep a row for each replacement of a transaction.
+  private func reasonNotToCredit(
+    _ deposit: Deposit, _ network: Network, _ stamp: Int64, _ users: borrowing UserState,
+    _ shared: borrowing SharedState
+  ) -> String? {
+    if shared.isAt(Behaviour.custodyNotes) {
+      if mayReplaceHeld(deposit, shared) { return "mayReplaceHeld" }
+      let owner = shared.customer(deposit.account).map { shared.accounts.owner($0) } ?? -1
+      if owner >= 0, [.closed, .erased].contains(users.table[owner].state) {
+        return "accountClosed"
+      }
+    }
+    guard network.creditMax > 0 else { return nil }
+    let credited = custody.total(EngineRows.creditedKey(network.asset, network.name), at: stamp)
+    return deposit.amount > network.creditMax - credited ? "creditMax" : nil
   }
 
   /// Returns whether an operator has booked a deposit under this deposit's transaction id.
@@ -88,6 +108,10 @@ extension FundsState {
       movements.add(.deposit, deposit.id, deposit.record)
     case (.discard, .held):
       deposit.state = .gone
+      if shared.isAt(Behaviour.custodyNotes) {
+        guard !mayBeReplaced(old, shared) else { throw .reviewRefused }
+        custody.addDiscarded(deposit, &shared.writer)
+      }
       store(deposit, insteadOf: old, &shared, &events)
     case (.return, .held): try startReturn(&deposit, old, review, users, &shared, &events)
     case (.return, .returning):
@@ -118,7 +142,7 @@ extension FundsState {
     guard let network = networks[old.asset, old.network] else { throw .networkClosed }
     var deposit = reviewed
     deposit.state = try state(of: deposit, network, isGone: false, shared)
-    applyReview(to: &deposit, network, deposit.updatedAt)
+    applyReview(to: &deposit, network, deposit.updatedAt, users, shared)
     if deposit.state == .credited { try checkCredit(deposit, shared) }
     if deposit.state != .pending { try checkMovementLimit(users) }
     finish(deposit, insteadOf: old, &shared, &events)

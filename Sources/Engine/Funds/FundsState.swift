@@ -23,6 +23,15 @@ struct FundsState: ~Copyable {
   private(set) var deposits: [String: Deposit] = [:]
   /// The number of pending deposits per account.
   private var expected: [AccountID: Int] = [:]
+  /// The number of held deposits that lack confirmations, and of those that are neither held nor released.
+  private var replaceable: [Depositor: Int] = [:]
+  private var undecided: [Depositor: Int] = [:]
+
+  /// An asset of a main account and its sub-accounts.
+  private struct Depositor: Hashable {
+    var main: Int32
+    var asset: AssetID
+  }
 
   static let depositsMax = 100_000
 
@@ -35,17 +44,37 @@ struct FundsState: ~Copyable {
 
   func expectsDeposit(_ account: AccountID) -> Bool { expected[account] != nil }
 
+  /// Returns whether this deposit may be the replacement of a held one, for example with a higher fee.
+  func mayReplaceHeld(_ deposit: Deposit, _ shared: borrowing SharedState) -> Bool {
+    replaceable[depositor(of: deposit, shared)] != nil
+  }
+
+  /// Returns whether a replacement of this held deposit may be pending, and would be credited without the hold.
+  func mayBeReplaced(_ held: Deposit, _ shared: borrowing SharedState) -> Bool {
+    !held.isConfirmed && undecided[depositor(of: held, shared)] != nil
+  }
+
   /// Indexes a deposit, and keeps the full record while it is pending.
-  mutating func updateIndexes(_ deposit: Deposit) {
+  mutating func updateIndexes(_ deposit: Deposit, _ shared: borrowing SharedState) {
     depositIndex.update(deposit, wasPending: deposits[deposit.id] != nil)
     let isPending = deposit.state == .pending
-    if let old = deposits[deposit.id] { count(old.account, -1) }
-    if isPending { count(deposit.account, 1) }
+    if let old = deposits[deposit.id] { count(old, -1, shared) }
+    if isPending { count(deposit, 1, shared) }
     deposits[deposit.id] = isPending ? deposit : nil
   }
 
-  private mutating func count(_ account: AccountID, _ change: Int) {
-    let sum = expected[account, default: 0] + change
-    expected[account] = sum == 0 ? nil : sum
+  private func depositor(of deposit: Deposit, _ shared: borrowing SharedState) -> Depositor {
+    Depositor(main: mainAccount(of: deposit.account, shared), asset: deposit.asset)
+  }
+
+  private mutating func count(_ deposit: Deposit, _ change: Int, _ shared: borrowing SharedState) {
+    func add(to count: inout Int?) { count = count == -change ? nil : (count ?? 0) + change }
+    add(to: &expected[deposit.account])
+    let depositor = depositor(of: deposit, shared)
+    if deposit.review.isHeld {
+      if !deposit.isConfirmed { add(to: &replaceable[depositor]) }
+    } else if deposit.review.state != .released {
+      add(to: &undecided[depositor])
+    }
   }
 }

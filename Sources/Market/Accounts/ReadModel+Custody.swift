@@ -112,6 +112,26 @@ extension ReadModel {
     try rows.collect(prefix: EngineRows.bindingPrefix, EngineRows.decodeBinding)
   }
 
+  /// Returns the latest report of each wallet that holds an asset.
+  package func wallets(of asset: AssetID) throws -> [WalletHolding] {
+    try rows.collect(prefix: EngineRows.walletPrefix, EngineRows.decodeWallet).filter {
+      $0.asset == asset
+    }
+  }
+
+  /// Returns the connectors' findings on one or all networks, oldest first.
+  package func findings(network: String?) throws -> [ConnectorFinding] {
+    let prefix = network.map { EngineRows.findingKey($0, "") } ?? EngineRows.findingPrefix
+    return try rows.collect(prefix: prefix, EngineRows.decodeFinding).sorted {
+      $0.foundAt < $1.foundAt
+    }
+  }
+
+  package func networkFee(_ id: String) throws -> NetworkFee? {
+    let key = EngineRows.networkFeeKey(id)
+    return try rows.row(key).map { try EngineRows.decodeNetworkFee(key: key, value: $0) }
+  }
+
   /// Returns up to `limit` deposits and withdrawals that wait for screening.
   package func screeningQueue(limit: Int) throws -> [ScreeningItem] {
     try rows.collect(prefix: EngineRows.screeningPrefix, limit: limit, EngineRows.decodeScreening)
@@ -136,6 +156,11 @@ extension ReadModel {
     throws -> CustodyPage<NetworkFee>
   {
     try page(EngineRows.networkFeePrefix, after, limit, EngineRows.decodeNetworkFee, isWanted)
+  }
+
+  /// Returns the fee with this id, if it is booked.
+  package func networkFeePage(id: String) throws -> CustodyPage<NetworkFee> {
+    CustodyPage(items: try networkFee(id).map { [$0] } ?? [])
   }
 
   /// Scans the rows of one kind. The cursor is the rest of the last key, in hexadecimal.

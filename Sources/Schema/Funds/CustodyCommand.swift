@@ -1,4 +1,4 @@
-// CustodyCommand: the funds commands of `Behaviour.chainCustody`, with their tags and privileges.
+// CustodyCommand: the funds commands since `Behaviour.chainCustody`, with their tags and privileges.
 //
 // Tags are replicated: add new ones, but never renumber.
 // Not here: execution (FundsState+Custody), the stored records (CustodyRecords).
@@ -22,6 +22,10 @@ public enum CustodyCommand: Hashable, Sendable {
   case reviewDeposit(ReviewDeposit)
   /// Records the verdict of the screening endpoint. `reason` explains a hold.
   case screen(ScreeningItem, passes: Bool, reason: String)
+  /// Adds a finding, or updates its text. This and the next two commands require `Behaviour.custodyNotes`.
+  case reportFinding(ConnectorFinding)
+  case removeFinding(network: String, id: String)
+  case dismissFinding(network: String, id: String, note: String)
 }
 
 extension CustodyCommand {
@@ -30,8 +34,9 @@ extension CustodyCommand {
     switch self {
     case .reportPayment: .settleWithdrawal
     case .bookFee: .bookNetworkFee
-    case .reportWallet: .runConnector
+    case .reportWallet, .reportFinding, .removeFinding: .runConnector
     case .takeFeeAddress, .removeWallet: .manageWallets
+    case .dismissFinding: .dismissFinding
     case .retireAddresses: .retireAddresses
     case .bind: .configureNetworks
     case .reviewDeposit(let review):
@@ -41,6 +46,14 @@ extension CustodyCommand {
       case .return: .returnDeposit
       }
     case .screen: .runNode
+    }
+  }
+
+  /// The behaviour version that introduced the command.
+  package var behaviour: UInt32 {
+    switch self {
+    case .reportFinding, .removeFinding, .dismissFinding: Behaviour.custodyNotes
+    default: Behaviour.chainCustody
     }
   }
 }
@@ -56,6 +69,9 @@ extension CustodyCommand: BinaryCodable {
     case bind = 7
     case reviewDeposit = 8
     case screen = 9
+    case reportFinding = 10
+    case removeFinding = 11
+    case dismissFinding = 12
   }
 
   func encode(into w: inout ByteWriter) {
@@ -76,6 +92,13 @@ extension CustodyCommand: BinaryCodable {
     case .screen(let item, let passes, let reason):
       w.tagged(Tag.screen, item, passes)
       w.text(reason)
+    case .reportFinding(let body): w.tagged(Tag.reportFinding, body)
+    case .removeFinding(let network, let id):
+      w.tagged(Tag.removeFinding)
+      for text in [network, id] { w.text(text) }
+    case .dismissFinding(let network, let id, let note):
+      w.tagged(Tag.dismissFinding)
+      for text in [network, id, note] { w.text(text) }
     }
   }
 
@@ -92,6 +115,10 @@ extension CustodyCommand: BinaryCodable {
     case .bind: try .bind(r.read())
     case .reviewDeposit: try .reviewDeposit(r.read())
     case .screen: try .screen(r.read(), passes: r.read(), reason: r.address())
+    case .reportFinding: try .reportFinding(r.read())
+    case .removeFinding: try .removeFinding(network: r.network(), id: r.address())
+    case .dismissFinding:
+      try .dismissFinding(network: r.network(), id: r.address(), note: r.address())
     }
   }
 }

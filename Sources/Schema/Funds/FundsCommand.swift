@@ -60,7 +60,7 @@ extension FundsCommand {
   /// The lowest behaviour version at which the command may enter the log.
   var behaviour: UInt32 {
     switch self {
-    case .custody: Behaviour.chainCustody
+    case .custody(let command): command.behaviour
     case .setNetwork(let network) where network.hasCustodyTerms: Behaviour.chainCustody
     case .clearReversal: Behaviour.custodyChecks
     case .payOut(let pay) where !pay.clientID.isEmpty: Behaviour.withdrawalRecords

@@ -39,6 +39,8 @@ package enum RowKind {
   package static let holding: UInt8 = 0x2C
   package static let feeSchedule: UInt8 = 0x2D
   package static let pastVolumes: UInt8 = 0x2E
+  /// A second byte selects the kind of note, because this is the last free prefix.
+  package static let custodyNote: UInt8 = 0x2F
   package static let orderList: UInt8 = 0x30
   package static let user: UInt8 = 0x31
   package static let session: UInt8 = 0x32
@@ -64,7 +66,7 @@ package enum RowKind {
     orderList, user, session, attempt, policy, trail, userSecrets,
     profile, proposal, network, allowance, payee, deposit, address, withdrawn, holding, reversal,
     notice, secret, trailDay, identityDetails, identityOwner,
-    wallet, networkFee, binding, credited, arrears, screening,
+    wallet, networkFee, binding, credited, arrears, screening, custodyNote,
   ]
 }
 

@@ -34,8 +34,12 @@ extension CommandFields {
     case .screen(let item, _, let reason):
       add("id", item.id)
       add(optional: "reason", reason)
-    // The audit log does not record this command.
-    case .reportWallet: break
+    case .dismissFinding(let network, let id, let note):
+      add("network", network)
+      add("id", id)
+      add(optional: "note", note)
+    // The audit log does not record these commands.
+    case .reportWallet, .reportFinding, .removeFinding: break
     }
   }
 

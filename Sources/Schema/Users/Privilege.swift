@@ -41,6 +41,7 @@ package enum Privilege: CaseIterable, Sendable {
   case settleWithdrawal, failWithdrawal, releaseWithdrawal
   case configureNetworks, addAddresses, takeAddress, runConnector, clearReversal
   case retireAddresses, manageWallets, holdDeposit, releaseDeposit, returnDeposit, bookNetworkFee
+  case dismissFinding
 
   case manageOperators, createService, lockOperator, lockLastApprover, cancelOperatorInvitation
   case recoverAdmin, setPolicy, decide
@@ -97,7 +98,7 @@ package enum Privilege: CaseIterable, Sendable {
     case .retireAddresses: Permit(roles: [.treasury, .custody], operatorsProve: true)
     case .manageWallets: Permit(roles: .treasury, operatorsProve: true)
     case .holdDeposit: Permit(roles: desk.union(.treasury))
-    case .returnDeposit: Self.twoPerson(.treasury)
+    case .returnDeposit, .dismissFinding: Self.twoPerson(.treasury)
 
     case .assignOwner, .erase, .configureNetworks, .manageOperators, .setPolicy:
       Self.twoPerson(.admin)

@@ -143,6 +143,10 @@ public enum Behaviour {
   /// A withdrawal stores its `withdrawOrderId`, and an automatic cancellation has an audit record.
   @inlinable public static var withdrawalRecords: UInt32 { 11 }
 
+  /// Connectors' findings are stored. A deposit is held if it was discarded, if its account is closed, or if it may
+  /// replace a held one.
+  @inlinable public static var custodyNotes: UInt32 { 12 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 11 }
+  @inlinable public static var newest: UInt32 { 12 }
 }

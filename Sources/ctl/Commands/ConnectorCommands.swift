@@ -1,4 +1,4 @@
-// ConnectorCommands: the networks of custody connectors, their wallets and the network fees that they book.
+// ConnectorCommands: the networks, wallets and findings of custody connectors, and the network fees that they book.
 //
 // Not here: creating a connector's token ('exctl service create'), the reserves (ReportCommands).
 
@@ -8,9 +8,11 @@ import Support
 struct ConnectorCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "connector",
-    abstract: "Bind custody connectors to networks, and show their wallets and network fees.",
+    abstract:
+      "Bind custody connectors to networks, and show their wallets, findings and network fees.",
     subcommands: [
-      List.self, Bind.self, Unbind.self, Wallets.self, ForgetWallet.self, Fees.self, BookFee.self,
+      List.self, Bind.self, Unbind.self, Wallets.self, ForgetWallet.self, Findings.self,
+      Dismiss.self, Fees.self, BookFee.self,
     ])
 
   struct List: ParsableCommand {
@@ -105,6 +107,41 @@ struct ConnectorCommand: ParsableCommand {
           w.field("asset", asset)
           w.field("network", network)
           w.field("wallet", wallet)
+        })
+    }
+  }
+
+  struct Findings: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "List the problems that connectors have found, oldest first.")
+    @Option(help: "Show only this network.") var network: String?
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() throws {
+      try cluster.show(.get("custody/findings" + (network.map { "?network=\(escaped($0))" } ?? "")))
+      { response in
+        let entries = (response["findings"]?.elements ?? []).map {
+          "\($0.time("foundAt"))  \($0.cell("network"))  \($0.cell("id"))\n  \($0.cell("text"))"
+        }
+        return entries.isEmpty ? "no findings" : entries.joined(separator: "\n")
+      }
+    }
+  }
+
+  struct Dismiss: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Dismiss a connector's finding that you have settled by hand.")
+    @Argument(help: "The network, for example BTC.") var network: String
+    @Argument(help: "The id in 'exctl connector findings'.") var id: String
+    @Option(help: "The reason, for the audit log.") var note: String?
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() throws {
+      try cluster.show(
+        .post("custody/findings/dismiss") { w in
+          w.field("network", network)
+          w.field("id", id)
+          if let note { w.field("note", note) }
         })
     }
   }

@@ -146,6 +146,28 @@ import Wire
     #expect(reserve("held") == "2.00000000")
   }
 
+  @Test func `only an operator dismisses a finding, and a new report does not undo that`() throws {
+    try admin.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.custodyNotes)))
+    let (name, other) = ("'network':'btc','id':'theft'", "'network':'BTC','id':'locked'")
+    #expect(post("custody/findings", "\(name),'text':'line\\nbreak'", as: hot).status == 400)
+    #expect(post("custody/findings", "\(name),'text':'first'", as: hot).status == 200)
+    #expect(
+      post("custody/findings", "\(other),'text':'x','dismissible':false", as: hot).status == 200)
+    #expect(post("custody/findings/dismiss", name, as: hot).status == 403)
+    #expect(post("custody/findings/dismiss", other).status == 409)
+    #expect(post("custody/findings/dismiss", name).status == 200)
+    #expect(post("custody/findings", "\(name),'text':'second'", as: hot).status == 200)
+    #expect(!admin.get("custody/findings").text.contains("theft"))
+    #expect(
+      admin.get("custody/findings?dismissed=true").text.contains(
+        #""second","dismissible":true,"dismissed":true"#))
+    #expect(field(admin.get("custody/findings?network=side"), "findings", "0", "id") == nil)
+    #expect(post("custody/findings/remove", name, as: hot).status == 200)
+    #expect(post("custody/findings/dismiss", name).status == 404)
+    #expect(post("custody/connectors", "'service':'hot','networks':['SIDE']").status == 200)
+    #expect(post("custody/findings/remove", other, as: hot).status == 403)
+  }
+
   @Test func `an empty fee account accrues arrears, which a deposit to its address pays`() {
     let fee = "'network':'BTC','asset':'BTC','txId':'aa'"
     for repeated in ["false", "true"] {

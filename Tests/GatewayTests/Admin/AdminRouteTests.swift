@@ -183,6 +183,7 @@ import Testing
     .holdDeposit: "Hold a pending deposit",
     .releaseDeposit: "Release, merge or discard a held deposit",
     .returnDeposit: "Pay a held deposit back",
+    .dismissFinding: "Dismiss a connector's finding",
     .bookNetworkFee: "Book a network fee",
     .clearReversal: "Clear a reversed deposit",
     .manageOperators:
