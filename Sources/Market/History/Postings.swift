@@ -33,7 +33,7 @@ public struct Posting: Hashable, Sendable {
   public var asset: AssetID
   /// Positive for credits and negative for debits; never 0.
   public var amount: Int64
-  /// Set for on-chain deposits, withdrawals and reversals.
+  /// Set for on-chain deposits, withdrawals, reversals and network fees.
   public var network = ""
   public var transaction = ""
   /// The id of the funds movement, or of the account's order.
@@ -68,8 +68,6 @@ public struct PostingReader {
     var maker: OrderView?
   }
 
-  /// The start of the ids under which the engine charges network fees to the fee account.
-  private static let networkFeePrefix = "network-fee-"
   private static let chunkMax = 500
 
   private let start: Int64
@@ -104,7 +102,7 @@ public struct PostingReader {
       case .movement(let movement): postings += try Self.postings(movement, account, model)
       case .trade(let trade): postings += try Self.postings(trade, account, model.catalog)
       case .prevented(let match):
-        guard match.mode == .transfer, match.group != .none else { continue }
+        guard match.mayTransfer else { continue }
         let maker = try model.order(account, match.symbol, id: match.maker)
         parties.append(Party(account: account, match: match, maker: maker))
       }
@@ -197,8 +195,12 @@ public struct PostingReader {
       return posting.against(.custody) + fee.against(.fees)
     case .manual:
       guard movement.amount < 0 else { break }
-      if account == .fees, movement.id.hasPrefix(networkFeePrefix) {
+      if account == .fees, movement.id.hasPrefix(NetworkFee.idPrefix) {
         posting.kind = .networkFee
+        // A payment of arrears can cover several transactions, and names none.
+        if let fee = try model.networkFee(movement.id) {
+          (posting.network, posting.transaction) = (fee.network, fee.transaction)
+        }
       } else if let reversal = try model.reversal(movement.id), reversal.asset == movement.asset {
         posting.kind = .reversal
         (posting.network, posting.transaction) = (reversal.network, reversal.transaction)
@@ -207,8 +209,7 @@ public struct PostingReader {
     return posting.against(.custody)
   }
 
-  /// Returns the postings of a prevented match once both parties are known. Funds moved only if
-  /// the maker's order also had mode TRANSFER.
+  /// Returns the postings of a prevented match once both parties are known.
   private mutating func pair(_ party: Party, _ catalog: Catalog) -> [Posting] {
     let match = party.match
     let entry = Posting.Entry(.prevented, match.symbol, match.id.value)
@@ -216,20 +217,30 @@ public struct PostingReader {
       unpaired[entry] = party
       return []
     }
-    guard let maker = party.maker ?? other.maker, maker.selfTradePrevention == .transfer,
-      let symbol = catalog.symbol(match.symbol),
-      let quoteQuantity = Amounts.scaled(
-        match.price, times: match.makerQuantity,
-        over: Amounts.unit(scale: UInt8(catalog.baseScale(symbol))))
-    else { return [] }
+    guard let maker = party.maker ?? other.maker else { return [] }
     let taker = party.maker == nil ? party.account : other.account
+    return match.makerGains(maker, catalog).flatMap { asset, amount in
+      Posting(
+        time: match.time, entry: entry, kind: .transfer, account: maker.account, asset: asset,
+        amount: amount,
+        reference: String(maker.id.value)
+      ).against(taker)
+    }
+  }
+}
+
+extension AccountPreventedMatch {
+  /// Whether the taker asked for a transfer to another account. Funds moved only if the maker did too.
+  var mayTransfer: Bool { mode == .transfer && group != .none }
+
+  /// Returns the changes in the maker's balances. The taker's are the opposite.
+  func makerGains(_ maker: OrderView, _ catalog: Catalog) -> [(asset: AssetID, amount: Int64)] {
+    guard maker.selfTradePrevention == .transfer, let symbol = catalog.symbol(symbol),
+      let quoteQuantity = Amounts.scaled(
+        price, times: makerQuantity, over: Amounts.unit(scale: UInt8(catalog.baseScale(symbol))))
+    else { return [] }
     let sign: Int64 = maker.side == .buy ? 1 : -1
-    let base = Posting(
-      time: match.time, entry: entry, kind: .transfer, account: maker.account, asset: symbol.base,
-      amount: sign * match.makerQuantity, reference: String(maker.id.value))
-    var quote = base
-    (quote.asset, quote.amount) = (symbol.quote, 0 - sign * quoteQuantity)
-    return base.against(taker) + quote.against(taker)
+    return [(symbol.base, sign * makerQuantity), (symbol.quote, 0 - sign * quoteQuantity)]
   }
 }
 

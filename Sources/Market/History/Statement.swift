@@ -29,7 +29,7 @@ public struct Statement: Sendable {
     public var network = ""
     public var address = ""
     public var transaction = ""
-    /// The id of the deposit, withdrawal or transfer.
+    /// The id of the deposit, withdrawal or transfer, or of the order in a prevented match.
     public var reference = ""
     /// The sort key for lines with equal times.
     fileprivate var rank = 0
@@ -45,7 +45,7 @@ public struct Statement: Sendable {
 public struct StatementReader: Sendable {
   /// A cursor that reads one range of rows backwards.
   private struct Cursor {
-    /// The symbol whose trades are read; `nil` for funds movements.
+    /// The symbol whose trades or prevented matches are read; `nil` for funds movements.
     var symbol: SymbolInfo?
     var prefix: [UInt8]
     var end: [UInt8]
@@ -66,6 +66,8 @@ public struct StatementReader: Sendable {
   /// The net changes since `start` and since `to`, respectively.
   private var changes: [AssetID: Int64] = [:]
   private var later: [AssetID: Int64] = [:]
+  /// The accounts in which the makers of prevented matches were found.
+  private var makers: [AccountID] = []
   private var rank = 0
   private var page = Statement()
 
@@ -82,8 +84,9 @@ public struct StatementReader: Sendable {
     }
     try add(MarketRows.transferPrefix(account).bytes, nil, model)
     for symbol in model.catalog.symbols {
-      try add(
-        MarketRows.key(MarketRows.accountTradePrefix, account, symbol.id).bytes, symbol, model)
+      for kind in [MarketRows.accountTradePrefix, MarketRows.preventedPrefix] {
+        try add(MarketRows.key(kind, account, symbol.id).bytes, symbol, model)
+      }
     }
   }
 
@@ -117,11 +120,15 @@ public struct StatementReader: Sendable {
   private mutating func readCursor(_ left: inout Int, _ model: ReadModel) throws -> Bool {
     let cursor = cursors[cursors.count - 1]
     var (trades, movements, failure): ([AccountTrade], [Transfer], WireError?) = ([], [], nil)
-    var (end, rest) = (cursor.end, left)
+    var (end, rest, matches) = (cursor.end, left, [AccountPreventedMatch]())
     try model.rows.scan(from: cursor.prefix, upTo: cursor.end, reverse: true) { key, value in
       guard rest > 0 else { return false }
       do throws(WireError) {
-        if let symbol = cursor.symbol {
+        if let symbol = cursor.symbol, cursor.prefix[0] == MarketRows.preventedPrefix {
+          let match = try AccountPreventedMatch(symbol: symbol.id, key: key, value: value)
+          guard match.time >= start else { return false }
+          if match.mayTransfer { matches.append(match) }
+        } else if let symbol = cursor.symbol {
           let trade = try AccountTrade(symbol: symbol.id, key: key, value: value)
           guard trade.time >= start else { return false }
           trades.append(trade)
@@ -140,6 +147,7 @@ public struct StatementReader: Sendable {
     if let failure { throw failure }
     if let symbol = cursor.symbol { for trade in trades { add(trade, symbol) } }
     for movement in movements { try add(movement, model) }
+    for match in matches { try add(match, model) }
     cursors[cursors.count - 1].end = end
     left = rest
     return rest > 0
@@ -198,6 +206,41 @@ public struct StatementReader: Sendable {
     }
     add(line(.trade, symbol.quote, 0 - sign * trade.quoteQuantity))
     add(line(.trade, symbol.base, sign * trade.quantity))
+  }
+
+  /// Adds the funds that a self-trade prevention of mode TRANSFER moved.
+  private mutating func add(_ match: AccountPreventedMatch, _ model: ReadModel) throws {
+    guard let maker = try maker(of: match, model) else { return }
+    let isMaker = maker.account == account
+    for (asset, amount) in match.makerGains(maker, model.catalog).reversed() where amount != 0 {
+      add(
+        Statement.Line(
+          time: match.time, kind: .transfer, asset: asset, amount: isMaker ? amount : 0 - amount,
+          reference: String((isMaker ? match.maker : match.taker).value)))
+    }
+  }
+
+  /// The row of a prevented match does not name the other account, which may also have left the trade group.
+  ///
+  /// - Complexity: O(accounts) for each new counterparty whose order is too old for `OrderOwners`.
+  private mutating func maker(of match: AccountPreventedMatch, _ model: ReadModel) throws
+    -> OrderView?
+  {
+    func find(in accounts: [AccountID]) throws -> OrderView? {
+      for account in accounts {
+        if let order = try model.order(account, match.symbol, id: match.maker) { return order }
+      }
+      return nil
+    }
+    let owner = try model.account(ofOrder: match.maker, match.symbol)
+    if let order = try find(in: owner.map { [$0] } ?? [account] + makers) { return order }
+    var (members, others): ([AccountID], [AccountID]) = ([], [])
+    try model.eachAccount {
+      if $0.tradeGroup == match.group { members.append($0.id) } else { others.append($0.id) }
+    }
+    let order = try find(in: members + others)
+    if let order { makers.append(order.account) }
+    return order
   }
 
   private mutating func add(_ movement: Transfer, _ model: ReadModel) throws {
