@@ -5,6 +5,7 @@
 //     positions   u32 for each leaf that has an account, ordered by account
 //     nodes       hash and sum i64, level by level from level 4 up to the root
 //   sub-accounts  parent u64, account u64, in that order
+//   checksums     CRC32C of each 4,096 bytes above; absent from the files of release 0.3, which ignores it
 //   directory     version u8, the fields of `ProofDirectory`, CRC32C
 //   trailer       the directory's offset u64, then "CASTLEPL"
 //
@@ -38,6 +39,7 @@ struct ProofDirectory: Sendable {
   }
 
   static let magic = Array("CASTLEPL".utf8)
+  static let blockBytes = 4_096
   static let trailerBytes = 16
   static let bytesMax = 4 << 20
   private static let version: UInt8 = 1
@@ -51,6 +53,9 @@ struct ProofDirectory: Sendable {
   var subAccounts = 0
   /// The public summary, as JSON.
   var summary: [UInt8] = []
+
+  /// The offset of the checksums, which is also the number of bytes that they cover.
+  var checksumsOffset: Int { subAccountsOffset + 16 * subAccounts }
 
   var encoded: [UInt8] {
     var writer = ByteWriter()

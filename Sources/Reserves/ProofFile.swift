@@ -1,7 +1,8 @@
 // ProofFile: finds an account's leaves and Merkle paths in a proof of liabilities file.
 //
 // Invariants: it returns only leaves of the requested account; every path is checked against the
-// stored root first; a corrupt file causes an error, never a trap.
+// stored root first; a corrupt file causes an error, never a trap. Only the checksums reveal damage that hides a leaf,
+// because the remaining paths are still valid.
 // Not here: the layout (ProofDirectory), who may read which account (BinanceAPI), I/O (Node).
 
 import Schema
@@ -27,6 +28,7 @@ public struct ProofFile {
 
   private let directory: ProofDirectory
   private let source: (_ offset: Int, _ count: Int) throws -> [UInt8]
+  private let hasChecksums: Bool
 
   /// - Parameter read: returns `count` bytes at `offset`, or fewer at the end of the file.
   package init(size: Int, read: @escaping (_ offset: Int, _ count: Int) throws -> [UInt8]) throws {
@@ -37,6 +39,7 @@ public struct ProofFile {
     else { throw WireError.invalid("end of file: it is incomplete or not a proof") }
     directory = try ProofDirectory(decoding: read(Int(start), end - Int(start)), fileSize: size)
     source = read
+    hasChecksums = Int(start) != directory.checksumsOffset
   }
 
   /// The id of the exchange whose accounts the proof covers.
@@ -116,9 +119,23 @@ public struct ProofFile {
   }
 
   private func read(_ offset: Int, _ count: Int) throws -> ByteReader {
+    guard hasChecksums, count > 0 else { return ByteReader(try unchecked(offset, count)) }
+    let (size, end) = (ProofDirectory.blockBytes, directory.checksumsOffset)
+    guard offset + count <= end else { throw WireError.invalid("offset or count") }
+    var bytes: [UInt8] = []
+    for block in offset / size...(offset + count - 1) / size {
+      let contents = try unchecked(block * size, min(size, end - block * size))
+      var stored = ByteReader(try unchecked(end + 4 * block, 4))
+      guard try stored.u32() == CRC32C.of(contents) else { throw WireError.checksum }
+      bytes += contents
+    }
+    return ByteReader(Array(bytes[(offset % size)...].prefix(count)))
+  }
+
+  private func unchecked(_ offset: Int, _ count: Int) throws -> [UInt8] {
     let bytes = try source(offset, count)
     guard bytes.count == count else { throw WireError.truncated(needed: count, left: bytes.count) }
-    return ByteReader(bytes)
+    return bytes
   }
 
   /// Returns the first number below `count` for which `isReached` holds, or `count`.

@@ -18,6 +18,7 @@ package struct ProofWriter<Generator: RandomNumberGenerator> {
   private let output: ([UInt8]) throws -> Void
   private var buffer = ByteWriter()
   private var written = 0
+  private var checksums = ByteWriter()
 
   /// - Parameters:
   ///   - random: must be unpredictable, because it generates the salts.
@@ -124,6 +125,8 @@ package struct ProofWriter<Generator: RandomNumberGenerator> {
       buffer.u64(account.value)
       try flushIfFull()
     }
+    try flush(buffer.count)
+    buffer.raw(checksums.bytes)
     directory.summary = summary
     let (start, encoded) = (offset, directory.encoded)
     guard encoded.count <= ProofDirectory.bytesMax else {
@@ -137,8 +140,18 @@ package struct ProofWriter<Generator: RandomNumberGenerator> {
 
   private mutating func flushIfFull() throws {
     guard buffer.count >= 1 << 20 else { return }
-    try output(buffer.bytes)
-    written += buffer.count
+    try flush(buffer.count - buffer.count % ProofDirectory.blockBytes)
+  }
+
+  /// Writes the first `count` bytes of the buffer, and records their checksums.
+  private mutating func flush(_ count: Int) throws {
+    let (head, rest) = (Array(buffer.bytes.prefix(count)), Array(buffer.bytes.dropFirst(count)))
+    for start in stride(from: 0, to: count, by: ProofDirectory.blockBytes) {
+      checksums.u32(CRC32C.of(Array(head[start...].prefix(ProofDirectory.blockBytes))))
+    }
+    try output(head)
+    written += count
     buffer.removeAll()
+    buffer.raw(rest)
   }
 }

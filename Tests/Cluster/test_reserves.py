@@ -161,6 +161,41 @@ def test_the_journal_leads_from_the_opening_to_the_closing_balances(cluster, tmp
     assert sorted(file.name for file in tmp_path.iterdir()) == ["backup.tar", "report.csv", "wrong.token"]
 
 
+def test_the_summary_does_not_show_a_held_deposit_as_surplus(tmp_path):
+    with Cluster(nodes=1) as venue:
+        def post(path, **body):
+            return venue.admin("POST", f"/admin/v1/{path}", body)
+
+        open_money(venue)
+        post("custody/addresses", network="BTC", addresses=[COLD])
+        owner = log_in(venue, "eve@example.com")
+        owner.send("GET", "deposits/address?asset=BTC")
+        post("people/eve@example.com/close")
+        post("custody/deposits", network="BTC", txId="ab", address=COLD, asset="BTC", amount="40", confirmations=9)
+        assert venue.admin("GET", "/admin/v1/deposits?review=held")["deposits"][0]["reason"] == "accountClosed"
+        post("custody/holdings", asset="BTC", amount="40")
+        summary = ok(venue, "reserves", "build", "--file", str(tmp_path / "proof"), "--scratch", str(tmp_path))
+    tree = next(one for one in summary["assets"] if one["asset"] == "BTC")
+    assert [Decimal(tree[name]) for name in ("held", "liabilities", "uncredited")] == [40, 0, 40]
+
+
+@pytest.mark.parametrize(("mode", "moved"), [("TRANSFER", True), ("EXPIRE_MAKER", False)])
+def test_a_statement_has_the_funds_that_a_prevented_trade_moved(mode, moved):
+    with Cluster(nodes=1) as venue:
+        ok(venue, "symbol", "self-trade", "BTCUSDT", "NONE", "EXPIRE_MAKER", "TRANSFER")
+        maker, taker = venue.customer("maker", BTC=1), venue.customer("taker", USDT=60_000)
+        for one, side, own_mode in [(maker, "SELL", mode), (taker, "BUY", "TRANSFER")]:
+            ok(venue, "account", "group", one.name, "7")
+            one.order("BTCUSDT", side, price="60000", quantity="1", selfTradePreventionMode=own_mode)
+        ok(venue, "account", "group", "maker", "8")
+        for name, gains in [("maker", {"BTC": -1, "USDT": 60_000}), ("taker", {"BTC": 1, "USDT": -60_000})]:
+            lines = csv.DictReader(exctl(venue, "report", "statement", name)[1].splitlines())
+            sums = {(one["kind"], one["asset"]): Decimal(one["in"] or 0) - Decimal(one["out"] or 0) for one in lines}
+            assert not any(amount for (kind, _), amount in sums.items() if kind == "opening")
+            assert {asset: amount for (kind, asset), amount in sums.items() if kind == "transfer"} == (
+                gains if moved else {})
+
+
 def test_a_releases_history_explains_its_balances_but_its_proof_is_not_served_elsewhere(cluster, tmp_path):
     with tarfile.open(ROOT / "Tests" / "Releases" / "fe94dda" / "data.tar.xz") as archive:
         archive.extractall(tmp_path, filter="data")

@@ -39,7 +39,7 @@ def test_a_customer_verifies_both_accounts_and_a_forged_path_fails(browser: Brow
        "--wallet-address", f"BTC={COLD}")
     page.evaluate("location.hash = 'wallet'")
     page.get_by_role("link", name="Proof of liabilities").click()
-    expect(page.locator(".reserves tbody tr", has_text="BTC")).to_contain_text("1,009.9099.99%")
+    expect(page.locator(".reserves tbody tr", has_text="BTC")).to_contain_text("1,009.90099.99%")
     expect(page.locator(".reserves tbody tr", has_text="USDT")).to_contain_text("Not reported")
     expect(page.locator(".reserves")).to_contain_text("What this proof does not show")
     expect(page.locator(".reserves")).to_contain_text(f"BTC at block 870000{COLD}")

@@ -111,7 +111,8 @@ extension ReservesHandlers {
     "assets?": .list(
       .object([
         "asset": .text, "scale": .integer(), "root": .text, "depth": .integer(),
-        "liabilities": .decimal, "held?": .decimal, "inFlight?": .decimal, "reportedAt?": .text,
+        "liabilities": .decimal, "held?": .decimal, "inFlight?": .decimal, "uncredited?": .decimal,
+        "reportedAt?": .text,
       ])),
     "networks?": .list(
       .object(["network": .text, "blockHeight?": .integer(), "addresses": .list(.text)])),

@@ -85,6 +85,7 @@ struct ProofBuild {
       guard let reserve, let holding = reserve.holding else { return }
       $0.field("held", decimal: holding.amount, scale: scale)
       $0.field("inFlight", decimal: reserve.inFlight, scale: scale)
+      $0.field("uncredited", decimal: reserve.uncredited, scale: scale)
       $0.field("reportedAt", CSV.time(holding.reportedAt))
     }
     return json.bytes

@@ -62,14 +62,14 @@ struct ReportCommand: ParsableCommand {
 
     func run() throws {
       try cluster.show(.get("custody/holdings")) { response in
-        var table = Table("ASSET", "OWED", "HELD", "IN FLIGHT", "FEES", "REPORTED", "")
+        var table = Table("ASSET", "OWED", "HELD", "IN FLIGHT", "FEES", "REPORTED", "STATUS")
         for item in response["holdings"]?.elements ?? [] {
           let isReported = item["reported"] != .bool(false)
           let problem = isReported ? "LESS THAN OWED" : "NO WALLET REPORT"
           table.add(
             item.cell("asset"), item.cell("owed"), isReported ? item.cell("held") : "-",
             item.cell("inFlight"), item.cell("fees"), isReported ? item.time("toldAt") : "-",
-            item["short"] == .bool(true) ? problem : "")
+            item["short"] == .bool(true) ? problem : isReported ? "covered" : "")
         }
         return table.text
       }

@@ -77,11 +77,11 @@ struct ReservesCommand: ParsableCommand {
       }
       let summary = try JSONValue.parse(bytes, bytesMax: bytes.count)
       source.cluster.printing.show(summary) {
-        var table = Table("ASSET", "LIABILITIES", "HELD", "IN FLIGHT", "ROOT")
+        var table = Table("ASSET", "LIABILITIES", "HELD", "IN FLIGHT", "ROOT", "UNDER REVIEW")
         for item in summary["assets"]?.elements ?? [] {
           table.add(
             item.cell("asset"), item.cell("liabilities"), item["held"]?.text ?? "-",
-            item["inFlight"]?.text ?? "-", item.cell("root"))
+            item["inFlight"]?.text ?? "-", item.cell("root"), item["uncredited"]?.text ?? "-")
         }
         return "\(file): index \(summary.cell("index")), \(summary.cell("time"))\n\(table.text)"
       }

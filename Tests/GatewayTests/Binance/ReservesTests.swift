@@ -93,22 +93,21 @@ import Wire
   }
 
   @Test(arguments: 0..<3 as Range<UInt64>)
-  func `a corrupt file yields an error or valid paths of the same account`(seed: UInt64) throws {
-    var random = SeededRandom(seed)
+  func `a corrupt file yields an error or the account's whole balance`(seed: UInt64) throws {
     let balances: [Balance] = (1001...1020).map { (AccountID($0), Int64($0)) }
     let (bytes, root, _) = try Self.build(balances, seed: seed)
     let account = AccountID(1010)
     var errors = 0
-    for _ in 0..<150 {
+    for offset in stride(from: Int(seed), to: bytes.count, by: 3) {
       var damaged = bytes
-      damaged[Int.random(in: bytes.count / 2..<bytes.count, using: &random)] ^= 0x80
-      guard let inclusions = try? Self.open(damaged).inclusions(of: account) else {
+      damaged[offset] ^= 1
+      guard let paths = try? Self.open(damaged).inclusions(of: account).flatMap(\.paths) else {
         errors += 1
         continue
       }
-      for path in inclusions.flatMap(\.paths) {
-        #expect(Self.root(of: path, account) == root, "seed \(seed)")
-      }
+      #expect(
+        paths.allSatisfy { Self.root(of: $0, account) == root }, "seed \(seed) offset \(offset)")
+      #expect(paths.reduce(0) { $0 + $1.leaf.amount } == 1010, "seed \(seed) offset \(offset)")
     }
     #expect(errors > 10, "seed \(seed)")
     for length in [0, 7, 16, bytes.count / 2, bytes.count - 1] {

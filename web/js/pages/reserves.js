@@ -6,7 +6,10 @@ import { el, say } from '../core/dom.js';
 import { reserves as w } from '../text/reserves.js';
 import { fetchSummary, saveJSON, table } from './proof.js';
 
-/** @typedef {import('../core/sumtree.js').Tree & { held?: string, inFlight: string, reportedAt: string }} Asset */
+/**
+ * @typedef {import('../core/sumtree.js').Tree &
+ *   { held?: string, inFlight: string, uncredited?: string, reportedAt: string }} Asset
+ */
 /** @typedef {{ network: string, blockHeight?: number, addresses: string[] }} Network */
 
 const SCRIPT = new URL('../../verify_reserves.py', import.meta.url);
@@ -22,12 +25,13 @@ const prose = (...children) => el('div', { class: 'proof-text' }, ...children);
 function line(one) {
   const owed = units(one.liabilities);
   const start = [el('b', {}, one.asset), text(owed)];
-  if (!one.held) return [...start, el('span', { class: owed ? 'sell' : 'soft' }, w.unreported), '', '', ''];
-  const [held, inFlight] = [units(one.held), units(one.inFlight)];
+  if (!one.held) return [...start, el('span', { class: owed ? 'sell' : 'soft' }, w.unreported), '', '', '', ''];
+  const [held, inFlight, uncredited] = [one.held, one.inFlight, one.uncredited ?? '0'].map((value) => units(value));
+  const due = owed + uncredited;
   // The division rounds down, so a shortfall never appears as 100%.
-  const percent = owed ? `${text(((held + inFlight) * 10n ** 10n) / owed, 2)}%` : '–';
-  const coverage = el('span', { class: held + inFlight < owed ? 'sell' : undefined }, percent);
-  return [...start, text(held), text(inFlight), coverage, w.when(one.reportedAt)];
+  const percent = due ? `${text(((held + inFlight) * 10n ** 10n) / due, 2)}%` : '–';
+  const coverage = el('span', { class: held + inFlight < due ? 'sell' : undefined }, percent);
+  return [...start, text(held), text(inFlight), text(uncredited), coverage, w.when(one.reportedAt)];
 }
 
 /** @param {Asset} one */
