@@ -53,7 +53,10 @@ package enum AddressFormat: Hashable, Sendable {
     switch self {
     case .segwit(let prefix):
       guard let text = Bech32(address), text.prefix == prefix else { return false }
-      return text.isWitnessProgram
+      // Litecoin reserves these witness versions for MWEB, so a payment to them never reaches a wallet.
+      let isReserved =
+        ["ltc", "tltc", "rltc"].contains(prefix) && [8, 9].contains(text.values.first)
+      return text.isWitnessProgram && !isReserved
     case .bech32(let prefix), .bech32m(let prefix):
       guard let text = Bech32(address), prefix == nil || text.prefix == prefix else { return false }
       return text.isModified == (self == .bech32m(prefix: prefix))
