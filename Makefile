@@ -8,7 +8,7 @@ help:
 	@echo "make test           install missing dependencies, and run the Swift tests and a sample of the others"
 	@echo "make test-all       run make test and the remaining cluster, browser, client and deployment tests"
 	@echo "make unit           build and run the Swift tests of one module (MODULE=Raft, optionally FILTER=regex)"
-	@echo "make test-chain     kill the connector, the chain node and the leader after every step of a payment"
+	@echo "make test-chain     run all tests of the connector on litecoind, and on bitcoind if it is installed"
 	@echo "make test-web       test the web pages in a browser, killing or freezing a node twenty times"
 	@echo "make test-upgrade   test a rolling upgrade from the last release under load"
 	@echo "make test-packages  test the package, archive, image and library on a clean Debian system"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# chain.sh: runs the connector's tests with a kill after every step of a payment (make test-chain).
+# chain.sh: runs all of the connector's tests, on litecoind and on a bitcoind if there is one (make test-chain).
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -9,5 +9,11 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 need_build_packages litecoind python3-venv
 need_python
-CASTLE_CHAIN_MATRIX=full suite chain .venv/bin/python3 -m pytest "${pytest_options[@]}" Tests/Cluster/test_chain.py
+export CASTLE_CHAIN_MATRIX=full
+suite chain .venv/bin/python3 -m pytest "${pytest_options[@]}" Tests/Cluster/test_chain*.py
+if command -v bitcoind >/dev/null; then
+  CASTLE_CHAIN_NODE=bitcoind suite bitcoin .venv/bin/python3 -m pytest "${pytest_options[@]}" Tests/Cluster/test_chain*.py
+else
+  echo "bitcoind is not on the path, so only Litecoin Core was tested"
+fi
 finish_suites

@@ -36,6 +36,23 @@ extension Withdrawal {
   }
 }
 
+/// A finding as Castle stores it.
+struct StoredFinding {
+  private static let textMax = 700
+
+  var id: String
+  var text: String
+  var isDismissed: Bool
+
+  /// Returns the finding's text as Castle accepts it: short, and in printable ASCII.
+  static func text(of finding: Finding) -> String {
+    let bytes = finding.text.utf8.prefix(textMax).map {
+      (0x20...0x7E).contains($0) ? $0 : UInt8(ascii: "?")
+    }
+    return PlainText.trimmed(String(decoding: bytes, as: UTF8.self))
+  }
+}
+
 extension CastleClient {
   private var network: JSONValue { .string(settings.network) }
   private var asset: JSONValue { .string(settings.asset) }
@@ -52,20 +69,28 @@ extension CastleClient {
     repeat {
       let cursor = after.map { [("after", $0)] } ?? []
       let page = try get(path, [("network", settings.network)] + cursor)
-      found += try page.list(at: name).filter(isOurs).compactMap(read)
+      found += try page.list(at: name).filter { $0["asset"] == nil || isOurs($0) }.compactMap(read)
       after = page["next"]?.text
     } while after != nil
     return found
   }
 
   /// Returns the confirmations after which a transaction is final on this network.
-  func confirmationsNeeded() throws -> Int64 {
+  func confirmationsNeeded() throws -> Int64 { try terms().int(at: "confirmations") }
+
+  /// Returns whether withdrawals are switched on, for both the network and the exchange.
+  func areWithdrawalsOpen() throws -> Bool {
+    try terms().isTrue("withdrawals")
+      && !get("settings").strings(at: "refused").contains("withdrawals")
+  }
+
+  private func terms() throws -> JSONValue {
     guard let terms = try get("networks").list(at: "networks").first(where: isOurs) else {
       throw CustodyError(
         "Castle has no network \(settings.network) for \(settings.asset); create it with "
           + "'exctl network set'", .paused(.castle))
     }
-    return try terms.int(at: "confirmations")
+    return terms
   }
 
   /// Throws unless Castle can represent every amount of the chain.
@@ -104,8 +129,8 @@ extension CastleClient {
   }
 
   func reportSent(_ id: String, _ transaction: SignedTransaction, replacing old: String?) throws {
+    let output = JSONValue.int(transaction.outputs[id] ?? 0)
     let (id, new) = (JSONValue.string(id), JSONValue.string(transaction.id))
-    let output = JSONValue.int(transaction.output)
     if let old {
       try post(
         "withdrawals/sent", ["id": id, "txId": new, "output": output, "replaces": .string(old)])
@@ -117,7 +142,7 @@ extension CastleClient {
   func confirm(_ id: String, _ mined: SignedTransaction) throws {
     try post(
       "withdrawals/confirm",
-      ["id": .string(id), "txId": .string(mined.id), "output": .int(mined.output)])
+      ["id": .string(id), "txId": .string(mined.id), "output": .int(mined.outputs[id] ?? 0)])
   }
 
   func fail(_ id: String, note: String) throws {
@@ -131,6 +156,16 @@ extension CastleClient {
         "network": network, "asset": asset, "txId": .string(spend.transaction),
         "amount": .amount(spend.fee),
       ])
+  }
+
+  func isFeeBooked(_ transaction: String) throws -> Bool {
+    // Release 0.3 ignores the filter, and returns the first page of all fees.
+    try get("custody/fees", [("network", settings.network), ("txId", transaction)]).list(at: "fees")
+      .contains { $0["txId"]?.text == transaction }
+  }
+
+  func allFees() throws -> [(transaction: String, amount: Int64)] {
+    try pages("custody/fees", "fees") { try ($0.string(at: "txId"), $0.amount(at: "amount")) }
   }
 
   // MARK: Deposits
@@ -174,12 +209,45 @@ extension CastleClient {
       .int(at: "unused") ?? 0
   }
 
+  /// Returns the network's deposit addresses. The unused ones, which are the newest, come last.
+  func allAddresses() throws -> [String] {
+    let all = try pages("custody/addresses/list", "addresses") {
+      (address: try $0.string(at: "address"), isUnused: $0["state"]?.text == "unused")
+    }
+    return (all.filter { !$0.isUnused } + all.filter(\.isUnused)).map(\.address)
+  }
+
   func add(addresses: [String]) throws {
     try post("custody/addresses", ["network": network, "addresses": .strings(addresses)])
   }
 
   func retireUnusedAddresses() throws {
     try post("custody/addresses/retire", ["network": network, "all": .bool(true)])
+  }
+
+  // MARK: Findings
+
+  func findings() throws -> [StoredFinding] {
+    try get("custody/findings", [("network", settings.network), ("dismissed", "true")]).list(
+      at: "findings"
+    ).map {
+      try StoredFinding(
+        id: $0.string(at: "id"), text: $0.string(at: "text"), isDismissed: $0.isTrue("dismissed"))
+    }
+  }
+
+  func report(_ finding: Finding) throws {
+    try post(
+      "custody/findings",
+      [
+        "network": network, "id": .string(finding.id),
+        "text": .string(StoredFinding.text(of: finding)),
+        "dismissible": .bool(finding.isDismissible),
+      ])
+  }
+
+  func removeFinding(_ id: String) throws {
+    try post("custody/findings/remove", ["network": network, "id": .string(id)])
   }
 
   // MARK: Holdings

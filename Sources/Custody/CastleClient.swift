@@ -13,6 +13,8 @@ final class CastleClient {
   private static let seconds = 15.0
   /// The behaviour version that introduced fee bumps, network fees and holdings per wallet.
   private static let behaviourMin: Int64 = 8
+  /// The behaviour version from which Castle stores findings.
+  private static let findingsBehaviour: Int64 = 12
 
   let settings: Settings
   /// Sends one request. Tests substitute their own.
@@ -23,6 +25,8 @@ final class CastleClient {
   private var exchange: String?
   /// The node that is known to belong to `exchange`.
   private var verified: NodeURL?
+  /// Whether the node that was identified last stores findings.
+  private(set) var storesFindings = false
 
   init(_ settings: Settings, token: String) {
     (self.settings, self.token, urls) = (settings, token, settings.adminURLs)
@@ -101,6 +105,7 @@ final class CastleClient {
     guard try status.int(at: "level") >= Self.behaviourMin else {
       throw CustodyError("\(url) is below behaviour version \(Self.behaviourMin); raise it")
     }
+    storesFindings = try status.int(at: "level") >= Self.findingsBehaviour
     return id
   }
 

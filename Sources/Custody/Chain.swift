@@ -23,18 +23,41 @@ struct Transfer: Hashable {
   var amount: Int64
 }
 
-/// A signed transaction that makes one transfer.
+/// A signed transaction that makes one or more payments.
 struct SignedTransaction: Equatable {
   var id: String
   /// The bytes to broadcast, in hexadecimal.
   var bytes: String
-  /// The coins or the nonce that it consumes. Of transactions that share one, at most one is mined.
+  /// The coins that it spends, as `txid:vout`. Of transactions that share one, at most one is mined.
   var inputs: [String]
-  /// The index of the output that makes the transfer.
-  var output: Int64
+  /// The index of each payment's output, by the payment's id.
+  var outputs: [String: Int64]
   var fee: Int64
   /// The fee per unit of size, rounded up.
   var feeRate: Int64
+  /// The address that receives the rest of the inputs, or empty if it is unknown.
+  var change = ""
+  /// The block height at which it was signed.
+  var height: Int64 = 0
+}
+
+/// A transaction to sign.
+struct Draft {
+  var orders: [PaymentOrder]
+  var inputs: [Coin]
+  /// The address that receives the rest of the inputs, unless an order does.
+  var change: String
+  var feeRate: Int64
+  var feeMax: Int64
+  /// The fees of the transactions that it must displace, or 0.
+  var displacedFee: Int64 = 0
+}
+
+/// A transaction from the hot wallet's records.
+struct RecordedTransaction {
+  /// The transaction, without any payments.
+  var transaction: SignedTransaction
+  var outputs: [(script: String, amount: Int64)]
 }
 
 /// An output that pays a wallet.
@@ -42,7 +65,8 @@ struct Receipt: Hashable {
   var transaction: String
   var output: Int64
   var transfer: Transfer
-  /// The number of confirmations, or `nil` if the transaction was double-spent or dropped.
+  /// The number of confirmations, or `nil` if the transaction was double-spent or dropped. It is 0 while the chain
+  /// forbids spending the output, as it does for a new coinbase output or peg-out.
   var confirmations: Int64?
 
   var key: String { "\(transaction):\(output)" }
@@ -53,8 +77,10 @@ struct Spend: Equatable {
   var transaction: String
   var confirmations: Int64
   var fee: Int64
-  /// The outputs, without change.
-  var transfers: [Transfer]
+  /// The outputs by index, without change.
+  var transfers: [Int64: Transfer]
+
+  var total: Int64 { transfers.values.reduce(0) { $0 + $1.amount } }
 }
 
 /// The transactions of a wallet since a cursor.
@@ -64,6 +90,10 @@ struct Activity {
   var spends: [Spend] = []
   /// The unmined spends that have left the node's mempool. Another node may still mine them.
   var evicted: [Spend] = []
+  /// The spends that a mined transaction has replaced. Their confirmations are the negative of that one's.
+  var conflicted: [Spend] = []
+  /// The entries that could not be read.
+  var unreadable: [(transaction: String, problem: String)] = []
   /// The cursor for the next call.
   var cursor = ""
 
@@ -71,15 +101,20 @@ struct Activity {
   var possibleSpends: [Spend] { spends + evicted }
 }
 
-/// The conditions for the coins that a new transaction may spend, and its fee rate.
-struct CoinCriteria {
-  var feeRate: Int64
-  /// The confirmations that a received coin needs, so that its sender cannot take it back.
-  var confirmations: Int64
-  /// The inputs of open payments.
-  var reserved: Set<String>
-  /// Returns whether the connector signed a transaction. Its change needs only one confirmation.
-  var isOwn: (String) -> Bool
+/// An unspent output.
+struct Coin: Equatable {
+  /// The transaction id and the output index, as `txid:vout`.
+  var name: String
+  var amount: Int64
+  var confirmations: Int64 = 0
+
+  /// The smallest coin that the connector creates. It is above the dust limits of Bitcoin Core and Litecoin Core.
+  static let amountMin: Int64 = 6_000
+}
+
+extension String {
+  /// The transaction id in a coin's name.
+  var coinTransaction: String { String(prefix { $0 != ":" }) }
 }
 
 /// A chain node with a hot wallet and, optionally, a watch-only cold wallet.
@@ -90,29 +125,48 @@ protocol Chain {
   /// wallet is unavailable.
   func tip() throws -> ChainTip
 
+  /// Returns whether the hot wallet needs its passphrase before it can sign.
+  func isLocked() throws -> Bool
+
   func newDepositAddress() throws -> String
+  func newChangeAddress() throws -> String
   func owns(_ address: String, _ wallet: Wallet) throws -> Bool
-  /// Returns the sum of the mined coins that no waiting transaction spends. For the hot wallet, it
+  /// Returns the output script of an address, or `nil` if it is invalid. Several spellings can have one script.
+  func script(of address: String) throws -> String?
+  /// Returns whether the hot wallet lists its own payments to this address, instead of taking them for change.
+  func listsPayments(to address: String) throws -> Bool
+  /// Makes the hot wallet list all payments to these addresses, in this order. Returns those that it does not own.
+  func listPayments(to addresses: [String]) throws -> [String]
+
+  /// Returns the sum of the spendable coins that no transaction in the mempool spends. For the hot wallet, it
   /// includes the change of such transactions.
-  func balance(_ wallet: Wallet) throws -> Int64
+  /// - Parameter evicted: the wallet's `Activity.evicted`.
+  func balance(_ wallet: Wallet, evicted: [Spend]) throws -> Int64
+  /// Returns the wallet's unspent inputs of evicted transactions, which `coins` omits.
+  func inputs(of evicted: [Spend], _ wallet: Wallet) throws -> [Coin]
   /// Lists the activity after `cursor`, or all of it. The new cursor is `depth` blocks deep.
   /// A receipt that was double-spent may be omitted.
   func activity(_ wallet: Wallet, since cursor: String?, depth: Int64) throws -> Activity
 
   /// Returns the fee rate for confirmation within `blocks`, or 0 if there is no estimate.
   func feeRate(blocks: Int64) throws -> Int64
-  /// Returns the hot wallet's coins that meet the criteria now.
-  func coins(_ criteria: CoinCriteria) throws -> CoinSelection
-  /// Signs a transaction without broadcasting it. A replacement consumes all inputs of `replaced`.
-  func sign(_ transfer: Transfer, from coins: CoinSelection, replacing replaced: SignedTransaction?)
-    throws -> SignedTransaction
+  /// Returns the hot wallet's unreserved coins: the mined ones, and the change in the mempool.
+  func coins() throws -> [Coin]
+  /// Returns a coin if it is unspent, in the blocks alone or also counting the mempool.
+  func coin(_ name: String, withMempool: Bool) throws -> Coin?
+  /// Signs a transaction without broadcasting it. Throws if the node would reject it.
+  func sign(_ draft: Draft) throws -> SignedTransaction
   /// Publishes a transaction. Repeating the call is harmless.
   func broadcast(_ transaction: SignedTransaction) throws
   /// Returns the confirmations of a transaction, or `nil` if the hot wallet has never seen it. A
   /// negative number is the depth of a conflicting transaction.
   func confirmations(of transaction: String) throws -> Int64?
-  /// Returns a transaction from the hot wallet's records, if it makes this transfer.
-  func recorded(_ transaction: String, paying transfer: Transfer) throws -> SignedTransaction?
+  /// Returns the fees of a transaction and its descendants in the mempool, or `nil` if it is not there.
+  func mempoolFees(of transaction: String) throws -> Int64?
+  /// Returns a transaction that spends the hot wallet's coins, or `nil` if the wallet has none with this id.
+  func recorded(_ transaction: String) throws -> RecordedTransaction?
+  /// Lets the hot wallet spend the inputs of a transaction that is neither mined nor in the mempool.
+  func abandon(_ transaction: String) throws
 
   /// Keeps other users of the hot wallet from spending these inputs.
   func reserve(_ inputs: Set<String>) throws
@@ -120,7 +174,8 @@ protocol Chain {
 
   /// Returns an unsigned transaction that pays `amounts` from the cold to the hot wallet.
   func prepareRefill(_ amounts: [Int64], feeRate: Int64, change: String) throws -> Refill
-  /// Broadcasts a signed refill, and returns its id. Throws if it pays a foreign address.
+  /// Broadcasts a signed refill, and returns its id. Throws unless it pays only the cold wallet and the hot wallet's
+  /// change addresses.
   func sendRefill(_ signed: [UInt8]) throws -> String
 }
 

@@ -35,13 +35,7 @@ extension Connector {
     let unused = try castle.unusedAddresses()
     gauges.unusedAddresses = unused
     if unsentAddresses.isEmpty, 2 * unused <= settings.addressStock {
-      var fresh: [String] = []
-      for _ in 0..<Self.addressAttemptsMax where fresh.count < settings.addressStock - unused {
-        let address = try chain.newDepositAddress()
-        if !journal.state.addresses.contains(address) { fresh.append(address) }
-      }
-      if !fresh.isEmpty { try journal.append(.addresses(fresh)) }
-      unsentAddresses = fresh
+      unsentAddresses = try newAddresses(settings.addressStock - unused)
     }
     guard !unsentAddresses.isEmpty else { return }
     try castle.add(addresses: unsentAddresses)
@@ -49,36 +43,69 @@ extension Connector {
     unsentAddresses = []
   }
 
+  /// Takes up to `count` addresses that the journal does not have yet, and adds them to it.
+  func newAddresses(_ count: Int64) throws -> [String] {
+    var fresh: [String] = []
+    do {
+      for _ in 0..<Self.addressAttemptsMax where fresh.count < count {
+        let address = try chain.newDepositAddress()
+        if !journal.state.addresses.contains(address) { fresh.append(address) }
+      }
+    } catch  where !fresh.isEmpty {
+      // The key pool of a locked wallet runs out. The next call reports that.
+    }
+    if !fresh.isEmpty { try journal.append(.addresses(fresh)) }
+    return fresh
+  }
+
   /// Reports the receipts that have changed. Returns whether the cursor may move past them.
   func reportDeposits(_ receipts: [Receipt]) throws -> Bool {
-    var (isSettled, leaving, listed): (Bool, Set<String>, Set<String>) = (true, [], [])
+    var (isSettled, leaving): (Bool, [String: Receipt]) = (true, [:])
     // Castle rejects an amount of 0, which anyone can send.
-    for receipt in receipts where receipt.transfer.amount > 0 {
+    let receipts = receipts.filter { $0.transfer.amount > 0 }
+    let listed = Set(receipts.map(\.key))
+    // Castle must hear that a held deposit is gone before it hears of the replacement, in order to hold that too.
+    for (key, receipt) in journal.state.watched where !listed.contains(key) {
+      try attempt("deposit \(key)", .deposit, subject: receipt.transaction) {
+        try reportUnlisted(receipt)
+      }
+    }
+    for receipt in receipts.sorted(by: { $0.confirmations ?? -1 < $1.confirmations ?? -1 }) {
       let key = receipt.key
-      listed.insert(key)
       if let depth = receipt.confirmations, depth < watchedDepth, journal.state.watched[key] == nil
       {
         try journal.append(.watched(receipt))
       }
-      let isAccepted = journal.state.accepted.contains(receipt.transaction)
       if reported[key]?.isOutdated(by: receipt.confirmations, needed: needed) ?? true {
-        let isReported = try attempt("deposit \(key)", subject: receipt.transaction) {
+        let isReported = try attempt("deposit \(key)", .deposit, subject: receipt.transaction) {
           reported[key] = try report(reportable(receipt), key)
         }
-        if !isReported, !isAccepted { isSettled = false }
+        if !isReported, !journal.state.isAccepted(.deposit, receipt.transaction) {
+          isSettled = false
+        }
       }
-      switch reported[key]?.outcome {
-      case .pending(let id) where receipt.confirmations ?? 0 >= watchedDepth: leaving.insert(id)
-      case .unassigned where receipt.confirmations != nil: findUnassigned(receipt, key)
-      default: break
+      if case .pending(let id) = reported[key]?.outcome, receipt.confirmations ?? 0 >= watchedDepth
+      {
+        leaving[id] = receipt
       }
-    }
-    for (key, receipt) in journal.state.watched where !listed.contains(key) {
-      try attempt("deposit \(key)", subject: receipt.transaction) { try reportUnlisted(receipt) }
+      if let outcome = reported[key]?.outcome { try checkOwner(of: receipt, outcome) }
     }
     reported = reported.filter { listed.contains($0.key) }
-    // While deposits are switched off, only a later report credits them. A held one needs none.
-    return try isSettled && (leaving.isEmpty || leaving.isSubset(of: castle.heldDeposits()))
+    return try findUncredited(leaving).isEmpty && isSettled
+  }
+
+  /// Notes and returns the deep pending deposits that only a later report can credit. A held one needs none.
+  private func findUncredited(_ pending: [String: Receipt]) throws -> [Finding] {
+    let held = pending.isEmpty ? [] : try castle.heldDeposits()
+    let found = pending.filter { !held.contains($0.key) }.values.map {
+      Finding(
+        kind: .deposit, subject: $0.transaction, part: "pending",
+        text:
+          "deposit \($0.key) is confirmed, but not credited; switch the network's deposits on; after a dismissal or a "
+          + "restore, also run 'excustody reconcile'")
+    }
+    findings += found
+    return found.filter { !isAccepted($0) }
   }
 
   /// Handles a watched deposit that the wallet no longer lists. It is either deep or double-spent.
@@ -87,10 +114,12 @@ extension Connector {
       if depth == 0 { return }
       var gone = receipt
       gone.confirmations = nil
-      if depth < 0 { _ = try report(gone, gone.key) }
-    } else if !journal.state.accepted.contains(receipt.transaction) {
+      if depth < 0 { try checkOwner(of: gone, report(gone, gone.key).outcome) }
+    } else if !journal.state.isAccepted(.deposit, receipt.transaction) {
       // Reporting it as gone would lock a customer because of a restored wallet.
-      throw CustodyError("the hot wallet no longer has the transaction; run rescanblockchain")
+      throw CustodyError(
+        "the hot wallet no longer has the transaction; "
+          + Self.rescanRemedy(keys: journal.state.addresses.count))
     }
     try journal.append(.unwatched(receipt.key))
   }
@@ -101,7 +130,9 @@ extension Connector {
     do {
       let (id, state) = try castle.report(receipt)
       if state == "pending" { result.outcome = .pending(id: id) }
-      if reported[key]?.outcome != result.outcome { Log.info("\(name): \(state)") }
+      if reported[key]?.outcome != result.outcome {
+        Log.info("\(name): its state in Castle is \(state)")
+      }
     } catch let error as CustodyError where error.kind == .rejected(status: 404) {
       result.outcome = .unassigned
     } catch let error as CustodyError
@@ -114,14 +145,19 @@ extension Connector {
     return result
   }
 
-  /// Payments to the wallet's other addresses are the exchange's own funds, such as refills.
-  private func findUnassigned(_ receipt: Receipt, _ key: String) {
-    let address = receipt.transfer.address
-    guard journal.state.addresses.contains(address) else { return }
-    findings.append(
-      Finding(
-        subject: receipt.transaction,
-        text: "deposit \(key) paid \(Amount.text(receipt.transfer.amount)) to \(address), which "
-          + "belongs to no account; find its owner, and credit it with 'exctl deposit'"))
+  /// Keeps a finding while a deposit address belongs to no account. Payments to the wallet's other addresses are the
+  /// exchange's own funds, such as refills.
+  private func checkOwner(of receipt: Receipt, _ outcome: ReportedDeposit.Status) throws {
+    let (id, part, address) = (
+      receipt.transaction, String(receipt.output), receipt.transfer.address
+    )
+    guard outcome == .unassigned, receipt.confirmations != nil,
+      journal.state.addresses.contains(address),
+      !journal.state.payments(of: id).contains(where: \.order.isInternal)
+    else { return try resolve(.noOwner, id, part: part) }
+    try keep(
+      .noOwner, id, part: part,
+      "deposit \(receipt.key) paid \(Amount.text(receipt.transfer.amount)) to \(address), which belongs to no "
+        + "account; find its owner, and once it is confirmed, credit it with 'exctl deposit'")
   }
 }

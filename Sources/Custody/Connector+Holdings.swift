@@ -21,9 +21,12 @@ extension Connector {
   func refills(in cold: Activity) throws -> [Spend] {
     try cold.spends.compactMap { spend in
       var refill = spend
-      refill.transfers = try spend.transfers.filter { try chain.owns($0.address, .hot) }
-      guard !refill.transfers.isEmpty else { return nil }
-      refill.transfers += try spend.transfers.filter { try chain.owns($0.address, .cold) }
+      guard try spend.transfers.values.contains(where: { try chain.owns($0.address, .hot) }) else {
+        return nil
+      }
+      refill.transfers = try spend.transfers.filter {
+        try chain.owns($0.value.address, .hot) || chain.owns($0.value.address, .cold)
+      }
       return refill
     }
   }
@@ -35,25 +38,14 @@ extension Connector {
     for spend in spends where spend.confirmations >= needed && spend.fee > 0 {
       let id = spend.transaction
       if bookedFees.contains(id) { continue }
-      if try attempt("the fee of \(id)", subject: id, { try castle.bookFee(spend) }) {
+      try resolve(.staleFee, id)
+      if try attempt("the fee of \(id)", .fee, subject: id, { try castle.bookFee(spend) }) {
         bookedFees.insert(id)
-      } else if !journal.state.accepted.contains(id) {
+      } else if !journal.state.isAccepted(.fee, id) {
         isComplete = false
       }
     }
     return isComplete
-  }
-
-  func findUnknownSpends(in hot: Activity) {
-    for spend in hot.possibleSpends where journal.state.payment(of: spend.transaction) == nil {
-      let note = hot.evicted.contains(spend) ? " (it left the mempool, but can still be mined)" : ""
-      let outputs = spend.transfers.map { "\(Amount.text($0.amount)) to \($0.address)" }
-      findings.append(
-        Finding(
-          subject: spend.transaction,
-          text: "transaction \(spend.transaction) paid \(outputs.joined(separator: ", ")) from the "
-            + "hot wallet, but is not in the journal; find out who made it\(note)"))
-    }
   }
 
   func reportHoldings(_ snapshot: Snapshot, refills: [Spend]) throws {
@@ -78,17 +70,17 @@ extension Connector {
     var hot = Holding(wallet: .hot, amount: snapshot.balances[.hot] ?? 0)
     for spend in snapshot.hot.spends {
       if !bookedFees.contains(spend.transaction) { hot.amount += spend.fee }
-      guard let order = state.payment(of: spend.transaction)?.order else { continue }
-      if order.isSweep {
-        if spend.confirmations == 0 { hot.amount += order.transfer.amount }
-      } else if state.openIDs.contains(order.id) {
-        hot.inFlight += order.transfer.amount
+      for order in state.payments(of: spend.transaction).map(\.order) {
+        if order.isSweep, spend.confirmations == 0 { hot.amount += spend.total }
+        if !order.isInternal, state.openIDs.contains(order.id) {
+          hot.inFlight += order.transfer.amount
+        }
       }
     }
     guard var cold = snapshot.balances[.cold] else { return [hot] }
     for refill in refills {
       if !bookedFees.contains(refill.transaction) { cold += refill.fee }
-      if refill.confirmations == 0 { cold += refill.transfers.reduce(0) { $0 + $1.amount } }
+      if refill.confirmations == 0 { cold += refill.total }
     }
     return [hot, Holding(wallet: .cold, amount: cold)]
   }

@@ -2,10 +2,11 @@
 //
 // Invariants: nothing is signed or broadcast; the journal is tied to a restored cluster only when no
 // finding is left, so the connector cannot pay a withdrawal that may already be paid.
+// Not here: rebuilding the journal (Connector+Rebuild).
 
 /// The operator's decisions for one reconciliation.
 struct Resolutions {
-  /// The withdrawals and transactions whose findings were settled by hand.
+  /// The findings, or the withdrawals and transactions, that were settled by hand.
   var accepted: [String] = []
   /// Transactions of the hot wallet, with the withdrawals that they paid.
   var assigned: [(withdrawal: String, transaction: String)] = []
@@ -14,13 +15,12 @@ struct Resolutions {
 }
 
 extension Connector {
-  /// The findings that no operator has accepted.
-  var openFindings: [Finding] { findings.filter { !journal.state.accepted.contains($0.subject) } }
-
   /// Repairs the differences that need no decision, and leaves the others in `findings`.
   func reconcile(_ resolutions: Resolutions) throws {
     try checkChain()
     let exchange = try connectToCastle(preferring: nil)
+    try takeDismissals()
+    try rebuildAddresses()
     if journal.state.exchange != exchange {
       // Castle may have forgotten that it gave some of these addresses to customers.
       try castle.retireUnusedAddresses()
@@ -30,76 +30,43 @@ extension Connector {
     let snapshot = try snapshot()
     // Skipping history must not move the journal's cursors past deposits that were never reported.
     cursors = (journal.state.position?.hot ?? "", journal.state.position?.cold ?? "")
-    let withdrawals = try castle.allWithdrawals()
+    let withdrawals = try castle.allWithdrawals().map(respelled)
     let byID = Dictionary(withdrawals.map { ($0.id, $0) }) { first, _ in first }
     for (id, transaction) in resolutions.assigned {
       guard let withdrawal = byID[id], try adopt(transaction, for: withdrawal.order) else {
         throw CustodyError("the hot wallet has no transaction \(transaction) that pays '\(id)'")
       }
     }
-    try rebuildJournal(from: withdrawals, snapshot.hot.possibleSpends)
+    try rebuildPayments(from: withdrawals, snapshot.hot.possibleSpends)
     for id in journal.state.payments.keys.sorted() {
-      guard let payment = journal.state.payments[id], !payment.order.isSweep else { continue }
-      try attempt(payment.order.name, subject: id) { try compare(payment, with: byID[id]) }
+      guard let payment = journal.state.payments[id], !payment.order.isInternal else { continue }
+      try attempt(payment.order) { try compare(payment, with: byID[id]) }
     }
     try watchMissingDeposits(snapshot.hot.receipts)
     try report(snapshot)
-    suggestAssignments(snapshot.hot.possibleSpends, withdrawals)
-    try accept(resolutions.accepted)
+    if resolutions.sinceBlock.isEmpty { try findStaleFees(snapshot) }
+    try suggestAssignments(snapshot.hot.possibleSpends, withdrawals)
+    var unused = try accept(resolutions.accepted)
+    // Any other finding may explain a shortfall.
+    if openFindings.isEmpty { try findShortfall() }
+    unused = try accept(unused)
+    if let unknown = unused.first {
+      throw CustodyError("there is no finding about '\(unknown)' to accept")
+    }
     if openFindings.isEmpty, journal.state.exchange != exchange {
       try journal.append(.exchange(exchange))
     }
   }
 
-  private func accept(_ subjects: [String]) throws {
-    let new = subjects.filter { !journal.state.accepted.contains($0) }
-    if let unknown = new.first(where: { id in !findings.contains { $0.subject == id } }) {
-      throw CustodyError("there is no finding about '\(unknown)' to accept")
-    }
-    for subject in new { try journal.append(.accepted(subject)) }
-  }
-
-  // MARK: Rebuilding the journal
-
-  /// Adds the transactions that Castle or the wallet knows, but a lost or outdated journal lacks.
-  private func rebuildJournal(from withdrawals: [Withdrawal], _ spends: [Spend]) throws {
-    for withdrawal in withdrawals {
-      try attempt(withdrawal.order.name, subject: withdrawal.id) {
-        for transaction in withdrawal.transactions { try adopt(transaction, for: withdrawal.order) }
-        let payment = journal.state.payments[withdrawal.id]
-        if withdrawal.state == .sent, case .hold = WithdrawalStep(withdrawal, payment) {
-          throw CustodyError(
-            "it was reported as sent, but neither the journal nor the hot wallet has its current "
-              + "transaction; see 'Restore the journal' in the manual")
-        }
+  /// Dismisses the findings with these ids or subjects. Returns the names that never had a finding.
+  private func accept(_ names: [String]) throws -> [String] {
+    try names.filter { name in
+      for finding in openFindings
+      where finding.isDismissible && (finding.id == name || finding.subject == name) {
+        try journal.append(.accepted(finding.id))
       }
+      return !journal.state.accepted.contains { $0 == name || "\($0):".contains(":\(name):") }
     }
-    for spend in spends where journal.state.payment(of: spend.transaction) == nil {
-      guard spend.transfers.count == 1, let transfer = spend.transfers.first,
-        let found = try chain.recorded(spend.transaction, paying: transfer)
-      else { continue }
-      // A fee bump that both Castle and the journal have lost shares an input with its original.
-      let original = journal.state.payments.values.first {
-        $0.order.transfer == transfer && !$0.versions.isEmpty && $0.canAdd(found)
-      }
-      if let original {
-        try adopt(found.id, for: original.order)
-      } else if transfer.address == settings.cold?.address {
-        try adopt(
-          found.id, for: PaymentOrder(id: PaymentOrder.sweepPrefix + found.id, transfer: transfer))
-      }
-    }
-  }
-
-  /// Copies a transaction from the wallet to the journal. Returns whether the journal now has it.
-  @discardableResult
-  private func adopt(_ id: String, for order: PaymentOrder) throws -> Bool {
-    if let payment = journal.state.payment(of: id) { return payment.order.id == order.id }
-    guard let transaction = try chain.recorded(id, paying: order.transfer) else { return false }
-    try journal.append(.opened(order))
-    try journal.append(.signed(id: order.id, transaction, height: tip.height))
-    Log.info("\(order.name): added \(id) to the journal")
-    return true
   }
 
   // MARK: Comparing
@@ -115,61 +82,96 @@ extension Connector {
     }
   }
 
-  /// Throws if the payment's coins have left the wallet without a matching debit, or the reverse.
-  private func compare(_ payment: Payment, with withdrawal: Withdrawal?) throws {
-    let (order, status) = (payment.order, try status(of: payment))
-    let matching = withdrawal?.order.transfer == order.transfer ? withdrawal : nil
-    let isDebited = matching?.isSettled(by: payment) == true
-    switch status {
-    case .unseen where payment.paidBy != nil:
-      throw CustodyError(
-        "the journal says that it is paid, but the hot wallet lacks the transaction; run "
-          + "rescanblockchain")
-    case .conflicted where isDebited:
-      throw CustodyError("it is confirmed in Castle, but another transaction has spent its coins")
-    case .unseen, .conflicted: return
-    case .mined(let version, let depth) where isDebited && depth >= needed:
-      guard journal.state.openIDs.contains(order.id) else { return }
-      return try journal.append(.closed(id: order.id, transaction: version.id))
-    case .waiting, .mined: if isDebited { return }
-    }
-    let paid = "\(Amount.text(order.transfer.amount)) was paid to \(order.transfer.address)"
-    if let deposit = order.returnedDeposit, matching?.isOpen != true {
-      let remedy = try castle.standing(ofDeposit: deposit)
-        .remedy(for: order, deposit: deposit, isIDUsed: withdrawal != nil)
-      throw CustodyError("\(paid), but Castle has lost this return of a deposit; \(remedy)")
-    }
-    switch matching?.state {
-    case .approved, .sending, .sent:
-      if payment.paidBy != nil { try journal.append(.opened(order)) }
-    case .requested:
-      throw CustodyError(
-        "\(paid), but Castle has lost the approval; run: exctl withdrawal approve \(order.id)")
-    case nil where withdrawal == nil:
-      throw CustodyError(
-        "\(paid), but Castle has lost the request; run: exctl withdrawal request \(order.account) "
-          + "\(settings.asset) \(Amount.text(order.transfer.amount)) --fee \(Amount.text(order.fee)) "
-          + "--network \(settings.network) --address \(order.transfer.address) --id \(order.id)")
-    default:
-      throw CustodyError(
-        "\(paid), but Castle has not debited account \(order.account) for it; debit the account "
-          + "with 'exctl withdrawal create'")
+  /// Notes the booked fees of transactions that a restored wallet or journal no longer knows.
+  private func findStaleFees(_ snapshot: Snapshot) throws {
+    let possible = Set(
+      (snapshot.hot.possibleSpends + snapshot.cold.possibleSpends).map(\.transaction))
+    for (id, fee) in try castle.allFees() where !possible.contains(id) {
+      guard try chain.confirmations(of: id) ?? -needed <= -needed else { continue }
+      note(.staleFee, id, Self.staleFeeText(id, fee) + ", unless rescanblockchain finds it")
     }
   }
 
-  /// Names the open withdrawals that an unknown transaction may have paid.
-  private func suggestAssignments(_ spends: [Spend], _ withdrawals: [Withdrawal]) {
-    let unpaid = withdrawals.filter {
-      $0.isOpen && journal.state.payments[$0.id]?.versions.isEmpty ?? true
-    }
-    for spend in spends where journal.state.payment(of: spend.transaction) == nil {
-      for withdrawal in unpaid where spend.transfers.contains(withdrawal.order.transfer) {
-        findings.append(
-          Finding(
-            subject: spend.transaction,
-            text: "transaction \(spend.transaction) matches \(withdrawal.order.name); if it paid "
-              + "that withdrawal, pass --assign \(withdrawal.id)=\(spend.transaction)"))
+  private func findShortfall() throws {
+    guard let reserve = try castle.reserve() else { return }
+    // A restored cluster does not know yet that the journal's open payments are in flight.
+    let own = reportedHoldings?.holdings.first?.inFlight ?? 0
+    let covered =
+      try reserve.amount(at: "held") + reserve.amount(at: "arrears")
+      + max(own, reserve.amount(at: "inFlight"))
+    let missing = try reserve.amount(at: "owed") + reserve.amount(at: "uncredited") - covered
+    guard missing > 0 else { return }
+    note(
+      .shortfall, settings.asset, part: Amount.text(missing),
+      "the wallets hold \(Amount.text(missing)) \(settings.asset) less than Castle owes; if a wallet was restored, run "
+        + "keypoolrefill with a larger number and rescanblockchain; if you know the cause, pass --accept "
+        + settings.asset)
+  }
+
+  /// Notes a finding if the payment's coins have left the wallet without a matching debit, or the reverse. Reopens such
+  /// a payment, so that the running connector keeps reporting it.
+  private func compare(_ payment: Payment, with withdrawal: Withdrawal?) throws {
+    let (id, status) = (payment.id, try status(of: payment))
+    let matching = withdrawal?.order.transfer == payment.order.transfer ? withdrawal : nil
+    let (isDebited, isOpen) = (
+      matching?.isSettled(by: payment) == true, journal.state.openIDs.contains(id)
+    )
+    var finding: (kind: Finding.Kind, text: String)?
+    switch status {
+    case .unseen where payment.paidBy != nil || isDebited:
+      finding = (
+        .unpaid, "it was paid, but the hot wallet lacks the transaction; run rescanblockchain"
+      )
+    case .conflicted where isDebited:
+      finding = (.unpaid, "it is confirmed in Castle, but another transaction has spent its coins")
+    case .unseen, .conflicted: return
+    case .mined(let version, let depth) where isDebited && depth >= needed:
+      // The running connector closes a payment that a reorganisation may have affected.
+      guard isOpen, depth >= watchedDepth || payment.versions.count == 1,
+        !journal.state.isAccepted(.unpaid, id)
+      else {
+        return
       }
+      return try journal.append(
+        .closed(id: id, transaction: version.id, height: tip.height - depth))
+    case .waiting, .mined:
+      if !isDebited {
+        let verb = status == .waiting ? "is being paid" : "was paid"
+        finding = try missingDebit(payment.order, withdrawal, verb).map { (.undebited, $0) }
+      }
+      if case .mined = status, isDebited { return }
+    }
+    if let finding {
+      if journal.state.isAccepted(finding.kind, id) { return }
+      note(finding.kind, id, "\(payment.order.name): \(finding.text)")
+    }
+    if !isOpen { try journal.append(.opened(payment.order)) }
+  }
+
+  /// Returns the remedy for a payment that Castle has not debited, or `nil` if the connector can still confirm it.
+  private func missingDebit(_ order: PaymentOrder, _ withdrawal: Withdrawal?, _ verb: String) throws
+    -> String?
+  {
+    let matching = withdrawal?.order.transfer == order.transfer ? withdrawal : nil
+    let paid = "\(Amount.text(order.transfer.amount)) \(verb) to \(order.transfer.address)"
+    if let deposit = order.returnedDeposit, matching?.isOpen != true {
+      let remedy = try castle.standing(ofDeposit: deposit)
+        .remedy(for: order, deposit: deposit, isIDUsed: withdrawal != nil)
+      return "\(paid), but Castle has lost this return of a deposit; \(remedy)"
+    }
+    switch matching?.state {
+    case .approved, .sending, .sent: return nil
+    case .requested:
+      return "\(paid), but Castle has lost the approval; run: exctl withdrawal approve \(order.id)"
+    case nil where withdrawal == nil:
+      return
+        "\(paid), but Castle has lost the request; run: exctl withdrawal request \(order.account) "
+        + "\(settings.asset) \(Amount.text(order.transfer.amount)) --fee \(Amount.text(order.fee)) "
+        + "--network \(settings.network) --address \(order.transfer.address) --id \(order.id)"
+    default:
+      return
+        "\(paid), but Castle has not debited account \(order.account) for it; debit the account "
+        + "with 'exctl withdrawal create'"
     }
   }
 }

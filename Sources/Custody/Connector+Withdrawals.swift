@@ -1,229 +1,227 @@
-// Connector+Withdrawals: pays withdrawals exactly once, and sweeps surplus coins to the cold wallet.
+// Connector+Withdrawals: claims withdrawals, and signs one transaction for each batch of them.
 //
-// The order is: journal the intent, claim, sign, journal, report, broadcast, confirm.
-// Invariants: only transactions from the journal are broadcast; a withdrawal's transaction is
-// broadcast only after Castle has accepted its report.
-// Not here: the decisions (PaymentStatus, FeePolicy), network fees (Connector+Holdings).
+// The order is: sign, journal the intent, claim, journal the transaction. A signature that is not in the journal is
+// never broadcast, and signing first keeps a withdrawal unclaimed while the wallet cannot pay it.
+// Not here: everything after the first signature (Connector+Payments), the exchange's own transfers (Connector+Sweeps).
 
 extension Connector {
   /// A long work list must not delay deposits.
-  private static let claimsPerRoundMax = 100
-  /// Castle records at most 32 replacements of a transaction.
-  private static let versionsMax = 32
+  private static let batchMax = 100
+  /// A batch waits for at most this many rounds while it is still growing.
+  private static let gatherRoundsMax = 6
 
   func makePayments() throws {
-    try chain.reserve(reservedInputs)
-    let work = try castle.workList()
-    let estimate = try chain.feeRate(blocks: settings.fees.targetBlocks)
-    gauges.feeEstimate = estimate
-    var (claims, unfunded) = (0, 0)
-    // The coins are listed again only after a payment may have spent some.
-    var unspent: CoinSelection?
-    // Claimed withdrawals have the first choice of coins.
-    for withdrawal in work.filter({ $0.state != .approved })
-      + work.filter({ $0.state == .approved })
-    {
-      try attempt(withdrawal.order.name, subject: withdrawal.id) {
-        guard WithdrawalStep(withdrawal, journal.state.payments[withdrawal.id]) == .claimIfFunded
-        else {
-          unspent = nil
-          return try advance(withdrawal, estimate: estimate)
-        }
-        guard claims < Self.claimsPerRoundMax else { return }
-        let coins = try unspent ?? spendableCoins(estimate)
-        unspent = coins
-        guard withdrawal.order.transfer.amount <= coins.capacity else {
-          unfunded += 1
-          return
-        }
-        (claims, unspent) = (claims + 1, nil)
-        try advance(withdrawal, estimate: estimate, coins: coins)
-      }
+    try takeDismissals()
+    try chain.reserve(journal.state.reservedInputs)
+    let work = try castle.workList().map(respelled)
+    try beginPayments(blocks: settings.fees.targetBlocks)
+    current.work = Dictionary(work.map { ($0.id, $0) }) { first, _ in first }
+    gauges.feeEstimate = current.estimate
+    // Signed payments have the first choice of coins.
+    try advanceSigned()
+    gauges.unfundedWithdrawals = 0
+    var unfunded: Int64?
+    if try current.canSign && !stop.isSet {
+      try attempt("the withdrawals") { unfunded = try startBatch(from: unsigned(in: work)) }
     }
-    if claims == 0, unfunded == 0 {
-      try attempt("the sweep") { try startSweep(estimate: estimate) }
-    }
-    let listed = Set(work.map(\.id))
-    for payment in journal.state.open where !listed.contains(payment.order.id) {
-      try attempt(payment.order.name, subject: payment.order.id) {
-        try payment.order.isSweep ? advance(sweep: payment, estimate: estimate) : watch(payment)
-      }
+    if let unfunded {
+      try attempt("the sweep") { try startSweep(leaving: unfunded) }
+      try attempt("the consolidation") { try startConsolidation() }
     }
     let signed = journal.state.open.filter { !$0.versions.isEmpty }
-    gauges.unfundedWithdrawals = Int64(unfunded)
+    let heights = signed.filter { !$0.order.isConsolidation }.flatMap(journal.state.versions).map(
+      \.height)
     gauges.openPayments = Int64(signed.count)
-    gauges.overdueBlocks = signed.map { max(0, tip.height - $0.firstHeight - needed) }.max() ?? 0
+    gauges.overdueBlocks = heights.min().map { max(0, tip.height - $0 - needed) } ?? 0
   }
 
-  // MARK: Withdrawals
+  /// Reads the fee estimate for confirmation within `blocks`, and whether the wallet can sign.
+  func beginPayments(blocks: Int64) throws {
+    current = PaymentRound(
+      estimate: try chain.feeRate(blocks: blocks), canSign: try !chain.isLocked())
+    if !current.canSign { note(.failure, "locked", settings.lockedMessage) }
+  }
 
-  /// - Parameter coins: the spendable coins, if the caller has just listed them.
-  private func advance(_ withdrawal: Withdrawal, estimate: Int64, coins: CoinSelection? = nil)
-    throws
-  {
-    let id = withdrawal.id
-    try checkOnlyReturn(withdrawal.order)
-    switch WithdrawalStep(withdrawal, journal.state.payments[id]) {
-    case .hold(let reason): throw CustodyError(reason)
-    case .claim, .claimIfFunded:
-      try open(withdrawal)
-      guard let claimed = try castle.claim(id), claimed.state != .approved else { return }
-      try advance(claimed, estimate: estimate, coins: coins)
-    case .sign:
-      try open(withdrawal)
-      do {
-        let transaction = try chain.sign(
-          withdrawal.order.transfer, from: coins ?? spendableCoins(estimate), replacing: nil)
-        try record(transaction, for: id)
-      } catch let error as CustodyError where error.kind == .unpayable {
-        try castle.fail(id, note: error.description)
-        Log.warning("withdrawal \(id) failed: \(error)")
-        return try close(id, paidBy: nil)
+  /// Gives a withdrawal the journal's spelling of its address, if both have the same script.
+  func respelled(_ withdrawal: Withdrawal) throws -> Withdrawal {
+    let own = withdrawal.order.transfer.address
+    guard let known = journal.state.payments[withdrawal.id]?.order.transfer.address, known != own,
+      let script = try chain.script(of: known), try script == chain.script(of: own)
+    else { return withdrawal }
+    var respelled = withdrawal
+    respelled.order.transfer.address = known
+    return respelled
+  }
+
+  /// Returns the withdrawals that need their first transaction, the claimed ones first.
+  private func unsigned(in work: [Withdrawal]) throws -> [Withdrawal] {
+    let found = try work.filter { withdrawal in
+      let payment = journal.state.payments[withdrawal.id]
+      guard payment?.versions.isEmpty ?? true else { return false }
+      return try attempt(withdrawal.order) {
+        try checkOnlyReturn(withdrawal.order)
+        if case .hold(let reason) = WithdrawalStep(withdrawal, payment) {
+          throw CustodyError(reason)
+        }
       }
-      try deliver(withdrawal, estimate: estimate)
-    case .deliver:
-      try open(withdrawal)
-      try deliver(withdrawal, estimate: estimate)
     }
+    let approved = found.filter { $0.state == .approved }
+    // Withdrawals that cannot be claimed must not keep coins in the hot wallet.
+    return try found.filter { $0.state != .approved }
+      + (approved.isEmpty || castle.areWithdrawalsOpen() ? approved : [])
   }
 
-  /// Opens the withdrawal's payment. After a restore, this reopens one that is already paid.
-  private func open(_ withdrawal: Withdrawal) throws {
+  /// Signs and publishes one transaction for as many withdrawals as the coins can pay.
+  /// - Returns: the sum of the withdrawals that wait for coins, or `nil` if others still wait for a batch.
+  private func startBatch(from waiting: [Withdrawal]) throws -> Int64? {
+    guard !waiting.isEmpty else { return 0 }
+    let coins = try spendableCoins()
+    var (batch, total, unfunded): ([Withdrawal], Int64, Int64) = ([], 0, 0)
+    for withdrawal in waiting where batch.count < Self.batchMax {
+      // Castle can stop a return at any time, which must not affect other payments.
+      if let first = batch.first,
+        [first, withdrawal].contains(where: { $0.order.returnedDeposit != nil })
+      {
+        continue
+      }
+      guard withdrawal.order.transfer.amount <= coins.capacity(outputs: batch.count + 1) - total
+      else {
+        unfunded += 1
+        continue
+      }
+      batch.append(withdrawal)
+      total += withdrawal.order.transfer.amount
+    }
+    gauges.unfundedWithdrawals = unfunded
+    guard !isGrowing(batch) else { return nil }
+    try pay(batch, from: coins)
+    return batch.count + Int(unfunded) == waiting.count ? waiting.map(\.order).total - total : nil
+  }
+
+  /// Returns whether the batch should wait for another round, because withdrawals are still arriving.
+  private func isGrowing(_ batch: [Withdrawal]) -> Bool {
+    let ids = Set(batch.map(\.id))
+    let waits =
+      !ids.isSubset(of: gathered.ids) && gathered.rounds < Self.gatherRoundsMax
+      && ids.count < Self.batchMax
+    gathered = (ids, waits ? gathered.rounds + 1 : 0)
+    return waits
+  }
+
+  private func pay(_ batch: [Withdrawal], from coins: CoinSelection) throws {
+    guard !batch.isEmpty else { return }
+    var (payable, transaction): (_, SignedTransaction?) = (batch, nil)
+    do {
+      transaction = try sign(batch.map(\.order), from: coins)
+    } catch let error as CustodyError where !error.endsRound {
+      payable = try batch.filter { try isPayable($0, from: coins) }
+    }
+    let claimed = try payable.filter { withdrawal in
+      var isClaimed = false
+      try attempt(withdrawal.order) { isClaimed = try claim(withdrawal) }
+      return isClaimed
+    }
+    guard !claimed.isEmpty, try !stop.isSet else { return }
+    if claimed != batch { transaction = nil }
+    try record(transaction ?? sign(claimed.map(\.order), from: coins))
+    try publish(claimed.compactMap { journal.state.payments[$0.id] })
+  }
+
+  /// Tries to sign a withdrawal alone, and refunds it if the chain can never carry it.
+  private func isPayable(_ withdrawal: Withdrawal, from coins: CoinSelection) throws -> Bool {
+    var isPayable = false
+    try attempt(withdrawal.order) {
+      do {
+        _ = try sign([withdrawal.order], from: coins)
+        isPayable = true
+      } catch let error as CustodyError where error.kind == .unpayable {
+        guard try claim(withdrawal) else { return }
+        try castle.fail(withdrawal.id, note: error.description)
+        Log.warning("withdrawal \(withdrawal.id) failed: \(error)")
+        try close(withdrawal.id, paidBy: nil)
+      }
+    }
+    return isPayable
+  }
+
+  /// Opens the withdrawal's payment, and claims it. After a restore, this reopens one that is already paid.
+  /// - Returns: whether this connector has the claim.
+  func claim(_ withdrawal: Withdrawal) throws -> Bool {
     let (id, transfer) = (withdrawal.id, withdrawal.order.transfer)
-    if journal.state.openIDs.contains(id), journal.state.payments[id]?.order.transfer == transfer {
-      return
+    if !journal.state.openIDs.contains(id) || journal.state.payments[id]?.order.transfer != transfer
+    {
+      guard let order = try castle.withdrawal(id).map(respelled)?.order, order.transfer == transfer
+      else {
+        throw CustodyError("Castle's lists disagree about this withdrawal")
+      }
+      try journal.append(.opened(order))
     }
-    guard let order = try castle.withdrawal(id)?.order, order.transfer == transfer else {
-      throw CustodyError("Castle's lists disagree about this withdrawal")
+    guard withdrawal.state == .approved else { return true }
+    guard let claimed = try castle.claim(id).map(respelled), claimed.state != .approved else {
+      return false
     }
-    try journal.append(.opened(order))
+    current.work[id] = claimed
+    // A repeated claim can show a transaction that the work list did not have yet.
+    return claimed.transactions.isEmpty
   }
 
-  private func deliver(_ withdrawal: Withdrawal, estimate: Int64) throws {
-    guard let payment = journal.state.payments[withdrawal.id] else { return }
-    var known = withdrawal.transactions
-    func report(_ version: SignedTransaction) throws {
-      if known.contains(version.id) { return }
-      try castle.reportSent(withdrawal.id, version, replacing: known.last)
-      known.append(version.id)
+  // MARK: Signing
+
+  func sign(_ orders: [PaymentOrder], from coins: CoinSelection) throws -> SignedTransaction {
+    guard let inputs = coins.select(orders.total, outputs: orders.count) else {
+      throw CustodyError("the hot wallet has too few confirmed coins")
     }
-    for version in payment.versions { try report(version) }
-    let status = try status(of: payment)
-    switch status {
-    case .unseen, .waiting: try publish(payment, status, estimate: estimate, report: report)
-    case .mined(let version, let depth) where depth >= needed:
-      try castle.confirm(withdrawal.id, version)
-      try close(withdrawal.id, paidBy: version.id)
-    case .conflicted(let depth) where depth >= needed:
-      throw CustodyError(
-        "another transaction has spent its coins; run 'excustody reconcile', and if that finds no "
-          + "payment, refund it with 'exctl withdrawal fail'")
-    case .mined, .conflicted: break
-    }
+    return try chain.sign(
+      Draft(
+        orders: orders, inputs: inputs, change: changeAddress(), feeRate: coins.feeRate,
+        feeMax: settings.fees.feeMax))
   }
 
-  /// Handles an open payment whose withdrawal an operator has closed or taken back.
-  private func watch(_ payment: Payment) throws {
-    let id = payment.order.id
-    let withdrawal = try castle.withdrawal(id)
-    let step = OrphanStep(
-      payment, try status(of: payment), withdrawal, needed: needed,
-      isAccepted: journal.state.accepted.contains(id))
-    switch step {
-    case .close(let transaction): try close(id, paidBy: transaction)
-    case .broadcast:
-      let reported = payment.versions.last { withdrawal?.transactions.contains($0.id) == true }
-      if let reported { try chain.broadcast(reported) }
-    case .alert:
-      throw CustodyError(
-        "the chain contradicts its state in Castle (\(withdrawal?.state.rawValue ?? "unknown")); "
-          + "run 'excustody reconcile'")
-    case .wait: break
+  /// Returns the same address until a transaction in the journal has it. A restored wallet finds its coins only if few
+  /// unused keys lie between them.
+  func changeAddress() throws -> String {
+    if let change = journal.state.change, !change.isUsed { return change.address }
+    let address = try chain.newChangeAddress()
+    try journal.append(.change(address))
+    return address
+  }
+
+  /// Returns the coins that no reorganisation within the network's confirmations can remove.
+  func spendableCoins(feeRate: Int64? = nil) throws -> CoinSelection {
+    let reserved = journal.state.reservedInputs
+    let coins = try chain.coins().filter { coin in
+      guard coin.confirmations > 0, !reserved.contains(coin.name) else { return false }
+      // Change returns after a reorganisation, unless another version of its transaction takes its place.
+      let payments = journal.state.payments(of: coin.name.coinTransaction)
+      return coin.confirmations >= needed
+        || (!payments.isEmpty && payments.allSatisfy { $0.versions.count == 1 })
     }
+    return CoinSelection(
+      coins, feeRate: feeRate ?? settings.fees.rate(estimate: current.estimate),
+      feeMax: settings.fees.feeMax)
   }
 
-  // MARK: Sweeps
-
-  private func startSweep(estimate: Int64) throws {
-    guard let cold = settings.cold, gauges.balances[.hot] ?? 0 > cold.hotMax,
-      !journal.state.open.contains(where: \.order.isSweep)
-    else { return }
-    let (balance, coins) = (try chain.balance(.hot), try spendableCoins(estimate))
-    let transfer = Transfer(
-      address: cold.address, amount: min(balance - cold.hotTarget, coins.capacity))
-    // Coins that are not spendable yet are swept later, rather than in many small transactions.
-    guard balance > cold.hotMax, 2 * transfer.amount >= cold.hotMax - cold.hotTarget else { return }
-    let transaction = try chain.sign(transfer, from: coins, replacing: nil)
-    let order = PaymentOrder(id: PaymentOrder.sweepPrefix + transaction.id, transfer: transfer)
-    try journal.append(.opened(order))
-    try record(transaction, for: order.id)
-  }
-
-  private func advance(sweep: Payment, estimate: Int64) throws {
-    let id = sweep.order.id
-    guard !sweep.versions.isEmpty else { return try close(id, paidBy: nil) }
-    let status = try status(of: sweep)
-    switch status {
-    case .unseen, .waiting: try publish(sweep, status, estimate: estimate) { _ in }
-    case .mined(let version, let depth) where depth >= needed: try close(id, paidBy: version.id)
-    case .conflicted(let depth) where depth >= needed: try close(id, paidBy: nil)
-    case .mined, .conflicted: break
-    }
-  }
-
-  // MARK: Transactions
-
-  /// Broadcasts the latest version, and replaces it with a higher fee if it has waited too long.
-  /// `report` must succeed before a replacement is broadcast.
-  private func publish(
-    _ payment: Payment, _ status: PaymentStatus, estimate: Int64,
-    report: (SignedTransaction) throws -> Void
-  ) throws {
-    // Reconciling can add a replaced version to the journal after its replacement.
-    guard let latest = payment.versions.max(by: { $0.fee < $1.fee }) else { return }
-    // The node rejects a transaction whose fee has become too low, and a replacement cures that.
-    let isBroadcast = try attempt(payment.order.name, subject: payment.order.id) {
-      try chain.broadcast(latest)
-    }
-    let blocks = tip.height - payment.latestHeight
-    guard status == .waiting || !isBroadcast, payment.versions.count < Self.versionsMax,
-      let rate = settings.fees.bumpedRate(from: latest.feeRate, estimate: estimate, after: blocks)
-    else { return }
-    let replacement = try chain.sign(
-      payment.order.transfer, from: spendableCoins(rate), replacing: latest)
-    try record(replacement, for: payment.order.id)
-    try report(replacement)
-    try chain.broadcast(replacement)
-  }
-
-  private func record(_ transaction: SignedTransaction, for id: String) throws {
-    try journal.append(.signed(id: id, transaction, height: tip.height))
-    if let order = journal.state.payments[id]?.order {
+  func record(_ signed: SignedTransaction) throws {
+    var transaction = signed
+    transaction.height = tip.height
+    try journal.append(.signed(transaction))
+    for order in journal.state.payments(of: transaction.id).map(\.order) {
+      let amount =
+        order.takesRest ? "\(transaction.inputs.count) coins" : Amount.text(order.transfer.amount)
       Log.info(
-        "\(order.name): signed \(transaction.id), which pays \(Amount.text(order.transfer.amount)) "
-          + "to \(order.transfer.address) with a fee of \(Amount.text(transaction.fee))")
+        "\(order.name): signed \(transaction.id), which pays \(amount) to \(order.transfer.address) with a fee of "
+          + Amount.text(transaction.fee))
     }
     try chain.reserve(Set(transaction.inputs))
   }
+}
 
-  private func close(_ id: String, paidBy transaction: String?) throws {
-    guard let payment = journal.state.payments[id] else { return }
-    try chain.release(payment.inputs)
-    try journal.append(.closed(id: id, transaction: transaction))
-    Log.info("\(payment.order.name): " + (transaction.map { "paid by \($0)" } ?? "not paid"))
-  }
+extension [PaymentOrder] {
+  var total: Int64 { reduce(0) { $0 + $1.transfer.amount } }
+}
 
-  func status(of payment: Payment) throws -> PaymentStatus {
-    PaymentStatus(
-      payment.versions, depths: try payment.versions.map { try chain.confirmations(of: $0.id) })
-  }
-
-  private var reservedInputs: Set<String> { Set(journal.state.open.flatMap(\.inputs)) }
-
-  private func spendableCoins(_ estimate: Int64) throws -> CoinSelection {
-    try chain.coins(
-      CoinCriteria(
-        feeRate: settings.fees.rate(estimate: estimate), confirmations: needed,
-        reserved: reservedInputs, isOwn: { [journal] in journal.state.paymentIDs[$0] != nil }))
+extension Settings {
+  var lockedMessage: String {
+    "the wallet '\(hotWallet)' is locked, so nothing is paid; unlock it with walletpassphrase"
   }
 }

@@ -3,14 +3,7 @@
 // Invariants: the process may be killed at any point, because every round starts from the journal,
 // the chain and Castle; no work is done while the chain node is behind the journal, or while Castle
 // is a different cluster than the journal names.
-// Not here: the work itself (Connector+Deposits, +Withdrawals, +Returns, +Holdings, +Reconcile).
-
-/// A problem that needs an operator.
-struct Finding: Hashable {
-  /// The withdrawal id or transaction id that `reconcile --accept` takes.
-  var subject: String
-  var text: String
-}
+// Not here: the work itself (the other Connector+ files).
 
 /// The wallets' state at one block.
 struct Snapshot {
@@ -20,21 +13,37 @@ struct Snapshot {
   var balances: [Wallet: Int64]
 }
 
+/// The figures that one round of payments reads only once.
+struct PaymentRound {
+  /// The work list, by id, with this round's claims and reports.
+  var work: [String: Withdrawal] = [:]
+  var estimate: Int64 = 0
+  /// Whether the hot wallet can sign.
+  var canSign = false
+  /// The results of `Chain.confirmations`.
+  var depths: [String: Int64?] = [:]
+  /// The unmined transactions whose fees were looked up in Castle.
+  var checkedFees: Set<String> = []
+}
+
 /// Connects one chain to one network in Castle.
 final class Connector {
-  /// Transactions are watched for reorganisations until they are at least this deep.
-  private static let watchedBlocks: Int64 = 100
+  /// Transactions are watched for reorganisations until they are at least this deep. A coinbase output matures
+  /// before that, at 101 confirmations.
+  private static let watchedBlocks: Int64 = 120
 
   let settings: Settings
   let chain: any Chain
   let castle: CastleClient
   let journal: Journal
+  let stop: PaymentStop
 
   /// The tip, and the network's required confirmations, in the current round.
   var tip = ChainTip(hash: "", height: 0, work: "")
   var needed: Int64 = 1
   var findings: [Finding] = []
   var gauges = Gauges()
+  var current = PaymentRound()
 
   // The following properties only avoid repeated requests.
   var cursors: (hot: String, cold: String)
@@ -42,10 +51,15 @@ final class Connector {
   var bookedFees: Set<String> = []
   var reportedHoldings: (holdings: [Holding], height: Int64, time: Double)?
   var unsentAddresses: [String] = []
+  /// The withdrawals that wait for more to join their batch, and the rounds for which the first has waited.
+  var gathered: (ids: Set<String>, rounds: Int) = ([], 0)
+  /// The block at which a consolidation was last considered.
+  var consolidationBlock = ""
   private var isScaleChecked = false
 
   init(_ settings: Settings, chain: any Chain, castle: CastleClient, journal: Journal) {
     (self.settings, self.chain, self.castle, self.journal) = (settings, chain, castle, journal)
+    stop = PaymentStop(settings)
     cursors = (journal.state.position?.hot ?? "", journal.state.position?.cold ?? "")
   }
 
@@ -55,24 +69,27 @@ final class Connector {
   func round() throws {
     findings = []
     try checkChain()
+    // This must work without Castle, which may be the cause of the emergency.
+    if try stop.isSet {
+      note(
+        .failure, "stopped",
+        "payments are stopped by 'excustody evacuate'; run 'excustody resume' to continue")
+      try attempt("the evacuation") { try evacuate() }
+    }
     try checkExchange(connectToCastle(preferring: journal.state.exchange))
     // Deposits come first, because a reversal switches withdrawals off.
-    try attempt("the wallets") { try report(snapshot()) }
+    var isCaughtUp = false
+    try attempt("the wallets") { isCaughtUp = try report(snapshot()) }
     try attempt("the address stock") { try fillAddressStock() }
     try attempt("the payments") { try makePayments() }
-  }
-
-  /// Runs `work`. An error that concerns only this work becomes a finding.
-  /// - Returns: whether the work succeeded.
-  @discardableResult
-  func attempt(_ name: String, subject: String? = nil, _ work: () throws -> Void) throws -> Bool {
-    do {
-      try work()
-      return true
-    } catch let error as CustodyError where !error.endsRound {
-      findings.append(Finding(subject: subject ?? name, text: "\(name): \(error)"))
-      return false
+    // While the cursors lag, the wallet still lists old payments, which would be unknown once they are archived.
+    if isCaughtUp, journal.needsCompaction {
+      try attempt("the journal") {
+        try recordPosition()
+        try journal.compact(closedBefore: tip.height - 2 * watchedDepth)
+      }
     }
+    try attempt("the findings") { try publishFindings() }
   }
 
   // MARK: Checks
@@ -92,12 +109,28 @@ final class Connector {
           + "\(first), but the node's is \(genesis)", .paused(.wrongChain))
     }
     try checkNotBehind()
-    if let address = journal.state.latestAddress, try !chain.owns(address, .hot) {
+    try checkAddresses()
+  }
+
+  /// Detects a wrong wallet, and one that was restored without its newer keys or labels.
+  private func checkAddresses() throws {
+    let latest = journal.state.latestAddress
+    for (kind, address) in [("deposit", latest), ("change", journal.state.change?.address)] {
+      guard let address, try !chain.owns(address, .hot) else { continue }
       throw CustodyError(
-        "the wallet '\(settings.hotWallet)' lacks the deposit address \(address); load the right "
-          + "wallet, or run keypoolrefill and rescanblockchain if it was restored", .paused(.wallet)
-      )
+        "the wallet '\(settings.hotWallet)' lacks the \(kind) address \(address); load the right wallet, or, if it "
+          + "was restored, \(Self.rescanRemedy(keys: journal.state.addresses.count))",
+        .paused(.wallet))
     }
+    if let latest, try !chain.listsPayments(to: latest) {
+      _ = try chain.listPayments(to: journal.state.addressesInOrder)
+      Log.info("labelled the deposit addresses in the restored wallet")
+    }
+  }
+
+  /// Returns the commands that make a restored wallet find the coins of this many addresses.
+  static func rescanRemedy(keys: Int) -> String {
+    "run 'keypoolrefill \(keys + 1_000)' and 'rescanblockchain'"
   }
 
   /// A node that crashed restarts at a lower height. Its reports would reverse credited deposits.
@@ -142,10 +175,11 @@ final class Connector {
     for _ in 0..<10 {
       let hot = try chain.activity(.hot, since: cursors.hot, depth: watchedDepth)
       var snapshot = Snapshot(
-        tip: tip, hot: hot, cold: Activity(), balances: [.hot: try chain.balance(.hot)])
+        tip: tip, hot: hot, cold: Activity(),
+        balances: [.hot: try chain.balance(.hot, evicted: hot.evicted)])
       if settings.cold != nil {
         snapshot.cold = try chain.activity(.cold, since: cursors.cold, depth: watchedDepth)
-        snapshot.balances[.cold] = try chain.balance(.cold)
+        snapshot.balances[.cold] = try chain.balance(.cold, evicted: snapshot.cold.evicted)
       }
       tip = try chain.tip()
       try checkNotBehind()
@@ -154,18 +188,24 @@ final class Connector {
     throw CustodyError("the chain node is connecting blocks too quickly", .paused(.chainSyncing))
   }
 
-  /// Reports deposits, network fees and holdings. The cursors move once Castle has accepted them.
-  func report(_ snapshot: Snapshot) throws {
-    if journal.state.position?.tip != snapshot.tip {
-      try journal.append(
-        .position(ScanPosition(tip: snapshot.tip, hot: cursors.hot, cold: cursors.cold)))
-    }
+  /// Reports deposits, network fees and holdings.
+  /// - Returns: whether Castle has accepted all of them, so that the cursors have moved.
+  @discardableResult
+  func report(_ snapshot: Snapshot) throws -> Bool {
+    try reopenReorganised(snapshot.hot)
+    if journal.state.position?.tip != tip { try recordPosition() }
+    try findUnexplained(in: snapshot)
     let areDepositsSettled = try reportDeposits(snapshot.hot.receipts)
     let refills = try refills(in: snapshot.cold)
     let areFeesBooked = try bookFees(snapshot.hot.spends + refills)
-    findUnknownSpends(in: snapshot.hot)
     try reportHoldings(snapshot, refills: refills)
-    if areDepositsSettled, areFeesBooked { cursors = (snapshot.hot.cursor, snapshot.cold.cursor) }
+    guard areDepositsSettled, areFeesBooked else { return false }
+    cursors = (snapshot.hot.cursor, snapshot.cold.cursor)
+    return true
+  }
+
+  private func recordPosition() throws {
+    try journal.append(.position(ScanPosition(tip: tip, hot: cursors.hot, cold: cursors.cold)))
   }
 }
 

@@ -24,6 +24,8 @@ struct CustodyError: Error, CustomStringConvertible {
     case unpayable
     /// The journal could not be written. The process must stop.
     case journal
+    /// Another process has the journal's lock.
+    case journalInUse
     /// One operation failed. Other work can continue.
     case failed
   }
@@ -39,7 +41,7 @@ struct CustodyError: Error, CustomStringConvertible {
   /// Whether the error affects all work, rather than one deposit or payment.
   var endsRound: Bool {
     switch kind {
-    case .paused, .journal: true
+    case .paused, .journal, .journalInUse: true
     case .rejected, .node, .unpayable, .failed: false
     }
   }

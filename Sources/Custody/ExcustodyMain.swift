@@ -21,7 +21,10 @@ import Support
       journal cannot be written.
       """,
     version: ProductVersion.current,
-    subcommands: [RunCommand.self, ConfigCommand.self, ReconcileCommand.self, RefillCommand.self])
+    subcommands: [
+      RunCommand.self, ConfigCommand.self, ReconcileCommand.self, RefillCommand.self,
+      EvacuateCommand.self, ResumeCommand.self,
+    ])
 
   static func main() {
     do {
@@ -51,7 +54,10 @@ extension Settings {
   }
 
   /// Returns a connector that holds the journal's lock.
-  func makeConnector() throws -> Connector {
-    Connector(self, chain: makeChain(), castle: try makeClient(), journal: try Journal(journal))
+  /// - Parameter withArchive: whether it needs the journal's old payments too.
+  func makeConnector(withArchive: Bool = false) throws -> Connector {
+    Connector(
+      self, chain: makeChain(), castle: try makeClient(),
+      journal: try Journal(journal, unpacking: withArchive))
   }
 }

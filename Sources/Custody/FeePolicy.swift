@@ -6,15 +6,19 @@ struct FeePolicy: Equatable {
   var rateMax: Int64
   var targetBlocks: Int64
   var bumpBlocks: Int64
+  /// The highest fee of one transaction.
+  var feeMax: Int64
 
   /// Nodes relay a replacement only if it pays at least 1 more. The second unit covers rounding.
   private static let stepMin: Int64 = 2
 
-  /// Returns the rate for a new transaction.
-  func rate(estimate: Int64) -> Int64 { min(max(estimate, rateMin), rateMax) }
+  /// Returns the rate for a new transaction. It is never so high that `feeMax` prevents every payment.
+  func rate(estimate: Int64) -> Int64 {
+    min(max(estimate, rateMin), rateMax, feeMax / CoinSelection.smallestSize)
+  }
 
   /// Returns the rate for replacing a transaction that has waited for `blocks`, or `nil` if it is
-  /// too early or the ceiling leaves no room.
+  /// too early or the rate is at its maximum.
   func bumpedRate(from old: Int64, estimate: Int64, after blocks: Int64) -> Int64? {
     let new = rate(estimate: max(estimate, old + max(Self.stepMin, old / 4)))
     return blocks >= bumpBlocks && new >= old + Self.stepMin ? new : nil

@@ -44,7 +44,10 @@ final class Monitor: Sendable {
       if state.pause != nil { Log.info("working at block \(gauges.height ?? 0)") }
       let old = Set(state.findings)
       for finding in findings where !old.contains(finding) { Log.warning(finding) }
-      if isLow(gauges), !isLow(state.gauges) {
+      // A new wallet is empty.
+      if isLow(gauges), !isLow(state.gauges),
+        gauges.balances[.hot] != 0 || state.gauges.height != nil
+      {
         Log.warning("the hot wallet is below hot-min; refill it with 'excustody refill'")
       }
       state = State(pause: nil, findings: findings, gauges: gauges)
@@ -52,8 +55,13 @@ final class Monitor: Sendable {
   }
 
   /// Records a round that could not work. The earlier figures and findings stay.
-  func paused(_ reason: Pause, _ message: String) {
+  func paused(_ reason: Pause, _ message: String, findings: [String]) {
     state.withLock { state in
+      let known = Set(state.findings)
+      for finding in findings where !known.contains(finding) {
+        Log.warning(finding)
+        state.findings.append(finding)
+      }
       if state.pause?.message != message { Log.warning("paused: \(message)") }
       (state.pause, state.roundTime) = ((reason, message), Int64(time(nil)))
     }

@@ -9,7 +9,7 @@ enum PaymentStatus: Equatable {
   /// A version has been broadcast and may still be mined.
   case waiting
   case mined(SignedTransaction, confirmations: Int64)
-  /// A foreign transaction with this many confirmations has spent an input.
+  /// Another transaction with this many confirmations has spent an input, or an input of an ancestor.
   case conflicted(confirmations: Int64)
 
   /// - Parameter depths: the result of `Chain.confirmations` for each version.
@@ -41,7 +41,7 @@ enum WithdrawalStep: Equatable {
   case hold(String)
 
   init(_ withdrawal: Withdrawal, _ payment: Payment?) {
-    let signed = payment?.versions.map(\.id) ?? []
+    let signed = payment?.versions ?? []
     if let payment, !signed.isEmpty, payment.order.transfer != withdrawal.order.transfer {
       self = .hold(
         "the journal has a different payment with this id; reject or fail the withdrawal, and "
@@ -62,35 +62,46 @@ enum WithdrawalStep: Equatable {
   }
 }
 
-/// The next step for an open payment whose withdrawal has left the work list.
+/// The next step for an open payment whose withdrawal is not on the work list.
 enum OrphanStep: Equatable {
   case close(paidBy: String?)
-  /// Castle has debited the customer before the payment was final, so it must still be mined.
-  case broadcast
+  /// Castle has debited the customer, so the payment must still be mined.
+  case publish
   /// Coins have left or may leave the wallet, but Castle has not debited them.
   case alert
   case wait
 
   /// - Parameter isAccepted: whether an operator has settled the difference by hand.
-  init(
-    _ payment: Payment, _ status: PaymentStatus, _ withdrawal: Withdrawal?, needed: Int64,
-    isAccepted: Bool
-  ) {
-    let isDebited = withdrawal?.isSettled(by: payment) == true
+  init(_ status: PaymentStatus, isDebited: Bool, needed: Int64, isAccepted: Bool) {
     switch status {
-    case .unseen: self = isDebited ? .broadcast : .close(paidBy: nil)
-    case .waiting: self = isDebited ? .broadcast : isAccepted ? .wait : .alert
     case .mined where !isDebited && !isAccepted: self = .alert
     case .mined(let version, let depth): self = depth >= needed ? .close(paidBy: version.id) : .wait
-    case .conflicted where isDebited && !isAccepted: self = .alert
+    case _ where isDebited && !isAccepted: self = .publish
+    case .unseen: self = .close(paidBy: nil)
+    case .waiting: self = isAccepted ? .wait : .alert
     case .conflicted(let depth): self = depth >= needed ? .close(paidBy: nil) : .wait
     }
+  }
+}
+
+extension [Payment] {
+  /// Splits the payments into the groups that share transactions.
+  var groups: [[Payment]] {
+    var groups: [(versions: Set<String>, members: [Payment])] = []
+    for payment in self {
+      var joined = (versions: Set(payment.versions), members: [payment])
+      for group in groups where !group.versions.isDisjoint(with: payment.versions) {
+        joined = (joined.versions.union(group.versions), group.members + joined.members)
+      }
+      groups = groups.filter { $0.versions.isDisjoint(with: payment.versions) } + [joined]
+    }
+    return groups.map(\.members)
   }
 }
 
 extension Withdrawal {
   /// Returns whether Castle has debited this withdrawal for one of the payment's transactions.
   func isSettled(by payment: Payment) -> Bool {
-    state == .confirmed && payment.versions.contains { transactions.contains($0.id) }
+    state == .confirmed && payment.versions.contains(where: transactions.contains)
   }
 }

@@ -38,8 +38,12 @@ struct Settings {
     "hot-target": "The hot balance after a sweep (default: midway).",
     "fee-rate-min": "The lowest fee rate, in sat/vB (default 2).",
     "fee-rate-max": "The highest fee rate, in sat/vB (default 200).",
+    "fee-max":
+      "The highest fee of one transaction (default 0.01, or the fee of 1,000 vB at fee-rate-max).",
     "fee-target-blocks": "The confirmation target of fee estimates (default 3).",
     "bump-after-blocks": "Raise the fee after this many blocks (default 3).",
+    "coins-max": "Consolidate above this number of coins, or never if 0 (default 100).",
+    "consolidate-fee-rate": "Consolidate only at this fee rate or below (default: fee-rate-min).",
     "address-stock": "The number of unused deposit addresses (default 100).",
     "poll-milliseconds": "The pause between rounds (default 5000).",
     "metrics-listen": "The address of /metrics and /health (default: none).",
@@ -59,6 +63,8 @@ struct Settings {
   var hotMin: Int64
   var cold: Cold?
   var fees: FeePolicy
+  var coinsMax: Int64
+  var consolidationRate: Int64
   var addressStock: Int64
   var pollMilliseconds: Int64
   var metricsAddress: NodeAddress?
@@ -91,12 +97,9 @@ struct Settings {
     hotWallet = lines.text("hot-wallet") ?? "hot"
     hotMin = lines.amount("hot-min") ?? 0
     cold = Self.cold(&lines, hotWallet: hotWallet, hotMin: hotMin)
-    fees = FeePolicy(
-      rateMin: lines.number("fee-rate-min", 1...10_000) ?? 2,
-      rateMax: lines.number("fee-rate-max", 1...10_000) ?? 200,
-      targetBlocks: lines.number("fee-target-blocks", 1...1_008) ?? 3,
-      bumpBlocks: lines.number("bump-after-blocks", 1...1_008) ?? 3)
-    lines.check(fees.rateMin <= fees.rateMax, "fee-rate-min must not exceed fee-rate-max")
+    fees = Self.fees(&lines)
+    coinsMax = lines.number("coins-max", 0...100_000) ?? 100
+    consolidationRate = lines.number("consolidate-fee-rate", 1...10_000) ?? fees.rateMin
     addressStock = lines.number("address-stock", 1...1_000) ?? 100
     pollMilliseconds = lines.number("poll-milliseconds", 10...60_000) ?? 5_000
     metricsAddress = lines.value("metrics-listen", "HOST:PORT") { NodeAddress($0) }
@@ -119,11 +122,28 @@ struct Settings {
       "hot-target": cold.map { Amount.text($0.hotTarget) },
       "fee-rate-min": String(fees.rateMin), "fee-rate-max": String(fees.rateMax),
       "fee-target-blocks": String(fees.targetBlocks), "bump-after-blocks": String(fees.bumpBlocks),
+      "fee-max": Amount.text(fees.feeMax), "coins-max": String(coinsMax),
+      "consolidate-fee-rate": String(consolidationRate),
       "address-stock": String(addressStock), "poll-milliseconds": String(pollMilliseconds),
       "metrics-listen": metricsAddress?.description,
     ]
     return Self.keys.map { key, _ in values[key]?.map { "\(key) = \($0)" } ?? "# \(key) is not set"
     }
+  }
+
+  private static func fees(_ lines: inout SettingLines) -> FeePolicy {
+    let rateMax = lines.number("fee-rate-max", 1...10_000) ?? 200
+    let fees = FeePolicy(
+      rateMin: lines.number("fee-rate-min", 1...10_000) ?? 2, rateMax: rateMax,
+      targetBlocks: lines.number("fee-target-blocks", 1...1_008) ?? 3,
+      bumpBlocks: lines.number("bump-after-blocks", 1...1_008) ?? 3,
+      feeMax: lines.amount("fee-max") ?? max(1_000_000, 1_000 * rateMax))
+    let least = CoinSelection.smallestSize * fees.rateMin
+    lines.check(fees.rateMin <= fees.rateMax, "fee-rate-min must not exceed fee-rate-max")
+    lines.check(
+      fees.feeMax >= least,
+      "fee-max must be at least \(Amount.text(least)), the fee of one payment at fee-rate-min")
+    return fees
   }
 
   private static func cold(_ lines: inout SettingLines, hotWallet: String, hotMin: Int64) -> Cold? {

@@ -1,10 +1,8 @@
-"""chain: a real litecoind in regtest mode, without networking, and excustody between it and a cluster.
+"""chain: excustody between a real chain node and a cluster.
 
-Not here: the scenarios (test_chain).
+Not here: the node (chain_node), the scenarios (test_chain and the other test_chain files).
 """
 
-import base64
-import collections
 import contextlib
 import http.client
 import http.server
@@ -17,140 +15,18 @@ import threading
 import urllib.parse
 from decimal import Decimal
 
+import pytest
 from browser import customer
 from castle import BUILD, Refused, Unanswered, exchange, free_ports, until
+from chain_node import IS_LITECOIN, ChainNode
+from test_exctl import ok
 
 ASSET = "LTC"
 CONFIRMATIONS = 2
 WITHDRAWAL_FEE = Decimal("0.0001")
-# Without -vbparams, mining fails at block 432. Without -mempoolreplacement, the node rejects fee bumps.
-FLAGS = (
-    "-regtest -networkactive=0 -listen=0 -connect=0 -dnsseed=0 -dns=0 -discover=0 -upnp=0 -listenonion=0 "
-    "-rpcbind=127.0.0.1 -rpcallowip=127.0.0.1 -fallbackfee=0.0002 -walletrbf=1 -vbparams=mweb:-2:0 "
-    "-mempoolreplacement=1").split()
-
-
-class NodeError(Exception):
-    """The chain node rejected a call."""
-
-
-class Litecoind:
-    """A chain node with the wallets hot, cold (watch-only), vault (the keys of cold) and world (everybody else)."""
-
-    def __init__(self, folder):
-        self.folder = folder / "litecoind"
-        self.folder.mkdir()
-        self.port = free_ports(1)[0]
-        self.cookie = self.folder / "regtest" / ".cookie"
-        self.process = None
-        # After a crash, the mined blocks and recent payments stand in for the peers from which a node catches up.
-        self.blocks, self.payments = [], collections.deque(maxlen=50)
-        self.cold_address = self.miner = None
-
-    def create(self):
-        """Starts the node, creates the wallets, and gives world 2,000 coins."""
-        self.start()
-        for name in ("hot", "cold", "vault", "world"):
-            self.call("createwallet", name, name == "cold", False, "", False, False, True)
-        self.cold_address = self.address("vault")
-        descriptor = self.call("getaddressinfo", self.cold_address, wallet="vault")["desc"]
-        self.call("importmulti", [{"desc": descriptor, "timestamp": "now", "watchonly": True}], wallet="cold")
-        self.miner = self.address()
-        self.mine(40)
-        # Later rewards go to an address without a key, which keeps the wallet small.
-        self.miner = self.call("decodescript", "51")["p2sh"]
-        self.mine(100)
-
-    def start(self, *flags, catch_up=True):
-        with open(self.folder / "output.log", "ab") as log:
-            # Debian's wrapper script writes to HOME. Small key pools make new wallets quick.
-            self.process = subprocess.Popen(
-                ["litecoind", *FLAGS, *flags, f"-datadir={self.folder}", f"-rpcport={self.port}", "-keypool=50"],
-                env={**os.environ, "HOME": str(self.folder)}, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-        def answers():
-            assert self.process.poll() is None, (self.folder / "output.log").read_text()[-2000:]
-            with contextlib.suppress(NodeError, Unanswered, FileNotFoundError):
-                return self.call("getmempoolinfo")["loaded"]
-
-        until(60, "litecoind does not answer", answers)
-        if catch_up:
-            self.catch_up()
-
-    def catch_up(self):
-        known = self.call("getblockcount")
-        for block in self.blocks[max(0, known - 10):]:
-            self.call("submitblock", block)
-        for payment in self.payments:
-            # Most of them are mined already.
-            with contextlib.suppress(NodeError):
-                self.call("sendrawtransaction", payment)
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
-
-    def restart(self, *flags):
-        """Stops the node cleanly, and starts it with these additional flags."""
-        self.process.terminate()
-        self.process.wait(60)
-        self.start(*flags, catch_up=False)
-
-    def call(self, method, *params, wallet=None):
-        """Calls a method. Amounts are `Decimal` in both directions."""
-        headers = {"Authorization": "Basic " + base64.b64encode(self.cookie.read_bytes()).decode()}
-        body = json.dumps({"method": method, "params": params}, default=lambda amount: f"{amount:f}")
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
-        try:
-            connection.request("POST", f"/wallet/{wallet}" if wallet else "/", body, headers)
-            answer = json.loads(connection.getresponse().read(), parse_float=Decimal)
-        except (OSError, ValueError, http.client.HTTPException) as error:
-            raise Unanswered(repr(error)) from error
-        finally:
-            connection.close()
-        if answer["error"]:
-            raise NodeError(f"{method}: {answer['error']}")
-        return answer["result"]
-
-    def address(self, wallet="world"):
-        return self.call("getnewaddress", wallet=wallet)
-
-    def pay(self, address, amount):
-        txid = self.call("sendtoaddress", address, amount, wallet="world")
-        self.payments.append(self.call("gettransaction", txid, wallet="world")["hex"])
-        return txid
-
-    def mine(self, count=1, only=None):
-        """Mines blocks. With `only`, the first has exactly these transactions and the others have none."""
-        if only is None:
-            hashes = self.call("generatetoaddress", count, self.miner)
-        else:
-            hashes = [self.call("generateblock", self.miner, [] if n else only)["hash"] for n in range(count)]
-        self.blocks += [self.call("getblock", block, 0) for block in hashes]
-
-    def reorganise(self, depth, only=()):
-        """Replaces the last `depth` blocks with a longer branch that has only these transactions."""
-        height = self.call("getblockcount") - depth
-        self.call("invalidateblock", self.call("getblockhash", height + 1))
-        del self.blocks[height:]
-        self.mine(depth + 1, list(only))
-
-    def double_spend(self, txid):
-        """Returns a signed transaction that takes back a payment of world, which must not be mined yet."""
-        decoded = self.call("gettransaction", txid, True, True, wallet="world")["decoded"]
-        inputs = [{"txid": one["txid"], "vout": one["vout"]} for one in decoded["vin"]]
-        amount = sum(one["value"] for one in decoded["vout"]) - Decimal("0.001")
-        raw = self.call("createrawtransaction", inputs, [{self.address(): amount}])
-        return self.call("signrawtransactionwithwallet", raw, wallet="world")["hex"]
-
-    def mined_outputs(self):
-        """Returns the amounts that each address has received, from the blocks rather than from a wallet."""
-        received = collections.defaultdict(list)
-        for height in range(141, self.call("getblockcount") + 1):
-            for transaction in self.call("getblock", self.call("getblockhash", height), 2)["tx"][1:]:
-                for output in transaction["vout"]:
-                    received[output["scriptPubKey"]["addresses"][0]].append(output["value"])
-        return received
+IS_FULL = os.environ.get("CASTLE_CHAIN_MATRIX") == "full"
+full_only = pytest.mark.skipif(not IS_FULL, reason="runs in make test-chain")
+litecoin_only = pytest.mark.skipif(not IS_LITECOIN, reason="concerns only Litecoin")
 
 
 class Tap(http.server.ThreadingHTTPServer):
@@ -252,6 +128,17 @@ class Connector:
         until(seconds, lambda: f"/health lacks {words!r}: {self.get('/health')}\n{self.log()[-3000:]}",
               lambda: words in self.get("/health"))
 
+    def wait_rounds(self, count=2):
+        """Waits until this many rounds have ended in different seconds. The second began after the call."""
+        for _ in range(count):
+            last = until(60, self.log, lambda: self.metrics().get("round_time_seconds"))
+            until(60, self.log, lambda last=last: self.metrics().get("round_time_seconds", 0) > last)
+
+    def restart(self, **settings):
+        self.kill()
+        self.configure(**settings)
+        self.start()
+
     def interrupt(self, when, request, action):
         """Runs `action` "before" or "after" the next such request, and drops its connection. Returns an event."""
         self.trap = (when, request, action, threading.Event())
@@ -271,7 +158,7 @@ class Custody:
 
     def __init__(self, cluster, tapped=False, **settings):
         self.cluster, self.options = cluster, {"tapped": tapped, **settings}
-        self.node, self.connector = Litecoind(cluster.folder), None
+        self.node, self.connector = ChainNode(cluster.folder), None
         # The expected outcome: amounts by account and transaction, and by account and withdrawal id.
         self.deposits, self.withdrawals = {}, {}
         self.addresses, self.numbers = {}, itertools.count()
@@ -279,7 +166,6 @@ class Custody:
         self.own_funds = Decimal(0)
 
     def __enter__(self):
-        assert shutil.which("litecoind"), "litecoind is missing; run: apt-get install litecoind"
         with contextlib.ExitStack() as cleanup:
             cleanup.callback(self.__exit__)
             self.node.create()
@@ -343,6 +229,58 @@ class Custody:
         balances = self.admin("GET", f"accounts/{account}")["balances"]
         return sum(Decimal(one["free"]) + Decimal(one["locked"]) for one in balances if one["asset"] == ASSET)
 
+    def findings(self):
+        """Returns the texts of the connector's findings in Castle, by id."""
+        return {one["id"]: one["text"] for one in self.admin("GET", "custody/findings")["findings"]}
+
+    def wait_finding(self, name):
+        """Returns the text of the finding with this id. The last part of a payment's id may be omitted."""
+        return self.wait_named(name)[1]
+
+    def wait_named(self, name):
+        return until(60, lambda: f"no {name} in {self.findings()}", lambda: next(
+            (one for one in self.findings().items() if f"{one[0]}:".startswith(f"{name}:")), None))
+
+    def dismiss(self, name):
+        ok(self.cluster, "connector", "dismiss", ASSET, self.wait_named(name)[0])
+
+    def wait_state(self, name, state):
+        until(60, lambda: f"{name} is not {state}: {self.connector.log()[-3000:]}",
+              lambda: self.withdrawal(name)["state"] == state)
+
+    def in_mempool(self, name, other_than=None):
+        """Waits until the withdrawal's current transaction is broadcast, and returns its id."""
+        def broadcast():
+            txid = self.withdrawal(name)["txId"]
+            return txid != other_than and txid in self.node.call("getrawmempool") and txid
+
+        txid = until(60, lambda: f"{name} is not broadcast: {self.connector.log()[-3000:]}", broadcast)
+        # The wallets learn of a transaction after the mempool does.
+        self.node.call("syncwithvalidationinterfacequeue")
+        return txid
+
+    def wait_deposit(self, txid, **fields):
+        """Waits for Castle's deposit with these fields, and returns it. Without fields, waits until it is dropped."""
+        def matches():
+            found = [one for one in self.listed("custody/deposits") if one["txId"] == txid]
+            return next((one for one in found if fields.items() <= one.items()), None) if fields else not found
+
+        return until(60, lambda: f"deposit {txid} is not {fields}: {self.connector.log()[-3000:]}", matches)
+
+    def back_up(self, backup):
+        # The backup may come from a follower.
+        self.cluster.wait_shown()
+        ok(self.cluster, "backup", "once", "--to", str(backup))
+
+    def restore(self, backup):
+        """Replaces the cluster with one node that is restored from the backup."""
+        cluster = self.cluster
+        for node in cluster.alive():
+            cluster.kill(node)
+            shutil.rmtree(cluster.folder / f"node{node + 1}")
+        ok(cluster, "snapshot", "restore", str(backup), "--data-dir", str(cluster.folder / "node1"), "--id", "1")
+        cluster.serve(0, seconds=60, **{"--peers": f"1=127.0.0.1:{cluster.peer_ports[0]}"})
+
     def wait_stock(self):
         until(60, "the address stock stays empty", lambda: any(
             one["network"] == ASSET for one in self.admin("GET", "custody/addresses")["stock"]))
@@ -364,6 +302,14 @@ class Custody:
         self.deposits[account, txid] = Decimal(amount)
         return txid
 
+    def fund(self, name, *amounts):
+        """Creates an account, and waits until these deposits are credited."""
+        self.account(name)
+        for amount in amounts:
+            self.deposit(name, amount)
+        self.settle()
+        return name
+
     def withdraw(self, account, amount, address=None):
         """Requests and approves a withdrawal to a new address, and returns its id."""
         name, address = f"{account}-{next(self.numbers)}", address or self.node.address()
@@ -382,6 +328,12 @@ class Custody:
             assert self.withdrawal(name)["state"] != "requested"
 
     # -- outcome
+
+    def mine_blocks(self, count):
+        """Mines blocks, and lets the connector work after each."""
+        for _ in range(count):
+            self.node.mine()
+            self.connector.wait_rounds(1)
 
     def mine_until(self, what, check, seconds=90):
         """Mines one block for each round of the connector, until `check` gives something."""
@@ -417,8 +369,10 @@ class Custody:
         self.node.mine(CONFIRMATIONS)
         received = self.node.mined_outputs()
         states = {one["id"]: one["state"] for one in self.listed("withdrawals")}
-        for (_, name), (address, amount) in self.withdrawals.items():
-            assert (states[name], received[address]) == ("confirmed", [amount]), name
+        for (_, name), (address, _) in self.withdrawals.items():
+            amounts = [amount for own, amount in self.withdrawals.values() if own.lower() == address.lower()]
+            paid = received[address] or received[address.lower()]
+            assert (states[name], sorted(paid)) == ("confirmed", sorted(amounts)), name
         credited = [one for one in self.listed("custody/deposits") if one["state"] == "credited"]
         assert sorted((one["account"], one["txId"], Decimal(one["amount"])) for one in credited) == sorted(
             (*key, amount) for key, amount in self.deposits.items())

@@ -1,4 +1,4 @@
-"""excustody between a real litecoind and three nodes: every payment is made once, whatever is killed or restored.
+"""excustody between a real chain node and three nodes: every payment is made once, whatever is killed or restored.
 
 The tests share one exchange and build on each other. CASTLE_CHAIN_MATRIX=full kills every process at every step
 and adds the slower restores (make test-chain); the default is a selection.
@@ -6,7 +6,6 @@ and adds the slower restores (make test-chain); the default is a selection.
 
 import base64
 import json
-import os
 import re
 import shlex
 import shutil
@@ -18,7 +17,7 @@ from types import SimpleNamespace
 import pytest
 
 from castle import ROOT, Cluster, Customer, free_ports, until
-from chain import ASSET, CONFIRMATIONS, Custody
+from chain import ASSET, CONFIRMATIONS, IS_FULL, Custody, full_only, litecoin_only
 from test_demo import Demo, demo_ports
 from test_exctl import ok
 from test_manual import commands
@@ -42,9 +41,7 @@ VICTIMS = ("connector", "chain-node", "leader")
 SELECTION = [
     *(("connector", step) for step in ("deposit-credited", "claimed", "journalled", "reported", "broadcast")),
     ("chain-node", "reported"), ("leader", "broadcast")]
-IS_FULL = os.environ.get("CASTLE_CHAIN_MATRIX") == "full"
 MATRIX = [(victim, step) for victim in VICTIMS for step in STEPS] if IS_FULL else SELECTION
-full_only = pytest.mark.skipif(not IS_FULL, reason="runs in make test-chain")
 
 
 @pytest.fixture(scope="module")
@@ -58,37 +55,14 @@ def custody():
 
 
 def reconfigure(custody, **settings):
-    custody.connector.kill()
-    custody.connector.configure(**settings)
-    custody.connector.start()
+    custody.connector.restart(**settings)
     custody.connector.wait_health()
-
-
-def in_mempool(custody, name, other_than=None):
-    """Waits until the withdrawal's current transaction is broadcast, and returns its id."""
-    def broadcast():
-        txid = custody.withdrawal(name)["txId"]
-        return txid != other_than and txid in custody.node.call("getrawmempool") and txid
-
-    txid = until(60, lambda: f"{name} is not broadcast: {custody.connector.log()[-3000:]}", broadcast)
-    # The wallets learn of a transaction after the mempool does.
-    custody.node.call("syncwithvalidationinterfacequeue")
-    return txid
 
 
 def wait_round(custody):
     """Waits until the connector has completed a round at the latest block."""
     height = len(custody.node.blocks)
     until(60, f"block {height} is not seen", lambda: custody.connector.metrics().get("chain_height") == height)
-
-
-def wait_deposit(custody, txid, **fields):
-    """Waits until Castle's deposit has these fields. Without fields, waits until Castle has dropped it."""
-    def matches():
-        found = [one for one in custody.listed("custody/deposits") if one["txId"] == txid]
-        return any(fields.items() <= one.items() for one in found) if fields else not found
-
-    until(60, lambda: f"deposit {txid} is not {fields}: {custody.connector.log()[-3000:]}", matches)
 
 
 def reversals(custody):
@@ -104,11 +78,11 @@ def prepare(custody, step):
     if step == "deposit-credited":
         txid = custody.deposit("anna", "1.00000001")
         custody.node.mine(CONFIRMATIONS - 1)
-        wait_deposit(custody, txid, confirmations=CONFIRMATIONS - 1)
+        custody.wait_deposit(txid, confirmations=CONFIRMATIONS - 1)
         wait_round(custody)
         return custody.node.mine
     if step in ("fee-booked", "confirmed"):
-        in_mempool(custody, custody.withdraw("anna", "0.12345678"))
+        custody.in_mempool(custody.withdraw("anna", "0.12345678"))
         return lambda: custody.node.mine(CONFIRMATIONS)
     return lambda: custody.withdraw("anna", "0.12345678")
 
@@ -202,26 +176,27 @@ def test_a_reorganisation_and_a_double_spend_credit_nothing_twice(custody):
     conflict = node.double_spend(lost)
     node.mine()
     name = custody.withdraw("anna", "1")
-    wait_deposit(custody, lost, confirmations=1)
+    custody.wait_deposit(lost, confirmations=1)
     node.reorganise(1, [conflict])
     del custody.deposits["anna", lost]
-    wait_deposit(custody, lost)
-    in_mempool(custody, name)
+    custody.wait_deposit(lost)
+    custody.in_mempool(name)
     node.mine()
     # The payment leaves the chain, too, before it is final.
     node.reorganise(1)
     assert custody.withdrawal(name)["state"] == "sent"
     custody.check()
-    wait_deposit(custody, kept, state="credited")
+    custody.wait_deposit(kept, state="credited")
     assert not reversals(custody)
 
 
 @pytest.mark.parametrize("winner", ["replacement", "original"])
 def test_a_fee_bump_pays_once_whichever_version_is_mined(custody, winner):
     node = custody.node
+    node.allow_replacements()
     reconfigure(custody, bump_after_blocks=2)
     name = custody.withdraw("anna", "0.7")
-    original = in_mempool(custody, name)
+    original = custody.in_mempool(name)
     until(60, "the payment is not in flight", lambda: custody.reserve()["inFlight"] == Decimal("0.7"))
     custody.check_books()
     first = node.call("gettransaction", original, wallet="hot")
@@ -230,7 +205,7 @@ def test_a_fee_bump_pays_once_whichever_version_is_mined(custody, winner):
     assert killed.wait(60), custody.connector.log()[-3000:]
     custody.connector.configure(bump_after_blocks=1000)
     custody.connector.start()
-    replacement = in_mempool(custody, name, other_than=original)
+    replacement = custody.in_mempool(name, other_than=original)
     second = node.call("gettransaction", replacement, wallet="hot")
     assert second["fee"] < first["fee"] < 0
     mined = first if winner == "original" else second
@@ -261,6 +236,10 @@ def test_coins_go_to_the_cold_wallet_and_come_back_through_a_psbt(custody, tmp_p
     assert "not fully signed" in send(unsigned)[1]
     foreign = node.call("walletcreatefundedpsbt", [], [{node.address(): 1}], wallet="vault")["psbt"]
     assert "neither the hot nor the cold" in send(node.call("walletprocesspsbt", foreign, wallet="vault")["psbt"])[1]
+    credited = node.call("walletcreatefundedpsbt", [], [{custody.addresses["anna"]: 1}], 0,
+                         {"changeAddress": node.cold_address}, wallet="vault")["psbt"]
+    code, text = send(node.call("walletprocesspsbt", credited, wallet="vault")["psbt"])
+    assert code == 1 and "may be a customer's deposit address" in text, text
     signed = node.call("walletprocesspsbt", unsigned, wallet="vault")["psbt"]
     binary = base64.b64decode(signed)
     code, text = send(binary[:-9])
@@ -281,12 +260,10 @@ def test_an_old_wallet_and_an_old_or_lost_journal_are_reconciled(custody, tmp_pa
     custody.withdraw("anna", "0.3")
     custody.settle()
     name = custody.withdraw("ben", "0.4")
-    in_mempool(custody, name)
+    custody.in_mempool(name)
     connector.kill()
 
-    node.call("unloadwallet", "hot")
-    shutil.copy(tmp_path / "wallet.dat", next(node.folder.glob("regtest/**/hot/wallet.dat")))
-    node.call("loadwallet", "hot")
+    node.restore_wallet(tmp_path / "wallet.dat")
     shutil.copy(tmp_path / "journal", connector.journal)
     connector.start()
     connector.wait_health(f"withdrawal {name}: its transaction is not in the journal")
@@ -304,21 +281,6 @@ def test_an_old_wallet_and_an_old_or_lost_journal_are_reconciled(custody, tmp_pa
     custody.check()
 
 
-def back_up(cluster, backup):
-    # The backup may come from a follower.
-    cluster.wait_shown()
-    ok(cluster, "backup", "once", "--to", str(backup))
-
-
-def restore(cluster, backup):
-    """Replaces the cluster with one node that is restored from the backup."""
-    for node in cluster.alive():
-        cluster.kill(node)
-        shutil.rmtree(cluster.folder / f"node{node + 1}")
-    ok(cluster, "snapshot", "restore", str(backup), "--data-dir", str(cluster.folder / "node1"), "--id", "1")
-    cluster.serve(0, seconds=60, **{"--peers": f"1=127.0.0.1:{cluster.peer_ports[0]}"})
-
-
 def test_a_restored_exchange_pays_nothing_twice(custody):
     cluster, connector = custody.cluster, custody.connector
     # Less than half of the stock is used below, so the next address is already in the backup.
@@ -326,14 +288,14 @@ def test_a_restored_exchange_pays_nothing_twice(custody):
     custody.wait_stock()
     connector.kill()
     custody.withdraw("anna", "0.21")
-    back_up(cluster, cluster.folder / "backup")
+    custody.back_up(cluster.folder / "backup")
     connector.start()
     forgotten = custody.withdraw("anna", "0.22")
     custody.deposit("anna", "1.5")
     stray = custody.deposit(custody.account("carl"), "0.9")
     custody.check()
 
-    restore(cluster, cluster.folder / "backup")
+    custody.restore(cluster.folder / "backup")
     connector.wait_health("Castle was restored")
     connector.kill()
     code, text = connector.run("reconcile")
@@ -357,17 +319,17 @@ def test_a_restored_exchange_pays_nothing_twice(custody):
 
 @full_only
 def test_an_evicted_payment_is_not_repeated_after_a_restore(custody, tmp_path):
-    cluster, node, connector = custody.cluster, custody.node, custody.connector
+    node, connector = custody.node, custody.connector
     connector.kill()
     name = custody.withdraw("anna", "0.23")
-    back_up(cluster, tmp_path / "backup")
+    custody.back_up(tmp_path / "backup")
     shutil.copy(connector.journal, tmp_path / "journal")
     connector.start()
-    txid = in_mempool(custody, name)
+    txid = custody.in_mempool(name)
     connector.kill()
-    node.restart("-persistmempool=0", "-walletbroadcast=0")
+    node.evict()
     assert txid not in node.call("getrawmempool")
-    restore(cluster, tmp_path / "backup")
+    custody.restore(tmp_path / "backup")
     shutil.copy(tmp_path / "journal", connector.journal)
 
     code, text = connector.run("reconcile")
@@ -378,7 +340,7 @@ def test_an_evicted_payment_is_not_repeated_after_a_restore(custody, tmp_path):
     code, text = connector.run("reconcile", "--assign", f"{name}={txid.upper()}")
     assert code == 0, text
     connector.start()
-    assert in_mempool(custody, name) == txid
+    assert custody.in_mempool(name) == txid
     node.restart()
     custody.check()
 
@@ -404,21 +366,21 @@ def test_reconcile_reads_only_the_history_after_a_block(custody):
 @full_only
 def test_a_returned_deposit_is_not_credited_after_a_restore(custody, tmp_path):
     cluster, node, connector = custody.cluster, custody.node, custody.connector
-    back_up(cluster, tmp_path / "backup")
+    custody.back_up(tmp_path / "backup")
     txid, address = node.pay(custody.addresses["anna"], 3), node.address()
-    wait_deposit(custody, txid, state="pending")
+    custody.wait_deposit(txid, state="pending")
     deposit = next(one["id"] for one in custody.listed("custody/deposits") if one["txId"] == txid)
     custody.post("deposits/hold", id=deposit)
     node.mine(CONFIRMATIONS)
-    wait_deposit(custody, txid, confirmations=CONFIRMATIONS)
+    custody.wait_deposit(txid, confirmations=CONFIRMATIONS)
     # The first attempt fails, so the paid return has a number that the restored cluster does not start with.
     custody.post("deposits/return", id=deposit, address="not-an-address")
-    wait_deposit(custody, txid, reason="return-failed")
+    custody.wait_deposit(txid, reason="return-failed")
     paid = custody.post("deposits/return", id=deposit, address=address)["withdrawal"]
     custody.mine_until("the return is not paid", lambda: custody.withdrawal(paid)["state"] == "confirmed")
     custody.check()
     connector.kill()
-    restore(cluster, tmp_path / "backup")
+    custody.restore(tmp_path / "backup")
 
     def follow(verb):
         code, text = connector.run("reconcile")
@@ -427,7 +389,7 @@ def test_a_returned_deposit_is_not_credited_after_a_restore(custody, tmp_path):
         ok(cluster, *shlex.split(re.search(rf"run 'exctl (deposit {verb} .*?)'", text)[1]))
 
     follow("hold")
-    wait_deposit(custody, txid, review="held", confirmations=0)
+    custody.wait_deposit(txid, review="held", confirmations=0)
     follow("return")
     code, text = connector.run("reconcile")
     assert code == 1 and f"return-{deposit}-1 would pay it again" in text, text
@@ -436,7 +398,7 @@ def test_a_returned_deposit_is_not_credited_after_a_restore(custody, tmp_path):
     code, text = connector.run("reconcile")
     assert code == 0, text
     connector.start()
-    wait_deposit(custody, txid, state="returned")
+    custody.wait_deposit(txid, state="returned")
     # A new process reports every recent deposit again.
     reconfigure(custody)
     custody.check()
@@ -448,7 +410,7 @@ def test_a_double_spend_of_a_credited_deposit_stops_withdrawals(custody):
     txid = custody.deposit("anna", "5")
     conflict = node.double_spend(txid)
     node.mine(CONFIRMATIONS)
-    wait_deposit(custody, txid, state="credited")
+    custody.wait_deposit(txid, state="credited")
     # The wallet does not list a double-spent deposit, so only the journal remembers it.
     custody.connector.kill()
     node.reorganise(CONFIRMATIONS, [conflict])
@@ -466,6 +428,7 @@ def test_the_alert_rules_name_existing_metrics(custody):
     assert named and named <= {name.partition("{")[0] for name in custody.connector.metrics()}
 
 
+@litecoin_only
 def test_the_guide_connects_a_chain(tmp_path):
     script = "trap 'kill $(jobs -p); wait' EXIT\n" + commands(tmp_path, ("tutorial", "chains"))
     done = subprocess.run(
@@ -475,6 +438,7 @@ def test_the_guide_connects_a_chain(tmp_path):
     assert re.search(r"^LTC: held (\S+), inFlight 0.00000000, owed \1, missing 0.00000000$", done.stdout, re.M)
 
 
+@litecoin_only
 def test_the_demo_takes_and_pays_real_coins(tmp_path, monkeypatch):
     monkeypatch.setenv("CASTLE_CHAIN_PORT", str(free_ports(1)[0]))
     ports = demo_ports()

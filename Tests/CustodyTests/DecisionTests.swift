@@ -1,6 +1,7 @@
 // DecisionTests: the connector's decisions about payments, fees, coins, deposits and holdings.
 
 import DiskSupport
+import Support
 import TestSupport
 import Testing
 import Wire
@@ -10,7 +11,7 @@ import Wire
 @Suite struct DecisionTests {
   let first = transaction("aa", "c:0")
   let second = transaction("bb", "c:0")
-  var payment: Payment { Payment(order: order, versions: [first, second]) }
+  var payment: Payment { Payment(order: order, versions: [first.id, second.id]) }
 
   private func withdrawal(_ state: Withdrawal.State, _ transactions: String...) -> Withdrawal {
     Withdrawal(order: order, state: state, transactions: transactions)
@@ -18,7 +19,7 @@ import Wire
 
   @Test func `the deepest version decides the status`() {
     func status(_ depths: Int64?...) -> PaymentStatus {
-      PaymentStatus(payment.versions, depths: depths)
+      PaymentStatus([first, second], depths: depths)
     }
     #expect(status(nil, nil) == .unseen)
     #expect(status(-1, 0) == .waiting)
@@ -47,7 +48,8 @@ import Wire
 
   @Test func `a payment is never broadcast for a withdrawal that was refunded`() {
     func step(_ status: PaymentStatus, _ found: Withdrawal?, accepted: Bool = false) -> OrphanStep {
-      OrphanStep(payment, status, found, needed: 2, isAccepted: accepted)
+      OrphanStep(
+        status, isDebited: found?.isSettled(by: payment) == true, needed: 2, isAccepted: accepted)
     }
     let (failed, confirmed) = (withdrawal(.failed, "aa"), withdrawal(.confirmed, "aa"))
     let mined = PaymentStatus.mined(first, confirmations: 2)
@@ -58,14 +60,19 @@ import Wire
     #expect(step(mined, nil, accepted: true) == .close(paidBy: "aa"))
     #expect(step(.conflicted(confirmations: 1), failed) == .wait)
     #expect(step(.conflicted(confirmations: 2), failed) == .close(paidBy: nil))
-    #expect(step(.waiting, confirmed) == .broadcast)
+    #expect(step(.waiting, confirmed) == .publish)
     #expect(step(mined, confirmed) == .close(paidBy: "aa"))
-    #expect(step(.conflicted(confirmations: 9), confirmed) == .alert)
+    #expect(step(.conflicted(confirmations: 9), confirmed) == .publish)
+    #expect(step(.waiting, confirmed, accepted: true) == .wait)
+    #expect(step(.conflicted(confirmations: 9), confirmed, accepted: true) == .close(paidBy: nil))
   }
 
   @Test func `fee rates stay within their bounds`() {
-    let policy = FeePolicy(rateMin: 2, rateMax: 100, targetBlocks: 3, bumpBlocks: 3)
+    let policy = FeePolicy(rateMin: 2, rateMax: 100, targetBlocks: 3, bumpBlocks: 3, feeMax: 25_000)
     #expect([0, 50, 900].map(policy.rate) == [2, 50, 100])
+    var capped = policy
+    capped.feeMax = 10_000
+    #expect(capped.rate(estimate: 900) == 40)
     #expect(policy.bumpedRate(from: 2, estimate: 0, after: 2) == nil)
     #expect(policy.bumpedRate(from: 2, estimate: 0, after: 3) == 4)
     #expect(policy.bumpedRate(from: 40, estimate: 10, after: 3) == 50)
@@ -79,13 +86,18 @@ import Wire
       let coins = (0..<Int.random(in: 1...300, using: &random)).map {
         Coin(name: "c:\($0)", amount: .random(in: 1...100_000, using: &random))
       }
-      let selection = CoinSelection(coins, feeRate: 10)
-      #expect(selection.select(selection.capacity + 1) == nil, "seed \(seed)")
-      guard selection.capacity > 0 else { continue }
-      for amount in [selection.capacity, .random(in: 1...selection.capacity, using: &random)] {
-        let chosen = selection.select(amount) ?? []
-        let fee = 10 * (100 + 150 * Int64(chosen.count))
-        #expect(chosen.reduce(0) { $0 + $1.amount } >= amount + fee, "seed \(seed)")
+      let (outputs, feeMax) = (
+        Int.random(in: 1...100, using: &random), Int64.random(in: 1...500_000, using: &random)
+      )
+      let selection = CoinSelection(coins, feeRate: 10, feeMax: feeMax)
+      let capacity = selection.capacity(outputs: outputs)
+      #expect(selection.select(capacity + 1, outputs: outputs) == nil, "seed \(seed)")
+      guard capacity > 0 else { continue }
+      for amount in [capacity, .random(in: 1...capacity, using: &random)] {
+        let chosen = selection.select(amount, outputs: outputs) ?? []
+        let fee = 10 * Int64(57 + 43 * outputs + 150 * chosen.count)
+        #expect(
+          chosen.reduce(0) { $0 + $1.amount } >= amount + fee && fee <= feeMax, "seed \(seed)")
         #expect(Set(chosen.map(\.name)).count == chosen.count, "seed \(seed)")
         #expect(chosen.count <= CoinSelection.inputsMax, "seed \(seed)")
       }
@@ -112,7 +124,7 @@ import Wire
       return state.signedReturn(of: deposit) != nil
     }
     #expect(!isReturned(after: .opened(PaymentOrder(id: id, transfer: transfer))))
-    #expect(isReturned(after: .signed(id: id, first, height: 1)))
+    #expect(isReturned(after: .signed(first.paying(id))))
     #expect(!isReturned(after: .closed(id: id, transaction: nil)))
     #expect(isReturned(after: .opened(PaymentOrder(id: id, transfer: transfer))))
     #expect(isReturned(after: .closed(id: id, transaction: first.id)))
@@ -127,7 +139,7 @@ import Wire
     let connector = Connector(
       settings, chain: BitcoinChain(settings), castle: CastleClient(settings, token: ""),
       journal: journal)
-    for record in [header, .opened(orders[1]), .signed(id: orders[1].id, first, height: 1)] {
+    for record in [header, .opened(orders[1]), .signed(first.paying(orders[1].id))] {
       try journal.append(record)
     }
     #expect(failure { try connector.checkOnlyReturn(orders[0]) }.contains("paid this deposit back"))
@@ -136,19 +148,45 @@ import Wire
     try connector.checkOnlyReturn(orders[0])
   }
 
+  @Test func `payments that share a transaction, even through a third, are published together`() {
+    let payments = [["a"], ["b"], ["c"], ["a", "c"]].enumerated().map {
+      Payment(order: PaymentOrder(id: "w\($0)", transfer: transfer), versions: $1)
+    }
+    #expect(payments.groups.map { Set($0.map(\.id)) } == [["w1"], ["w0", "w2", "w3"]])
+  }
+
+  @Test func `an unreadable wallet entry hides no other`() throws {
+    let entries = """
+      [{"category": "receive", "txid": "announced", "mweb_out": "0000", "amount": 3, "confirmations": 6},
+       {"category": "send", "txid": "pegIn", "mweb_out": "12ab", "amount": -1, "fee": -0.1, "confirmations": 1},
+       {"category": "novel", "txid": "new", "vout": 0, "amount": 1, "confirmations": 1},
+       {"category": "hogex", "txid": "mature", "vout": 1, "amount": 3, "confirmations": 6},
+       {"category": "immature", "txid": "young", "vout": 1, "amount": 3, "confirmations": 5},
+       {"category": "orphan", "txid": "gone", "vout": 1, "amount": 3, "confirmations": 0}]
+      """
+    var reader = ActivityReader { _ in false }
+    for entry in try JSONValue.parse(Array(entries.utf8), bytesMax: 1_000).elements ?? [] {
+      try reader.add(entry)
+    }
+    let activity = reader.finish(cursor: "")
+    #expect(activity.unreadable.map(\.transaction) == ["pegIn", "new"])
+    #expect(activity.receipts.map(\.key) == ["mature:1", "young:1", "gone:1"])
+    #expect(activity.receipts.map(\.confirmations) == [6, 0, nil])
+  }
+
   @Test func `holdings count unbooked fees and coins between the wallets`() {
     var state = JournalState()
     let sweep = PaymentOrder(id: "sweep ss", transfer: Transfer(address: "cold", amount: 7_000))
     let records: [JournalRecord] = [
-      .opened(order), .signed(id: order.id, first, height: 1), .opened(sweep),
-      .signed(id: sweep.id, transaction("ss", "d:0"), height: 1),
+      .opened(order), .signed(first), .opened(sweep),
+      .signed(transaction("ss", "d:0").paying(sweep.id)),
     ]
     for record in records { state.apply(record) }
     let spends = [
-      Spend(transaction: "aa", confirmations: 2, fee: 1, transfers: [transfer]),
-      Spend(transaction: "ss", confirmations: 0, fee: 20, transfers: [sweep.transfer]),
+      Spend(transaction: "aa", confirmations: 2, fee: 1, transfers: [1: transfer]),
+      Spend(transaction: "ss", confirmations: 0, fee: 20, transfers: [1: sweep.transfer]),
     ]
-    let refill = Spend(transaction: "rr", confirmations: 0, fee: 300, transfers: [transfer])
+    let refill = Spend(transaction: "rr", confirmations: 0, fee: 300, transfers: [1: transfer])
     let snapshot = Snapshot(
       tip: ChainTip(hash: "", height: 1, work: ""), hot: Activity(spends: spends), cold: Activity(),
       balances: [.hot: 1_000_000, .cold: 2_000_000])

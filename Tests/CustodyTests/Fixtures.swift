@@ -9,7 +9,17 @@ let order = PaymentOrder(id: "w1", transfer: transfer, account: "1000", fee: 10)
 let header = JournalRecord.header(asset: "LTC", network: "LTC", genesis: "00ab")
 
 func transaction(_ id: String, _ inputs: String...) -> SignedTransaction {
-  SignedTransaction(id: id, bytes: "02\(id)", inputs: inputs, output: 1, fee: 282, feeRate: 2)
+  SignedTransaction(
+    id: id, bytes: "02\(id)", inputs: inputs, outputs: ["w1": 1], fee: 282, feeRate: 2, height: 9)
+}
+
+extension SignedTransaction {
+  /// Returns this transaction with one output for each of these payments instead.
+  func paying(_ ids: String...) -> SignedTransaction {
+    var changed = self
+    changed.outputs = Dictionary(uniqueKeysWithValues: zip(ids, 1...))
+    return changed
+  }
 }
 
 let minimalSettings = """

@@ -3,6 +3,7 @@
 import DiskSupport
 import TestSupport
 import Testing
+import Wire
 
 @testable import excustody
 
@@ -12,9 +13,10 @@ import Testing
     header, .exchange("7"), .addresses(["a", "b"]),
     .position(ScanPosition(tip: ChainTip(hash: "ff", height: 9, work: "0a"), hot: "ee")),
     .watched(Receipt(transaction: "dd", output: 2, transfer: transfer)), .unwatched("dd:2"),
-    .opened(order), .signed(id: "w1", transaction("aa", "c:0"), height: 9),
-    .signed(id: "w1", transaction("bb", "c:0", "d:1"), height: 12),
-    .closed(id: "w1", transaction: "aa"), .accepted("cc"),
+    .opened(order), .signed(transaction("aa", "c:0")), .signed(transaction("bb", "c:0", "d:1")),
+    .closed(id: "w1", transaction: "aa"), .accepted("cc"), .change("e"),
+    .found(Finding(kind: .noOwner, subject: "dd", part: "2", text: "why")),
+    .resolved("no-owner:dd:2"),
   ]
 
   private func written() throws -> FaultDisk {
@@ -26,14 +28,17 @@ import Testing
 
   private func read(_ disk: FaultDisk) throws -> [JournalRecord] {
     var found: [JournalRecord] = []
-    _ = try JournalFile(Self.path, on: disk) { found.append(try JournalRecord($0)) }
+    _ = try JournalFile(Self.path, on: disk) { json, _ in
+      found.append(try JournalRecord(json))
+      return JournalFile.Span()
+    }
     return found
   }
 
-  @Test func `the stored form of version 1 is unchanged`() throws {
-    let lines = String(decoding: try written().bytes(Self.path), as: UTF8.self).split(
-      separator: "\n")
-    let expected = """
+  @Test func `the records of release 0_3 are read, and the stored form of the others is unchanged`()
+    throws
+  {
+    let old = """
       {"type":"header","version":1,"asset":"LTC","network":"LTC","genesis":"00ab"}
       {"type":"exchange","id":"7"}
       {"type":"addresses","addresses":["a","b"]}
@@ -44,18 +49,26 @@ import Testing
       "account":"1000","fee":"0.00000010"}
       {"type":"signed","id":"w1","txId":"aa","height":9,"inputs":["c:0"],"output":1,\
       "fee":"0.00000282","feeRate":2,"bytes":"02aa"}
-      {"type":"signed","id":"w1","txId":"bb","height":12,"inputs":["c:0","d:1"],"output":1,\
-      "fee":"0.00000282","feeRate":2,"bytes":"02bb"}
+      {"type":"batch","txId":"bb","height":9,"inputs":["c:0","d:1"],"payments":[{"id":"w1","output":1}],\
+      "change":"","fee":"0.00000282","feeRate":2,"bytes":"02bb"}
       {"type":"closed","id":"w1","txId":"aa"}
       {"type":"accepted","id":"cc"}
+      {"type":"change","address":"e"}
+      {"type":"found","kind":"no-owner","subject":"dd","part":"2","text":"why"}
+      {"type":"resolved","id":"no-owner:dd:2"}
       """
-    let records: String = lines.map { $0.dropFirst(9) }.joined(separator: "\n")
-    #expect(records == expected)
-    #expect(try read(written()) == Self.records)
+    let disk = try written()
+    #expect(try read(disk) == Self.records)
+    disk.damage(Self.path) { bytes in
+      bytes = old.split(separator: "\n").flatMap {
+        Array("\(Hex.encode(CRC32C.of(Array($0.utf8)))) \($0)\n".utf8)
+      }
+    }
+    #expect(try read(disk) == Self.records)
   }
 
   @Test func `a power loss at any call keeps every acknowledged record`() throws {
-    for stop in 0..<34 {
+    for stop in 0..<40 {
       for seed in 0..<UInt64(4) {
         let disk = FaultDisk(FaultDisk.Faults(stopAfter: stop))
         var acknowledged = 0
@@ -121,13 +134,38 @@ import Testing
     for inputs in [["e:0"], ["d:1"]] {
       var second = transaction("cc")
       second.inputs = inputs
-      let message = failure { try journal.append(.signed(id: "w1", second, height: 13)) }
+      let message = failure { try journal.append(.signed(second)) }
       #expect(message.contains("a second time"))
     }
     var redirected = order
     redirected.transfer.address = "elsewhere"
     #expect(failure { try journal.append(.opened(redirected)) }.contains("a different payment"))
-    try journal.append(.signed(id: "w1", transaction("cc", "c:0"), height: 13))
-    #expect(journal.state.open.first?.versions.map(\.id) == ["aa", "bb", "cc"])
+    try journal.append(.signed(transaction("cc", "c:0")))
+    #expect(journal.state.open.first?.versions == ["aa", "bb", "cc"])
+  }
+
+  @Test func `a payment may be signed again with a coin that descends from a rival of its parent`()
+    throws
+  {
+    let journal = try Journal(Self.path, on: written())
+    for id in ["child", "later"] {
+      try journal.append(.opened(PaymentOrder(id: id, transfer: transfer)))
+    }
+    try journal.append(.signed(transaction("first", "bb:0").paying("child")))
+    try journal.append(.signed(transaction("next", "aa:0").paying("later")))
+    // Another output of the same parent can be mined together with the first version.
+    for coin in ["bb:2", "other:0"] {
+      let record = JournalRecord.signed(transaction("second", coin).paying("child"))
+      #expect(failure { try journal.append(record) }.contains("a second time"))
+    }
+    try journal.append(.signed(transaction("second", "next:0").paying("child")))
+  }
+
+  @Test func `an output pays only one payment`() throws {
+    let journal = try Journal(Self.path, on: written())
+    try journal.append(.opened(PaymentOrder(id: "w2", transfer: transfer)))
+    #expect(
+      failure { try journal.append(.signed(transaction("aa", "c:0").paying("w2"))) }.contains(
+        "a second time"))
   }
 }

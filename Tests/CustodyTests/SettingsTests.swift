@@ -35,6 +35,7 @@ import Testing
     ("hot-max = 5", "cold-wallet is required; cold-address is required"),
     ("cold-wallet = c\ncold-address = a\nhot-max = 5\nhot-min = 5", "must increase in this order"),
     ("fee-rate-min = 300", "fee-rate-min must not exceed fee-rate-max"),
+    ("fee-max = 0.000001", "fee-max must be at least 0.00000500"),
     ("admin-ca-file = ~/ca.pem", "line 9: admin-ca-file: the ~ in ~/ca.pem is not expanded"),
     ("admin-ca-file = 'ca.pem'", "line 9: admin-ca-file: single quotes would be part of the path"),
     ("address-stock = 1001", "from 1 to 1000, got '1001'"),

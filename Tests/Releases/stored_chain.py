@@ -3,7 +3,8 @@
 import contextlib
 import shutil
 
-from chain import Connector, Litecoind
+from chain import Connector
+from chain_node import ChainNode
 
 # The chain was mined at this time. With a later clock, litecoind would consider itself out of date.
 CHAIN_TIME = "-mocktime=1700000000"
@@ -13,7 +14,7 @@ CHAIN_TIME = "-mocktime=1700000000"
 def stored_chain(release):
     """Starts the stored chain node and connector, and yields both. Only their ports differ from the recording."""
     assert shutil.which("litecoind"), "litecoind is missing; run: apt-get install litecoind"
-    node = Litecoind(release.folder)
+    node = ChainNode(release.folder)
     node.folder = release.folder / "chain"
     connector = Connector(release.cluster, node, release.tokens["chain-1"])
     node.cookie = node.folder / "regtest" / ".cookie"
@@ -25,7 +26,6 @@ def stored_chain(release):
     try:
         node.start(CHAIN_TIME, catch_up=False)
         assert node.call("getnetworkinfo")["networkactive"] is False
-        node.miner = node.address("outside")
         connector.start()
         connector.wait_health()
         yield node, connector

@@ -1,158 +1,129 @@
-// BitcoinChain+Payments: builds, signs and broadcasts the hot wallet's transactions.
+// BitcoinChain+Payments: the hot wallet's coins, and the broadcasting and state of its transactions.
 //
-// Invariants: a signed transaction is decoded and compared with the transfer before it is returned;
-// a replacement spends every input of the transaction that it replaces.
-// Not here: when to sign and broadcast (Connector+Withdrawals).
+// Not here: signing (BitcoinChain+Signing), when to broadcast (Connector+Payments).
 
 import Support
 
 extension BitcoinChain {
-  func sign(_ transfer: Transfer, from coins: CoinSelection, replacing replaced: SignedTransaction?)
-    throws
-    -> SignedTransaction
-  {
-    guard let script = try script(of: transfer.address) else {
-      throw CustodyError("the address is not valid on this chain", .unpayable)
-    }
-    let kept = try (replaced?.inputs ?? []).map { Coin(name: $0, amount: try amount(of: $0)) }
-    // The size allowance is generous, so the kept coins may be enough even if no other is free.
-    let added = coins.select(transfer.amount, keeping: kept)
-    guard added != nil || replaced != nil else {
-      throw CustodyError("the hot wallet has too few confirmed coins")
-    }
-    let inputs = (kept + (added ?? [])).map(\.name)
-    let funded = try fund(transfer, from: inputs, feeRate: coins.feeRate)
-    let signed = try rpc.call(
-      "signrawtransactionwithwallet", .string(funded.string(at: "hex")), wallet: hot)
-    guard signed.isTrue("complete") else {
-      throw CustodyError("the wallet '\(hot)' lacks a key for signing the transaction")
-    }
-    let (bytes, fee) = (try signed.string(at: "hex"), try funded.amount(at: "fee"))
-    guard let transaction = try decode(bytes, fee: fee, script: script, amount: transfer.amount),
-      Set(transaction.inputs) == Set(inputs)
-    else { throw CustodyError("the node signed a transaction that differs from the request") }
-    // Once Castle knows the transaction, only an operator can fail the withdrawal.
-    let verdict = try rpc.call("testmempoolaccept", .strings([bytes])).elements?.first
-    guard verdict?.isTrue("allowed") == true else {
-      let reason = verdict?["reject-reason"]?.text ?? "no reason given"
-      throw CustodyError(
-        "the chain node would reject the transaction: \(reason)",
-        reason == "dust" || reason == "scriptpubkey" ? .unpayable : .failed)
-    }
-    return transaction
-  }
-
-  private func fund(_ transfer: Transfer, from inputs: [String], feeRate: Int64) throws -> JSONValue
-  {
-    let outputs = JSONValue.array([.fields([transfer.address: .amount(transfer.amount)])])
-    let raw = try rpc.call("createrawtransaction", outpoints(inputs), outputs, .int(0), .bool(true))
-    let options = JSONValue.fields([
-      "add_inputs": .bool(false), "fee_rate": .int(feeRate), "replaceable": .bool(true),
-    ])
-    do {
-      return try rpc.call("fundrawtransaction", raw, options, wallet: hot)
-    } catch let error as CustodyError where error.description.contains("amount too small") {
-      throw CustodyError("the amount is below the chain's dust limit", .unpayable)
-    }
-  }
-
   func broadcast(_ transaction: SignedTransaction) throws {
     _ = try unless(BitcoinRPC.Code.alreadyMined) {
       try rpc.call("sendrawtransaction", .string(transaction.bytes))
     }
   }
 
-  func recorded(_ transaction: String, paying transfer: Transfer) throws -> SignedTransaction? {
-    guard let record = try walletRecord(transaction), let fee = record["fee"]?.units,
-      let script = try script(of: transfer.address)
-    else { return nil }
-    return try decode(record.string(at: "hex"), fee: -fee, script: script, amount: transfer.amount)
+  func confirmations(of transaction: String) throws -> Int64? {
+    try walletRecord(transaction, .hot)?.int(at: "confirmations")
   }
 
-  // MARK: Coin locks
+  func mempoolFees(of transaction: String) throws -> Int64? {
+    try unless(BitcoinRPC.Code.notFound) { try rpc.call("getmempoolentry", .string(transaction)) }
+      .map { $0["fees"]?["descendant"]?.units ?? 0 }
+  }
 
-  /// The node forgets its locks when it restarts. `listunspent` omits locked and spent coins.
+  func recorded(_ transaction: String) throws -> RecordedTransaction? {
+    guard let entry = try walletRecord(transaction, .hot), let change = entry["fee"]?.units else {
+      return nil
+    }
+    var (record, size) = try decode(entry.string(at: "hex"))
+    record.transaction.fee = max(0, -change)
+    record.transaction.feeRate = (record.transaction.fee + size - 1) / size
+    return record
+  }
+
+  func abandon(_ transaction: String) throws {
+    // The node uses this code both for an unknown transaction and for one that needs no abandoning.
+    _ = try unless(BitcoinRPC.Code.notFound) {
+      try rpc.call("abandontransaction", .string(transaction), wallet: hot)
+    }
+  }
+
+  func walletRecord(_ id: String, _ wallet: Wallet) throws -> JSONValue? {
+    // Operators can enter any text as a withdrawal's transaction id.
+    guard id.utf8.count == 64, id.allSatisfy(\.isHexDigit) else { return nil }
+    return try unless(BitcoinRPC.Code.notFound) {
+      try rpc.call("gettransaction", .string(id), wallet: name(of: wallet))
+    }
+  }
+
+  /// Returns the transaction in `bytes`, without its fee, and its size in vbytes. MWEB inputs and outputs are omitted.
+  func decode(_ bytes: String) throws -> (record: RecordedTransaction, size: Int64) {
+    let decoded = try rpc.call("decoderawtransaction", .string(bytes))
+    func plain(_ name: String) throws -> [JSONValue] {
+      try decoded.list(at: name).filter { !$0.isTrue("ismweb") }
+    }
+    let transaction = SignedTransaction(
+      id: try decoded.string(at: "txid"), bytes: bytes, inputs: try plain("vin").map(coinName),
+      outputs: [:],
+      fee: 0, feeRate: 0)
+    let outputs = try plain("vout").map {
+      (script: $0["scriptPubKey"]?["hex"]?.text ?? "", amount: try $0.amount(at: "value"))
+    }
+    return (
+      RecordedTransaction(transaction: transaction, outputs: outputs),
+      max(1, try decoded.int(at: "vsize"))
+    )
+  }
+
+  // MARK: Coins
+
+  func coins() throws -> [Coin] {
+    try unspent().filter { $0["spendable"] != .bool(false) && $0["safe"] != .bool(false) }.map {
+      try Coin(
+        name: coinName($0), amount: $0.amount(at: "amount"),
+        confirmations: $0.int(at: "confirmations"))
+    }
+  }
+
+  func coin(_ name: String, withMempool: Bool) throws -> Coin? {
+    try output(name, withMempool: withMempool).map {
+      try Coin(
+        name: name, amount: $0.amount(at: "value"), confirmations: $0.int(at: "confirmations"))
+    }
+  }
+
+  func output(_ coin: String, withMempool: Bool) throws -> JSONValue? {
+    let (id, index) = Self.outpoint(coin)
+    let output = try rpc.call("gettxout", .string(id), .int(index), .bool(withMempool))
+    return output == .null ? nil : output
+  }
+
+  /// The node forgets its locks when it restarts.
   func reserve(_ inputs: Set<String>) throws {
     guard !inputs.isEmpty else { return }
-    try setLocks(unlock: false, inputs, among: rpc.call("listunspent", wallet: hot))
+    try setLocks(unlock: false, unspent().map(coinName).filter(inputs.contains))
   }
 
   func release(_ inputs: Set<String>) throws {
-    let locked = try rpc.call("listlockunspent", wallet: hot)
+    guard !inputs.isEmpty else { return }
+    let locked = try rpc.call("listlockunspent", wallet: hot).elements ?? []
     // The node refuses to unlock a spent coin, which needs no unlocking either.
-    for input in inputs {
+    for input in locked.compactMap({ try? coinName($0) }) where inputs.contains(input) {
       _ = try unless(BitcoinRPC.Code.invalidParameter) {
-        try setLocks(unlock: true, [input], among: locked)
+        try setLocks(unlock: true, [input])
         return .null
       }
     }
   }
 
-  private func setLocks(unlock: Bool, _ inputs: Set<String>, among coins: JSONValue) throws {
-    let names = try (coins.elements ?? []).map(coinName).filter(inputs.contains)
-    guard !names.isEmpty else { return }
-    _ = try rpc.call("lockunspent", .bool(unlock), outpoints(names), wallet: hot)
-  }
-
-  // MARK: Coins and scripts
-
-  func coins(_ criteria: CoinCriteria) throws -> CoinSelection {
-    var coins: [Coin] = []
-    for entry in try rpc.call("listunspent", .int(1), wallet: hot).elements ?? [] {
-      let name = try coinName(entry)
-      let isSettled =
-        try entry.int(at: "confirmations") >= criteria.confirmations
-        || criteria.isOwn(entry.string(at: "txid"))
-      guard isSettled, entry["spendable"] != .bool(false), !criteria.reserved.contains(name) else {
-        continue
-      }
-      coins.append(Coin(name: name, amount: try entry.amount(at: "amount")))
+  private func setLocks(unlock: Bool, _ coins: [String]) throws {
+    guard !coins.isEmpty else { return }
+    let outpoints = coins.map(Self.outpoint).map {
+      JSONValue.fields(["txid": .string($0.id), "vout": .int($0.index)])
     }
-    return CoinSelection(coins, feeRate: criteria.feeRate)
+    _ = try rpc.call("lockunspent", .bool(unlock), .array(outpoints), wallet: hot)
   }
 
-  /// Returns the amount of a coin that no mined transaction has spent.
-  private func amount(of coin: String) throws -> Int64 {
-    let (id, index) = outpoint(coin)
-    guard let amount = try rpc.call("gettxout", id, index, .bool(false))["value"]?.units else {
-      throw CustodyError("the input \(coin) is already spent")
-    }
-    return amount
-  }
-
-  private func script(of address: String) throws -> String? {
-    let info = try rpc.call("validateaddress", .string(address))
-    // Litecoin's MWEB addresses are valid, but have no script.
-    guard info.isTrue("isvalid"), let script = info["scriptPubKey"]?.text else { return nil }
-    return script.isEmpty ? nil : script
-  }
-
-  /// Returns the transaction in `bytes`, or `nil` if it does not pay `amount` to `script`.
-  private func decode(_ bytes: String, fee: Int64, script: String, amount: Int64) throws
-    -> SignedTransaction?
-  {
-    let decoded = try rpc.call("decoderawtransaction", .string(bytes))
-    let output = try decoded.list(at: "vout").first {
-      $0["scriptPubKey"]?["hex"]?.text == script && $0["value"]?.units == amount
-    }
-    guard let output else { return nil }
-    let size = max(1, try decoded.int(at: "vsize"))
-    return SignedTransaction(
-      id: try decoded.string(at: "txid"), bytes: bytes,
-      inputs: try decoded.list(at: "vin").map(coinName), output: try output.int(at: "n"), fee: fee,
-      feeRate: (fee + size - 1) / size)
+  /// Lists the coins that are neither locked, spent nor inside MWEB.
+  private func unspent() throws -> [JSONValue] {
+    try (rpc.call("listunspent", .int(0), wallet: hot).elements ?? []).filter { $0["vout"] != nil }
   }
 
   private func coinName(_ entry: JSONValue) throws -> String {
     "\(try entry.string(at: "txid")):\(try entry.int(at: "vout"))"
   }
 
-  private func outpoint(_ coin: String) -> (id: JSONValue, index: JSONValue) {
-    let id = coin.prefix { $0 != ":" }
-    return (.string(String(id)), .int(Int64(coin.dropFirst(id.count + 1)) ?? -1))
-  }
-
-  private func outpoints(_ coins: [String]) -> JSONValue {
-    .array(coins.map(outpoint).map { .fields(["txid": $0.id, "vout": $0.index]) })
+  static func outpoint(_ coin: String) -> (id: String, index: Int64) {
+    let id = coin.coinTransaction
+    return (id, Int64(coin.dropFirst(id.count + 1)) ?? -1)
   }
 }

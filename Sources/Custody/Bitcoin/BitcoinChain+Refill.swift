@@ -8,15 +8,21 @@ import Wire
 
 extension BitcoinChain {
   func prepareRefill(_ amounts: [Int64], feeRate: Int64, change: String) throws -> Refill {
-    let transfers = try amounts.map {
-      Transfer(address: try text(rpc.call("getrawchangeaddress", wallet: hot)), amount: $0)
+    let transfers = try amounts.map { Transfer(address: try newChangeAddress(), amount: $0) }
+    var parameters: [JSONValue.Field] = [
+      .init(name: "inputs", value: .array([])),
+      .init(
+        name: "outputs", value: .array(transfers.map { .fields([$0.address: .amount($0.amount)]) })),
+      .init(
+        name: "options",
+        value: .fields(["changeAddress": .string(change), "fee_rate": .int(feeRate)])),
+    ]
+    // Bitcoin Core 32 defaults to version 2, which many signers cannot read. Earlier nodes reject the parameter.
+    if try text(rpc.call("help", .string("walletcreatefundedpsbt"))).contains("psbt_version") {
+      parameters.append(.init(name: "psbt_version", value: .int(0)))
     }
-    let outputs = JSONValue.array(transfers.map { .fields([$0.address: .amount($0.amount)]) })
-    let options = JSONValue.fields([
-      "changeAddress": .string(change), "fee_rate": .int(feeRate), "replaceable": .bool(true),
-    ])
     let funded = try rpc.call(
-      "walletcreatefundedpsbt", .array([]), outputs, .int(0), options, wallet: name(of: .cold))
+      "walletcreatefundedpsbt", parameters: .object(parameters), wallet: name(of: .cold))
     return Refill(
       text: try funded.string(at: "psbt"), transfers: transfers, fee: try funded.amount(at: "fee"))
   }
@@ -31,16 +37,26 @@ extension BitcoinChain {
     }
     let bytes = JSONValue.string(try final.string(at: "hex"))
     let decoded = try rpc.call("decoderawtransaction", bytes)
-    for output in try decoded.list(at: "vout") {
-      // Bitcoin Core 22 replaced `addresses` with `address`.
-      let script = output["scriptPubKey"]
-      let address = (script?["address"] ?? script?["addresses"]?.elements?.first)?.text ?? ""
-      guard try owns(address, .hot) || owns(address, .cold) else {
-        throw CustodyError(
-          "the PSBT pays '\(address)', which is in neither the hot nor the cold wallet")
-      }
+    for address in try decoded.list(at: "vout").map(Self.address) where try !owns(address, .cold) {
+      try checkIsChange(address)
     }
     _ = try unless(BitcoinRPC.Code.alreadyMined) { try rpc.call("sendrawtransaction", bytes) }
     return try decoded.string(at: "txid")
+  }
+
+  private func checkIsChange(_ address: String) throws {
+    let info = try info(address, .hot)
+    guard info.isTrue("ismine") else {
+      throw CustodyError(
+        "the PSBT pays '\(address)', which is in neither the hot nor the cold wallet")
+    }
+    // A restored wallet takes deposit addresses for change, but the key's path still shows its branch.
+    let branch = info["hdkeypath"]?.text?.split(separator: "/").dropLast().last?.prefix(
+      while: \.isNumber)
+    guard info.isTrue("ischange"), branch ?? "1" == "1" else {
+      throw CustodyError(
+        "the PSBT pays '\(address)', which may be a customer's deposit address; use 'excustody refill prepare'"
+      )
+    }
   }
 }

@@ -1,7 +1,7 @@
 // BitcoinChain: reads the state of a Bitcoin-family node and its wallets.
 //
 // Invariant: every call and parameter exists in both current Bitcoin Core and Litecoin Core 0.21.
-// Not here: building and broadcasting transactions (BitcoinChain+Payments, BitcoinChain+Refill).
+// Not here: transactions (BitcoinChain+Activity, +Signing, +Payments, +Refill).
 
 import Support
 
@@ -51,83 +51,66 @@ final class BitcoinChain: Chain {
       work: try info.string(at: "chainwork"))
   }
 
+  func isLocked() throws -> Bool {
+    try rpc.call("getwalletinfo", wallet: hot)["unlocked_until"]?.integer == 0
+  }
+
+  // MARK: Addresses
+
   func newDepositAddress() throws -> String { try text(rpc.call("getnewaddress", wallet: hot)) }
+  func newChangeAddress() throws -> String {
+    try text(rpc.call("getrawchangeaddress", wallet: hot))
+  }
 
   func owns(_ address: String, _ wallet: Wallet) throws -> Bool {
-    let info = try unless(BitcoinRPC.Code.notFound) {
-      try rpc.call("getaddressinfo", .string(address), wallet: name(of: wallet))
-    }
+    let info = try info(address, wallet)
     // Descriptor wallets report watched addresses as `ismine`, and older wallets as `iswatchonly`.
-    return info?.isTrue("ismine") == true
-      || (wallet == .cold && info?.isTrue("iswatchonly") == true)
+    return info.isTrue("ismine") || (wallet == .cold && info.isTrue("iswatchonly"))
   }
 
-  func balance(_ wallet: Wallet) throws -> Int64 {
-    // Whether a watch-only wallet counts its unconfirmed change depends on the node's version.
-    let depth = JSONValue.int(wallet == .hot ? 0 : 1)
-    let result = try rpc.call("getbalance", .string("*"), depth, wallet: name(of: wallet))
-    guard let units = result.units else { throw CustodyError("getbalance returned no amount") }
-    return units
+  func script(of address: String) throws -> String? {
+    let info = try rpc.call("validateaddress", .string(address))
+    // Litecoin's MWEB addresses are valid, but have no script.
+    guard info.isTrue("isvalid"), let script = info["scriptPubKey"]?.text else { return nil }
+    return script.isEmpty ? nil : script
   }
 
-  func activity(_ wallet: Wallet, since cursor: String?, depth: Int64) throws -> Activity {
-    let result = try unless(BitcoinRPC.Code.notFound) {
-      try rpc.call("listsinceblock", .string(cursor ?? ""), .int(depth), wallet: name(of: wallet))
+  /// A wallet takes an address without a label for change, and its backup lacks the labels of newer addresses.
+  func listsPayments(to address: String) throws -> Bool {
+    try !info(address, .hot).isTrue("ischange")
+  }
+
+  func listPayments(to addresses: [String]) throws -> [String] {
+    var labelled: Set<String> = []
+    let listed = try unless(BitcoinRPC.Code.labelUnknown) {
+      try rpc.call("getaddressesbylabel", .string(""), wallet: hot)
     }
-    guard let result else {
-      throw CustodyError(
-        "the chain node does not know block \(cursor ?? "") yet; waiting for it to catch up",
-        .paused(.chainSyncing))
-    }
-    var activity = Activity(cursor: try result.string(at: "lastblock"))
-    var (spends, indexes): ([Spend], [String: Int]) = ([], [:])
-    var seen: Set<String> = []
-    var waiting: [String: Bool] = [:]
-    for entry in try result.list(at: "transactions") + (result["removed"]?.elements ?? []) {
-      // The other categories are coinbase outputs, which a reorganisation destroys.
-      let category = try entry.string(at: "category")
-      guard category == "receive" || category == "send" else { continue }
-      let (id, output) = (try entry.string(at: "txid"), try entry.int(at: "vout"))
-      guard seen.insert("\(category) \(id):\(output)").inserted else { continue }
-      let depth = try entry.int(at: "confirmations")
-      if depth == 0, waiting[id] == nil { waiting[id] = try isInMempool(id) }
-      let isAlive = depth > 0 || (depth == 0 && waiting[id] == true)
-      let transfer = Transfer(
-        address: entry["address"]?.text ?? "", amount: abs(try entry.amount(at: "amount")))
-      if category == "receive" {
-        activity.receipts.append(
-          Receipt(
-            transaction: id, output: output, transfer: transfer,
-            confirmations: isAlive ? depth : nil))
-      } else if let index = indexes[id] {
-        spends[index].transfers.append(transfer)
-      } else if isAlive || (depth == 0 && !entry.isTrue("abandoned")) {
-        indexes[id] = spends.count
-        let fee = abs(try entry.amount(at: "fee"))
-        spends.append(Spend(transaction: id, confirmations: depth, fee: fee, transfers: [transfer]))
+    if case .object(let fields) = listed { labelled = Set(fields.map(\.name)) }
+    return try addresses.filter { address in
+      if labelled.contains(address) { return false }
+      let info = try info(address, .hot)
+      if info.isTrue("ischange") {
+        _ = try rpc.call("setlabel", .string(address), .string(""), wallet: hot)
       }
-    }
-    activity.spends = spends.filter { waiting[$0.transaction] != false }
-    activity.evicted = spends.filter { waiting[$0.transaction] == false }
-    return activity
-  }
-
-  /// The wallet shows 0 confirmations for ever if a transaction expired or its parent was replaced.
-  private func isInMempool(_ id: String) throws -> Bool {
-    try unless(BitcoinRPC.Code.notFound) { try rpc.call("getmempoolentry", .string(id)) } != nil
-  }
-
-  func confirmations(of transaction: String) throws -> Int64? {
-    try walletRecord(transaction)?.int(at: "confirmations")
-  }
-
-  func walletRecord(_ id: String) throws -> JSONValue? {
-    // Operators can enter any text as a withdrawal's transaction id.
-    guard id.utf8.count == 64, id.allSatisfy(\.isHexDigit) else { return nil }
-    return try unless(BitcoinRPC.Code.notFound) {
-      try rpc.call("gettransaction", .string(id), wallet: hot)
+      return !info.isTrue("ismine")
     }
   }
+
+  /// Returns the wallet's description of an address, or null if the address is invalid.
+  func info(_ address: String, _ wallet: Wallet) throws -> JSONValue {
+    try unless(BitcoinRPC.Code.notFound) {
+      try rpc.call("getaddressinfo", .string(address), wallet: name(of: wallet))
+    } ?? .null
+  }
+
+  /// Returns the address that a decoded output pays, or an empty string.
+  static func address(of output: JSONValue) -> String {
+    // Bitcoin Core 22 replaced `addresses` with `address`.
+    let script = output["scriptPubKey"]
+    return (script?["address"] ?? script?["addresses"]?.elements?.first)?.text ?? ""
+  }
+
+  // MARK: Fees
 
   func feeRate(blocks: Int64) throws -> Int64 {
     // A node without fee history returns no `feerate`.

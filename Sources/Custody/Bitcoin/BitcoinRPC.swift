@@ -13,6 +13,7 @@ struct BitcoinRPC {
   enum Code {
     static let notFound: Int64 = -5
     static let invalidParameter: Int64 = -8
+    static let labelUnknown: Int64 = -11
     static let walletNotLoaded: Int64 = -18
     static let alreadyMined: Int64 = -27
     static let warmingUp: Int64 = -28
@@ -26,6 +27,11 @@ struct BitcoinRPC {
   /// Calls a method, of the named wallet if there is one, and returns its result.
   func call(_ method: String, _ parameters: JSONValue..., wallet: String? = nil) throws -> JSONValue
   {
+    try call(method, parameters: .array(parameters), wallet: wallet)
+  }
+
+  /// Calls a method with an array of parameters, or with an object of named ones.
+  func call(_ method: String, parameters: JSONValue, wallet: String?) throws -> JSONValue {
     let target = wallet.map { "/wallet/" + percentEncoded(component: $0.utf8) } ?? "/"
     var request = HTTPClientRequest("POST", url, target: target, seconds: Self.seconds)
     request.headers = [
@@ -34,7 +40,7 @@ struct BitcoinRPC {
     request.body =
       JSONValue.fields([
         "jsonrpc": .string("1.0"), "id": .int(1), "method": .string(method),
-        "params": .array(parameters),
+        "params": parameters,
       ]).encoded
     let response: HTTPClientResponse
     do {

@@ -3,49 +3,58 @@
 // The node's own selection is not used, because it spends unconfirmed change and uncredited
 // deposits. A fee bump or a double spend of such a parent would invalidate the payment.
 
-/// An unspent output.
-struct Coin: Equatable {
-  /// The transaction id and the output index, as `txid:vout`.
-  var name: String
-  var amount: Int64
-}
-
 /// The spendable coins at one fee rate.
 struct CoinSelection {
   /// Keeps a transaction well below the standard size limit of 100,000 vbytes.
   static let inputsMax = 200
-  /// Upper bounds in vbytes: a single-key input of any type, and the rest with two outputs.
+  /// Upper bounds in vbytes: a single-key input of any type, an output, and the rest including the change.
   private static let inputSize: Int64 = 150
-  private static let baseSize: Int64 = 100
+  private static let outputSize: Int64 = 43
+  private static let baseSize: Int64 = 57
+  /// The upper bound for a transaction with one input and one payment.
+  static let smallestSize = baseSize + inputSize + outputSize
 
   let feeRate: Int64
+  private let feeMax: Int64
   /// The coins that are worth more than the fee for spending them, largest first.
-  private let coins: [Coin]
+  let coins: [Coin]
 
-  init(_ coins: [Coin], feeRate: Int64) {
-    self.feeRate = feeRate
+  init(_ coins: [Coin], feeRate: Int64, feeMax: Int64) {
+    (self.feeRate, self.feeMax) = (feeRate, feeMax)
     self.coins = coins.filter { $0.amount > Self.inputSize * feeRate }
       .sorted { ($0.amount, $0.name) > ($1.amount, $1.name) }
   }
 
-  /// The largest amount that one transaction can pay.
-  var capacity: Int64 {
-    max(0, coins.prefix(Self.inputsMax).reduce(-Self.baseSize * feeRate) { $0 + value($1) })
+  /// Returns the number of inputs with which a transaction for this many payments stays within the fee cap.
+  func inputsMax(outputs: Int) -> Int {
+    let affordable = (feeMax - baseFee(outputs)) / (Self.inputSize * feeRate)
+    return max(0, min(Self.inputsMax, Int(affordable)))
+  }
+
+  /// Returns the largest total that one transaction can pay in this many payments.
+  func capacity(outputs: Int) -> Int64 {
+    max(0, coins.prefix(inputsMax(outputs: outputs)).reduce(-baseFee(outputs)) { $0 + value($1) })
   }
 
   /// Returns the coins to add to `kept` in order to pay `amount`, or `nil` if there are too few.
-  func select(_ amount: Int64, keeping kept: [Coin] = []) -> [Coin]? {
-    var missing = kept.reduce(amount + Self.baseSize * feeRate) { $0 - value($1) }
-    var chosen: [Coin] = []
+  func select(_ amount: Int64, outputs: Int, keeping kept: [Coin] = []) -> [Coin]? {
+    var missing = kept.reduce(amount + baseFee(outputs)) { $0 - value($1) }
+    var (chosen, rest): ([Coin], _) = ([], coins.filter { !kept.contains($0) }[...])
     while missing > 0 {
-      let rest = coins.dropFirst(chosen.count)
-      guard let largest = rest.first, chosen.count < Self.inputsMax else { return nil }
+      guard let largest = rest.first, kept.count + chosen.count < inputsMax(outputs: outputs) else {
+        return nil
+      }
       // The smallest sufficient coin leaves the larger ones for other payments.
       let coin = rest.last { value($0) >= missing } ?? largest
+      rest.removeFirst()
       chosen.append(coin)
       missing -= value(coin)
     }
     return chosen
+  }
+
+  private func baseFee(_ outputs: Int) -> Int64 {
+    (Self.baseSize + Int64(outputs) * Self.outputSize) * feeRate
   }
 
   private func value(_ coin: Coin) -> Int64 { coin.amount - Self.inputSize * feeRate }

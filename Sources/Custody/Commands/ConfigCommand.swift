@@ -24,8 +24,9 @@ struct ConfigCommand: ParsableCommand {
         check("chain node") {
           let chain = settings.makeChain()
           let tip = try chain.tip()
-          return
-            "block \(tip.height) of \(settings.chain), genesis \(try chain.checkSetup(settings))"
+          let genesis = try chain.checkSetup(settings)
+          if try chain.isLocked() { throw CustodyError(settings.lockedMessage) }
+          return "block \(tip.height) of \(settings.chain), genesis \(genesis)"
         },
         check("Castle") {
           let exchange = try castle.connect(preferring: nil)

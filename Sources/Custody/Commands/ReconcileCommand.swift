@@ -20,7 +20,7 @@ struct ReconcileCommand: ParsableCommand {
   @OptionGroup var options: ConfigOption
   @Option(
     help: ArgumentHelp(
-      "Dismiss the findings about a withdrawal or transaction that you have settled by hand.",
+      "Dismiss a finding, or the present ones about a withdrawal or transaction that you have settled by hand.",
       valueName: "id"))
   var accept: [String] = []
   @Option(
@@ -43,7 +43,7 @@ struct ReconcileCommand: ParsableCommand {
   }
 
   func run() throws {
-    let connector = try Settings(file: options.config).makeConnector()
+    let connector = try Settings(file: options.config).makeConnector(withArchive: true)
     let pairs = assign.compactMap { pair in
       pair.lastIndex(of: "=").map {
         (withdrawal: String(pair[..<$0]), transaction: pair[$0...].dropFirst().lowercased())
@@ -52,7 +52,10 @@ struct ReconcileCommand: ParsableCommand {
     try connector.reconcile(
       Resolutions(accepted: accept, assigned: pairs, sinceBlock: sinceBlock ?? ""))
     let findings = connector.openFindings
-    for finding in findings { writeLine("finding: \(finding.text)") }
+    for finding in findings {
+      writeLine("finding: \(finding.text)")
+      writeLine("  id: \(finding.id)")
+    }
     if let reserve = try connector.castle.reserve() {
       let figures = try ["held", "inFlight", "owed", "missing"].map {
         "\($0) \(try reserve.string(at: $0))"

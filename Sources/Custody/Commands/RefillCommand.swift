@@ -18,7 +18,9 @@ struct RefillCommand: ParsableCommand {
     @Argument(help: "The amount in coins.")
     var amount: String
     @OptionGroup var options: ConfigOption
-    @Option(help: "Split the amount into this many coins. Each can pay one withdrawal per block.")
+    @Option(
+      help:
+        "Split the amount into this many coins. Each can pay one batch of withdrawals per block.")
     var coins: Int64 = 10
 
     func validate() throws {

@@ -26,7 +26,7 @@ struct RunCommand: ParsableCommand {
         try connector.round()
         monitor.completed(connector.gauges, findings: connector.openFindings.map(\.text))
       } catch let error as CustodyError where error.kind != .journal {
-        monitor.paused(error.pause, error.description)
+        monitor.paused(error.pause, error.description, findings: connector.openFindings.map(\.text))
       }
       usleep(UInt32(settings.pollMilliseconds) * 1_000)
     }
@@ -39,7 +39,7 @@ extension CustodyError {
     switch kind {
     case .paused(let reason): reason
     case .rejected: .castle
-    case .node, .unpayable, .failed, .journal: .chainDown
+    case .node, .unpayable, .failed, .journal, .journalInUse: .chainDown
     }
   }
 }

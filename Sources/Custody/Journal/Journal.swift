@@ -1,139 +1,124 @@
-// Journal: the connector's durable memory of payments, addresses and its position on the chain.
+// Journal: the connector's durable memory, and its compaction.
 //
-// Invariants: any two transactions of one payment share an input, so at most one is mined; a
-// payment never forgets a transaction, and never changes its destination once one is signed.
-// Not here: the file (JournalFile), the encoding (JournalRecord).
+// A compacted file has a header, an archive of old payments, and the current records. Only a restore can make an old
+// payment matter again, so `reconcile` reads the archive and the running connector skips it.
+// Invariant: the state has either all records of a payment or none.
+// Not here: the rules (JournalState), the file (JournalFile), the encoding (JournalRecord).
 
 import Disk
 
-/// A withdrawal or sweep, with every transaction that was signed for it.
-struct Payment: Equatable {
-  var order: PaymentOrder
-  /// The original transaction and its replacements, oldest first.
-  var versions: [SignedTransaction] = []
-  /// The block heights at which the first and the latest version were signed.
-  var firstHeight: Int64 = 0
-  var latestHeight: Int64 = 0
-  /// The transaction that paid it, once it is closed.
-  var paidBy: String?
-
-  var inputs: Set<String> { Set(versions.flatMap(\.inputs)) }
-
-  /// Returns whether `transaction` conflicts with every earlier version.
-  func canAdd(_ transaction: SignedTransaction) -> Bool {
-    versions.allSatisfy {
-      $0.id != transaction.id && !Set($0.inputs).isDisjoint(with: transaction.inputs)
-    }
-  }
-}
-
-/// The result of applying the journal's records in order.
-struct JournalState {
-  private(set) var header: JournalRecord?
-  private(set) var exchange: String?
-  private(set) var position: ScanPosition?
-  private(set) var addresses: Set<String> = []
-  private(set) var latestAddress: String?
-  /// The deposits that a reorganisation could still remove, by key.
-  private(set) var watched: [String: Receipt] = [:]
-  private(set) var payments: [String: Payment] = [:]
-  private(set) var openIDs: Set<String> = []
-  /// The id of the payment that each transaction belongs to.
-  private(set) var paymentIDs: [String: String] = [:]
-  private(set) var accepted: Set<String> = []
-  /// The ids of the payments that return each deposit.
-  private var returnIDs: [String: Set<String>] = [:]
-
-  var open: [Payment] { openIDs.sorted().compactMap { payments[$0] } }
-
-  func payment(of transaction: String) -> Payment? {
-    paymentIDs[transaction].flatMap { payments[$0] }
-  }
-
-  /// Returns a payment that has paid this deposit back, or may still do so.
-  func signedReturn(of deposit: String) -> Payment? {
-    returnIDs[deposit]?.sorted().compactMap { payments[$0] }.last {
-      $0.paidBy != nil || (openIDs.contains($0.order.id) && !$0.versions.isEmpty)
-    }
-  }
-
-  /// Throws if the record would break an invariant.
-  func check(_ record: JournalRecord) throws {
-    if case .header = record {
-      guard header == nil else { throw CustodyError("the journal already has a header") }
-      return
-    }
-    guard header != nil else { throw CustodyError("the journal has no header") }
-    switch record {
-    case .opened(let order):
-      guard let old = payments[order.id], !old.versions.isEmpty else { return }
-      guard old.order.transfer == order.transfer else {
-        throw CustodyError(
-          "the journal has a different payment with this id, of "
-            + "\(Amount.text(old.order.transfer.amount)) to \(old.order.transfer.address); "
-            + "reject the withdrawal, and request it again with a new id")
-      }
-    case .signed(let id, let transaction, _):
-      guard openIDs.contains(id), payments[id]?.canAdd(transaction) == true,
-        paymentIDs[transaction.id] == nil
-      else {
-        throw CustodyError("transaction \(transaction.id) could pay '\(id)' a second time")
-      }
-    case .closed(let id, _):
-      guard openIDs.contains(id) else { throw CustodyError("the payment '\(id)' is not open") }
-    case .header, .exchange, .position, .addresses, .watched, .unwatched, .accepted: break
-    }
-  }
-
-  /// Applies a record that has passed `check`.
-  mutating func apply(_ record: JournalRecord) {
-    switch record {
-    case .header: header = record
-    case .exchange(let id): exchange = id
-    case .position(let new): position = new
-    case .addresses(let list):
-      addresses.formUnion(list)
-      latestAddress = list.last ?? latestAddress
-    case .watched(let receipt): watched[receipt.key] = receipt
-    case .unwatched(let key): watched[key] = nil
-    case .opened(let order):
-      payments[order.id, default: Payment(order: order)].order = order
-      payments[order.id]?.paidBy = nil
-      openIDs.insert(order.id)
-      if let deposit = order.returnedDeposit { returnIDs[deposit, default: []].insert(order.id) }
-    case .signed(let id, let transaction, let height):
-      if payments[id]?.versions.isEmpty == true { payments[id]?.firstHeight = height }
-      payments[id]?.versions.append(transaction)
-      payments[id]?.latestHeight = height
-      paymentIDs[transaction.id] = id
-    case .closed(let id, let transaction):
-      payments[id]?.paidBy = transaction
-      openIDs.remove(id)
-    case .accepted(let id): accepted.insert(id)
-    }
-  }
-}
-
 /// The journal of one connector.
 final class Journal {
+  /// The growth after which the file is compacted.
+  static let growthMax = 4 << 20
+  private static let addressesPerRecord = 1_000
+
   let path: String
   private let file: JournalFile
   private(set) var state: JournalState
+  /// The offset and the size of the archive.
+  private var archive: (start: Int, span: JournalFile.Span)
+  /// The file's size after the last compaction, or the end of its archive after a start.
+  private var compactedSize: Int
 
-  init(_ path: String, on disk: any Disk = LinuxDisk()) throws {
-    var state = JournalState()
-    file = try JournalFile(path, on: disk) { json in
+  /// - Parameter unpacking: makes the archived payments current again, also for the next process. It could otherwise
+  ///   see one of them reopened without its transactions, and pay it again.
+  init(_ path: String, on disk: any Disk = LinuxDisk(), unpacking: Bool = false) throws {
+    var (state, archive) = (JournalState(), (start: 0, span: JournalFile.Span()))
+    file = try JournalFile(path, on: disk) { json, end in
       let record = try JournalRecord(json)
       try state.check(record)
       state.apply(record)
+      guard case .archive(let span) = record else { return JournalFile.Span() }
+      archive = (end, span)
+      return unpacking ? JournalFile.Span() : span
     }
-    (self.path, self.state) = (path, state)
+    (self.path, self.state, self.archive) = (path, state, archive)
+    compactedSize = archive.start + archive.span.bytes
+    guard unpacking, archive.span.bytes > 0 else { return }
+    self.archive.span = JournalFile.Span()
+    try compact(closedBefore: 0)
   }
 
   /// Makes a record durable, and then applies it.
   func append(_ record: JournalRecord) throws {
     try state.check(record)
+    if case .signed(let transaction) = record { try state.checkConflicts(transaction) }
     try file.append(record.json)
     state.apply(record)
+  }
+
+  // MARK: Compaction
+
+  var needsCompaction: Bool { file.size - compactedSize > Self.growthMax }
+
+  /// Rewrites the file without outdated records, and archives the payments that were closed below this height.
+  func compact(closedBefore height: Int64) throws {
+    guard let header = state.header else { return }
+    // An operator can order a return or an undebited withdrawal again without any restore.
+    func isCurrent(_ payment: Payment) -> Bool {
+      state.openIDs.contains(payment.id) || payment.closedHeight >= height
+        || payment.order.returnedDeposit != nil || state.isAccepted(.undebited, payment.id)
+    }
+    // A batch without one of its payments would look as if it did not pay that one.
+    let batches = Set(state.payments.values.filter(isCurrent).flatMap(\.versions))
+    var (old, current): ([Payment], [Payment]) = ([], [])
+    for payment in state.payments.values.sorted(by: { $0.id < $1.id }) {
+      let stays = isCurrent(payment) || !batches.isDisjoint(with: payment.versions)
+      if stays { current.append(payment) } else if payment.paidBy != nil { old.append(payment) }
+    }
+    let added = records(of: old, withBytes: false).map { JournalFile.line($0.json) }
+    let span = JournalFile.Span(
+      bytes: added.reduce(archive.span.bytes) { $0 + $1.count },
+      lines: archive.span.lines + added.count)
+    let head = [header, .archive(span)].flatMap { JournalFile.line($0.json) }
+    let kept = otherRecords + records(of: current, withBytes: true)
+    try file.rewrite { write in
+      try write(head)
+      try file.copy(from: archive.start, archive.span, to: write)
+      for line in added { try write(line) }
+      for record in kept { try write(JournalFile.line(record.json)) }
+    }
+    (state, archive, compactedSize) = (JournalState(), (head.count, span), file.size)
+    for record in [header] + kept { state.apply(record) }
+  }
+
+  /// The records that restore everything except the payments.
+  private var otherRecords: [JournalRecord] {
+    let addresses = state.addressesInOrder
+    let single: [JournalRecord?] = [
+      state.exchange.map { .exchange($0) }, state.position.map { .position($0) },
+      state.change.map { .change($0.address) },
+    ]
+    var records = single.compactMap { $0 }
+    for start in stride(from: 0, to: addresses.count, by: Self.addressesPerRecord) {
+      records.append(.addresses(Array(addresses[start...].prefix(Self.addressesPerRecord))))
+    }
+    records += state.watched.values.map { .watched($0) }
+    records += state.accepted.sorted().map { .accepted($0) }
+    return records + state.findings.values.map { .found($0) }
+  }
+
+  private func records(of payments: [Payment], withBytes: Bool) -> [JournalRecord] {
+    let ids = Set(payments.map(\.id))
+    var records = payments.map { JournalRecord.opened($0.order) }
+    for var transaction in Set(payments.flatMap(\.versions)).sorted().compactMap({
+      state.transactions[$0]
+    }) {
+      transaction.outputs = transaction.outputs.filter { ids.contains($0.key) }
+      if !withBytes { transaction.bytes = "" }
+      records.append(.signed(transaction))
+    }
+    return records
+      + payments.filter { !state.openIDs.contains($0.id) }.map {
+        .closed(id: $0.id, transaction: $0.paidBy, height: $0.closedHeight)
+      }
+  }
+}
+
+extension JournalState {
+  /// The deposit addresses, with the latest one last.
+  var addressesInOrder: [String] {
+    addresses.filter { $0 != latestAddress }.sorted() + [latestAddress].compactMap { $0 }
   }
 }

@@ -1,0 +1,142 @@
+// Connector+Findings: collects findings, shows them in Castle, and takes over the operators' dismissals.
+//
+// Invariant: a finding lasts until its cause is gone or an operator dismisses it. Most are found again in every round.
+// Those whose cause leaves the connector's view after some blocks are kept in the journal.
+
+import Wire
+
+extension Connector {
+  /// Castle stores no more for one network.
+  private static let publishedMax = 1_000
+
+  /// The findings that no operator has dismissed. Those that cannot be dismissed come first.
+  var openFindings: [Finding] {
+    var ids: Set<String> = []
+    let all = findings + journal.state.findings.values.sorted { $0.id < $1.id }
+    return (all.filter { !$0.isDismissible } + all.filter { $0.isDismissible && !isAccepted($0) })
+      .filter { ids.insert($0.id).inserted }
+  }
+
+  func isAccepted(_ finding: Finding) -> Bool {
+    journal.state.isAccepted(finding.kind, finding.subject, finding.part)
+  }
+
+  /// Adds a finding to the current round.
+  func note(_ kind: Finding.Kind, _ subject: String, part: String = "", _ text: String) {
+    // A payment can fail in many ways, and dismissing one of them must not hide the others.
+    let part = kind == .payment ? Hex.encode(CRC32C.of(Array(text.utf8))) : part
+    findings.append(Finding(kind: kind, subject: subject, part: part, text: text))
+  }
+
+  /// Adds a finding to the journal.
+  func keep(_ kind: Finding.Kind, _ subject: String, part: String = "", _ text: String) throws {
+    let finding = Finding(kind: kind, subject: subject, part: part, text: text)
+    if journal.state.findings[finding.id] != finding, !isAccepted(finding) {
+      try journal.append(.found(finding))
+    }
+  }
+
+  /// Removes a finding from the journal, if it is there.
+  func resolve(_ kind: Finding.Kind, _ subject: String, part: String = "") throws {
+    let id = Finding.id(kind, subject, part)
+    if journal.state.findings[id] != nil { try journal.append(.resolved(id)) }
+  }
+
+  /// Runs `work`. An error that concerns only this work becomes a finding.
+  /// - Returns: whether the work succeeded.
+  @discardableResult
+  func attempt(
+    _ name: String, _ kind: Finding.Kind = .failure, subject: String? = nil,
+    _ work: () throws -> Void
+  )
+    throws -> Bool
+  {
+    do {
+      try work()
+      return true
+    } catch let error as CustodyError where !error.endsRound {
+      note(kind, subject ?? name, "\(name): \(error)")
+      return false
+    }
+  }
+
+  @discardableResult
+  func attempt(_ order: PaymentOrder, _ work: () throws -> Void) throws -> Bool {
+    try attempt(order.name, .payment, subject: order.id, work)
+  }
+
+  /// Keeps a finding for each wallet entry that is unreadable, or that spends the hot wallet's coins without a payment.
+  func findUnexplained(in snapshot: Snapshot) throws {
+    for (wallet, activity) in [(Wallet.hot, snapshot.hot), (.cold, snapshot.cold)] {
+      for (id, problem) in Dictionary(activity.unreadable, uniquingKeysWith: { first, _ in first })
+      {
+        try keep(
+          .unreadable, id, part: wallet.rawValue,
+          "the \(wallet) wallet's entry for transaction \(id) cannot be read (\(problem)); look it up with "
+            + "gettransaction, and book any deposit or payment in it by hand")
+      }
+    }
+    // The journal's own transactions are checked when their payments close.
+    for spend in snapshot.hot.conflicted + snapshot.cold.conflicted
+    where -spend.confirmations >= needed && journal.state.transactions[spend.transaction] == nil {
+      try findStaleFee(spend.transaction, spend.fee)
+    }
+    for spend in snapshot.hot.possibleSpends {
+      let (id, unknown) = (spend.transaction, journal.state.unknownTransfers(of: spend))
+      guard !unknown.isEmpty else {
+        try resolve(.unknownPayment, id)
+        continue
+      }
+      let outputs =
+        unknown.prefix(3).map { "\(Amount.text($0.amount)) to \($0.address)" }.joined(
+          separator: ", ")
+        + (unknown.count > 3 ? " and \(unknown.count - 3) more" : "")
+      let isEvicted = snapshot.hot.evicted.contains(spend)
+      try keep(
+        .unknownPayment, id,
+        "transaction \(id) paid \(outputs) from the hot wallet, but is not in the journal; find out who made it"
+          + (isEvicted ? " (it left the mempool, but can still be mined)" : ""))
+    }
+  }
+
+  /// Keeps a finding if Castle has booked the fee of a transaction that is not on the chain.
+  func findStaleFee(_ transaction: String, _ fee: Int64) throws {
+    guard current.checkedFees.insert(transaction).inserted, try castle.isFeeBooked(transaction)
+    else { return }
+    try keep(.staleFee, transaction, Self.staleFeeText(transaction, fee))
+  }
+
+  static func staleFeeText(_ transaction: String, _ fee: Int64) -> String {
+    "the network fee of \(transaction) is booked, but a reorganisation has removed that transaction; credit "
+      + "\(Amount.text(fee)) to account 2 with 'exctl deposit'"
+  }
+
+  /// Adds the operators' dismissals to the journal, and returns Castle's findings by id.
+  @discardableResult
+  func takeDismissals() throws -> [String: StoredFinding] {
+    let stored = castle.storesFindings ? try castle.findings() : []
+    for finding in stored where finding.isDismissed && !journal.state.accepted.contains(finding.id)
+    {
+      try journal.append(.accepted(finding.id))
+      Log.info("an operator dismissed \(finding.id)")
+    }
+    return Dictionary(stored.map { ($0.id, $0) }) { first, _ in first }
+  }
+
+  /// Makes Castle's list of the network's findings equal to the open ones.
+  func publishFindings() throws {
+    guard castle.storesFindings else { return }
+    // A restored journal must learn again that a withdrawal may have been refunded.
+    let stored = try takeDismissals()
+    let kept = stored.values.filter {
+      $0.isDismissed && $0.id.hasPrefix(Finding.id(.unpaid, "") + ":")
+    }
+    let open = openFindings.prefix(max(0, Self.publishedMax - kept.count))
+    for id in Set(stored.keys).subtracting(open.map(\.id) + kept.map(\.id)) {
+      try castle.removeFinding(id)
+    }
+    for finding in open where stored[finding.id]?.text != StoredFinding.text(of: finding) {
+      try castle.report(finding)
+    }
+  }
+}

@@ -1,0 +1,139 @@
+// Connector+Rebuild: adds the addresses and transactions that a lost or outdated journal lacks.
+//
+// Invariant: an output is matched with a withdrawal by its script and amount, never by the text of an address.
+// Not here: comparing the result with Castle (Connector+Reconcile).
+
+extension Connector {
+  /// Adds Castle's deposit addresses to the journal, and makes a restored wallet list the payments to them.
+  func rebuildAddresses() throws {
+    let new = try castle.allAddresses().filter { !journal.state.addresses.contains($0) }
+    let foreign = Set(try chain.listPayments(to: journal.state.addressesInOrder + new))
+    let owned = new.filter { !foreign.contains($0) }
+    if !owned.isEmpty { try journal.append(.addresses(owned)) }
+    guard let example = foreign.min() else { return }
+    note(
+      .addresses, settings.hotWallet, part: String(foreign.count),
+      "the wallet '\(settings.hotWallet)' lacks \(foreign.count) deposit address(es), such as \(example); if it was "
+        + "restored, \(Self.rescanRemedy(keys: journal.state.addresses.count + foreign.count))")
+  }
+
+  /// Adds the transactions that Castle or the wallet knows.
+  func rebuildPayments(from withdrawals: [Withdrawal], _ spends: [Spend]) throws {
+    // A replacement may conflict with its original only through an ancestor that the first pass adds later.
+    let earlier = findings
+    for _ in 0..<2 {
+      findings = earlier
+      for withdrawal in withdrawals {
+        try attempt(withdrawal.order) { try adoptReported(withdrawal) }
+      }
+      let unpaid = try withdrawals.compactMap { withdrawal -> Payment? in
+        guard withdrawal.state == .confirmed, let payment = journal.state.payments[withdrawal.id],
+          case .conflicted = try status(of: payment)
+        else { return nil }
+        return payment
+      }
+      for spend in spends where !journal.state.unknownTransfers(of: spend).isEmpty {
+        try attempt("transaction \(spend.transaction)", .payment, subject: spend.transaction) {
+          try adopt(spend, unpaid: unpaid)
+        }
+      }
+    }
+  }
+
+  private func adoptReported(_ withdrawal: Withdrawal) throws {
+    for transaction in withdrawal.transactions { try adopt(transaction, for: withdrawal.order) }
+    if withdrawal.state == .sent,
+      case .hold = WithdrawalStep(withdrawal, journal.state.payments[withdrawal.id])
+    {
+      throw CustodyError(
+        "it was reported as sent, but neither the journal nor the hot wallet has its current "
+          + "transaction; see 'Restore the journal' in the manual")
+    }
+  }
+
+  /// Adds a spend that is another version of known payments, or that moves the exchange's own coins.
+  /// - Parameter unpaid: the debited payments that a reorganisation has undone. Castle lacks their replacements.
+  private func adopt(_ spend: Spend, unpaid: [Payment]) throws {
+    guard let record = try chain.recorded(spend.transaction) else { return }
+    let (id, inputs) = (spend.transaction, Set(record.transaction.inputs))
+    // Another version of a payment shares an input with it. The rest of a batch is not implied, because Castle may have
+    // lost some of its withdrawals and gained equal ones.
+    let rivals = journal.state.transactions.values.filter {
+      $0.id != id && !inputs.isDisjoint(with: $0.inputs)
+    }
+    for payment in rivals.flatMap({ journal.state.payments(of: $0.id) }) {
+      try adopt(id, for: payment.order)
+    }
+    for payment in unpaid
+    where journal.state.versions(of: payment).allSatisfy({
+      journal.state.excludes(Array(inputs), $0)
+    }) {
+      try adopt(id, for: payment.order)
+    }
+    guard journal.state.transactions[id] == nil, spend.transfers.count == 1,
+      var transfer = spend.transfers.values.first
+    else { return }
+    if record.outputs.count == 1 { transfer.amount = 0 }
+    if let cold = settings.cold,
+      try chain.script(of: transfer.address) == chain.script(of: cold.address)
+    {
+      try adopt(id, for: PaymentOrder(id: PaymentOrder.sweepPrefix + id, transfer: transfer))
+    } else if transfer.amount == 0, !journal.state.addresses.contains(transfer.address),
+      try chain.owns(transfer.address, .hot)
+    {
+      try adopt(
+        id, for: PaymentOrder(id: PaymentOrder.consolidationPrefix + id, transfer: transfer))
+    }
+  }
+
+  /// Records that an unassigned output of a transaction in the wallet pays `order`.
+  /// - Returns: whether the journal now has the transaction as a version of that payment.
+  @discardableResult
+  func adopt(_ id: String, for order: PaymentOrder) throws -> Bool {
+    let known = journal.state.transactions[id]?.outputs ?? [:]
+    if known[order.id] != nil { return true }
+    guard let record = try chain.recorded(id),
+      let script = try chain.script(of: order.transfer.address)
+    else {
+      return false
+    }
+    let output = record.outputs.enumerated().first { index, output in
+      output.script == script && (order.takesRest || output.amount == order.transfer.amount)
+        && !known.values.contains(Int64(index))
+    }
+    guard let output else { return false }
+    var transaction = record.transaction
+    (transaction.outputs, transaction.height) = ([order.id: Int64(output.offset)], tip.height)
+    try journal.state.checkConflicts(transaction)
+    try journal.append(.opened(order))
+    try journal.append(.signed(transaction))
+    Log.info("\(order.name): added \(id) to the journal")
+    return true
+  }
+
+  /// Names the open withdrawals that the unknown outputs of a transaction may have paid.
+  func suggestAssignments(_ spends: [Spend], _ withdrawals: [Withdrawal]) throws {
+    func scripted(_ transfer: Transfer) throws -> Transfer? {
+      try chain.script(of: transfer.address).map { Transfer(address: $0, amount: transfer.amount) }
+    }
+    var unpaid: [Transfer: [String]] = [:]
+    for withdrawal in withdrawals
+    where withdrawal.isOpen && journal.state.payments[withdrawal.id]?.versions.isEmpty ?? true {
+      if let transfer = try scripted(withdrawal.order.transfer) {
+        unpaid[transfer, default: []].append(withdrawal.id)
+      }
+    }
+    guard !unpaid.isEmpty else { return }
+    for spend in spends {
+      var left = unpaid
+      let ids = try journal.state.unknownTransfers(of: spend).compactMap(scripted).compactMap {
+        left[$0]?.popLast()
+      }
+      guard !ids.isEmpty else { continue }
+      note(
+        .match, spend.transaction,
+        "transaction \(spend.transaction) matches \(ids.count) open withdrawal(s); if it paid them, pass "
+          + ids.map { "--assign \($0)=\(spend.transaction)" }.joined(separator: " "))
+    }
+  }
+}

@@ -1,0 +1,153 @@
+// Connector+Sweeps: moves the exchange's own coins: sweeps, consolidations and the emergency evacuation.
+//
+// Invariant: these transactions pay only `cold-address` or the hot wallet.
+// Not here: following them until they are final (Connector+Payments).
+
+import Disk
+
+/// A file beside the journal. While it exists, the connector pays nothing except the cold address.
+struct PaymentStop {
+  private let path: String
+  private let disk = LinuxDisk()
+
+  init(_ settings: Settings) { path = settings.journal + ".stopped" }
+
+  var isSet: Bool { get throws { try access { try disk.exists(path) } } }
+
+  func set() throws {
+    try access {
+      if let folder = DiskPath.parent(of: path) { try disk.makeDirectory(folder) }
+      try disk.replace(path, with: [])
+    }
+  }
+
+  func clear() throws {
+    try access {
+      try disk.remove(path)
+      try disk.syncDirectory(DiskPath.parent(of: path) ?? ".")
+    }
+  }
+
+  private func access<Value>(_ body: () throws -> Value) throws -> Value {
+    do {
+      return try body()
+    } catch {
+      throw CustodyError("\(error)", .journal)
+    }
+  }
+}
+
+extension Connector {
+  /// An evacuation pays for confirmation in the next block.
+  static let evacuationBlocks: Int64 = 1
+
+  /// - Parameter unfunded: the amount to leave for withdrawals, in addition to `hot-target`.
+  func startSweep(leaving unfunded: Int64) throws {
+    guard let cold = settings.cold, gauges.balances[.hot] ?? 0 > cold.hotMax,
+      !journal.state.open.contains(where: \.order.isSweep)
+    else { return }
+    let (balance, coins) = (try chain.balance(.hot, evicted: []) - unfunded, try spendableCoins())
+    let capacity = coins.capacity(outputs: 1)
+    let transfer = Transfer(address: cold.address, amount: min(balance - cold.hotTarget, capacity))
+    // Coins that are not spendable yet are swept later, rather than in many small transactions.
+    let isFull = coins.coins.count > coins.inputsMax(outputs: 1)
+    guard balance > cold.hotMax, isFull || 2 * transfer.amount >= cold.hotMax - cold.hotTarget
+    else { return }
+    let order = PaymentOrder(id: PaymentOrder.sweepPrefix, transfer: transfer)
+    try start(order, sign([order], from: coins))
+  }
+
+  /// Merges the smallest coins while fees are low, so that later payments need fewer inputs.
+  func startConsolidation() throws {
+    guard settings.coinsMax > 0, consolidationBlock != tip.hash,
+      settings.fees.rate(estimate: current.estimate) <= settings.consolidationRate,
+      !journal.state.open.contains(where: \.order.isConsolidation)
+    else { return }
+    let coins = try spendableCoins()
+    let count = min(coins.coins.count - Int(settings.coinsMax) / 2, coins.inputsMax(outputs: 1))
+    if coins.coins.count > settings.coinsMax, count > 1 {
+      let inputs = Array(coins.coins.suffix(count))
+      // The wallet would not list a transaction that has only change, so the coins go to a deposit address that Castle
+      // never gets. The trial avoids using one up for a transaction that the node rejects.
+      _ = try signRest(
+        PaymentOrder.consolidationPrefix, of: inputs, to: changeAddress(), feeRate: coins.feeRate)
+      guard let address = try newAddresses(1).first else { return }
+      let (order, transaction) = try signRest(
+        PaymentOrder.consolidationPrefix, of: inputs, to: address, feeRate: coins.feeRate)
+      try start(order, transaction)
+    }
+    consolidationBlock = tip.hash
+  }
+
+  /// Sends every coin of the hot wallet to the cold address, including those of payments that are not broadcast.
+  func evacuate() throws {
+    guard let cold = settings.cold else { return }
+    try beginPayments(blocks: Self.evacuationBlocks)
+    try publishAll(
+      journal.state.open.filter {
+        guard $0.order.isSweep else { return false }
+        if case .mined = try status(of: $0) { return false } else { return true }
+      })
+    guard current.canSign else { return }
+    let reserved = journal.state.reservedInputs
+    let all =
+      try (chain.coins() + chain.inputs(of: chain.evicted(at: tip), .hot)).filter {
+        !reserved.contains($0.name)
+      } + reserved.compactMap { try chain.coin($0, withMempool: true) }
+    let selection = settings.fees.evacuation(of: all, estimate: current.estimate)
+    for inputs in selection.batches {
+      try attempt("the evacuation") {
+        let (order, transaction) = try signRest(
+          PaymentOrder.sweepPrefix, of: inputs, to: cold.address, feeRate: selection.feeRate)
+        try start(order, transaction)
+      }
+    }
+  }
+
+  private func signRest(_ prefix: String, of inputs: [Coin], to address: String, feeRate: Int64)
+    throws
+    -> (PaymentOrder, SignedTransaction)
+  {
+    let order = PaymentOrder(id: prefix, transfer: Transfer(address: address, amount: 0))
+    let draft = Draft(
+      orders: [order], inputs: inputs, change: address, feeRate: feeRate,
+      feeMax: settings.fees.feeMax)
+    return (order, try chain.sign(draft))
+  }
+
+  /// Completes the order's id with that of its first transaction, records both, and publishes the transaction.
+  private func start(_ prefixed: PaymentOrder, _ signed: SignedTransaction) throws {
+    var (order, transaction) = (prefixed, signed)
+    order.id += signed.id
+    transaction.outputs = [order.id: signed.outputs[prefixed.id] ?? 0]
+    try journal.append(.opened(order))
+    // The same coins and fee give the same transaction as an attempt that was given up.
+    if journal.state.transactions[signed.id] == nil { try record(transaction) }
+    try publish(journal.state.payments(of: signed.id))
+  }
+}
+
+extension Chain {
+  /// Returns the hot wallet's evicted spends, without reading its history.
+  func evicted(at tip: ChainTip) throws -> [Spend] {
+    try activity(.hot, since: tip.hash, depth: 1).evicted
+  }
+}
+
+extension FeePolicy {
+  /// Divides coins into the inputs of transactions. Omits the coins that are too small to be worth sending.
+  func evacuation(of coins: [Coin], estimate: Int64) -> (batches: [[Coin]], feeRate: Int64) {
+    let selection = CoinSelection(coins, feeRate: rate(estimate: estimate), feeMax: feeMax)
+    let count = selection.inputsMax(outputs: 1)
+    // An unconfirmed coin goes alone, because its parent would delay the others or exceed the node's ancestor limit.
+    let confirmed = selection.coins.filter { $0.confirmations > 0 }
+    let batches =
+      stride(from: 0, to: confirmed.count, by: count).map { Array(confirmed[$0...].prefix(count)) }
+      + selection.coins.filter { $0.confirmations == 0 }.map { [$0] }
+    let isWorthSending = { (batch: [Coin]) in
+      CoinSelection(batch, feeRate: selection.feeRate, feeMax: feeMax).capacity(outputs: 1)
+        >= Coin.amountMin
+    }
+    return (batches.filter(isWorthSending), selection.feeRate)
+  }
+}
