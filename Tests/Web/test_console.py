@@ -342,6 +342,21 @@ def test_an_incomplete_list_of_untagged_deposits_says_so(console: Console) -> No
     expect(console.page.locator(".untagged")).to_contain_text("Older deposits may be missing")
 
 
+def test_a_finding_of_a_connector_is_shown_and_dismissed(console: Console, cluster: Cluster) -> None:
+    stolen = f"transaction {'e' * 64} paid <b>3</b> from the hot wallet, but is not in the journal"
+    for name, text in [("theft", stolen), ("locked", "the wallet is locked")]:
+        cluster.admin("POST", "/admin/v1/custody/findings", {
+            "network": "BTC", "id": name, "text": text, "dismissible": name == "theft"})
+    console.go("Finance")
+    expect(console.row("findings", "is locked").get_by_role("button")).to_have_count(0)
+    console.press("Dismiss", console.row("findings", stolen))
+    console.confirm("Dismiss")
+    expect(console.page.locator(".findings tbody tr")).to_have_count(1)
+    console.go("Overview")
+    expect(console.page.locator(".summary")).to_contain_text("Findings of connectors1")
+    cluster.admin("POST", "/admin/v1/custody/findings/remove", {"network": "BTC", "id": "locked"})
+
+
 def test_one_order_is_cancelled_and_a_delisting_cancels_the_rest(console: Console, cluster: Cluster) -> None:
     seller = cluster.customer("seller", ETH=10)
     ids = [seller.order("ETHUSDT", "SELL", price=price, quantity="1")["orderId"] for price in ("3100", "3200", "3300")]

@@ -1,4 +1,4 @@
-// finance: fee revenue, and liabilities against holdings.
+// finance: fee revenue, liabilities against holdings, and the connectors' findings.
 // Not here: single deposits and withdrawals (deposits, withdrawals).
 
 import { download } from '../core/csv.js';
@@ -7,10 +7,10 @@ import { el } from '../core/dom.js';
 import { span } from '../core/time.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
-import { read } from './api.js';
-import { prepare } from './forms.js';
-import { PAGE, card, group, list } from './list.js';
-import { button, choice, facts, filters, number, when } from './parts.js';
+import { read, write } from './api.js';
+import { NOTE, confirm, prepare } from './forms.js';
+import { PAGE, byOffset, card, group, list } from './list.js';
+import { action, button, choice, facts, filters, number, when } from './parts.js';
 import { store } from './state.js';
 import * as watch from './watch.js';
 
@@ -36,16 +36,18 @@ export function summary() {
     name: 'summary',
     async load() {
       const paths = ['custody/reversals?limit=1', 'withdrawals/queue?stage=payment&limit=1', 'deposits/queue?limit=1'];
-      const [holdings, , ...rest] = await Promise.all([readHoldings(), watch.backups(), ...paths.map((p) => read(p))]);
+      const reads = [...paths.map((path) => read(path)), read('custody/findings?limit=1')];
+      const [holdings, , ...rest] = await Promise.all([readHoldings(), watch.backups(), ...reads]);
       const { savedAt } = store.state;
       return { holdings, rest, backup: savedAt ? m.ago(span(Date.now() / 1000 - savedAt)) : m.noBackup };
     },
-    show({ holdings, rest: [reversals, payments, deposits], backup }) {
+    show({ holdings, rest: [reversals, payments, deposits, found], backup }) {
       const missing = holdings.filter((one) => one.short).map((one) => `${number(one.missing)} ${one.asset}`);
       const cover = missing.length ? m.short(missing) : holdings.length ? m.enough : m.untold;
       return [
         facts([
           [m.held, marked(cover, missing.length > 0)],
+          [m.findings, marked(String(found.total), found.total > 0)],
           [m.reversed, marked(String(reversals.total), reversals.total > 0)],
           [m.underway, String(payments.total)],
           [m.coming, String(deposits.total)],
@@ -53,6 +55,35 @@ export function summary() {
         ]),
       ];
     },
+  });
+}
+
+/** @typedef {{ network: string, id: string, text: string, dismissible: boolean, foundAt: number }} Finding */
+
+/** @param {Finding} one */
+function dismiss(one) {
+  confirm({
+    title: w.dismissTitle,
+    text: w.dismissText,
+    body: [facts([[one.network, one.text]])],
+    fields: [NOTE],
+    yes: w.dismiss,
+    isBad: true,
+    change: ({ note }) => write('custody/findings/dismiss', { network: one.network, id: one.id, note }),
+  });
+}
+
+export function findings() {
+  return list({
+    ...w.findings,
+    name: 'findings',
+    load: byOffset('custody/findings', 'findings', {}),
+    cells: (/** @type {Finding} */ one) => [
+      when(one.foundAt),
+      one.network,
+      one.text,
+      one.dismissible && action(w.dismiss, () => dismiss(one), true),
+    ],
   });
 }
 

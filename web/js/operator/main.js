@@ -57,7 +57,7 @@ const pages = {
   ),
   markets: page('markets', markets.markets(), markets.assets(), tiers.schedule()),
   orders: page('orders', openOrders()),
-  money: page('money', finance.holdings(), finance.wallets(), finance.fees()),
+  money: page('money', finance.findings(), finance.holdings(), finance.wallets(), finance.fees()),
   settings: page('settings', settings.networks(), settings.allowances(), settings.rules()),
   people: page('people', together.proposals(), { element: people(), refresh: watch.people }),
   audit: page('audit', trail.auditLog()),

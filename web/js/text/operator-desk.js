@@ -12,6 +12,9 @@ import { many } from './operator.js';
 const HOLD_REASONS = {
   creditMax: 'Above the daily limit for automatic credit',
   bookedByHand: 'Already booked manually',
+  mayReplaceHeld: 'May replace a held deposit',
+  discarded: 'Discarded before, and reported again',
+  accountClosed: 'The account is closed',
   'screening-unavailable': 'The screening service did not respond',
   'return-failed': 'The return failed',
   'return-cancelled': 'The return was cancelled',
@@ -319,6 +322,16 @@ const markets = {
 const finance = {
   period: 'Period',
   periods: { 7: 'Last 7 days', 31: 'Last 31 days', 92: 'Last 92 days' },
+  findings: {
+    title: 'Findings of connectors',
+    columns: ['Found', 'Network', 'Problem*', ' >'],
+    none: 'No connector reports a problem.',
+  },
+  dismiss: 'Dismiss',
+  dismissTitle: 'Dismiss this finding?',
+  dismissText:
+    'Dismiss it only when you have settled it, because the connector will not report it again. ' +
+    'If it names an unpaid withdrawal, the connector also stops paying that withdrawal.',
   wallets: {
     title: 'Wallets',
     columns: ['Asset', 'Network', 'Wallet', 'Balance>', 'Reported>'],

@@ -202,6 +202,7 @@ export const words = {
     enough: 'Fully covered',
     short: /** @param {string[]} missing */ (missing) => `${list(missing)} not covered`,
     untold: 'No wallet report',
+    findings: 'Findings of connectors',
     reversed: 'Reversed deposits',
     underway: 'Withdrawals in progress',
     coming: 'Pending deposits',

@@ -34,6 +34,7 @@ const DONE = {
   'deposit.vanished': 'Credited deposit reversed',
   'fee.address': 'Fee account’s deposit address assigned',
   'fee.book': 'Network fee booked',
+  'finding.dismiss': 'Connector’s finding dismissed',
   'holding.remove': 'Wallet report removed',
   'identity.link': 'Sign-in provider linked',
   'identity.unlink': 'Sign-in provider unlinked',
