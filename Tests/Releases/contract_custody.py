@@ -71,6 +71,11 @@ def manage_wallets(r, wallet):
     r.admin("POST", "custody/fees/address", {"network": "ETH"})
     r.admin("POST", "custody/addresses/retire", {"network": "ETH", "addresses": [hexadecimal(5)]})
     r.admin("POST", "custody/addresses/retire", {"network": "ETH", "all": True})
+    finding = {"network": "ETH", "id": "theft"}
+    wallet.post("custody/findings", **finding, text="an unknown payment", dismissible=True)
+    r.admin("GET", "custody/findings?network=ETH&dismissed=true")
+    r.admin("POST", "custody/findings/dismiss", {**finding, "note": "a test"})
+    wallet.post("custody/findings/remove", **finding)
 
 
 def reverse_deposit(r, wallet):
