@@ -56,7 +56,7 @@ extension AdminResponse {
     case .reviewRefused:
       AdminFailure(
         409,
-        "the review state does not allow this: a withdrawal must have been screened, a deposit held, a deposit to return must stay confirmed until it is paid, and a dropped deposit is discarded only after the customer's other pending ones are held or credited; see 'exctl deposit list'",
+        "the review state does not allow this: a withdrawal must have been screened, a deposit held, and a deposit to return must stay confirmed until it is paid; see 'exctl deposit list'",
         code: "review")
     case .depositReported:
       AdminFailure(

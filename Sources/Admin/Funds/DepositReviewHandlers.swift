@@ -51,7 +51,10 @@ struct DepositReviewHandlers: AdminHandlers {
   private func submit(_ review: ReviewDeposit) -> Action {
     context.submit(
       .money(.custody(.reviewDeposit(review))),
-      rejected: { $0 == .depositUnknown ? respondSettled(review) : nil },
+      rejected: {
+        $0 == .depositUnknown
+          ? respondSettled(review) : $0 == .reviewRefused ? Self.explainRefusal(review) : nil
+      },
       then: { reply, _ in
         guard case .deposit(let deposit) = reply else { return .respond(AdminResponse.unreadable) }
         return .reading { model in
@@ -59,6 +62,20 @@ struct DepositReviewHandlers: AdminHandlers {
           return Self.response(stored ?? deposit, isRepeated: deposit.seenAt == 0, model)
         }
       })
+  }
+
+  private static func explainRefusal(_ review: ReviewDeposit) -> Action {
+    let rule =
+      switch review.action {
+      case .hold: "a deposit that is being returned cannot be held"
+      case .release, .merge: "the deposit must be held"
+      case .return: "the deposit must be held and confirmed, and have no other return"
+      case .discard:
+        "the deposit must be held; if it lacks confirmations, first hold the customer's other pending deposits of "
+          + "this asset, or wait for them, because one may replace it"
+      }
+    let message = "cannot \(review.action) \(review.id): \(rule); see 'exctl deposit list'"
+    return .respond(AdminResponse.error(AdminFailure(409, message, code: "review")))
   }
 
   /// Answers a decision about a deposit that is no longer pending, which may be a repeat.

@@ -57,7 +57,7 @@ extension DepositCommand {
   struct Discard: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Forget a held deposit that is not on the chain.",
-      discussion: "If a connector reports it again, it counts as a new deposit and is not held.")
+      discussion: "If a connector reports it again, it is held again (from behaviour version 12).")
     @OptionGroup var decision: Decision
     func run() throws { try decision.send("discard") }
   }
