@@ -11,10 +11,12 @@ import Wire
 struct BitcoinRPC {
   /// The node's error codes, from Bitcoin Core's `rpc/protocol.h`.
   enum Code {
+    static let walletError: Int64 = -4
     static let notFound: Int64 = -5
     static let invalidParameter: Int64 = -8
     static let labelUnknown: Int64 = -11
     static let walletNotLoaded: Int64 = -18
+    static let undecodable: Int64 = -22
     static let alreadyMined: Int64 = -27
     static let warmingUp: Int64 = -28
   }
@@ -51,9 +53,9 @@ struct BitcoinRPC {
     guard response.status != 401, response.status != 403 else {
       throw down("the chain node at \(url) rejected the credentials in \(cookieFile)")
     }
-    guard let json = try? JSONValue.parse(response.body, bytesMax: response.body.count),
-      let result = json["result"]
-    else {
+    // `getaddressesbylabel` returns one key for each address.
+    let json = try? JSONValue.parse(response.body, bytesMax: response.body.count, keysMax: .max)
+    guard let json, let result = json["result"] else {
       throw down("\(url) sent no JSON-RPC response (HTTP status \(response.status)); check rpc-url")
     }
     guard let error = json["error"], error != .null else { return result }

@@ -61,12 +61,14 @@ public indirect enum JSONValue: Hashable, Sendable {
 
   /// Parses exactly one JSON value.
   ///
-  /// - Complexity: O(n) (O(k^2) in the number of keys of one object, at most 256).
+  /// - Parameter keysMax: the limit for one object. Only its first 256 keys are checked for duplicates.
+  /// - Complexity: O(n)
   public static func parse(
-    _ bytes: [UInt8], depthMax: Int = 16, bytesMax: Int = 1 << 20
+    _ bytes: [UInt8], depthMax: Int = 16, bytesMax: Int = 1 << 20, keysMax: Int = 256
   ) throws(Failure) -> JSONValue {
     guard bytes.count <= bytesMax else { throw Failure(offset: bytesMax, reason: "too long") }
     var parser = JSONParser(bytes: bytes)
+    parser.keysMax = keysMax
     parser.skipSpace()
     let value = try parser.value(depth: depthMax)
     parser.skipSpace()
@@ -80,6 +82,7 @@ public indirect enum JSONValue: Hashable, Sendable {
 package struct JSONParser {
   @usableFromInline package let bytes: [UInt8]
   @usableFromInline package internal(set) var offset = 0
+  fileprivate var keysMax = 256
 
   package init(bytes: [UInt8]) { self.bytes = bytes }
 
@@ -126,8 +129,10 @@ package struct JSONParser {
     var fields: [JSONValue.Field] = []
     while try member(first: fields.isEmpty) {
       let name = try string()
-      guard !fields.contains(where: { $0.name == name }) else { throw failure("duplicate key") }
-      guard fields.count < 256 else { throw failure("too many keys") }
+      guard fields.count >= 256 || !fields.contains(where: { $0.name == name }) else {
+        throw failure("duplicate key")
+      }
+      guard fields.count < keysMax else { throw failure("too many keys") }
       try colon()
       fields.append(.init(name: name, value: try value(depth: depth - 1)))
     }
