@@ -142,6 +142,8 @@ protocol Chain {
   /// includes the change of such transactions.
   /// - Parameter evicted: the wallet's `Activity.evicted`.
   func balance(_ wallet: Wallet, evicted: [Spend]) throws -> Int64
+  /// Returns the sum of the payments to the hot wallet that it cannot spend yet.
+  func incoming() throws -> Int64
   /// Returns the wallet's unspent inputs of evicted transactions, which `coins` omits.
   func inputs(of evicted: [Spend], _ wallet: Wallet) throws -> [Coin]
   /// Lists the activity after `cursor`, or all of it. The new cursor is `depth` blocks deep.

@@ -56,6 +56,7 @@ extension Connector {
   private func advance(orphan payment: Payment) throws -> Bool {
     let (id, order) = (payment.id, payment.order)
     let withdrawal = try castle.withdrawal(id)
+    if let withdrawal, noteForeignClaim(withdrawal) { return false }
     let isDebited = withdrawal?.isSettled(by: payment) == true
     let isAccepted = journal.state.isAccepted(isDebited ? .unpaid : .undebited, id)
     switch OrphanStep(
@@ -84,6 +85,21 @@ extension Connector {
     case .wait: break
     }
     return false
+  }
+
+  /// Notes a signed payment that an earlier token has claimed, and returns whether it is one. The withdrawal must not
+  /// be on the work list.
+  @discardableResult func noteForeignClaim(_ withdrawal: Withdrawal) -> Bool {
+    guard [.sending, .sent].contains(withdrawal.state),
+      journal.state.payments[withdrawal.id]?.versions.isEmpty == false
+    else { return false }
+    let id = withdrawal.id
+    let remedy =
+      withdrawal.state == .sent
+      ? "once its transaction is mined, run 'exctl withdrawal confirm \(id)'"
+      : "run 'exctl withdrawal release \(id)'"
+    note(.payment, id, "\(withdrawal.order.name) is claimed by another token; \(remedy)")
+    return true
   }
 
   /// Reports a withdrawal that Castle has debited, but that is not on the chain.

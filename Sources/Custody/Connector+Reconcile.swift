@@ -42,6 +42,10 @@ extension Connector {
       guard let payment = journal.state.payments[id], !payment.order.isInternal else { continue }
       try attempt(payment.order) { try compare(payment, with: byID[id]) }
     }
+    let own = Set(try castle.workList().map(\.id))
+    for withdrawal in withdrawals where !own.contains(withdrawal.id) {
+      noteForeignClaim(withdrawal)
+    }
     try watchMissingDeposits(snapshot.hot.receipts)
     try report(snapshot)
     if resolutions.sinceBlock.isEmpty { try findStaleFees(snapshot) }

@@ -207,7 +207,8 @@ extension Connector {
     try journal.append(.signed(transaction))
     for order in journal.state.payments(of: transaction.id).map(\.order) {
       let amount =
-        order.takesRest ? "\(transaction.inputs.count) coins" : Amount.text(order.transfer.amount)
+        order.takesRest
+        ? "all of \(transaction.inputs.count) input(s)" : Amount.text(order.transfer.amount)
       Log.info(
         "\(order.name): signed \(transaction.id), which pays \(amount) to \(order.transfer.address) with a fee of "
           + Amount.text(transaction.fee))

@@ -387,7 +387,30 @@ def test_a_hold_outlasts_a_fee_bump_and_a_discard(custody):
     custody.check()
 
 
+def test_reconcile_reads_a_wallet_with_many_addresses(custody):
+    custody.connector.restart(address_stock=600)
+    until(60, custody.connector.log, lambda: custody.connector.metrics().get("addresses_unused") == 600)
+    custody.connector.kill()
+    reconciled(custody)
+
+
 # -- Health tells the truth.
+
+
+@full_only
+def test_a_payment_that_an_earlier_token_claimed_has_a_finding_with_its_remedy(custody):
+    connector, name = custody.connector, custody.withdraw(custody.fund("anna", 5), 1)
+    custody.in_mempool(name)
+    connector.kill()
+    token = custody.post("services", name="hot-2", role="custody", addresses=["127.0.0.1"])["token"]
+    (connector.folder / "token").write_text(token)
+    code, text = connector.run("reconcile")
+    assert code == 1 and "claimed by another token" in text, text
+    connector.start()
+    connector.wait_health(f"exctl withdrawal confirm {name}")
+    custody.node.mine(CONFIRMATIONS)
+    ok(custody.cluster, "withdrawal", "confirm", name)
+    custody.check()
 
 
 def test_findings_last_until_an_operator_dismisses_them(custody):

@@ -175,6 +175,19 @@ def test_an_evacuation_takes_the_coins_of_an_evicted_theft_and_admits_a_failure(
 
 
 @full_only
+def test_an_evacuation_names_the_coins_and_the_connectors_that_it_leaves(custody):
+    connector, anna = custody.connector, custody.fund("anna", 5)
+    connector.kill()
+    custody.node.pay(custody.addresses[anna], 2)
+    connector.configure(journal="other")
+    code, text = connector.run("evacuate")
+    assert code == 1 and "2.00000000 more is unconfirmed" in text and "another journal is not stopped" in text, text
+    connector.configure(journal="token")
+    code, text = connector.run("config", "check")
+    assert code == 1 and "journal: failed" in text, text
+
+
+@full_only
 def test_an_evacuation_is_not_stopped_by_many_unconfirmed_payments(custody):
     node, anna = custody.node, custody.account("anna")
     for number in range(26):

@@ -14,6 +14,11 @@ extension BitcoinChain {
     return try inputs(of: evicted, wallet).reduce(units) { $0 + $1.amount }
   }
 
+  func incoming() throws -> Int64 {
+    let own = try rpc.call("getbalances", wallet: hot)["mine"] ?? .null
+    return try own.amount(at: "untrusted_pending") + own.amount(at: "immature")
+  }
+
   func inputs(of evicted: [Spend], _ wallet: Wallet) throws -> [Coin] {
     var names: Set<String> = []
     for spend in evicted {

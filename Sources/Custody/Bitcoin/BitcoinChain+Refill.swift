@@ -21,8 +21,15 @@ extension BitcoinChain {
     if try text(rpc.call("help", .string("walletcreatefundedpsbt"))).contains("psbt_version") {
       parameters.append(.init(name: "psbt_version", value: .int(0)))
     }
-    let funded = try rpc.call(
-      "walletcreatefundedpsbt", parameters: .object(parameters), wallet: name(of: .cold))
+    let funded: JSONValue
+    do {
+      funded = try rpc.call(
+        "walletcreatefundedpsbt", parameters: .object(parameters), wallet: name(of: .cold))
+    } catch let error as CustodyError where error.kind == .node(code: BitcoinRPC.Code.walletError) {
+      throw CustodyError(
+        "the cold wallet, which has \(Amount.text(try balance(.cold, evicted: []))), cannot pay "
+          + "\(Amount.text(amounts.reduce(0, +))) and the fee: \(error)")
+    }
     return Refill(
       text: try funded.string(at: "psbt"), transfers: transfers, fee: try funded.amount(at: "fee"))
   }
@@ -31,7 +38,12 @@ extension BitcoinChain {
     // Hardware wallets save the binary form, and the node expects base64.
     let isBinary = signed.starts(with: Array("psbt".utf8) + [0xFF])
     let text = isBinary ? nil : try? PlainText(signed).lines.map { PlainText.trimmed($0) }.joined()
-    let final = try rpc.call("finalizepsbt", .string(text ?? Base64.encode(signed)))
+    let final = try unless(BitcoinRPC.Code.undecodable) {
+      try rpc.call("finalizepsbt", .string(text ?? Base64.encode(signed)))
+    }
+    guard let final else {
+      throw CustodyError("the file is not a complete PSBT; save it again from the signer")
+    }
     guard final.isTrue("complete") else {
       throw CustodyError("the PSBT is not fully signed; sign it with the cold wallet's keys")
     }
@@ -40,7 +52,10 @@ extension BitcoinChain {
     for address in try decoded.list(at: "vout").map(Self.address) where try !owns(address, .cold) {
       try checkIsChange(address)
     }
-    _ = try unless(BitcoinRPC.Code.alreadyMined) { try rpc.call("sendrawtransaction", bytes) }
+    let sent = try unless(BitcoinRPC.Code.alreadyMined) {
+      try rpc.call("sendrawtransaction", bytes)
+    }
+    if sent == nil { Log.warning("this refill is already mined, so no more coins were sent") }
     return try decoded.string(at: "txid")
   }
 

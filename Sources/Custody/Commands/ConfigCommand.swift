@@ -1,6 +1,7 @@
 // ConfigCommand: checks a configuration file against the chain node and Castle, without changes.
 
 import ArgumentParser
+import Disk
 
 struct ConfigCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -8,7 +9,7 @@ struct ConfigCommand: ParsableCommand {
 
   struct Check: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print the settings, and check them, the chain node and the connection to Castle.",
+      abstract: "Print the settings, and check them, the journal, the chain node and Castle.",
       discussion: "The command changes nothing, and works while the connector is running.")
     @OptionGroup var options: ConfigOption
     @Flag(help: "Check only the file and the token, and contact no server.")
@@ -21,6 +22,11 @@ struct ConfigCommand: ParsableCommand {
       writeLine("configuration: ok")
       if offline { return }
       let results = [
+        check("journal") {
+          guard try LinuxDisk().exists(settings.journal) else { return "not created yet" }
+          try JournalFile.check(settings.journal, on: LinuxDisk())
+          return "intact"
+        },
         check("chain node") {
           let chain = settings.makeChain()
           let tip = try chain.tip()

@@ -3,6 +3,7 @@
 // Not here: the transactions (Connector+Sweeps).
 
 import ArgumentParser
+import Disk
 import Glibc
 
 struct EvacuateCommand: ParsableCommand {
@@ -23,6 +24,11 @@ struct EvacuateCommand: ParsableCommand {
     let settings = try Settings(file: options.config)
     try PaymentStop(settings).set()
     writeLine("Payments are stopped until you run 'excustody resume'.")
+    if try !LinuxDisk().exists(settings.journal) {
+      Log.warning(
+        "the journal \(settings.journal) does not exist; a connector with another journal is not stopped"
+      )
+    }
     guard let cold = settings.cold else {
       throw CustodyError(
         "there is no cold wallet for the coins; set cold-wallet in \(options.config)")
@@ -31,10 +37,10 @@ struct EvacuateCommand: ParsableCommand {
     _ = try (chain.tip(), chain.checkSetup(settings))
     if try chain.isLocked() { throw CustodyError(settings.lockedMessage) }
     let deadline = time(nil) + Self.waitSeconds
-    while try !Self.evacuateUnlessRunning(settings), try Self.movable(chain, settings) > 0,
-      time(nil) < deadline
-    {
+    var isRunning = try !Self.evacuateUnlessRunning(settings)
+    while isRunning, try Self.movable(chain, settings) > 0, time(nil) < deadline {
       usleep(200_000)
+      isRunning = try !Self.evacuateUnlessRunning(settings)
     }
     let left = try Self.movable(chain, settings)
     guard left == 0 else {
@@ -43,6 +49,13 @@ struct EvacuateCommand: ParsableCommand {
           + "this command again")
     }
     writeLine("The hot wallet's coins are sent to \(cold.address).")
+    let incoming = try chain.incoming()
+    guard incoming > 0 else { return }
+    let rest = "\(Amount.text(incoming)) more is unconfirmed or immature"
+    guard isRunning else {
+      throw CustodyError("\(rest); start the connector, or run this command again later")
+    }
+    writeLine("\(rest). The connector sends it once it can be spent.")
   }
 
   /// Returns false if another process has the journal.
@@ -83,6 +96,6 @@ struct ResumeCommand: ParsableCommand {
     let stop = PaymentStop(try Settings(file: options.config))
     guard try stop.isSet else { return writeLine("Payments were not stopped.") }
     try stop.clear()
-    writeLine("Payments continue. Refill the hot wallet with 'excustody refill'.")
+    writeLine("Payments continue. If the hot wallet is empty, run 'excustody refill'.")
   }
 }

@@ -164,9 +164,16 @@ final class JournalFile {
       )
     }
     // Never truncate a foreign file that the configuration names by mistake.
-    let isTorn = lines.rest.contains(0) || lines.rest.prefix(8).allSatisfy { Hex.value($0) != nil }
+    let isTorn =
+      lines.rest.contains(0)
+      || lines.rest.prefix(9).enumerated().allSatisfy { $0 < 8 ? Hex.value($1) != nil : $1 == 0x20 }
     guard lines.offset > 0 || (isTorn && size < 512) else { throw damaged(file, 1) }
     return lines.offset
+  }
+
+  /// Verifies the checksums of a file that another process may be using.
+  static func check(_ path: String, on disk: any Disk) throws {
+    _ = try read(disk.open(path, writable: false)) { _, _ in Span() }
   }
 
   private static func damaged(_ file: any DiskFile, _ line: Int) -> CustodyError {
