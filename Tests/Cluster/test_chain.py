@@ -243,7 +243,7 @@ def test_coins_go_to_the_cold_wallet_and_come_back_through_a_psbt(custody, tmp_p
     signed = node.call("walletprocesspsbt", unsigned, wallet="vault")["psbt"]
     binary = base64.b64decode(signed)
     code, text = send(binary[:-9])
-    assert code == 1 and "decode failed" in text, text
+    assert code == 1 and "not a complete PSBT" in text, text
     code, txid = send(binary)
     assert code == 0 and txid.strip() in node.call("getrawmempool"), txid
     assert send(signed) == (0, txid)

@@ -8,6 +8,8 @@ from chain_node import ChainNode
 
 # The chain was mined at this time. With a later clock, litecoind would consider itself out of date.
 CHAIN_TIME = "-mocktime=1700000000"
+# The recorded node accepted fee bumps, and its mempool holds one.
+REPLACEMENTS = "-mempoolreplacement=1"
 
 
 @contextlib.contextmanager
@@ -24,7 +26,7 @@ def stored_chain(release):
     connector.settings = dict(line.split(" = ") for line in connector.config.read_text().splitlines())
     connector.configure(**ports)
     try:
-        node.start(CHAIN_TIME, catch_up=False)
+        node.start(CHAIN_TIME, REPLACEMENTS, catch_up=False)
         assert node.call("getnetworkinfo")["networkactive"] is False
         connector.start()
         connector.wait_health()
