@@ -14,7 +14,9 @@ export const reserves = {
   unpublished: 'The exchange has not published a proof.',
   unreachable: 'The proof could not be loaded. Try again later.',
   table: 'Liabilities and reported holdings',
-  columns: ['Asset', 'Liabilities', 'Reported holdings', 'Payments in flight', 'Under review', 'Coverage', 'Reported on'],
+  columns: [
+    'Asset', 'Liabilities', 'Reported holdings', 'Payments in flight', 'Under review', 'Coverage', 'Reported on',
+  ],
   unreported: 'Not reported',
   inFlight:
     'Liabilities include open withdrawals. Coverage compares the holdings and the payments in flight with the ' +
