@@ -37,6 +37,10 @@ def read_expected(source):
         expected["admin"] = [{"as": "connector", "path": "custody/withdrawals", "answer": expected["connector"]}]
     repaired = source / "repaired.json"
     for repair in json.loads(repaired.read_text()) if repaired.exists() else []:
+        if "report" in repair:
+            for number, line in repair["lines"].items():
+                expected["accounting"][repair["report"]][int(number)] = line
+            continue
         request_keys = {key: value for key, value in repair.items() if key not in ("why", "answer")}
         questions = [q for kind in ("answers", "operator", "pages", "admin") for q in expected.get(kind, [])]
         question, = (q for q in questions if request_keys.items() <= q.items())
