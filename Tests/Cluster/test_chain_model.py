@@ -219,6 +219,9 @@ class Model:
         fees = {one["txId"]: Decimal(one["amount"]) for one in custody.listed("custody/fees")}
         ours = {one["txid"]: one for one in self.node.call("listsinceblock", wallet="hot")["transactions"]
                 if one["category"] == "send" and one["confirmations"] > 0}
+        # A restored wallet takes a consolidation's only output for change, and then does not list the transaction.
+        for txid in ({one["txid"] for one in mined} & fees.keys()) - ours.keys():
+            ours[txid] = self.node.call("gettransaction", txid, wallet="hot")
         for txid, entry in ours.items():
             if fees.pop(txid, None) != -entry["fee"]:
                 problems.append(f"the fee of {txid} is not booked")
