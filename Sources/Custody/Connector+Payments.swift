@@ -46,9 +46,7 @@ extension Connector {
       try isInMempool(payment)
       || versions.latest?.inputs.allSatisfy { try survivor($0) != nil } == true
     // The transaction may have been mined in the meantime.
-    if !isPossible, try versions.allSatisfy({ try chain.confirmations(of: $0.id) ?? 0 <= 0 }) {
-      try close(payment.id, paidBy: nil)
-    }
+    if !isPossible, try !isMined(versions) { try close(payment.id, paidBy: nil) }
     return isPossible
   }
 

@@ -136,7 +136,7 @@ extension Connector {
   }
 
   /// Returns whether a block that arrived during this round has one of the versions.
-  private func isMined(_ versions: [SignedTransaction]) throws -> Bool {
+  func isMined(_ versions: [SignedTransaction]) throws -> Bool {
     try versions.contains { try chain.confirmations(of: $0.id) ?? 0 > 0 }
   }
 }

@@ -29,7 +29,7 @@ extension BitcoinChain {
       guard let output = try output(name, withMempool: true),
         try owns(Self.address(of: output), wallet)
       else { return nil }
-      return try coin(name, withMempool: true)
+      return try Coin(name, output: output)
     }
   }
 

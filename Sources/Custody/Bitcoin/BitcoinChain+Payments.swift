@@ -75,10 +75,7 @@ extension BitcoinChain {
   }
 
   func coin(_ name: String, withMempool: Bool) throws -> Coin? {
-    try output(name, withMempool: withMempool).map {
-      try Coin(
-        name: name, amount: $0.amount(at: "value"), confirmations: $0.int(at: "confirmations"))
-    }
+    try output(name, withMempool: withMempool).map { try Coin(name, output: $0) }
   }
 
   func output(_ coin: String, withMempool: Bool) throws -> JSONValue? {
@@ -125,5 +122,14 @@ extension BitcoinChain {
   static func outpoint(_ coin: String) -> (id: String, index: Int64) {
     let id = coin.coinTransaction
     return (id, Int64(coin.dropFirst(id.count + 1)) ?? -1)
+  }
+}
+
+extension Coin {
+  /// Reads the result of `gettxout`.
+  init(_ name: String, output: JSONValue) throws {
+    try self.init(
+      name: name, amount: output.amount(at: "value"), confirmations: output.int(at: "confirmations")
+    )
   }
 }
