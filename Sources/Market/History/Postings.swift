@@ -230,7 +230,8 @@ public struct PostingReader {
 }
 
 extension AccountPreventedMatch {
-  /// Whether the taker asked for a transfer to another account. Funds moved only if the maker did too.
+  /// Whether the taker's self-trade prevention mode was TRANSFER and the maker is another account in its trade group.
+  /// Funds moved only if the maker's mode was TRANSFER too.
   var mayTransfer: Bool { mode == .transfer && group != .none }
 
   /// Returns the changes in the maker's balances. The taker's are the opposite.
