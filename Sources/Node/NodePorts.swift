@@ -43,7 +43,6 @@ struct NodePorts {
       preconditionFailure("the settings were not validated")
     }
     let peers = PeerNetwork(
-      loop: loops[0].loop,
       context: PeerContext(
         id: settings.id, secrets: PeerSecret.all(settings.clusterSecrets + settings.nextSecrets),
         tls: try peerTLS(settings, shared),

@@ -147,7 +147,7 @@ final class NodeProcess: Sendable {
     shared.tracer?.queue.post(.stop)
     let exportEnd = SystemClock.monotonic() + Self.exportGracePeriod
     let isDone = threads.stop(
-      queues, snapshotsUntil: max(end, SystemClock.monotonic() + 500_000))
+      queues, shared, snapshotsUntil: max(end, SystemClock.monotonic() + 500_000))
     ports.peers.stop()
     do {
       try files.state.flush()
@@ -182,7 +182,9 @@ final class NodeProcess: Sendable {
 
 /// The threads of a node besides its event loops.
 struct NodeThreads {
-  private let core: WorkerThread
+  /// Completes when the core thread has stopped.
+  private let core: EventLoopFuture<Void>
+  private let sealed: SealedBuffers
   private let disk: WorkerThread
   private let publisher: WorkerThread
   private let helper: WorkerThread
@@ -204,12 +206,11 @@ struct NodeThreads {
     certificate: CertificateReloader?, mail: (settings: MailSettings?, composer: MailComposer?),
     history: (settings: HistorySettings, archive: ArchiveThreads), secretCheck: SecretCheck
   ) -> NodeThreads {
-    let send: @Sendable ([Outgoing]) -> Void = { peers.send($0) }
     let (model, buffer) = (loaded.model, loaded.buffer)
     let core = CoreThread(
-      loaded.coordinator, queues: queues, shared: shared, loops: loops, feed: feed, send: send,
-      setContacts: { peers.setContacts($0) }, addresses: { peers.everyone })
-    let disk = DiskThread(store: files.log, queues: queues, shared: shared, send: send)
+      loaded.coordinator, queues: queues, shared: shared, loops: loops, feed: feed, peers: peers,
+      sealed: buffer.sealed)
+    let disk = DiskThread(store: files.log, queues: queues, shared: shared)
     let publisher = PublisherThread(
       model: model, state: buffer, queues: queues, shared: shared, loops: loops,
       streams: StreamPublisher(feed: feed, loops: loops), archive: history.archive,
@@ -224,7 +225,7 @@ struct NodeThreads {
     let log = LogThread(shared: shared)
     history.archive.start()
     return NodeThreads(
-      core: .start("core") { core.run() }, disk: .start("disk") { disk.run() },
+      core: core.start(), sealed: buffer.sealed, disk: .start("disk") { disk.run() },
       publisher: .start("publisher") { publisher.run() },
       helper: .start("helper") { helper.run() }, watch: .start("watch") { watch.run() },
       snapshots: .start("snapshots") { snapshots.run() }, boots: .start("boots") { boots.run() },
@@ -238,7 +239,7 @@ struct NodeThreads {
   /// snapshot thread gets only until `end`.
   ///
   /// - Returns: whether the snapshot thread has exited.
-  func stop(_ queues: NodeQueues, snapshotsUntil end: Int64) -> Bool {
+  func stop(_ queues: NodeQueues, _ shared: NodeShared, snapshotsUntil end: Int64) -> Bool {
     queues.watch.post(.stop)
     watch.join()
     certificate?.watch.stop()
@@ -250,10 +251,12 @@ struct NodeThreads {
     queues.snapshots.post(.stop)
     let isDone = snapshots.join(until: end)
     queues.core.post(.stop)
-    core.join()
+    try? core.wait()
     queues.boots.post(.stop)
     queues.disk.post(.stop)
     disk.join()
+    // The log now has every applied entry, unless the disk is full.
+    if !shared.logWaits.load(ordering: .relaxed) { sealed.allowCommits(upTo: .max) }
     queues.helper.post(.stop)
     helper.join()
     queues.publisher.post(.stop)

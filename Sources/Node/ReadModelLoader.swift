@@ -21,6 +21,7 @@ final class ReadModelLoader: @unchecked Sendable {  // `result` is read after it
     thread = WorkerThread.start("model loader") { [self] in
       let applied = marker.applied.index.value
       let buffer = StoreBuffer(state, writtenUpTo: applied)
+      buffer.sealed.allowCommits(upTo: applied)
       result = Result {
         (
           buffer,

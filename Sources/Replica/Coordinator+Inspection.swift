@@ -24,8 +24,8 @@ extension Coordinator {
     if pending.count > settings.pendingMax { return "\(pending.count) writes are pending" }
     if queue.count > settings.queueMax { return "\(queue.count) commands are queued" }
     if reads.count > settings.readsMax { return "\(reads.count) reads are pending" }
-    if applied.outstandingCount + applied.heldCount > settings.batchesOutstandingMax {
-      return "\(applied.outstandingCount) batches are outstanding and \(applied.heldCount) are held"
+    if applied.outstandingCount > settings.batchesOutstandingMax {
+      return "\(applied.outstandingCount) batches are outstanding"
     }
     if server.transferCount > settings.snapshotTransfersMax {
       return "\(server.transferCount) snapshot transfers are running"

@@ -11,7 +11,7 @@
 //     before the write was logged.
 //   * A leader proposes only after applying an entry of its own term, so timestamps never decrease
 //     along the log.
-//   * Rows are emitted only when the local log is durable up to their index.
+//   * Rows may be written to disk only when the local log is durable up to their index.
 // Not here: threads, sockets and files (Node), consensus (Raft), and trading rules (Engine).
 
 import Raft

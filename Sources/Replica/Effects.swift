@@ -64,8 +64,8 @@ public struct Completion: Sendable {
   }
 }
 
-/// The results of applied entries, ready to be stored and published. The local log is durable up to
-/// `lastIndex`.
+/// The results of committed entries, ready to be published. They may reach the disk only once
+/// `Effects.commitUpTo` covers them.
 public struct AppliedBatch: Sendable {
   public var events: EventBatch
   /// The changed rows of the exchange, the outcome table and the applied marker. Store them
@@ -119,6 +119,9 @@ public struct Effects: Sendable {
   public var outcomeReads: [OutcomeRead] = []
   /// Batches for the publisher, in order. Report progress with `Coordinator.stored(upTo:)`.
   public var applied: [AppliedBatch] = []
+  /// The index up to which the applied rows may be written to disk, if it has advanced. The state
+  /// store must never be ahead of the durable log, which could then not continue it after a crash.
+  public var commitUpTo: UInt64?
   public var fetches: [LogFetch] = []
   /// The most recent change of role, term or leader, if any.
   public var roleChange: RoleChange?
@@ -152,7 +155,7 @@ public struct Effects: Sendable {
   @inlinable public var isEmpty: Bool {
     writes.isEmpty && messages.isEmpty && completions.isEmpty && readsReady.isEmpty
       && readsFailed.isEmpty && applied.isEmpty && fetches.isEmpty && roleChange == nil
-      && compactUpTo == nil && outcomeReads.isEmpty
+      && compactUpTo == nil && commitUpTo == nil && outcomeReads.isEmpty
       && memberResponses.isEmpty && snapshots.isEmpty && rebuild == nil && !suspectCleared
       && boots == nil
   }
@@ -166,6 +169,7 @@ public struct Effects: Sendable {
     readsFailed.clear()
     outcomeReads.clear()
     applied.clear()
+    commitUpTo = nil
     fetches.clear()
     roleChange = nil
     compactUpTo = nil

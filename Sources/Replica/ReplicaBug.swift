@@ -15,7 +15,7 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
   case answerBeforeCommit
   /// Executes a request after its deadline.
   case ignoreDeadline
-  /// Emits rows before the local log is durable.
+  /// Lets the store write rows to disk before the local log is durable.
   case rowsBeforeDurable
   /// Omits the outcome table from the stored rows, and therefore from snapshots.
   case rowsWithoutDuplicates

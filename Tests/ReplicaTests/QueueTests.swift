@@ -117,24 +117,21 @@ import Wire
     #expect(queue.count == 2)
   }
 
-  @Test func `applied batches wait for the local log and are bounded by the store`() {
+  @Test func `applied batches are outstanding until they are stored and logged`() {
     func run(_ index: UInt64) -> AppliedBatch {
       AppliedBatch(
         events: EventBatch(), rows: RowBatch(), lastIndex: index, lastStamp: 0, stateHash: 0)
     }
     var queue = AppliedQueue(limit: 3, stored: 10)
-    var out: [AppliedBatch] = []
-    for index in [11, 12, 15] as [UInt64] { queue.hold(run(index)) }
-    #expect(!queue.hasCapacity)
-    queue.release(durable: 12, into: &out)
-    #expect(out.map(\.lastIndex) == [11, 12])
-    #expect(queue.handedOut == 12)
-    #expect(!queue.hasCapacity)
-    queue.stored(upTo: 11)
-    #expect(queue.hasCapacity)
-    #expect(queue.stored == 11)
-    queue.release(durable: 20, into: &out)
-    #expect(out.last?.lastIndex == 15)
+    for index in [11, 12, 15] as [UInt64] { queue.add(run(index)) }
+    #expect(queue.handedOut == 15 && !queue.hasCapacity)
+    queue.stored(upTo: 12)
+    #expect(queue.stored == 12 && !queue.hasCapacity)
+    #expect(queue.logged(upTo: 11) == true)
+    #expect(queue.outstandingCount == 2)
+    #expect(queue.logged(upTo: 11) == false)
+    #expect(queue.logged(upTo: 20) == true)
+    #expect(queue.durable == 15 && queue.outstandingCount == 1)
   }
 
   @Test func `applied batches are bounded by weight, but one always fits`() {
@@ -145,22 +142,20 @@ import Wire
         events: EventBatch(), rows: rows, lastIndex: index, lastStamp: 0, stateHash: 0)
     }
     var queue = AppliedQueue(limit: 100, weightMax: 5, stored: 0)
-    var out: [AppliedBatch] = []
-    queue.hold(run(1, 9))
+    queue.add(run(1, 9))
     #expect(!queue.hasCapacity)
-    queue.release(durable: 1, into: &out)
+    _ = queue.logged(upTo: 1)
     #expect(!queue.hasCapacity)
     queue.stored(upTo: 1)
     #expect(queue.hasCapacity)
-    queue.hold(run(2, 2))
-    queue.hold(run(3, 2))
+    queue.add(run(2, 2))
+    queue.add(run(3, 2))
     #expect(queue.hasCapacity)
-    queue.hold(run(4, 1))
-    queue.release(durable: 3, into: &out)
+    queue.add(run(4, 1))
+    _ = queue.logged(upTo: 3)
     #expect(!queue.hasCapacity)
     queue.stored(upTo: 2)
     #expect(queue.hasCapacity)
-    #expect(out.map(\.lastIndex) == [1, 2, 3])
   }
 
   @Test func `reads share a round, survive its failure, and complete once`() {

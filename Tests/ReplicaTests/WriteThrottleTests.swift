@@ -210,7 +210,7 @@ import Wire
   @Test func `the publisher's backlog counts as debt before apply pauses`() {
     var queue = AppliedQueue(limit: 16, stored: 0)
     let debts = (1...14 as ClosedRange<UInt64>).map { index in
-      queue.hold(
+      queue.add(
         AppliedBatch(
           events: EventBatch(), rows: RowBatch(), lastIndex: index, lastStamp: 0, stateHash: 0))
       return queue.debt

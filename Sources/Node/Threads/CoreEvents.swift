@@ -1,6 +1,6 @@
 // The messages exchanged between the node's threads.
 //
-//   event loops -> core        submissions, reads, peer messages, handshakes
+//   event loops -> core        submissions, reads
 //   core        -> disk        log writes, compaction    disk -> core       persisted
 //   core        -> publisher   batches, queries          publisher -> core  stored, replies to retries
 //   core        -> helper      log fetches               helper -> core     fetched, flushed
@@ -10,7 +10,7 @@
 //   event loops -> mail        mails                     mail -> event loops
 //   event loops -> log         access log records
 //
-// Not here: the queues themselves (Inbox).
+// Not here: the queues themselves (Inbox, CoreInbox).
 
 import Admin
 import Gateway
@@ -62,7 +62,8 @@ enum CoreEvent: Sendable {
   /// An outbound handshake failed or was rejected.
   case refused(by: NodeID, reason: String)
   case lost(NodeID, connection: UInt64)
-  case persisted(UInt64)
+  /// The log writes up to this one are durable, so the messages that waited for them can be sent.
+  case persisted(UInt64, messages: [Outgoing])
   case fetched(LogFetched)
   case stored(UInt64)
   /// The result of an `OutcomeRead`.
@@ -83,6 +84,8 @@ enum CoreEvent: Sendable {
   case drain
   /// Rejects new writes. Pending writes still complete.
   case rejectWrites
+  /// Starts another iteration once the sockets have been served.
+  case resume
   case stop
 }
 
@@ -161,7 +164,7 @@ enum MailEvent: Sendable {
 /// All queues of a node.
 final class NodeQueues: Sendable {
   /// The core thread's inbox. Its capacity applies to clients and peers; other threads only reply to its requests.
-  let core = Inbox<CoreEvent>(capacity: 65_536)
+  let core = CoreInbox(capacity: 65_536)
   let disk = Inbox<DiskEvent>(capacity: 65_536)
   /// The publisher's inbox. Its capacity applies to public queries.
   let publisher = Inbox<PublisherEvent>(capacity: 16_384)

@@ -98,7 +98,7 @@ extension CoreThread {
     guard let lastHandshake = lastHandshakes[newcomer],
       let members = coordinator.configuration?.members.map(\.id)
     else { return nil }
-    let known = addresses()
+    let known = peers.everyone
     let holder = members.first { id in
       id != newcomer && id != leaving && known[id] == lastHandshake.address
     }

@@ -56,7 +56,9 @@ extension CoreThread {
     guard let target, coordinator.acceptsAdminRequests(target) else { return false }
     let adminMessage = PeerMessage.ForwardedAdminMessage(
       boot: forwardedRequests.boot, ticket: ticket, content: request)
-    send([Outgoing(to: target, message: PeerMessage(wall: now.wall, .adminRequest(adminMessage)))])
+    peers.send([
+      Outgoing(to: target, message: PeerMessage(wall: now.wall, .adminRequest(adminMessage)))
+    ])
     return true
   }
 
@@ -78,7 +80,7 @@ extension CoreThread {
 
   /// Sends an outcome to the local client or the forwarding node.
   func conclude(_ ticket: UInt64, _ outcome: ClusterResult) {
-    if let message = forwardedRequests.end(ticket, outcome) { return send([message]) }
+    if let message = forwardedRequests.end(ticket, outcome) { return peers.send([message]) }
     deliver(.control(ticket, .ended(outcome)))
   }
 }

@@ -1,15 +1,18 @@
 // The thread that drives the replica: it drains its inbox, steps the replica and dispatches the
-// effects.
+// effects. It is the event loop of the peer connections, so consensus never waits behind clients.
 //
 // Invariants: no other thread touches the Coordinator; batches reach the publisher before the reads
 // that depend on them; wake-ups of other threads are batched per iteration.
-// Not here: consensus and state (Replica), disk and network I/O.
+// Not here: consensus and state (Replica), disk I/O, the peer connections (PeerNetwork).
 
+import CLinux
 import Gateway
 import Logging
 import Market
+import NIOCore
 import Raft
 import Replica
+import Storage
 import Support
 import Wire
 
@@ -23,10 +26,11 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   let shared: NodeShared
   let loops: [LoopState]
   private let feed: StreamFeed
-  let send: @Sendable ([Outgoing]) -> Void
-  private let setContacts: @Sendable (Contacts) -> Void
-  /// Returns the last known address of each node, including this one.
-  let addresses: @Sendable () -> [NodeID: NodeAddress]
+  let peers: PeerNetwork
+  private let sealed: SealedBuffers
+  /// Completes after `.stop`; `nil` from then on.
+  private var running: EventLoopPromise<Void>?
+  private var batch: [CoreEvent] = []
   var effects = Effects()
   private var queries: [UInt64: Query] = [:]
   private var submissions: [Submission] = []
@@ -39,7 +43,6 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   /// When read replicas are next checked, in monotonic microseconds.
   var readersDue: Int64 = 0
   var forwardedRequests = ForwardedRequests()
-  private var nextTick: Int64
   private var lastFaults: [String] = []
   private var lastContacts: Contacts?
   private var isTimeAhead = false
@@ -60,70 +63,95 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
 
   init(
     _ coordinator: consuming Coordinator, queues: NodeQueues, shared: NodeShared,
-    loops: [LoopState], feed: StreamFeed, send: @escaping @Sendable ([Outgoing]) -> Void,
-    setContacts: @escaping @Sendable (Contacts) -> Void,
-    addresses: @escaping @Sendable () -> [NodeID: NodeAddress]
+    loops: [LoopState], feed: StreamFeed, peers: PeerNetwork, sealed: SealedBuffers
   ) {
     self.coordinator = coordinator
     self.queues = queues
     self.shared = shared
     self.loops = loops
     self.feed = feed
-    self.send = send
-    self.setContacts = setContacts
-    self.addresses = addresses
+    self.peers = peers
+    self.sealed = sealed
     deliveries = loops.map { _ in [] }
-    nextTick = SystemClock.monotonic()
     if Restart.isDrained.load(ordering: .relaxed) { self.coordinator.rest(true) }
     showStatus(moment())
   }
 
-  /// Runs until `.stop`.
-  func run() {
-    var batch: [CoreEvent] = []
-    while true {
-      // Do not wait for a tick while committed entries remain to be applied, as in a long replay.
-      queues.core.take(into: &batch, until: coordinator.needsFlush ? 0 : nextTick)
-      let now = moment()
-      if (shared.requests.slowMicroseconds > 0 || shared.tracer != nil) != (stages != nil) {
-        stages = stages == nil ? StageClock() : nil
-      }
-      var stopping = false
-      for event in batch {
-        if case .stop = event { stopping = true } else { handle(event, now) }
-      }
-      batch.removeAll(keepingCapacity: true)
-      submitCollected(now)
-      let ticked = now.monotonic >= nextTick
-      if ticked {
-        if stateCorrupter?.consumeTrigger() == true { coordinator.corruptState() }
-        coordinator.watchTime(feed.isTimed)
-        coordinator.setStoreDebt(shared.compactionDebt.load(ordering: .relaxed))
-        coordinator.tick(now, &effects)
-        updateReadReplicas(now)
-        nextTick = max(nextTick + Self.tick, now.monotonic + Self.tick / 2)
-      }
-      let applied = coordinator.appliedIndex
-      requestCatchUp(now)
-      coordinator.flush(now, &effects)
-      if shared.lacksSpace { coordinator.failHeldReads(&effects) }
-      if coordinator.appliedIndex > applied { shared.metrics.applyTimes.add(since: now.monotonic) }
-      timeApply()
-      let changed = effects.roleChange != nil
-      timeCommits(now)
-      stages?.record(
-        last: coordinator.lastID.index.value, durable: coordinator.durableIndex,
-        committed: coordinator.commitIndex)
-      for ticket in shed.take(at: stopping ? .max : now.monotonic) {
-        deliver(.outcome(ticket, .overloaded))
-      }
-      dispatch(now)
-      if ticked || changed {
-        resetCatchUpIfUnsound()
-        showStatus(now)
-      }
-      if stopping { return }
+  /// Starts running on the peers' event loop. The result completes after `.stop`.
+  func start() -> EventLoopFuture<Void> {
+    let stopped = peers.loop.makePromise(of: Void.self)
+    running = stopped
+    peers.loop.execute { [self] in
+      cl_name_thread("core")
+      runTick()
+      queues.core.open(on: peers.loop) { [self] in iterate(isTick: false) }
     }
+    return stopped.futureResult
+  }
+
+  /// Runs a tick and schedules the next. Ticks that a stalled process has missed are dropped, because
+  /// they would count as the leader's silence.
+  private func runTick(due: NIODeadline = .now()) {
+    guard running != nil else { return }
+    let next = max(due + .microseconds(Self.tick), .now() + .microseconds(Self.tick / 2))
+    peers.loop.scheduleTask(deadline: next) { [self] in runTick(due: next) }
+    iterate(isTick: true)
+  }
+
+  private func iterate(isTick: Bool) {
+    guard let stopped = running else { return }
+    queues.core.take(into: &batch)
+    let now = moment()
+    if (shared.requests.slowMicroseconds > 0 || shared.tracer != nil) != (stages != nil) {
+      stages = stages == nil ? StageClock() : nil
+    }
+    var stopping = false
+    for event in batch {
+      if case .stop = event { stopping = true } else { handle(event, now) }
+    }
+    batch.removeAll(keepingCapacity: true)
+    submitCollected(now)
+    if isTick { tick(now) }
+    flush(now)
+    let changed = effects.roleChange != nil
+    for ticket in shed.take(at: stopping ? .max : now.monotonic) {
+      deliver(.outcome(ticket, .overloaded))
+    }
+    dispatch(now)
+    if isTick || changed {
+      resetCatchUpIfUnsound()
+      showStatus(now)
+    }
+    if stopping {
+      running = nil
+      queues.core.close()
+      stopped.succeed()
+    } else if coordinator.needsFlush {
+      // Do not wait for a tick while committed entries remain to be applied, as in a long replay.
+      queues.core.post(.resume)
+    }
+  }
+
+  private func tick(_ now: Moment) {
+    if stateCorrupter?.consumeTrigger() == true { coordinator.corruptState() }
+    coordinator.watchTime(feed.isTimed)
+    coordinator.setStoreDebt(shared.compactionDebt.load(ordering: .relaxed))
+    coordinator.tick(now, &effects)
+    updateReadReplicas(now)
+  }
+
+  /// Ends the replica's iteration and measures its progress.
+  private func flush(_ now: Moment) {
+    let applied = coordinator.appliedIndex
+    requestCatchUp(now)
+    coordinator.flush(now, &effects)
+    if shared.lacksSpace { coordinator.failHeldReads(&effects) }
+    if coordinator.appliedIndex > applied { shared.metrics.applyTimes.add(since: now.monotonic) }
+    timeApply()
+    timeCommits(now)
+    stages?.record(
+      last: coordinator.lastID.index.value, durable: coordinator.durableIndex,
+      committed: coordinator.commitIndex)
   }
 
   /// Measures how long committed entries wait when one iteration cannot apply them all.
@@ -170,7 +198,9 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       guard inbound[node] == connection else { return }
       inbound[node] = nil
       coordinator.peerLost(node, now, &effects)
-    case .persisted(let sequence): coordinator.logPersisted(sequence, now, &effects)
+    case .persisted(let sequence, let messages):
+      peers.send(messages)
+      coordinator.logPersisted(sequence, now, &effects)
     case .fetched(let fetched): coordinator.logFetched(fetched, now, &effects)
     case .stored(let index): coordinator.stored(upTo: index)
     case .outcomeRead(let completion): coordinator.outcomeRead(completion, &effects)
@@ -185,7 +215,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     case .compacted(let base): coordinator.logCompacted(to: base)
     case .drain: coordinator.drain()
     case .rejectWrites: coordinator.rejectWrites()
-    case .stop: break
+    case .resume, .stop: break
     }
   }
 
@@ -231,7 +261,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     // An admin request can complete in an iteration that has no other effects.
     guard !effects.isEmpty || deliveries.contains(where: { !$0.isEmpty }) else { return }
     if !effects.writes.isEmpty { queues.disk.post(contentsOf: effects.writes.map { .write($0) }) }
-    send(effects.messages)
+    peers.send(effects.messages)
+    if let index = effects.commitUpTo { sealed.allowCommits(upTo: index) }
     if let index = effects.compactUpTo { queues.disk.post(.compact(index)) }
     if effects.suspectCleared { queues.disk.post(.clearSuspect) }
     keepBoots()
@@ -370,7 +401,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     let contacts = coordinator.contacts
     if let contacts, contacts != lastContacts {
       lastContacts = contacts
-      setContacts(contacts)
+      peers.setContacts(contacts)
     }
     shared.status.withLock { $0 = status }
     showHandshake()

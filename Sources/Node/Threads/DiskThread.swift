@@ -18,7 +18,6 @@ struct DiskThread: Sendable {
   let store: LogStore
   let queues: NodeQueues
   let shared: NodeShared
-  let send: @Sendable ([Outgoing]) -> Void
   let hang = Drills.diskHang()
   /// Log bytes between state store flushes. A flush allows compaction and shortens the next start.
   static let flushEveryBytes = Drills.flushBytes() ?? 64 << 20
@@ -118,11 +117,10 @@ struct DiskThread: Sendable {
     shared.metrics.logEntries.add(UInt64(entries))
     if entries > 0 { shared.metrics.groupEntries.add(UInt64(entries)) }
     let wall = SystemClock.wall()
-    send(
-      writes.flatMap { write in
-        write.afterDurable.map { Outgoing(to: $0.to, message: PeerMessage(wall: wall, .raft($0))) }
-      })
-    queues.core.post(contentsOf: writes.map { .persisted($0.sequence) })
+    let messages = writes.flatMap { write in
+      write.afterDurable.map { Outgoing(to: $0.to, message: PeerMessage(wall: wall, .raft($0))) }
+    }
+    if let last = writes.last { queues.core.post(.persisted(last.sequence, messages: messages)) }
     return true
   }
 

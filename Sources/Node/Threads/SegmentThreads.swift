@@ -11,6 +11,8 @@ import Storage
 struct SegmentThreads: Sendable {
   /// The retry interval of a commit while the disk is full, in microseconds.
   private static let retryInterval: Int64 = 100_000
+  /// The retry interval of a commit that waits for a sync of the Raft log, in microseconds.
+  private static let logInterval: Int64 = 2000
   /// The interval between checks for merges and removable files, in microseconds.
   private static let idleInterval: Int64 = 1_000_000
   /// The pause after a failed merge, in microseconds.
@@ -57,6 +59,7 @@ struct SegmentThreads: Sendable {
           queues.publisher.post(.committed)
           _ = merges.offer(.work)
         }
+        if sealed.isPending { retryAt = SystemClock.monotonic() + Self.logInterval }
       } catch {
         // The publisher pauses if the disk is full, and ends the process after any other error.
         queues.publisher.post(.committed)

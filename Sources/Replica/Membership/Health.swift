@@ -149,7 +149,7 @@ struct DiskLatencyMonitor {
   /// Checks whether the store is making progress. Call it on every tick.
   mutating func check(against applied: borrowing AppliedQueue, _ now: Int64) {
     checkedAt = now
-    if applied.hasCapacity || applied.stored != stored || applied.outstandingCount == 0 {
+    if applied.hasCapacity || applied.stored != stored || applied.stored == applied.handedOut {
       waitsSince = nil
       stored = applied.stored
     } else if waitsSince == nil {

@@ -1,9 +1,9 @@
-// AppliedQueue: buffers applied batches for the publisher, and applies backpressure when the state
-// store falls behind.
+// AppliedQueue: tracks the applied batches that the publisher has received, and applies backpressure
+// when the state store or the local log falls behind.
 //
 // Invariants:
-//   * Batches are released in order, each only once the local log is durable up to its last index.
-//   * `apply` pauses when the held and outstanding batches reach `limit` or their weight reaches
+//   * A batch is outstanding until it is stored and the local log is durable up to its last index.
+//   * `apply` pauses when the outstanding batches reach `limit` or their weight reaches
 //     `weightMax`. A single batch may exceed `weightMax`.
 // Not here: the contents of a batch (StateMachine).
 
@@ -11,61 +11,60 @@ struct AppliedQueue {
   let limit: Int
   /// The limit on row changes and events across all batches. Each takes a few hundred bytes.
   let weightMax: Int
-  private var held: [AppliedBatch] = []
   private var outstanding: [(index: UInt64, weight: Int)] = []
   private var weight = 0
-  /// The last index released to the publisher.
+  /// The last index passed to the publisher.
   private(set) var handedOut: UInt64
-  /// The last index that the store has reported as written.
+  /// The last index that the publisher has reported as stored, at least in memory.
   private(set) var stored: UInt64
+  /// The last index that was passed to the publisher and is durable in the local log.
+  private(set) var durable: UInt64
 
   /// Creates an empty queue. `stored` is the last log index that the state store holds at startup.
   init(limit: Int, weightMax: Int = .max, stored: UInt64) {
     self.limit = limit
     self.weightMax = weightMax
-    self.stored = stored
-    handedOut = stored
+    (self.stored, handedOut, durable) = (stored, stored, stored)
   }
 
-  var hasCapacity: Bool { held.count + outstanding.count < limit && weight < weightMax }
+  var hasCapacity: Bool { outstanding.count < limit && weight < weightMax }
   /// How close the backlog is to pausing `apply` (the storage debt). It is 0 up to a quarter of
   /// either limit and reaches its maximum at seven eighths, so that writes are throttled before
   /// `apply` pauses.
   var debt: Int {
     max(
-      WriteThrottle.debt(held.count + outstanding.count, in: limit / 4..<limit - limit / 8),
+      WriteThrottle.debt(outstanding.count, in: limit / 4..<limit - limit / 8),
       WriteThrottle.debt(weight, in: weightMax / 4..<weightMax - weightMax / 8))
   }
-  var heldCount: Int { held.count }
   var outstandingCount: Int { outstanding.count }
 
-  mutating func hold(_ batch: AppliedBatch) {
-    weight += Self.weight(batch)
-    held.append(batch)
+  /// Records a batch that is passed to the publisher.
+  mutating func add(_ batch: AppliedBatch) {
+    let added = batch.rows.count + batch.events.count
+    weight += added
+    handedOut = batch.lastIndex
+    outstanding.append((handedOut, added))
   }
 
-  private static func weight(_ batch: AppliedBatch) -> Int {
-    batch.rows.count + batch.events.count
+  /// Records that the local log is durable up to `index`. Returns whether `durable` has advanced.
+  mutating func logged(upTo index: UInt64) -> Bool {
+    guard min(index, handedOut) > durable else { return false }
+    durable = min(index, handedOut)
+    removeFinished()
+    return true
   }
 
-  /// Releases the batches that end at or before the `durable` index.
-  mutating func release(durable: UInt64, into applied: inout [AppliedBatch]) {
-    var count = 0
-    while count < held.count, held[count].lastIndex <= durable {
-      handedOut = held[count].lastIndex
-      outstanding.append((handedOut, Self.weight(held[count])))
-      applied.append(held[count])
-      count += 1
-    }
-    held.removeFirst(count)
-  }
-
-  /// Records that the store has written all batches up to `index`.
+  /// Records that the publisher has stored all batches up to `index`.
   mutating func stored(upTo index: UInt64) {
     precondition(index <= handedOut, "the store reported an index that was never emitted")
     guard index > stored else { return }
     stored = index
-    let done = outstanding.firstIndex { $0.index > index } ?? outstanding.count
+    removeFinished()
+  }
+
+  private mutating func removeFinished() {
+    let last = min(stored, durable)
+    let done = outstanding.firstIndex { $0.index > last } ?? outstanding.count
     for batch in outstanding[..<done] { weight -= batch.weight }
     outstanding.removeFirst(done)
   }

@@ -2,7 +2,7 @@
 //
 // Invariants:
 //   * Entries are applied in order up to the commit index, without waiting for the local disk.
-//     Batches for the publisher do wait for it.
+//     Only the commits of the state store wait for it (`Effects.commitUpTo`).
 //   * An undecodable entry halts `apply` permanently. The state before it remains valid.
 //   * Each iteration applies a bounded number of commands, so applying never delays heartbeats.
 // Not here: the effect of an entry (StateMachine).
@@ -32,10 +32,10 @@ extension Coordinator {
     if injector.bug != nil, durable < consensus.lastIndex, injector.has(.rowsBeforeDurable) {
       durable = consensus.lastIndex
     }
-    applied.release(durable: durable.value, into: &effects.applied)
+    if applied.logged(upTo: durable.value) { effects.commitUpTo = applied.durable }
   }
 
-  /// Applies the next entries, answers their clients and queues the resulting batch.
+  /// Applies the next entries, answers their clients and emits the resulting batch.
   private mutating func applyBatch(_ effects: inout Effects) {
     let applied = machine.marker.applied.index
     let limit = applied + settings.entriesPerBatchMax
@@ -73,10 +73,10 @@ extension Coordinator {
       complete(
         request, .reply(outcome.reply, index: outcome.index, stamp: outcome.stamp), &effects)
     }
-    holdBatch(events)
+    emitBatch(events, &effects)
   }
 
-  private mutating func holdBatch(_ events: EventBatch) {
+  private mutating func emitBatch(_ events: EventBatch, _ effects: inout Effects) {
     var rows = RowBatch()
     let isComparisonPoint = machine.endsBatch
     machine.collectRows(into: &rows)
@@ -85,7 +85,8 @@ extension Coordinator {
       events: events, rows: rows, lastIndex: marker.applied.index.value, lastStamp: marker.stamp,
       stateHash: marker.stateHash)
     batch.isComparisonPoint = isComparisonPoint
-    applied.hold(batch)
+    applied.add(batch)
+    effects.applied.append(batch)
   }
 
   /// Sends `outcome` to every client that is waiting for the request.

@@ -18,7 +18,7 @@ extension Coordinator {
   /// Fails the reads that are waiting for a disk write or for a leader. Call it when the local disk
   /// is full.
   public mutating func failHeldReads(_ effects: inout Effects) {
-    let reach = applied.hasCapacity ? consensus.durableIndex.value : applied.handedOut
+    let reach = max(applied.hasCapacity ? consensus.durableIndex.value : 0, applied.handedOut)
     effects.readsFailed += reads.takeHeld(above: reach, isLed: consensus.leader != nil)
   }
 

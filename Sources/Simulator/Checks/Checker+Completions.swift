@@ -26,14 +26,15 @@ extension Checker {
     }
   }
 
+  func see(commitUpTo index: UInt64, _ node: SimNode) {
+    guard index > node.shadow.items.count else { return }
+    fail(
+      "rows-durable",
+      "node \(node.id) stores the rows of \(index), but its log ends at \(node.shadow.last)")
+  }
+
   func see(_ applied: AppliedBatch, _ node: SimNode, _ boot: Boot) {
     world.mix(UInt64(truncatingIfNeeded: applied.stateHash))
-    if applied.lastIndex > node.shadow.items.count {
-      fail(
-        "rows-durable",
-        "node \(node.id) published rows of \(applied.lastIndex), but its log ends at \(node.shadow.last)"
-      )
-    }
     if applied.lastIndex > canonical.count {
       fail("rows", "node \(node.id) published rows of uncommitted entry \(applied.lastIndex)")
     }

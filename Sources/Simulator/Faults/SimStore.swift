@@ -16,6 +16,8 @@ struct SimStore {
   /// The batches that a crash may lose, oldest first, each with its log index.
   private var unflushed: [(rows: RowBatch, index: UInt64)] = []
   private(set) var flushedIndex: UInt64 = 0
+  /// The batches after this index stay in memory (`Effects.commitUpTo`).
+  var commitLimit: UInt64 = 0
 
   init() {}
 
@@ -26,6 +28,7 @@ struct SimStore {
   }
 
   var unflushedCount: Int { unflushed.count }
+  private var committedCount: Int { unflushed.partitionPoint { $0.index <= commitLimit } }
 
   mutating func write(_ rows: RowBatch, upTo index: UInt64) { unflushed.append((rows, index)) }
 
@@ -40,16 +43,17 @@ struct SimStore {
     return flushed.row(key)
   }
 
-  /// Makes all batches durable and returns the flushed index.
+  /// Makes the committed batches durable and returns the flushed index.
   mutating func flush() -> UInt64 {
-    keep(unflushed.count)
+    keep(committedCount)
     return flushedIndex
   }
 
   /// Simulates a crash. The store reverts to a random batch at or after the last flush.
   mutating func crash(_ random: inout SeededRandom) {
-    if !unflushed.isEmpty, random.chance(50) { keep(random.below(unflushed.count + 1)) }
+    if !unflushed.isEmpty, random.chance(50) { keep(random.below(committedCount + 1)) }
     unflushed.removeAll()
+    commitLimit = 0
   }
 
   /// Returns an independent copy of the durable rows, like a checkpoint.

@@ -232,6 +232,10 @@ package final class World {
       boot.published = run.lastIndex
       boot.storing.append(run)
     }
+    if let index = effects.commitUpTo {
+      checker.see(commitUpTo: index, node)
+      node.store.commitLimit = index
+    }
     boot.outcomeReads.append(contentsOf: effects.outcomeReads)
     beginStoring(node, boot)
     for completion in effects.completions { take(completion, node) }

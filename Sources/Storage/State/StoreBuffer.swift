@@ -7,8 +7,9 @@
 //   * a read sees every change, and never causes a commit
 //   * each buffer contains all changes up to one log index, and buffers are committed in order,
 //     so the store is always consistent
+//   * a buffer is committed only once the Raft log is durable up to its index (`allowCommits`)
 //   * sealed buffers hold at most `sealedMax` times `bufferBytes`, plus one applied batch each;
-//     beyond that the writer commits them itself
+//     beyond that the writer commits them itself. The caller limits the batches that wait for the log
 //   * if the disk is full, buffers stay in memory and the next commit retries
 //   * after a permanent write error all later commits fail
 // The buffer needs no log of its own: after a crash, the rows are rebuilt from the Raft log.
@@ -34,6 +35,7 @@ public final class SealedBuffers: Sendable {
   fileprivate let state: Mutex<State>
   /// Held during a commit.
   private let committing = Mutex(())
+  private let commitLimit = Atomic(UInt64.max)
 
   fileprivate init(_ store: StateStore, index: UInt64) {
     self.store = store
@@ -49,11 +51,19 @@ public final class SealedBuffers: Sendable {
   /// The error of the last commit, if it failed.
   public var error: StorageError? { state.withLock { $0.error } }
 
-  /// Commits the oldest buffer. Returns `false` if there is none.
+  /// Whether there are buffers to commit, now or after a call to `allowCommits`.
+  public var isPending: Bool { state.withLock { !$0.buffers.isEmpty } }
+
+  /// Keeps the changes after a log index in memory. There is no limit until the first call.
+  public func allowCommits(upTo index: UInt64) { commitLimit.store(index, ordering: .releasing) }
+
+  /// Commits the oldest buffer. Returns `false` if there is none, or if it waits for the log.
   @discardableResult public func commitNext() throws(StorageError) -> Bool {
     try committing.withLock { _ throws(StorageError) in
       if let error, !error.resumesWithFreeSpace { throw error }
-      guard let buffer = state.withLock({ $0.buffers.last }) else { return false }
+      guard let buffer = state.withLock({ $0.buffers.last }),
+        buffer.index <= commitLimit.load(ordering: .acquiring)
+      else { return false }
       do throws(StorageError) {
         if !buffer.isEmpty { try store.commit(buffer) }
       } catch {
@@ -154,7 +164,7 @@ public final class StoreBuffer: RowReader {
     return seals
   }
 
-  /// Commits all changes, and blocks until they are in the store.
+  /// Commits all changes that do not wait for the log, and blocks until they are in the store.
   public func writeOut() throws(StorageError) {
     seal()
     while try sealed.commitNext() {}

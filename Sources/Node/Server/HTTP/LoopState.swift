@@ -170,7 +170,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   /// Batches events for the core thread until the end of this iteration, so that pipelined orders
   /// share a log entry and a wake-up.
-  func offer(_ event: CoreEvent, to core: Inbox<CoreEvent>) {
+  func offer(_ event: CoreEvent, to core: CoreInbox) {
     offers.append(event)
     guard offers.count == 1 else { return }
     loop.execute { [self] in

@@ -1,4 +1,4 @@
-// Manages all peer connections on one event loop.
+// Manages all peer connections on the core thread's event loop.
 //
 // Invariant: each peer that the address book selects has one outbound connection, redialled 20 to
 // 200 ms after it closes, plus a bulk connection on demand.
@@ -20,6 +20,8 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   /// The limit on unauthenticated connections.
   private static let pendingMax = 256
 
+  /// A group of its own, which lasts as long as the process.
+  private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
   let loop: any EventLoop
   private let context: PeerContext
   private let own: PeerAddress
@@ -41,8 +43,8 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   /// The last known address of each node; readable from any thread.
   let addresses = Mutex<[NodeID: NodeAddress]>([:])
 
-  init(loop: any EventLoop, context: PeerContext, own: NodeAddress, others: [PeerAddress]) {
-    self.loop = loop
+  init(context: PeerContext, own: NodeAddress, others: [PeerAddress]) {
+    loop = group.next()
     self.context = context
     self.own = PeerAddress(id: context.id, address: own)
     book = PeerDirectory(own: context.id, configured: others)
@@ -148,10 +150,9 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   /// Sends messages, in order per node; drops those for nodes that cannot be reached now. Thread-safe.
   func send(_ messages: [Outgoing]) {
     guard !messages.isEmpty else { return }
-    loop.execute { [self] in
-      for link in self.links.values { link.send(messages) }
-      for link in self.bulkLinks.values { link.send(messages) }
-    }
+    guard loop.inEventLoop else { return loop.execute { [self] in send(messages) } }
+    for link in links.values { link.send(messages) }
+    for link in bulkLinks.values { link.send(messages) }
   }
 
   /// Closes everything. Thread-safe.
