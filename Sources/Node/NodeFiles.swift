@@ -270,10 +270,12 @@ struct NodeFiles {
 
   private static func consensus(_ settings: NodeSettings) -> Settings {
     let absence = Drills.absenceMilliseconds() ?? 600_000
+    let silenceTicks = settings.election.leaderTimeoutMilliseconds * 1000 / Int(CoreThread.tick)
     return Settings(
+      electionTicks: max(40, 2 * silenceTicks), silenceTicks: silenceTicks,
       entriesPerAppendMax: 64, bytesPerAppendMax: 1 << 20, inflightAppendsMax: 64,
       windowBytesMax: Drills.keptBytes().map { max($0, 256 << 10) } ?? 64 << 20,
-      priority: settings.priority,
+      priority: settings.election.priority,
       logRetentionTicks: max(1, absence * 1000 / Int(CoreThread.tick)))
   }
 }

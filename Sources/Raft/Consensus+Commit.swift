@@ -149,7 +149,7 @@ extension Consensus {
     }
     if leading.transfer != nil { expireTransfer() }
     leading.heartbeatElapsed += 1
-    if leading.heartbeatElapsed >= settings.heartbeatTicks { sendHeartbeats(&out) }
+    if leading.heartbeatElapsed >= settings.beatTicks { sendHeartbeats(&out) }
     guard now % UInt64(settings.heartbeatTicks) == 0 else { return }
     measureIntervals()
     repeatSnapshotNeeds(&out)

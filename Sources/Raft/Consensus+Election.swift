@@ -26,26 +26,34 @@ extension Consensus {
 
   /// Reports that `peer` closed its connection.
   ///
-  /// If `peer` is the leader, this node campaigns early, at most once per term. Followers stagger
-  /// their campaigns by priority and id, and a heartbeat from the leader cancels the early
-  /// election. This is safe because reads rely on heartbeat rounds, not on leases.
+  /// If `peer` is the leader, this node campaigns early, at most once per term.
   public mutating func peerLost(_ peer: NodeID, _ out: inout Output) {
-    guard let configuration = configurations.effective, role == .follower, leader == peer,
-      election.lostTerm != term
-    else { return }
+    guard role == .follower, leader == peer, election.lostTerm != term else { return }
     election.lostTerm = term
     hit(.lostConnectionHurried)
+    suspectLeader(&out)
+    finish(&out)
+  }
+
+  /// Forgets the leader and campaigns early. Followers stagger their campaigns by priority and id,
+  /// and a message from the leader cancels the early election, which needs a majority that has lost
+  /// contact. This is safe because reads rely on heartbeat rounds, not on leases.
+  private mutating func suspectLeader(_ out: inout Output) {
+    guard let configuration = configurations.effective, let peer = leader else { return }
     election.fastAttempts = 8
     leader = nil
     failForwardedReads(&out)
     let rank = rank(among: configuration.voters.filter { $0.id != peer }, ties: true)
     election.elapsed = 0
     election.timeout = 1 + 2 * rank
-    finish(&out)
   }
 
   mutating func tickElection(_ out: inout Output) {
     election.elapsed += 1
+    if leader != nil, election.elapsed >= settings.silenceTicks {
+      hit(.silenceHurried)
+      return suspectLeader(&out)
+    }
     guard election.elapsed >= election.timeout else { return }
     election.timeoutsWithoutLeader += 1
     if mayCampaign {
@@ -91,7 +99,7 @@ extension Consensus {
   }
 
   /// Shortens the election timeout to between 2 and 6 ticks for the first attempts after the leader
-  /// disconnects.
+  /// disconnects or falls silent.
   private mutating func shortenTimeout() {
     guard election.fastAttempts > 0 else { return }
     election.fastAttempts -= 1

@@ -7,7 +7,7 @@
 package enum Mark: Int, CaseIterable, Sendable {
   case conflictRepaired, truncated, ackOwed, appendRefusedForRoom
   case voteRefusedByLog, voteRepeated, preVoteRefusedSticky, preVoteTaughtTerm
-  case lostConnectionHurried, campaignHeldForAnother
+  case lostConnectionHurried, silenceHurried, campaignHeldForAnother
   case quorumLost, diskHung, oldTermNotCommitted
   case regressed, fetchAsked, fetchDropped, snapshotAsked, snapshotRepeated, snapshotDone
   case membershipRefused, jointEntered, jointLeft, jointLeftBySuccessor, promotedAutomatically

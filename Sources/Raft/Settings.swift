@@ -9,11 +9,14 @@ import Wire
 
 /// Raft timing and size limits.
 public struct Settings: Sendable {
-  /// The heartbeat interval, in ticks.
+  /// The longest interval between heartbeats, and the period of the leader's other work, in ticks.
   public let heartbeatTicks: Int
   /// The minimum election timeout, in ticks. Each attempt uses a random timeout of one to two times
   /// this value.
   public let electionTicks: Int
+  /// The ticks without a message from the leader after which a follower campaigns early, as if the
+  /// connection had closed. It has no effect above twice `electionTicks`.
+  public let silenceTicks: Int
   /// The maximum number of entries in an append message.
   public let entriesPerAppendMax: Int
   /// The maximum payload bytes in an append message. A larger entry is sent on its own.
@@ -40,17 +43,22 @@ public struct Settings: Sendable {
   /// The maximum number of reads awaiting confirmation. Further reads fail immediately.
   static let readsWaitingMax = 1 << 16
 
+  /// The ticks between heartbeats. Several must be lost or late before a follower suspects the leader.
+  var beatTicks: Int { min(heartbeatTicks, max(1, silenceTicks / 6)) }
+
   /// - Parameter stableTicks: Defaults to ten election timeouts if `nil`.
   /// - Precondition: All values are positive, `electionTicks > 3 * heartbeatTicks`, and
   ///   `entriesPerAppendMax <= MessageCodec.entriesMax`.
   public init(
-    heartbeatTicks: Int = 5, electionTicks: Int = 40, entriesPerAppendMax: Int = 1024,
+    heartbeatTicks: Int = 5, electionTicks: Int = 40, silenceTicks: Int = .max,
+    entriesPerAppendMax: Int = 1024,
     bytesPerAppendMax: Int = 1 << 20, inflightAppendsMax: Int = 64,
     windowBytesMax: Int = 64 << 20, priority: UInt8 = 100, logRetentionTicks: Int = 60_000,
     stableTicks: Int? = nil
   ) {
     precondition(heartbeatTicks > 0, "heartbeatTicks must be positive")
     precondition(electionTicks > 3 * heartbeatTicks, "electionTicks must exceed 3 heartbeats")
+    precondition(silenceTicks > 3, "silenceTicks must exceed 3 heartbeats")
     precondition(
       entriesPerAppendMax > 0 && entriesPerAppendMax <= MessageCodec.entriesMax,
       "entriesPerAppendMax out of range")
@@ -58,6 +66,7 @@ public struct Settings: Sendable {
     precondition(logRetentionTicks > 0 && stableTicks ?? 1 > 0)
     self.heartbeatTicks = heartbeatTicks
     self.electionTicks = electionTicks
+    self.silenceTicks = silenceTicks
     self.entriesPerAppendMax = entriesPerAppendMax
     self.bytesPerAppendMax = bytesPerAppendMax
     self.inflightAppendsMax = inflightAppendsMax

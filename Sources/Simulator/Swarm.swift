@@ -83,6 +83,7 @@ struct Swarm {
   var tick: Int64 = 10_000
   var heartbeatTicks = 5
   var electionTicks = 40
+  var silenceTicks = Int.max
   var trailingBytes: UInt64 = 32 << 10
   /// The bytes of log retained for a responsive follower. A follower that lags further receives a snapshot.
   var retainedBytes: UInt64 = 1 << 30
@@ -188,6 +189,9 @@ struct Swarm {
       (10_000, 5, 40), (20_000, 3, 20), (25_000, 3, 16), (50_000, 2, 10),
     ])
     network.delay = random.pick([100..<500, 200..<2_000, 500..<10_000, 1_000..<40_000])
+    // An operator sets the timeout above the network's delays.
+    let delayTicks = Int(network.delay.upperBound / tick)
+    if random.chance(70) { silenceTicks = max(electionTicks * 3 / 8, 3 * delayTicks + 4) }
     diskDelay = random.pick([100..<1_000, 300..<3_000, 1_000..<15_000])
     storeDelay = random.pick([500..<5_000, 500..<50_000])
   }
@@ -217,7 +221,7 @@ struct Swarm {
 
   private func consensus(_ position: Int) -> Settings {
     Settings(
-      heartbeatTicks: heartbeatTicks, electionTicks: electionTicks,
+      heartbeatTicks: heartbeatTicks, electionTicks: electionTicks, silenceTicks: silenceTicks,
       entriesPerAppendMax: batching.entriesPerAppend, bytesPerAppendMax: batching.bytesPerAppend,
       inflightAppendsMax: batching.inflightAppends, windowBytesMax: batching.windowBytes,
       priority: position < priorities.count ? priorities[position] : 100,

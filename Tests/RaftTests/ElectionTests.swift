@@ -200,6 +200,42 @@ private func entryID(_ term: UInt64, _ index: UInt64) -> EntryID {
     #expect(cluster[2].term == term + 1)
   }
 
+  private func clusterWithSilenceLimit() -> TestCluster {
+    let cluster = TestCluster(settings: Settings(electionTicks: 40, silenceTicks: 15))
+    cluster.elect(1, [2, 3])
+    cluster.exchange()
+    return cluster
+  }
+
+  @Test func `a silent leader is replaced long before the election timeout`() {
+    let cluster = clusterWithSilenceLimit()
+    let term = cluster[2].term
+    cluster.crash(1)
+    for tick in 1...20 {
+      cluster.tick(2)
+      cluster.tick(3)
+      cluster.exchange()
+      if tick < 15 { #expect(cluster[2].core?.leader == NodeID(1)) }
+    }
+    #expect(cluster.role(2) == .leader || cluster.role(3) == .leader)
+    #expect(cluster[2].term == term + 1)
+  }
+
+  @Test func `silence that only one follower notices starts no election, however often`() {
+    let cluster = clusterWithSilenceLimit()
+    let term = cluster[2].term
+    for _ in 0..<5 {
+      for _ in 0..<30 {
+        cluster.tick(2)
+        cluster.exchange()
+      }
+      #expect(cluster[2].core?.leader == nil)
+      cluster.run(2)
+      #expect(cluster[2].core?.leader == NodeID(1))
+    }
+    #expect(cluster.role(1) == .leader && cluster[2].term == term)
+  }
+
   @Test func `the first leader writes the configuration as the first entry`() {
     let cluster = TestCluster()
     cluster.elect(2, [1, 3])

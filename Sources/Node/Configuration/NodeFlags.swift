@@ -88,6 +88,13 @@ struct NodeFlags: ParsableArguments {
   var priority: String?
   @Option(
     help: """
+      The milliseconds without a message from the leader after which this node calls for an \
+      election, from 50 to 10000. Use the same value on all nodes, well above the network's round \
+      trip time (default: 150).
+      """)
+  var leaderTimeoutMs: String?
+  @Option(
+    help: """
       This node's failure domain, such as eu-central-1a. Operators are warned if too many nodes \
       share a zone (default: none).
       """)
@@ -148,7 +155,7 @@ struct NodeFlags: ParsableArguments {
       (.adminTokenFile, adminTokenFile), (.clusterSecretFile, clusterSecretFile),
       (.nextSecretFile, nextSecretFile), (.genesis, genesis), (.config, config),
       (.outcomes, outcomesMax), (.addedSyncDelay, addedSyncDelayUs), (.priority, priority),
-      (.zone, zone), (.snapshotSpeed, snapshotMibPerSecond),
+      (.leaderTimeout, leaderTimeoutMs), (.zone, zone), (.snapshotSpeed, snapshotMibPerSecond),
       (.clusterState, clusterState), (.eventDays, eventsDays),
       (.sharedListen, sharedListen), (.tlsCertificate, tlsCertificate), (.tlsKey, tlsKey),
       (.publicURL, publicURL),

@@ -24,6 +24,19 @@ struct SpaceSettings {
   }
 }
 
+/// The settings of leader elections.
+struct ElectionSettings {
+  /// The healthy node with the highest priority becomes leader.
+  var priority: UInt8
+  /// The time without a message from the leader after which a follower campaigns.
+  var leaderTimeoutMilliseconds: Int
+
+  init(_ sources: SettingSources) throws(SettingError) {
+    priority = UInt8(try sources.number(.priority, 0...255) ?? 100)
+    leaderTimeoutMilliseconds = try sources.number(.leaderTimeout, 50...10_000) ?? 150
+  }
+}
+
 /// The validated settings of a node.
 struct NodeSettings {
   /// The raw values.
@@ -51,8 +64,7 @@ struct NodeSettings {
   var outcomesMax: Int?
   /// A delay after each log sync, to simulate a slower disk in benchmarks.
   var addedSyncMicroseconds: Int
-  /// The leader election priority. The healthy node with the highest priority becomes leader.
-  var priority: UInt8
+  var election: ElectionSettings
   /// The node's failure domain; empty if not set.
   var zone: String
   var space: SpaceSettings
@@ -111,7 +123,7 @@ struct NodeSettings {
     limits = try LimitSettings(sources)
     outcomesMax = try sources.number(.outcomes, 10_000...20_000_000)
     addedSyncMicroseconds = try sources.number(.addedSyncDelay, 0...10_000_000) ?? 0
-    priority = UInt8(try sources.number(.priority, 0...255) ?? 100)
+    election = try ElectionSettings(sources)
     zone = try Self.zone(sources)
     space = try SpaceSettings(sources)
     snapshotMiBPerSecond = try sources.number(.snapshotSpeed, 1...16_384) ?? 64

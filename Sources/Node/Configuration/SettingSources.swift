@@ -31,6 +31,7 @@ enum SettingName: String, CaseIterable {
   case outcomes = "outcomes-max"
   case addedSyncDelay = "added-sync-delay-us"
   case priority
+  case leaderTimeout = "leader-timeout-ms"
   case zone
   case lowSpace = "low-space-mib"
   case unarchivedLog = "unarchived-log-mib"

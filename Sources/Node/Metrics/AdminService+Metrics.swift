@@ -54,7 +54,7 @@ extension AdminService {
         ),
         (
           "priority", "Leader election priority; the highest is preferred.",
-          "\(facts.settings.priority)"
+          "\(facts.settings.election.priority)"
         ),
         ("free_bytes", "Free space on the data directory's disk.", "\(freeBytes)"),
         (

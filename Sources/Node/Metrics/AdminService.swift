@@ -129,7 +129,7 @@ final class AdminService: HTTPService {
     status.residentBytes = Self.residentBytes()
     status.processID = getpid()
     status.clientAddress = facts.clientAddress
-    status.priority = Int(facts.settings.priority)
+    status.priority = Int(facts.settings.election.priority)
     status.zone = facts.settings.zone
     status.freeBytes = shared.freeBytes.load(ordering: .relaxed)
     status.spaceIsLow = shared.spaceIsLow.load(ordering: .relaxed)
