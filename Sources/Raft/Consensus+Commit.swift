@@ -112,7 +112,8 @@ extension Consensus {
   }
 
   /// Returns whether to retain the log for a member that is fetching a snapshot. Retention ends
-  /// `logRetentionTicks` after its last progress report, or after `snapshotFloors * logRetentionTicks` in total.
+  /// `logRetentionTicks` after its last progress report, or once its attempts have been failing for
+  /// `snapshotFloors * logRetentionTicks`.
   private func retainsLog(for member: Progress) -> Bool {
     let retention = UInt64(settings.logRetentionTicks)
     return now - member.snapshotHeard <= retention
@@ -127,10 +128,17 @@ extension Consensus {
   }
 
   /// Reports that a member is still fetching its snapshot, which extends log retention for it.
-  public mutating func reportSnapshotProgress(to node: NodeID) {
+  ///
+  /// - Parameter transfer: identifies the member's attempt. An attempt without progress ends within
+  ///   seconds, so one that lasts is retained for as long as the snapshot's size requires.
+  public mutating func reportSnapshotProgress(to node: NodeID, transfer: UInt64) {
     guard role == .leader, let i = position(of: node) else { return }
-    // If retention had already lapsed, treat this as a new attempt.
-    if now - progress[i].snapshotHeard > UInt64(settings.logRetentionTicks) {
+    let retention = UInt64(settings.logRetentionTicks)
+    if progress[i].snapshotTransfer?.id != transfer {
+      progress[i].snapshotTransfer = (transfer, now)
+    }
+    let hasLapsed = now - progress[i].snapshotHeard > retention
+    if hasLapsed || now - (progress[i].snapshotTransfer?.since ?? now) > retention {
       progress[i].snapshotSince = now
     }
     progress[i].snapshotHeard = now

@@ -57,6 +57,9 @@ public struct ReplicaSettings: Sendable {
   /// The maximum log bytes to retain for an active follower. A follower that lags further gets a
   /// snapshot.
   public var retainedBytesMax: UInt64 = 1 << 30
+  /// The log bytes after a fetched snapshot above which the node fetches a newer one first. The
+  /// next start reads those entries into memory.
+  public var replayBytesMax: UInt64 = 256 << 20
   /// The number of ticks without a response after which the leader removes a read replica. The
   /// default is one hour.
   public var readReplicaTimeoutTicks = 360_000

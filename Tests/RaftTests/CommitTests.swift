@@ -91,13 +91,18 @@ import Testing
     }
     #expect(cluster.snapshotsNeeded.first?.to == NodeID(3))
     #expect(cluster[1].core?.keepsLogForSnapshot == true)
-    for _ in 0..<100 {
+    for _ in 0..<200 {
       cluster.run(10)
-      cluster[1].core?.reportSnapshotProgress(to: NodeID(3))
+      cluster[1].core?.reportSnapshotProgress(to: NodeID(3), transfer: 0)
+      #expect(cluster[1].core?.keepsLogForSnapshot == true, "one long transfer")
     }
-    #expect(cluster[1].core?.keepsLogForSnapshot == false, "not for ever")
+    for transfer in 1...100 as ClosedRange<UInt64> {
+      cluster.run(10)
+      cluster[1].core?.reportSnapshotProgress(to: NodeID(3), transfer: transfer)
+    }
+    #expect(cluster[1].core?.keepsLogForSnapshot == false, "attempts that keep failing")
     cluster.run(100)
-    cluster[1].core?.reportSnapshotProgress(to: NodeID(3))
+    cluster[1].core?.reportSnapshotProgress(to: NodeID(3), transfer: 101)
     #expect(cluster[1].core?.keepsLogForSnapshot == true)
   }
 }

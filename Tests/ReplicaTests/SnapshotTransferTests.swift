@@ -315,8 +315,35 @@ import Wire
     fetch.begin([])
     #expect(fetch.effects.last == .finish)
     let before = fetch.effects.count
-    for _ in 0..<10 { fetch.tick(SnapshotClient.stepMax + 1) }
+    for _ in 0..<10 { fetch.tick(3_600_000_000) }
     #expect(fetch.client.installing == Self.id && fetch.effects.count == before)
+  }
+
+  @Test func `comparing local files and verifying a received one may take hours`() {
+    let fetch = Fetch()
+    fetch.tick()
+    fetch.receive(.manifest(transfer: fetch.transfer, id: Self.id, total: 1, offset: 0, bytes: [7]))
+    fetch.tick(36_000_000_000)
+    fetch.client.began([Self.chunks[0]], fetch.moment, &fetch.output)
+    let bytes = [UInt8](repeating: 0, count: 10)
+    fetch.receive(.chunk(transfer: fetch.transfer, chunk: Self.chunks[0], bytes: bytes))
+    fetch.tick(36_000_000_000)
+    fetch.client.wrote(Self.chunks[0], again: [], fetch.moment, &fetch.output)
+    #expect(fetch.effects.last == .finish)
+  }
+
+  @Test func `an old snapshot is replaced by a newer one of the same source, a few times`() {
+    let fetch = Fetch()
+    fetch.tick()
+    for round in 0...UInt64(SnapshotClient.refreshesMax) {
+      #expect(fetch.client.source == NodeID(2) && fetch.client.installing == nil)
+      let id = EntryID(term: Term(1), index: LogIndex(Self.id.index.value + 1000 * round))
+      fetch.receive(.manifest(transfer: fetch.transfer, id: id, total: 1, offset: 0, bytes: [7]))
+      fetch.client.recentIndex = id.index.value + 1000
+      fetch.client.began([], fetch.moment, &fetch.output)
+    }
+    #expect(fetch.effects.count { $0 == .finish } == 1 && !fetch.effects.contains(.discard))
+    #expect(fetch.client.installing?.index.value == Self.id.index.value + 3000)
   }
 
   @Test func `a fetch can be cancelled until all chunks are written`() {

@@ -57,6 +57,7 @@ extension Coordinator {
     }
     endNeedlessFetch(now, &effects)
     guard client.isActive else { return }
+    client.recentIndex = retention.index(keeping: settings.replayBytesMax)
     client.tick(now, &effects)
     guard let transfer = client.keepalive(now.monotonic) else { return }
     for peer in Set([client.source, consensus.leader].compactMap { $0 }).sorted() {
@@ -107,7 +108,9 @@ extension Coordinator {
   private mutating func serve(
     _ message: SnapshotMessage, to peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
-    if case .keepalive = message { consensus.reportSnapshotProgress(to: peer) }
+    if case .keepalive(let transfer) = message {
+      consensus.reportSnapshotProgress(to: peer, transfer: transfer)
+    }
     server.agreed(at: agreedIndex, now.monotonic)
     var subject = server.latest?.id
     if case .chunkRequest = message { subject = server.sent(to: peer) }

@@ -55,7 +55,7 @@ struct LogRetention: Sendable {
 
   /// Returns the highest sampled index that is followed by at least `bytes` of log, or 0 if there
   /// is none.
-  private func index(keeping bytes: UInt64) -> UInt64 {
+  func index(keeping bytes: UInt64) -> UInt64 {
     if bytes == 0 { return last }
     guard total >= bytes else { return 0 }
     let limit = total - bytes

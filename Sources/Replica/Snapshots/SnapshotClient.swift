@@ -11,6 +11,10 @@
 //   * During a transfer, the client sends a keepalive once a second.
 //   * Written chunks are kept. After a change of source, only missing chunks are requested
 //     (`begin`).
+//   * The driver's steps have no timeout, because they take hours on a large store. The driver
+//     reports the result of each.
+//   * A snapshot that has become old during its transfer is replaced by a newer one of the same
+//     source, with which it shares most files.
 //   * The fetch can be cancelled until the driver is told to swap stores (`finish`).
 // Not here: finding missing or corrupt files (Storage), and deciding that a snapshot is needed
 // (Coordinator).
@@ -28,10 +32,10 @@ struct SnapshotClient: Sendable {
   static let preparePause: Int64 = 200_000
   static let pauseMin: Int64 = 500_000
   static let pauseMax: Int64 = 30_000_000
-  /// How long a source may take to prepare its snapshot, and how long each step of the driver may
-  /// take.
+  /// How long a source may take to prepare its snapshot.
   static let prepareMax: Int64 = 120_000_000
-  static let stepMax: Int64 = 600_000_000
+  /// How often a fetch continues with a newer snapshot. The log may grow faster than a transfer.
+  static let refreshesMax = 3
 
   /// The stage of the fetch.
   enum Stage: Equatable, Sendable {
@@ -41,7 +45,7 @@ struct SnapshotClient: Sendable {
     /// Waiting for a source's manifest.
     case asking(since: Int64, at: Int64)
     /// Waiting for the driver to list the missing chunks.
-    case beginning(since: Int64)
+    case beginning
     case fetching
     /// Waiting for the driver to verify the snapshot and swap it in.
     case finishing
@@ -56,6 +60,9 @@ struct SnapshotClient: Sendable {
 
   /// Whether the store is damaged, so that a peer's must replace it, although the state in memory is intact.
   var isReplacingStore = false
+  /// A snapshot before this index leaves too much of the local log to replay.
+  var recentIndex: UInt64 = 0
+  private var refreshes = 0
   private(set) var stage = Stage.idle
   private(set) var atLeast: UInt64 = 0
   private(set) var source: NodeID?
@@ -98,7 +105,7 @@ struct SnapshotClient: Sendable {
     self.atLeast = max(self.atLeast, atLeast)
     if !sources.isEmpty { self.sources = sources }
     guard stage == .idle else { return }
-    nextSource = 0
+    (nextSource, refreshes) = (0, 0)
     pause = Self.pauseMin
     stage = .pausing(until: now)
   }
@@ -172,7 +179,7 @@ struct SnapshotClient: Sendable {
       effects.send(.snapshot(request), to: source, now)
       return
     }
-    stage = .beginning(since: now.monotonic)
+    stage = .beginning
     effects.snapshots.append(.begin(source: source, snapshot: id, manifest: manifest))
     manifest = []
   }
@@ -189,7 +196,6 @@ struct SnapshotClient: Sendable {
     else { return }
     guard bytes.count == Int(chunk.count) else { return leave(now.monotonic) }
     asked[i].isHere = true
-    asked[i].at = now.monotonic
     effects.snapshots.append(.write(chunk: chunk, bytes: bytes))
   }
 
@@ -231,6 +237,11 @@ struct SnapshotClient: Sendable {
     }
     guard asked.isEmpty else { return }
     effects.send(.snapshot(.done(transfer: transfer)), to: source, now)
+    if let snapshot, snapshot.index.value < recentIndex, refreshes < Self.refreshesMax {
+      (atLeast, refreshes) = (max(atLeast, recentIndex), refreshes + 1)
+      clear()
+      return open(source, now, &effects)
+    }
     stage = .finishing
     effects.snapshots.append(.finish)
   }
@@ -249,23 +260,15 @@ struct SnapshotClient: Sendable {
       } else if now.monotonic - since > Self.responseMax, at == .max {
         leave(now.monotonic)
       }
-    // Verifying a large store can take hours, and the driver always ends it with a failure or a restart.
-    case .finishing: break
-    case .beginning(let since):
-      if now.monotonic - since > Self.stepMax { leave(now.monotonic) }
+    case .beginning, .finishing: break
     case .fetching: repeatLost(now, &effects)
     }
   }
 
   private mutating func repeatLost(_ now: Moment, _ effects: inout Effects) {
     guard let source else { return }
-    for i in asked.indices where now.monotonic - asked[i].at > Self.responseMax {
-      // Allow `stepMax` for writing a chunk that has arrived. Request a missing chunk again, up to
-      // a few times.
-      if asked[i].isHere {
-        if now.monotonic - asked[i].at > Self.stepMax { return leave(now.monotonic) }
-        continue
-      }
+    for i in asked.indices where !asked[i].isHere && now.monotonic - asked[i].at > Self.responseMax
+    {
       guard asked[i].attempts < Self.attemptsMax else { return leave(now.monotonic) }
       asked[i].attempts += 1
       asked[i].at = now.monotonic
@@ -281,6 +284,11 @@ struct SnapshotClient: Sendable {
     }
     let chosen = sources[nextSource % sources.count]
     nextSource += 1
+    open(chosen, now, &effects)
+  }
+
+  /// Starts a transfer by requesting a manifest.
+  private mutating func open(_ chosen: NodeID, _ now: Moment, _ effects: inout Effects) {
     transfer += 1
     source = chosen
     stage = .asking(since: now.monotonic, at: .max)
