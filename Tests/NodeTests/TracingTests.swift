@@ -66,6 +66,17 @@ private let span = "00000000000000a1"
     #expect(decisions.filter { $0 }.count == 200)
   }
 
+  @Test func `slow writes are traced 100 times per second, beside the sampled ones`() {
+    var sampler = TraceSampler(ratio: 0)
+    let unsampled = TraceParent("00-\(trace)-\(span)-00")
+    var (slow, requested) = (0, 0)
+    for time in stride(from: 0, to: 2_000_000, by: 1000) as StrideTo<Int64> {
+      if sampler.shouldSample(unsampled, isSlow: true, at: time, random: 0) { slow += 1 }
+      if sampler.shouldSample(sampled, at: time, random: 0) { requested += 1 }
+    }
+    #expect(slow == 200 && requested == 200)
+  }
+
   @Test func `a full queue drops spans and counts them`() throws {
     let settings = try parseSettings("trace-url = http://localhost:1\ntrace-sample-ratio = 1")
     let tracer = Tracer(try #require(settings.tracing))

@@ -13,7 +13,8 @@ struct OrderStages: Sendable {
   var index: UInt64 = 0
   /// When the core thread received the order.
   var received: Int64
-  /// When the order was appended to the local log. On a follower this includes the round trip to the leader.
+  /// When the order was appended to the local log. A leader queues orders while its earlier entries wait for
+  /// the disks. On a follower this includes the round trip to the leader.
   var logged: Int64
   /// When the order became durable on this node, or was committed if that happened first.
   var synced: Int64
@@ -25,7 +26,8 @@ struct OrderStages: Sendable {
   /// Returns the name and end time of each stage, in order.
   func ends(responded: Int64) -> [(name: String, end: Int64)] {
     [
-      ("received", received), ("forwarded", logged), ("synced", synced), ("committed", committed),
+      ("received", received), (isOnLeader ? "queued" : "forwarded", logged),
+      ("synced", synced), ("committed", committed),
       ("applied", applied), ("answered", responded),
     ]
   }

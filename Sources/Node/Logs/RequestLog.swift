@@ -79,11 +79,16 @@ final class RequestLog: Sendable {
     if !queue.offer(.access(access)) { lost.add() }
   }
 
+  /// Returns whether a duration in microseconds exceeds `--slow-ms`.
+  func isSlow(_ duration: Int64) -> Bool {
+    let limit = slowMicroseconds
+    return limit > 0 && duration > limit
+  }
+
   /// Records an order if it was slow.
   func recordIfSlow(_ stages: OrderStages, _ outcome: WriteOutcome, since start: Int64) {
     let end = SystemClock.monotonic()
-    let limit = slowMicroseconds
-    guard limit > 0, end - start > limit else { return }
+    guard isSlow(end - start) else { return }
     let slow = SlowOrder(stages: stages, order: outcome.placedOrder, start: start, end: end)
     if !queue.offer(.slow(slow)) { lost.add() }
   }

@@ -72,10 +72,10 @@ final class Tracer: Sendable {
   }
 
   /// Queues a completed write if it is sampled. Adds its spans to `dropped` if the queue is full.
-  func record(_ write: WriteTrace, dropped: Counter) {
+  func record(_ write: WriteTrace, isSlow: Bool = false, dropped: Counter) {
     let random = Double.random(in: 0..<1)
     let isSampled = sampler.withLock {
-      $0.shouldSample(write.source.parent, at: write.end, random: random)
+      $0.shouldSample(write.source.parent, isSlow: isSlow, at: write.end, random: random)
     }
     if isSampled, !queue.offer(.write(write)) { dropped.add(UInt64(write.spanCount)) }
   }

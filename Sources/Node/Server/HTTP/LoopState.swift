@@ -292,7 +292,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     let write = WriteTrace(
       source: source, status: response.status, stages: stages, order: order(), start: slot.start,
       end: SystemClock.monotonic())
-    tracer.record(write, dropped: metrics.traces.dropped)
+    tracer.record(
+      write, isSlow: requests.isSlow(write.end - write.start), dropped: metrics.traces.dropped)
   }
 
   private func fail(_ continuation: Waiting) {
