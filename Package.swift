@@ -161,7 +161,7 @@ let package = Package(
     tests(
       "Replica",
       ["Replica", "Simulator", "Raft", "Engine", "Schema", "Storage", "Wire", "TestSupport"]),
-    tests("Disk", ["Disk", "TestSupport"]),
+    tests("Disk", ["Disk", "Wire", "TestSupport"]),
     tests("Storage", ["Storage", "Disk", "Raft", "Wire", "TestSupport", "DiskSupport"]),
     tests("Remote", ["Remote", "Support", "Wire"]),
     tests(

@@ -61,7 +61,7 @@ struct NodeFiles {
     var marker = AppliedMarker.initial
     do {
       if let damage = directory.stateCorruption { throw damage }
-      state = try openStore(directory.statePath, reserve)
+      state = try openStore(directory.statePath, reserve, settings.history.storeOptions)
       let summary = try StateSummary(of: state)
       try checkBehaviourVersion(summary.behaviourVersion)
       marker = summary.marker
@@ -133,13 +133,13 @@ struct NodeFiles {
   /// Opens a state store, releasing the space reserve if the disk is too full for that. The log is
   /// useless without a state store.
   private static func openStore(
-    _ path: String, _ reserve: SpaceReserve
+    _ path: String, _ reserve: SpaceReserve, _ options: StateStoreOptions = StateStoreOptions()
   ) throws(StorageError) -> StateStore {
     do throws(StorageError) {
-      return try StateStore.open(path: path)
+      return try StateStore.open(path: path, options: options)
     } catch {
       guard error.isFull, reserve.release() else { throw error }
-      return try StateStore.open(path: path)
+      return try StateStore.open(path: path, options: options)
     }
   }
 

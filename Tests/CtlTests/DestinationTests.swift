@@ -1,5 +1,6 @@
 // DestinationTests: backups in folders and tar files.
 
+import Disk
 import TestSupport
 import Testing
 
@@ -66,6 +67,16 @@ import Testing
     var sum = 8 * 32
     for index in 0..<512 where !(148..<156).contains(index) { sum += Int(bytes[index]) }
     #expect(Int(text(148..<156), radix: 8) == sum)
+  }
+
+  @Test func `a file above the limit of the octal size field is stored in binary`() throws {
+    let size = 9 << 30
+    let header = try #require(TarDestination.header("large", bytes: size))
+    #expect(header[124..<136] == [0x80, 0, 0, 0, 0, 0, 0, 2, 0x40, 0, 0, 0])
+    let path = try directory.write("venue.tar", header)
+    try LinuxDisk().open(path, writable: true).write(
+      TarDestination.archive([("next", [1])]), at: 512 + size)
+    #expect(try TarDestination(address: path).list("").map(\.bytes) == [size, 1])
   }
 
   @Test func `a corrupt header is reported with its offset`() throws {

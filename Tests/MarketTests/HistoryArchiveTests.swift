@@ -13,7 +13,7 @@ import Wire
 
 @testable import Market
 
-/// A state store that mirrors a venue's rows and moves old ones to history files.
+/// A state store that mirrors a venue's rows and moves old ones to the archive.
 private final class ArchivingStore {
   private let folder = TemporaryDirectory("history")
   private(set) var store: StateStore
@@ -33,9 +33,11 @@ private final class ArchivingStore {
     return try StateStore.open(path: path, options: options)
   }
 
-  /// Moves all history files to the archive.
-  func archive() throws {
-    while let writer = try store.archiveHistory(bytesMin: 0, series: ArchivableRows.series) {
+  /// Moves the history from before `end` to the archive.
+  func archive(before end: Int64) throws {
+    while let writer = try store.archiveHistory(
+      before: end, bytesMin: 0, series: ArchivableRows.series, staysLocal: ArchivableRows.isOpen)
+    {
       steps: while true {
         switch try writer.step() {
         case .goOn: break
@@ -58,7 +60,7 @@ private final class ArchivingStore {
   }
 
   /// Writes the changed rows, as the publisher does.
-  func mirror(_ rows: MemoryStore) throws {
+  func mirror(_ rows: MemoryStore, at stamp: Int64, version: UInt8 = 2) throws {
     var batch = RowBatch()
     var now: [[UInt8]: [UInt8]] = [:]
     for row in rows.rows {
@@ -67,24 +69,11 @@ private final class ArchivingStore {
     }
     for key in known.keys where now[key] == nil { batch.delete(key) }
     known = now
-    try store.write(batch)
+    let buffer = StoreBuffer(store, writtenUpTo: 0)
+    buffer.segmentVersion = version
+    try buffer.write(batch, upTo: 1, at: stamp)
+    try buffer.writeOut()
   }
-
-  /// Moves the rows older than `end`, then completes only `share` quarters of the deletions.
-  func move(before end: Int64, deleting share: Int) throws -> Int {
-    let past = ArchivableRows(before: end)
-    let moved = try store.moveToHistory { try past.next(in: $0) }
-    while try moved.step() {}
-    for _ in 0..<(moved.count * share + 3) / 4 {
-      guard let row = try moved.take(1).first else { break }
-      var batch = RowBatch()
-      if try store.row(row.key) == row.value { batch.delete(row.key) }
-      try store.write(batch)
-    }
-    return moved.count
-  }
-
-  func join() throws { while let copy = try store.mergeHistory() { while try copy.step() {} } }
 
   /// Flushes and reopens the store.
   func restart() throws {
@@ -144,20 +133,17 @@ private final class ArchivingStore {
       (.admin, .setSelfTradeRules(SetSelfTradeRules(symbol: SymbolID(1), rules: rules)))
     ])
     let store = try ArchivingStore()
-    var moved = 0
     for round in 0..<14 {
       for _ in 0..<80 { Self.generateActivity(&venue, &random) }
-      try store.mirror(venue.publisher.rows)
+      try store.mirror(venue.publisher.rows, at: venue.stamp, version: UInt8(min(round / 2, 2)))
       venue.stamp += Self.hour
       let end = venue.stamp - random.below(3 * Self.hour)
-      moved += try store.move(before: end, deleting: Int(random.below(5)))
-      if random.below(3) == 0 { try store.join() }
-      if isArchived, random.below(3) == 0 { try store.archive() }
+      if random.below(3) == 0 { try store.store.maintainSegments() }
+      if isArchived, random.below(3) == 0 { try store.archive(before: end) }
       if random.below(4) == 0 { try store.restart() }
       if random.below(5) == 0 { try store.replaceWithCheckpoint(round) }
       try Self.compare(store, venue.publisher, &random)
     }
-    #expect(moved > 2_000, "seed \(seed)")
     #expect(store.store.historyBytes > 0)
     #expect((store.fetches > 100) == isArchived, "seed \(seed): \(store.fetches)")
   }
@@ -192,10 +178,9 @@ private final class ArchivingStore {
     let store = try ArchivingStore()
     for _ in 0..<3 {
       for _ in 0..<300 { Self.generateActivity(&venue, &random) }
-      try store.mirror(venue.publisher.rows)
+      try store.mirror(venue.publisher.rows, at: venue.stamp)
       venue.stamp += Self.hour
-      _ = try store.move(before: venue.stamp, deleting: 4)
-      try store.archive()
+      try store.archive(before: venue.stamp)
     }
     let (symbol, account, since) = (SymbolID(1), AccountID.firstCustomer, venue.stamp)
     var reference: ReadModel { venue.publisher.model }
@@ -213,7 +198,7 @@ private final class ArchivingStore {
     #expect(store.fetches > 0)
 
     for _ in 0..<100 { Self.generateActivity(&venue, &random) }
-    try store.mirror(venue.publisher.rows)
+    try store.mirror(venue.publisher.rows, at: venue.stamp)
     let model = try restartedModel()
     func recentHistory(_ model: ReadModel) throws -> ([OrderView], [AccountTrade], [AggregateTrade])
     {

@@ -11,8 +11,13 @@ import Wire
   @Test func `segment files hold the event log and the rows that are never deleted`() {
     #expect(FileSeries.events.kinds == [MarketRows.eventPrefix])
     #expect(
-      FileSeries.history.kinds == ArchivableRows.kinds.filter { $0 != MarketRows.candlePrefix })
-    #expect(FileSeries.movedKinds == ArchivableRows.kinds)
+      FileSeries.history.kinds == [
+        MarketRows.tradePrefix, MarketRows.aggregatePrefix, MarketRows.candlePrefix,
+        MarketRows.orderPrefix, MarketRows.clientIDPrefix, MarketRows.accountTradePrefix,
+        MarketRows.orderTradePrefix, MarketRows.listPrefix, MarketRows.listNamePrefix,
+        MarketRows.preventedPrefix, MarketRows.orderPreventedPrefix, MarketRows.amendmentPrefix,
+      ])
+    #expect(FileSeries.candleKind == MarketRows.candlePrefix)
   }
 
   @Test func `a key consists of the prefix, shard and big-endian fields`() throws {

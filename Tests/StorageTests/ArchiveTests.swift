@@ -26,31 +26,35 @@ import Wire
     [0x45, move, UInt8(number >> 8), UInt8(number & 0xFF)]
   }
 
-  /// Creates a history file with one series of incompressible rows.
-  private func move(_ move: UInt8, _ store: StateStore, count: Int = rowCount) throws {
+  /// Returns one series of incompressible rows.
+  private func rows(_ move: UInt8, count: Int = rowCount) -> [RowChange] {
     var random = SeededRandom(UInt64(move))
-    var parts = [
-      (0..<count).map { number in
-        RowChange(
-          key: key(move, number),
-          value: (0..<100).map { _ in UInt8(truncatingIfNeeded: random.next()) })
-      }
-    ]
-    let copy = try store.moveToHistory { _ in parts.popLast() }
-    while try copy.step() {}
+    return (0..<count).map { RowChange(key: key(move, $0), value: random.bytes(100)) }
   }
 
-  /// Archives the next file of at least `bytesMin`, simulating a crash after `limit` objects.
+  private func move(_ move: UInt8, _ store: StateStore) throws {
+    try store.addHistoryFile(rows(move))
+  }
+
+  private func commit(_ rows: [RowChange], at stamp: Int64, version: UInt8 = 2, _ store: StateStore)
+    throws
+  {
+    let buffer = StoreBuffer(store, writtenUpTo: 0)
+    buffer.segmentVersion = version
+    var batch = RowBatch()
+    for row in rows { batch.put(row.key, row.value ?? []) }
+    try buffer.write(batch, upTo: 1, at: stamp)
+    try buffer.writeOut()
+  }
+
+  /// Archives the oldest history, simulating a crash after `limit` objects.
   private func archive(
-    _ store: StateStore, bytesMin: Int = 0, limit: Int = .max
+    _ store: StateStore, before end: Int64 = .max, bytesMin: Int = 0, limit: Int = .max
   ) throws -> [String: [UInt8]] {
-    let writer = try store.archiveHistory(bytesMin: bytesMin) { RowSeries(prefix: $0.prefix(2)) }
-    var objects: [String: [UInt8]] = [:]
-    while objects.count < limit, let step = try writer?.step() {
-      if case .done = step { break }
-      if case .store(let object) = step { objects[object.name] = object.bytes }
+    let writer = try store.archiveHistory(before: end, bytesMin: bytesMin) {
+      RowSeries(prefix: $0.prefix(2))
     }
-    return objects
+    return try writer?.run(limit: limit) ?? [:]
   }
 
   private func names(_ path: String) throws -> [String] {
@@ -70,24 +74,49 @@ import Wire
     Array((objects[block.object] ?? []).dropFirst(block.offset).prefix(block.length))
   }
 
-  @Test func `archiving replaces a large enough file and all older ones with indexes`() throws {
+  @Test func `enough old segment files become one index, after any files of earlier releases`()
+    throws
+  {
     let store = try open()
-    try move(1, store, count: 50)
-    #expect(try archive(store, bytesMin: 100_000).isEmpty)
-    try move(2, store)
-    let before = store.historyBytes
-    #expect(try archive(store, bytesMin: 100_000).count == 1)
-    let objects = try archive(store, bytesMin: 100_000)
-    #expect(objects.count == 4 && objects.allSatisfy { Hex.encode(SHA256.of($1)) == $0 })
-    #expect(store.historyBytes < before / 20)
-    try move(3, store, count: 50)
-    #expect(try store.mergeHistory() == nil)
+    try store.addHistoryFile(rows(1, count: 50))
+    try commit(rows(2, count: 50), at: 10, store)
+    try commit(rows(3), at: 20, store)
+    try commit(rows(4, count: 50), at: 30, store)
+    let (before, expected) = (store.historyBytes, try SegmentModel.read(store))
+    var objects = try archive(store, before: 20, bytesMin: 100_000)
+    #expect(objects.count == 1)
+    #expect(try archive(store, before: 20, bytesMin: 100_000).isEmpty)
+    objects.merge(try archive(store, before: 30, bytesMin: 100_000)) { first, _ in first }
+    #expect(objects.count > 4 && objects.allSatisfy { Hex.encode(SHA256.of($1)) == $0 })
+    #expect(store.historyBytes < before / 20 && store.segments.entries.map(\.stamp) == [30])
+    for row in expected {
+      #expect(try store.fetching(from: objects) { try store.row(row.key) } == row.value)
+    }
+    try store.history.removeReplaced()
     try store.checkpoint(to: folder.file("copy"))
     for place in [path, folder.file("copy")] {
-      #expect(try names(place) == ["1-00000001.idx", "2-00000002.idx", "3-00000003.sst"])
+      #expect(try names(place) == ["1-00000001.idx", "2-00000002.idx"])
     }
     var cursor = StateScrubCursor()
     while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 1000) }
+  }
+
+  @Test func `rows from before the segment files leave RocksDB, candles only from version 2`()
+    throws
+  {
+    let store = try open()
+    func row(_ kind: UInt8, _ id: UInt8, _ value: UInt8) -> RowChange {
+      RowChange(key: [kind, 0, id], value: [value])
+    }
+    try commit([row(0x44, 1, 1), row(0x45, 1, 1), row(0x45, 2, 1)], at: 1, version: 0, store)
+    try commit([row(0x44, 2, 1), row(0x45, 2, 2)], at: 2, version: 1, store)
+    _ = try archive(store)
+    #expect(try store.hasOwnRows(kind: 0x44) && !store.hasOwnRows(kind: 0x45))
+    try commit([row(0x44, 2, 2)], at: 3, store)
+    _ = try archive(store)
+    #expect(try !store.hasOwnRows(kind: 0x44) && store.segments.entries.isEmpty)
+    let expected = [row(0x44, 1, 1), row(0x44, 2, 2), row(0x45, 1, 1), row(0x45, 2, 2)]
+    #expect(try SegmentModel.read(store) == expected)
   }
 
   @Test func `a crash leaves the file or its index, and a retry uploads the same objects`() throws {

@@ -42,7 +42,7 @@ import Wire
       batch.put(key(0), [1])
       try store.write(batch)
     }
-    store.compact(from: key(0), upTo: key(.max))
+    store.compact()
     store.close()
     var options = StateStoreOptions()
     #expect(try bytesFor100Rows(options) < 2 << 20)

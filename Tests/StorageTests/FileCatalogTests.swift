@@ -21,7 +21,7 @@ import Wire
     let store = try StateStore.open(path: path)
     for move in 1...3 as ClosedRange<UInt8> { try Self.move(move, store) }
     let buffer = StoreBuffer(store, writtenUpTo: 0)
-    buffer.writesFiles = true
+    buffer.segmentVersion = 1
     var model = SegmentModel(seed: seed)
     for _ in 0..<2 {
       for _ in 0..<20 { try buffer.write(model.next(), upTo: model.index) }
@@ -35,14 +35,16 @@ import Wire
     }
     try store.flush()
     // Wait for compactions, which would replace the tables.
-    store.compact(from: [0], upTo: [0xFF, 0xFF])
+    store.compact()
     return store
   }
 
   private static func move(_ move: UInt8, _ store: StateStore) throws {
-    var parts = [(0..<100).map { RowChange(key: [0x44, move, $0], value: [$0]) }]
-    let copy = try store.moveToHistory { _ in parts.popLast() }
-    while try copy.step() {}
+    try store.addHistoryFile(rows(move))
+  }
+
+  private static func rows(_ move: UInt8) -> [RowChange] {
+    (0..<100).map { RowChange(key: [0x44, move, $0], value: [$0]) }
   }
 
   private func files(_ path: String) throws -> [String] {
@@ -128,7 +130,7 @@ import Wire
     try Self.move(1, store)
     let outdated = try #require(try store.ownRow(HistoryCatalog.key))
     try Self.move(2, store)
-    while let merge = try store.mergeHistory() { while try merge.step() {} }
+    try store.addHistoryFile(Self.rows(1) + Self.rows(2), moves: 1...2)
     try Self.move(3, store)
     var batch = RowBatch()
     if hadCatalog {

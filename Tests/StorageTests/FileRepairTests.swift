@@ -18,12 +18,12 @@ import Wire
     var model: SegmentModel
     var store: StateStore { buffer.sealed.store }
 
-    init(_ path: String, seed: UInt64) throws {
+    init(_ path: String, seed: UInt64, version: UInt8 = 1) throws {
       var options = StateStoreOptions()
-      (options.mergeWidth, options.archiveBlockBytes) = (3, 2000)
+      (options.mergeWidth, options.archiveBlockBytes, options.largeFileBytes) = (3, 2000, 100_000)
       self.path = path
       buffer = StoreBuffer(try StateStore.open(path: path, options: options), writtenUpTo: 0)
-      (buffer.writesFiles, buffer.onSeal) = (true, {})
+      (buffer.segmentVersion, buffer.onSeal) = (version, {})
       model = SegmentModel(seed: seed)
     }
 
@@ -36,9 +36,7 @@ import Wire
       try buffer.writeOut()
     }
 
-    func moveToHistory(before time: Int64) throws {
-      while let copy = try store.moveSegmentsToHistory(before: time) { while try copy.step() {} }
-    }
+    func moveToHistory(before time: Int64) throws { try store.convertSegments(before: time) }
 
     /// Scrubs until no new damage is found.
     func scrub() {
@@ -85,16 +83,21 @@ import Wire
     node.store.segments.entries.filter { $0.series == series }.map(\.file.contents)
   }
 
-  @Test(arguments: 1...12 as ClosedRange<UInt64>)
+  @Test(arguments: 1...24 as ClosedRange<UInt64>)
   func `any damage is repaired from a peer that is ahead and has other files`(seed: UInt64) throws {
     var random = SeededRandom(seed)
     let (node, peer) = (
       try Node(folder.file("node"), seed: seed), try Node(folder.file("peer"), seed: seed)
     )
     for (each, end) in [(node, 600), (peer, 650)] as [(Node, UInt64)] {
-      try each.advance(to: end, commitEvery: UInt64(20 + Int.random(in: 0..<150, using: &random)))
+      let count = UInt64(20 + Int.random(in: 0..<150, using: &random))
+      // Version 2 begins at the same entry on both nodes, but in the middle of different buffers.
+      try each.advance(to: 300 / count * count, commitEvery: count)
+      if seed > 12 { each.buffer.segmentVersion = 2 }
+      try each.advance(to: end, commitEvery: count)
       if Int.random(in: 0..<2, using: &random) == 0 { try each.store.maintainSegments() }
-      try each.moveToHistory(before: Int64(Int.random(in: 0..<500, using: &random)))
+      try each.moveToHistory(
+        before: Int64(Int.random(in: 0..<(seed > 12 ? 150 : 500), using: &random)))
     }
     let files =
       segments(node, .history) + segments(node, .events) + node.store.history.inUse.map(\.contents)
@@ -181,14 +184,14 @@ import Wire
   @Test func `a file that is being moved is not repaired meanwhile`() throws {
     let node = try Node(folder.file("node"), seed: 26)
     try node.advance(to: 300, commitEvery: 100)
-    let move = try #require(try node.store.moveSegmentsToHistory(before: .max))
+    let move = try #require(try node.store.archiveHistory(before: .max, bytesMin: 0) { _ in nil })
     let file = segments(node, .history)[1]
     // The move has the root of the file's index in memory.
     try flip(file, at: file.bytes - 1)
     node.scrub()
     #expect(node.store.damagedFiles == [file.name])
     #expect(try node.store.repair(file.name) == nil)
-    while try move.step() {}
+    _ = try move.run()
     try node.expectIntact()
   }
 
@@ -197,13 +200,10 @@ import Wire
       try Node(folder.file("node"), seed: 22), try Node(folder.file("peer"), seed: 22)
     )
     for each in [node, peer] { try each.advance(to: 3000, commitEvery: 1000) }
-    try node.moveToHistory(before: .max)
-    var objects: [String: [UInt8]] = [:]
-    let writer = try node.store.archiveHistory(bytesMin: 0) { RowSeries(prefix: $0.prefix(11)) }
-    while let step = try writer?.step() {
-      if case .done = step { break }
-      if case .store(let object) = step { objects[object.name] = object.bytes }
+    let writer = try node.store.archiveHistory(before: .max, bytesMin: 0) {
+      RowSeries(prefix: $0.prefix(11))
     }
+    let objects = try #require(writer).run()
     let index = try #require(node.store.history.inUse.first)
     try flip(index.contents, at: index.bytes / 2)
     try? node.store.verify(file: index.contents.name)

@@ -1,4 +1,4 @@
-// HistoryFilesTests: history files beside a state store: file counts, crashes and corruption.
+// HistoryFilesTests: the history files of earlier releases: leftovers of crashes, and corruption.
 //
 // Not here: query results (HistoryArchiveTests in MarketTests).
 
@@ -14,22 +14,9 @@ import Wire
   private let folder = TemporaryDirectory("history")
   private var path: String { folder.file("state") }
 
-  /// Writes rows into a history file.
-  private func move(_ rows: [RowChange], _ store: StateStore) throws {
-    var parts = rows.isEmpty ? [] : [[], rows]
-    let copy = try store.moveToHistory { _ in parts.popLast() }
-    while try copy.step() {}
-    #expect(copy.count == rows.count)
-    #expect(try copy.take(.max) == rows)
-  }
-
   /// Returns the 100 rows for the given move.
   private func rows(_ move: UInt8) -> [RowChange] {
     (0..<100).map { RowChange(key: [0x45, move, $0], value: [$0]) }
-  }
-
-  private func mergeFiles(_ store: StateStore) throws {
-    while let copy = try store.mergeHistory() { while try copy.step() {} }
   }
 
   private func names(_ path: String) throws -> [String] {
@@ -45,49 +32,20 @@ import Wire
     return count
   }
 
-  @Test func `history files with the same number of moves are merged`() throws {
-    let store = try StateStore.open(path: path)
-    for number in 1...UInt8(11) {
-      try move(rows(number), store)
-      try mergeFiles(store)
-      #expect(try names(path).count == Int(number).nonzeroBitCount)
-      #expect(try count(store) == 100 * Int(number))
-    }
-    #expect(try names(path).first == "history-00000001-00000008.sst")
-    try move([], store)
-    #expect(try names(path).count == 3, "nothing to move leaves no file")
-  }
-
-  @Test func `a history file ends at the size limit and is not merged`() throws {
-    var options = StateStoreOptions()
-    options.historyFileBytes = 1000
-    let store = try StateStore.open(path: path, options: options)
-    var parts = (1...6).reversed().map(rows)
-    for left in [3, 0] {
-      let copy = try store.moveToHistory { _ in parts.popLast() }
-      while try copy.step() {}
-      #expect(copy.isFull && copy.count == 300 && parts.count == left)
-    }
-    #expect(try store.mergeHistory() == nil)
-    #expect(try names(path).count == 2)
-    #expect(try count(store) == 600)
-  }
-
   @Test func `files left by a crash during a write or merge are removed`() throws {
     let store = try StateStore.open(path: path)
-    try move(rows(1), store)
+    try store.addHistoryFile(rows(1))
     let disk = LinuxDisk()
     let first = path + "/history-00000001-00000001.sst"
     try disk.link(first, to: folder.file("kept"))
-    try move(rows(2), store)
-    try mergeFiles(store)
+    try store.addHistoryFile(rows(1) + rows(2), moves: 1...2)
     store.close()
     try disk.link(folder.file("kept"), to: first)
     _ = try disk.create(path + "/history-00000003-00000003.sst.tmp")
     let again = try StateStore.open(path: path)
     #expect(try names(path) == ["history-00000001-00000002.sst"])
     #expect(try count(again) == 200)
-    try move(rows(3), again)
+    try again.addHistoryFile(rows(3))
     again.close()
     try disk.remove(path + "/history-00000001-00000002.sst")
     let error = #expect(throws: StorageError.self) { try StateStore.open(path: path) }
@@ -102,7 +60,7 @@ import Wire
         key: [0x45, number], value: (0..<1000).map { _ in UInt8(truncatingIfNeeded: random.next()) }
       )
     }
-    try move(noise, store)
+    try store.addHistoryFile(noise)
     store.close()
     let file = path + "/history-00000001-00000001.sst"
     let disk = LinuxDisk()

@@ -1,5 +1,5 @@
-// SegmentCrashTests: kills a process between every two steps of commits, merges and the removal of
-// files, and checks what the store holds afterwards.
+// SegmentCrashTests: kills a process between every two steps of commits, merges, archiving and the
+// removal of files, and checks what the store holds afterwards.
 
 import Disk
 import Glibc
@@ -17,14 +17,14 @@ import Wire
     getenv(variable).map { String(cString: $0).split(separator: "\n") }
   }
   private static let batchesPerSegment: UInt64 = 20
-  private static let last = 2 * batchesPerSegment
+  private static let last = 3 * batchesPerSegment
 
-  /// Commits two segments, flushes the first, and merges them. It resumes after the stored index,
+  /// Commits three segments, flushes the first, merges and archives. It resumes after the stored index,
   /// like a node that replays its log.
   private static func work(_ store: StateStore, flushed: (UInt64) -> Void = { _ in }) throws {
     let stored = try index(store)
     let buffer = StoreBuffer(store, writtenUpTo: stored)
-    buffer.writesFiles = true
+    buffer.segmentVersion = 2
     var model = SegmentModel(seed: 1)
     while model.index < last {
       let batch = model.next()
@@ -32,19 +32,20 @@ import Wire
       try buffer.write(batch, upTo: model.index)
       guard model.index % batchesPerSegment == 0 else { continue }
       try buffer.writeOut()
-      guard model.index < last else { continue }
+      guard model.index == batchesPerSegment else { continue }
       try store.flush()
       flushed(model.index)
     }
     try store.maintainSegments()
     flushed(last)
+    _ = try store.archiveHistory(before: .max, bytesMin: 0) { _ in nil }?.run()
   }
 
   private static func open(
     _ directory: String, reached: @escaping @Sendable (SegmentStep) -> Void = { _ in }
   ) throws -> StateStore {
     var options = StateStoreOptions()
-    (options.mergeWidth, options.reached) = (2, reached)
+    (options.mergeWidth, options.largeFileBytes, options.reached) = (2, 0, reached)
     return try StateStore.open(path: directory + "/state", options: options)
   }
 
@@ -87,13 +88,19 @@ import Wire
       #expect(waitpid(child, &status, 0) == child)
       try #require(status & 0x7F == SIGKILL, "the child was not killed at \(place): \(status)")
 
+      let offline = try StateStore.withReadOnly(path: directory + "/state") {
+        try SegmentModel.read($0)
+      }
       let store = try Self.open(directory)
       let index = try Self.index(store)
-      #expect(try !LinuxDisk().exists(directory + "/flushed-\(index + Self.batchesPerSegment)"))
-      let isWhole = try SegmentModel.read(store) == expected[index]
+      for later in index + 1..<Self.last + 1 {
+        #expect(try !LinuxDisk().exists(directory + "/flushed-\(later)"))
+      }
+      let isWhole = try SegmentModel.read(store) == expected[index] && offline == expected[index]
       #expect(isWhole, "\(place)")
       let names = try LinuxDisk().list(store.path).filter(SegmentFile.isName)
       #expect(names.count == store.segments.entries.count, "\(place) left a file behind")
+      #expect(try store.checkFiles().isEmpty, "\(place) left a file of the wrong size")
       try Self.work(store)
       let isResumed = try SegmentModel.read(store) == expected[Self.last]
       #expect(isResumed, "\(place)")

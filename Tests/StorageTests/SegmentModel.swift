@@ -23,7 +23,7 @@ struct SegmentModel {
     return writer.bytes
   }
 
-  /// Returns the next batch: new and changed orders, client ids, an event, an outcome, the deletion
+  /// Returns the next batch: new and changed orders, client ids, a candle, an event, an outcome, the deletion
   /// of an older outcome, and balances that come and go.
   mutating func next() -> RowBatch {
     index += 1
@@ -34,6 +34,7 @@ struct SegmentModel {
       batch.put(Self.key(0x45, id % 2, id), value(200))
     }
     batch.put(Self.key(0x46, random.next() % 500), value(8))
+    batch.put(Self.key(0x44, index / 25), value(80))
     batch.put(Self.key(0x50, index), value(index % 50 == 0 ? 20_000 : 300))
     batch.put(Self.key(0x02, index), value(300))
     if index > 30 { batch.delete(Self.key(0x02, index - 30)) }

@@ -14,11 +14,11 @@ import Wire
   private let folder = TemporaryDirectory("segments")
   private var path: String { folder.file("state") }
 
-  private func open(bufferBytes: Int = 32 << 20) throws -> StoreBuffer {
+  private func open(bufferBytes: Int = 32 << 20, version: UInt8 = 1) throws -> StoreBuffer {
     var options = StateStoreOptions()
-    (options.mergeWidth, options.bufferBytes) = (3, bufferBytes)
+    (options.mergeWidth, options.bufferBytes, options.largeFileBytes) = (3, bufferBytes, 30_000)
     let buffer = StoreBuffer(try StateStore.open(path: path, options: options), writtenUpTo: 0)
-    (buffer.writesFiles, buffer.onSeal) = (true, {})
+    (buffer.segmentVersion, buffer.onSeal) = (version, {})
     return buffer
   }
 
@@ -41,7 +41,7 @@ import Wire
     #expect(isSame, "at index \(model.index)")
   }
 
-  @Test(arguments: [1, 2] as [UInt64])
+  @Test(arguments: [1, 2, 3, 4] as [UInt64])
   func `reads match a reference store wherever the rows are`(seed: UInt64) throws {
     let buffer = try open()
     let store = buffer.sealed.store
@@ -49,7 +49,7 @@ import Wire
     var merge: SegmentMerge?
     for round in 1...300 {
       // The first rows go to RocksDB, as before behaviour version 8.
-      buffer.writesFiles = round > 40
+      buffer.segmentVersion = round > 100 ? 2 : round > 40 ? 1 : 0
       try buffer.write(model.next(), upTo: model.index, at: Int64(round))
       switch random.next() % 40 {
       case 0...3: buffer.seal()
@@ -62,11 +62,10 @@ import Wire
         buffer.remove([model.expireEvents(before: model.index / 2)])
         try buffer.writeOut()
       case 14:
-        let move = try store.moveSegmentsToHistory(before: Int64(round / 2))
-        while try move?.step() == true {}
+        _ = try store.archiveHistory(before: Int64(round / 2), bytesMin: 0) { _ in nil }?.run()
       default: break
       }
-      let kind = [0x02, 0x15, 0x45, 0x46, 0x50][Int(random.next() % 5)] as UInt8
+      let kind = [0x02, 0x15, 0x44, 0x45, 0x46, 0x50][Int(random.next() % 6)] as UInt8
       let ends = (0..<2).map { _ in
         kind == 0x45
           ? SegmentModel.key(kind, random.next() % 2, random.next() % (8 * model.index))
@@ -90,18 +89,32 @@ import Wire
     try StateStore.withReadOnly(path: path) { try expectSame($0, model) }
   }
 
-  @Test func `a file with several index blocks is read in both directions`() throws {
-    let buffer = try open()
+  @Test(arguments: [1, 2] as [UInt8])
+  func `a file with several index blocks is read in both directions`(version: UInt8) throws {
+    let buffer = try open(version: version)
     var batch = RowBatch()
     let value = [UInt8](repeating: 7, count: SegmentWriter.blockBytes / 2)
-    for id in 0..<1000 as Range<UInt64> { batch.put(SegmentModel.key(0x42, 2 * id), value) }
-    try buffer.write(batch, upTo: 1)
-    try buffer.writeOut()
-    #expect(files(.history, buffer.sealed.store)[0].file.root.count > 2)
+    // Long keys fill the index blocks quickly.
+    let padding = [UInt8](repeating: 0, count: 400)
+    for part in 0..<3 as Range<UInt64> {
+      var rows = RowBatch()
+      for id in 400 * part..<400 * part + 400 {
+        rows.put(SegmentModel.key(0x42, 2 * id) + padding, value)
+      }
+      batch.append(rows)
+      try buffer.write(rows, upTo: part + 1)
+      try buffer.writeOut()
+    }
+    try buffer.sealed.store.maintainSegments()
+    let file = files(.history, buffer.sealed.store)[0].file
+    #expect(
+      file.root.count > 2 && file.depth == Int(version) + 1
+        && file.root.count < (version == 2 ? 10 : 100))
+    #expect(try file.verify() == nil)
     let keys = batch.changes.map(\.key)
     #expect(try SegmentModel.read(buffer).map(\.key) == keys)
     #expect(try SegmentModel.read(buffer, reverse: true).map(\.key) == keys.reversed())
-    for id in 1..<400 {
+    for id in 1..<1200 {
       let between = SegmentModel.key(0x42, UInt64(2 * id - 1))
       #expect(try SegmentModel.read(buffer, from: between, limit: 1).first?.key == keys[id])
       let before = try SegmentModel.read(buffer, upTo: keys[id], reverse: true, limit: 1)
@@ -112,16 +125,127 @@ import Wire
   @Test func `a store has no segment files until it is told to write them, and then always`() throws
   {
     var (model, buffer) = (SegmentModel(seed: 3), try open())
-    buffer.writesFiles = false
+    buffer.segmentVersion = 0
     try commit(5, &model, buffer)
     #expect(try names().isEmpty && buffer.sealed.store.ownRow(SegmentCatalog.key) == nil)
-    buffer.writesFiles = true
+    buffer.segmentVersion = 1
     try commit(5, &model, buffer)
     buffer.sealed.store.close()
     buffer = try open()
-    buffer.writesFiles = false
+    buffer.segmentVersion = 0
     try commit(5, &model, buffer)
     #expect(files(.history, buffer.sealed.store).count == 2)
+    try expectSame(buffer, model)
+  }
+
+  @Test func `candles go to segment files from version 2, and then always`() throws {
+    var (model, buffer) = (SegmentModel(seed: 11), try open())
+    try commit(30, &model, buffer)
+    #expect(try buffer.sealed.store.ownRow(SegmentCatalog.versionKey) == nil)
+    buffer.segmentVersion = 2
+    try commit(30, &model, buffer)
+    buffer.sealed.store.close()
+    buffer = try open()
+    try commit(30, &model, buffer)
+    let own = try (0..<4).map { try buffer.sealed.store.ownRow(SegmentModel.key(0x44, $0)) != nil }
+    #expect(own == [true, true, false, false])
+    #expect(buffer.sealed.store.segments.version == SegmentVersion(number: 2, candlesSince: 60))
+    try expectSame(buffer, model)
+  }
+
+  @Test func `commits continue an event file until it is shared, replaced or partly expired`()
+    throws
+  {
+    let buffer = try open(version: 2)
+    var model = SegmentModel(seed: 12)
+    let (store, disk) = (buffer.sealed.store, LinuxDisk())
+    func newest() -> String { files(.events, store).last?.file.path ?? "" }
+    let ends: [() throws -> Void] = [
+      { try store.checkpoint(to: folder.file("copy")) },
+      { try disk.link(newest(), to: folder.file("link")) },
+      {
+        try disk.remove(newest())
+        #expect(try store.checkFiles() == [newest()])
+      },
+      { buffer.remove([model.expireEvents(before: 5)]) },
+    ]
+    for (count, end) in ends.enumerated() {
+      for _ in 0..<4 { try commit(20, &model, buffer) }
+      #expect(try files(.events, store).count == count + 1 && store.checkFiles().isEmpty)
+      try end()
+      try buffer.writeOut()
+    }
+    try commit(1, &model, buffer)
+    #expect(files(.events, store).count == 5)
+    for entry in files(.events, store) {
+      #expect(try entry.file.contents.checksum() == entry.checksum)
+    }
+    try expectSame(store, model)
+    try StateStore.withReadOnly(path: folder.file("copy")) { _ in }
+  }
+
+  @Test func `verification covers every byte of a continued file`() throws {
+    let buffer = try open(version: 2)
+    for index in 1...3 as ClosedRange<UInt64> {
+      var batch = RowBatch()
+      batch.put(SegmentModel.key(0x50, index), [1, 2, 3])
+      try buffer.write(batch, upTo: index)
+      try buffer.writeOut()
+    }
+    let entry = files(.events, buffer.sealed.store)[0]
+    let handle = try LinuxDisk().open(entry.file.path, writable: true)
+    for offset in 0..<entry.bytes {
+      let byte = try handle.read(at: offset, count: 1)
+      for mask in [1, 0x80] as [UInt8] {
+        try handle.write([byte[0] ^ mask], at: offset)
+        #expect(throws: StorageError.self, "byte \(offset)") { try entry.file.verify() }
+      }
+      try handle.write(byte, at: offset)
+    }
+    #expect(try entry.file.verify() == nil)
+  }
+
+  @Test func `the last tier of history takes as many files as its size limit allows`() throws {
+    var options = StateStoreOptions()
+    (options.mergeWidth, options.historyFileBytes) = (4, 1_000_000)
+    let buffer = StoreBuffer(try StateStore.open(path: path, options: options), writtenUpTo: 0)
+    buffer.segmentVersion = 2
+    var random = SeededRandom(13)
+    for index in 1...64 as ClosedRange<UInt64> {
+      var batch = RowBatch()
+      batch.put(SegmentModel.key(0x42, index), random.bytes(100_000))
+      try buffer.write(batch, upTo: index)
+      try buffer.writeOut()
+      try buffer.sealed.store.maintainSegments()
+    }
+    let sizes = files(.history, buffer.sealed.store).map { $0.bytes / 100_000 }
+    #expect(sizes == [8, 8, 8, 8, 8, 8, 8, 4, 4])
+  }
+
+  @Test func `a buffer is not committed before the log has reached its index`() throws {
+    let buffer = try open()
+    var model = SegmentModel(seed: 14)
+    buffer.sealed.allowCommits(upTo: 4)
+    try commit(3, &model, buffer)
+    try commit(3, &model, buffer)
+    #expect(buffer.writtenIndex == 3 && buffer.sealed.isPending)
+    try expectSame(buffer, model)
+    buffer.sealed.allowCommits(upTo: 6)
+    try buffer.writeOut()
+    #expect(buffer.writtenIndex == 6 && !buffer.sealed.isPending)
+  }
+
+  @Test func `a scrub continues from its saved position after a restart`() throws {
+    var buffer = try open()
+    var (model, cursor) = (SegmentModel(seed: 15), StateScrubCursor())
+    try commit(200, &model, buffer)
+    repeat {
+      try buffer.sealed.store.scrub(&cursor, bytes: 50_000)
+      try buffer.sealed.store.save(cursor)
+      buffer.sealed.store.close()
+      buffer = try open()
+      if cursor.rounds == 0 { #expect(buffer.sealed.store.savedScrubCursor == cursor) }
+    } while cursor.rounds == 0
     try expectSame(buffer, model)
   }
 

@@ -14,7 +14,7 @@ import Wire
 struct HistoryCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "history",
-    abstract: "Measure the size and query time of order history in the store, files and archive.")
+    abstract: "Measure the size and query time of order history in segment files and the archive.")
 
   /// One day in microseconds.
   static let day: Int64 = 86_400_000_000
@@ -56,16 +56,13 @@ struct HistoryCommand: ParsableCommand {
       "{\"orders\":\(orders),\"storeBytesPerOrder\":\(stored / orders)"
       + ",\"writeNanosecondsPerOrder\":\(costs),\"before\":\(before)"
     if writeOnly { return print(written + "}") }
-    let (rows, seconds) = try run.move()
     try run.store.flush()
-    let (fileBytes, after) = (run.store.historyBytes, try run.measureQueries())
+    let fileBytes = run.store.historyBytes
     let archived = try run.archive()
     print(
       written
         + ",\"leftBytesPerOrder\":\(run.store.fileBytes / orders)"
         + ",\"fileBytesPerOrder\":\(fileBytes / orders)"
-        + ",\"rowsMoved\":\(rows),\"moveCPUSeconds\":\(seconds)"
-        + ",\"after\":\(after)"
         + ",\"archiveBytesPerOrder\":\(archived.bytes / orders)"
         + ",\"indexBytesPerOrder\":\(run.store.historyBytes / orders)"
         + ",\"archiveCPUSeconds\":\(archived.seconds),\"archived\":\(try run.measureQueries())}")
@@ -98,7 +95,7 @@ private struct HistoryRun {
   init(directory: String, accounts: Int, step: Int64, eventDays: Int) throws {
     store = try StateStore.open(path: directory)
     buffer = StoreBuffer(store, writtenUpTo: 0)
-    buffer.writesFiles = true
+    buffer.segmentVersion = Behaviour.segmentVersion(at: Behaviour.newest)
     model = try ReadModel(rows: buffer, appliedIndex: 0, stamp: 0, eventDays: eventDays)
     (self.accounts, self.step) = (accounts, step)
     let assets = ["BTC", "USDT"].enumerated().map {
@@ -187,34 +184,12 @@ private struct HistoryRun {
     index += 1
   }
 
-  /// Moves everything into history files, one day at a time, as a node does.
-  func move() throws -> (rows: Int, seconds: Double) {
-    let since = EngineClock.threadTime()
-    var rows = 0
-    for end in stride(
-      from: Self.beginning, through: stamp + HistoryCommand.day, by: Int(HistoryCommand.day))
-    {
-      let past = ArchivableRows(before: end)
-      let copy = try store.moveToHistory { try past.next(in: $0) }
-      while try copy.step() {}
-      while case let moved = try copy.take(200_000), !moved.isEmpty {
-        try store.forget(moved)
-        store.compact(from: moved[0].key, upTo: moved[moved.count - 1].key)
-      }
-      while let converted = try store.moveSegmentsToHistory(before: end) {
-        while try converted.step() {}
-        rows += converted.count
-      }
-      while let joined = try store.mergeHistory() { while try joined.step() {} }
-      rows += copy.count
-    }
-    return (rows, Double(EngineClock.threadTime() - since) / 1e9)
-  }
-
-  /// Archives all history files.
+  /// Archives all history.
   mutating func archive() throws -> (bytes: Int, seconds: Double) {
     let since = EngineClock.threadTime()
-    while let writer = try store.archiveHistory(bytesMin: 0, series: ArchivableRows.series) {
+    while let writer = try store.archiveHistory(
+      before: .max, bytesMin: 0, series: ArchivableRows.series)
+    {
       steps: while true {
         switch try writer.step() {
         case .goOn: break

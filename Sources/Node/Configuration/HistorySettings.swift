@@ -3,21 +3,22 @@
 // Not here: moving history (HistoryMover), archive requests (ArchiveThreads).
 
 import Remote
+import Storage
 import Support
 import Wire
 
 /// The validated history settings.
 struct HistorySettings {
-  /// Full days after which closed orders, trades and candles move to history files; 0 disables this.
+  /// Full days after which closed orders, trades and candles move to the archive; 0 disables this.
   var days: Int
-  /// The archive's bucket and key prefix; `nil` keeps history files on the local disk.
+  /// The archive's bucket and key prefix; `nil` keeps history on the local disk.
   var archive: (bucket: String, prefix: String)?
-  /// The size at which a history file is archived.
+  /// The least history that is archived at a time.
   var archivedBytesMin: Int
 
   init(_ sources: SettingSources) throws(SettingError) {
     days = try sources.number(.historyDays, 0...3_650) ?? 0
-    archivedBytesMin = (try sources.number(.historyArchiveSize, 0...1024) ?? 1024) << 20
+    archivedBytesMin = (try sources.number(.historyArchiveSize, 0...65_536) ?? 1024) << 20
     guard let value = sources[.historyArchive] else {
       if let size = sources[.historyArchiveSize] {
         throw size.needs(.historyArchive)
@@ -32,6 +33,13 @@ struct HistorySettings {
       )
     }
     archive = (parts.bucket, parts.folder.isEmpty ? "" : parts.folder + "/")
+  }
+
+  /// The options of the state store. A file is archived whole, so merges must not make it span too many days.
+  var storeOptions: StateStoreOptions {
+    var options = StateStoreOptions()
+    if archive != nil, days > 0 { options.historyFileBytes = max(4 << 30, archivedBytesMin) }
+    return options
   }
 
   /// Returns the archive's bucket as configured by the environment, or `nil` if there is no archive.

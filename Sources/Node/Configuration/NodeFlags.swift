@@ -190,19 +190,22 @@ struct SpaceFlags: ParsableArguments {
 struct HistoryFlags: ParsableArguments {
   @Option(
     help: """
-      Move closed orders, trades and candles from the state store to compact history files after \
-      this many full days. They can still be queried. 0 never moves them (default: 0).
+      Move closed orders and trades to --history-archive after this many full days. They can \
+      still be queried. 0 never moves them (default: 0).
       """)
   var historyDays: String?
   @Option(
     help: """
-      Archive history files at s3://BUCKET/FOLDER, the same on all nodes. Region, endpoint and \
+      Archive old history at s3://BUCKET/FOLDER, the same on all nodes. Region, endpoint and \
       credentials come from the standard AWS settings: AWS_REGION, AWS_ENDPOINT_URL, access keys, \
       a profile or a role (default: none).
       """)
   var historyArchive: String?
   @Option(
-    help: "The size in MiB at which a history file moves to --history-archive (default: 1024).")
+    help: """
+      The least old history in MiB that moves to --history-archive at a time, up to 65536. Each move \
+      leaves one index file, which every history query reads (default: 1024).
+      """)
   var historyArchiveMib: String?
 
   var values: [(SettingName, String?)] {

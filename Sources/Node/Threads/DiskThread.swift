@@ -194,7 +194,7 @@ struct HelperThread: Sendable {
         retryAt = isReady ? nil : SystemClock.monotonic() + Self.spareRetry
       }
       if flush, shared.hasCapacity(toFlush: state.memory.memtables), self.flush() { flush = false }
-      if stopping { return }
+      if stopping { return scrub.savePosition() }
       if SystemClock.monotonic() >= scrubAt {
         scrub.step()
         scrubAt = SystemClock.monotonic() + Scrubber.interval

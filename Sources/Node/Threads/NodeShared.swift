@@ -42,7 +42,7 @@ final class NodeShared: Sendable {
   let storeWaits = Atomic<Bool>(false)
   /// How close the store is to delaying writes, from 0 to 1000. Set by the publisher.
   let compactionDebt = Atomic<Int>(0)
-  /// The size of the local history files.
+  /// The size of the history on the local disk.
   let historyBytes = Atomic<Int>(0)
   /// The number of queued emails.
   let mailsWaiting = Atomic<Int>(0)

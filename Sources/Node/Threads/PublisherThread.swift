@@ -270,7 +270,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private func store(_ applied: AppliedBatch, _ updates: inout [MarketUpdate]) {
     var rows = applied.rows
     let changed = model.fold(applied.events, into: &rows, updates: &updates)
-    state.writesFiles = model.catalog.behaviour >= Behaviour.historySegments
+    state.segmentVersion = Behaviour.segmentVersion(at: model.catalog.behaviour)
     write(rows, upTo: applied.lastIndex)
     if applied.isComparisonPoint { pinHistory(at: applied.lastIndex) }
     streams.publish(applied.events, model.catalog)

@@ -13,14 +13,19 @@ import Storage
 struct Scrubber {
   /// The interval between steps, in microseconds.
   static let interval: Int64 = 1_000_000
+  /// The least that a step reads, of the log and of the store each.
   private static let bytes = 256 << 10
+  /// The steps after which a pass over a store of any size ends: one week.
+  private static let stepsPerPass = 7 * 86_400
+  private static let stepsPerSave = 60
 
   private let log: LogStore
   private let state: StateStore
   private let queues: NodeQueues
   private let shared: NodeShared
   private var logFiles = LogScrubCursor()
-  private var rows = StateScrubCursor()
+  private var rows: StateScrubCursor
+  private var steps = 0
   /// Whether a restart has been requested, which ends scrubbing.
   private var isFinished = false
   /// Whether a peer's store has been requested.
@@ -31,18 +36,31 @@ struct Scrubber {
     self.log = log
     self.state = state
     self.shared = shared
+    rows = state.savedScrubCursor
+  }
+
+  /// Returns how much of a store of this size one step reads.
+  static func stepBytes(storeBytes: Int) -> Int { max(bytes, storeBytes / stepsPerPass + 1) }
+
+  /// Saves the position, so that the next start continues from it.
+  func savePosition() {
+    // A failed write is reported by the next commit.
+    if steps > 0 { try? state.save(rows) }
   }
 
   /// Checks the next portion of the log and the store.
   mutating func step() {
     guard !isFinished else { return }
-    shared.metrics.damage.scrubbedBytes.add(UInt64(Self.bytes))
+    let bytes = Self.stepBytes(storeBytes: state.scrubbedBytes)
+    shared.metrics.damage.scrubbedBytes.add(UInt64(bytes))
+    steps += 1
+    if steps % Self.stepsPerSave == 0 { savePosition() }
     if let damage = log.scrub(&logFiles, bytes: Self.bytes).first {
       shared.log.error("the log is damaged (\(damage)); restarting to repair it")
       return restart()
     }
     do {
-      if state.stateDamage == nil { try state.scrub(&rows, bytes: Self.bytes) }
+      if state.stateDamage == nil { try state.scrub(&rows, bytes: bytes) }
     } catch {
       // A damaged file is skipped from now on. Any other persistent error recurs in the next pass.
       if !error.isCorruption {

@@ -30,6 +30,7 @@ struct SegmentThreads: Sendable {
 
   init(_ sealed: SealedBuffers, queues: NodeQueues, shared: NodeShared) {
     (self.sealed, self.queues, self.shared) = (sealed, queues, shared)
+    shared.historyBytes.store(sealed.store.historyBytes, ordering: .relaxed)
   }
 
   /// Runs both threads for the duration of `body`. Unfinished merges are then abandoned.

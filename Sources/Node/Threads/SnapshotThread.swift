@@ -66,7 +66,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   /// The large files whose first chunk has been sent.
   private var started: Set<SnapshotManifest.File> = []
   private var copies = SnapshotCopies()
-  /// Moves old history out of the state store; `nil` once the store has been replaced.
+  /// Moves old history to the archive; `nil` without one, or once the store has been replaced.
   private var history: HistoryMover?
   /// Checks the live store; `nil` while the node has none.
   private var checks: StoreChecks?
@@ -124,7 +124,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
             ticket, digests?.perform(step) ?? .ended(.refused("this node has no usable store")))
         case .pinned(let pinned): digests?.add(pinned)
         case .stop:
-          digests = nil
+          // Both hold cursors, which must be released before the store is closed.
+          (digests, history) = (nil, nil)
           return
         }
       }

@@ -147,6 +147,14 @@ public enum Behaviour {
   /// replace a held one.
   @inlinable public static var custodyNotes: UInt32 { 12 }
 
+  /// Segment files hold candles, can be large, and an event file grows with each commit.
+  @inlinable public static var largeSegments: UInt32 { 13 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 12 }
+  @inlinable public static var newest: UInt32 { 13 }
+
+  /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
+  package static func segmentVersion(at behaviour: UInt32) -> UInt8 {
+    behaviour >= largeSegments ? 2 : behaviour >= historySegments ? 1 : 0
+  }
 }

@@ -1,10 +1,10 @@
-// ArchiveWriter: converts a history file into archive objects and a local index that replaces the
-// file.
+// ArchiveWriter: converts old history into archive objects and a local index that replaces its
+// files.
 //
 // Invariants:
-//   * the index becomes visible only after the caller has stored every object; until then the file
-//     is unchanged
-//   * a file always produces the same objects, so a retry leaves no orphans
+//   * the index becomes visible only after the caller has stored every object; until then the files
+//     are unchanged
+//   * the same files always produce the same objects, so a retry leaves no orphans
 //   * a block holds rows of one series, and the row that follows it stays in the index, so the last
 //     row of each series is always local
 // Not here: the formats (ArchiveBlock), storing objects (Node), the definition of a series
@@ -20,7 +20,7 @@ public struct ArchiveObject: Sendable {
   public let bytes: [UInt8]
 }
 
-/// Archives one history file incrementally.
+/// Archives some files incrementally.
 public final class ArchiveWriter {
   /// The caller's next action.
   public enum Step {
@@ -32,12 +32,13 @@ public final class ArchiveWriter {
 
   private static let rowsPerStep = 2000
 
-  /// The size of the history file.
+  /// The size of the files.
   public let fileBytes: Int
   private let store: StateStore
   private var files: HistoryFiles { store.history }
   private let moves: ClosedRange<UInt32>
-  private let read: (_ limit: Int) throws(StorageError) -> [HistoryRow]
+  private var rows: MergedRows
+  private let release: () throws(StorageError) -> Void
   private let seriesOf: (HistoryRow) -> RowSeries?
   private let index: TableWriter
   private var isRead = false
@@ -47,24 +48,35 @@ public final class ArchiveWriter {
   /// The index entries that are waiting for the object's hash, and their total size.
   private var waiting: (entries: [IndexEntry], bytes: Int) = ([], 0)
 
+  /// - Parameters:
+  ///   - cursors: the rows, newest first.
+  ///   - release: removes the source of the rows. Called once the index is visible and listed.
   init(
-    _ file: HistoryFile, of store: StateStore, series: @escaping (HistoryRow) -> RowSeries?,
-    read: @escaping (_ limit: Int) throws(StorageError) -> [HistoryRow]
+    _ cursors: [RowCursor], bytes: Int, moves: ClosedRange<UInt32>, of store: StateStore,
+    series: @escaping (HistoryRow) -> RowSeries?,
+    release: @escaping () throws(StorageError) -> Void = {}
   ) throws(StorageError) {
-    (self.store, fileBytes, moves, seriesOf) = (store, file.bytes, file.moves, series)
-    self.read = read
-    index = try TableWriter(store.history.temporary(file.moves), cache: store.history.cache)
+    index = try TableWriter(store.history.temporary(moves), cache: store.history.cache)
+    (self.store, fileBytes, self.moves, seriesOf) = (store, bytes, moves, series)
+    rows = MergedRows(newestFirst: cursors)
+    self.release = release
   }
 
   /// Archives the next rows, which takes a few milliseconds, and returns the caller's next action.
   public func step() throws(StorageError) -> Step {
     if isRead {
       try index.finish()
+      // If a crash left the store older than its index, it would mistake old trades for the latest ones.
+      try store.flush()
       _ = try files.take(index.path, moves: moves, isArchived: true)
+      store.options.reached(.indexRenamed)
       try store.listHistory()
+      try release()
       return .done
     }
-    let rows = try read(Self.rowsPerStep)
+    let rows = try store.recordingCorruption { () throws(StorageError) in
+      try self.rows.copyRows(Self.rowsPerStep)
+    }
     for row in rows { add(row) }
     isRead = rows.isEmpty
     if isRead { endRun() }

@@ -2,7 +2,7 @@
 //
 // Invariant: once it has its final name the file is immutable, and it stays readable while
 // referenced.
-// Not here: the set of files (HistoryFiles), writing them (HistoryFileWriter).
+// Not here: the set of files (HistoryFiles), writing them (TableWriter).
 
 import CRocksCheck
 import CRocksDB
@@ -58,7 +58,7 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
       } catch {
         guard error.isCorruption else { throw error }
         contents.note(error)
-        if FileSeries.movedKinds.contains(next) { kinds.append(next) }
+        if FileSeries.history.kinds.contains(next) { kinds.append(next) }
         next += 1
       }
     }
@@ -151,11 +151,6 @@ final class HistoryCursor: RowCursor {
 typealias HistoryRow = (key: [UInt8], value: [UInt8])
 
 extension MergedRows {
-  /// Merges whole history files, without their archived rows.
-  init(history newestFirst: [HistoryFile]) throws(StorageError) {
-    self.init(newestFirst: try newestFirst.map { file throws(StorageError) in try file.cursor() })
-  }
-
   /// Returns copies of up to `limit` more rows, or none at the end.
   mutating func copyRows(_ limit: Int) throws(StorageError) -> [HistoryRow] {
     var rows: [HistoryRow] = []

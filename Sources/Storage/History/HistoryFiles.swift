@@ -1,20 +1,17 @@
-// HistoryFiles: manages the table files that hold old, immutable rows moved out of the state store.
-// Reads of the store include these files.
+// HistoryFiles: manages the indexes of archived history, and the history files of earlier releases. Both
+// are RocksDB table files. Reads of the store include them.
 //
-//   history-<first>-<last>.sst   the rows of moves <first> to <last> (8 hexadecimal digits each)
-//   history-<first>-<last>.idx   the index of such a file, after its rows were archived
+//   history-<first>-<last>.idx   the index of the rows of moves <first> to <last> (8 hexadecimal digits each)
+//   history-<first>-<last>.sst   all rows of those moves. Releases 0.2 and 0.3 wrote and merged these files
 //
 // Invariants:
 //   * a row leaves the store only after its file is durable. While several copies exist, the
 //     store's copy wins, then the newest file's. A crash therefore never loses or duplicates a row
 //   * only rows that are never deleted are moved, because a deleted row would reappear
-//   * adjacent files with the same number of moves are merged unless the result would be too large,
-//     which keeps the file count low
-//   * files are archived oldest first, and archived files are never merged
+//   * files are archived oldest first
 //   * move numbers are contiguous, and each file in the catalog exists or is superseded
 //   * a replaced file is kept until its last reader has finished
-// Not here: writing files (HistoryFileWriter, ArchiveWriter), which rows are old (Market), when to move
-// them (Node).
+// Not here: writing files (ArchiveWriter), when to archive rows (Node).
 
 import CRocksDB
 import Disk
@@ -127,14 +124,14 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   /// The total size of the files on disk.
   var bytes: Int { files.withLock { $0.inUse.reduce(0) { $0 + $1.bytes } } }
 
-  /// Verifies every block of every file, or of the file at `path`.
-  func check(_ path: String? = nil) throws(StorageError) {
-    for file in files.withLock({ $0.inUse }) where path == nil || file.path == path {
+  /// Verifies every block of the file at `path`, if there is one.
+  func check(_ path: String) throws(StorageError) {
+    for file in inUse where file.path == path {
       try file.check()
     }
   }
 
-  /// Hard-links every file into another directory and returns the links. No merge may run
+  /// Hard-links every file into another directory and returns the links. No file may be archived
   /// concurrently.
   func link(to directory: String) throws(StorageError) -> [SnapshotManifest.File] {
     var links: [SnapshotManifest.File] = []
@@ -151,24 +148,6 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
 
   /// The sequence number for the next move of rows out of the state store.
   var nextMove: UInt32 { (files.withLock { $0.inUse.last?.moves.upperBound } ?? 0) + 1 }
-
-  /// The two newest files, newest first, if they can be merged: they hold the same number of moves
-  /// and are not too large together. Otherwise empty.
-  var mergeCandidates: [HistoryFile] {
-    let newest = files.withLock { $0.inUse }.suffix(2)
-    guard newest.count == 2, newest.first?.moves.count == newest.last?.moves.count,
-      newest.first?.isArchived == false,
-      newest.reduce(0, { $0 + $1.bytes }) <= options.historyFileBytes
-    else { return [] }
-    return newest.reversed()
-  }
-
-  /// Returns the oldest unarchived file, provided that some unarchived file has at least `bytesMin`
-  /// bytes.
-  func nextToArchive(bytesMin: Int) -> HistoryFile? {
-    let local = files.withLock { $0.inUse }.filter { !$0.isArchived }
-    return local.contains { $0.bytes >= bytesMin } ? local.first : nil
-  }
 
   /// Opens a restored file again, because RocksDB still reads the deleted one.
   func reopen(_ old: HistoryFile) throws(StorageError) {

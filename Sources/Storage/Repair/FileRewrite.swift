@@ -41,11 +41,15 @@ final class SegmentRewrite: FileRewrite {
     // Only the history series has reliable timestamps. The keys of events already follow time.
     times = entry.series == .history ? min(since, entry.stamp)...entry.stamp : 0...Int64.max
     (self.store, self.entry) = (store, entry)
-    writer = try store.makeWriter(entry.series)
+    writer = try store.makeWriter(entry.series, bytes: entry.bytes)
   }
 
   var name: String { entry.file.contents.name }
-  var kinds: [UInt8] { entry.series.kinds }
+
+  /// A peer's candle in an earlier file could hide a later version in RocksDB.
+  var kinds: [UInt8] {
+    entry.series.kinds(version: entry.stamp >= store.segments.version.candlesSince ? 2 : 1)
+  }
 
   var start: [UInt8] {
     let first = entry.file.firstKey
@@ -70,17 +74,20 @@ final class SegmentRewrite: FileRewrite {
 
   func finish() throws(StorageError) {
     let output = try writer.finish(tier: entry.tier, stamp: entry.stamp).map { [$0] } ?? []
-    try store.changeCatalog(adding: output) { entries, _ in
-      guard let place = entries.firstIndex(where: { $0.file === entry.file }) else { return }
-      let floor = entries[place].floor
-      entries.replaceSubrange(place...place, with: output)
-      if !output.isEmpty { entries[place].floor = floor }
+    // A commit that began before the damage was found may still be continuing the file.
+    try store.eventWriter.withLock { _ throws(StorageError) in
+      try store.changeCatalog(adding: output) { entries, _ in
+        guard let place = entries.firstIndex(where: { $0.file === entry.file }) else { return }
+        let floor = entries[place].floor
+        entries.replaceSubrange(place...place, with: output)
+        if !output.isEmpty { entries[place].floor = floor }
+      }
     }
     try store.flush()
   }
 }
 
-/// The rewrite of a history file or an archive index. In an index, the peer's rows stay on local disk.
+/// The rewrite of an earlier release's history file or of an archive index. In an index, the peer's rows stay on local disk.
 final class HistoryRewrite: FileRewrite {
   let start: [UInt8] = []
   let times: ClosedRange<Int64>
@@ -89,7 +96,7 @@ final class HistoryRewrite: FileRewrite {
   private let writer: TableWriter
 
   init(_ file: HistoryFile, of store: StateStore) throws(StorageError) {
-    // Candles move here from RocksDB, which a peer reads for any period that starts at 0.
+    // Some rows come from RocksDB, which a peer reads for any period that starts at 0.
     let oldestSegment = store.segments.entries.first { $0.series == .history }
     times = 0...(oldestSegment?.stamp ?? .max)
     (self.store, self.file) = (store, file)

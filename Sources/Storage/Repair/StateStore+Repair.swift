@@ -64,6 +64,10 @@ extension StateStore {
       }
     }
     cursors.reverse()
+    // This store may have written candles to RocksDB for longer than the requesting one.
+    if low == FileSeries.candleKind, request.times.lowerBound <= segments.version.candlesSince {
+      needsOlderLayers = true
+    }
     guard needsOlderLayers else { return cursors }
     return cursors + [try RocksCursor(self, range, fillsCache: false)]
       + (try history.cursors(range))

@@ -49,6 +49,20 @@ struct RowRecord {
   @inline(__always) var size: Int { Self.size(key, value) }
 }
 
+extension RawBytes {
+  /// Returns the eight bytes at `offset` as a big-endian number. Bytes beyond the end are zeros.
+  @inline(__always) func word(at offset: Int) -> UInt64 {
+    let left = count - offset
+    guard left > 0, let start = baseAddress else { return 0 }
+    if left >= 8 { return start.loadUnaligned(fromByteOffset: offset, as: UInt64.self).bigEndian }
+    let last =
+      count >= 8
+      ? start.loadUnaligned(fromByteOffset: count - 8, as: UInt64.self).bigEndian
+      : reduce(0) { $0 << 8 | UInt64($1) }
+    return last &<< UInt64(64 - 8 * left)
+  }
+}
+
 /// Compares two keys like `memcmp`. Keys are short, so comparing words inline beats a call.
 @inline(__always) func compareKeys(_ one: RawBytes, _ other: RawBytes) -> Int {
   guard let a = one.baseAddress, let b = other.baseAddress else { return one.count &- other.count }

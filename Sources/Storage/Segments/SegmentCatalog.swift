@@ -4,13 +4,18 @@
 //   value  version u8, next file number u64, then for each file: number u64, series u8, tier u8,
 //          timestamp i64, size u64, checksum u128, floor (u16 and bytes); big-endian
 //
+// From version 2 of the files, a second row has the key FF and "segment version", and as its value
+// that version u8 and the timestamp of the first history file with candles i64. The list keeps its
+// format, so that an older release gets far enough to report that it is too old.
+//
 // Invariants:
 //   * the catalog changes in the same batch as the state, so both always describe one log index
 //   * a file is durable before it is listed, and is removed only after a flush has unlisted it
-//   * opening the store removes unlisted files, which a crash left behind
+//   * opening the store removes unlisted files and unlisted ends of files, which a crash left behind
 // Not here: choosing the files to write or merge (StateStore+Segments, SegmentMerge).
 
 import Disk
+import Glibc
 import Synchronization
 import Wire
 
@@ -38,16 +43,32 @@ struct SegmentEntry: Sendable {
   }
 }
 
+/// The version of a store's segment files.
+struct SegmentVersion: Equatable {
+  /// 0 if the store has no catalog yet. It never decreases.
+  var number: UInt8 = 0
+  /// The files of history with an earlier timestamp have no candles.
+  var candlesSince = Int64.max
+
+  var encoded: [UInt8] {
+    Packer.bytes(9) {
+      $0.u8(number)
+      $0.i64(candlesSince)
+    }
+  }
+}
+
 /// The segment files of one store. Thread-safe.
 final class SegmentCatalog: Sendable {
   static let key: [UInt8] = [0xFF] + Array("segments".utf8)
-  private static let version: UInt8 = 1
+  static let versionKey: [UInt8] = [0xFF] + Array("segment version".utf8)
+  private static let rowVersion: UInt8 = 1
 
   private struct State {
     /// The listed files. Within a series, they are ordered from oldest to newest.
     var entries: [SegmentEntry] = []
     var nextNumber: UInt64 = 1
-    var isStored = false
+    var version = SegmentVersion()
     /// The numbers of the files that a merge or move is reading.
     var claimed: Set<UInt64> = []
     /// For each series, the next file number at the time when `takeGrown` last returned it.
@@ -74,11 +95,13 @@ final class SegmentCatalog: Sendable {
   let cache = SegmentBlockCache()
   private let state = Mutex(State())
 
-  /// Opens the files that the stored row lists. Removes all others unless `isReadOnly` is set.
-  func load(_ row: [UInt8]?, from directory: String, isReadOnly: Bool) throws(StorageError) {
+  /// Opens the files that the stored rows list. Removes all others unless `isReadOnly` is set.
+  func load(_ row: [UInt8]?, version: [UInt8]?, from directory: String, isReadOnly: Bool)
+    throws(StorageError)
+  {
     var loaded = State()
     do {
-      if let row { loaded = try Self.decode(row, directory) }
+      if let row { loaded = try Self.decode(row, version, directory) }
     } catch {
       throw error as? StorageError
         ?? StorageError(directory, "the list of segment files cannot be read (\(error))")
@@ -86,6 +109,11 @@ final class SegmentCatalog: Sendable {
     let (found, disk) = (loaded, LinuxDisk())
     state.withLock { $0 = found }
     guard !isReadOnly else { return }
+    for entry in found.entries where try entry.file.contents.handle.size() > entry.bytes {
+      guard truncate(entry.file.path, entry.bytes) == 0 else {
+        throw StorageError(entry.file.path, "cannot remove an unfinished commit", code: errno)
+      }
+    }
     let listed = Set(found.entries.map { SegmentFile.name($0.file.number) })
     for name in try disk.list(directory) where SegmentFile.isName(name) && !listed.contains(name) {
       try disk.remove(DiskPath.join(directory, name))
@@ -94,8 +122,8 @@ final class SegmentCatalog: Sendable {
 
   var entries: [SegmentEntry] { state.withLock { $0.entries } }
 
-  /// Whether the store has a catalog. From then on, every commit must write segment files.
-  var isStored: Bool { state.withLock { $0.isStored } }
+  /// Every commit must write segment files of at least this version.
+  var version: SegmentVersion { state.withLock { $0.version } }
 
   /// The size of the files that the next flush makes removable.
   var unlistedBytes: Int { state.withLock { $0.unlisted.reduce(0) { $0 + $1.bytes } } }
@@ -166,7 +194,7 @@ final class SegmentCatalog: Sendable {
   /// Returns the row that lists `entries`.
   func encode(_ entries: [SegmentEntry]) -> [UInt8] {
     var writer = ByteWriter(capacity: 16 + 64 * entries.count)
-    writer.u8(Self.version)
+    writer.u8(Self.rowVersion)
     writer.u64(state.withLock { $0.nextNumber })
     for entry in entries {
       writer.u64(entry.file.number)
@@ -181,12 +209,12 @@ final class SegmentCatalog: Sendable {
   }
 
   /// Shows `entries` to readers. Call it after their row has been written.
-  func publish(_ entries: [SegmentEntry]) {
+  func publish(_ entries: [SegmentEntry], _ version: SegmentVersion) {
     let listed = Set(entries.map(\.file.number))
     state.withLock { state in
       state.unlisted += state.entries.filter { !listed.contains($0.file.number) }
         .map { ($0.file, $0.bytes) }
-      (state.entries, state.isStored) = (entries, true)
+      (state.entries, state.version) = (entries, version)
     }
   }
 
@@ -211,10 +239,15 @@ final class SegmentCatalog: Sendable {
     }
   }
 
-  private static func decode(_ row: [UInt8], _ directory: String) throws -> State {
+  private static func decode(_ row: [UInt8], _ version: [UInt8]?, _ directory: String) throws
+    -> State
+  {
     var reader = ByteReader(row)
-    guard try reader.u8() == version else { throw WireError.invalid("version") }
-    var state = State(nextNumber: try reader.u64(), isStored: true)
+    guard try reader.u8() == rowVersion else { throw WireError.invalid("version") }
+    var state = State(nextNumber: try reader.u64(), version: SegmentVersion(number: 1))
+    if var fields = version.map({ ByteReader($0) }) {
+      state.version = SegmentVersion(number: try fields.u8(), candlesSince: try fields.i64())
+    }
     while reader.left > 0 {
       let number = try reader.u64()
       guard let series = FileSeries(rawValue: try reader.u8()) else {
@@ -222,9 +255,11 @@ final class SegmentCatalog: Sendable {
       }
       let (tier, stamp) = (try reader.u8(), try reader.i64())
       let bytes = Int(clamping: try reader.u64())
+      let mayBeLonger = series == .events && state.version.number >= 2
       state.entries.append(
         SegmentEntry(
-          file: try SegmentFile(directory, number: number, bytes: bytes), series: series,
+          file: try SegmentFile(directory, number: number, bytes: bytes, mayBeLonger: mayBeLonger),
+          series: series,
           tier: tier, stamp: stamp, bytes: bytes, checksum: try reader.u128(),
           floor: try reader.blob16()))
     }

@@ -1,4 +1,4 @@
-// SegmentFile: an immutable file of sorted row changes, and a cursor over it.
+// SegmentFile: an immutable file of sorted row changes.
 //
 //   file    data and index blocks, the root block, the root's handle, magic u64
 //   block   records (RowRecord), compressed with LZ4 unless both lengths in its handle are equal
@@ -6,8 +6,13 @@
 //
 // The root lists the index blocks, which list the data blocks. A listing record has the block's last
 // key as its key, and the block's handle and first key as its value. Numbers are little-endian.
+//
+// Version 2 adds two things. A large file has upper index blocks between the root and the index
+// blocks, whose handles have the highest bit of the plain length set. And a file can be continued
+// after its magic. Each later root is then followed by a handle for the bytes from the previous root
+// to its magic, so that checksums still cover every byte.
 // Invariants: only the root stays in memory; every block is verified before it is used.
-// Not here: writing files (SegmentWriter), the set of files (SegmentCatalog).
+// Not here: writing files (SegmentWriter), reading rows (SegmentCursor), the set of files (SegmentCatalog).
 
 import CRocksDB
 import Disk
@@ -23,6 +28,19 @@ struct BlockHandle {
   var stored: Int
   var plain: Int
   var checksum: UInt32
+  /// Whether the block is an upper index block.
+  var listsIndexes = false
+}
+
+/// A block, with its first and last key.
+typealias ListedBlock = (handle: BlockHandle, first: RawBytes, last: RawBytes)
+
+extension RowRecord {
+  /// The block that a record of a root or index block lists.
+  var listedBlock: ListedBlock {
+    guard let value else { preconditionFailure("an index has no deletions") }
+    return (BlockHandle(value), RawBytes(rebasing: value[BlockHandle.size...]), key)
+  }
 }
 
 extension BlockHandle {
@@ -31,14 +49,17 @@ extension BlockHandle {
       UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: at, as: UInt32.self))
     }
     self.init(
-      offset: Int(word(0)) | Int(word(4)) << 32, stored: Int(word(8)), plain: Int(word(12)),
-      checksum: word(16))
+      offset: Int(word(0)) | Int(word(4)) << 32, stored: Int(word(8)),
+      plain: Int(word(12) & 0x7FFF_FFFF),
+      checksum: word(16), listsIndexes: word(12) >> 31 == 1)
   }
 
   var encoded: [UInt8] {
     Packer.bytes(Self.size) {
       $0.u64(UInt64(offset).byteSwapped)
-      for word in [UInt32(stored), UInt32(plain), checksum] { $0.u32(word.byteSwapped) }
+      $0.u32(UInt32(stored).byteSwapped)
+      $0.u32((UInt32(plain) | (listsIndexes ? 1 << 31 : 0)).byteSwapped)
+      $0.u32(checksum.byteSwapped)
     }
   }
 }
@@ -88,18 +109,11 @@ final class SegmentBlock: @unchecked Sendable {  // immutable after `init`
     (0..<count).partitionPoint { compareKeys(self[$0].key, key) < 0 }
   }
 
-  /// Returns the block that a record of a root or index block lists.
-  func child(_ position: Int) -> (handle: BlockHandle, first: RawBytes, last: RawBytes) {
-    let record = self[position]
-    guard let value = record.value else { preconditionFailure("an index has no deletions") }
-    return (BlockHandle(value), RawBytes(rebasing: value[BlockHandle.size...]), record.key)
-  }
-
   /// Returns the listed block at which a read of `range` starts. It may be out of bounds.
   func start(of range: KeyRange) -> Int {
     guard range.isReverse else { return find(range.from) }
     let position = find(range.upTo)
-    return position < count && compareKeys(child(position).first, range.upTo) < 0
+    return position < count && compareKeys(self[position].listedBlock.first, range.upTo) < 0
       ? position : position - 1
   }
 }
@@ -134,6 +148,8 @@ final class SegmentFile: Sendable {
   /// Identifies the file within its store.
   let number: UInt64
   let root: SegmentBlock
+  /// The number of blocks on the way to a data block, including the root.
+  let depth: Int
   let contents: ImmutableFile
   private var file: any DiskFile { contents.handle }
   private var bytes: Int { contents.bytes }
@@ -143,15 +159,21 @@ final class SegmentFile: Sendable {
   static func isName(_ name: String) -> Bool { name.hasPrefix("segment-") }
 
   /// Opens a file that must have the size `bytes`.
-  init(_ directory: String, number: UInt64, bytes: Int) throws(StorageError) {
-    let contents = try ImmutableFile(DiskPath.join(directory, Self.name(number)), bytes: bytes)
+  ///
+  /// - Parameter mayBeLonger: ignores any bytes after those, which a commit has appended without listing them.
+  init(_ directory: String, number: UInt64, bytes: Int, mayBeLonger: Bool = false)
+    throws(StorageError)
+  {
+    let contents = try ImmutableFile(
+      DiskPath.join(directory, Self.name(number)), bytes: bytes, mayBeLonger: mayBeLonger)
     root = try Self.readRoot(contents.handle, bytes)
+    depth = root[0].listedBlock.handle.listsIndexes ? 3 : 2
     (self.number, self.contents) = (number, contents)
   }
 
   var path: String { file.path }
 
-  var firstKey: [UInt8] { withExtendedLifetime(root) { Array(root.child(0).first) } }
+  var firstKey: [UInt8] { withExtendedLifetime(root) { Array(root[0].listedBlock.first) } }
 
   var lastKey: [UInt8] { withExtendedLifetime(root) { Array(root[root.count - 1].key) } }
 
@@ -174,7 +196,7 @@ final class SegmentFile: Sendable {
   /// - Returns: the key to resume from, or `nil` at the end of the file.
   func verify(from key: [UInt8] = [], limit: Int = .max) throws(StorageError) -> [UInt8]? {
     // Reads use the root in memory, but the next start needs the one on disk.
-    if key.isEmpty { _ = try Self.readRoot(file, bytes) }
+    if key.isEmpty { try verifyRoots() }
     let cursor = try SegmentCursor(self, KeyRange(from: key), cache: nil)
     defer { withExtendedLifetime(cursor) {} }
     var left = limit
@@ -186,15 +208,45 @@ final class SegmentFile: Sendable {
     return nil
   }
 
+  /// Verifies the root, and the earlier ones of a file that was continued.
+  private func verifyRoots() throws(StorageError) {
+    var end = bytes
+    while true {
+      let root = try Self.rootHandle(file, end)
+      if end == bytes { _ = try Self.block(root, file, bytes) }
+      let link = root.offset + root.stored
+      guard end - link > BlockHandle.size + Self.magic.count else { return }
+      let encoded = try file.read(at: link, count: BlockHandle.size)
+      guard encoded.count == BlockHandle.size else {
+        throw Self.corruption(file, "ends at byte \(link)")
+      }
+      let previous = encoded.withUnsafeBytes { BlockHandle($0) }
+      _ = try Self.stored(previous, file, root.offset)
+      guard previous.plain == previous.stored, !previous.listsIndexes else {
+        throw Self.corruption(file, "has an invalid handle at byte \(link)")
+      }
+      end = previous.offset + previous.stored
+    }
+  }
+
   private static func readRoot(_ file: any DiskFile, _ bytes: Int) throws(StorageError)
     -> SegmentBlock
   {
+    try block(try rootHandle(file, bytes), file, bytes)
+  }
+
+  /// Reads the trailer that ends at `bytes`.
+  private static func rootHandle(_ file: any DiskFile, _ bytes: Int) throws(StorageError)
+    -> BlockHandle
+  {
     let count = BlockHandle.size + magic.count
-    let trailer = try file.read(at: max(0, bytes - count), count: count + 1)
-    guard trailer.count == count, trailer.suffix(magic.count).elementsEqual(magic) else {
+    let trailer = try file.read(at: max(0, bytes - count), count: count)
+    guard trailer.count == count, trailer.suffix(magic.count).elementsEqual(magic),
+      case let handle = trailer.withUnsafeBytes({ BlockHandle($0) }), !handle.listsIndexes
+    else {
       throw corruption(file, "does not end with a trailer at byte \(bytes)")
     }
-    return try block(trailer.withUnsafeBytes { BlockHandle($0) }, file, bytes)
+    return handle
   }
 
   private static func stored(
@@ -226,74 +278,5 @@ final class SegmentFile: Sendable {
 
   private static func corruption(_ file: any DiskFile, _ problem: String) -> StorageError {
     StorageError(file.path, "Corruption: the file \(problem)", isCorruption: true)
-  }
-}
-
-/// A cursor over one segment file. It stops at a bound before each data block.
-final class SegmentCursor: RowCursor {
-  let file: SegmentFile
-  private let cache: SegmentBlockCache?
-  private let step: Int
-  /// The current index block, its position in the root, and the data block's position in it.
-  private var index: SegmentBlock
-  private var place: (root: Int, index: Int)
-  private var data: SegmentBlock?
-  private var row = 0
-
-  init(_ file: SegmentFile, _ range: KeyRange, cache: SegmentBlockCache?) throws(StorageError) {
-    (self.file, self.cache, step) = (file, cache, range.isReverse ? -1 : 1)
-    (index, place) = (file.root, (file.root.start(of: range), 0))
-    super.init(range)
-    try enterIndex()
-  }
-
-  /// The data block that `advance` would read next, if the cursor is at a bound.
-  var unreadBlock: (handle: BlockHandle, first: RawBytes, last: RawBytes)? {
-    current.state == .bound ? index.child(place.index) : nil
-  }
-
-  override func advance() throws(StorageError) {
-    if let data {
-      row += step
-      guard row >= 0, row < data.count else { return try skipBlock() }
-      let record = data[row]
-      return show(record.key, record.value)
-    }
-    let block = try file.block(index.child(place.index).handle, cache)
-    data = block
-    row = range.isReverse ? block.find(range.upTo) - 1 : block.find(range.from)
-    show(block[row].key, block[row].value)
-  }
-
-  /// Moves to the bound of the next data block.
-  func skipBlock() throws(StorageError) {
-    data = nil
-    place.index += step
-    if place.index >= 0, place.index < index.count { return enterData() }
-    place.root += step
-    try enterIndex()
-  }
-
-  private func enterIndex() throws(StorageError) {
-    guard place.root >= 0, place.root < file.root.count else { return end() }
-    let (handle, first, last) = file.root.child(place.root)
-    guard overlaps(first, last) else { return end() }
-    index = try file.block(handle, cache)
-    place.index = index.start(of: range)
-    enterData()
-  }
-
-  private func enterData() {
-    let (_, first, last) = index.child(place.index)
-    guard overlaps(first, last) else { return end() }
-    if range.isReverse {
-      show(bound: compareKeys(last, range.upTo) < 0 ? last : range.upTo)
-    } else {
-      show(bound: compareKeys(first, range.from) > 0 ? first : range.from)
-    }
-  }
-
-  private func overlaps(_ first: RawBytes, _ last: RawBytes) -> Bool {
-    compareKeys(first, range.upTo) < 0 && compareKeys(last, range.from) >= 0
   }
 }

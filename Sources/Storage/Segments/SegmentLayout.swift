@@ -5,7 +5,7 @@
 
 /// A sequence of segment files that hold the same kinds of rows. The raw values are stored.
 enum FileSeries: UInt8, CaseIterable {
-  /// Orders, trades and their indexes. They are never deleted.
+  /// Orders, trades and their indexes, and from version 2 candles. They are never deleted.
   case history = 1
   /// The event log. It is deleted from its start, by range.
   case events = 2
@@ -15,14 +15,22 @@ enum FileSeries: UInt8, CaseIterable {
   /// The first bytes of the series' keys, in ascending order.
   var kinds: [UInt8] {
     switch self {
-    case .history: [0x42, 0x43, 0x45, 0x46, 0x47, 0x48, 0x4A, 0x4B, 0x4D, 0x4E, 0x4F]
+    case .history: [0x42, 0x43, 0x44, 0x45, 0x46, 0x47, 0x48, 0x4A, 0x4B, 0x4D, 0x4E, 0x4F]
     case .events: [0x50]
     case .outcomes: [0x02]
     }
   }
 
-  /// The kinds that move to history files: those of `history`, and candles.
-  static let movedKinds = (history.kinds + [0x44]).sorted()
+  /// The kind that version 1 keeps in RocksDB.
+  static var candleKind: UInt8 { 0x44 }
+
+  /// The kinds whose rows rarely change: all but candles and orders.
+  static let writtenOnce = allCases.flatMap(\.kinds).filter { $0 != candleKind && $0 != 0x45 }
+
+  /// Returns the kinds that a store with segment files of this version writes to the series.
+  func kinds(version: UInt8) -> [UInt8] {
+    version == 0 ? [] : kinds.filter { $0 != Self.candleKind || version >= 2 }
+  }
 
   /// Whether the rows live for only about a minute, so that compressing them is not worthwhile.
   var isShortLived: Bool { self == .outcomes }
@@ -43,7 +51,9 @@ enum FileSeries: UInt8, CaseIterable {
   private static let masks = allCases.map { $0.kinds.reduce(UInt128(0)) { $0 | 1 << UInt128($1) } }
 }
 
-/// A point between two steps of a commit or merge. Tests kill the process at each one.
+/// A point between two steps of a commit, a merge or a move to the archive. Tests kill the process at each one.
 enum SegmentStep: String, CaseIterable, Sendable {
-  case fileCreated, fileWritten, fileSynced, directorySynced, catalogWritten, flushed, fileRemoved
+  case fileCreated, fileReopened, fileWritten, fileSynced, directorySynced, catalogWritten, flushed,
+    fileRemoved
+  case indexRenamed
 }

@@ -66,10 +66,10 @@ public final class SegmentMerge {
   init(
     _ claim: SegmentCatalog.Claim, _ store: StateStore, rows: consuming MergedRows, isSweep: Bool
   ) throws(StorageError) {
-    let writer = try store.makeWriter(claim.entries[0].series)
+    bytes = claim.entries.reduce(0) { $0 + $1.bytes }
+    let writer = try store.makeWriter(claim.entries[0].series, bytes: isSweep ? 0 : bytes)
     work = Work(rows: rows, writer: writer)
     self.isSweep = isSweep
-    bytes = claim.entries.reduce(0) { $0 + $1.bytes }
     self.store = store
     self.claim = claim
   }
@@ -101,8 +101,8 @@ public final class SegmentMerge {
 extension StateStore {
   /// Short-lived files normally expire before there are this many, and are merged only beyond it.
   private static let shortLivedFilesMax = 128
-  /// The size limit of a merged event file. Its space is freed only when all of it has expired.
-  private static let eventFileBytes = 512 << 20
+  /// The size limit of a merged file before version 2, because older releases cannot back up larger ones.
+  private static let version1FileBytes = 4 << 30
 
   /// Starts a merge. Returns `nil` if none is due. Several merges may be in progress at once.
   ///
@@ -110,7 +110,7 @@ extension StateStore {
   public func mergeSegments(
     _ hasCapacity: (_ bytes: Int) -> Bool = { _ in true }
   ) throws(StorageError) -> SegmentMerge? {
-    let width = options.mergeWidth
+    let isVersion2 = segments.version.number >= 2
     for series in FileSeries.allCases where series.isShortLived {
       let merge = try recordingCorruption { () throws(StorageError) in
         try sweep(series, hasCapacity)
@@ -118,21 +118,10 @@ extension StateStore {
       if let merge { return merge }
     }
     for series in FileSeries.allCases {
-      let bytesMax = series == .history ? options.historyFileBytes : Self.eventFileBytes
       let claim = segments.claim(series) { files in
-        guard files.count >= (series.isShortLived ? Self.shortLivedFilesMax : width) else {
-          return []
-        }
-        for start in 0...files.count - width {
-          let run = files[start..<start + width].compactMap { $0 }
-          let bytes = run.reduce(0) { $0 + $1.bytes }
-          if run.count == width, run.allSatisfy({ $0.tier == run[0].tier }), bytes <= bytesMax,
-            hasCapacity(bytes)
-          {
-            return run
-          }
-        }
-        return []
+        // The newest event file may still grow.
+        let closed = series == .events && isVersion2 ? Array(files.dropLast()) : files
+        return inputs(among: closed, series, isVersion2, hasCapacity)
       }
       guard let claim else { continue }
       return try recordingCorruption { () throws(StorageError) in
@@ -140,6 +129,27 @@ extension StateStore {
       }
     }
     return nil
+  }
+
+  /// Returns the oldest files that are due for a merge. Files grow with each tier, so a store has
+  /// O(log n) of them until they reach their size limit.
+  private func inputs(
+    among files: [SegmentEntry?], _ series: FileSeries, _ isVersion2: Bool,
+    _ hasCapacity: (Int) -> Bool
+  ) -> [SegmentEntry] {
+    let width = options.mergeWidth
+    guard files.count >= (series.isShortLived ? Self.shortLivedFilesMax : width) else { return [] }
+    let historyBytesMax = min(options.historyFileBytes, isVersion2 ? .max : Self.version1FileBytes)
+    let bytesMax = series == .history ? historyBytesMax : Self.eventFileBytes
+    func size(_ run: [SegmentEntry]) -> Int { run.reduce(0) { $0 + $1.bytes } }
+    for start in 0...files.count - width {
+      var run = files[start..<start + width].compactMap { $0 }
+      guard run.count == width, run.allSatisfy({ $0.tier == run[0].tier }) else { continue }
+      // Every query reads each file of history, so its last tier takes as many inputs as fit.
+      while series == .history, size(run) > bytesMax { run.removeLast() }
+      if run.count > 1, size(run) <= bytesMax, hasCapacity(size(run)) { return run }
+    }
+    return []
   }
 
   /// How far merges lag, from 0 to 1000. It counts the history files that were never merged, because

@@ -1,7 +1,7 @@
 // SegmentWriter: writes a segment file from sorted row changes and from blocks of other files.
 //
 // Invariants: the file's checksum is computed as it is written, so snapshots need not read it; the
-// file is removed unless the catalog has adopted it.
+// bytes after the last `finish` are removed, and a file that was never finished is removed entirely.
 // Not here: the format (SegmentFile).
 
 import CRocksDB
@@ -9,7 +9,7 @@ import Disk
 import Wire
 
 /// A segment file that is being written.
-struct SegmentWriter: ~Copyable {
+struct SegmentWriter: ~Copyable, @unchecked Sendable {  // its buffers have no other references
   /// The size at which a block ends, before compression.
   static var blockBytes: Int { 8 << 10 }
 
@@ -24,118 +24,170 @@ struct SegmentWriter: ~Copyable {
       RowRecord.encode(key, value, into: records.extend(RowRecord.size(key, value)))
     }
 
-    mutating func list(_ handle: BlockHandle, first: RawBytes, last: RawBytes) {
-      (handle.encoded + first).withUnsafeBytes { add(last, $0) }
+    mutating func list(_ block: ListedBlock) {
+      (block.handle.encoded + block.first).withUnsafeBytes { add(block.last, $0) }
     }
 
-    var firstRecord: RowRecord { RowRecord(base: records.base) }
+    var isFull: Bool { records.count >= SegmentWriter.blockBytes }
     var lastKey: RawBytes { RowRecord(base: records.base + last).key }
+
+    /// Returns the listing of these records, which must list other blocks themselves.
+    func listing(at handle: BlockHandle) -> ListedBlock {
+      (handle, RowRecord(base: records.base).listedBlock.first, lastKey)
+    }
   }
 
+  let number: UInt64
   private let directory: String
-  private let number: UInt64
   private let series: FileSeries
-  private let file: any DiskFile
+  /// Whether the file has a second level of index blocks.
+  private let isDeep: Bool
+  private let file: AppendingFile
   private let reached: @Sendable (SegmentStep) -> Void
   private var data = Pending()
   private var index = Pending()
+  private var upper = Pending()
   private var root = Pending()
   private var compressed = RawBuffer()
-  /// The bytes that follow the `written` bytes of the file.
-  private var chunk: [UInt8] = []
-  private var written = 0
   private var checksum = FileChecksum()
-  private var isFinished = false
+  /// The bytes from the last root to the end of its trailer.
+  private var lastEnd: BlockHandle?
+  /// The number of calls to `finish` that have succeeded.
+  private(set) var finishCount = 0
 
+  /// - Parameter isCold: whether the file bypasses the page cache.
   init(
-    _ directory: String, number: UInt64, series: FileSeries, options: StateStoreOptions
+    _ directory: String, number: UInt64, series: FileSeries, isCold: Bool, isDeep: Bool,
+    options: StateStoreOptions
   ) throws(StorageError) {
-    file = try LinuxDisk().create(DiskPath.join(directory, SegmentFile.name(number)))
+    file = try AppendingFile(
+      creating: DiskPath.join(directory, SegmentFile.name(number)),
+      chunkBytes: FileChecksum.chunkBytes, isDirect: isCold)
     self.directory = directory
     self.number = number
     self.series = series
+    self.isDeep = isDeep
     reached = options.reached
     reached(.fileCreated)
   }
 
-  deinit { if !isFinished { try? LinuxDisk().remove(file.path) } }
+  deinit {
+    guard let lastEnd else {
+      try? LinuxDisk().remove(file.path)
+      return
+    }
+    let finished = lastEnd.offset + lastEnd.stored
+    if file.count > finished { file.truncate(to: finished) }
+  }
 
   /// The size of the blocks so far.
-  var bytes: Int { written + chunk.count }
+  var bytes: Int { file.count }
+
+  /// Whether the file is as this writer has left it, and nothing else links to it.
+  var isUnchanged: Bool { file.isUnchanged }
 
   /// Adds a change whose key follows all earlier ones.
   @inline(__always) mutating func add(_ key: RawBytes, _ value: RawBytes?) throws(StorageError) {
     data.add(key, value)
-    if data.records.count >= Self.blockBytes { try endData() }
+    if data.isFull { try endData() }
+  }
+
+  /// Adds sorted changes whose keys follow all earlier ones.
+  mutating func add(_ records: [RowRecord]) throws(StorageError) {
+    for position in records.indices {
+      // The records are scattered over their buffer.
+      if position + 8 < records.count { Memory.prefetch(records[position + 8].base, bytes: 128) }
+      try add(records[position].key, records[position].value)
+    }
   }
 
   /// Adds a data block of another file unchanged. Its keys must follow all earlier ones.
-  mutating func add(
-    _ stored: [UInt8], _ block: (handle: BlockHandle, first: RawBytes, last: RawBytes)
-  ) throws(StorageError) {
+  mutating func add(_ stored: [UInt8], _ block: ListedBlock) throws(StorageError) {
     try endData()
-    var handle = block.handle
-    handle.offset = bytes
+    var moved = block
+    moved.handle.offset = bytes
     try append(stored)
-    try list(handle, first: block.first, last: block.last)
+    try list(moved)
   }
 
-  /// Makes the file's contents durable. The caller must sync the directory, and remove the file if
-  /// it does not use it. Returns `nil` if nothing was added.
+  /// Makes the file complete and durable. Rows that are added afterwards need another call. The caller
+  /// must sync the directory, and remove the file if it does not use it. Returns `nil` if nothing was added.
   mutating func finish(tier: UInt8, stamp: Int64) throws(StorageError) -> SegmentEntry? {
     try endData()
     try endIndex()
+    try endUpper()
     guard root.records.count > 0 else { return nil }
-    try append(try put(root.records.bytes, compresses: true).encoded + SegmentFile.magic)
-    if !chunk.isEmpty { try writeChunk() }
+    let stored = Array(compress(root.records.bytes))
+    let handle = BlockHandle(
+      offset: bytes, stored: stored.count, plain: root.records.count, checksum: CRC32C.of(stored))
+    let end = stored + (lastEnd?.encoded ?? []) + handle.encoded + SegmentFile.magic
+    try append(end)
+    try file.flush()
     reached(.fileWritten)
     try file.sync()
     reached(.fileSynced)
+    var whole = checksum
+    file.withLastChunk { if !$0.isEmpty { whole.mix($0) } }
     let entry = SegmentEntry(
-      file: try SegmentFile(directory, number: number, bytes: written), series: series, tier: tier,
-      stamp: stamp, bytes: written, checksum: checksum.value, floor: [])
-    isFinished = true
+      file: try SegmentFile(directory, number: number, bytes: bytes), series: series, tier: tier,
+      stamp: stamp, bytes: bytes, checksum: whole.value, floor: [])
+    lastEnd = BlockHandle(
+      offset: handle.offset, stored: end.count, plain: end.count, checksum: CRC32C.of(end))
+    finishCount += 1
     return entry
   }
 
   private mutating func endData() throws(StorageError) {
     guard data.records.count > 0 else { return }
     let handle = try put(data.records.bytes, compresses: !series.isShortLived)
-    try list(handle, first: data.firstRecord.key, last: data.lastKey)
+    try list((handle, RowRecord(base: data.records.base).key, data.lastKey))
     data.records.removeAll()
   }
 
-  private mutating func list(
-    _ handle: BlockHandle, first: RawBytes, last: RawBytes
-  ) throws(StorageError) {
-    index.list(handle, first: first, last: last)
-    if index.records.count >= Self.blockBytes { try endIndex() }
+  private mutating func list(_ block: ListedBlock) throws(StorageError) {
+    index.list(block)
+    if index.isFull { try endIndex() }
   }
 
   private mutating func endIndex() throws(StorageError) {
-    guard index.records.count > 0, let listed = index.firstRecord.value else { return }
+    guard index.records.count > 0 else { return }
     let handle = try put(index.records.bytes, compresses: true)
-    root.list(handle, first: RawBytes(rebasing: listed[BlockHandle.size...]), last: index.lastKey)
+    if isDeep {
+      upper.list(index.listing(at: handle))
+    } else {
+      root.list(index.listing(at: handle))
+    }
     index.records.removeAll()
+    if upper.isFull { try endUpper() }
   }
 
-  /// Appends a block, compressed if that makes it smaller.
+  private mutating func endUpper() throws(StorageError) {
+    guard upper.records.count > 0 else { return }
+    var handle = try put(upper.records.bytes, compresses: true)
+    handle.listsIndexes = true
+    root.list(upper.listing(at: handle))
+    upper.records.removeAll()
+  }
+
+  /// Appends a block.
   private mutating func put(_ plain: RawBytes, compresses: Bool) throws(StorageError) -> BlockHandle
   {
-    var stored = plain
-    if compresses {
-      compressed.removeAll()
-      let capacity = LZ4_compressBound(Int32(plain.count))
-      let target = compressed.extend(Int(capacity))
-      let count = LZ4_compress_default(
-        plain.baseAddress?.assumingMemoryBound(to: CChar.self),
-        target.assumingMemoryBound(to: CChar.self), Int32(plain.count), capacity)
-      if count > 0, count < plain.count { stored = RawBytes(start: target, count: Int(count)) }
-    }
+    let stored = compresses ? compress(plain) : plain
     let handle = BlockHandle(
       offset: bytes, stored: stored.count, plain: plain.count, checksum: CRC32C.of(stored))
     try append(raw: stored)
     return handle
+  }
+
+  /// Returns the compressed bytes if they are fewer. They are valid until the next call.
+  private mutating func compress(_ plain: RawBytes) -> RawBytes {
+    compressed.removeAll()
+    let capacity = LZ4_compressBound(Int32(plain.count))
+    let target = compressed.extend(Int(capacity))
+    let count = LZ4_compress_default(
+      plain.baseAddress?.assumingMemoryBound(to: CChar.self),
+      target.assumingMemoryBound(to: CChar.self), Int32(plain.count), capacity)
+    return count > 0 && count < plain.count ? RawBytes(start: target, count: Int(count)) : plain
   }
 
   private mutating func append(_ bytes: [UInt8]) throws(StorageError) {
@@ -145,21 +197,7 @@ struct SegmentWriter: ~Copyable {
   }
 
   private mutating func append(raw bytes: RawBytes) throws(StorageError) {
-    var rest = bytes
-    while !rest.isEmpty {
-      let count = min(rest.count, FileChecksum.chunkBytes - chunk.count)
-      chunk.append(contentsOf: RawBytes(rebasing: rest[..<count]))
-      rest = RawBytes(rebasing: rest[count...])
-      if chunk.count == FileChecksum.chunkBytes { try writeChunk() }
-    }
-  }
-
-  private mutating func writeChunk() throws(StorageError) {
-    try file.write(chunk, at: written)
-    // Otherwise the whole file would reach the device at the sync, and delay the log's syncs.
-    file.beginWriteOut(at: written, count: chunk.count)
-    checksum.mix(chunk)
-    written += chunk.count
-    chunk.removeAll(keepingCapacity: true)
+    let file = file
+    try file.append(bytes) { checksum.mix($0) }
   }
 }

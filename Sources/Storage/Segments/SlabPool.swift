@@ -1,6 +1,6 @@
 // SlabPool: the memory of buffers, in huge pages that are reused.
 //
-// Inserting a row reads records all over its buffer. With ordinary pages, most of those reads miss
+// A commit reads records all over its buffer. With ordinary pages, most of those reads miss
 // the TLB, and every new buffer pays for its page faults again.
 // Invariant: the pool never shrinks. Its size is the most that buffers have used at one time, which
 // StoreBuffer limits.

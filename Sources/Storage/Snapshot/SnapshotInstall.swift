@@ -65,7 +65,7 @@ public final class SnapshotInstall {
   ///
   /// - Throws: `StorageError`. If the remainder does not fit on the disk (`isFull`), the partial
   ///   download is removed.
-  /// - Complexity: O(bytes of the local files).
+  /// - Complexity: O(bytes of the local files), except for the large files of an earlier download.
   public init(_ data: DataDirectory, manifest: SnapshotManifest) throws(StorageError) {
     guard manifest.contents.genesisHash == data.genesisHash else {
       throw StorageError(
@@ -95,6 +95,7 @@ public final class SnapshotInstall {
       try disk.makeDirectory(path)
       try IncomingSnapshot(name: name, manifest: manifest).write(data.path, disk)
       let old = earlier.map { DiskPath.join(data.path, $0.name) }
+      if let earlier, let old, old != present { keepLargeFiles(of: earlier.manifest, in: old) }
       try reuse([present] + snapshotDirectories() + (old.map { [$0] } ?? []))
       if let old, old != present { try disk.removeTree(old, gently: true) }
     }
@@ -199,11 +200,15 @@ public final class SnapshotInstall {
     try disk.syncDirectory(directory)
   }
 
-  /// Calls `finishFiles` for a RocksDB store, passing `read` a read-only view of the new store.
+  /// Calls `finishFiles` for a RocksDB store, passing `read` a read-only view of the new store. The
+  /// blocks of large files are not read again: a file that has its writer's checksum is intact.
   public func finish(
     reading read: (any RowReader) throws -> SnapshotContents
   ) throws(StorageError) {
-    try finishFiles { path in try StateStore.withReadOnly(path: path, read) }
+    try finishFiles { path in
+      try StateStore.withReadOnly(
+        path: path, checksTables: true, historyBytesMax: SnapshotManifest.File.smallBytesMax, read)
+    }
   }
 
   /// Abandons the install and removes the downloaded files.
@@ -272,16 +277,32 @@ public final class SnapshotInstall {
   }
 
   /// Keeps the complete files of an earlier attempt. Each is verified again, because a file name
-  /// can survive a crash without all of its data.
+  /// can survive a crash without all of its data. Large ones are left to the scrubber.
   private func keepCompleteFiles() throws(StorageError) {
     for (i, file) in manifest.files.enumerated() where try disk.exists(finalPath(i)) {
       let handle = try disk.open(finalPath(i), writable: true)
       try handle.sync()
-      if try FileChecksum.of(try handle.onDevice()) == (file.bytes, file.checksum) {
+      let found =
+        file.isLargeHistory
+        ? (try handle.size(), file.checksum) : try FileChecksum.of(try handle.onDevice())
+      if found == (file.bytes, file.checksum) {
         isDone[i] = true
       } else {
         try disk.remove(finalPath(i))
       }
+    }
+  }
+
+  /// Hard-links the large files that the download of another snapshot has completed, and therefore verified.
+  private func keepLargeFiles(of earlier: SnapshotManifest, in directory: String) {
+    let shared = Set(earlier.files.filter(\.isLargeHistory))
+    for (i, file) in manifest.files.enumerated() where shared.contains(file) {
+      let source = DiskPath.join(directory, file.name)
+      guard (try? disk.open(source, writable: false).size()) == file.bytes,
+        (try? disk.link(source, to: finalPath(i))) != nil
+      else { continue }
+      isDone[i] = true
+      bytesReused += file.bytes
     }
   }
 

@@ -55,6 +55,13 @@ public struct SnapshotManifest: Hashable, Sendable {
       self.bytes = bytes
       self.checksum = checksum
     }
+
+    static let smallBytesMax = 64 << 20
+
+    /// Whether this is a large history or segment file. Together they can take hours to read.
+    var isLargeHistory: Bool {
+      bytes > Self.smallBytesMax && (HistoryFiles.isName(name) || SegmentFile.isName(name))
+    }
   }
 
   static let magic: UInt64 = 0x4341_5354_4C45_534E  // "CASTLESN"
@@ -180,6 +187,8 @@ public struct FileChecksum {
   /// Adds the next chunk. Every chunk except the last must be `chunkBytes` long.
   public mutating func mix(_ chunk: [UInt8]) { state.mix(chunk) }
 
+  mutating func mix(_ chunk: UnsafeRawBufferPointer) { state.mix(chunk) }
+
   public var value: UInt128 { state.finish() }
 
   /// Returns the checksum of an in-memory buffer.
@@ -194,16 +203,16 @@ public struct FileChecksum {
     return checksum.value
   }
 
-  /// Returns the size and checksum of a file.
+  /// Returns the size and checksum of a file, or of its first `limit` bytes.
   ///
   /// - Complexity: O(n), with one chunk in memory at a time.
   static func of(
-    _ file: any DiskFile
+    _ file: any DiskFile, limit: Int = .max
   ) throws(StorageError) -> (bytes: Int, checksum: UInt128) {
     var checksum = FileChecksum()
     var offset = 0
     while true {
-      let chunk = try file.read(at: offset, count: chunkBytes)
+      let chunk = try file.read(at: offset, count: min(chunkBytes, limit - offset))
       if chunk.isEmpty { break }
       checksum.mix(chunk)
       offset += chunk.count

@@ -103,7 +103,7 @@ public final class SnapshotStore: Sendable {
       return try make(
         linking: { (path) throws(StorageError) in try store.checkpoint(to: path) },
         describe: {
-          try StateStore.withReadOnly(path: $0, checksTables: true, checksHistory: false, describe)
+          try StateStore.withReadOnly(path: $0, checksTables: true, historyBytesMax: 0, describe)
         })
     } catch {
       store.note(error)
@@ -200,9 +200,7 @@ public final class SnapshotStore: Sendable {
   /// Returns whether a file is a history or segment file over 64 MiB, which takes too long to verify while a
   /// caller waits. The live store shares the file and scrubs it incrementally.
   public func isLarge(_ snapshot: Snapshot, file: Int) -> Bool {
-    let file = snapshot.manifest.files[file]
-    return file.bytes > 64 << 20
-      && (HistoryFiles.isName(file.name) || SegmentFile.isName(file.name))
+    snapshot.manifest.files[file].isLargeHistory
   }
 
   /// Verifies one file against the manifest. Returns `nil` if it is intact.

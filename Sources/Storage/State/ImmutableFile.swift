@@ -19,10 +19,12 @@ final class ImmutableFile: Sendable {
   private let opened: Mutex<(handle: any DiskFile, inode: ino_t?)>
   private let firstDamage = Mutex<StorageError?>(nil)
 
-  /// - Parameter bytes: the size that the catalog lists, if any.
-  init(_ path: String, bytes: Int?) throws(StorageError) {
+  /// - Parameters:
+  ///   - bytes: the size that the catalog lists, if any.
+  ///   - mayBeLonger: ignores any bytes after those.
+  init(_ path: String, bytes: Int?, mayBeLonger: Bool = false) throws(StorageError) {
     let handle = try LinuxDisk().open(path, writable: false)
-    let size = try handle.size()
+    let size = min(try handle.size(), mayBeLonger ? bytes ?? .max : .max)
     if let bytes, size != bytes { throw Self.wrongSize(path, size, bytes) }
     (self.path, self.bytes) = (path, size)
     opened = Mutex((handle, try Self.status(path)?.st_ino))
@@ -37,7 +39,9 @@ final class ImmutableFile: Sendable {
   func note(_ damage: StorageError) { firstDamage.withLock { $0 = $0 ?? damage } }
 
   /// Reads the whole file and returns its `FileChecksum`.
-  func checksum() throws(StorageError) -> UInt128 { try FileChecksum.of(handle).checksum }
+  func checksum() throws(StorageError) -> UInt128 {
+    try FileChecksum.of(handle, limit: bytes).checksum
+  }
 
   /// Throws if the file is intact, but is not the one with the listed checksum.
   ///

@@ -42,7 +42,7 @@ public final class PinnedRows: @unchecked Sendable {  // handed over to one thre
   }
 
   private func cursors() throws(StorageError) -> [RowCursor] {
-    var cursors = RowBufferCursor.all(in: buffers, range)
+    var cursors = RowBufferCursor.all(in: buffers, range) { [$0.sorted(kind: $1)] }
     for entry in segments.reversed() { cursors.append(try entry.cursor(range, nil)) }
     cursors.append(tables)
     for file in history.reversed() {

@@ -10,7 +10,9 @@ import Disk
 extension StateStore {
   /// Opens the listed files, and lists the history files that were written since.
   func loadCatalogs() throws(StorageError) {
-    try segments.load(try ownRow(SegmentCatalog.key), from: path, isReadOnly: isReadOnly)
+    try segments.load(
+      try ownRow(SegmentCatalog.key), version: try ownRow(SegmentCatalog.versionKey), from: path,
+      isReadOnly: isReadOnly)
     let listed = try HistoryCatalog.decode(try ownRow(HistoryCatalog.key), of: path)
     try history.load(listed, isReadOnly: isReadOnly)
     try compareChecksums(bytesMax: ImmutableFile.comparedBytesMax)
@@ -47,11 +49,16 @@ extension StateStore {
   public func checkFiles() throws(StorageError) -> [String] {
     try recordingCorruption { () throws(StorageError) in
       var restored: [String] = []
-      // A file is not removed while it is referenced.
-      for entry in segments.entries where try entry.file.contents.restoreIfLost({ entry.checksum })
-      {
-        restored.append(entry.file.path)
+      func restore(where isIncluded: (FileSeries) -> Bool) throws(StorageError) {
+        // A file is not removed while it is referenced.
+        for entry in segments.entries where isIncluded(entry.series) {
+          if try entry.file.contents.restoreIfLost({ entry.checksum }) {
+            restored.append(entry.file.path)
+          }
+        }
       }
+      try restore { $0 != .events }
+      try eventWriter.withLock { _ throws(StorageError) in try restore { $0 == .events } }
       for file in history.inUse where try file.contents.restoreIfLost(file.checksum) {
         try history.reopen(file)
         restored.append(file.path)

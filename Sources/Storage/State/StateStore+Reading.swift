@@ -37,7 +37,7 @@ extension StateStore {
   ) throws(StorageError) {
     guard from.lexicographicallyPrecedes(upTo) else { return }
     let range = KeyRange(from: from, upTo: upTo, reverse: reverse)
-    var cursors = RowBufferCursor.all(in: memory, range)
+    var cursors = RowBufferCursor.all(in: memory, range) { $0.runs(kind: $1) }
     try recordingCorruption { () throws(StorageError) in
       cursors += try segments.cursors(range)
       cursors.append(try RocksCursor(self, range))
@@ -60,20 +60,6 @@ extension StateStore {
       value.refill(bytes)
       guard body(key, value) else { return }
     }
-  }
-}
-
-extension RowBufferCursor {
-  /// Returns a cursor for each kind of row that the buffers have in `range`, in the order of the buffers.
-  static func all(in buffers: [RowBuffer], _ range: KeyRange) -> [RowCursor] {
-    let (low, high) = range.kinds
-    var cursors: [RowCursor] = []
-    for buffer in buffers {
-      for kind in low...max(low, high) where buffer.has(kind: kind) {
-        cursors.append(RowBufferCursor(buffer, kind: kind, range))
-      }
-    }
-    return cursors
   }
 }
 

@@ -30,8 +30,10 @@ public struct StateStoreOptions: Sendable {
   public var openFilesMax = 256
   /// The free disk space that a compaction requires in addition to the size of its input.
   public var spareBytes = 8 << 20
-  /// The size limit of a history file. It must stay below tar's limit of 8 GiB per file.
-  public var historyFileBytes = 4 << 30
+  /// The size limit of a merged file of history. S3 allows 156 GiB in parts of the size that backups use.
+  public var historyFileBytes = 128 << 30
+  /// The size above which a merged file bypasses the page cache and has a second level of index blocks.
+  var largeFileBytes = 64 << 20
   /// The uncompressed size of an archive block, the unit in which rows are fetched.
   public var archiveBlockBytes = 64 << 10
   /// The approximate size of an archive object, the unit in which rows are uploaded.
@@ -58,6 +60,9 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
   /// Held while a batch is built and written, and while a checkpoint is created.
   private let writing = Mutex(())
   let segments = SegmentCatalog()
+  /// The writer of the newest event file, while commits continue it. Held during a commit, and by other
+  /// work that needs that file to keep its size. It is taken before `writing`.
+  let eventWriter = Mutex<SegmentWriter?>(nil)
   var options: StateStoreOptions { history.options }
   /// The gate that delays compactions until there is disk space. `nil` for a read-only store.
   private let room: OpaquePointer?
@@ -143,13 +148,14 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
   public static func withReadOnly<T>(
     path: String, isCompared: Bool = false, _ body: (any RowReader) throws -> T
   ) throws -> T {
-    try withReadOnly(path: path, checksTables: !isCompared, checksHistory: !isCompared, body)
+    try withReadOnly(
+      path: path, checksTables: !isCompared, historyBytesMax: isCompared ? 0 : .max, body)
   }
 
   /// Like `withReadOnly(path:isCompared:_:)`, but verifies RocksDB's tables and the other files
-  /// separately.
+  /// separately. Of the latter, it skips those above `historyBytesMax`.
   static func withReadOnly<T>(
-    path: String, checksTables: Bool, checksHistory: Bool, _ body: (any RowReader) throws -> T
+    path: String, checksTables: Bool, historyBytesMax: Int, _ body: (any RowReader) throws -> T
   ) throws -> T {
     var options = StateStoreOptions()
     options.cacheBytes = 8 << 20
@@ -169,9 +175,9 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     let store = StateStore(path: path, database: database, history: history, cache: cache)
     defer { store.close() }
     try store.loadCatalogs()
-    if checksHistory {
-      try history.check()
-      for entry in store.segments.entries { _ = try entry.file.verify() }
+    for file in history.inUse where file.bytes <= historyBytesMax { try file.check() }
+    for entry in store.segments.entries where entry.bytes <= historyBytesMax {
+      _ = try entry.file.verify()
     }
     return try body(store)
   }
@@ -267,12 +273,16 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     }
     guard let maker else { return [] }
     defer { rocksdb_checkpoint_object_destroy(maker) }
-    let entries = try writing.withLock { _ throws(StorageError) in
-      try call("cannot create a checkpoint in \(directory)") {
-        rocksdb_checkpoint_create(maker, directory, 0, &$0)
+    let entries = try eventWriter.withLock { open throws(StorageError) in
+      // The snapshot shares the file, so it must not grow any more.
+      open = nil
+      return try writing.withLock { _ throws(StorageError) in
+        try call("cannot create a checkpoint in \(directory)") {
+          rocksdb_checkpoint_create(maker, directory, 0, &$0)
+        }
+        // A file is not removed while it is referenced.
+        return segments.entries
       }
-      // A file is not removed while it is referenced.
-      return segments.entries
     }
     var files: [SnapshotManifest.File] = []
     for entry in entries {
@@ -292,6 +302,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
       rocksdb_cancel_all_background_work(database, 0)
       cr_room_end(room)
     }
+    eventWriter.withLock { $0 = nil }
     rocksdb_close(database)
     self.database = nil
     while let path = segments.takeRemovable() { try? LinuxDisk().remove(path) }

@@ -97,9 +97,9 @@ public final class StoreBuffer: RowReader {
   /// Tells another thread to commit `sealed` and to maintain the segment files. If it is `nil`,
   /// `write` does both.
   public var onSeal: (() -> Void)?
-  /// Whether history, events and outcomes go to segment files, which releases before behaviour
-  /// version 8 cannot read. A store that has such files ignores this and always writes them.
-  public var writesFiles = false
+  /// The version of the segment files that every node of the cluster can read, or 0 if some cannot
+  /// read any. A store never returns to an earlier version.
+  public var segmentVersion: UInt8 = 0
   /// The log index up to which changes have been accepted.
   public private(set) var waitingIndex: UInt64
   /// The archive blocks that failed reads needed. They are kept here because a read's caller does
@@ -139,7 +139,7 @@ public final class StoreBuffer: RowReader {
     waitingIndex = index
     // Without files, a buffer is a single RocksDB batch, which must be well below a memtable's size.
     let limit = store.options.bufferBytes
-    guard active.bytes >= (writesFiles ? limit : limit / 8) else { return }
+    guard active.bytes >= (segmentVersion > 0 ? limit : limit / 8) else { return }
     seal()
     guard onSeal != nil else {
       try writeOut()
@@ -154,7 +154,7 @@ public final class StoreBuffer: RowReader {
   @discardableResult public func seal() -> Int {
     guard !active.isEmpty || waitingIndex > sealedIndex else { return seals }
     let buffer = active
-    (buffer.index, buffer.writesFiles) = (waitingIndex, writesFiles)
+    (buffer.index, buffer.segmentVersion) = (waitingIndex, segmentVersion)
     sealed.state.withLock { state in
       state.buffers.insert(buffer, at: 0)
       state.bytes += buffer.bytes

@@ -175,21 +175,16 @@ public enum RowHash {
     }
 
     /// Mixes in bytes and their count, so that the boundary between two arrays affects the hash.
-    public mutating func mix(_ bytes: [UInt8]) {
+    public mutating func mix(_ bytes: [UInt8]) { bytes.withUnsafeBytes { mix($0) } }
+
+    public mutating func mix(_ bytes: UnsafeRawBufferPointer) {
       mix(UInt64(bytes.count))
-      bytes.withUnsafeBytes { p in
-        var i = 0
-        while i + 8 <= p.count {
-          mix(UInt64(bigEndian: p.loadUnaligned(fromByteOffset: i, as: UInt64.self)))
-          i += 8
-        }
-        var tail: UInt64 = 0
-        while i < p.count {
-          tail = tail << 8 | UInt64(p[i])
-          i += 1
-        }
-        mix(tail)
+      var i = 0
+      while i + 8 <= bytes.count {
+        mix(UInt64(bigEndian: bytes.loadUnaligned(fromByteOffset: i, as: UInt64.self)))
+        i += 8
       }
+      mix(bytes[i...].reduce(0) { $0 << 8 | UInt64($1) })
     }
 
     /// Returns the hash of the input so far. It is never zero.

@@ -78,7 +78,7 @@ struct Replay: ~Copyable {
     var updates: [MarketUpdate] = []
     _ = model.fold(events, into: &rows, updates: &updates)
     events.removeAll()
-    buffer.writesFiles = model.catalog.behaviour >= Behaviour.historySegments
+    buffer.segmentVersion = Behaviour.segmentVersion(at: model.catalog.behaviour)
     try buffer.write(rows, upTo: machine.marker.applied.index.value, at: model.stamp)
     buffer.remove(model.takeExpiredRows().map { ($0.from, $0.upTo) })
   }

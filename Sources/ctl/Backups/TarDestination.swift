@@ -14,8 +14,8 @@ import Wire
 final class TarDestination: BackupDestination {
   /// The alignment of headers and file contents.
   private static let block = 512
-  /// The limit of the 11-digit octal size field.
-  private static let fileBytesMax = 1 << 33
+  /// The limit of the 11-digit octal size field. A larger size is stored in binary, as GNU tar does.
+  private static let octalLimit = 1 << 33
 
   private struct Member {
     var name: String
@@ -71,7 +71,7 @@ final class TarDestination: BackupDestination {
       while case let header = try file.read(at: offset, count: Self.block),
         header.count == Self.block, header[0] != 0
       {
-        guard let size = Self.number(header[124..<136]),
+        guard let size = Self.size(header[124..<136]),
           Self.number(header[148..<156]) == Self.sum(header)
         else {
           throw StorageError(address, "is not a snapshot archive, or is corrupt at byte \(offset)")
@@ -96,7 +96,12 @@ final class TarDestination: BackupDestination {
 
   private static func number(_ bytes: ArraySlice<UInt8>) -> Int? {
     let digits = text(bytes).filter { $0 != " " }
-    return Int(digits, radix: 8).flatMap { (0...fileBytesMax).contains($0) ? $0 : nil }
+    return Int(digits, radix: 8).flatMap { (0...octalLimit).contains($0) ? $0 : nil }
+  }
+
+  private static func size(_ bytes: ArraySlice<UInt8>) -> Int? {
+    guard bytes.starts(with: [0x80, 0, 0, 0, 0, 0]) else { return number(bytes) }
+    return bytes.suffix(6).reduce(0) { $0 << 8 | Int($1) }
   }
 
   private static func padded(_ bytes: Int) -> Int { (bytes + block - 1) / block * block }
@@ -122,7 +127,7 @@ final class TarDestination: BackupDestination {
     }
     guard let header = Self.header(name, bytes: end - start) else {
       throw CtlFailure(
-        "\(address): \(name) exceeds the size or name limit of a tar archive; save to a folder")
+        "\(address): \(name) exceeds the name limit of a tar archive; save to a folder")
     }
     try storage { () throws(StorageError) in try file.write(header, at: start - Self.block) }
     partial?.bytes = start + Self.padded(end - start)
@@ -167,12 +172,12 @@ final class TarDestination: BackupDestination {
     } + [UInt8](repeating: 0, count: 2 * block)
   }
 
-  /// Returns `nil` if the name or size exceeds the limits of the format.
-  private static func header(_ name: String, bytes: Int) -> [UInt8]? {
+  /// Returns `nil` if the name exceeds the limits of the format.
+  static func header(_ name: String, bytes: Int) -> [UInt8]? {
     let slash = name.lastIndex(of: "/")
     let folder = slash.map { Array(name[..<$0].utf8) } ?? []
     let last = Array((slash.map { name[name.index(after: $0)...] } ?? name[...]).utf8)
-    guard folder.count <= 155, last.count <= 100, bytes < fileBytesMax else { return nil }
+    guard folder.count <= 155, last.count <= 100 else { return nil }
     var header = [UInt8](repeating: 0, count: block)
     func put(_ text: some Sequence<UInt8>, at offset: Int) {
       for (index, byte) in text.enumerated() { header[offset + index] = byte }
@@ -184,7 +189,8 @@ final class TarDestination: BackupDestination {
     put(last, at: 0)
     put("0000600".utf8, at: 100)
     for owner in [108, 116] { put("0000000".utf8, at: owner) }
-    put(octal(bytes, digits: 11), at: 124)
+    let binary = [0x80, 0, 0, 0] + Packer.bytes(8) { $0.u64(UInt64(bytes)) }
+    put(bytes < octalLimit ? octal(bytes, digits: 11) : binary, at: 124)
     put(octal(time(nil), digits: 11), at: 136)
     put("0".utf8, at: 156)
     put("ustar\u{0}00".utf8, at: 257)

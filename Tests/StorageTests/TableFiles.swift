@@ -1,0 +1,61 @@
+// TableFiles: writes history files as releases 0.2 and 0.3 did, and archives history into memory.
+
+import CRocksDB
+import Disk
+import Wire
+
+@testable import Storage
+
+extension StateStore {
+  /// Adds a history file. It replaces the files of any earlier `moves`, like a merge.
+  func addHistoryFile(_ rows: [RowChange], moves: ClosedRange<UInt32>? = nil) throws {
+    let moves = moves ?? history.nextMove...history.nextMove
+    let writer = try TableWriter(history.temporary(moves), cache: history.cache)
+    for row in rows { try writer.put(row) }
+    try writer.finish()
+    _ = try history.take(writer.path, moves: moves)
+    try listHistory()
+    try history.removeReplaced()
+  }
+
+  /// Replaces the segment files from before `end` with a history file.
+  func convertSegments(before end: Int64) throws {
+    let old = Array(segments.entries.filter { $0.series == .history }.prefix { $0.stamp < end })
+    guard !old.isEmpty else { return }
+    var rows = try MergedRows(old)
+    try addHistoryFile(try rows.copyRows(.max).map { RowChange(key: $0.key, value: $0.value) })
+    try changeCatalog { entries, _ in
+      entries.removeAll { entry in old.contains { $0.file === entry.file } }
+    }
+    try flush()
+  }
+
+  /// Compacts all of RocksDB's tables.
+  func compact() { rocksdb_compact_range(opened, nil, 0, nil, 0) }
+
+  /// Runs a read, and fetches each archive block that it needs from `objects`.
+  func fetching<Value>(from objects: [String: [UInt8]], _ read: () throws -> Value) throws -> Value
+  {
+    while true {
+      do { return try read() } catch let error as StorageError {
+        guard let block = error.missing, let object = objects[block.object] else { throw error }
+        try archiveCache.keep(block, Array(object[block.offset...].prefix(block.length)))
+      }
+    }
+  }
+}
+
+extension ArchiveWriter {
+  /// Runs to the end, or until `limit` objects have been stored, and returns the objects by name.
+  func run(limit: Int = .max) throws -> [String: [UInt8]] {
+    var objects: [String: [UInt8]] = [:]
+    while objects.count < limit {
+      switch try step() {
+      case .goOn: break
+      case .store(let object): objects[object.name] = object.bytes
+      case .done: return objects
+      }
+    }
+    return objects
+  }
+}
