@@ -11,65 +11,87 @@ import Wire
 /// Reference data that is small and rarely changes. Copying is O(1); the first change after a copy
 /// is O(n).
 public struct Catalog: Sendable {
-  /// All symbols, in id order.
-  public private(set) var symbols: [SymbolInfo] = []
-  /// All assets, in id order.
-  public private(set) var assets: [AssetInfo] = []
-  /// The deposit and withdrawal networks, ordered by asset and name.
-  public private(set) var networks: [Network] = []
-  /// Accounts, keys and users. All copies of the catalog share it.
-  public let directory: Directory
-
-  private var symbolAt: [SymbolID: Int] = [:]
-  private var symbolNamed: [String: Int] = [:]
-  private var assetNamed: [String: Int] = [:]
-  private struct Terms: Hashable {
+  fileprivate struct Terms: Hashable {
     var account: AccountID
     var symbol: SymbolID
   }
 
-  private var commissions: [Terms: Commission] = [:]
-  /// The accounts that have a commission override on each symbol.
-  private var overrideAccounts: [SymbolID: [AccountID]] = [:]
+  fileprivate struct Contents {
+    var symbols: [SymbolInfo] = []
+    var assets: [AssetInfo] = []
+    var networks: [Network] = []
+    var symbolAt: [SymbolID: Int] = [:]
+    var symbolNamed: [String: Int] = [:]
+    var assetNamed: [String: Int] = [:]
+    var commissions: [Terms: Commission] = [:]
+    /// The accounts that have a commission override on each symbol.
+    var overrideAccounts: [SymbolID: [AccountID]] = [:]
+    var discount = DiscountSettings.none
+    var behaviour = Behaviour.first
+    var disabledFeatures: Features = []
+  }
+
+  /// Every request copies the catalog several times, which must cost only one reference.
+  private final class Shared: Sendable {
+    let contents: Contents
+    let directory: Directory
+
+    init(_ contents: Contents, _ directory: Directory) {
+      (self.contents, self.directory) = (contents, directory)
+    }
+  }
+
+  private var shared: Shared
+
+  /// All symbols, in id order.
+  public var symbols: [SymbolInfo] { shared.contents.symbols }
+  /// All assets, in id order.
+  public var assets: [AssetInfo] { shared.contents.assets }
+  /// The deposit and withdrawal networks, ordered by asset and name.
+  public var networks: [Network] { shared.contents.networks }
+  /// Accounts, keys and users. All copies of the catalog share it.
+  public var directory: Directory { shared.directory }
   /// The discount asset and its commission factor.
-  public private(set) var discount = DiscountSettings.none
+  public var discount: DiscountSettings { shared.contents.discount }
   /// The behaviour version in force.
-  public private(set) var behaviour = Behaviour.first
+  public var behaviour: UInt32 { shared.contents.behaviour }
   /// The features that an operator has disabled.
-  public private(set) var disabledFeatures: Features = []
+  public var disabledFeatures: Features { shared.contents.disabledFeatures }
 
   /// An empty catalog.
-  public init() { directory = Directory(accounts: nil) }
+  public init() { shared = Shared(Contents(), Directory(accounts: nil)) }
 
   /// Loads the definitions from the engine's rows. If `accounts` is given, shares that register
   /// instead of loading accounts and keys. Throws if a row cannot be read or decoded.
   public init(rows: any RowReader, accounts: AccountRegister? = nil) throws {
-    directory = Directory(accounts: accounts)
+    var contents = Contents()
     for asset in try rows.collect(prefix: EngineRows.assetPrefix, EngineRows.decodeAsset) {
-      put(asset: asset)
+      contents.put(asset: asset)
     }
     for symbol in try rows.collect(prefix: EngineRows.symbolPrefix, EngineRows.decodeSymbol) {
-      put(symbol: symbol)
+      contents.put(symbol: symbol)
     }
-    for entry in try rows.collect(
-      prefix: EngineRows.commissionPrefix, EngineRows.decodeCommission)
+    for entry in try rows.collect(prefix: EngineRows.commissionPrefix, EngineRows.decodeCommission)
     {
-      put(entry)
+      contents.put(entry)
     }
-    networks = try rows.collect(prefix: EngineRows.networkPrefix, EngineRows.decodeNetwork)
+    contents.networks = try rows.collect(prefix: EngineRows.networkPrefix, EngineRows.decodeNetwork)
     if let row = try rows.row(EngineRows.settingsKey) {
       let settings = try EngineRows.decodeSettings(value: row)
-      discount = settings.discount
-      (behaviour, disabledFeatures) = (settings.behaviour, settings.disabledFeatures)
+      contents.discount = settings.discount
+      (contents.behaviour, contents.disabledFeatures) = (
+        settings.behaviour, settings.disabledFeatures
+      )
     }
+    shared = Shared(contents, Directory(accounts: accounts))
     try directory.load(rows)
   }
 
   /// Applies an event. Returns true if existing copies of the catalog are now stale.
   public mutating func fold(_ event: Event) -> Bool {
     switch event {
-    case .assetAdded(let asset): put(asset: asset)
-    case .symbolChanged(let symbol): put(symbol: symbol)
+    case .assetAdded(let asset): change { $0.put(asset: asset) }
+    case .symbolChanged(let symbol): change { $0.put(symbol: symbol) }
     case .accountChanged(let account):
       directory.put(account)
       return false
@@ -79,11 +101,13 @@ public struct Catalog: Sendable {
     case .people(let event):
       directory.fold(event)
       return false
-    case .commissionChanged(let entry): put(entry)
-    case .discountChanged(let discount): self.discount = discount
+    case .commissionChanged(let entry): change { $0.put(entry) }
+    case .discountChanged(let discount): change { $0.discount = discount }
     case .settingsChanged(let settings):
-      (behaviour, disabledFeatures) = (settings.behaviour, settings.disabledFeatures)
-    case .money(.networkChanged(let network)): put(network)
+      change {
+        ($0.behaviour, $0.disabledFeatures) = (settings.behaviour, settings.disabledFeatures)
+      }
+    case .money(.networkChanged(let network)): change { $0.put(network) }
     default: return false
     }
     return true
@@ -92,13 +116,19 @@ public struct Catalog: Sendable {
   // MARK: Lookups, all O(1)
 
   /// The symbol with this id.
-  public func symbol(_ id: SymbolID) -> SymbolInfo? { symbolAt[id].map { symbols[$0] } }
+  public func symbol(_ id: SymbolID) -> SymbolInfo? {
+    shared.contents.symbolAt[id].map { symbols[$0] }
+  }
   /// The symbol with this name, in upper case as stored.
-  public func symbol(named name: String) -> SymbolInfo? { symbolNamed[name].map { symbols[$0] } }
+  public func symbol(named name: String) -> SymbolInfo? {
+    shared.contents.symbolNamed[name].map { symbols[$0] }
+  }
   /// The asset with this id.
   public func asset(_ id: AssetID) -> AssetInfo? { assets.asset(id) }
   /// The asset with this name.
-  public func asset(named name: String) -> AssetInfo? { assetNamed[name].map { assets[$0] } }
+  public func asset(named name: String) -> AssetInfo? {
+    shared.contents.assetNamed[name].map { assets[$0] }
+  }
 
   /// Returns the asset's network with this name. Without a name, returns its default or only
   /// network.
@@ -122,14 +152,14 @@ public struct Catalog: Sendable {
 
   /// Returns whether the account has its own rates on the symbol, which replace its fee tier.
   public func hasOwnRates(_ account: AccountID, _ symbol: SymbolID) -> Bool {
-    commissions[Terms(account: account, symbol: symbol)] != nil
+    shared.contents.commissions[Terms(account: account, symbol: symbol)] != nil
   }
 
   /// Returns the account's commission rates on the symbol without its fee tier, which
   /// `FeeStanding.commission` adds.
   public func commission(_ account: AccountID, _ symbol: SymbolInfo) -> Commission {
-    commissions[Terms(account: account, symbol: symbol.id)]
-      ?? commissions[Terms(account: .operator, symbol: symbol.id)]
+    shared.contents.commissions[Terms(account: account, symbol: symbol.id)]
+      ?? shared.contents.commissions[Terms(account: .operator, symbol: symbol.id)]
       ?? Commission(
         standard: CommissionRates(maker: symbol.makerRate, taker: symbol.takerRate))
   }
@@ -137,8 +167,8 @@ public struct Catalog: Sendable {
   /// Returns the symbol's commission overrides in account order. The entry for `.operator` applies
   /// to all accounts without their own.
   public func commissions(of symbol: SymbolID) -> [AccountCommission] {
-    (overrideAccounts[symbol] ?? []).sorted().compactMap { account in
-      commissions[Terms(account: account, symbol: symbol)].map {
+    (shared.contents.overrideAccounts[symbol] ?? []).sorted().compactMap { account in
+      shared.contents.commissions[Terms(account: account, symbol: symbol)].map {
         AccountCommission(account: account, symbol: symbol, commission: $0)
       }
     }
@@ -150,10 +180,19 @@ public struct Catalog: Sendable {
     return parent == .operator ? account : parent
   }
 
-  // MARK: Changes
+  private mutating func change(_ body: (inout Contents) -> Void) {
+    var contents = shared.contents
+    let directory = shared.directory
+    // Release the arrays, so that they are copied only if another catalog shares them.
+    shared = Shared(Contents(), directory)
+    body(&contents)
+    shared = Shared(contents, directory)
+  }
+}
 
-  private mutating func put(_ entry: AccountCommission) {
-    let terms = Terms(account: entry.account, symbol: entry.symbol)
+extension Catalog.Contents {
+  fileprivate mutating func put(_ entry: AccountCommission) {
+    let terms = Catalog.Terms(account: entry.account, symbol: entry.symbol)
     if entry.commission == .ended {
       commissions[terms] = nil
       overrideAccounts[entry.symbol]?.removeAll { $0 == entry.account }
@@ -165,19 +204,19 @@ public struct Catalog: Sendable {
     commissions[terms] = entry.commission
   }
 
-  private mutating func put(_ network: Network) {
+  fileprivate mutating func put(_ network: Network) {
     func isBefore(_ a: Network, _ b: Network) -> Bool { (a.asset, a.name) < (b.asset, b.name) }
     let at = networks.firstIndex { !isBefore($0, network) } ?? networks.count
     let isKnown = at < networks.count && !isBefore(network, networks[at])
     networks.replaceSubrange(at..<(isKnown ? at + 1 : at), with: [network])
   }
 
-  private mutating func put(asset: AssetInfo) {
+  fileprivate mutating func put(asset: AssetInfo) {
     let at = Self.place(asset, at: assets.position(of: asset.id), in: &assets)
     assetNamed[asset.name] = at
   }
 
-  private mutating func put(symbol: SymbolInfo) {
+  fileprivate mutating func put(symbol: SymbolInfo) {
     let at = Self.place(symbol, at: symbolAt[symbol.id], in: &symbols)
     symbolAt[symbol.id] = at
     symbolNamed[symbol.name] = at

@@ -19,7 +19,7 @@ extension RowBatch {
   /// Adds a row whose key and value are encoded in place.
   @inline(__always)
   mutating func put(_ value: some PackedRowValue, key: (inout Packer) -> Void) {
-    put(atMost: MarketRows.rowBytesMax, key: key, value: value.pack)
+    add(atMost: MarketRows.rowBytesMax, key: key, value: value.pack)
   }
 }
 

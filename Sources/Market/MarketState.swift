@@ -55,11 +55,8 @@ public struct MarketState {
       let entry = events.entries[position]
       advance(to: entry.stamp, into: &rows, updates: &updates)
       self.events.begin(entry, into: &rows)
-      var ordinal: UInt32 = 0
-      for event in events.events(of: position) {
-        self.events.note(event)
-        fold(event, entry, ordinal, into: &rows, updates: &updates)
-        ordinal += 1
+      for place in events.positions(of: position) {
+        fold(place, of: events, entry, into: &rows, updates: &updates)
       }
       endAggregate(into: &rows, updates: &updates)
       endLevels(updates: &updates)
@@ -81,24 +78,44 @@ public struct MarketState {
     findDeadline()
   }
 
+  /// Applies the event at `place` in a batch.
   private mutating func fold(
-    _ event: Event, _ entry: EventBatch.Entry, _ ordinal: UInt32, into rows: inout RowBatch,
+    _ place: Int, of batch: EventBatch, _ entry: EventBatch.Entry, into rows: inout RowBatch,
     updates: inout [MarketUpdate]
   ) {
-    if case .trade(let trade) = event {
-      endLevels(updates: &updates)
-      fold(trade, into: &rows, updates: &updates)
-      return
-    }
-    endAggregate(into: &rows, updates: &updates)
-    if case .levelChanged(let change) = event {
-      fold(change, stamp: entry.stamp, updates: &updates)
-      return
-    }
-    endLevels(updates: &updates)
+    var (endsAggregate, endsLevels) = (true, true)
+    batch.read(
+      place,
+      accepted: {
+        events.note(accepted: $0)
+        history.accepted($0, into: &rows)
+      },
+      trade: {
+        events.note($0)
+        endLevels(updates: &updates)
+        fold($0, into: &rows, updates: &updates)
+        endsAggregate = false
+      },
+      closed: {
+        events.note(closed: $0, $1)
+        history.note($0)
+      },
+      level: {
+        endAggregate(into: &rows, updates: &updates)
+        fold($0, stamp: entry.stamp, updates: &updates)
+        endsLevels = false
+      }, balance: { events.note($0) },
+      other: { fold($0, entry, UInt32(place - entry.firstEvent), into: &rows) })
+    if endsAggregate, aggregate != nil { endAggregate(into: &rows, updates: &updates) }
+    if endsLevels { endLevels(updates: &updates) }
+  }
+
+  /// Applies an infrequent event, which is number `ordinal` of its entry.
+  private mutating func fold(
+    _ event: Event, _ entry: EventBatch.Entry, _ ordinal: UInt32, into rows: inout RowBatch
+  ) {
+    events.note(event)
     switch event {
-    case .orderAccepted(let order): history.accepted(order, into: &rows)
-    case .orderClosed(let order, _): history.note(order)
     case .fundsMoved(let funds):
       history.moved(funds, index: entry.index, ordinal: ordinal, into: &rows)
     case .symbolChanged(let info): if positions[info.id] == nil { add(SymbolMarket(info)) }
@@ -113,7 +130,8 @@ public struct MarketState {
     case .settingsChanged(let settings): fees.note(settings)
     case .money(.depositChanged(let deposit)): history.changed(deposit, into: &rows)
     case .people(.recorded(let record)): history.recorded(record, into: &rows)
-    case .trade, .levelChanged, .balanceChanged, .commissionChanged, .discountChanged,
+    case .orderAccepted, .orderClosed, .trade, .levelChanged, .balanceChanged, .commissionChanged,
+      .discountChanged,
       .feeScheduleChanged, .assetAdded, .accountChanged, .keyChanged, .money, .people:
       break
     }

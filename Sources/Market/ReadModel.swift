@@ -48,13 +48,17 @@ public final class ReadModel {
     _ events: EventBatch, into batch: inout RowBatch, updates: inout [MarketUpdate]
   ) -> Bool {
     var changed = false
-    for event in events.events {
+    var unread = 0
+    for position in events.infrequentPositions {
+      operatorRows.note(events, unread..<position, behaviour: catalog.behaviour, into: &batch)
+      unread = position + 1
+      let event = events.events[position]
       if catalog.fold(event) { changed = true }
       search.note(event)
-      operatorRows.note(event, behaviour: catalog.behaviour, into: &batch)
       if case .settingsChanged(let settings) = event { listWithdrawals(settings, into: &batch) }
       if case .people(.recorded) = event { removeOldRecords(into: &batch) }
     }
+    operatorRows.note(events, unread..<events.count, behaviour: catalog.behaviour, into: &batch)
     operatorRows.store(into: &batch)
     market.fold(events, into: &batch, updates: &updates)
     for entry in events.entries {

@@ -30,8 +30,7 @@ struct SymbolMarket {
 
   private var stateIsDirty = false
   private var candlesAreDirty = false
-  private var dirtyLevels: [LevelKey] = []
-  private var dirtyLevelSet: Set<LevelKey> = []
+  private var dirtyLevels = DistinctNumbers()
 
   init(_ info: SymbolInfo) {
     id = info.id
@@ -83,8 +82,7 @@ struct SymbolMarket {
     depth.apply(change)
     window.note(change, stamp: stamp)
     deadline = min(deadline, window.end)
-    let name = LevelKey(change.side, change.price)
-    if dirtyLevelSet.insert(name).inserted { dirtyLevels.append(name) }
+    dirtyLevels.insert(LevelKey(change.side, change.price).raw)
   }
 
   /// Applies a trade. Call `advance` with its entry's timestamp first.
@@ -135,18 +133,23 @@ struct SymbolMarket {
   mutating func store(into rows: inout RowBatch) {
     guard stateIsDirty else { return }
     stateIsDirty = false
-    var state = MarketRows.start()
-    state.i64(lastStamp)
-    state.i64(depth.lastUpdateID)
-    state.i64(nextAggregate)
-    window.encode(into: &state)
-    rows.put(MarketRows.key(MarketRows.statePrefix, id).bytes, state.bytes)
-    for name in dirtyLevels {
+    rows.add(
+      atMost: MarketRows.rowBytesMax + window.encodedBytes,
+      key: { $0.key(MarketRows.statePrefix, id.value) },
+      value: {
+        $0.u8(MarketRows.version)
+        $0.i64(lastStamp)
+        $0.i64(depth.lastUpdateID)
+        $0.i64(nextAggregate)
+        window.encode(into: &$0)
+      })
+    for raw in dirtyLevels.numbers {
+      let name = LevelKey(raw: raw)
       let quantity = depth.quantity(name)
       if quantity == 0 {
         rows.delete(atMost: MarketRows.keyBytesMax) { $0.key(MarketRows.levelPrefix, id, name.raw) }
       } else {
-        rows.put(
+        rows.add(
           atMost: MarketRows.rowBytesMax, key: { $0.key(MarketRows.levelPrefix, id, name.raw) },
           value: {
             $0.u8(MarketRows.version)
@@ -154,8 +157,7 @@ struct SymbolMarket {
           })
       }
     }
-    dirtyLevels.removeAll(keepingCapacity: true)
-    dirtyLevelSet.removeAll(keepingCapacity: true)
+    dirtyLevels.removeAll()
     guard candlesAreDirty else { return }
     candlesAreDirty = false
     for run in candles { put(run, into: &rows) }

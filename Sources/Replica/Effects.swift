@@ -35,35 +35,6 @@ public struct Submission: Sendable {
   }
 }
 
-/// The result of a write, as far as this node knows.
-public enum Outcome: Hashable, Sendable {
-  /// The write was applied, or rejected by `apply`, at log index `index` with timestamp `stamp`.
-  case reply(Reply, index: UInt64, stamp: Int64)
-  /// The write was not executed and never will be, because the log's time at `index` is past its
-  /// deadline.
-  case expired(index: UInt64)
-  /// The write may have been executed, or may still be. This is also the result when the deadline
-  /// passed longer ago than the outcome retention (60 s), so that an earlier attempt cannot be
-  /// ruled out, and when the first reply to a retry cannot be read.
-  case unknown
-  /// The write was not executed: this node rejected it before passing it on. If it may be a
-  /// retry, no copy of it was committed before it arrived.
-  case overloaded
-  /// The write was rejected without being logged, for the given one-sentence reason.
-  case refused(String)
-}
-
-/// The response to a `Submission`.
-public struct Completion: Sendable {
-  public var ticket: UInt64
-  public var outcome: Outcome
-
-  public init(ticket: UInt64, outcome: Outcome) {
-    self.ticket = ticket
-    self.outcome = outcome
-  }
-}
-
 /// The results of committed entries, ready to be published. They may reach the disk only once
 /// `Effects.commitUpTo` covers them.
 public struct AppliedBatch: Sendable {

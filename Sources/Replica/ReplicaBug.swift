@@ -53,8 +53,6 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
   case admitsUnpaced
   /// Makes all accounts share one rate limit for cancels.
   case sharesCancelReserve
-  /// Reads the first reply to a retry before its row has been passed to the store.
-  case readsOutcomeEarly
   /// Rejects a retry as overloaded without checking whether it was executed.
   case shedsRetries
 }

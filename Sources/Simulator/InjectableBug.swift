@@ -57,7 +57,7 @@ package struct InjectableBug: Sendable {
     "raft:countRemovedLeader", "raft:keepTruncatedConfiguration",
     "raft:changeBeforeTermCommit", "raft:voteUnreadably", "raft:suspectCampaigns",
     "raft:heartbeatByIndex", "replica:learnersCountInHash",
-    "replica:forgetsContradictions", "replica:installsOlder", "replica:readsOutcomeEarly",
+    "replica:forgetsContradictions", "replica:installsOlder",
   ]
 
   static let focuses: [String: [FaultKind]] = [

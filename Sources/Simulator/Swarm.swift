@@ -48,6 +48,14 @@ struct Swarm {
     var outcomesMax: Int?
   }
 
+  /// The nodes that should lead.
+  struct LeaderPreference {
+    /// Leader priorities by node position. Empty if all are equal.
+    var priorities: [UInt8] = []
+    /// The number of election timeouts before a leader transfers leadership to a preferred node.
+    var stableTimeouts = 10
+  }
+
   /// Snapshot frequency and transfer settings.
   struct Snapshots {
     var every: UInt64 = 0
@@ -90,10 +98,7 @@ struct Swarm {
   /// How long the log is retained for an unresponsive member, in microseconds.
   var floor: Int64 = 600_000_000
   var hashInterval: UInt64 = 64
-  /// Leader priorities by node position. Empty if all are equal.
-  var priorities: [UInt8] = []
-  /// The number of election timeouts before a leader transfers leadership to a preferred node.
-  var stableTimeouts = 10
+  var preference = LeaderPreference()
   var batching = Batching()
   var snapshots = Snapshots()
   var network = NetworkConditions()
@@ -180,8 +185,10 @@ struct Swarm {
 
   private mutating func drawPriorities(_ random: inout SeededRandom) {
     guard random.chance(20) else { return }
-    priorities = (0..<nodes + spares).map { _ in random.pick([0, 50, 100, 100, 200, 255]) }
-    stableTimeouts = random.pick([2, 5, 10])
+    preference.priorities = (0..<nodes + spares).map { _ in
+      random.pick([0, 50, 100, 100, 200, 255])
+    }
+    preference.stableTimeouts = random.pick([2, 5, 10])
   }
 
   private mutating func drawTimes(_ random: inout SeededRandom) {
@@ -224,9 +231,9 @@ struct Swarm {
       heartbeatTicks: heartbeatTicks, electionTicks: electionTicks, silenceTicks: silenceTicks,
       entriesPerAppendMax: batching.entriesPerAppend, bytesPerAppendMax: batching.bytesPerAppend,
       inflightAppendsMax: batching.inflightAppends, windowBytesMax: batching.windowBytes,
-      priority: position < priorities.count ? priorities[position] : 100,
+      priority: position < preference.priorities.count ? preference.priorities[position] : 100,
       logRetentionTicks: Int(floor / tick),
-      stableTicks: stableTimeouts * electionTicks)
+      stableTicks: preference.stableTimeouts * electionTicks)
   }
 
   /// Returns the settings of the node at `position`.
@@ -252,7 +259,8 @@ struct Swarm {
       + " hashes=\(hashInterval) trailing=\(trailingBytes) retained=\(retainedBytes) floor=\(floor)"
       + (raiseAfter == nil ? "" : " version=\(genesisBehaviour) old=\(oldBinaries.values.sorted())")
       + (replacesAllNodes ? " renews" : "")
-      + (priorities.isEmpty ? "" : " priorities=\(priorities)/\(stableTimeouts)")
+      + (preference.priorities.isEmpty
+        ? "" : " priorities=\(preference.priorities)/\(preference.stableTimeouts)")
       + " inOrder=\(network.inOrder) bytes=\(network.asBytes) flush=\(batchesPerFlush) clients=\(clients)"
       + " faults=\(faults.map(\.rawValue).joined(separator: ","))"
   }

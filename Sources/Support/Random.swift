@@ -3,6 +3,7 @@
 // Not here: randomness in the replicated state (there is none).
 
 import COpenSSL
+import Synchronization
 
 /// Cryptographic randomness.
 public enum Random {
@@ -16,6 +17,18 @@ public enum Random {
     }
   }
 
+  /// Like `bytes`, but from a stock in memory, because a call to libcrypto takes over a microsecond.
+  /// Use it for ids, never for secrets.
+  public static func idBytes(_ count: Int) -> [UInt8] {
+    stock.withLock { stock in
+      if stock.count < count { stock = bytes(max(count, 4096)) }
+      defer { stock.removeLast(count) }
+      return Array(stock.suffix(count))
+    }
+  }
+
+  private static let stock = Mutex<[UInt8]>([])
+
   /// Returns `count` characters chosen uniformly from `[A-Za-z0-9]`.
   public static func alphanumeric(_ count: Int) -> String {
     String(decoding: letters(count), as: UTF8.self)
@@ -25,7 +38,7 @@ public enum Random {
   public static func u64() -> UInt64 { bytes(8).reduce(0) { $0 << 8 | UInt64($1) } }
 
   /// Like `alphanumeric`, but returns bytes.
-  public static func letters(_ count: Int) -> [UInt8] {
+  public static func letters(_ count: Int, from bytes: (Int) -> [UInt8] = bytes) -> [UInt8] {
     var letters: [UInt8] = []
     letters.reserveCapacity(count)
     while letters.count < count {

@@ -159,6 +159,7 @@ enum ParserFuzz {
     guard String(validating: input, as: UTF8.self) != nil else { return }
     var session = try WebSocketAPISession(query: [], address: ClientAddress(""), at: 0)
     let request = WebSocketRequest(input)
+    try compare(request, ReferenceWebSocketRequest(input))
     let number = session.begin(request)
     let limiter = RateLimiter()
     let action = FuzzVenue.socket.handle(
@@ -170,6 +171,27 @@ enum ParserFuzz {
     let text = session.end(number, response, at: FuzzVenue.time, used: 1, weightMax: 6000) ?? []
     try require(
       try JSONValue.parse(text)["id"] == JSONValue.parse(request.id), "an answer with another id")
+  }
+
+  /// The parser agrees with the reference, also on which of several errors wins.
+  private static func compare(_ request: WebSocketRequest, _ reference: ReferenceWebSocketRequest)
+    throws
+  {
+    try require(request.parseError == reference.error, "another error than the reference")
+    try require(
+      request.id == reference.id && request.method == reference.method, "another id or method")
+    try require(request.signedText() == reference.signedText, "another signed text")
+    for name in ["apiKey", "signature", "symbol", "side", "timeUnit", "timestamp"] as [StaticString]
+    {
+      try require(
+        request.value(name).map(Array.init) == reference.value("\(name)"), "another \(name)")
+    }
+    let own = request.parameters(.millisecond, now: 0)
+    let transport = ["apiKey", "returnRateLimits", "timeUnit"].map { Array($0.utf8) }
+    try require(
+      own.pairs.map { [Array(own.text[$0.name]), Array(own.text[$0.value])] }
+        == reference.pairs.filter { !transport.contains($0.name) }.map { [$0.name, $0.value] },
+      "other parameters")
   }
 
   /// Market stream messages get JSON responses, and a connection URL cannot exceed the stream

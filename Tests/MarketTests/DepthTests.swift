@@ -72,9 +72,7 @@ import Wire
     var window = DepthWindow()
     window.note(change(.sell, 20, 1, 3), stamp: 250_000)
     window.note(change(.buy, 10, 1, 4), stamp: 260_000)
-    var writer = ByteWriter()
-    window.encode(into: &writer)
-    var reader = ByteReader(writer.bytes)
+    var reader = ByteReader(Packer.bytes(window.encodedBytes, window.encode))
     #expect(try DepthWindow(from: &reader) == window)
     #expect(reader.left == 0)
   }

@@ -139,7 +139,7 @@ private final class ArchivingStore {
       venue.stamp += Self.hour
       let end = venue.stamp - random.below(3 * Self.hour)
       if random.below(3) == 0 { try store.store.maintainSegments() }
-      if isArchived, random.below(3) == 0 { try store.archive(before: end) }
+      if isArchived, random.below(3) == 0 || round == 6 { try store.archive(before: end) }
       if random.below(4) == 0 { try store.restart() }
       if random.below(5) == 0 { try store.replaceWithCheckpoint(round) }
       try Self.compare(store, venue.publisher, &random)

@@ -57,8 +57,8 @@ import Wire
     let (rows, catalog) = (MemoryStore(), whole.model.catalog)
     var writer = try OperatorRows(rows: rows, catalog: catalog)
     var batch = RowBatch()
-    for event in events.events {
-      writer.note(event, behaviour: Behaviour.marketReports, into: &batch)
+    for position in events.events.indices {
+      writer.note(events, position..<position + 1, behaviour: Behaviour.marketReports, into: &batch)
       guard random.below(20) == 0 else { continue }
       writer.store(into: &batch)
       rows.write(batch)

@@ -83,6 +83,20 @@ import Testing
     #expect(sent == [200])
   }
 
+  @Test func `a late result does not complete the request that has taken its place`() {
+    var table = TicketTable<String>()
+    let (first, second) = (table.insert("first"), table.insert("second"))
+    #expect(table.remove(first) == "first")
+    let third = table.insert("third")
+    #expect(table.remove(first) == nil && table.remove(.max) == nil && table.count == 2)
+    #expect(table.tickets { _ in true } == [second, third])
+  }
+
+  @Test func `the scrubber passes over a store of any size within a week`() {
+    #expect(Scrubber.stepBytes(storeBytes: 1 << 30) == 256 << 10)
+    #expect(Scrubber.stepBytes(storeBytes: 3 << 40) * 7 * 86_400 >= 3 << 40)
+  }
+
   @Test func `a shutdown fails pending requests and ignores their late results`() throws {
     let sent = try statuses { loop, ticket in
       loop.failPendingRequests()

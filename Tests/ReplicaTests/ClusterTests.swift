@@ -67,8 +67,10 @@ import Testing
   static func readsUnderLoad(
     _ seed: UInt64, _ bug: ReplicaBug? = nil
   ) throws -> (responded: Int, world: World) {
-    let world = try World.serving(seed, .calm, bug)
-    // Slow one follower so that its reads are confirmed before it has applied the read index.
+    // A read's confirmation can overtake the entries up to its index.
+    var settings = Swarm.calm
+    (settings.network.inOrder, settings.network.delay) = (false, 100..<10_000)
+    let world = try World.serving(seed, settings, bug)
     world.nodes.first { $0 !== world.leader }?.machine.diskSlowness = 10
     var reads: [Int] = []
     for number in 1...200 {

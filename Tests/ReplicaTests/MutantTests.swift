@@ -45,7 +45,6 @@ import Wire
       case .installsOlder: self = .overtaken
       case .raisesUnasked, .raisesLate: self = .behaviours
       case .takesOldDisks: self = .ages
-      case .readsOutcomeEarly: self = .earlyRetry
       default: return nil
       }
     }

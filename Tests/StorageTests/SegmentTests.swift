@@ -347,7 +347,7 @@ import Wire
     for index in 1...200 as ClosedRange<UInt64> where buffer.writtenIndex == 0 {
       debts.append(buffer.compactionDebt)
       var batch = RowBatch()
-      batch.put(SegmentModel.key(0x50, index), [UInt8](repeating: 1, count: 50_000))
+      batch.put(SegmentModel.key(0x50, index), [UInt8](repeating: 1, count: 52_000))
       try buffer.write(batch, upTo: index)
     }
     #expect(buffer.writtenIndex > 0 && buffer.bytes <= 4 << 20)

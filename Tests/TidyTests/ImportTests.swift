@@ -9,7 +9,7 @@ import Testing
   /// The imports allowed in each module. Unlisted modules (test support) are unrestricted.
   static let allowed: [String: Set<String>] = [
     "Wire": ["CLinux", "COpenSSL", "Synchronization"],
-    "Support": ["Wire", "CGzip", "COpenSSL"],
+    "Support": ["Wire", "CGzip", "COpenSSL", "Synchronization"],
     "Raft": ["Wire"],
     "Schema": ["Wire", "Synchronization"],
     "Engine": ["Schema", "Wire"],

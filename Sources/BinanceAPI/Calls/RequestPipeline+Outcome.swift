@@ -49,7 +49,7 @@ extension RequestPipeline {
       let id =
         isDeduplicated
         ? bytes.requestID(key: caller.key.id.value, method: call.method, path: call.name)
-        : Random.bytes(32)
+        : Random.idBytes(32)
       var header = CommandHeader(
         requestID: RequestID(bytes: id), key: caller.key.id, timestamp: window.timestamp,
         deadline: window.deadline)

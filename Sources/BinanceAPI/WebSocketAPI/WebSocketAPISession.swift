@@ -43,6 +43,8 @@ public struct WebSocketAPISession: Sendable {
   private var pendingRequests: [PendingRequest?] = []
   private var free: [Int] = []
   private var isLoggingOn = false
+  /// The buffer of the last short response. It is `nil` while a response is written.
+  private var spare: JSONWriter?
 
   /// True if an upgrade of this path belongs to the WebSocket API.
   public static func serves(path: String) -> Bool { path == "/ws-api/v3" || path == "/ws-api/v3/" }
@@ -124,7 +126,9 @@ public struct WebSocketAPISession: Sendable {
     pendingRequests[Int(number)] = nil
     free.append(Int(number))
     let result = updateLogon(entry.kind, response, at: time)
-    var json = JSONWriter(capacity: result.count + 320)
+    var json = spare.take() ?? JSONWriter(capacity: result.count + 320)
+    json.removeAll()
+    defer { if result.count < 1024 { spare = json } }
     json.object {
       $0.key("id")
       $0.raw(entry.id)
@@ -221,12 +225,5 @@ public struct WebSocketAPISession: Sendable {
       limit("ORDERS", "DAY", 1, Int(response.limits.perDay), Int(counts.inDay))
     }
     limit("REQUEST_WEIGHT", "MINUTE", 1, weightMax, used)
-  }
-}
-
-extension WebSocketRequest {
-  /// Returns a parameter as text.
-  func text(_ name: StaticString) -> String? {
-    value(name).map { String(decoding: $0, as: UTF8.self) }
   }
 }

@@ -45,24 +45,35 @@ public struct WebSocketRequest: Sendable {
     var isFirst = true
     while try parser.member(first: isFirst) {
       isFirst = false
-      let name = try parser.string()
+      let range = try readString(&parser)
+      let name = Parameters.Pair(name: range, value: range, in: text)
       try parser.colon()
-      switch name {
-      case "id": try readID(&parser)
-      case "method":
-        guard parser.next == UInt8(ascii: "\"") else {
-          _ = try parser.value(depth: 8)
-          parseError = .invalidJSON("method", "a string")
-          continue
-        }
-        method = try parser.string()
-        if method.hasPrefix("v3/") { method.removeFirst(3) }
-      case "params": try readParameters(&parser)
-      default: _ = try parser.value(depth: 8)
+      if name.isNamed("id", in: text) {
+        try readID(&parser)
+      } else if name.isNamed("method", in: text) {
+        try readMethod(&parser)
+      } else if name.isNamed("params", in: text) {
+        try readParameters(&parser)
+      } else {
+        _ = try parser.value(depth: 8)
       }
     }
     parser.skipSpace()
     guard parser.next == nil else { throw parser.failure("trailing characters") }
+  }
+
+  private mutating func readMethod(_ parser: inout JSONParser) throws(JSONValue.Failure) {
+    guard parser.next == UInt8(ascii: "\"") else {
+      _ = try parser.value(depth: 8)
+      parseError = .invalidJSON("method", "a string")
+      return
+    }
+    method = string(try readString(&parser))
+    if method.utf8.first == UInt8(ascii: "v"), method.hasPrefix("v3/") { method.removeFirst(3) }
+  }
+
+  private func string(_ range: Range<Int>) -> String {
+    text[range].withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
   }
 
   private mutating func readID(_ parser: inout JSONParser) throws(JSONValue.Failure) {
@@ -88,7 +99,7 @@ public struct WebSocketRequest: Sendable {
       let name = try readString(&parser)
       try parser.colon()
       guard let value = try readValue(&parser) else { continue }
-      let pair = Parameters.Pair(name: name, value: value)
+      let pair = Parameters.Pair(name: name, value: value, in: text)
       size += name.count + value.count
       if pairs.contains(where: { $0.hasSameName(as: pair, in: text) }) {
         parseError = .duplicateParameter
@@ -128,6 +139,11 @@ public struct WebSocketRequest: Sendable {
     pairs.first { $0.isNamed(name, in: text) }.map { text[$0.value] }
   }
 
+  /// Returns a parameter as text.
+  func text(_ name: StaticString) -> String? {
+    pairs.first { $0.isNamed(name, in: text) }.map { string($0.value) }
+  }
+
   /// Returns the operation's parameters, excluding those that the transport handles.
   func parameters(_ unit: TimeUnit, now: Int64) -> Parameters {
     var own = pairs
@@ -141,26 +157,24 @@ public struct WebSocketRequest: Sendable {
   /// Returns the signed text: all parameters except `signature` as `name=value`, sorted by name and
   /// joined by `&`.
   func signedText() -> [UInt8] {
-    var signed = pairs
-    signed.removeAll { $0.isNamed("signature", in: text) }
-    var bytes = [UInt8](repeating: 0, count: size + 2 * signed.count)
-    var count = 0
-    text.withUnsafeBytes { text in
-      signed.sort { text[$0.name].lexicographicallyPrecedes(text[$1.name]) }
-      bytes.withUnsafeMutableBytes { target in
-        guard let memory = target.baseAddress else { return }
-        var packer = Packer(memory: memory, capacity: target.count)
-        for pair in signed {
+    text.withUnsafeBytes { bytes in
+      func precedes(_ a: Parameters.Pair, _ b: Parameters.Pair) -> Bool {
+        UnsafeRawBufferPointer(rebasing: bytes[a.name]).lexicographicallyPrecedes(
+          UnsafeRawBufferPointer(rebasing: bytes[b.name]))
+      }
+      // Most clients send the parameters in the order in which they have signed them, with the signature last.
+      var signed = pairs[...]
+      if signed.last?.isNamed("signature", in: text) == true { signed = signed.dropLast() }
+      if zip(signed.dropFirst(), signed).contains(where: precedes) { signed.sort(by: precedes) }
+      return Packer.bytes(size + 2 * pairs.count) { packer in
+        for pair in signed where !pair.isNamed("signature", in: text) {
           if packer.count > 0 { packer.u8(UInt8(ascii: "&")) }
-          packer.raw(UnsafeRawBufferPointer(rebasing: text[pair.name]))
+          packer.raw(UnsafeRawBufferPointer(rebasing: bytes[pair.name]))
           packer.u8(UInt8(ascii: "="))
-          packer.raw(UnsafeRawBufferPointer(rebasing: text[pair.value]))
+          packer.raw(UnsafeRawBufferPointer(rebasing: bytes[pair.value]))
         }
-        count = packer.count
       }
     }
-    bytes.removeLast(bytes.count - count)
-    return bytes
   }
 }
 

@@ -73,7 +73,7 @@ struct ParameterBuilder {
     append(prefix)
     append(name)
     if prefix.utf8CodeUnitCount > 0 { text[start + prefix.utf8CodeUnitCount] &= ~0x20 }
-    pairs.append(Parameters.Pair(name: start..<text.count, value: value))
+    pairs.append(Parameters.Pair(name: start..<text.count, value: value, in: text))
   }
 
   private mutating func append(_ word: StaticString) {

@@ -18,28 +18,41 @@ public struct Parameters: Sendable {
   /// The positions of one name and its value in the decoded text.
   @usableFromInline
   package struct Pair: Sendable {
-    @usableFromInline package var name: Range<Int>
-    @usableFromInline package var value: Range<Int>
+    @usableFromInline package let name: Range<Int>
+    @usableFromInline package let value: Range<Int>
+    /// Tells most names apart without reading them.
+    @usableFromInline let tag: Int
 
     @inlinable
-    package init(name: Range<Int>, value: Range<Int>) {
+    package init(name: Range<Int>, value: Range<Int>, in text: [UInt8]) {
       self.name = name
       self.value = value
+      tag =
+        name.isEmpty ? 0 : Self.tag(name.count, text[name.lowerBound], text[name.upperBound - 1])
+    }
+
+    @inlinable @inline(__always)
+    static func tag(_ count: Int, _ first: UInt8, _ last: UInt8) -> Int {
+      count &<< 16 | Int(first) &<< 8 | Int(last)
     }
 
     /// Returns whether the name in `text` is `expected`.
     @inlinable @inline(__always)
     package func isNamed(_ expected: StaticString, in text: [UInt8]) -> Bool {
-      guard name.count == expected.utf8CodeUnitCount else { return false }
-      let start = expected.utf8Start
-      return name.allSatisfy { text[$0] == start[$0 - name.lowerBound] }
+      let (start, count) = (expected.utf8Start, expected.utf8CodeUnitCount)
+      guard tag == (count == 0 ? 0 : Self.tag(count, start[0], start[count &- 1])) else {
+        return false
+      }
+      return text.withUnsafeBufferPointer { text in
+        precondition(name.lowerBound >= 0 && name.upperBound <= text.count, "name out of bounds")
+        return (0..<count).allSatisfy { text[name.lowerBound &+ $0] == start[$0] }
+      }
     }
 
     /// Returns whether two pairs of `text` have the same name.
     @inlinable @inline(__always)
     package func hasSameName(as other: Pair, in text: [UInt8]) -> Bool {
-      name.count == other.name.count
-        && zip(name, other.name).allSatisfy { text[$0] == text[$1] }
+      tag == other.tag && text[name] == text[other.name]
     }
   }
 

@@ -29,9 +29,9 @@ extension Parameters {
       defer { start = end + 1 }
       if start == end { continue }
       let equals = raw[start..<end].firstIndex(of: UInt8(ascii: "=")) ?? end
-      let pair = Pair(
-        name: try decode(raw, start..<equals, offset),
-        value: try decode(raw, min(equals + 1, end)..<end, offset))
+      let name = try decode(raw, start..<equals, offset)
+      let value = try decode(raw, min(equals + 1, end)..<end, offset)
+      let pair = Pair(name: name, value: value, in: text)
       if let twin = pairs.firstIndex(where: { $0.hasSameName(as: pair, in: text) }) {
         if twin >= known { throw .duplicateParameter }
         continue

@@ -32,9 +32,12 @@ extension OrderType {
   }
 
   package init?(text: String) {
-    guard let type = Self.allCases.first(where: { $0.text == text }) else { return nil }
+    guard let type = Self.all.first(where: { $0.text == text }) else { return nil }
     self = type
   }
+
+  /// `allCases` allocates with each call.
+  private static let all = allCases
 
   /// Whether orders of this type have a limit price.
   package var hasLimitPrice: Bool {

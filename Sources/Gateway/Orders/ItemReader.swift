@@ -49,7 +49,7 @@ struct ItemReader {
       }
       guard seen & (1 << number) == 0 else { throw .repeatedName(known[number]) }
       seen |= 1 << number
-      if let value { item.pairs.append(Parameters.Pair(name: name, value: value)) }
+      if let value { item.pairs.append(Parameters.Pair(name: name, value: value, in: item.text)) }
     }
   }
 
@@ -84,7 +84,7 @@ struct ItemReader {
   }
 
   private func number(of name: Range<Int>, in text: [UInt8]) -> Int? {
-    let pair = Parameters.Pair(name: name, value: name)
+    let pair = Parameters.Pair(name: name, value: name, in: text)
     return known.firstIndex { pair.isNamed($0, in: text) }
   }
 }

@@ -98,7 +98,7 @@ struct OrderParser {
   /// It starts with `x`, because nautilus_trader mistakes a cancel id starting with `O` for one of
   /// its own orders.
   static func generateClientOrderID() -> ShortText {
-    guard let id = ShortText([UInt8(ascii: "x")] + Random.letters(21)) else {
+    guard let id = ShortText([UInt8(ascii: "x")] + Random.letters(21, from: Random.idBytes)) else {
       preconditionFailure("22 alphanumerics fit a client order id")
     }
     return id

@@ -110,8 +110,9 @@ public struct FrameReader: Sendable {
     bytes.withUnsafeBytes { source in
       let key = UInt64(source.loadUnaligned(fromByteOffset: mask, as: UInt32.self))
       let wide = key << 32 | key
-      var payload = [UInt8](repeating: 0, count: count)
-      payload.withUnsafeMutableBytes { raw in
+      return [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
+        let raw = UnsafeMutableRawBufferPointer(buffer)
+        filled = count
         var at = 0
         while at + 8 <= count {
           let word = source.loadUnaligned(fromByteOffset: mask + 4 + at, as: UInt64.self)
@@ -123,7 +124,6 @@ public struct FrameReader: Sendable {
           at += 1
         }
       }
-      return payload
     }
   }
 

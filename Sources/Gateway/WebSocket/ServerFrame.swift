@@ -18,12 +18,25 @@ public enum ServerFrame {
 
   /// Returns the header for a payload of `count` bytes. Frames are never masked or fragmented.
   public static func head(_ kind: Kind, _ count: Int) -> [UInt8] {
-    switch count {
-    case ..<126: return [kind.rawValue, UInt8(count)]
-    case ..<65_536: return [kind.rawValue, 126, UInt8(count >> 8), UInt8(count & 255)]
-    default:
-      let length = (0..<8).reversed().map { UInt8(truncatingIfNeeded: count >> ($0 * 8)) }
-      return [kind.rawValue, 127] + length
+    var head: [UInt8] = []
+    withHead(kind, count) { head += $0 }
+    return head
+  }
+
+  /// Like `head`, without allocating.
+  public static func withHead(_ kind: Kind, _ count: Int, _ body: (UnsafeRawBufferPointer) -> Void)
+  {
+    withUnsafeTemporaryAllocation(byteCount: 10, alignment: 1) { buffer in
+      guard let memory = buffer.baseAddress else { return }
+      var packer = Packer(memory: memory, capacity: buffer.count)
+      packer.u8(kind.rawValue)
+      packer.u8(count < 126 ? UInt8(count) : count < 65_536 ? 126 : 127)
+      if count >= 65_536 {
+        packer.u64(UInt64(count))
+      } else if count >= 126 {
+        packer.u16(UInt16(count))
+      }
+      body(UnsafeRawBufferPointer(start: memory, count: packer.count))
     }
   }
 

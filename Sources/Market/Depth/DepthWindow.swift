@@ -17,25 +17,24 @@ public struct DepthWindow: Equatable, Sendable {
   /// The update id of the window's first change.
   private(set) var firstUpdateID: Int64 = 0
   /// The distinct changed levels, in order of first change.
-  private(set) var names: [LevelKey] = []
-  private var seen: Set<LevelKey> = []
+  var names: [LevelKey] { changed.numbers.map(LevelKey.init(raw:)) }
+  private var changed = DistinctNumbers()
 
   init() {}
 
   /// Whether the window has unpublished changes.
-  var isPending: Bool { !names.isEmpty }
+  var isPending: Bool { !changed.numbers.isEmpty }
 
   /// The end time of the current window.
   var end: Int64 { (number + 1) * Self.length }
 
   /// Records a change. The caller must first close any earlier window.
   mutating func note(_ change: LevelChange, stamp: Int64) {
-    if names.isEmpty {
+    if !isPending {
       number = stamp / Self.length
       firstUpdateID = change.updateID
     }
-    let name = LevelKey(change.side, change.price)
-    if seen.insert(name).inserted { names.append(name) }
+    changed.insert(LevelKey(change.side, change.price).raw)
   }
 
   /// Closes a pending window and returns its diff, taking the quantities from `depth`.
@@ -43,8 +42,7 @@ public struct DepthWindow: Equatable, Sendable {
     let sorted = names.sorted()
     let first = firstUpdateID
     let time = end
-    names.removeAll(keepingCapacity: true)
-    seen.removeAll(keepingCapacity: true)
+    changed.removeAll()
     let levels = sorted.map { (name: $0, quantity: depth.quantity($0)) }
     func side(_ side: Side) -> [PriceLevel] {
       levels.filter { $0.name.side == side }
@@ -57,12 +55,15 @@ public struct DepthWindow: Equatable, Sendable {
 
   // MARK: Encoding
 
-  func encode(into writer: inout ByteWriter) {
-    writer.i64(number)
-    writer.i64(firstUpdateID)
-    writer.bool(false)  // Unused; kept for the stored layout.
-    writer.u32(UInt32(names.count))
-    for name in names { writer.i64(name.raw) }
+  /// The size of the encoding.
+  var encodedBytes: Int { 21 + 8 * changed.numbers.count }
+
+  func encode(into packer: inout Packer) {
+    packer.i64(number)
+    packer.i64(firstUpdateID)
+    packer.u8(0)  // Unused; kept for the stored layout.
+    packer.u32(UInt32(changed.numbers.count))
+    for name in changed.numbers { packer.i64(name) }
   }
 
   init(from reader: inout ByteReader) throws(WireError) {
@@ -73,10 +74,8 @@ public struct DepthWindow: Equatable, Sendable {
     guard count * 8 <= reader.left else {
       throw .truncated(needed: count * 8, left: reader.left)
     }
-    for _ in 0..<count {
-      let name = LevelKey(raw: try reader.i64())
-      guard seen.insert(name).inserted else { throw .invalid("window level") }
-      names.append(name)
+    for position in 0..<count {
+      guard changed.insert(try reader.i64()) == position else { throw .invalid("window level") }
     }
   }
 }

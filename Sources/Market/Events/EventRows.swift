@@ -61,10 +61,10 @@ struct EventRows {
   private var entry: (index: UInt64, stamp: Int64) = (0, 0)
   private var bytes = PackedBytes()
   private var changedAccounts: [ChangedAccount] = []
-  private var changedAccountIndexes: [AccountID: Int] = [:]
+  /// The ids of `changedAccounts`.
+  private var changedAccountIndexes = DistinctNumbers()
   /// The indexes of the `changedAccounts` with unwritten changes.
   private var new: [Int] = []
-  private var lastTouched = 0
 
   init() {}
 
@@ -119,7 +119,7 @@ struct EventRows {
     if entry.index % Self.blockLength == 0 || entry.index != next || days.last?.number != today {
       storeChangedAccounts(into: &rows)
       changedAccounts.removeAll(keepingCapacity: true)
-      changedAccountIndexes.removeAll(keepingCapacity: true)
+      changedAccountIndexes.removeAll()
     }
     let isWhole = entry.index == next && daysMax > 0
     let old = days.prefix { !isWhole || Int($0.number) + daysMax < Int(today) }.count
@@ -136,17 +136,31 @@ struct EventRows {
     event.forEachAccount { touch($0, entry.index, entry.stamp) }
   }
 
+  mutating func note(accepted order: OrderView) {
+    if daysMax > 0 { EventCodec.encode(accepted: order, at: entry.stamp, into: &bytes) }
+    touch(order.account, entry.index, entry.stamp)
+  }
+
+  mutating func note(closed order: OrderView, _ cancelID: ShortText) {
+    if daysMax > 0 { EventCodec.encode(closed: order, cancelID, at: entry.stamp, into: &bytes) }
+    touch(order.account, entry.index, entry.stamp)
+  }
+
+  mutating func note(_ trade: Trade) {
+    if daysMax > 0 { EventCodec.encode(trade, at: entry.stamp, into: &bytes) }
+    touch(trade.taker.account, entry.index, entry.stamp)
+    touch(trade.maker.account, entry.index, entry.stamp)
+  }
+
+  mutating func note(_ change: BalanceChange) {
+    if daysMax > 0 { EventCodec.encode(change, into: &bytes) }
+    touch(change.account, entry.index, entry.stamp)
+  }
+
   private mutating func touch(_ account: AccountID, _ index: UInt64, _ stamp: Int64) {
     guard account >= .firstCustomer else { return }
-    // Consecutive events often concern the same account.
-    let isSame =
-      lastTouched < changedAccounts.count && changedAccounts[lastTouched].account == account
-    let at = isSame ? lastTouched : changedAccountIndexes[account] ?? changedAccounts.count
-    lastTouched = at
-    if at == changedAccounts.count {
-      changedAccountIndexes[account] = at
-      changedAccounts.append(ChangedAccount(account: account))
-    }
+    let at = changedAccountIndexes.insert(Int64(bitPattern: account.value))
+    if at == changedAccounts.count { changedAccounts.append(ChangedAccount(account: account)) }
     changedAccounts[at].entries |= 1 << (index % Self.blockLength)
     changedAccounts[at].stamp = stamp
     if !changedAccounts[at].isNew {
@@ -159,7 +173,7 @@ struct EventRows {
     for at in new {
       changedAccounts[at].isNew = false
       let touch = changedAccounts[at]
-      rows.put(
+      rows.add(
         atMost: 20,
         key: { MarketRows.pack(MarketRows.accountChangePrefix, touch.account.value, into: &$0) },
         value: {
@@ -167,7 +181,7 @@ struct EventRows {
           $0.i64(touch.stamp)
         })
       guard let day = days.last else { continue }
-      rows.put(
+      rows.add(
         atMost: 32,
         key: {
           $0.u8(MarketRows.accountEventPrefix)
@@ -188,7 +202,7 @@ struct EventRows {
   mutating func end(into rows: inout RowBatch) {
     guard bytes.count > 0 else { return }
     bytes.withBytes(0..<bytes.count) { events in
-      _ = rows.put(
+      rows.add(
         atMost: 20 + events.count,
         key: { MarketRows.pack(MarketRows.eventPrefix, entry.index, into: &$0) },
         value: {

@@ -10,31 +10,19 @@ import Wire
 
 /// Collects the history of an applied batch. Each order is written once, in its latest state.
 struct HistoryRows {
-  private struct OrderKey: Hashable {
-    var account: AccountID
-    var symbol: SymbolID
-    var id: OrderID
-
-    // The symbol and id identify the order, and hashing one word is much faster than three.
-    func hash(into hasher: inout Hasher) { hasher.combine(id.value ^ Int64(symbol.value) << 48) }
-  }
-
-  private var positions: [OrderKey: Int] = [:]
+  /// For each of `orders`, a number that combines its symbol and id.
+  private var positions = DistinctNumbers()
   private var orders: [OrderView] = []
-  /// A reused buffer for the encoding of a client order id.
-  private var text = ByteWriter()
 
   init() {}
 
   /// Records an order's state after a change.
   mutating func note(_ order: OrderView) {
-    let key = OrderKey(account: order.account, symbol: order.symbol, id: order.id)
-    if let at = positions[key] {
-      orders[at] = order
-    } else {
-      positions[key] = orders.count
-      orders.append(order)
-    }
+    // Symbol ids stay far below 2^16, and order ids below 2^48.
+    let at = positions.insert(order.id.value ^ Int64(order.symbol.value) << 48)
+    guard at < orders.count else { return orders.append(order) }
+    precondition(orders[at].symbol == order.symbol, "two orders have the same number")
+    orders[at] = order
   }
 
   /// Records a new order and maps its client order id to it.
@@ -95,23 +83,17 @@ struct HistoryRows {
     }
   }
 
-  private mutating func name(_ order: OrderView, into rows: inout RowBatch) {
-    text.removeAll()
-    order.clientOrderID.encode(into: &text)
-    text.bytes.withUnsafeBytes { encoded in
-      // The encoding is the length, the characters and padding.
-      let characters = UnsafeRawBufferPointer(rebasing: encoded[1..<1 + Int(encoded[0])])
-      _ = rows.put(
-        atMost: MarketRows.rowBytesMax,
-        key: {
-          $0.key(MarketRows.clientIDPrefix, order.account.value, order.symbol.value)
-          $0.raw(characters)
-        },
-        value: {
-          $0.u8(MarketRows.version)
-          $0.i64(order.id.value)
-        })
-    }
+  private func name(_ order: OrderView, into rows: inout RowBatch) {
+    rows.add(
+      atMost: MarketRows.rowBytesMax,
+      key: { packer in
+        packer.key(MarketRows.clientIDPrefix, order.account.value, order.symbol.value)
+        order.clientOrderID.withBytes { packer.raw($0) }
+      },
+      value: {
+        $0.u8(MarketRows.version)
+        $0.i64(order.id.value)
+      })
   }
 
   /// Records both sides of a trade.
@@ -134,7 +116,7 @@ struct HistoryRows {
       isMaker: order.id == trade.maker.id, list: order.extras.list)
     let number = trade.id.value
     rows.put(side) { $0.accountTradeKey(order.account, order.symbol, number, order.side) }
-    rows.put(
+    rows.add(
       atMost: MarketRows.rowBytesMax,
       key: { $0.orderTradeKey(order.account, order.symbol, order.id, number, order.side) },
       value: { $0.u8(MarketRows.version) })
@@ -192,7 +174,7 @@ struct HistoryRows {
     for position in orders.indices {
       var order = orders[position]
       let (account, symbol, id, isPlain) = (order.account, order.symbol, order.id, order.isPlain)
-      rows.put(
+      rows.add(
         atMost: MarketRows.keyBytesMax + 1 + OrderViewCodec.bytesMax,
         key: { $0.key(MarketRows.orderPrefix, account, symbol, id.value) },
         value: {
@@ -201,6 +183,6 @@ struct HistoryRows {
         })
     }
     orders.removeAll(keepingCapacity: true)
-    positions.removeAll(keepingCapacity: true)
+    positions.removeAll()
   }
 }

@@ -31,7 +31,7 @@ public struct MarketFee: Hashable, Sendable {
 struct MarketFees {
   private var sums: [(fee: MarketFee, isChanged: Bool)] = []
   /// Positions in `sums`, by symbol and asset.
-  private var positions: [UInt64: Int] = [:]
+  private var positions = DistinctNumbers()
   private var changed: [Int] = []
 
   init(rows: any RowReader) throws {
@@ -65,11 +65,9 @@ struct MarketFees {
 
   /// Returns the position of the total with this symbol and asset, and adds it if there is none.
   private mutating func position(of fee: MarketFee) -> Int {
-    let name = UInt64(fee.symbol.value) << 32 | UInt64(fee.asset.value)
-    if let known = positions[name] { return known }
-    positions[name] = sums.count
-    sums.append((fee, false))
-    return sums.count - 1
+    let at = positions.insert(Int64(fee.symbol.value) << 32 | Int64(fee.asset.value))
+    if at == sums.count { sums.append((fee, false)) }
+    return at
   }
 
   /// Writes the totals that changed since the last call.

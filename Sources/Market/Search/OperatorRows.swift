@@ -20,14 +20,15 @@ struct OperatorRows {
     owners = try OrderOwners(rows: rows, symbols: catalog.symbols)
   }
 
-  /// Records an event. `behaviour` is the version in effect when it occurred.
-  mutating func note(_ event: Event, behaviour: UInt32, into rows: inout RowBatch) {
+  /// Records some events of a batch. `behaviour` is the version in effect when they occurred.
+  mutating func note(
+    _ events: EventBatch, _ positions: Range<Int>, behaviour: UInt32, into rows: inout RowBatch
+  ) {
     guard behaviour >= Behaviour.marketReports else { return }
-    switch event {
-    case .orderAccepted(let order):
-      owners.note(order.id, order.symbol, of: order.account, into: &rows)
-    case .trade(let trade): fees.note(trade, into: &rows)
-    default: break
+    for position in positions {
+      events.read(
+        position, accepted: { owners.note($0.id, $0.symbol, of: $0.account, into: &rows) },
+        trade: { fees.note($0, into: &rows) })
     }
   }
 

@@ -24,7 +24,8 @@ struct OrderOwners {
   }
 
   private var newest: [Row] = []
-  private var positions: [SymbolID: Int] = [:]
+  /// The symbols of `newest`.
+  private var symbols = DistinctNumbers()
 
   init(rows: any RowReader, symbols: [SymbolInfo]) throws {
     for symbol in symbols {
@@ -36,7 +37,7 @@ struct OrderOwners {
           accounts: try Self.accounts(value))
       }
       guard let row = last.first else { continue }
-      positions[symbol.id] = newest.count
+      self.symbols.insert(Int64(symbol.id.value))
       newest.append(row)
     }
   }
@@ -47,9 +48,8 @@ struct OrderOwners {
   ) {
     guard id.value >= 0, let account = UInt32(exactly: account.value) else { return }
     let number = id.value / Self.ordersPerRow
-    let at = positions[symbol] ?? newest.count
+    let at = symbols.insert(Int64(symbol.value))
     if at == newest.count {
-      positions[symbol] = at
       newest.append(Row(symbol: symbol, number: number))
     } else if number > newest[at].number {
       store(at, into: &rows)

@@ -82,19 +82,6 @@ struct NodeFlags: ParsableArguments {
   var addedSyncDelayUs: String?
   @Option(
     help: """
-      Leader election priority, from 0 to 255. The healthy node with the highest priority becomes \
-      leader (default: 100).
-      """)
-  var priority: String?
-  @Option(
-    help: """
-      The milliseconds without a message from the leader after which this node calls for an \
-      election, from 50 to 10000. Use the same value on all nodes, well above the network's round \
-      trip time (default: 150).
-      """)
-  var leaderTimeoutMs: String?
-  @Option(
-    help: """
       This node's failure domain, such as eu-central-1a. Operators are warned if too many nodes \
       share a zone (default: none).
       """)
@@ -140,6 +127,7 @@ struct NodeFlags: ParsableArguments {
       """)
   var publicURL: String?
   @Flag(help: "Print the version.") var version = false
+  @OptionGroup(title: "Leader election") var election: ElectionFlags
   @OptionGroup(title: "Client limits") var limits: LimitFlags
   @OptionGroup(title: "Disk space") var space: SpaceFlags
   @OptionGroup(title: "Order and trade history") var history: HistoryFlags
@@ -154,17 +142,37 @@ struct NodeFlags: ParsableArguments {
       (.peerListen, peerListen), (.adminListen, adminListen), (.peers, peers),
       (.adminTokenFile, adminTokenFile), (.clusterSecretFile, clusterSecretFile),
       (.nextSecretFile, nextSecretFile), (.genesis, genesis), (.config, config),
-      (.outcomes, outcomesMax), (.addedSyncDelay, addedSyncDelayUs), (.priority, priority),
-      (.leaderTimeout, leaderTimeoutMs), (.zone, zone), (.snapshotSpeed, snapshotMibPerSecond),
+      (.outcomes, outcomesMax), (.addedSyncDelay, addedSyncDelayUs),
+      (.zone, zone), (.snapshotSpeed, snapshotMibPerSecond),
       (.clusterState, clusterState), (.eventDays, eventsDays),
       (.sharedListen, sharedListen), (.tlsCertificate, tlsCertificate), (.tlsKey, tlsKey),
       (.publicURL, publicURL),
     ]
     let all = [
-      own, limits.values, space.values, history.values, pages.values, mail.values, logs.values,
-      endpoints.values,
+      own, election.values, limits.values, space.values, history.values, pages.values, mail.values,
+      logs.values, endpoints.values,
     ].joined()
     return Dictionary(uniqueKeysWithValues: all.compactMap { pair in pair.1.map { (pair.0, $0) } })
+  }
+}
+
+struct ElectionFlags: ParsableArguments {
+  @Option(
+    help: """
+      Leader election priority, from 0 to 255. The healthy node with the highest priority becomes \
+      leader (default: 100).
+      """)
+  var priority: String?
+  @Option(
+    help: """
+      The milliseconds without a message from the leader after which this node calls for an \
+      election, from 50 to 10000. Use the same value on all nodes, well above the network's round \
+      trip time (default: 150).
+      """)
+  var leaderTimeoutMs: String?
+
+  var values: [(SettingName, String?)] {
+    [(.priority, priority), (.leaderTimeout, leaderTimeoutMs)]
   }
 }
 

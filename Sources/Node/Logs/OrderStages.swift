@@ -69,12 +69,7 @@ struct StageClock {
       return nil
     }
     let now = SystemClock.monotonic()
-    let index: UInt64? =
-      switch completion.outcome {
-      case .reply(_, let index, _), .expired(let index): index
-      case .unknown, .overloaded, .refused: nil
-      }
-    guard let index else {
+    guard let index = completion.index else {
       return OrderStages(
         request: request, received: at, logged: now, synced: now, committed: now, applied: now,
         isOnLeader: isLeader)

@@ -52,26 +52,27 @@ struct Arrival: Sendable {
   var verdict: @Sendable (String?) -> Void
 }
 
-/// Work for the core thread.
+/// Work for the core thread. Large cases are indirect, because each event is copied a few times.
 enum CoreEvent: Sendable {
-  case submit(Submission)
+  /// The writes of one iteration of an event loop.
+  case submit([Submission])
   /// A query that needs a read index first.
-  case read(Query)
-  case message(PeerMessage, from: NodeID, connection: UInt64)
-  case greet(Arrival)
+  indirect case read(Query)
+  indirect case message(PeerMessage, from: NodeID, connection: UInt64)
+  indirect case greet(Arrival)
   /// An outbound handshake failed or was rejected.
   case refused(by: NodeID, reason: String)
   case lost(NodeID, connection: UInt64)
   /// The log writes up to this one are durable, so the messages that waited for them can be sent.
   case persisted(UInt64, messages: [Outgoing])
-  case fetched(LogFetched)
+  indirect case fetched(LogFetched)
   case stored(UInt64)
   /// The result of an `OutcomeRead`.
   case outcomeRead(Completion)
   case flushed(UInt64)
   /// The log now starts after this entry.
   case compacted(EntryID)
-  case snapshot(SnapshotResult)
+  indirect case snapshot(SnapshotResult)
   /// The state store is damaged, and a peer's must replace it.
   case replaceStore
   /// Disk space became low or recovered.
@@ -79,7 +80,7 @@ enum CoreEvent: Sendable {
   /// The data directory's new age is durable.
   case older(UInt64)
   /// An operator's cluster management request.
-  case control(ControlRequest, ticket: UInt64)
+  indirect case control(ControlRequest, ticket: UInt64)
   /// Transfers leadership and stops campaigning before shutdown. Writes are still accepted.
   case drain
   /// Rejects new writes. Pending writes still complete.
@@ -87,17 +88,6 @@ enum CoreEvent: Sendable {
   /// Starts another iteration once the sockets have been served.
   case resume
   case stop
-}
-
-extension CoreEvent {
-  /// Whether the event is queued even if the core thread's inbox is full.
-  var mayUseReserve: Bool {
-    switch self {
-    case .submit(let submission): submission.request.mayUseReserve
-    case .control: true
-    default: false
-    }
-  }
 }
 
 extension Request {

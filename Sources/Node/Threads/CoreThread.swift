@@ -33,7 +33,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private var batch: [CoreEvent] = []
   var effects = Effects()
   private var queries: [UInt64: Query] = [:]
-  private var submissions: [Submission] = []
+  private var submissions: [[Submission]] = []
   private var deliveries: [[Delivery]]
   private var shed = ShedWrites()
   /// Each peer's current inbound connection.
@@ -115,7 +115,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     flush(now)
     let changed = effects.roleChange != nil
     for ticket in shed.take(at: stopping ? .max : now.monotonic) {
-      deliver(.outcome(ticket, .overloaded))
+      deliver(.completion(Completion(ticket: ticket, outcome: .overloaded)))
     }
     dispatch(now)
     if isTick || changed {
@@ -176,9 +176,13 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
 
   private func handle(_ event: CoreEvent, _ now: Moment) {
     switch event {
-    case .submit(let submission):
-      stages?.begin(submission, at: now.monotonic, isLeader: coordinator.role == .leader)
-      submissions.append(submission)
+    case .submit(let writes):
+      if stages != nil {
+        for write in writes {
+          stages?.begin(write, at: now.monotonic, isLeader: coordinator.role == .leader)
+        }
+      }
+      submissions.append(writes)
     case .read(let query):
       queries[query.ticket] = query
       coordinator.read(query.ticket, now, &effects)
@@ -250,9 +254,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   }
 
   private func submitCollected(_ now: Moment) {
-    guard !submissions.isEmpty else { return }
-    coordinator.submit(submissions, now, &effects)
-    submissions.removeAll(keepingCapacity: true)
+    for writes in submissions { coordinator.submit(writes, now, &effects) }
+    submissions.clear()
   }
 
   // MARK: Effects
@@ -308,9 +311,11 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   }
 
   private func deliver(_ completion: Completion, _ now: Moment) {
-    var delivery = Delivery.outcome(completion.ticket, outcome(completion.outcome))
+    var delivery = Delivery.completion(completion)
+    let decided = completion.decidedOutcome
+    count(decided)
     let timings = stages?.end(completion)
-    if case .overloaded = completion.outcome {
+    if case .overloaded? = decided {
       if coordinator.lacksSpace {
         delivery = .response(completion.ticket, ServiceResponse.lowSpace)
       } else if coordinator.isPacing, shed.hold(completion.ticket, at: now.monotonic) {
@@ -334,23 +339,13 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       }, isLinearizable: false, until: now.monotonic + LoopState.requestTimeout)
   }
 
-  private func outcome(_ outcome: Outcome) -> WriteOutcome {
+  /// Counts an outcome. `nil` stands for a reply.
+  private func count(_ outcome: Outcome?) {
     switch outcome {
-    case .reply(let reply, let index, let stamp):
-      shared.metrics.outcomes.reply.add()
-      return .reply(reply, index: index, stamp: stamp)
-    case .expired:
-      shared.metrics.outcomes.expired.add()
-      return .expired
-    case .unknown:
-      shared.metrics.outcomes.unknown.add()
-      return .unknown
-    case .overloaded:
-      shared.metrics.outcomes.overloaded.add()
-      return .overloaded
-    case .refused(let reason):
-      shared.metrics.outcomes.reply.add()
-      return .refused(reason)
+    case nil, .reply, .refused: shared.metrics.outcomes.reply.add()
+    case .expired: shared.metrics.outcomes.expired.add()
+    case .unknown: shared.metrics.outcomes.unknown.add()
+    case .overloaded: shared.metrics.outcomes.overloaded.add()
     }
   }
 

@@ -34,6 +34,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   /// Whether processing is paused because the store has no space.
   private var isPaused = false
   private var backlog = QueryBacklog()
+  /// The read model's rows of the current batch. Kept for its capacity.
+  private var marketRows = RowBatch()
   /// The number of commits after which the waiting snapshots can be created.
   private var snapshotAt: Int?
   /// Whether a flush was requested and its buffer is not yet sealed.
@@ -268,14 +270,14 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   }
 
   private func store(_ applied: AppliedBatch, _ updates: inout [MarketUpdate]) {
-    var rows = applied.rows
-    let changed = model.fold(applied.events, into: &rows, updates: &updates)
+    marketRows.removeAll()
+    let changed = model.fold(applied.events, into: &marketRows, updates: &updates)
     state.segmentVersion = Behaviour.segmentVersion(at: model.catalog.behaviour)
-    write(rows, upTo: applied.lastIndex)
+    write(applied.rows, upTo: applied.lastIndex)
     if applied.isComparisonPoint { pinHistory(at: applied.lastIndex) }
     streams.publish(applied.events, model.catalog)
     shared.metrics.batches.add()
-    shared.metrics.rowsStored.add(UInt64(rows.count))
+    shared.metrics.rowsStored.add(UInt64(applied.rows.count + marketRows.count))
     if changed {
       let catalog = model.catalog
       let old = shared.catalog.withLock { exchange(&$0, with: catalog) }
@@ -295,19 +297,20 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     }
   }
 
+  /// Stores rows of the replica together with `marketRows`.
   private func write(_ rows: RowBatch, upTo index: UInt64) {
     // After an error the rows stay in the buffer, and `checkSpace` handles the error.
-    try? state.write(rows, upTo: index, at: model.stamp)
+    try? state.write(rows, and: marketRows, upTo: index, at: model.stamp)
     state.remove(model.takeExpiredRows().map { ($0.from, $0.upTo) })
   }
 
   /// Discards the oldest day of events. The next flush frees the space.
   private func makeSpace() {
-    var rows = RowBatch()
-    guard state.sealed.error == nil, model.expireOldestEvents(into: &rows) else { return }
+    marketRows.removeAll()
+    guard state.sealed.error == nil, model.expireOldestEvents(into: &marketRows) else { return }
     shared.log.warning(
       "disk space is getting low: events before \(model.oldestEvent)-0 are no longer kept")
-    write(rows, upTo: state.waitingIndex)
+    write(RowBatch(), upTo: state.waitingIndex)
     flushAt.append(state.seal())
   }
 

@@ -7,12 +7,16 @@
 //     `weightMax`. A single batch may exceed `weightMax`.
 // Not here: the contents of a batch (StateMachine).
 
+import Schema
+
 struct AppliedQueue {
   let limit: Int
   /// The limit on row changes and events across all batches. Each takes a few hundred bytes.
   let weightMax: Int
   private var outstanding: [(index: UInt64, weight: Int)] = []
   private var weight = 0
+  /// The events of the last batch, whose memory or sizes the next one reuses.
+  private var lastEvents: EventBatch?
   /// The last index passed to the publisher.
   private(set) var handedOut: UInt64
   /// The last index that the publisher has reported as stored, at least in memory.
@@ -44,6 +48,14 @@ struct AppliedQueue {
     weight += added
     handedOut = batch.lastIndex
     outstanding.append((handedOut, added))
+    lastEvents = batch.events
+  }
+
+  /// Returns empty columns for the events of the next batch.
+  mutating func takeEvents() -> EventBatch {
+    guard var events = lastEvents.take() else { return EventBatch() }
+    events.removeAll()
+    return events
   }
 
   /// Records that the local log is durable up to `index`. Returns whether `durable` has advanced.

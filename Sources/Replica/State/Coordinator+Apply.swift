@@ -37,12 +37,14 @@ extension Coordinator {
 
   /// Applies the next entries, answers their clients and emits the resulting batch.
   private mutating func applyBatch(_ effects: inout Effects) {
-    let applied = machine.marker.applied.index
-    let limit = applied + settings.entriesPerBatchMax
-    let entries = consensus.entries(after: applied, upTo: min(consensus.commit, limit))
-    precondition(entries.first?.index == applied.next, "a committed entry is not in memory")
-    var events = EventBatch()
-    var outcomes = AppliedOutcomes()
+    let last = machine.marker.applied.index
+    let limit = last + settings.entriesPerBatchMax
+    let entries = consensus.entries(after: last, upTo: min(consensus.commit, limit))
+    precondition(entries.first?.index == last.next, "a committed entry is not in memory")
+    var events = applied.takeEvents()
+    // A request takes about 128 bytes.
+    let expected = entries.reduce(0) { $0 + $1.payload.count / 128 }
+    var outcomes = AppliedOutcomes(expecting: min(expected, Int(Self.commandsPerBatchMax)))
     let start = machine.commandsApplied
     for entry in entries where machine.commandsApplied - start < Self.commandsPerBatchMax {
       do throws(ApplyFault) {
@@ -59,21 +61,26 @@ extension Coordinator {
     guard !events.isEmpty else { return }
     consensus.entriesApplied(upTo: machine.marker.applied.index)
     // Do not send replies from an unusable state. Waiting clients will get an unknown outcome.
-    let isUntrusted = needsState
-    for position in 0..<outcomes.count where !isUntrusted {
-      let request = outcomes.request(position)
+    if !needsState { answer(Completion.Batch(outcomes), &effects) }
+    emitBatch(events, &effects)
+  }
+
+  /// Completes the local requests among the outcomes of a batch.
+  private mutating func answer(_ batch: Completion.Batch, _ effects: inout Effects) {
+    for position in 0..<batch.outcomes.count {
+      let request = batch.outcomes.request(position)
       queue.applied(request)
-      guard pending.contains(request) else { continue }
-      let outcome = outcomes.outcome(position)
-      if request.sharedID != nil, [.done, .rejected(.deadlinePassed)].contains(outcome.reply),
-        retry(attempt: request, isExpired: outcome.reply != .done, &effects)
+      if request.sharedID != nil, pending.contains(request),
+        case let reply = batch.outcomes.outcome(position).reply,
+        [.done, .rejected(.deadlinePassed)].contains(reply),
+        retry(attempt: request, isExpired: reply != .done, &effects)
       {
         continue
       }
-      complete(
-        request, .reply(outcome.reply, index: outcome.index, stamp: outcome.stamp), &effects)
+      pending.remove(request) {
+        effects.completions.append(Completion(ticket: $0, at: position, of: batch))
+      }
     }
-    emitBatch(events, &effects)
   }
 
   private mutating func emitBatch(_ events: EventBatch, _ effects: inout Effects) {

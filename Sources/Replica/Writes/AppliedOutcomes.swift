@@ -1,6 +1,6 @@
 // AppliedOutcomes: the outcomes of the requests in one batch, with their replies kept encoded.
 //
-// Usually only the node with the waiting client needs a reply, so replies are decoded on demand.
+// Only the thread that answers a waiting client needs a reply, so replies are decoded on demand.
 // They share one buffer, which avoids an allocation per reply.
 // Invariant: `bytes` holds the replies in request order.
 // Not here: the waiting clients (Coordinator), and duplicate detection (OutcomeTable).
@@ -19,7 +19,7 @@ struct AppliedOutcome {
 
 /// The outcomes of an applied batch. Duplicates have none, because a node answers its waiting clients
 /// when it applies the first copy.
-package struct AppliedOutcomes {
+package struct AppliedOutcomes: Sendable {
   private struct Item {
     var request: RequestID
     var index: UInt64
@@ -34,10 +34,19 @@ package struct AppliedOutcomes {
 
   package init() {}
 
+  /// Creates an empty list with space for the usual replies to `count` requests.
+  init(expecting count: Int) {
+    items.reserveCapacity(count)
+    bytes.pack(atMost: 160 * count) { _ in }
+  }
+
   var count: Int { items.count }
 
   /// Returns the request id of the outcome at `position`.
   func request(_ position: Int) -> RequestID { items[position].request }
+
+  /// Returns the index of the entry that executed the request at `position`.
+  func index(_ position: Int) -> UInt64 { items[position].index }
 
   /// Decodes the outcome at `position`.
   func outcome(_ position: Int) -> AppliedOutcome {

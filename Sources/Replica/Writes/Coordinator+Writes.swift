@@ -28,10 +28,9 @@ extension Coordinator {
   public mutating func submit(
     _ submissions: [Submission], _ now: Moment, _ effects: inout Effects
   ) {
-    for submission in submissions {
-      if let outcome = admit(submission, now) {
-        effects.completions.append(Completion(ticket: submission.ticket, outcome: outcome))
-      }
+    for position in submissions.indices {
+      guard let outcome = admit(submissions[position], now) else { continue }
+      effects.completions.append(Completion(ticket: submissions[position].ticket, outcome: outcome))
     }
   }
 
@@ -153,14 +152,8 @@ extension Coordinator {
     respondToMemberChanges(&effects)
     flushReads(now, &effects)
     flushRejections(now, &effects)
-    releaseRetries(&effects)
+    pending.retries.release(into: &effects.outcomeReads)
     reportCompaction(&effects)
-  }
-
-  private mutating func releaseRetries(_ effects: inout Effects) {
-    let index = machine.marker.applied.index.value
-    let isEarly = applied.handedOut < index && injector.has(.readsOutcomeEarly)
-    pending.retries.release(upTo: isEarly ? index : applied.handedOut, into: &effects.outcomeReads)
   }
 
   /// Whether this node may propose: it is the leader and has applied an entry of its own term, and

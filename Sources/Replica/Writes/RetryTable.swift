@@ -2,7 +2,6 @@
 // the state store.
 //
 // Invariants:
-//   * A read is released only after the batch that contains its row.
 //   * A retry that cannot be answered ends as unknown. It is never executed or reported as shed.
 //   * One account's retries take at most their share of the table.
 // Not here: finding the row (OutcomeTable), and the thread that reads it (Node).
@@ -33,7 +32,8 @@ public struct OutcomeRead: Sendable {
     try? OutcomeRows.forEach(in: value) { outcome, stamp throws(WireError) in
       guard outcome.id == request else { return }
       let reply = try ReplyCodec.decode(Array(outcome.reply), at: stamp)
-      completion.outcome = .reply(reply, index: row.index, stamp: stamp)
+      completion = Completion(
+        ticket: ticket, outcome: .reply(reply, index: row.index, stamp: stamp))
     }
     return completion
   }
@@ -43,7 +43,7 @@ public struct OutcomeRead: Sendable {
 struct RetryTable {
   private let limit: Int
   private let accountLimit: Int
-  /// The reads whose rows have not been passed to the store yet.
+  /// The reads that have not been released yet.
   private var held: [OutcomeRead] = []
   /// The account of each waiting ticket, and the number of waiting tickets of each account.
   private var accounts: [UInt64: AccountID] = [:]
@@ -66,11 +66,11 @@ struct RetryTable {
     return true
   }
 
-  /// Moves the reads of rows up to log index `index` into `reads`.
-  mutating func release(upTo index: UInt64, into reads: inout [OutcomeRead]) {
+  /// Moves the new reads into `reads`.
+  mutating func release(into reads: inout [OutcomeRead]) {
     guard !held.isEmpty else { return }
-    reads.append(contentsOf: held.lazy.filter { $0.index <= index })
-    held.removeAll { $0.index <= index }
+    reads += held
+    held.removeAll()
   }
 
   /// Removes a ticket. Returns `false` if it was not waiting.

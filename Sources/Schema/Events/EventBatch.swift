@@ -48,9 +48,40 @@ public struct EventBatch: Sendable {
   public var events: Events { Events(batch: self) }
 
   /// Returns the events of the entry at `position` in `entries`.
-  public func events(of position: Int) -> Slice<Events> {
-    let end = position + 1 < entries.count ? entries[position + 1].firstEvent : count
-    return events[entries[position].firstEvent..<end]
+  public func events(of position: Int) -> Slice<Events> { events[positions(of: position)] }
+
+  /// Returns the positions in `events` of the entry at `position` in `entries`.
+  package func positions(of position: Int) -> Range<Int> {
+    entries[position]
+      .firstEvent..<(position + 1 < entries.count ? entries[position + 1].firstEvent : count)
+  }
+
+  /// The positions of the events that have no column of their own.
+  package var infrequentPositions: [Int] {
+    guard !store.columns.pointee.others.isEmpty else { return [] }
+    return (0..<count).filter { store.columns.pointee.references[$0].column == .other }
+  }
+
+  /// Passes one event to the closure for its kind. Unlike `events`, this allocates nothing for frequent events.
+  @inlinable @inline(__always)
+  package func read(
+    _ position: Int, accepted: (OrderView) -> Void = { _ in }, trade: (Trade) -> Void = { _ in },
+    closed: (OrderView, _ cancelID: ShortText) -> Void = { _, _ in },
+    level: (LevelChange) -> Void = { _ in }, balance: (BalanceChange) -> Void = { _ in },
+    other: (Event) -> Void = { _ in }
+  ) {
+    let columns = columns
+    let reference = columns.pointee.references[position]
+    let index = Int(reference.index)
+    switch reference.column {
+    case .accepted: accepted(columns.pointee.accepted[index])
+    case .trade: trade(columns.pointee.trades[index])
+    case .closed: closed(columns.pointee.closed[index], columns.pointee.cancelIDs[index])
+    case .level: level(columns.pointee.levels[index])
+    case .balance: balance(columns.pointee.balances[index])
+    case .other: other(columns.pointee.others[index])
+    }
+    withExtendedLifetime(self) {}
   }
 
   /// Whether the batch has no entries.

@@ -42,14 +42,10 @@ public enum EventCodec {
   public static func encode(_ event: Event, at stamp: Int64, into bytes: inout PackedBytes) {
     switch event {
     case .levelChanged, .people, .money: return
-    case .orderAccepted(var order):
-      bytes.pack(atMost: 1 + OrderViewCodec.bytesMax) { pack(.accepted, &order, stamp, into: &$0) }
-    case .orderClosed(var order, let cancelID):
-      bytes.pack(atMost: 1 + OrderViewCodec.bytesMax + ShortText.bytesMax) {
-        pack(.closed, &order, stamp, into: &$0)
-        $0.text(cancelID)
-      }
-    case .trade(let trade): encode(trade, stamp, into: &bytes)
+    case .orderAccepted(let order): encode(accepted: order, at: stamp, into: &bytes)
+    case .orderClosed(let order, let cancelID):
+      encode(closed: order, cancelID, at: stamp, into: &bytes)
+    case .trade(let trade): encode(trade, at: stamp, into: &bytes)
     case .balanceChanged(let change): encode(change, into: &bytes)
     default:
       var writer = ByteWriter(capacity: 512)
@@ -74,6 +70,23 @@ public enum EventCodec {
 
   // MARK: Frequent order events
 
+  package static func encode(
+    accepted order: OrderView, at stamp: Int64, into bytes: inout PackedBytes
+  ) {
+    var order = order
+    bytes.pack(atMost: 1 + OrderViewCodec.bytesMax) { pack(.accepted, &order, stamp, into: &$0) }
+  }
+
+  package static func encode(
+    closed order: OrderView, _ cancelID: ShortText, at stamp: Int64, into bytes: inout PackedBytes
+  ) {
+    var order = order
+    bytes.pack(atMost: 1 + OrderViewCodec.bytesMax + ShortText.bytesMax) {
+      pack(.closed, &order, stamp, into: &$0)
+      $0.text(cancelID)
+    }
+  }
+
   private static func pack(
     _ kind: Kind, _ order: inout OrderView, _ stamp: Int64, into packer: inout Packer
   ) {
@@ -83,7 +96,7 @@ public enum EventCodec {
 
   private static let tradeBytesMax = 9 + 9 * 8
 
-  private static func encode(_ trade: Trade, _ stamp: Int64, into bytes: inout PackedBytes) {
+  package static func encode(_ trade: Trade, at stamp: Int64, into bytes: inout PackedBytes) {
     var (taker, maker) = (trade.taker, trade.maker)
     bytes.pack(atMost: tradeBytesMax + 2 * OrderViewCodec.bytesMax) { packer in
       packer.block(atMost: tradeBytesMax) { memory in
@@ -125,7 +138,7 @@ public enum EventCodec {
       makerFeeAsset: AssetID(makerAsset), takerFeeAsset: AssetID(takerAsset), stamp: stamp &- n[8])
   }
 
-  private static func encode(_ change: BalanceChange, into bytes: inout PackedBytes) {
+  package static func encode(_ change: BalanceChange, into bytes: inout PackedBytes) {
     bytes.pack(atMost: 3 + 4 * 8) { packer in
       packer.block(atMost: 3 + 4 * 8) { memory in
         memory.storeBytes(of: Kind.balance.rawValue, as: UInt8.self)

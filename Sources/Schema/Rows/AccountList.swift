@@ -80,7 +80,9 @@ struct AccountList: ~Copyable {
   func row(of key: KeyID) -> [UInt8]? { keys.index(of: key.value).map { keys[$0] } }
 
   private static func hash(_ name: String) -> UInt64 {
-    UInt64(truncatingIfNeeded: RowHash.chained(key: [], value: Array(name.utf8)))
+    var (name, state) = (name, RowHash.State())
+    name.withUTF8 { state.mix(UnsafeRawBufferPointer($0)) }
+    return UInt64(truncatingIfNeeded: state.finish())
   }
 
   private func account(at index: Int) -> AccountInfo {

@@ -76,7 +76,7 @@ extension World {
     let others = nodes.filter { $0.position != leader.position && $0.standing == .running }
     let other = chance.pick(others)
     let kinds = AvailabilityTrial.Kind.allCases.filter {
-      swarm.priorities.isEmpty || !$0.fixesLeader
+      swarm.preference.priorities.isEmpty || !$0.fixesLeader
     }
     let kind = chance.pick(kinds)
     let length = bound + (kind == .clocksPutRight ? 6_000_000 : 0)

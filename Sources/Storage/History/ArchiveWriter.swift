@@ -34,6 +34,8 @@ public final class ArchiveWriter {
 
   /// The size of the files.
   public let fileBytes: Int
+  /// The number of rows so far.
+  public private(set) var rowCount = 0
   private let store: StateStore
   private var files: HistoryFiles { store.history }
   private let moves: ClosedRange<UInt32>
@@ -78,6 +80,7 @@ public final class ArchiveWriter {
       try self.rows.copyRows(Self.rowsPerStep)
     }
     for row in rows { add(row) }
+    rowCount += rows.count
     isRead = rows.isEmpty
     if isRead { endRun() }
     guard isRead || object.count + waiting.bytes >= files.options.archiveObjectBytes else {

@@ -87,7 +87,8 @@ final class SegmentRewrite: FileRewrite {
   }
 }
 
-/// The rewrite of an earlier release's history file or of an archive index. In an index, the peer's rows stay on local disk.
+/// The rewrite of an earlier release's history file or of an archive index. In an index, the
+/// peer's rows stay on local disk.
 final class HistoryRewrite: FileRewrite {
   let start: [UInt8] = []
   let times: ClosedRange<Int64>

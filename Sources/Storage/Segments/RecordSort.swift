@@ -1,22 +1,26 @@
-// RecordSort: sorts records by key, with a radix sort on the few bytes in which their keys differ.
+// RecordSort: sorts records by key, with a radix sort on the few bits in which their keys differ.
 //
 // Keys are long, but those of one buffer differ in little more than an account, a symbol and the
-// low bytes of an id. Sorting on those bytes groups history by series without comparing keys.
+// low bits of an id. Sorting on those bits groups history by series without comparing keys.
 // Invariant: the sort is stable, so the last of several records with one key is the latest.
 // Not here: the records' memory (RowBuffer).
 
 /// Sorts the records of a row buffer.
 enum RecordSort {
   private struct Item {
-    /// Up to eight of the key bytes that differ between the items being sorted.
+    /// The first key bits that differ between the items being sorted.
     var code: UInt64
     var record: RowRecord
   }
 
+  /// A byte in which keys differ, and the number of its low bits that include the differences.
+  private typealias Field = (position: Int, bits: UInt64)
   private typealias Items = UnsafeMutableBufferPointer<Item>
 
   /// Fewer items are sorted by comparing their keys.
   private static var radixMin: Int { 24 }
+  /// The longest code. More bits would rarely separate more keys.
+  private static var codeBitsMax: UInt64 { 33 }
   /// The bytes of the keys that one round examines.
   private static var windowBytes: Int { 32 }
 
@@ -32,8 +36,8 @@ enum RecordSort {
   /// Appends the latest of `items` in order. Their keys are equal before `offset`, when padded with zeros.
   private static func sort(_ items: Items, from offset: Int, into result: inout [RowRecord]) {
     guard items.count >= radixMin else { return compare(items, into: &result) }
-    let (positions, longest) = differences(items, from: offset)
-    guard let last = positions.last else {
+    let (fields, longest) = differences(items, from: offset)
+    guard let last = fields.last?.position else {
       if longest > offset + windowBytes {
         return sort(items, from: offset + windowBytes, into: &result)
       }
@@ -43,13 +47,13 @@ enum RecordSort {
     for place in items.indices {
       let key = items[place].record.key
       var code: UInt64 = 0
-      for position in positions {
-        code = code &<< 8 | UInt64(position < key.count ? key[position] : 0)
+      for (position, bits) in fields {
+        code = code &<< bits | UInt64(position < key.count ? key[position] : 0) & (1 &<< bits &- 1)
       }
       items[place].code = code
       (isSorted, previous) = (isSorted && code >= previous, code)
     }
-    if !isSorted { sortCodes(items, bytes: positions.count) }
+    if !isSorted { sortCodes(items, bits: fields.reduce(0) { $0 + $1.bits }) }
     var start = 0
     while start < items.count {
       var end = start + 1
@@ -63,9 +67,9 @@ enum RecordSort {
     }
   }
 
-  /// Returns the first eight positions in the window at which keys differ, and the longest key's length.
+  /// Returns the first fields in the window in which keys differ, and the longest key's length.
   private static func differences(_ items: Items, from offset: Int) -> (
-    positions: [Int], longest: Int
+    fields: [Field], longest: Int
   ) {
     func window(_ key: RawBytes) -> SIMD4<UInt64> {
       SIMD4(
@@ -79,25 +83,34 @@ enum RecordSort {
       differing |= window(key) ^ first
       longest = max(longest, key.count)
     }
-    let positions = (0..<windowBytes).filter {
-      differing[$0 / 8] >> UInt64(56 - $0 % 8 * 8) & 0xFF != 0
+    var (fields, total): ([Field], UInt64) = ([], 0)
+    for byte in 0..<windowBytes {
+      let changes = UInt8(truncatingIfNeeded: differing[byte / 8] >> UInt64(56 - byte % 8 * 8))
+      let bits = UInt64(8 - changes.leadingZeroBitCount)
+      total += bits
+      guard total <= codeBitsMax else { break }
+      if bits > 0 { fields.append((offset + byte, bits)) }
     }
-    return (positions.prefix(8).map { offset + $0 }, longest)
+    return (fields, longest)
   }
 
-  /// Sorts by the low `bytes` bytes of the codes, with one counting sort for each.
-  private static func sortCodes(_ items: Items, bytes: Int) {
+  /// Sorts by codes of the given length, with one counting sort for each digit.
+  private static func sortCodes(_ items: Items, bits: UInt64) {
+    let digitBitsMax: UInt64 = items.count < 1024 ? 7 : 11
+    let passes = (bits + digitBitsMax - 1) / digitBitsMax
+    let digitBits = (bits + passes - 1) / passes
+    let mask: UInt64 = 1 << digitBits - 1
     let spare = Items.allocate(capacity: items.count)
     defer { spare.deallocate() }
     var (source, target) = (items, spare)
-    withUnsafeTemporaryAllocation(of: Int32.self, capacity: 256) { starts in
-      for shift in stride(from: 0, to: UInt64(8 * bytes), by: 8) {
+    withUnsafeTemporaryAllocation(of: Int32.self, capacity: Int(mask) + 1) { starts in
+      for shift in stride(from: 0, to: bits, by: Int(digitBits)) {
         starts.initialize(repeating: 0)
-        for item in source { starts[Int(item.code &>> shift & 0xFF)] &+= 1 }
+        for item in source { starts[Int(truncatingIfNeeded: item.code &>> shift & mask)] &+= 1 }
         var total: Int32 = 0
-        for digit in 0..<256 { (starts[digit], total) = (total, total + starts[digit]) }
+        for digit in 0...Int(mask) { (starts[digit], total) = (total, total + starts[digit]) }
         for item in source {
-          let digit = Int(item.code &>> shift & 0xFF)
+          let digit = Int(truncatingIfNeeded: item.code &>> shift & mask)
           target.initializeElement(at: Int(starts[digit]), to: item)
           starts[digit] &+= 1
         }

@@ -23,6 +23,9 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
   private struct Recent {
     var tag: UInt32 = 0
     var position = UInt32.max
+    /// The size of the record's memory.
+    var capacity: UInt32 = 0
+    var kind: UInt8?
   }
 
   private static var recentBits: UInt64 { 14 }
@@ -30,7 +33,9 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
   private let kinds = UnsafeMutablePointer<Kind>.allocate(capacity: 256)
   /// A cache by the hash of a key, so that a change can overwrite the previous one. A miss only costs memory.
   private let recent = UnsafeMutablePointer<Recent>.allocate(capacity: 1 << Int(recentBits))
-  private var slabs: [UnsafeMutableRawPointer] = []
+  private var slabs: [(start: UnsafeMutableRawPointer, pool: SlabPool)] = []
+  /// The rest of the current slab for large records.
+  private var largeFree = UnsafeMutableRawBufferPointer(start: nil, count: 0)
   /// The allocations that were too large for a slab.
   private var blocks: [UnsafeMutableRawPointer] = []
   /// The sorted records of each kind that has been read. Only the writer's thread uses them.
@@ -56,7 +61,7 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
   deinit {
     kinds.deinitialize(count: 256).deallocate()
     recent.deallocate()
-    SlabPool.give(slabs)
+    for slab in slabs { slab.pool.give(slab.start) }
     for block in blocks { block.deallocate() }
   }
 
@@ -106,6 +111,7 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
   @inline(__always)
   private func put(_ key: RawBytes, _ value: RawBytes?, _ kind: UnsafeMutablePointer<Kind>) -> Int {
     let (size, count) = (RowRecord.size(key, value), kind.pointee.records.count)
+    var capacity = size
     if kind.pointee.isRewritten {
       let hash = Self.hash(key)
       let (slot, tag) = (
@@ -113,15 +119,21 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
       )
       if slot.pointee.tag == tag, slot.pointee.position < count {
         let old = kind.pointee.records[Int(slot.pointee.position)]
-        if size <= old.size, compareKeys(old.key, key) == 0 {
-          RowRecord.encode(key, value, into: UnsafeMutableRawPointer(mutating: old.base))
-          return 0
+        if compareKeys(old.key, key) == 0, slot.pointee.kind == key.first {
+          if size <= slot.pointee.capacity {
+            RowRecord.encode(key, value, into: UnsafeMutableRawPointer(mutating: old.base))
+            return 0
+          }
+          // Some rows grow with every change.
+          capacity += size / 2
         }
       }
-      slot.pointee = Recent(tag: tag, position: UInt32(count))
+      slot.pointee = Recent(
+        tag: tag, position: UInt32(count), capacity: UInt32(capacity), kind: key.first)
     }
-    kind.pointee.records.append(RowRecord.encode(key, value, into: allocate(size, kind)))
-    return size + MemoryLayout<RowRecord>.stride
+    kind.pointee.records.append(
+      RowRecord.encode(key, value, into: allocate(capacity, &kind.pointee.free)))
+    return capacity + MemoryLayout<RowRecord>.stride
   }
 
   @inline(__always) private static func hash(_ key: RawBytes) -> UInt64 {
@@ -134,27 +146,31 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
   }
 
   @inline(__always)
-  private func allocate(_ size: Int, _ kind: UnsafeMutablePointer<Kind>) -> UnsafeMutableRawPointer
-  {
-    let rest = kind.pointee.free
-    guard size <= rest.count, let start = rest.baseAddress else { return allocateSlab(size, kind) }
-    kind.pointee.free = UnsafeMutableRawBufferPointer(start: start + size, count: rest.count - size)
-    return start
-  }
-
-  private func allocateSlab(_ size: Int, _ kind: UnsafeMutablePointer<Kind>)
+  private func allocate(_ size: Int, _ free: inout UnsafeMutableRawBufferPointer)
     -> UnsafeMutableRawPointer
   {
-    // A large record gets its own block, so that the rest of the current slab is not wasted.
-    if size > SlabPool.slabBytes / 16 {
-      let block = UnsafeMutableRawPointer.allocate(byteCount: size, alignment: 8)
-      blocks.append(block)
-      return block
+    // A large record would waste the rest of a small slab.
+    guard size > free.count, size > SlabPool.small.slabBytes / 16 else {
+      return cut(size, from: &free, .small)
     }
-    let slab = SlabPool.take()
-    slabs.append(slab)
-    kind.pointee.free = UnsafeMutableRawBufferPointer(
-      start: slab + size, count: SlabPool.slabBytes - size)
-    return slab
+    guard size > SlabPool.large.slabBytes / 8 else { return cut(size, from: &largeFree, .large) }
+    let block = UnsafeMutableRawPointer.allocate(byteCount: size, alignment: 8)
+    blocks.append(block)
+    return block
+  }
+
+  /// Takes the start of `free`, after replacing it with a new slab if it is too short.
+  @inline(__always) private func cut(
+    _ size: Int, from free: inout UnsafeMutableRawBufferPointer, _ pool: @autoclosure () -> SlabPool
+  ) -> UnsafeMutableRawPointer {
+    if size > free.count {
+      let pool = pool()
+      let slab = pool.take()
+      slabs.append((slab, pool))
+      free = UnsafeMutableRawBufferPointer(start: slab, count: pool.slabBytes)
+    }
+    guard let start = free.baseAddress else { preconditionFailure("a slab has an address") }
+    free = UnsafeMutableRawBufferPointer(start: start + size, count: free.count - size)
+    return start
   }
 }

@@ -35,6 +35,9 @@ enum FileSeries: UInt8, CaseIterable {
   /// Whether the rows live for only about a minute, so that compressing them is not worthwhile.
   var isShortLived: Bool { self == .outcomes }
 
+  /// LZ4's trade of size for speed. Events are kept for days, but history for years.
+  var acceleration: Int32 { self == .events ? 4 : 1 }
+
   /// Returns whether the series can have keys from `low` to `high`, given as first bytes.
   func overlaps(_ low: UInt8, _ high: UInt8) -> Bool {
     guard low < 128 else { return false }

@@ -24,6 +24,12 @@ struct SegmentWriter: ~Copyable, @unchecked Sendable {  // its buffers have no o
       RowRecord.encode(key, value, into: records.extend(RowRecord.size(key, value)))
     }
 
+    @inline(__always) mutating func add(encoded record: RawBytes) {
+      last = records.count
+      UnsafeMutableRawBufferPointer(start: records.extend(record.count), count: record.count)
+        .copyMemory(from: record)
+    }
+
     mutating func list(_ block: ListedBlock) {
       (block.handle.encoded + block.first).withUnsafeBytes { add(block.last, $0) }
     }
@@ -97,7 +103,16 @@ struct SegmentWriter: ~Copyable, @unchecked Sendable {  // its buffers have no o
     for position in records.indices {
       // The records are scattered over their buffer.
       if position + 8 < records.count { Memory.prefetch(records[position + 8].base, bytes: 128) }
-      try add(records[position].key, records[position].value)
+      let record = records[position]
+      let bytes = RawBytes(start: record.base, count: record.size)
+      guard bytes.count >= Self.blockBytes else {
+        data.add(encoded: bytes)
+        if data.isFull { try endData() }
+        continue
+      }
+      // A large record is a block of its own, so it need not be copied first.
+      try endData()
+      try list((try put(bytes, compresses: !series.isShortLived), record.key, record.key))
     }
   }
 
@@ -184,9 +199,9 @@ struct SegmentWriter: ~Copyable, @unchecked Sendable {  // its buffers have no o
     compressed.removeAll()
     let capacity = LZ4_compressBound(Int32(plain.count))
     let target = compressed.extend(Int(capacity))
-    let count = LZ4_compress_default(
+    let count = LZ4_compress_fast(
       plain.baseAddress?.assumingMemoryBound(to: CChar.self),
-      target.assumingMemoryBound(to: CChar.self), Int32(plain.count), capacity)
+      target.assumingMemoryBound(to: CChar.self), Int32(plain.count), capacity, series.acceleration)
     return count > 0 && count < plain.count ? RawBytes(start: target, count: Int(count)) : plain
   }
 

@@ -9,19 +9,28 @@
 import Synchronization
 import Wire
 
-/// The process's free slabs. Thread-safe.
-enum SlabPool {
-  static var slabBytes: Int { 64 << 10 }
+/// The process's free slabs of one size. Thread-safe.
+final class SlabPool: Sendable {
+  /// For rows of one kind.
+  static let small = SlabPool(slabBytes: 64 << 10)
+  /// For large rows, such as the events of an entry.
+  static let large = SlabPool(slabBytes: hugePageBytes)
   private static var hugePageBytes: Int { 2 << 20 }
+
+  let slabBytes: Int
   /// The addresses of the free slabs.
-  private static let free = Mutex<[UInt]>([])
+  private let free = Mutex<[UInt]>([])
+
+  private init(slabBytes: Int) { self.slabBytes = slabBytes }
 
   /// Returns an uninitialised slab.
-  static func take() -> UnsafeMutableRawPointer {
+  func take() -> UnsafeMutableRawPointer {
     let address = free.withLock { free in
       if free.isEmpty {
-        let page: UnsafeMutablePointer<UInt8> = Memory.allocate(hugePageBytes)
-        free = stride(from: 0, to: hugePageBytes, by: slabBytes).map { UInt(bitPattern: page + $0) }
+        let page: UnsafeMutablePointer<UInt8> = Memory.allocate(Self.hugePageBytes)
+        free = stride(from: 0, to: Self.hugePageBytes, by: slabBytes).map {
+          UInt(bitPattern: page + $0)
+        }
       }
       return free.removeLast()
     }
@@ -31,8 +40,6 @@ enum SlabPool {
     return slab
   }
 
-  /// Returns slabs to the pool.
-  static func give(_ slabs: [UnsafeMutableRawPointer]) {
-    free.withLock { $0 += slabs.map { UInt(bitPattern: $0) } }
-  }
+  /// Returns a slab to the pool.
+  func give(_ slab: UnsafeMutableRawPointer) { free.withLock { $0.append(UInt(bitPattern: slab)) } }
 }

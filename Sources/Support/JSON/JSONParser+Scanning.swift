@@ -50,15 +50,31 @@ extension JSONParser {
   /// `nil` and stays in place if the string has an escape or is malformed.
   package mutating func plainString() -> Range<Int>? {
     let start = offset + 1
-    for end in start..<bytes.count {
-      let byte = bytes[end]
-      if byte == UInt8(ascii: "\"") {
-        offset = end + 1
-        return start..<end
-      }
-      if byte == UInt8(ascii: "\\") || byte < 0x20 { break }
+    let end = bytes.withUnsafeBytes { Self.firstSpecial(in: $0, from: start) }
+    guard end < bytes.count, bytes[end] == UInt8(ascii: "\"") else { return nil }
+    offset = end + 1
+    return start..<end
+  }
+
+  /// Returns the position of the first quote, backslash or control character, or else the end.
+  static func firstSpecial(in text: UnsafeRawBufferPointer, from start: Int) -> Int {
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    var position = start
+    // Subtracting sets the high bit of each byte that is below the limit, and may set those of later bytes.
+    while position + 8 <= text.count {
+      let word = UInt64(littleEndian: text.loadUnaligned(fromByteOffset: position, as: UInt64.self))
+      let (quotes, backslashes) = (word ^ (ones &* 0x22), word ^ (ones &* 0x5C))
+      let below = (quotes &- ones) | (backslashes &- ones) | (word &- ones &* 0x20)
+      let found = below & ~word & (ones &* 0x80)
+      if found != 0 { return position + found.trailingZeroBitCount / 8 }
+      position += 8
     }
-    return nil
+    while position < text.count, text[position] >= 0x20, text[position] != 0x22,
+      text[position] != 0x5C
+    {
+      position += 1
+    }
+    return position
   }
 
   private mutating func skipString() throws(JSONValue.Failure) {

@@ -17,6 +17,12 @@ public struct JSONWriter: Sendable {
   /// A copy of the JSON so far.
   public var bytes: [UInt8] { buffer[0..<buffer.count] }
 
+  /// Starts again, and keeps the capacity.
+  package mutating func removeAll() {
+    buffer.removeAll()
+    needsComma = false
+  }
+
   // MARK: Structure
 
   /// Writes an object whose members `body` writes.
@@ -73,7 +79,8 @@ public struct JSONWriter: Sendable {
   public mutating func string(utf8: [UInt8]) { utf8.withUnsafeBytes { string(utf8: $0) } }
 
   package mutating func string(utf8: UnsafeRawBufferPointer) {
-    let escapes = utf8.count(where: Self.needsEscape)
+    let isPlain = JSONParser.firstSpecial(in: utf8, from: 0) == utf8.count
+    let escapes = isPlain ? 0 : utf8.count(where: Self.needsEscape)
     token(atMost: utf8.count + 5 * escapes + 2) { packer in
       packer.u8(Self.quote)
       if escapes == 0 { packer.raw(utf8) } else { for byte in utf8 { Self.escape(byte, &packer) } }

@@ -26,6 +26,21 @@ public enum Hex {
     return bytes
   }
 
+  /// Decodes two digits for each byte of `bytes`, and returns whether all are valid. The loop has no
+  /// branch, so that the compiler can vectorise it.
+  static func decode(
+    _ text: UnsafeBufferPointer<UInt8>, into bytes: UnsafeMutableBufferPointer<UInt8>
+  ) -> Bool {
+    precondition(text.count == 2 * bytes.count, "each byte has two digits")
+    var invalid: UInt8 = 0
+    for index in bytes.indices {
+      let (high, low) = (value(text[2 &* index]) ?? 0xFF, value(text[2 &* index &+ 1]) ?? 0xFF)
+      invalid |= high | low
+      bytes[index] = high &<< 4 | low
+    }
+    return invalid < 16
+  }
+
   /// Encodes each byte as two hex digits.
   @inlinable public static func encode(_ bytes: some Sequence<UInt8>) -> String {
     let digits = Array("0123456789abcdef".utf8)

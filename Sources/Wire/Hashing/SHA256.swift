@@ -88,8 +88,13 @@ public struct HMACKey: Sendable {
   /// Returns whether `hex` (upper or lower case) is the HMAC of `parts`. The comparison runs in
   /// constant time.
   package func verifies(hex: ArraySlice<UInt8>, _ parts: [ArraySlice<UInt8>]) -> Bool {
-    guard hex.count == 64, let claimed = Hex.decode(hex) else { return false }
-    return hasher(parts).withDigest { CRYPTO_memcmp(claimed, $0.baseAddress, $0.count) == 0 }
+    guard hex.count == 64 else { return false }
+    return withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { claimed in
+      hex.withUnsafeBufferPointer { Hex.decode($0, into: claimed) }
+        && hasher(parts).withDigest {
+          CRYPTO_memcmp(claimed.baseAddress, $0.baseAddress, $0.count) == 0
+        }
+    }
   }
 
   /// Returns the outer hash, whose digest is the HMAC of `parts`.

@@ -36,7 +36,7 @@ public struct RowBatch: Sendable {
   public var changes: Changes { Changes(batch: self) }
 
   public mutating func put(_ key: [UInt8], _ value: [UInt8]) {
-    put(
+    add(
       atMost: key.count + value.count, key: { p in key.withUnsafeBytes { p.raw($0) } },
       value: { p in value.withUnsafeBytes { p.raw($0) } })
   }
@@ -45,24 +45,41 @@ public struct RowBatch: Sendable {
     delete(atMost: key.count) { p in key.withUnsafeBytes { p.raw($0) } }
   }
 
-  /// Adds a row that is encoded in place in at most `capacity` bytes, and returns its hash.
+  /// Adds a row that is encoded in place in at most `capacity` bytes.
+  @inlinable @inline(__always)
+  public mutating func add(
+    atMost capacity: Int, key: (inout Packer) -> Void, value: (inout Packer) -> Void
+  ) {
+    encode(atMost: capacity, key, value) { _, _ in }
+  }
+
+  /// Like `add`, and returns the row's hash.
   @inlinable @inline(__always)
   @discardableResult
   public mutating func put(
     atMost capacity: Int, key: (inout Packer) -> Void, value: (inout Packer) -> Void
   ) -> UInt128 {
+    encode(atMost: capacity, key, value) { packer, keyCount in
+      RowHash.of(row: packer.memory, keyCount: keyCount, valueCount: packer.count - keyCount)
+    }
+  }
+
+  @inlinable @inline(__always)
+  mutating func encode<Result>(
+    atMost capacity: Int, _ key: (inout Packer) -> Void, _ value: (inout Packer) -> Void,
+    then: (Packer, _ keyCount: Int) -> Result
+  ) -> Result {
     let start = packed.count
     var keyCount = 0
-    let hash = packed.pack(atMost: capacity) { packer in
+    let result = packed.pack(atMost: capacity) { packer in
       key(&packer)
       keyCount = packer.count
       value(&packer)
-      return RowHash.of(
-        row: packer.memory, keyCount: keyCount, valueCount: packer.count - keyCount)
+      return then(packer, keyCount)
     }
     marks.append(
       Mark(start: start, keyCount: keyCount, valueCount: packed.count - start - keyCount))
-    return hash
+    return result
   }
 
   /// Adds a deletion whose key is encoded in place.

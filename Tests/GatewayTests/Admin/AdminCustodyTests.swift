@@ -147,7 +147,6 @@ import Wire
   }
 
   @Test func `only an operator dismisses a finding, and a new report does not undo that`() throws {
-    try admin.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.custodyNotes)))
     let (name, other) = ("'network':'btc','id':'theft'", "'network':'BTC','id':'locked'")
     #expect(post("custody/findings", "\(name),'text':'line\\nbreak'", as: hot).status == 400)
     #expect(post("custody/findings", "\(name),'text':'first'", as: hot).status == 200)

@@ -29,8 +29,7 @@ struct ActionRunner: Sendable {
       if loop.requests.isOn {
         slot.connection.setRequestID(slot.number, command.header.requestID)
       }
-      let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
-      loop.offer(event, to: queues.core)
+      loop.submit(Submission(ticket: ticket, request: command), to: queues.core)
     case .read(let linearizable, let render):
       startRead(render, linearizable, .read(slot), slot, on: loop)
     case .barrier:
@@ -55,8 +54,7 @@ struct ActionRunner: Sendable {
         return resume(then(command.outcomeIfUnqueued))
       }
       metrics.submitted.add()
-      let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
-      loop.offer(event, to: queues.core)
+      loop.submit(Submission(ticket: ticket, request: command), to: queues.core)
     case .readState(let then, let failure):
       let waiting = LoopState.Waiting.step(slot, resume, failure: failure)
       guard let ticket = loop.issue(waiting) else { return slot.send(failure) }
@@ -119,8 +117,7 @@ struct ActionRunner: Sendable {
     guard let ticket = loop.issue(.submit(resume), mayUseReserve: true) else {
       return slot.send(ServiceResponse.overloaded)
     }
-    loop.offer(
-      .submit(Submission(ticket: ticket, request: record)), to: queues.core)
+    loop.submit(Submission(ticket: ticket, request: record), to: queues.core)
   }
 
   private func startRead(

@@ -8,13 +8,14 @@ import Admin
 import BinanceAPI
 import Gateway
 import NIOCore
+import Replica
 import Schema
 import Synchronization
 
-/// A result for the event loop that issued its ticket. Large cases other than `outcome` are
-/// indirect, because every order's result is copied several times.
+/// A result for the event loop that issued its ticket. Large cases are indirect, because every
+/// order's result is copied several times.
 enum Delivery: Sendable {
-  case outcome(UInt64, WriteOutcome)
+  case completion(Completion)
   /// The stage timings of a write, delivered just before the outcome with the same ticket.
   indirect case stages(UInt64, OrderStages)
   indirect case response(UInt64, Response)
@@ -24,14 +25,27 @@ enum Delivery: Sendable {
   indirect case control(UInt64, ControlResult)
   /// The request's next action.
   indirect case next(UInt64, Action)
-  case mailed(UInt64, MailReceipt)
+  indirect case mailed(UInt64, MailReceipt)
 
   var ticket: UInt64 {
     switch self {
-    case .outcome(let ticket, _), .stages(let ticket, _), .response(let ticket, _),
+    case .completion(let completion): completion.ticket
+    case .stages(let ticket, _), .response(let ticket, _),
       .barrier(let ticket), .readFailed(let ticket), .control(let ticket, _), .next(let ticket, _),
       .mailed(let ticket, _):
       ticket
+    }
+  }
+}
+
+extension WriteOutcome {
+  fileprivate init(_ outcome: Outcome) {
+    switch outcome {
+    case .reply(let reply, let index, let stamp): self = .reply(reply, index: index, stamp: stamp)
+    case .expired: self = .expired
+    case .unknown: self = .unknown
+    case .overloaded: self = .overloaded
+    case .refused(let reason): self = .refused(reason)
     }
   }
 }
@@ -74,12 +88,12 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// The stages of the write whose outcome is delivered next, if the slow order log or tracing is on.
   private var stages: OrderStages?
   private let index: UInt64
-  private var nextTicket: UInt64 = 1
-  private var waiting: [UInt64: (until: Int64, continuation: Waiting)] = [:]
+  private var waiting = TicketTable<(until: Int64, continuation: Waiting)>()
   private var connections: [ObjectIdentifier: HTTPConnection] = [:]
   private var dirty: [any ResponseSink] = []
   private var flushScheduled = false
-  /// This iteration's events for the core thread.
+  /// This iteration's writes and other events for the core thread.
+  private var submissions: [Submission] = []
   private var offers: [CoreEvent] = []
   private let draining = Atomic<Bool>(false)
   private let openCount = Atomic<Int>(0)
@@ -161,36 +175,50 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
       waiting.count < Self.ticketsMax
         || waiting.count < Self.ticketsMax + Self.ticketsReserved && mayUseReserve()
     else { return nil }
-    let ticket = nextTicket << Self.indexBits | index
-    nextTicket += 1
-    waiting[ticket] = (SystemClock.monotonic() + timeout, continuation)
+    let ticket =
+      waiting.insert((SystemClock.monotonic() + timeout, continuation)) << Self.indexBits | index
     waitingCount.store(waiting.count, ordering: .relaxed)
     return ticket
   }
 
-  /// Batches events for the core thread until the end of this iteration, so that pipelined orders
+  /// Batches writes for the core thread until the end of this iteration, so that pipelined orders
   /// share a log entry and a wake-up.
+  func submit(_ submission: Submission, to core: CoreInbox) {
+    scheduleOffers(to: core)
+    submissions.append(submission)
+  }
+
+  /// Like `submit`, for a read or a control request.
   func offer(_ event: CoreEvent, to core: CoreInbox) {
+    scheduleOffers(to: core)
     offers.append(event)
-    guard offers.count == 1 else { return }
+  }
+
+  private func scheduleOffers(to core: CoreInbox) {
+    guard offers.isEmpty, submissions.isEmpty else { return }
     loop.execute { [self] in
-      let taken = core.offer(contentsOf: self.offers)
-      let rest = Array(self.offers[taken...])
-      self.offers.removeAll(keepingCapacity: true)
-      // The number of tickets bounds the events that bypass the inbox's capacity.
-      for event in rest {
-        if event.mayUseReserve { core.post(event) } else { self.rejectUnqueued(event) }
-      }
+      let events = offers + (submissions.isEmpty ? [] : [.submit(submissions)])
+      let count = submissions.count
+      (offers, submissions) = ([], [])
+      submissions.reserveCapacity(count)
+      for event in events[core.offer(contentsOf: events)...] { rejectUnqueued(event, core) }
     }
   }
 
-  /// Completes the ticket of an event that did not fit in the core thread's inbox.
-  private func rejectUnqueued(_ event: CoreEvent) {
+  /// Completes the tickets of an event that did not fit in the core thread's inbox. The number of tickets
+  /// bounds the requests that bypass its capacity.
+  private func rejectUnqueued(_ event: CoreEvent, _ core: CoreInbox) {
     switch event {
-    case .submit(let submission):
-      complete(.outcome(submission.ticket, submission.request.outcomeIfUnqueued))
+    case .submit(let writes):
+      core.post(.submit(writes.filter(\.request.mayUseReserve)))
+      for write in writes where !write.request.mayUseReserve {
+        complete(
+          .completion(
+            Completion(
+              ticket: write.ticket, outcome: write.request.mayBeRetry ? .unknown : .overloaded)))
+      }
     case .read(let query): complete(.response(query.ticket, ServiceResponse.overloaded))
-    default: preconditionFailure("only writes and reads can be rejected")
+    default: core.post(event)
     }
   }
 
@@ -261,11 +289,11 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
       return
     }
     defer { stages = nil }
-    guard let (_, continuation) = waiting.removeValue(forKey: delivery.ticket) else { return }
+    guard let (_, continuation) = waiting.remove(delivery.ticket >> Self.indexBits) else { return }
     waitingCount.store(waiting.count, ordering: .relaxed)
     switch (continuation, delivery) {
-    case (.write(let slot, let render), .outcome(_, let outcome)):
-      let stages = stages
+    case (.write(let slot, let render), .completion(let completion)):
+      let (stages, outcome) = (stages, WriteOutcome(completion.outcome))
       finishWrite(slot, render(outcome), stages, order: outcome.placedOrder)
       if let stages { requests.recordIfSlow(stages, outcome, since: slot.start) }
     case (.write(let slot, _), .response(_, let response)): finishWrite(slot, response, stages)
@@ -274,7 +302,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case (.control(let slot), .control(_, let outcome)): slot.send(AdminAPI.response(outcome))
     case (.control(let slot), .response(_, let response)): slot.send(response)
     case (.barrier(_, let retry), .barrier): retry()
-    case (.submit(let resume), .outcome(_, let outcome)): resume(outcome)
+    case (.submit(let resume), .completion(let completion)):
+      resume(WriteOutcome(completion.outcome))
     case (.submit(let resume), .response): resume(.overloaded)
     case (.step(_, let resume, _), .next(_, let action)): resume(action)
     case (.mail(let resume), .mailed(_, let receipt)): resume(receipt)
@@ -328,26 +357,24 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
         connection.close()
       }
     }
-    let late = waiting.filter { $0.value.until < now }
-    for ticket in late.keys.sorted() {
-      guard let (_, continuation) = waiting.removeValue(forKey: ticket) else { continue }
-      fail(continuation)
-    }
-    waitingCount.store(waiting.count, ordering: .relaxed)
+    failPending { $0 < now }
     streams.sweep(now: now)
     fix.sweep(now: now)
     flushDirty()
   }
 
+  /// Fails the pending requests whose deadline matches, oldest first.
+  private func failPending(where isLate: (_ until: Int64) -> Bool) {
+    for ticket in waiting.tickets(where: { isLate($0.until) }) {
+      if let (_, continuation) = waiting.remove(ticket) { fail(continuation) }
+    }
+    waitingCount.store(waiting.count, ordering: .relaxed)
+  }
+
   /// Fails all pending requests with an unknown outcome, at the end of a shutdown.
   func failPendingRequests() {
     loop.execute { [self] in
-      for ticket in self.waiting.keys.sorted() {
-        if let (_, continuation) = self.waiting.removeValue(forKey: ticket) {
-          self.fail(continuation)
-        }
-      }
-      self.waitingCount.store(0, ordering: .relaxed)
+      self.failPending { _ in true }
       self.flushDirty()
     }
   }

@@ -62,6 +62,8 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   private var pingPayload: [UInt8] = []
   /// Frames written in this event loop iteration.
   private var outgoing = ByteBuffer()
+  /// The size of the last write, which the next one probably has too.
+  private var lastWriteBytes = 0
   private var needsFlush = false
 
   init(_ session: any WebSocketSession, loop: LoopState, address: String) {
@@ -251,7 +253,8 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   private func write(_ kind: ServerFrame.Kind, _ payload: [UInt8]) {
     guard !isClosing else { return }
-    outgoing.writeBytes(ServerFrame.head(kind, payload.count))
+    if outgoing.capacity == 0 { outgoing.reserveCapacity(min(lastWriteBytes, 64 << 10)) }
+    ServerFrame.withHead(kind, payload.count) { _ = outgoing.writeBytes($0) }
     outgoing.writeBytes(payload)
     flushLater()
   }
@@ -264,6 +267,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   private func writeOutgoing(_ context: ChannelHandlerContext) {
     guard outgoing.readableBytes > 0 else { return }
+    lastWriteBytes = outgoing.readableBytes
     context.write(Self.wrapOutboundOut(outgoing), promise: nil)
     outgoing = ByteBuffer()
   }

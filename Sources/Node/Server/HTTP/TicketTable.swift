@@ -1,0 +1,43 @@
+// The pending requests of one event loop, by ticket.
+//
+// Invariants: a ticket is never issued twice, so a late result finds nothing; tickets grow with time.
+// Not here: limits and timeouts (LoopState).
+
+/// Maps tickets to values without hashing: a ticket contains the position of its value.
+struct TicketTable<Value> {
+  /// The bits of a ticket that hold the position, which limits the number of values.
+  private static var slotBits: UInt64 { 15 }
+
+  private var slots: [(ticket: UInt64, value: Value)?] = []
+  private var free: [Int] = []
+  private var serial: UInt64 = 0
+
+  var count: Int { slots.count - free.count }
+
+  /// Stores a value and returns its ticket, which is not 0.
+  mutating func insert(_ value: consuming Value) -> UInt64 {
+    if free.isEmpty {
+      precondition(slots.count < 1 << Self.slotBits, "too many pending requests")
+      free.append(slots.count)
+      slots.append(nil)
+    }
+    let slot = free.removeLast()
+    serial += 1
+    let ticket = serial << Self.slotBits | UInt64(slot)
+    slots[slot] = (ticket, value)
+    return ticket
+  }
+
+  /// Removes and returns the value of a ticket, unless that has happened before.
+  mutating func remove(_ ticket: UInt64) -> Value? {
+    let slot = Int(ticket & (1 << Self.slotBits - 1))
+    guard slot < slots.count, slots[slot]?.ticket == ticket else { return nil }
+    free.append(slot)
+    return slots[slot].take()?.value
+  }
+
+  /// Returns the tickets of the matching values, oldest first.
+  func tickets(where isIncluded: (Value) -> Bool) -> [UInt64] {
+    slots.compactMap { $0.flatMap { isIncluded($0.value) ? $0.ticket : nil } }.sorted()
+  }
+}
