@@ -56,7 +56,7 @@ class Bench:
     def pipelined(self) -> Record:
         """Six WebSocket API connections with 256 requests in flight on each, beside a quiet customer."""
         interval = 60 if self.seconds >= 120 else max(1, self.seconds // 5)
-        with self.load("--interval", interval) as (load, quiet):
+        with self.load("--interval", interval, "--accounts", self.settings.accounts) as (load, quiet):
             with quiet:
                 result = figures(load)
             rows = [summarise(load.samples[at:at + interval]) for at in range(1, self.seconds + 1, interval)]
@@ -117,6 +117,11 @@ class Bench:
             "writeRatio": ratio(full["perSecond"], alone["perSecond"]),
             "depthP99msAtHalfLoad": half["depth"]["p99ms"], "alone": alone, "full": full, "half": half}
 
+    def depth(self) -> Record:
+        """Depth subscribers beside 20,000 requests per second."""
+        result = self.measure("--rate", 20_000, "--subscribers", self.settings.subscribers)
+        return {"depthP99ms": result["depth"]["p99ms"], **result}
+
     def with_readers(self, *options: object) -> Record:
         with self.load("--read-percent", 10, "--subscribers", self.settings.subscribers, *options) as (load, _):
             statements = {"lines": 0, "errors": 0}
@@ -150,7 +155,8 @@ class Bench:
 
 PARTS: dict[str, tuple[Callable[[Bench], Record], int]] = {
     "pipelined": (Bench.pipelined, 600), "rest": (Bench.rest, 10), "light": (Bench.light, 20),
-    "wide": (Bench.wide, 10), "mixed": (Bench.mixed, 20), "queries": (Bench.queries, 10), "fix": (Bench.fix, 8)}
+    "wide": (Bench.wide, 10), "mixed": (Bench.mixed, 20), "queries": (Bench.queries, 10), "fix": (Bench.fix, 8),
+    "depth": (Bench.depth, 20)}
 
 
 def ratio(value: float, base: float) -> float | None:
@@ -243,7 +249,8 @@ def main() -> None:
     parser.add_argument("--nodes", type=pathlib.Path, nargs="+", default=[BUILD], help="directories with exnode")
     parser.add_argument("--seconds", type=int, help="the duration of each load; the default depends on the part")
     parser.add_argument("--rounds", type=int, default=1, help="with several, a last line gives the medians")
-    parser.add_argument("--subscribers", type=int, default=1000, help="the stream subscribers of the mixed part")
+    parser.add_argument("--subscribers", type=int, default=1000, help="the subscribers of the mixed and depth parts")
+    parser.add_argument("--accounts", type=int, default=32, help="the accounts of the pipelined part")
     parser.add_argument("--check-orders", action="store_true", help="check the pipelined part's orders on every node")
     parser.add_argument("--data-dir", type=pathlib.Path, default=ROOT / "data" / "bench")
     settings = parser.parse_args()

@@ -6,10 +6,11 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
 . scripts/progress.sh
+. scripts/last-release.sh
 
-standard=(load rate batch failover stop pipelined wide mixed queries fix sockets streams tls logins repair history
-  engine raft size steady)
-sustained=(pipelined rest light wide mixed queries fix)
+standard=(load rate batch failover stop freeze pipelined wide mixed depth queries fix sockets streams tls logins repair
+  history engine raft size steady)
+sustained=(pipelined rest light wide mixed depth queries fix)
 parts=${PARTS:-${standard[*]}}
 root=${BENCH_DIR:-data/bench}
 exbench=${CASTLE_BUILD:-.build/release}/exbench
@@ -29,6 +30,12 @@ part() {
     logins) python3 -B scripts/bench-logins.py ;;
     failover) "$exbench" failover --spawn --data-dir "$dir" --kills 30 ;;
     stop) "$exbench" failover --spawn --data-dir "$dir" --kills 30 --signal term ;;
+    freeze) "$exbench" failover --spawn --data-dir "$dir" --kills 30 --signal stop ;;
+    compare)
+      need_last_release >&2
+      python3 -B scripts/bench-compare.py "$CASTLE_RELEASE" --data-dir "$dir" --rounds "${ROUNDS:-3}" \
+        ${DURATION:+--long-seconds "$DURATION"}
+      ;;
     raft) "$exbench" raft ;;
     # The first round also pays for memory that the machine has not handed out before.
     engine) "$exbench" engine --rounds 3 ;;
@@ -66,7 +73,7 @@ part() {
 }
 
 (($# == 0)) || die "unexpected argument '$1'; the options are variables, see docs/internals/benchmarks.md"
-known="${standard[*]} rest light match replay"
+known="${standard[*]} rest light match replay compare"
 for name in $parts; do
   [[ " $known " == *" $name "* ]] || die "unknown benchmark '$name'; expected one of: $known"
   [[ -z ${NODES:-} || " ${sustained[*]} " == *" $name "* ]] ||

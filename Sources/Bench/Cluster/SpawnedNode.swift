@@ -42,6 +42,11 @@ final class SpawnedNode {
   /// Lowers the process to the minimum CPU priority. Threads that it starts later inherit this.
   func lowerPriority() { setpriority(__priority_which_t(PRIO_PROCESS.rawValue), id_t(pid), 19) }
 
+  /// Suspends the process. Its sockets stay open.
+  func freeze() {
+    if pid != 0 { _ = Glibc.kill(pid, SIGSTOP) }
+  }
+
   /// Sends a signal and waits for the process to exit.
   func kill(_ signal: Int32) {
     guard pid != 0 else { return }

@@ -1,6 +1,5 @@
-// HistoryCommand: `exbench history` measures the size of closed orders and trades in segment files,
-// in history files and in the archive, the cost of writing and moving them, and query times at each
-// stage.
+// HistoryCommand: `exbench history` measures the size of closed orders and trades in segment files
+// and in the archive, the cost of writing and moving them, and query times in both places.
 //
 // Not here: when a node moves history (Node).
 
@@ -55,17 +54,22 @@ struct HistoryCommand: ParsableCommand {
     let written =
       "{\"orders\":\(orders),\"storeBytesPerOrder\":\(stored / orders)"
       + ",\"writeNanosecondsPerOrder\":\(costs),\"before\":\(before)"
+      + ",\"store\":\(try run.measureStore())"
     if writeOnly { return print(written + "}") }
     try run.store.flush()
     let fileBytes = run.store.historyBytes
     let archived = try run.archive()
+    let after = try run.measureQueries()
     print(
       written
         + ",\"leftBytesPerOrder\":\(run.store.fileBytes / orders)"
         + ",\"fileBytesPerOrder\":\(fileBytes / orders)"
         + ",\"archiveBytesPerOrder\":\(archived.bytes / orders)"
         + ",\"indexBytesPerOrder\":\(run.store.historyBytes / orders)"
-        + ",\"archiveCPUSeconds\":\(archived.seconds),\"archived\":\(try run.measureQueries())}")
+        + ",\"archiveCPUSeconds\":\(archived.seconds),\"archived\":\(after)"
+        // Aliases: the only move of history is the one to the archive.
+        + ",\"moveCPUSeconds\":\(archived.seconds),\"after\":\(after),\"rowsMoved\":\(archived.rows)}"
+    )
   }
 }
 
@@ -185,7 +189,8 @@ private struct HistoryRun {
   }
 
   /// Archives all history.
-  mutating func archive() throws -> (bytes: Int, seconds: Double) {
+  mutating func archive() throws -> (rows: Int, bytes: Int, seconds: Double) {
+    var rows = 0
     let since = EngineClock.threadTime()
     while let writer = try store.archiveHistory(
       before: .max, bytesMin: 0, series: ArchivableRows.series)
@@ -197,9 +202,33 @@ private struct HistoryRun {
         case .done: break steps
         }
       }
+      rows += writer.rowCount
     }
     let bytes = objects.values.reduce(0) { $0 + $1.count }
-    return (bytes, Double(EngineClock.threadTime() - since) / 1e9)
+    return (rows, bytes, Double(EngineClock.threadTime() - since) / 1e9)
+  }
+
+  /// Returns JSON with the costs that could grow with the size of the store: the files, the wall time of a
+  /// checkpoint and of opening it, the process's memory, and the CPU time to look up an unknown client order id.
+  func measureStore() throws -> String {
+    let copy = store.path + "-checkpoint"
+    defer { try? LinuxDisk().removeTree(copy) }
+    let start = monotonicSeconds()
+    let files = try store.checkpoint(to: copy)
+    let linked = monotonicSeconds()
+    try StateStore.withReadOnly(path: copy, isCompared: true) {
+      _ = try ReadModel(rows: $0, appliedIndex: index, stamp: stamp)
+    }
+    let opened = monotonicSeconds()
+    let unknown = try time { account in
+      _ = try model.order(
+        account, SymbolID(1), clientOrderID: ShortText("x-m\(account.value)") ?? .empty)
+    }
+    return """
+      {"bytes":\(files.reduce(0) { $0 + $1.bytes }),"files":\(files.count),\
+      "checkpointMilliseconds":\(Int(1000 * (linked - start))),"openMilliseconds":\(Int(1000 * (opened - linked))),\
+      "memoryMiB":\(ResidentMemory.mebibytes().now),"unknownOrderMicroseconds":\(unknown.microseconds)}
+      """
   }
 
   /// Returns JSON with the CPU microseconds per query and the blocks fetched per 100 queries. The

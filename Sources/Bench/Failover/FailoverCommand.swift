@@ -15,12 +15,18 @@ struct FailoverCommand: ParsableCommand {
     commandName: "failover",
     abstract: "Stop the leader repeatedly under load; report write gaps and lost orders.")
 
+  private static let signals = ["kill": SIGKILL, "term": SIGTERM, "stop": SIGSTOP]
+
   @OptionGroup var cluster: TargetOptions
 
   @Option(help: "Number of times to stop the leader.")
   var kills = 20
 
-  @Option(help: "Signal that stops the leader: kill (SIGKILL) or term (SIGTERM).")
+  @Option(
+    help: """
+      Signal that stops the leader: kill (SIGKILL), term (SIGTERM), or stop (SIGSTOP), which imitates a \
+      machine that fails silently.
+      """)
   var signal = "kill"
 
   @Option(help: "Interval between each writer's orders, in milliseconds.")
@@ -32,8 +38,8 @@ struct FailoverCommand: ParsableCommand {
     guard (1...1000).contains(kills), (1...1000).contains(paceMs) else {
       throw ValidationError("--kills and --pace-ms must be 1 to 1000")
     }
-    guard ["kill", "term"].contains(signal) else {
-      throw ValidationError("--signal must be kill or term, not \(signal)")
+    guard Self.signals[signal] != nil else {
+      throw ValidationError("--signal must be kill, term or stop, not \(signal)")
     }
   }
 
@@ -43,7 +49,7 @@ struct FailoverCommand: ParsableCommand {
     let cluster = try options.open()
     defer { cluster.spawned?.stop() }
     let session = try FailoverSession(cluster: cluster, paceMilliseconds: paceMs)
-    try session.run(kills: kills, signal: signal == "kill" ? SIGKILL : SIGTERM)
+    try session.run(kills: kills, signal: Self.signals[signal] ?? SIGKILL)
     print(try session.report(signal: signal))
   }
 }
@@ -91,11 +97,17 @@ final class FailoverSession {
       usleep(UInt32(700_000 + random.below(600_000)))
       guard let leader = waitForLeader() else { throw BenchError("no leader within 30 s") }
       let from = NIODeadline.now()
-      spawned.nodes[leader].kill(signal)
+      if signal == SIGSTOP {
+        spawned.nodes[leader].freeze()
+      } else {
+        spawned.nodes[leader].kill(signal)
+      }
       usleep(2_000_000)
       windows.append((from, .now()))
+      spawned.nodes[leader].kill(SIGKILL)
       try spawned.nodes[leader].start()
       try waitUntilReady()
+      for writer in writers { writer.returnToOwnNode() }
       progress.show(kill + 1)
     }
     for writer in writers { try writer.stop().wait() }

@@ -33,6 +33,7 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
   private var at: Int
   private var connection: Connection?
   private var sent = 0
+  private var isReturning = false
   private var lastSent = NIODeadline.uptimeNanoseconds(0)
   private var stopping: EventLoopPromise<Void>?
   private(set) var log = WriterLog()
@@ -53,6 +54,10 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
   }
 
   func start() { loop.execute { self.connect() } }
+
+  /// Moves back to the writer's first node before the next order. Otherwise all writers could end up waiting
+  /// for one frozen node.
+  func returnToOwnNode() { loop.execute { self.isReturning = true } }
 
   /// Stops after the current order completes.
   func stop() -> EventLoopFuture<Void> {
@@ -83,6 +88,10 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
 
   private func send() {
     if let stopping { return stopping.succeed() }
+    if exchange(&isReturning, with: false), at != number % addresses.count {
+      at = number + addresses.count - 1
+      return failOver()
+    }
     guard let connection, connection.isOpen else { return failOver() }
     sent += 1
     let clientID = "\(tag)-w\(number)-\(sent)"
