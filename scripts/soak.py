@@ -22,7 +22,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from soak_chain import ChainTraffic
 from soak_chart import chart
-from soak_checks import Kill, load_problems, quiet_problems, stalled_seconds
+from soak_checks import Kill, election_problems, load_problems, quiet_problems, stalled_seconds
 from sustained import (
     LIFTED_LIMITS, Load, QuietCustomer, Record, disk_bytes, environment, processes, running, stop, summarise, url)
 
@@ -101,6 +101,8 @@ class Soak:
         self.plan, self.folder, self.has_chain = plan, folder, has_chain
         self.rows: list[Record] = []
         self.kills: list[Kill] = []
+        self.term = 0
+        self.elections: list[float] = []
         self.problems: list[str] = []
         self.results: Record = {}
         self.archived: set[int] = set()
@@ -200,7 +202,7 @@ class Soak:
     def watch(self) -> None:
         self.say("  time" + "".join(f"{title:>11}" for title in COLUMNS.values()))
         while self.load.reader.is_alive():
-            for step in (self.restart_processes, self.kill_if_due, self.measure):
+            for step in (self.restart_processes, self.note_elections, self.kill_if_due, self.measure):
                 with self.attempt(step.__name__):
                     step()
             if time.time() > self.began + self.plan.seconds + 120:
@@ -225,6 +227,12 @@ class Soak:
         if kill and (self.cluster.status(kill.node) or {}).get("ready"):
             kill.ready = time.time()
             self.say(f"        killed node {kill.node + 1} ({kill.role}); ready after {kill.ready - kill.time:.1f} s")
+
+    def note_elections(self) -> None:
+        term = max((self.cluster.status(node) or {}).get("term", 0) for node in range(3))
+        if term > self.term > 0:
+            self.elections.append(time.time())
+        self.term = max(self.term, term)
 
     def kill_if_due(self) -> None:
         """Kills the leader and a follower in turn. Every third time, also kills the exporter."""
@@ -280,6 +288,7 @@ class Soak:
 
     def check_all(self) -> None:
         self.check("load", self.check_load)
+        self.check("elections", self.check_elections)
         self.check("quiet customer", self.check_quiet_customer)
         self.check("services", self.check_services)
         with self.attempt("restart"):
@@ -299,6 +308,10 @@ class Soak:
     def check_load(self) -> Record:
         self.fail(*load_problems(self.load.samples, self.kills))
         return self.load.wait() | {"generatorStalledInSeconds": sorted(stalled_seconds(self.load.samples))}
+
+    def check_elections(self) -> Record:
+        self.fail(*election_problems(self.elections, self.kills, self.began))
+        return {"elections": len(self.elections), "leadersKilled": sum(kill.role == "leader" for kill in self.kills)}
 
     def check_quiet_customer(self) -> Record:
         self.fail(*quiet_problems(self.quiet.calls, self.kills, self.began))

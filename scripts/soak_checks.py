@@ -1,4 +1,4 @@
-"""The soak test's verdicts on the load's samples and on the quiet customer's requests."""
+"""The soak test's verdicts on the load's samples, on elections and on the quiet customer's requests."""
 
 import dataclasses
 from collections.abc import Sequence
@@ -49,6 +49,14 @@ def load_problems(samples: Sequence[Record], kills: Sequence[Kill]) -> list[str]
         if not any(sample[counter] for sample in samples[-30:]):
             problems.append(f"the last 30 seconds had no {counter}")
     return problems
+
+
+def election_problems(elections: Sequence[float], kills: Sequence[Kill], start: float) -> list[str]:
+    """Returns the elections that did not follow the kill of a leader. `elections` has the times when they were seen."""
+    killed = [kill.time for kill in kills if kill.role == "leader"]
+    return [
+        f"there was an election without a fault in second {seen - start:.0f}" for seen in elections
+        if not any(time <= seen <= time + TIMEOUT_SECONDS for time in killed)]
 
 
 def quiet_problems(calls: Sequence[Call], kills: Sequence[Kill], start: float) -> list[str]:

@@ -5,6 +5,7 @@ import shutil
 import pytest
 
 from castle import ended
+from object_store import ObjectStore
 
 # The slowest modules start first, so that no worker is left with one of them at the end.
 SLOWEST = (
@@ -21,6 +22,13 @@ def pytest_configure(config):
 def pytest_collection_modifyitems(items):
     ranks = {f"test_{name}": rank for rank, name in enumerate(SLOWEST)}
     items.sort(key=lambda item: ranks.get(item.path.stem, len(ranks)))
+
+
+@pytest.fixture(scope="module")
+def bucket():
+    """The environment that leads nodes to an object store."""
+    with ObjectStore() as store:
+        yield store.variables()
 
 
 @pytest.fixture(autouse=True)

@@ -14,7 +14,7 @@ from test_exctl import exctl
 
 sys.path.insert(0, str(ROOT / "scripts"))
 from soak_chart import chart
-from soak_checks import Kill, load_problems, quiet_problems
+from soak_checks import Kill, election_problems, load_problems, quiet_problems
 from soak_events import check_events, page_name
 from sustained import LIFTED_LIMITS, Call, Load, enable_fix, summarise, url
 
@@ -240,3 +240,10 @@ def test_the_chart_draws_each_measure_to_scale():
     # The mean is 100 and then 200 requests per second, on an axis that ends at 4,000 and is 110 pixels high.
     assert len(lines) == 7 and lines[0] == "162.5,107.2 325.0,104.5"
     assert "4,000" in [text.text for text in svg.findall(".//{*}text")]
+
+
+def test_only_the_kill_of_a_leader_explains_an_election():
+    kills = [Kill(0, "leader", 100), Kill(1, "follower", 200)]
+    assert election_problems([100.3], kills, 0) == []
+    assert election_problems([99, 100.3, 150, 200.3], kills, 0) == [
+        f"there was an election without a fault in second {second}" for second in (99, 150, 200)]

@@ -13,14 +13,14 @@ import pytest
 
 from castle import Cluster, Refused, Unanswered, until
 from test_exctl import DONE, FAILED, exctl, ok
-from test_history import files
+from test_history import MOVING, indexes
 from test_history_repair import UNLIMITED, fill
 from test_recover import place
 from test_repair import follower, used
 
 KINDS = [
     "identity", "log-created", "genesis", "lives", "reserve", "archived", "log/*.segment", "state/CURRENT",
-    "state/MANIFEST-*", "state/OPTIONS-*", "state/[0-9]*.sst", "state/*.seg", "state/history-*.sst",
+    "state/MANIFEST-*", "state/OPTIONS-*", "state/[0-9]*.sst", "state/*.seg", "state/history-*.idx",
     "snapshots/*/manifest"]
 CASES = list(itertools.product(KINDS, ["delete", "truncate", "swap"], ["stopped", "running"]))
 if os.environ.get("CASTLE_FILE_MATRIX") != "full":
@@ -41,11 +41,12 @@ def damage(file, fault, peers_file):
 
 
 @pytest.mark.parametrize(("kind", "fault", "state"), CASES)
-def test_a_node_with_a_damaged_file_is_repaired_or_names_the_problem(kind, fault, state):
-    cluster = Cluster(extra=[*UNLIMITED, "--history-days", "1"])
-    with cluster.environment(lambda _: {"EXNODE_DRILL_HISTORY_MS": "300", "EXNODE_DRILL_CHECK_MS": "100"}), cluster:
+def test_a_node_with_a_damaged_file_is_repaired_or_names_the_problem(kind, fault, state, bucket):
+    cluster = Cluster(extra=[*UNLIMITED, *MOVING])
+    drills = {"EXNODE_DRILL_HISTORY_MS": "300", "EXNODE_DRILL_CHECK_MS": "100", **bucket}
+    with cluster.environment(lambda _: drills), cluster:
         customer = fill(cluster, 100)
-        until(60, "no history is moved", lambda: all(files(cluster, node) for node in range(3)))
+        until(60, "no history is moved", lambda: all(indexes(cluster, node) for node in range(3)))
         ok(cluster, "backup", "once", "--to", str(cluster.folder / "backup"))
         node = follower(cluster)
         peer = (node + 1) % 3

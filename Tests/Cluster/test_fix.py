@@ -490,7 +490,6 @@ def test_answers_follow_their_reports_on_a_follower_with_a_slow_disk():
             anna.order(SYMBOL, "BUY", price="48000", quantity="0.01", newClientOrderId=f"s{number}")
         follower = (cluster.leader() + 1) % 3
         cluster.kill(follower)
-        # The follower has an outcome at once, but publishes its reports only after a sync that outlasts a tick.
         cluster.serve(follower, seconds=60, **{"--added-sync-delay-us": 1_500_000})
         with Session(anna.fix, follower).log_on() as session:
             session.send("q", f"11=all|55={SYMBOL}|530=1")

@@ -233,6 +233,32 @@ def test_a_drained_node_gets_no_customers_and_goes_on_as_a_voter(cluster):
     cluster.serve(drained, third)
 
 
+def test_a_follower_whose_disk_hangs_publishes_orders_and_recovers_them_after_a_crash():
+    cluster = Cluster()
+    switches = [cluster.folder / f"hang{i + 1}" for i in range(3)]
+    drills = {"EXNODE_DRILL_FLUSH_KIB": "1"}
+    with cluster.environment(lambda i: {"EXNODE_DRILL_DISK_HANG": str(switches[i]), **drills}), cluster:
+        anna = cluster.customer("anna", USDT=10_000)
+        cluster.wait_level()
+        leader = cluster.leader()
+        follower = (leader + 1) % 3
+        with RawSocket(cluster.client_ports[follower], "/ws/btcusdt@bookTicker") as stream:
+            switches[follower].touch()
+            for price in range(20_000, 20_020):
+                anna.order("BTCUSDT", "BUY", node=leader, quantity="0.01", price=price)
+                while float(stream.answer()["b"]) != price:
+                    pass
+        orders = anna.orders("BTCUSDT", leader)
+        assert anna.orders("BTCUSDT", follower) == orders
+        # The store must not contain entries that the log has lost.
+        cluster.kill(follower)
+        switches[follower].unlink()
+        cluster.serve(follower)
+        assert anna.orders("BTCUSDT", follower) == orders
+        assert "snapshot" not in cluster.log(follower)
+        cluster.check_hashes()
+
+
 def test_a_leader_whose_disk_hangs_is_replaced():
     cluster = Cluster(extra=["--request-weight-per-minute", "10000000"])
     switches = [cluster.folder / f"hang{i + 1}" for i in range(3)]

@@ -1,4 +1,4 @@
-"""Closed orders and trades leave the state store for files, and every query answers as before, on every node."""
+"""Closed orders and trades move to the archive, and every query returns the same results, on every node."""
 
 import re
 import shutil
@@ -10,6 +10,8 @@ from test_exctl import DONE, exctl, ok
 from test_recover import alone, offline
 
 SYMBOLS = ["BTCUSDT", "ETHUSDT"]
+ARCHIVE = ["--history-archive", "s3://venue/history/", "--history-archive-mib", "0"]
+MOVING = ["--history-days", "1", *ARCHIVE]
 
 
 @pytest.fixture(scope="module")
@@ -66,22 +68,22 @@ def answers(cluster, traders, node):
     return found
 
 
-def files(cluster, node):
-    return sorted((cluster.folder / f"node{node + 1}").glob("state*/history-*.sst"))
+def indexes(cluster, node):
+    return sorted((cluster.folder / f"node{node + 1}").glob("state*/history-*.idx"))
 
 
 @pytest.fixture(scope="module")
-def before(cluster, traders):
+def before(cluster, traders, bucket):
     """The answers while all is in the stores, and then all nodes move what is old."""
     cluster.wait_level()
     found = answers(cluster, traders, 0)
-    cluster.extra += ["--history-days", "1"]
-    cluster.variables = lambda node: {"EXNODE_DRILL_HISTORY_MS": "1000"}
+    cluster.extra += MOVING
+    cluster.variables = lambda node: {"EXNODE_DRILL_HISTORY_MS": "1000", **bucket}
     for node in range(3):
         cluster.kill(node)
     cluster.serve(0, 1, 2, seconds=60)
     for node in range(3):
-        until(60, f"node {node + 1} moves nothing", lambda node=node: files(cluster, node))
+        until(60, f"node {node + 1} moves nothing", lambda node=node: indexes(cluster, node))
         if node == 0:
             # Its store has hardly begun to delete what has moved.
             cluster.kill(node)
@@ -89,17 +91,17 @@ def before(cluster, traders):
     return found
 
 
-def test_answers_stay_the_same_when_old_rows_move_into_files(cluster, traders, before):
+def test_answers_stay_the_same_when_old_rows_move_to_the_archive(cluster, traders, before):
     assert len(before[0]["orders"]) == 22
     for node in range(3):
         assert answers(cluster, traders, node) == before
     assert int(cluster.metrics(0)["castle_history_bytes"]) > 1000
 
 
-def test_a_damaged_file_is_repaired_from_another_node(cluster, traders, before):
+def test_a_damaged_index_is_repaired_from_another_node(cluster, traders, before):
     node = (cluster.leader() + 1) % 3
     cluster.kill(node)
-    flip(files(cluster, node)[0], 40)
+    flip(indexes(cluster, node)[0], 40)
     cluster.start(node)
     # A block that the start needs takes a peer's snapshot, and any other only its rows.
     until(60, "no repair", lambda: re.search("rows from peers|installed the snapshot[^$]*serves", cluster.log(node)))
@@ -107,10 +109,10 @@ def test_a_damaged_file_is_repaired_from_another_node(cluster, traders, before):
     assert answers(cluster, traders, node) == before
 
 
-def test_snapshots_have_the_files(cluster, traders, before):
+def test_snapshots_have_the_indexes(cluster, traders, before):
     snapshot = cluster.folder / "backup"
     shutil.copytree(ok(cluster, "snapshot", "save")["directory"], snapshot)
-    assert list(snapshot.glob("history-*.sst"))
+    assert list(snapshot.glob("history-*.idx"))
     code, _, err = exctl(cluster, "snapshot", "verify", str(snapshot))
     assert code == DONE, err
     for node in range(3):

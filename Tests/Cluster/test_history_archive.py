@@ -15,12 +15,11 @@ import pytest
 from castle import Cluster, Refused, until
 from object_store import REGION, ObjectStore
 from test_exctl import DONE, exctl, ok
-from test_history import answers, files, past
+from test_history import ARCHIVE, MOVING, answers, indexes, past
 from test_recover import offline
 from test_tls import HEAVY, Issuer
 
 TRADES = 40
-ARCHIVE = ["--history-archive", "s3://venue/history/", "--history-archive-mib", "0"]
 
 
 class Store:
@@ -104,10 +103,6 @@ def restart(cluster, *nodes):
     cluster.serve(*nodes, seconds=60)
 
 
-def indexes(cluster, node):
-    return sorted((cluster.folder / f"node{node + 1}").glob("state*/history-*.idx"))
-
-
 def oldest_orders(trader, node):
     return trader.get("/api/v3/allOrders", node, symbol="BTCUSDT", orderId=1)
 
@@ -125,15 +120,15 @@ def before(cluster, traders, scattered, store):
     cluster.wait_level()
     found = answers(cluster, traders, 0)
     store.write_keys("wrong")
-    cluster.extra += ["--history-days", "1", *ARCHIVE]
+    cluster.extra += MOVING
     cluster.variables = lambda node: {"EXNODE_DRILL_HISTORY_MS": "1000", **store.variables}
     restart(cluster, 0, 1, 2)
     for node in range(3):
         cluster.wait_log(node, "cannot archive old history", seconds=90)
-        assert files(cluster, node) and not indexes(cluster, node)
+        assert not indexes(cluster, node)
     store.write_keys(store.secret)
     for node in range(3):
-        until(90, f"node {node + 1} keeps its files", lambda node=node: not files(cluster, node))
+        cluster.wait_log(node, "of old history were archived", seconds=90)
     # What the tests add stays young.
     cluster.variables = lambda node: store.variables
     return found

@@ -9,7 +9,7 @@ from castle import Cluster, Refused, flip, until
 from test_disk import Disks
 from test_exctl import DONE, FAILED, exctl, ok
 from test_handover import Crowd
-from test_history import past
+from test_history import MOVING, indexes, past
 from test_repair import SMALL, follower, wait_anew
 
 UNLIMITED = ["--request-weight-per-minute", "10000000"]
@@ -132,14 +132,14 @@ def test_a_node_whose_disk_cannot_hold_two_stores_is_repaired():
 
 
 @pytest.mark.parametrize("days", ["7", "0"])
-def test_history_is_compared_whatever_the_files_and_the_retention_of_events(days):
+def test_history_is_compared_whatever_the_files_and_the_retention_of_events(days, bucket):
     with Cluster(extra=UNLIMITED) as cluster:
         assert cluster.kill(2, signal.SIGTERM) == 0
-        cluster.extra += ["--history-days", "1", "--events-days", days]
-        cluster.variables = lambda _: {"EXNODE_DRILL_HISTORY_MS": "300", "EXNODE_DRILL_CHECK_MS": "100"}
+        cluster.extra += [*MOVING, "--events-days", days]
+        cluster.variables = lambda _: {"EXNODE_DRILL_HISTORY_MS": "300", "EXNODE_DRILL_CHECK_MS": "100", **bucket}
         cluster.serve(2)
         with Crowd(cluster):
-            until(60, "no history is moved", lambda: list((cluster.folder / "node3").glob("state*/history-*.sst")))
+            until(60, "no history is moved", lambda: indexes(cluster, 2))
             past(cluster)
             report = ok(cluster, "verify", "--history")
         assert report["equal"] is True and len(report["history"]) == 3

@@ -7,7 +7,7 @@ import pytest
 
 from castle import Cluster, until
 from test_exctl import DONE, FAILED, exctl, ok
-from test_history import answers, files, past
+from test_history import MOVING, answers, indexes, past
 from test_recover import place, strike
 from test_repair import wait_anew
 
@@ -16,22 +16,18 @@ def segment_files(cluster, node=0):
     return sorted((cluster.folder / f"node{node + 1}").glob("state*/segment-*.seg"))
 
 
-def test_a_node_without_its_newest_history_file_fetches_a_peers_state():
-    cluster = Cluster(extra=["--history-days", "1"])
-    drills = {"EXNODE_DRILL_HISTORY_MS": "500", "EXNODE_DRILL_CHECK_MS": "200"}
+def test_a_node_without_its_newest_archive_index_fetches_a_peers_state(bucket):
+    cluster = Cluster(extra=MOVING)
+    drills = {"EXNODE_DRILL_HISTORY_MS": "500", "EXNODE_DRILL_CHECK_MS": "200", **bucket}
     with cluster.environment(lambda _: drills), cluster:
         traders = past(cluster)
         node = (cluster.leader() + 1) % 3
         before = answers(cluster, traders, node)
-        until(60, "no history is moved", lambda: files(cluster, node))
+        until(60, "no history is moved", lambda: indexes(cluster, node))
         assert cluster.kill(node, signal.SIGTERM) == 0
-        # A merge may have left its inputs behind.
-        newest = max(file.stem[-8:] for file in files(cluster, node))
-        for file in files(cluster, node):
-            if file.stem.endswith(newest):
-                file.unlink()
+        indexes(cluster, node)[-1].unlink()
         cluster.start(node)
-        wait_anew(cluster, node, ".sst: is missing")
+        wait_anew(cluster, node, ".idx: is missing")
         cluster.wait_ready(60)
         assert answers(cluster, traders, node) == before
         assert exctl(cluster, "verify")[0] == DONE

@@ -16,7 +16,9 @@ from opentelemetry.proto.trace.v1.trace_pb2 import Span
 from castle import Cluster, exchange, until
 from raw_socket import RawSocket, signed
 
-STAGES = ["received", "forwarded", "synced", "committed", "applied", "answered"]
+STAGES = {
+    role: ["received", second, "synced", "committed", "applied", "answered"]
+    for role, second in (("leader", "queued"), ("follower", "forwarded"))}
 ORDER = dict(symbol="BTCUSDT", side="BUY", type="LIMIT", timeInForce="IOC", quantity="0.01", price="20000.00")
 PARENT = "00000000000000a1"
 TOKEN = "Bearer " + secrets.token_hex(16)
@@ -85,16 +87,20 @@ def collector():
         server.shutdown()
 
 
-@pytest.fixture(scope="module")
-def cluster(collector):
-    nodes = Cluster()
+def traced(nodes, collector, ratio, *flags):
     headers = nodes.folder / "trace.headers"
     headers.write_text(f"Authorization: {TOKEN}\n")
     headers.chmod(0o600)
     nodes.extra += [
-        "--trace-url", f"http://127.0.0.1:{collector.server_port}", "--trace-sample-ratio", "1",
-        "--trace-headers-file", str(headers)]
-    with nodes:
+        "--trace-url", f"http://127.0.0.1:{collector.server_port}", "--trace-sample-ratio", ratio,
+        "--trace-headers-file", str(headers), *flags]
+    return nodes
+
+
+@pytest.fixture(scope="module")
+def cluster(collector):
+    # On a busy machine any order can be slow, and would then be traced.
+    with traced(Cluster(), collector, "1", "--slow-ms", "0") as nodes:
         yield nodes
 
 
@@ -130,7 +136,7 @@ def test_an_order_has_a_server_span_and_a_child_for_each_stage(cluster, collecto
     assert (found["castle.role"], found["castle.order"]) == (role, order["orderId"])
     assert found["http.response.status_code"] == 200
     assert abs(server.start_time_unix_nano / 1e9 - time.time()) < 60
-    assert [child.name for child in children] == STAGES
+    assert [child.name for child in children] == STAGES[role]
     assert {child.parent_span_id for child in children} == {server.span_id}
     assert len({span.span_id for span in [server, *children]}) == 7
     ends = [server.start_time_unix_nano] + [child.end_time_unix_nano for child in children]
@@ -147,7 +153,7 @@ def test_a_websocket_order_joins_the_trace_of_the_upgrade_request(cluster, colle
         socket.ask("order.place", **signed(anna, **ORDER))
         assert socket.answer()["status"] == 200
     _, spans = collector.wait(trace)
-    assert [span.name for span in spans] == ["order.place", *STAGES]
+    assert [span.name for span in spans] == ["order.place", *STAGES[attributes(spans[0])["castle.role"]]]
     assert spans[0].parent_span_id.hex() == PARENT
 
 
@@ -163,6 +169,14 @@ def test_a_malformed_traceparent_starts_a_new_trace_and_an_unsampled_one_none(co
     assert unsampled["orderId"] not in spans
     root = spans[malformed["orderId"]]
     assert (len(root.trace_id), root.parent_span_id) == (16, b"")
+
+
+def test_a_slow_order_is_exported_although_it_is_not_sampled(collector):
+    with traced(Cluster(nodes=1), collector, "0", "--added-sync-delay-us", "300000", "--slow-ms", "50") as single:
+        trace = secrets.token_hex(16)
+        place(single.customer("anna", USDT=1000), 0, f"00-{trace}-{PARENT}-00")
+        _, (_, *children) = collector.wait(trace)
+    assert max(children, key=lambda span: span.end_time_unix_nano - span.start_time_unix_nano).name == "synced"
 
 
 def test_rejected_exports_are_counted_and_logged_once(cluster, collector, anna):
