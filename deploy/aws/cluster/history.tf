@@ -1,4 +1,4 @@
-# The history archive, created if history_days is set. Objects never expire, because snapshots and backups only refer to them.
+# The history archive, created unless history_days is 0. Objects never expire, because snapshots and backups only refer to them.
 
 locals {
   has_history = var.history_days > 0

@@ -47,6 +47,8 @@ locals {
     local.has_history ? {
       history-days    = tostring(var.history_days)
       history-archive = "s3://${aws_s3_bucket.history[0].bucket}/history"
+      # Each move leaves an index that queries read. A volume needs space for about ten moves.
+      history-archive-mib = tostring(min(65536, 64 * var.volume.gib))
     } : {},
     var.settings,
   )

@@ -38,7 +38,7 @@ output "restore_role" {
 }
 
 output "history" {
-  description = "The history archive bucket, if history_days is set."
+  description = "The history archive bucket, unless history_days is 0."
   value       = one(aws_s3_bucket.history[*].bucket)
 }
 

@@ -111,7 +111,7 @@ variable "ami_id" {
 variable "volume" {
   description = "The size, IOPS and throughput of each node's data volume. The volume can be enlarged while the node runs."
   type        = object({ gib = number, iops = optional(number, 3000), mibs = optional(number, 125) })
-  default     = { gib = 50 }
+  default     = { gib = 500 }
   nullable    = false
   validation {
     condition     = var.volume.gib >= 10 && var.volume.iops >= 3000 && var.volume.mibs >= 125
@@ -176,11 +176,11 @@ variable "backup_days" {
 
 variable "history_days" {
   description = <<-EOT
-    The age in days at which closed orders, trades and candles move to an S3 bucket, where they remain queryable.
+    The age in days at which closed orders and trades move to an S3 bucket, where they remain queryable.
     0 disables archiving and creates no bucket. Once archiving is enabled, the value cannot be reset to 0.
   EOT
   type        = number
-  default     = 0
+  default     = 7
   nullable    = false
   validation {
     condition     = var.history_days >= 0 && var.history_days <= 3650 && floor(var.history_days) == var.history_days

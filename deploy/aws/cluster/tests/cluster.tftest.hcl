@@ -60,8 +60,20 @@ run "three_nodes_in_three_zones" {
     error_message = "Backups can be deleted, or the log retention is not 90 days."
   }
   assert {
+    condition     = length(aws_s3_bucket.history) == 1 && local.configuration["history-days"] == "7" && aws_ebs_volume.node["1"].size == 500
+    error_message = "The defaults do not sustain 500 orders per second."
+  }
+}
+
+run "the_history_archive_is_optional" {
+  command = plan
+  variables {
+    history_days = 0
+  }
+
+  assert {
     condition     = length(aws_s3_bucket.history) == 0 && local.common_boot.HISTORY == "" && !anytrue([for key in keys(local.configuration) : startswith(key, "history")])
-    error_message = "A history bucket is created although history_days is not set."
+    error_message = "A history bucket is created although history_days is 0."
   }
 }
 
@@ -217,7 +229,7 @@ run "old_history_has_a_bucket_that_nodes_add_to_and_read" {
 
   assert {
     condition = alltrue([for boot in concat(values(local.boot), [local.reader_boot]) :
-      boot.HISTORY == "yes" && strcontains(boot.CONFIGURATION, "\nhistory-archive = s3://old/history\nhistory-days = 30\n")
+      boot.HISTORY == "yes" && strcontains(boot.CONFIGURATION, "\nhistory-archive = s3://old/history\nhistory-archive-mib = 32000\nhistory-days = 30\n")
     ])
     error_message = "A node or read replica is not configured with the history archive."
   }
