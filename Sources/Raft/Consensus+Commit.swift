@@ -112,33 +112,26 @@ extension Consensus {
   }
 
   /// Returns whether to retain the log for a member that is fetching a snapshot. Retention ends
-  /// `logRetentionTicks` after its last progress report, or once its attempts have been failing for
-  /// `snapshotFloors * logRetentionTicks`.
+  /// `logRetentionTicks` after its last progress report, or after `snapshotFloors * logRetentionTicks` in total.
   private func retainsLog(for member: Progress) -> Bool {
     let retention = UInt64(settings.logRetentionTicks)
     return now - member.snapshotHeard <= retention
       && now - member.snapshotSince <= Self.snapshotFloors * retention
   }
 
-  private static let snapshotFloors: UInt64 = 36
+  /// One week by default, which is enough to transfer 20 TiB.
+  private static let snapshotFloors: UInt64 = 1008
 
-  /// Whether the leader is retaining its log for a member that is fetching a snapshot.
+  /// Whether the leader is retaining its log for a member that is fetching a snapshot, or the entries after it.
   public var keepsLogForSnapshot: Bool {
-    progress.contains { $0.state == .snapshot && retainsLog(for: $0) }
+    progress.contains { ($0.state == .snapshot || $0.followsSnapshot) && retainsLog(for: $0) }
   }
 
   /// Reports that a member is still fetching its snapshot, which extends log retention for it.
-  ///
-  /// - Parameter transfer: identifies the member's attempt. An attempt without progress ends within
-  ///   seconds, so one that lasts is retained for as long as the snapshot's size requires.
-  public mutating func reportSnapshotProgress(to node: NodeID, transfer: UInt64) {
+  public mutating func reportSnapshotProgress(to node: NodeID) {
     guard role == .leader, let i = position(of: node) else { return }
-    let retention = UInt64(settings.logRetentionTicks)
-    if progress[i].snapshotTransfer?.id != transfer {
-      progress[i].snapshotTransfer = (transfer, now)
-    }
-    let hasLapsed = now - progress[i].snapshotHeard > retention
-    if hasLapsed || now - (progress[i].snapshotTransfer?.since ?? now) > retention {
+    // If retention had already lapsed, treat this as a new attempt.
+    if now - progress[i].snapshotHeard > UInt64(settings.logRetentionTicks) {
       progress[i].snapshotSince = now
     }
     progress[i].snapshotHeard = now
@@ -199,10 +192,15 @@ extension Consensus {
     progress[i].contact = now
     progress[i].ackedRound = max(progress[i].ackedRound, response.round)
     detectLostEntries(i, response)
+    if progress[i].followsSnapshot {
+      progress[i].snapshotHeard = now
+      progress[i].followsSnapshot = progress[i].state != .snapshot && progress[i].match < commit
+    }
     switch progress[i].state {
     case .snapshot:
       guard response.commit >= progress[i].snapshotBase.index else { break }
       hit(.snapshotDone)
+      (progress[i].followsSnapshot, progress[i].snapshotHeard) = (true, now)
       progress[i].becomeProbe(next: min(response.commit, log.last.index).next)
       replicate(to: i, &out)
     case .probe:

@@ -98,12 +98,12 @@ extension Consensus {
     }
   }
 
-  /// Shortens the election timeout to between 2 and 6 ticks for the first attempts after the leader
-  /// disconnects or falls silent.
+  /// Shortens the election timeout for the first attempts after the leader disconnects or falls silent:
+  /// to between 2 and 6 ticks, and proportionally more on a network that needs long timeouts.
   private mutating func shortenTimeout() {
     guard election.fastAttempts > 0 else { return }
     election.fastAttempts -= 1
-    election.timeout = 2 + Int(jitter.next() % 5)
+    election.timeout = (2 + Int(jitter.next() % 5)) * max(1, settings.electionTicks / 40)
   }
 
   /// Increments the term and requests votes. The requests are sent once this node's own vote is

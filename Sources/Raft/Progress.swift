@@ -42,8 +42,8 @@ struct Progress: Sendable {
   var snapshotBase = EntryID.zero
   var snapshotSince: UInt64 = 0
   var snapshotHeard: UInt64 = 0
-  /// The member's latest attempt to fetch a snapshot, and the tick of its first report.
-  var snapshotTransfer: (id: UInt64, since: UInt64)?
+  /// Whether the member has installed a snapshot, and still lacks entries that were written meanwhile.
+  var followsSnapshot = false
   var snapshotAsked: UInt64 = 0
   /// Whether the follower reported that its log is corrupt.
   var isSuspect = false

@@ -91,18 +91,31 @@ import Testing
     }
     #expect(cluster.snapshotsNeeded.first?.to == NodeID(3))
     #expect(cluster[1].core?.keepsLogForSnapshot == true)
-    for _ in 0..<200 {
+    for round in 1...2100 {
       cluster.run(10)
-      cluster[1].core?.reportSnapshotProgress(to: NodeID(3), transfer: 0)
-      #expect(cluster[1].core?.keepsLogForSnapshot == true, "one long transfer")
+      cluster[1].core?.reportSnapshotProgress(to: NodeID(3))
+      if round == 2000 { #expect(cluster[1].core?.keepsLogForSnapshot == true, "a long transfer") }
     }
-    for transfer in 1...100 as ClosedRange<UInt64> {
-      cluster.run(10)
-      cluster[1].core?.reportSnapshotProgress(to: NodeID(3), transfer: transfer)
-    }
-    #expect(cluster[1].core?.keepsLogForSnapshot == false, "attempts that keep failing")
+    #expect(cluster[1].core?.keepsLogForSnapshot == false, "not for ever")
     cluster.run(100)
-    cluster[1].core?.reportSnapshotProgress(to: NodeID(3), transfer: 101)
+    cluster[1].core?.reportSnapshotProgress(to: NodeID(3))
     #expect(cluster[1].core?.keepsLogForSnapshot == true)
+
+    cluster.install(3, from: 1)
+    for _ in 0..<20 {
+      cluster.propose(1)
+      cluster.exchange([1, 2])
+      cluster.applyAll(1)
+    }
+    for _ in 0..<100 {
+      cluster.run(1)
+      #expect(cluster[1].core?.keepsLogForSnapshot == true, "the entries after the snapshot")
+    }
+    for _ in 0..<100 {
+      cluster.run(1)
+      cluster.serveFetches(1)
+    }
+    #expect(cluster.commit(3) == cluster.commit(1))
+    #expect(cluster[1].core?.keepsLogForSnapshot == false)
   }
 }

@@ -102,11 +102,11 @@ import Wire
     let added = [add(1, of: 7), add(2, of: 7), add(3, of: 7), add(4, of: 8), add(5, of: 9)]
     #expect(added == [true, true, false, true, false])
     var reads: [OutcomeRead] = []
-    table.release(upTo: 1, into: &reads)
+    table.release(into: &reads)
     let removed = [table.remove(1), table.remove(1), add(6, of: 7)]
     #expect(removed == [true, false, true])
     #expect(table.takeOlder(than: 4) == [2])
-    table.release(upTo: 6, into: &reads)
-    #expect(reads.map(\.ticket) == [1, 4, 6])
+    table.release(into: &reads)
+    #expect(reads.map(\.ticket) == [1, 2, 4, 6])
   }
 }

@@ -346,6 +346,18 @@ import Wire
     #expect(fetch.client.installing?.index.value == Self.id.index.value + 3000)
   }
 
+  @Test func `a source whose files have all arrived is retried for a newer snapshot`() {
+    let fetch = Fetch()
+    fetch.client.recentIndex = Self.id.index.value + 1000
+    fetch.begin([])
+    for _ in 0...SnapshotClient.attemptsMax {
+      #expect(fetch.client.source == NodeID(2))
+      fetch.tick(SnapshotClient.responseMax + 1)
+      fetch.tick(SnapshotClient.pauseMin)
+    }
+    #expect(fetch.client.source != NodeID(2))
+  }
+
   @Test func `a fetch can be cancelled until all chunks are written`() {
     for chunks in 0..<4 {
       let fetch = Fetch()

@@ -108,9 +108,7 @@ extension Coordinator {
   private mutating func serve(
     _ message: SnapshotMessage, to peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
-    if case .keepalive(let transfer) = message {
-      consensus.reportSnapshotProgress(to: peer, transfer: transfer)
-    }
+    if case .keepalive = message { consensus.reportSnapshotProgress(to: peer) }
     server.agreed(at: agreedIndex, now.monotonic)
     var subject = server.latest?.id
     if case .chunkRequest = message { subject = server.sent(to: peer) }

@@ -63,6 +63,8 @@ struct SnapshotClient: Sendable {
   /// A snapshot before this index leaves too much of the local log to replay.
   var recentIndex: UInt64 = 0
   private var refreshes = 0
+  /// The attempts left to get a newer snapshot from the source whose files have all arrived.
+  private var refreshAttempts = 0
   private(set) var stage = Stage.idle
   private(set) var atLeast: UInt64 = 0
   private(set) var source: NodeID?
@@ -105,7 +107,7 @@ struct SnapshotClient: Sendable {
     self.atLeast = max(self.atLeast, atLeast)
     if !sources.isEmpty { self.sources = sources }
     guard stage == .idle else { return }
-    (nextSource, refreshes) = (0, 0)
+    (nextSource, refreshes, refreshAttempts) = (0, 0, 0)
     pause = Self.pauseMin
     stage = .pausing(until: now)
   }
@@ -179,7 +181,7 @@ struct SnapshotClient: Sendable {
       effects.send(.snapshot(request), to: source, now)
       return
     }
-    stage = .beginning
+    (stage, refreshAttempts) = (.beginning, 0)
     effects.snapshots.append(.begin(source: source, snapshot: id, manifest: manifest))
     manifest = []
   }
@@ -239,6 +241,7 @@ struct SnapshotClient: Sendable {
     effects.send(.snapshot(.done(transfer: transfer)), to: source, now)
     if let snapshot, snapshot.index.value < recentIndex, refreshes < Self.refreshesMax {
       (atLeast, refreshes) = (max(atLeast, recentIndex), refreshes + 1)
+      refreshAttempts = Self.attemptsMax
       clear()
       return open(source, now, &effects)
     }
@@ -297,7 +300,8 @@ struct SnapshotClient: Sendable {
 
   /// Abandons the current source and schedules the next attempt.
   private mutating func leave(_ now: Int64) {
-    let isInterrupted = hasReceivedChunks && stage == .fetching
+    let isInterrupted = hasReceivedChunks && stage == .fetching || refreshAttempts > 0
+    refreshAttempts = max(0, refreshAttempts - 1)
     hasReceivedChunks = false
     clear()
     if isInterrupted, nextSource > 0 {
