@@ -5,10 +5,16 @@
 
 import CLinux
 import Glibc
+import Synchronization
 
 /// The local file system.
 public final class LinuxDisk: Disk {
-  public init() {}
+  private let freesInBackground: Bool
+
+  public init() { freesInBackground = false }
+
+  /// - Parameter freesInBackground: whether `removeGradually` returns before the space of a large file is free.
+  public init(freesInBackground: Bool) { self.freesInBackground = freesInBackground }
 
   public func makeDirectory(_ path: String) throws(StorageError) {
     var isMade = mkdir(path, 0o700) == 0
@@ -111,12 +117,39 @@ public final class LinuxDisk: Disk {
   /// this rate log syncs are unaffected, whereas freeing 900 MiB at once delays them by 50 ms.
   private static let bytesFreedPerStep = 16 << 20
   private static let freePause = 62_500
+  private static let backgroundBytesMin = 256 << 20
+  /// Held while a background thread frees a file, so that the rate holds for all of them together.
+  private static let freeing = Mutex(())
 
   public func removeGradually(_ path: String) throws(StorageError) {
     let descriptor = Glibc.open(path, O_WRONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return try remove(path) }
+    do { try remove(path) } catch {
+      close(descriptor)
+      throw error
+    }
+    let isLarge = lseek(descriptor, 0, SEEK_END) > Self.backgroundBytesMin
+    if !(freesInBackground && isLarge && Self.freeInBackground(descriptor)) {
+      Self.free(descriptor)
+    }
+  }
+
+  /// Starts a thread that frees the file. Returns `false` if that fails.
+  private static func freeInBackground(_ descriptor: Int32) -> Bool {
+    var thread = pthread_t()
+    let code = pthread_create(
+      &thread, nil,
+      { argument in
+        LinuxDisk.freeing.withLock { _ in LinuxDisk.free(Int32(Int(bitPattern: argument))) }
+        return nil
+      }, UnsafeMutableRawPointer(bitPattern: Int(descriptor)))
+    if code == 0 { pthread_detach(thread) }
+    return code == 0
+  }
+
+  /// Truncates a removed file in steps, and closes it.
+  private static func free(_ descriptor: Int32) {
     defer { close(descriptor) }
-    try remove(path)
     var status = stat()
     // Do not truncate a file that still has a link, such as one shared with a snapshot.
     guard fstat(descriptor, &status) == 0, status.st_nlink == 0 else { return }

@@ -17,7 +17,7 @@ import Testing
     "CastleEngine": ["Engine", "Schema"],
     "Match": ["Engine", "CMatch"],
     "Replica": ["Raft", "Engine", "Schema", "Wire"],
-    "Disk": ["Wire", "CLinux", "Glibc"],
+    "Disk": ["Wire", "CLinux", "Glibc", "Synchronization"],
     "Reserves": ["Schema", "Wire"],
     "Storage": [
       "Disk", "Raft", "Support", "Wire", "CRocksDB", "CRocksCheck", "CLinux", "Glibc",

@@ -63,8 +63,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private var offered: [Snapshot] = []
   /// The latest operator snapshot, kept because copying it elsewhere takes time.
   private var saved: [EntryID] = []
-  /// The large files whose first chunk has been sent.
-  private var started: Set<SnapshotManifest.File> = []
+  /// The large files that each peer has requested to their end, in its latest transfer.
+  private var sent: [NodeID: (transfer: UInt64, files: Set<UInt32>)] = [:]
   private var copies = SnapshotCopies()
   /// Moves old history to the archive; `nil` without one, or once the store has been replaced.
   private var history: HistoryMover?
@@ -170,7 +170,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     switch effect {
     case .make: enqueue(PendingRequest(inUse: inUse))
     case .read(let peer, let transfer, let snapshot, let chunk):
-      let bytes = read(snapshot, chunk)
+      if sent[peer]?.transfer != transfer { sent[peer] = (transfer, []) }
+      let bytes = read(snapshot, chunk, for: peer)
       shared.metrics.snapshots.bytesSent.add(UInt64(bytes?.count ?? 0))
       report(.read(peer: peer, transfer: transfer, chunk: chunk, bytes: bytes))
     case .begin(let source, let snapshot, let manifest): begin(source, snapshot, manifest)
@@ -216,7 +217,6 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       case (nil, .success(let snapshot)):
         offered.removeAll { !(store?.snapshots.contains($0) ?? false) }
         offered.append(snapshot)
-        started.formIntersection(snapshot.manifest.files)
         report(.made(snapshot.applied, manifest: snapshot.manifest.encoded))
       case (nil, .failure): report(.makeFailed)
       }
@@ -242,13 +242,21 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     }
   }
 
-  private func read(_ id: EntryID, _ chunk: SnapshotChunk) -> [UInt8]? {
+  private func read(_ id: EntryID, _ chunk: SnapshotChunk, for peer: NodeID) -> [UInt8]? {
     do {
       guard let snapshots = store, let found = offered.last(where: { $0.applied == id })
       else { return nil }
       let bytes = try snapshots.read(
         found, file: Int(chunk.file), at: Int(chunk.offset), count: Int(chunk.count))
-      if chunk.offset == 0 { try verify(found, file: Int(chunk.file), in: snapshots) }
+      let file = Int(chunk.file)
+      if chunk.offset == 0 {
+        let isRepeated = sent[peer]?.files.remove(chunk.file) != nil
+        if isRepeated || !snapshots.isLarge(found, file: file) {
+          try verify(found, file: file, in: snapshots)
+        }
+      } else if Int(chunk.offset) + bytes.count == found.manifest.files[file].bytes {
+        sent[peer]?.files.insert(chunk.file)
+      }
       return bytes
     } catch {
       shared.log.error("cannot read a snapshot: \(error)")
@@ -257,11 +265,9 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   }
 
   /// Verifies a file before it is sent, because the receiver would refetch a corrupt one forever. A
-  /// large file is verified only when it is requested again, because the receiver may time out.
+  /// large file is verified only when it has arrived damaged, because the receiver may time out.
   private func verify(_ snapshot: Snapshot, file: Int, in snapshots: SnapshotStore) throws {
     let entry = snapshot.manifest.files[file]
-    if snapshots.isLarge(snapshot, file: file), started.insert(entry).inserted { return }
-    started.remove(entry)
     guard let damage = snapshots.damage(snapshot, file: file) else { return }
     // The store shares its segment and history files with every later snapshot.
     try files.state.verify(file: entry.name)
@@ -444,7 +450,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
 
   private func opened() throws -> SnapshotStore {
     if let store { return store }
-    let opened = try SnapshotStore.open(directory: files.directory.snapshotsPath)
+    let opened = try SnapshotStore.open(
+      disk: LinuxDisk(freesInBackground: true), directory: files.directory.snapshotsPath)
     for note in opened.ignored { shared.log.warning("\(note)") }
     store = opened
     return opened

@@ -97,9 +97,10 @@ final class HistoryRewrite: FileRewrite {
   private let writer: TableWriter
 
   init(_ file: HistoryFile, of store: StateStore) throws(StorageError) {
-    // Some rows come from RocksDB, which a peer reads for any period that starts at 0.
+    // Some rows come from RocksDB, which a peer reads for any period that starts at 0. Candles were
+    // written there until the upgrade.
     let oldestSegment = store.segments.entries.first { $0.series == .history }
-    times = 0...(oldestSegment?.stamp ?? .max)
+    times = 0...max(oldestSegment?.stamp ?? .max, store.segments.version.candlesSince)
     (self.store, self.file) = (store, file)
     writer = try TableWriter(file.path + ".repaired", cache: store.history.cache)
   }

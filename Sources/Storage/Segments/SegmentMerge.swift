@@ -123,7 +123,8 @@ extension StateStore {
         let closed = series == .events && isVersion2 ? Array(files.dropLast()) : files
         return inputs(among: closed, series, isVersion2, hasCapacity)
       }
-      guard let claim else { continue }
+      // The first commit of version 2 may have opened an event file meanwhile.
+      guard let claim, isVersion2 == (segments.version.number >= 2) else { continue }
       return try recordingCorruption { () throws(StorageError) in
         try SegmentMerge(claim, self, rows: try MergedRows(claim.entries), isSweep: false)
       }
@@ -167,7 +168,7 @@ extension StateStore {
   /// Removes one segment file that is no longer needed. Returns `false` if there is none.
   public func removeReplacedSegment() throws(StorageError) -> Bool {
     guard let path = segments.takeRemovable() else { return false }
-    try LinuxDisk().removeGradually(path)
+    try LinuxDisk(freesInBackground: true).removeGradually(path)
     options.reached(.fileRemoved)
     return true
   }

@@ -160,6 +160,7 @@ extension StateStore {
     guard let place = entries.firstIndex(where: { $0.file.number == longer.file.number }) else {
       preconditionFailure("the newest event file left the catalog during a commit")
     }
+    if let damage = entries[place].file.contents.damage { longer.file.contents.note(damage) }
     let floor = entries[place].floor
     entries[place] = longer
     entries[place].floor = floor
