@@ -170,9 +170,9 @@ def test_a_node_with_a_full_disk_stands_still_until_there_is_space_and_loses_not
             until(30, "the others are not ready", lambda: all(
                 (cluster.status(node) or {}).get("ready") for node in others))
             before = [len(t.acknowledged) for t in traders]
-            # Its log lacks what the others have: it says so, and shows what it has.
+            # The node serves signed reads only for as long as the entries in its memory suffice.
             with pytest.raises(Refused) as refused:
-                traders[0].customer.balances(full)
+                until(60, "it serves signed reads", lambda: not traders[0].customer.balances(full))
             assert (refused.value.status, refused.value.code) == (503, -1008)
             assert cluster.public("/api/v3/ticker/price?symbol=BTCUSDT", full)["price"]
             until(30, "the others do not go on", lambda: sum(len(t.acknowledged) for t in traders) > sum(before) + 200)

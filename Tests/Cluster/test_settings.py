@@ -201,7 +201,7 @@ def test_requests_leave_lines_without_secrets_and_slow_orders_their_stages():
         slow = next(line for line in lines(cluster.log(0)) if line.get("order") == order["orderId"])
         assert slow["request"] == placed["request"]
         stages = re.findall(r"(\w+) ([\d.]+)[,)]", slow["message"])
-        assert [name for name, _ in stages] == ["received", "forwarded", "synced", "committed", "applied", "answered"]
+        assert [name for name, _ in stages] == ["received", "queued", "synced", "committed", "applied", "answered"]
         total = float(re.search(r"slow order: ([\d.]+) ms", slow["message"])[1])
         assert abs(sum(float(time) for _, time in stages) - total) < 0.01
         assert float(dict(stages)["synced"]) >= 20

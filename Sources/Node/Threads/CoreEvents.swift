@@ -85,8 +85,10 @@ enum CoreEvent: Sendable {
   case drain
   /// Rejects new writes. Pending writes still complete.
   case rejectWrites
-  /// Starts another iteration once the sockets have been served.
+  /// Starts another iteration.
   case resume
+  /// Several ticks in one iteration count as one.
+  case tick
   case stop
 }
 

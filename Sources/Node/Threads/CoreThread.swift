@@ -83,31 +83,35 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     running = stopped
     peers.loop.execute { [self] in
       cl_name_thread("core")
-      runTick()
-      queues.core.open(on: peers.loop) { [self] in iterate(isTick: false) }
+      postTick()
+      queues.core.open(on: peers.loop) { [self] in iterate() }
     }
     return stopped.futureResult
   }
 
-  /// Runs a tick and schedules the next. Ticks that a stalled process has missed are dropped, because
+  /// Posts a tick and schedules the next. Ticks that a stalled process has missed are dropped, because
   /// they would count as the leader's silence.
-  private func runTick(due: NIODeadline = .now()) {
+  private func postTick(due: NIODeadline = .now()) {
     guard running != nil else { return }
     let next = max(due + .microseconds(Self.tick), .now() + .microseconds(Self.tick / 2))
-    peers.loop.scheduleTask(deadline: next) { [self] in runTick(due: next) }
-    iterate(isTick: true)
+    peers.loop.scheduleTask(deadline: next) { [self] in postTick(due: next) }
+    queues.core.post(.tick)
   }
 
-  private func iterate(isTick: Bool) {
+  private func iterate() {
     guard let stopped = running else { return }
     queues.core.take(into: &batch)
     let now = moment()
     if (shared.requests.slowMicroseconds > 0 || shared.tracer != nil) != (stages != nil) {
       stages = stages == nil ? StageClock() : nil
     }
-    var stopping = false
+    var (stopping, isTick) = (false, false)
     for event in batch {
-      if case .stop = event { stopping = true } else { handle(event, now) }
+      switch event {
+      case .stop: stopping = true
+      case .tick: isTick = true
+      default: handle(event, now)
+      }
     }
     batch.removeAll(keepingCapacity: true)
     submitCollected(now)
@@ -219,7 +223,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     case .compacted(let base): coordinator.logCompacted(to: base)
     case .drain: coordinator.drain()
     case .rejectWrites: coordinator.rejectWrites()
-    case .resume, .stop: break
+    case .resume, .tick, .stop: break
     }
   }
 

@@ -307,7 +307,9 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   /// Discards the oldest day of events. The next flush frees the space.
   private func makeSpace() {
     marketRows.removeAll()
-    guard state.sealed.error == nil, model.expireOldestEvents(into: &marketRows) else { return }
+    // A commit can wait for the log, and frees nothing until then.
+    guard state.sealed.error == nil, flushAt.isEmpty, model.expireOldestEvents(into: &marketRows)
+    else { return }
     shared.log.warning(
       "disk space is getting low: events before \(model.oldestEvent)-0 are no longer kept")
     write(RowBatch(), upTo: state.waitingIndex)

@@ -210,7 +210,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   private func rejectUnqueued(_ event: CoreEvent, _ core: CoreInbox) {
     switch event {
     case .submit(let writes):
-      core.post(.submit(writes.filter(\.request.mayUseReserve)))
+      let reserved = writes.filter(\.request.mayUseReserve)
+      if !reserved.isEmpty { core.post(.submit(reserved)) }
       for write in writes where !write.request.mayUseReserve {
         complete(
           .completion(

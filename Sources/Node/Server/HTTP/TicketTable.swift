@@ -1,12 +1,14 @@
 // The pending requests of one event loop, by ticket.
 //
-// Invariants: a ticket is never issued twice, so a late result finds nothing; tickets grow with time.
+// Invariant: tickets grow with time and repeat only after years, so a late result finds nothing.
 // Not here: limits and timeouts (LoopState).
 
 /// Maps tickets to values without hashing: a ticket contains the position of its value.
 struct TicketTable<Value> {
   /// The bits of a ticket that hold the position, which limits the number of values.
   private static var slotBits: UInt64 { 15 }
+  /// Leaves the highest six bits of a ticket to the caller.
+  private static var serialMax: UInt64 { 1 << (58 - slotBits) - 1 }
 
   private var slots: [(ticket: UInt64, value: Value)?] = []
   private var free: [Int] = []
@@ -22,7 +24,7 @@ struct TicketTable<Value> {
       slots.append(nil)
     }
     let slot = free.removeLast()
-    serial += 1
+    serial = serial == Self.serialMax ? 1 : serial + 1
     let ticket = serial << Self.slotBits | UInt64(slot)
     slots[slot] = (ticket, value)
     return ticket
