@@ -1,6 +1,6 @@
 // DistinctNumbers: numbers the distinct values of a short sequence, without the cost of `Hasher`.
 //
-// The hash function is fixed, so use it only for sets that stay small or whose members are not chosen freely.
+// As in `Set`, the hash has a seed per process, so that clients cannot choose colliding prices. Results are unaffected.
 // Invariant: the table has more than twice as many slots as there are numbers, and a power of two.
 // Not here: large or long-lived tables (SlotMap).
 
@@ -10,6 +10,7 @@ public struct DistinctNumbers: Equatable, Sendable {
   public private(set) var numbers: [Int64] = []
   /// Positions in `numbers`, or -1.
   private var slots: [Int32] = []
+  private var seed: Int64 = 0
 
   public init() {}
 
@@ -39,7 +40,7 @@ public struct DistinctNumbers: Equatable, Sendable {
 
   /// Returns the slot of a number, or the empty one in which it belongs.
   @inline(__always) private func find(_ number: Int64) -> Int {
-    let product = UInt64(bitPattern: number).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)
+    let product = UInt64(bitPattern: number ^ seed).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)
     let hash = (product.high ^ product.low) &* 0xD6E8_FEB8_6659_FD93
     var slot = Int(truncatingIfNeeded: hash >> 32) & (slots.count - 1)
     while slots[slot] >= 0, numbers[Int(slots[slot])] != number {
@@ -49,6 +50,7 @@ public struct DistinctNumbers: Equatable, Sendable {
   }
 
   private mutating func grow() {
+    seed = Int64(0.hashValue)
     slots = [Int32](repeating: -1, count: max(16, 2 * slots.count))
     for position in numbers.indices { slots[find(numbers[position])] = Int32(position) }
   }
