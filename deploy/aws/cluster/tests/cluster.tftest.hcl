@@ -160,6 +160,11 @@ run "readers_scale_on_addresses_of_their_own" {
   variables {
     readers = { min = 1, max = 8 }
   }
+  override_resource {
+    target          = aws_s3_bucket.history
+    override_during = plan
+    values          = { bucket = "old", arn = "arn:aws:s3:::old" }
+  }
 
   assert {
     condition     = aws_autoscaling_group.readers[0].min_size == 1 && aws_autoscaling_group.readers[0].max_size == 8
