@@ -12,7 +12,7 @@ import subprocess
 
 import pytest
 
-from castle import Cluster, Refused, until
+from castle import Cluster, Refused
 from object_store import REGION, ObjectStore
 from test_exctl import DONE, exctl, ok
 from test_history import ARCHIVE, MOVING, answers, indexes, past
@@ -253,3 +253,8 @@ def test_an_archive_that_cannot_work_ends_the_start_with_its_cause(flags, words)
     done = subprocess.run(cluster.arguments(0), capture_output=True, text=True, timeout=60)
     assert done.returncode == 1 and words in done.stderr.splitlines()[-1], done.stderr
     shutil.rmtree(cluster.folder)
+
+
+def test_history_days_without_an_archive_logs_a_warning():
+    with Cluster(nodes=1, extra=["--history-days", "7"]) as cluster:
+        cluster.wait_log(0, "history-days = 7 has no effect without an archive")
