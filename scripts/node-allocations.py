@@ -6,6 +6,7 @@ allocations.sh runs this with the path of the counting library.
 
 import array
 import pathlib
+import shutil
 import sys
 
 from sustained import LIFTED_LIMITS, Load, running
@@ -33,6 +34,7 @@ def main() -> int:
         before = read_counts(files)
         executed = load.wait()["executed"]
         after = read_counts(files)
+    shutil.rmtree(cluster.folder)
     allocations, references = ((end - start) / executed for start, end in zip(before, after, strict=True))
     print(f"per request on three nodes: {allocations:.1f} allocations, {references:.0f} retains or releases")
     return 0 if 0 < allocations <= ALLOCATIONS_MAX and 0 < references <= REFERENCES_MAX else 1
