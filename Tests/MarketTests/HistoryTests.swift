@@ -37,6 +37,22 @@ import Wire
     (nil, .max), (.min, .max), (start + 4_000_000, start + 2_000_000),
   ]
 
+  @Test func `orders with one id on different symbols each get a row with their latest state`() {
+    func rows(_ changes: [(symbol: UInt32, quantity: Int64)]) -> [[UInt8]] {
+      var (history, rows) = (HistoryRows(), RowBatch())
+      for (symbol, quantity) in changes {
+        history.note(Fixture.order(7, symbol: symbol, .buy, price: 1, quantity: quantity, at: 1))
+      }
+      history.store(into: &rows)
+      return (0..<rows.count).map {
+        rows.withChange(at: $0) { Array($0) + ($1.map(Array.init) ?? []) }
+      }
+    }
+    let symbols: [UInt32] = [1, 2, 65_537, 131_073]
+    let together = rows(symbols.map { ($0, 5) } + symbols.reversed().map { ($0, 3) })
+    #expect(together.count == 4 && together == symbols.flatMap { rows([($0, 3)]) })
+  }
+
   @Test func `every order is found in its latest state by order id and client order id`() throws {
     let (publisher, venue) = try Self.venue(seed: 51, entries: 400)
     var newest: [String: OrderView] = [:]

@@ -10,7 +10,7 @@ import Wire
 
 /// Collects the history of an applied batch. Each order is written once, in its latest state.
 struct HistoryRows {
-  /// For each of `orders`, a number that combines its symbol and id.
+  /// For each of `orders`, a distinct number that is derived from its symbol and id.
   private var positions = DistinctNumbers()
   private var orders: [OrderView] = []
 
@@ -18,11 +18,16 @@ struct HistoryRows {
 
   /// Records an order's state after a change.
   mutating func note(_ order: OrderView) {
-    // Symbol ids stay far below 2^16, and order ids below 2^48.
-    let at = positions.insert(order.id.value ^ Int64(order.symbol.value) << 48)
-    guard at < orders.count else { return orders.append(order) }
-    precondition(orders[at].symbol == order.symbol, "two orders have the same number")
-    orders[at] = order
+    var number = order.id.value ^ Int64(order.symbol.value) << 48
+    while case let at = positions.insert(number), at < orders.count {
+      if orders[at].symbol == order.symbol, orders[at].id == order.id {
+        orders[at] = order
+        return
+      }
+      // The number has only the low 16 bits of the symbol, so another order can have taken it.
+      number &+= 1 << 32
+    }
+    orders.append(order)
   }
 
   /// Records a new order and maps its client order id to it.
