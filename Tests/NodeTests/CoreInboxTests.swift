@@ -2,6 +2,8 @@
 
 import NIOCore
 import NIOPosix
+import Replica
+import Schema
 import Synchronization
 import Testing
 
@@ -15,6 +17,19 @@ import Testing
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
       hasRead.store(true, ordering: .relaxed)
     }
+  }
+
+  @Test func `each write of a batch counts towards the capacity`() {
+    let header = CommandHeader(
+      requestID: RequestID(0, 0, 1, 1), key: .admin, timestamp: 0, deadline: .max)
+    let request = Request(header: header, command: .addAsset(AddAsset(name: "ABC", scale: 2)))
+    let batch = CoreEvent.submit((1...3).map { Submission(ticket: $0, request: request) })
+    let inbox = CoreInbox(capacity: 5)
+    #expect(inbox.offer(contentsOf: [batch, batch, batch]) == 2 && inbox.count == 6)
+    #expect(!inbox.offer(.resume))
+    var events: [CoreEvent] = []
+    inbox.take(into: &events)
+    #expect(events.count == 2 && inbox.offer(batch))
   }
 
   @Test func `a receiver that always has work lets the loop read its sockets`() async throws {

@@ -97,7 +97,7 @@ extension Request {
   var mayUseReserve: Bool { header.key == .admin || WriteClass(command).isCancel }
 
   /// The outcome if the request does not reach the core thread, which alone can rule out an earlier execution.
-  var outcomeIfUnqueued: WriteOutcome { mayBeRetry ? .unknown : .overloaded }
+  var outcomeIfUnqueued: Outcome { mayBeRetry ? .unknown : .overloaded }
 }
 
 /// Work for the disk thread.

@@ -23,7 +23,7 @@ struct ActionRunner: Sendable {
     case .write(let command, let render):
       guard let ticket = loop.issue(.write(slot, render), mayUseReserve: command.mayUseReserve)
       else {
-        return loop.finishWrite(slot, render(command.outcomeIfUnqueued))
+        return loop.finishWrite(slot, render(WriteOutcome(command.outcomeIfUnqueued)))
       }
       metrics.submitted.add()
       if loop.requests.isOn {
@@ -51,7 +51,7 @@ struct ActionRunner: Sendable {
       guard
         let ticket = loop.issue(.submit { resume(then($0)) }, mayUseReserve: command.mayUseReserve)
       else {
-        return resume(then(command.outcomeIfUnqueued))
+        return resume(then(WriteOutcome(command.outcomeIfUnqueued)))
       }
       metrics.submitted.add()
       loop.submit(Submission(ticket: ticket, request: command), to: queues.core)

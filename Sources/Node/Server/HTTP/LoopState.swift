@@ -39,7 +39,7 @@ enum Delivery: Sendable {
 }
 
 extension WriteOutcome {
-  fileprivate init(_ outcome: Outcome) {
+  init(_ outcome: Outcome) {
     switch outcome {
     case .reply(let reply, let index, let stamp): self = .reply(reply, index: index, stamp: stamp)
     case .expired: self = .expired
@@ -213,10 +213,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
       let reserved = writes.filter(\.request.mayUseReserve)
       if !reserved.isEmpty { core.post(.submit(reserved)) }
       for write in writes where !write.request.mayUseReserve {
-        complete(
-          .completion(
-            Completion(
-              ticket: write.ticket, outcome: write.request.mayBeRetry ? .unknown : .overloaded)))
+        let outcome = write.request.outcomeIfUnqueued
+        complete(.completion(Completion(ticket: write.ticket, outcome: outcome)))
       }
     case .read(let query): complete(.response(query.ticket, ServiceResponse.overloaded))
     default: core.post(event)
