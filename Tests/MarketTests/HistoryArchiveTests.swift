@@ -23,6 +23,8 @@ private final class ArchivingStore {
   private var objects: [String: [UInt8]] = [:]
   /// The number of blocks fetched from the archive.
   private(set) var fetches = 0
+  /// The number of rows that were archived.
+  private(set) var moved = 0
 
   init() throws { store = try Self.open(folder.file("state")) }
 
@@ -38,13 +40,8 @@ private final class ArchivingStore {
     while let writer = try store.archiveHistory(
       before: end, bytesMin: 0, series: ArchivableRows.series, staysLocal: ArchivableRows.isOpen)
     {
-      steps: while true {
-        switch try writer.step() {
-        case .goOn: break
-        case .store(let object): objects[object.name] = object.bytes
-        case .done: break steps
-        }
-      }
+      objects.merge(try writer.run()) { $1 }
+      moved += writer.rowCount
     }
   }
 
@@ -144,6 +141,7 @@ private final class ArchivingStore {
       if random.below(5) == 0 { try store.replaceWithCheckpoint(round) }
       try Self.compare(store, venue.publisher, &random)
     }
+    #expect((store.moved > 2_000) == isArchived, "seed \(seed): \(store.moved)")
     #expect(store.store.historyBytes > 0)
     #expect((store.fetches > 100) == isArchived, "seed \(seed): \(store.fetches)")
   }

@@ -44,18 +44,3 @@ extension StateStore {
     }
   }
 }
-
-extension ArchiveWriter {
-  /// Runs to the end, or until `limit` objects have been stored, and returns the objects by name.
-  func run(limit: Int = .max) throws -> [String: [UInt8]] {
-    var objects: [String: [UInt8]] = [:]
-    while objects.count < limit {
-      switch try step() {
-      case .goOn: break
-      case .store(let object): objects[object.name] = object.bytes
-      case .done: return objects
-      }
-    }
-    return objects
-  }
-}

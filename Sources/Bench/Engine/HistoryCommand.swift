@@ -195,13 +195,7 @@ private struct HistoryRun {
     while let writer = try store.archiveHistory(
       before: .max, bytesMin: 0, series: ArchivableRows.series)
     {
-      steps: while true {
-        switch try writer.step() {
-        case .goOn: break
-        case .store(let object): objects[object.name] = object.bytes
-        case .done: break steps
-        }
-      }
+      objects.merge(try writer.run()) { $1 }
       rows += writer.rowCount
     }
     let bytes = objects.values.reduce(0) { $0 + $1.count }

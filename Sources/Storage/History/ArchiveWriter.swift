@@ -89,6 +89,20 @@ public final class ArchiveWriter {
     return try endObject().map(Step.store) ?? .goOn
   }
 
+  /// Runs to the end, or until `limit` objects exist, and returns the objects by name instead of storing them.
+  /// For benchmarks and tests, which keep the archive in memory.
+  package func run(limit: Int = .max) throws(StorageError) -> [String: [UInt8]] {
+    var objects: [String: [UInt8]] = [:]
+    while objects.count < limit {
+      switch try step() {
+      case .goOn: break
+      case .store(let object): objects[object.name] = object.bytes
+      case .done: return objects
+      }
+    }
+    return objects
+  }
+
   private func add(_ row: HistoryRow) {
     let series = seriesOf(row)
     if series != run.series || run.bytes >= files.options.archiveBlockBytes { endRun() }
