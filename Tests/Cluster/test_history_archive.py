@@ -12,7 +12,7 @@ import subprocess
 
 import pytest
 
-from castle import Cluster, Refused
+from castle import Cluster, Refused, until
 from object_store import REGION, ObjectStore
 from test_exctl import DONE, exctl, ok
 from test_history import ARCHIVE, MOVING, answers, indexes, past
@@ -103,6 +103,11 @@ def restart(cluster, *nodes):
     cluster.serve(*nodes, seconds=60)
 
 
+def is_archived(cluster, node):
+    local = cluster.metrics(node)["castle_history_bytes"]
+    return 0 < local <= sum(index.stat().st_size for index in indexes(cluster, node))
+
+
 def oldest_orders(trader, node):
     return trader.get("/api/v3/allOrders", node, symbol="BTCUSDT", orderId=1)
 
@@ -128,7 +133,7 @@ def before(cluster, traders, scattered, store):
         assert not indexes(cluster, node)
     store.write_keys(store.secret)
     for node in range(3):
-        cluster.wait_log(node, "of old history were archived", seconds=90)
+        until(90, f"node {node + 1} keeps history outside its indexes", lambda node=node: is_archived(cluster, node))
     # What the tests add stays young.
     cluster.variables = lambda node: store.variables
     return found

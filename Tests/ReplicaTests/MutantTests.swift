@@ -29,7 +29,7 @@ import Wire
 
   enum Check: String, CaseIterable {
     case repetition, reads, deposedReads, learners, forwards, fence, spread
-    case contradiction, contradictionInTransit, overtaken, behaviours, ages, earlyRetry
+    case contradiction, contradictionInTransit, overtaken, behaviours, ages
 
     init?(of bug: ReplicaBug) {
       switch bug {
@@ -65,7 +65,6 @@ import Wire
       case .overtaken: try MutantTests.overtaken(seed, bug)
       case .behaviours: try MutantTests.behaviours(seed, bug)
       case .ages: try MutantTests.ages(bug)
-      case .earlyRetry: try MutantTests.earlyRetry(seed, bug)
       }
     }
   }
@@ -300,21 +299,6 @@ extension MutantTests {
     }
     if Set(BehaviourTests.behaviours(world)) != [2] { violations.append("the versions differ") }
     return Verdict(world, violations)
-  }
-
-  /// A retry reaches a follower that has applied the request but not yet written it to its log.
-  static func earlyRetry(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
-    let world = try World.serving(seed, .calm, bug)
-    let leader = try #require(world.leader)
-    let node = try #require(world.nodes.first { $0 !== leader })
-    node.machine.diskHangsUntil = world.time + 300_000
-    let number = world.ask(at: leader)
-    world.run(150_000)
-    let first = world.outcomes(number)
-    world.submit(number, at: node)
-    world.run(1_000_000)
-    let isSame = first.count == 1 && world.outcomes(number) == first + first
-    return Verdict(world, isSame ? [] : ["the retry got another response"])
   }
 
   /// Checks that no node installed a snapshot. Skips the checker, which would only report the

@@ -40,6 +40,22 @@ import Wire
     #expect(world.violations == [])
   }
 
+  @Test(arguments: [171, 172] as [UInt64])
+  func `a follower answers a retry before the request is in its own log`(seed: UInt64) throws {
+    let world = try World.serving(seed, .calm)
+    let leader = try #require(world.leader)
+    let node = try #require(world.nodes.first { $0 !== leader })
+    node.machine.diskHangsUntil = world.time + 300_000
+    let number = world.ask(at: leader)
+    world.run(150_000)
+    let first = world.outcomes(number)
+    world.submit(number, at: node)
+    world.run(100_000)
+    #expect(first.count == 1 && world.outcomes(number) == first + first)
+    world.run(900_000)
+    #expect(world.violations == [])
+  }
+
   @Test func `a retry with a later deadline is recognised`() throws {
     let world = try World.serving(102)
     let number = try Self.executeOrder(world)

@@ -195,9 +195,26 @@ import Wire
     try node.expectIntact()
   }
 
-  @Test func `an archive index is repaired with rows that stay local`() throws {
+  @Test func `an event file is repaired after commits have continued it`() throws {
+    let nodes = try (0..<2).map { try Node(folder.file("node\($0)"), seed: 27, version: 2) }
+    for node in nodes { try node.advance(to: 200, commitEvery: 50) }
+    try #require(segments(nodes[0], .events).count == 1)
+    try flip(segments(nodes[0], .events)[0], at: 10)
+    for node in nodes { try node.advance(to: 300, commitEvery: 50) }
+    nodes[0].scrub()
+    for node in nodes { try node.advance(to: 400, commitEvery: 50) }
+    #expect(try nodes[0].repair(from: [nodes[1]]) > 0)
+    try nodes[0].advance(to: 500, commitEvery: 50)
+    try nodes[0].expectIntact()
+  }
+
+  /// From version 2, the candles are at the start of the index.
+  @Test(arguments: [(1, 50), (2, 50), (2, 0)] as [(UInt8, Int)])
+  func `an archive index is repaired with rows that stay local`(version: UInt8, percent: Int) throws
+  {
     let (node, peer) = (
-      try Node(folder.file("node"), seed: 22), try Node(folder.file("peer"), seed: 22)
+      try Node(folder.file("node"), seed: 22, version: version),
+      try Node(folder.file("peer"), seed: 22, version: version)
     )
     for each in [node, peer] { try each.advance(to: 3000, commitEvery: 1000) }
     let writer = try node.store.archiveHistory(before: .max, bytesMin: 0) {
@@ -205,7 +222,7 @@ import Wire
     }
     let objects = try #require(writer).run()
     let index = try #require(node.store.history.inUse.first)
-    try flip(index.contents, at: index.bytes / 2)
+    try flip(index.contents, at: 10 + index.bytes * percent / 100)
     try? node.store.verify(file: index.contents.name)
     #expect(try node.repair(from: [peer]) > 0 && node.store.damage == nil)
 

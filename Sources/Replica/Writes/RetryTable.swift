@@ -43,7 +43,7 @@ public struct OutcomeRead: Sendable {
 struct RetryTable {
   private let limit: Int
   private let accountLimit: Int
-  /// The reads that have not been released yet.
+  /// The new reads. They wait for the end of the iteration, which emits the rows that they need.
   private var held: [OutcomeRead] = []
   /// The account of each waiting ticket, and the number of waiting tickets of each account.
   private var accounts: [UInt64: AccountID] = [:]
