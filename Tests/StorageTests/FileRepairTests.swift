@@ -212,10 +212,8 @@ import Wire
   @Test(arguments: [(1, 50), (2, 50), (2, 0)] as [(UInt8, Int)])
   func `an archive index is repaired with rows that stay local`(version: UInt8, percent: Int) throws
   {
-    let (node, peer) = (
-      try Node(folder.file("node"), seed: 22, version: version),
-      try Node(folder.file("peer"), seed: 22, version: version)
-    )
+    var node = try Node(folder.file("node"), seed: 22, version: version)
+    let peer = try Node(folder.file("peer"), seed: 22, version: version)
     for each in [node, peer] { try each.advance(to: 3000, commitEvery: 1000) }
     let writer = try node.store.archiveHistory(before: .max, bytesMin: 0) {
       RowSeries(prefix: $0.prefix(11))
@@ -223,6 +221,9 @@ import Wire
     let objects = try #require(writer).run()
     let index = try #require(node.store.history.inUse.first)
     try flip(index.contents, at: 10 + index.bytes * percent / 100)
+    // The first block is in the cache, from which the repair would take it.
+    node.store.close()
+    node = try Node(folder.file("node"), seed: 22, version: version)
     try? node.store.verify(file: index.contents.name)
     #expect(try node.repair(from: [peer]) > 0 && node.store.damage == nil)
 
@@ -239,7 +240,7 @@ import Wire
         try node.store.archiveCache.keep(block, Array(object[block.offset...].prefix(block.length)))
       }
     }
-    let isSame = try rows == SegmentModel.read(node.model.rows)
+    let isSame = try rows == SegmentModel.read(peer.model.rows)
     #expect(isSame)
   }
 
