@@ -16,8 +16,9 @@ collect_ignore = ["test_freqtrade.py", "test_hummingbot.py", "test_nautilus1.py"
 
 
 @pytest.fixture(scope="module")
-def venue():
+def venue(request):
     with Venue() as running:
         yield running
-    while ended:
+    # The logs of the nodes may explain a failure.
+    while ended and not request.session.testsfailed:
         shutil.rmtree(ended.pop())

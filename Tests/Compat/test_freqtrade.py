@@ -70,7 +70,7 @@ def test_a_live_bot_trades_across_an_outage(venue, tmp_path):
             cwd=tmp_path, stdout=output, stderr=subprocess.STDOUT)
     try:
         until(lambda: trade_and_count() >= 6, said, 300, pause=1)
-        leader = venue.leader()
+        leader = venue.leader_to_kill()
         venue.kill(leader)
         count = trade_and_count()
         until(lambda: trade_and_count() >= count + 6, said, 200, pause=1)

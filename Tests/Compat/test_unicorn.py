@@ -83,7 +83,7 @@ def test_the_depth_cache_is_right_across_an_outage(venue, node):
                 manager.get_bids(SYMBOL), manager.get_asks(SYMBOL)) == venue.book(node)
 
         until(is_right, "the cache never had the node's book")
-        leader = venue.leader()
+        leader = venue.leader_to_kill()
         venue.kill(leader)
         until(is_right, "the cache never had the node's book after the outage")
         assert manager.get_restart_count(SYMBOL) == 0

@@ -35,6 +35,8 @@ def stay_on_loopback():
 class Venue(Cluster):
     """Three nodes, a quoted market (0.5 BTC every 10 USDT on both sides of 60000), and its two accounts."""
 
+    spared = None
+
     def __enter__(self):
         super().__enter__()
         self.maker = self.customer("maker", USDT=10_000_000, BTC=1000, ETH=1000)
@@ -61,8 +63,16 @@ class Venue(Cluster):
         return {"api": {name: self.http(node) + path for name, path in rest.items()} | {"ws": sockets}}
 
     def follower(self):
-        """A node that stays when the leader is killed."""
-        return (self.leader() + 1) % self.count
+        """A node that stays when `leader_to_kill` is killed."""
+        self.spared = (self.leader() + 1) % self.count
+        return self.spared
+
+    def leader_to_kill(self):
+        """Returns the leader. If a stall has made the last `follower` the leader, that node first steps down."""
+        if self.leader() == self.spared:
+            self.admin("POST", "/admin/v1/leader/transfer", {}, node=self.spared)
+            until(lambda: self.leader() != self.spared, "the client's node remains the leader")
+        return self.leader()
 
     def wait_subscribed(self, node, count):
         """Until a node has so many subscriptions: some libraries do not tell when theirs are answered."""
@@ -156,7 +166,7 @@ def live(venue, customer, client, reports=None, prefix=""):
     if "replace" in client.calls:
         client.replace("O-rests", "O-came", "0.01", "50001")
         expected |= {"O-rests": ("CANCELED", 0), "O-came": ("NEW", 0)}
-    leader = venue.leader()
+    leader = venue.leader_to_kill()
     # The kill comes while an order is on its way.
     killer = threading.Timer(0.1, venue.kill, [leader])
     killer.start()
