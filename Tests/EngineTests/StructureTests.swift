@@ -75,6 +75,30 @@ import Testing
     #expect(map.count == 0)
   }
 
+  @Test(arguments: seeds(1...4))
+  func `the slot map finds every entry once while it grows in steps`(seed: UInt64) {
+    var random = SeededRandom(test: seed)
+    var map = SlotMap(bits: 3)
+    var model: [(hash: UInt64, slot: Int32)] = []
+    var (insertionsWhileGrowing, wrong) = (0, 0)
+    for slot in 0..<3_000 as Range<Int32> {
+      model.append((random.next(), slot))
+      map.insert(model[model.count - 1].hash, slot)
+      guard map.firstOldTag < SlotMap.tagCount else { continue }
+      insertionsWhileGrowing += 1
+      let gone = model.remove(at: Int(random.next() % UInt64(model.count)))
+      map.remove(gone.hash, gone.slot)
+      if map.guess(gone.hash) != -1 { wrong += 1 }
+      for (hash, slot) in model {
+        var probe = map.probe(hash)
+        if map.next(&probe) != slot || map.next(&probe) != nil { wrong += 1 }
+      }
+    }
+    #expect(wrong == 0 && insertionsWhileGrowing > 100 && map.count == model.count)
+    for (hash, slot) in model { map.remove(hash, slot) }
+    #expect((0...Int(map.current.mask)).allSatisfy { map.current.entries[$0] == 0 })
+  }
+
   @Test func `products are divided exactly, or reported as too large`() {
     var random = SeededRandom(test: 7)
     for _ in 0..<20_000 {

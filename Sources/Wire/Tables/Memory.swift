@@ -21,6 +21,13 @@ public enum Memory {
     return block(cm_take(rounded(bytes)))
   }
 
+  /// Allocates `capacity` zeros. The kernel clears the pages of a large table when they are first used.
+  static func allocateZeros(_ capacity: Int) -> UnsafeMutablePointer<UInt64> {
+    let words: UnsafeMutablePointer<UInt64> = allocate(capacity)
+    if capacity * 8 < largeMin { words.initialize(repeating: 0, count: capacity) }
+    return words
+  }
+
   /// Grows a table whose first `count` records are initialised. Large tables are not copied.
   public static func grow<Record>(
     _ base: UnsafeMutablePointer<Record>, count: Int, from capacity: Int, to larger: Int
