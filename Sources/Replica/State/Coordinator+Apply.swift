@@ -12,10 +12,9 @@ import Schema
 import Wire
 
 extension Coordinator {
-  /// The number of commands after which applying continues in the next iteration.
-  private static let commandsPerIterationMax: UInt64 = 20_000
-  /// A batch ends after the entry that brings it to this many commands.
-  private static let commandsPerBatchMax: UInt64 = 4096
+  /// The number of commands after which a batch ends, and applying continues in the next iteration. On a
+  /// saturated machine they take tens of milliseconds, during which the leader sends no heartbeat.
+  private static let commandsPerBatchMax: UInt64 = 1024
 
   /// Whether committed entries are ready to apply. If so, call `flush` without waiting for the next
   /// tick.
@@ -25,7 +24,7 @@ extension Coordinator {
 
   mutating func applyCommitted(_ effects: inout Effects) {
     let start = machine.commandsApplied
-    while needsFlush, machine.commandsApplied - start < Self.commandsPerIterationMax {
+    while needsFlush, machine.commandsApplied - start < Self.commandsPerBatchMax {
       applyBatch(&effects)
     }
     var durable = consensus.durableIndex
