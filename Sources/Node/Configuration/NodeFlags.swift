@@ -167,7 +167,7 @@ struct ElectionFlags: ParsableArguments {
     help: """
       The milliseconds without a message from the leader after which this node calls for an \
       election, from 50 to 10000. Use the same value on all nodes, well above the network's round \
-      trip time (default: 150).
+      trip time (default: 200).
       """)
   var leaderTimeoutMs: String?
 

@@ -33,7 +33,7 @@ struct ElectionSettings {
 
   init(_ sources: SettingSources) throws(SettingError) {
     priority = UInt8(try sources.number(.priority, 0...255) ?? 100)
-    leaderTimeoutMilliseconds = try sources.number(.leaderTimeout, 50...10_000) ?? 150
+    leaderTimeoutMilliseconds = try sources.number(.leaderTimeout, 50...10_000) ?? 200
   }
 }
 
