@@ -12,9 +12,9 @@ import Schema
 import Wire
 
 extension Coordinator {
-  /// The number of commands after which a batch ends, and applying continues in the next iteration. On a
-  /// saturated machine they take tens of milliseconds, during which the leader sends no heartbeat.
-  private static let commandsPerBatchMax: UInt64 = 1024
+  /// `applyCommitted` starts no further entry after this many commands. On a saturated machine they take tens of
+  /// milliseconds, during which the leader sends no heartbeat.
+  private static let commandsPerPassMax: UInt64 = 1024
 
   /// Whether committed entries are ready to apply. If so, call `flush` without waiting for the next
   /// tick.
@@ -23,10 +23,8 @@ extension Coordinator {
   }
 
   mutating func applyCommitted(_ effects: inout Effects) {
-    let start = machine.commandsApplied
-    while needsFlush, machine.commandsApplied - start < Self.commandsPerBatchMax {
-      applyBatch(&effects)
-    }
+    let end = machine.commandsApplied + Self.commandsPerPassMax
+    while needsFlush, machine.commandsApplied < end { applyBatch(untilCommand: end, &effects) }
     var durable = consensus.durableIndex
     if injector.bug != nil, durable < consensus.lastIndex, injector.has(.rowsBeforeDurable) {
       durable = consensus.lastIndex
@@ -35,7 +33,7 @@ extension Coordinator {
   }
 
   /// Applies the next entries, answers their clients and emits the resulting batch.
-  private mutating func applyBatch(_ effects: inout Effects) {
+  private mutating func applyBatch(untilCommand end: UInt64, _ effects: inout Effects) {
     let last = machine.marker.applied.index
     let limit = last + settings.entriesPerBatchMax
     let entries = consensus.entries(after: last, upTo: min(consensus.commit, limit))
@@ -43,9 +41,8 @@ extension Coordinator {
     var events = applied.takeEvents()
     // A request takes about 128 bytes.
     let expected = entries.reduce(0) { $0 + $1.payload.count / 128 }
-    var outcomes = AppliedOutcomes(expecting: min(expected, Int(Self.commandsPerBatchMax)))
-    let start = machine.commandsApplied
-    for entry in entries where machine.commandsApplied - start < Self.commandsPerBatchMax {
+    var outcomes = AppliedOutcomes(expecting: min(expected, Int(Self.commandsPerPassMax)))
+    for entry in entries where machine.commandsApplied < end {
       do throws(ApplyFault) {
         try machine.apply(entry, &events, &outcomes)
       } catch {
