@@ -73,7 +73,7 @@ def test_orders_and_user_data_of_the_websocket_api(venue):
 
 
 def test_sockets_and_depth_cache_across_an_outage(venue):
-    node, leader = venue.follower(), venue.leader()
+    node = venue.follower()
 
     async def watch(client, seen):
         manager = sockets(venue, node, client)
@@ -91,6 +91,7 @@ def test_sockets_and_depth_cache_across_an_outage(venue):
         watching = asyncio.run_coroutine_threadsafe(watch(client, seen), loop.loop)
         until(lambda: seen.get("book"), "the depth cache has no book")
         assert seen["trade"] == "0.01000000"
+        leader = venue.leader_to_kill()
         venue.kill(leader)
         for step in range(5):
             venue.maker.order(SYMBOL, "BUY", node=node, quantity="0.01", price=str(58000 + step))
