@@ -1,5 +1,5 @@
 // FairnessTests: one account's pending requests or recorded outcomes cannot starve other accounts or
-// the operator.
+// the operator, and a backlog of entries cannot starve heartbeats.
 
 import Raft
 import Schema
@@ -176,5 +176,27 @@ private final class SingleNode {
     #expect(node.coordinator.pending.backlog(of: AccountID(1001)).own == 0)
     node.submit(Self.cancels(10, 1001), Self.first)
     #expect(node.takeCompletions() == (0, 0), "the capacity is free again")
+  }
+
+  @Test func `an iteration applies a bounded number of items, even in batches of orders`() throws {
+    var settings = ReplicaSettings()
+    (settings.pendingMax, settings.commandsPerEntryMax) = (100_000, 10)
+    let node = try SingleNode(settings)
+    let cancels = Self.cancels(20, 1001).compactMap {
+      if case .cancelOrder(let cancel) = $0 { cancel } else { nil }
+    }
+    let batch = BatchOrders(
+      account: AccountID(1001), symbol: SymbolID(1), cancelAll: nil, cancels: cancels, orders: [])
+    node.submit(Array(repeating: .batchOrders(batch), count: 300), Self.first)
+    var most = 0
+    for _ in 0..<20 {
+      let before = node.coordinator.machine.weightApplied
+      node.turn()
+      most = max(most, node.coordinator.machine.weightApplied - before)
+    }
+    // The entry that reaches the limit is applied whole, and holds 200 items.
+    let limit = Coordinator.weightPerFlushMax
+    #expect((limit..<limit + 200).contains(most))
+    #expect(node.takeCompletions() == (300, 0))
   }
 }

@@ -12,9 +12,9 @@ import Schema
 import Wire
 
 extension Coordinator {
-  /// `applyCommitted` starts no further entry after this many commands. On a saturated machine they take tens of
-  /// milliseconds, during which the leader sends no heartbeat.
-  private static let commandsPerPassMax: UInt64 = 1024
+  /// `flush` applies no further entry after this many commands, counting each item of a batch of orders. On a
+  /// saturated machine they take tens of milliseconds, during which the leader sends no heartbeat.
+  static let weightPerFlushMax = 2048
 
   /// Whether committed entries are ready to apply. If so, call `flush` without waiting for the next
   /// tick.
@@ -22,9 +22,9 @@ extension Coordinator {
     applied.hasCapacity && machine.marker.applied.index < consensus.commit && may(.apply)
   }
 
-  mutating func applyCommitted(_ effects: inout Effects) {
-    let end = machine.commandsApplied + Self.commandsPerPassMax
-    while needsFlush, machine.commandsApplied < end { applyBatch(untilCommand: end, &effects) }
+  /// Applies committed entries until the machine's `weightApplied` reaches `end`.
+  mutating func applyCommitted(untilWeight end: Int, _ effects: inout Effects) {
+    while needsFlush, machine.weightApplied < end { applyBatch(untilWeight: end, &effects) }
     var durable = consensus.durableIndex
     if injector.bug != nil, durable < consensus.lastIndex, injector.has(.rowsBeforeDurable) {
       durable = consensus.lastIndex
@@ -33,7 +33,7 @@ extension Coordinator {
   }
 
   /// Applies the next entries, answers their clients and emits the resulting batch.
-  private mutating func applyBatch(untilCommand end: UInt64, _ effects: inout Effects) {
+  private mutating func applyBatch(untilWeight end: Int, _ effects: inout Effects) {
     let last = machine.marker.applied.index
     let limit = last + settings.entriesPerBatchMax
     let entries = consensus.entries(after: last, upTo: min(consensus.commit, limit))
@@ -41,8 +41,8 @@ extension Coordinator {
     var events = applied.takeEvents()
     // A request takes about 128 bytes.
     let expected = entries.reduce(0) { $0 + $1.payload.count / 128 }
-    var outcomes = AppliedOutcomes(expecting: min(expected, Int(Self.commandsPerPassMax)))
-    for entry in entries where machine.commandsApplied < end {
+    var outcomes = AppliedOutcomes(expecting: min(expected, Self.weightPerFlushMax))
+    for entry in entries where machine.weightApplied < end {
       do throws(ApplyFault) {
         try machine.apply(entry, &events, &outcomes)
       } catch {

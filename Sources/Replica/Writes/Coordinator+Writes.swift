@@ -134,7 +134,8 @@ extension Coordinator {
   /// Ends an iteration: applies committed entries, proposes or forwards new writes, requests read
   /// indexes, and emits applied batches and ready reads.
   public mutating func flush(_ now: Moment, _ effects: inout Effects) {
-    applyCommitted(&effects)
+    let end = machine.weightApplied + Self.weightPerFlushMax
+    applyCommitted(untilWeight: end, &effects)
     clock.follow(stamp: machine.marker.stamp, now)
     if mayPropose {
       if propose(bootstrapEntries: now, &effects) {
@@ -145,7 +146,7 @@ extension Coordinator {
     } else {
       forwardPending(now, &effects)
     }
-    applyCommitted(&effects)
+    applyCommitted(untilWeight: end, &effects)
     // This must run before any further responses, here or in the next tick.
     watchState(&effects)
     flushReports(now, &effects)
