@@ -82,16 +82,19 @@ import Testing
     var model: [(hash: UInt64, slot: Int32)] = []
     var (insertionsWhileGrowing, wrong) = (0, 0)
     for slot in 0..<3_000 as Range<Int32> {
-      model.append((random.next(), slot))
+      // Every fourth entry shares its hash with the previous one.
+      model.append((slot % 4 == 3 ? model[model.count - 1].hash : random.next(), slot))
       map.insert(model[model.count - 1].hash, slot)
       guard map.firstOldTag < SlotMap.tagCount else { continue }
       insertionsWhileGrowing += 1
       let gone = model.remove(at: Int(random.next() % UInt64(model.count)))
-      map.remove(gone.hash, gone.slot)
-      if map.guess(gone.hash) != -1 { wrong += 1 }
-      for (hash, slot) in model {
-        var probe = map.probe(hash)
-        if map.next(&probe) != slot || map.next(&probe) != nil { wrong += 1 }
+      var probe = map.probe(gone.hash)
+      while let found = map.next(&probe), found != gone.slot {}
+      if slot % 2 == 0 { map.remove(at: probe) } else { map.remove(gone.hash, gone.slot) }
+      for (hash, slot) in model + [gone] {
+        var (probe, count) = (map.probe(hash), 0)
+        while let found = map.next(&probe) { if found == slot { count += 1 } }
+        if count != (slot == gone.slot ? 0 : 1) { wrong += 1 }
       }
     }
     #expect(wrong == 0 && insertionsWhileGrowing > 100 && map.count == model.count)
