@@ -18,9 +18,9 @@ private final class SingleNode {
   /// The number in the last request id.
   var number: UInt64 = 0
 
-  init(_ settings: ReplicaSettings) throws {
+  init(_ settings: ReplicaSettings, genesis: [Request] = Venue.definitions) throws {
     coordinator = try Coordinator(
-      identity: HandshakeTests.members[0], voters: [NodeID(1)], genesis: Venue.definitions,
+      identity: HandshakeTests.members[0], voters: [NodeID(1)], genesis: genesis,
       genesisHash: Venue.genesisHash, settings: settings, restored: RestoredReplica(),
       rows: MemoryStore(), seed: 1)
     for _ in 0..<200 where !coordinator.ready { turn() }
@@ -181,7 +181,7 @@ private final class SingleNode {
   @Test func `an iteration applies a bounded number of items, even in batches of orders`() throws {
     var settings = ReplicaSettings()
     (settings.pendingMax, settings.commandsPerEntryMax) = (100_000, 10)
-    let node = try SingleNode(settings)
+    let node = try SingleNode(settings, genesis: Venue.genesis(at: Behaviour.newest))
     let cancels = Self.cancels(20, 1001).compactMap {
       if case .cancelOrder(let cancel) = $0 { cancel } else { nil }
     }
