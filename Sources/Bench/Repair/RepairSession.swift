@@ -106,10 +106,17 @@ final class RepairSession {
       let node = try spawned.addNode()
       node.process.lowerPriority()
       let id = spawned.nodes.count
-      try eventually("the leader did not accept the replacement", seconds: 30) {
-        (try? cluster.admin(
-          at: leader, "POST", "/admin/v1/members/replace", "{\"id\":\(victim + 1),\"with\":\(id)}"))
-          != nil
+      var rejection = ""
+      // On a busy machine, a process with the lowest priority can take minutes to start.
+      try eventually("the leader did not accept the replacement: \(rejection)", seconds: 180) {
+        do {
+          let body = "{\"id\":\(victim + 1),\"with\":\(id)}"
+          _ = try cluster.admin(at: leader, "POST", "/admin/v1/members/replace", body)
+          return true
+        } catch {
+          rejection = "\(error)"
+          return false
+        }
       }
       try eventually("the new node did not become a voter", seconds: 600) {
         let members = try? cluster.admin(at: leader, "GET", "/admin/v1/members").elements
@@ -193,11 +200,11 @@ final class RepairSession {
   }
 
   private func eventually(
-    _ complaint: String, seconds: Double, _ check: () throws -> Bool
+    _ complaint: @autoclosure () -> String, seconds: Double, _ check: () throws -> Bool
   ) throws {
     let end = monotonicSeconds() + seconds
     while try !check() {
-      guard monotonicSeconds() < end else { throw BenchError(complaint) }
+      guard monotonicSeconds() < end else { throw BenchError(complaint()) }
       usleep(20_000)
     }
   }
