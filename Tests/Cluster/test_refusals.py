@@ -126,7 +126,8 @@ def test_a_peer_of_another_cluster_is_refused_and_named(tmp_path):
         customer = cluster.customer("buyer", node=leader, USDT=1000)
         assert customer.balances(node=leader)["USDT"][0] == "1000.00000000"
         cluster.wait_log(leader, "genesis")
-        assert not cluster.status(stranger) or not cluster.told(stranger)["ready"]
+        state = cluster.status(stranger)
+        assert state is None or not state["ready"]
 
 
 def test_a_wiped_node_stays_out_and_says_how_it_is_replaced():
