@@ -29,6 +29,7 @@ import Testing
     let again = try SnapshotInstall(try InstallRun.open(restarted), manifest: manifest)
     let wanted = try again.wanted(chunks: 1, bytes: SnapshotInstall.chunkBytesMax)
     #expect(wanted.first?.offset ?? 0 > 0, "in the middle of a file")
+    #expect(again.bytesMissing == missing, "the partial file needs no disk space again")
     _ = try InstallRun.send(again)
     try again.finishFiles { try ModelSnapshot.read(restarted, $0) }
     let data = try InstallRun.open(restarted.after(.power))

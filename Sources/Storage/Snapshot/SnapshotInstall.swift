@@ -111,8 +111,8 @@ public final class SnapshotInstall {
 
   /// The number of bytes still to fetch.
   public var bytesMissing: Int {
-    let open = manifest.files.indices.filter { !isDone[$0] }
-    return open.reduce(0) { $0 + manifest.files[$1].bytes } - (begun?.bytes ?? 0)
+    manifest.files.indices.filter { !isDone[$0] }
+      .reduce(0) { $0 + manifest.files[$1].bytes - ((try? bytesReceived($1)) ?? 0) }
   }
 
   /// Whether every file has been received and verified.
@@ -125,7 +125,7 @@ public final class SnapshotInstall {
     var result: [Chunk] = []
     for file in manifest.files.indices where !isDone[file] {
       let size = manifest.files[file].bytes
-      var offset = try begun?.file == file ? begun?.bytes ?? 0 : partialBytes(file)
+      var offset = try bytesReceived(file)
       repeat {
         guard result.count < chunks else { return result }
         let count = min(bytes, size - offset)
@@ -241,7 +241,8 @@ public final class SnapshotInstall {
 
   private func part(_ file: Int) -> String { finalPath(file) + ".part" }
 
-  private func partialBytes(_ file: Int) throws(StorageError) -> Int {
+  private func bytesReceived(_ file: Int) throws(StorageError) -> Int {
+    if let begun, begun.file == file { return begun.bytes }
     guard try disk.exists(part(file)) else { return 0 }
     let size = try disk.open(part(file), writable: false).size()
     return size < manifest.files[file].bytes ? size : 0
@@ -250,7 +251,7 @@ public final class SnapshotInstall {
   /// Opens or resumes a partial file. A crash may have corrupted it; the final checksum detects
   /// that.
   private func begin(_ file: Int) throws(StorageError) {
-    let kept = try partialBytes(file)
+    let kept = try bytesReceived(file)
     if kept > 0 {
       begun = (file, try disk.open(part(file), writable: true), kept)
     } else {
