@@ -206,7 +206,7 @@ def test_one_change_at_a_time_and_no_vote_for_a_node_that_lags(growing):
     hanging = {"EXNODE_DRILL_DISK_HANG": str(switch)}
     with cluster.environment(lambda _: hanging):
         cluster.start(sixth)
-    until(30, "node 6 does not start", lambda: cluster.status(sixth))
+    cluster.wait_answers(sixth)
     assert "not finished" in refused(cluster, "member", "add", "6", "--wait", "3")
     before = members(cluster)
     assert (6, "learner") in before
