@@ -82,6 +82,8 @@ def test_a_restore_with_the_wrong_secret_is_not_ready_and_names_the_right_one():
         cluster.start(0, **{"--cluster-secret-file": wrong})
         until(30, lambda: cluster.status(0), lambda: words in (cluster.status(0) or {}).get("reason", ""))
         assert cluster.metrics(0)["castle_faults"] == 1
+
+    def readiness():
         return exchange(cluster.admin_ports[0], "GET", "/health/ready")[0]
 
     with Cluster(nodes=1) as cluster:
@@ -93,13 +95,16 @@ def test_a_restore_with_the_wrong_secret_is_not_ready_and_names_the_right_one():
         code, _, err = exctl(cluster, "snapshot", "restore", str(cluster.folder / "backups"),
                              "--data-dir", str(cluster.folder / "node1"), "--id", "1")
         assert code == 0, err
-        assert start_with_wrong_secret("wrong cluster secret") == 503
+        start_with_wrong_secret("wrong cluster secret")
         needed = re.search(r"node 1 is not ready: .* need secret ([0-9a-f]{8})", exctl(cluster, "status")[1])[1]
+        assert readiness() == 503
 
         # An exchange that went on without its secret stays in service, and still reports the fault.
         cluster.customer("newcomer")
         cluster.kill(0, signal.SIGTERM)
-        assert start_with_wrong_secret("missing cluster secret") == 200
+        start_with_wrong_secret("missing cluster secret")
+        # A node reports the fault just before it becomes ready.
+        until(30, lambda: cluster.status(0), lambda: readiness() == 200)
 
         restart(cluster, 0, **{"--next-secret-file": wrong})
         assert cluster.told(0)["reason"] == ""
