@@ -59,6 +59,14 @@ def test_readers_are_a_component_that_scales_with_the_load(tmp_path: Path) -> No
     assert [own <= labels.items() for labels in pods] == [True, False]
 
 
+def test_the_eks_balancer_has_the_tls_policy_of_the_terraform_module_and_spans_zones() -> None:
+    annotations = one(manifests("aws"), "Service")["metadata"]["annotations"]
+    prefix = "service.beta.kubernetes.io/aws-load-balancer-"
+    module = (ROOT / "deploy" / "aws" / "cluster" / "balancer.tf").read_text()
+    assert [annotations[prefix + "ssl-negotiation-policy"]] == re.findall(r"ELBSecurityPolicy[\w-]+", module)
+    assert "load_balancing.cross_zone.enabled=true" in annotations[prefix + "attributes"].split(",")
+
+
 def test_a_pod_names_only_settings_that_exist() -> None:
     """Flags of the start script, and keys of the file beside it."""
     known = subprocess.run([BUILD / "exnode", "--help"], capture_output=True, text=True).stdout
