@@ -104,7 +104,8 @@ def test_a_restore_with_the_wrong_secret_is_not_ready_and_names_the_right_one():
         cluster.kill(0, signal.SIGTERM)
         start_with_wrong_secret("missing cluster secret")
         # A node reports the fault just before it becomes ready.
-        until(30, lambda: cluster.status(0), lambda: readiness() == 200)
+        cluster.wait_ready()
+        assert readiness() == 200
 
         restart(cluster, 0, **{"--next-secret-file": wrong})
         assert cluster.told(0)["reason"] == ""
