@@ -22,6 +22,66 @@ import Wire
     #expect("\(url)\(path)" == expected)
   }
 
+  @Test(arguments: [
+    (
+      "us-east-2", "true", "", "b.s3-fips.us-east-2.amazonaws.com",
+      "sts-fips.us-east-2.amazonaws.com"
+    ),
+    (
+      "us-east-2", "false", "TRUE", "b.s3.dualstack.us-east-2.amazonaws.com",
+      "sts.us-east-2.api.aws"
+    ),
+    (
+      "us-east-2", "true", "true", "b.s3-fips.dualstack.us-east-2.amazonaws.com",
+      "sts-fips.us-east-2.api.aws"
+    ),
+    (
+      "us-gov-west-1", "true", "", "b.s3-fips.us-gov-west-1.amazonaws.com",
+      "sts.us-gov-west-1.amazonaws.com"
+    ),
+    (
+      "cn-north-1", "", "true", "b.s3.dualstack.cn-north-1.amazonaws.com.cn",
+      "sts.cn-north-1.api.amazonwebservices.com.cn"
+    ),
+  ])
+  func `FIPS and dual-stack settings select their endpoints`(
+    region: String, fips: String, dualStack: String, s3: String, sts: String
+  ) throws {
+    let variables = [
+      "AWS_REGION": region, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "true",
+      "AWS_USE_FIPS_ENDPOINT": fips, "AWS_USE_DUALSTACK_ENDPOINT": dualStack,
+    ]
+    let settings = try AWSSettings(FakeHost(variables))
+    #expect(settings.location(ofBucket: "b").url.host == s3)
+    #expect(settings.stsURL.host == sts)
+  }
+
+  @Test func `a services section overrides the profile's endpoint but not the environment`() throws
+  {
+    let profile = "[default]\nservices = own\nendpoint_url = http://127.0.0.1:1\n"
+    let section = "[services own]\ns3 =\n  endpoint_url = http://127.0.0.1:2\n"
+    func settings(_ text: String, endpoint: String = "") throws -> AWSSettings {
+      try AWSSettings(FakeHost(["AWS_ENDPOINT_URL": endpoint], files: ["/home/.aws/config": text]))
+    }
+    #expect(try settings(profile + section).location(ofBucket: "b").url.port == 2)
+    #expect(try settings(profile + section).stsURL.port == 1)
+    #expect(
+      try settings(profile + section, endpoint: "http://127.0.0.1:3").location(ofBucket: "b").url
+        .port == 3)
+    #expect(
+      failure { try settings(profile) }?.description.contains("no section [services own]") == true)
+  }
+
+  @Test func `a missing bucket is not taken for a missing object`() throws {
+    let outcomes = Array(repeating: Outcome.error(404, "NoSuchBucket"), count: 3)
+    let host = FakeHost(FakeHost.keys, outcomes: outcomes + [.error(404, "NoSuchKey")])
+    let bucket = try S3Bucket(name: "venue", host: host)
+    #expect(failure { try bucket.get("a") }?.description.contains("NoSuchBucket") == true)
+    #expect(failure { try bucket.read("a", at: 0, count: 1) } != nil)
+    #expect(failure { try bucket.delete("a") } != nil)
+    #expect(try bucket.get("a") == nil)
+  }
+
   @Test func `the environment overrides the profile`() throws {
     let files = [
       "/home/.aws/config": "[profile p]\nregion = a-1\nmax_attempts = 7\nca_bundle = /ca"
@@ -65,7 +125,7 @@ import Wire
     ]
     let text = try PlainText(Array(lines.joined(separator: newline).utf8))
     let expected = [
-      "default": ["region": "a-1", "output": "json"],
+      "default": ["region": "a-1", "s3.region": "nested", "output": "json"],
       "two": [
         "aws_secret_access_key": "a/b=", "credential_process": "\"/opt/my tool\" --name \"x\"",
       ],

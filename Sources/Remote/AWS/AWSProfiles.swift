@@ -7,7 +7,7 @@ import Wire
 
 /// The profiles of both files, merged. The credentials file takes precedence.
 struct AWSProfiles {
-  /// The settings of one profile. Keys are in lower case, with underscores.
+  /// The settings of one profile. Keys are in lower case, with underscores. A nested key has the form `s3.region`.
   typealias Profile = [String: String]
 
   /// The name of the profile in use.
@@ -27,6 +27,19 @@ struct AWSProfiles {
 
   var selected: Profile { profiles[selectedName] ?? [:] }
 
+  /// Returns a service's endpoint from the `services` section that the selected profile names.
+  func endpoint(of service: String) throws(BucketFailure) -> (origin: String, text: String)? {
+    guard let name = selected["services"] else { return nil }
+    guard let section = profiles["services \(name)"] else {
+      throw BucketFailure(
+        "profile '\(selectedName)' has services = \(name), but there is no section [services \(name)]"
+      )
+    }
+    return section["\(service).endpoint_url"].map {
+      ("endpoint_url of \(service) in services '\(name)'", $0)
+    }
+  }
+
   private mutating func load(
     _ name: String, namedBy variable: String, _ host: any AWSHost
   ) throws(BucketFailure) {
@@ -45,7 +58,7 @@ struct AWSProfiles {
     profiles.merge(Self.parse(text, isConfig: name == "config")) { $0.merging($1) { $1 } }
   }
 
-  /// Parses one file. Lines that are not settings and sections that are not profiles are ignored.
+  /// Parses the profiles and the `services` sections of one file. Lines that are not settings are ignored.
   static func parse(_ text: PlainText, isConfig: Bool) -> [String: Profile] {
     var ignored: [PlainText.Failure] = []
     let values = Dictionary(
@@ -54,13 +67,12 @@ struct AWSProfiles {
     var profiles: [String: Profile] = [:]
     var current: String?
     // A key without a value, such as `s3 =`, opens a block of further indented settings for one service.
-    var blockIndent: Int?
+    var block: (key: String, indent: Int)?
     for (index, raw) in text.lines.enumerated() {
       let line = PlainText.trimmed(raw)
       if line.isEmpty || line.hasPrefix("#") || line.hasPrefix(";") { continue }
       let indent = raw.prefix { $0 == " " || $0 == "\t" }.count
-      if let blockIndent, indent > blockIndent, !line.hasPrefix("[") { continue }
-      blockIndent = nil
+      if indent <= block?.indent ?? 0 || line.hasPrefix("[") { block = nil }
       if line.hasPrefix("[") {
         current = profileName(line.dropFirst().prefix { $0 != "]" }, isConfig: isConfig)
         if let current, profiles[current] == nil { profiles[current] = [:] }
@@ -69,7 +81,11 @@ struct AWSProfiles {
         let rest = PlainText.trimmed(line[equals...].dropFirst())
         // A command keeps its quotation marks.
         let value = key == "credential_process" ? rest : values[index + 1] ?? rest
-        if value.isEmpty { blockIndent = indent } else { profiles[current]?[key] = value }
+        if !value.isEmpty {
+          profiles[current]?[block.map { "\($0.key).\(key)" } ?? key] = value
+        } else if block == nil {
+          block = (key, indent)
+        }
       }
     }
     return profiles
@@ -79,7 +95,8 @@ struct AWSProfiles {
     let name = PlainText.trimmed(section)
     guard isConfig, name != "default" else { return name }
     let words = name.split(maxSplits: 1) { $0 == " " || $0 == "\t" }
-    guard words.count == 2, words[0] == "profile" else { return nil }
-    return PlainText.trimmed(words[1]).filter { $0 != "\"" }
+    guard words.count == 2, words[0] == "profile" || words[0] == "services" else { return nil }
+    let plain = PlainText.trimmed(words[1]).filter { $0 != "\"" }
+    return words[0] == "profile" ? plain : "services \(plain)"
   }
 }

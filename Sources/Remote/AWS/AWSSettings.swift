@@ -12,6 +12,8 @@ struct AWSSettings: Sendable {
   /// The configured S3 endpoint, or `nil` for AWS's regional endpoint.
   private let s3: NodeURL?
   private let sts: NodeURL?
+  private let usesFIPS: Bool
+  private let usesDualStack: Bool
   let caFile: String?
   let retry: RetryPolicy
 
@@ -21,11 +23,19 @@ struct AWSSettings: Sendable {
       for name in variables { if let text = host.variable(name) { return (name, text) } }
       return profiles.selected[key].map { ("\(key) of profile '\(profiles.selectedName)'", $0) }
     }
+    func isOn(_ key: String) -> Bool {
+      setting(["AWS_" + key.uppercased()], key)?.text.lowercased() == "true"
+    }
     func endpoint(_ service: String) throws(BucketFailure) -> NodeURL? {
+      guard !isOn("ignore_configured_endpoint_urls") else { return nil }
       let variables = ["AWS_ENDPOINT_URL_\(service)", "AWS_ENDPOINT_URL"]
-      guard let (origin, text) = setting(variables, "endpoint_url") else { return nil }
+      let isInEnvironment = variables.contains { host.variable($0) != nil }
+      let specific = isInEnvironment ? nil : try profiles.endpoint(of: service.lowercased())
+      guard let (origin, text) = specific ?? setting(variables, "endpoint_url") else { return nil }
       return try Self.endpoint(text, origin: origin)
     }
+    usesFIPS = isOn("use_fips_endpoint")
+    usesDualStack = isOn("use_dualstack_endpoint")
     let s3 = try endpoint("S3")
     self.s3 = s3
     sts = try endpoint("STS")
@@ -75,11 +85,17 @@ struct AWSSettings: Sendable {
   func location(ofBucket name: String) -> (url: NodeURL, path: String) {
     if let s3 { return (s3, "/\(name)") }
     // AWS's wildcard certificate does not cover a bucket name with dots.
-    return Self.isHostLabel(name) ? (regional("\(name).s3"), "") : (regional("s3"), "/\(name)")
+    let service = (usesFIPS ? "s3-fips" : "s3") + (usesDualStack ? ".dualstack" : "")
+    return Self.isHostLabel(name)
+      ? (regional("\(name).\(service)"), "") : (regional(service), "/\(name)")
   }
 
   /// The Security Token Service, which issues the credentials of roles.
-  var stsURL: NodeURL { sts ?? regional("sts") }
+  var stsURL: NodeURL {
+    // The ordinary IPv4 endpoints of GovCloud are its FIPS endpoints.
+    let hasFIPSName = usesFIPS && (usesDualStack || !region.hasPrefix("us-gov-"))
+    return sts ?? regional(hasFIPSName ? "sts-fips" : "sts", isDualStackDomain: usesDualStack)
+  }
 
   /// Returns a request with the TLS and proxy settings for S3 and STS.
   func request(_ method: String, _ url: NodeURL, target: String, seconds: Double)
@@ -92,8 +108,14 @@ struct AWSSettings: Sendable {
     return request
   }
 
-  private func regional(_ service: String) -> NodeURL {
-    let domain = region.hasPrefix("cn-") ? "amazonaws.com.cn" : "amazonaws.com"
+  private func regional(_ service: String, isDualStackDomain: Bool = false) -> NodeURL {
+    let domain =
+      switch (region.hasPrefix("cn-"), isDualStackDomain) {
+      case (false, false): "amazonaws.com"
+      case (false, true): "api.aws"
+      case (true, false): "amazonaws.com.cn"
+      case (true, true): "api.amazonwebservices.com.cn"
+      }
     return NodeURL(host: "\(service).\(region).\(domain)", port: 443, isSecure: true)
   }
 

@@ -5,11 +5,16 @@
 import Support
 import Wire
 
+extension HTTPClientResponse {
+  /// Whether the object does not exist. A missing bucket has the same status, but is a configuration error.
+  fileprivate var isMissingObject: Bool { status == 404 && errorCode != "NoSuchBucket" }
+}
+
 extension S3Bucket {
   /// Returns an object, or `nil` if it does not exist.
   public func get(_ key: String) throws(BucketFailure) -> [UInt8]? {
     let response = try send(Request(method: "GET", key: key)).http
-    if response.status == 404 { return nil }
+    if response.isMissingObject { return nil }
     guard response.status == 200 else { throw failure(response, key) }
     return response.body
   }
@@ -23,7 +28,7 @@ extension S3Bucket {
     case 206: return response.body
     // Some stores ignore the range.
     case 200: return Array(response.body.dropFirst(offset).prefix(count))
-    case 404: return nil
+    case 404 where response.isMissingObject: return nil
     case 416: return []
     default: throw failure(response, key)
     }
@@ -48,7 +53,9 @@ extension S3Bucket {
   /// Deletes an object, if it exists.
   public func delete(_ key: String) throws(BucketFailure) {
     let response = try send(Request(method: "DELETE", key: key)).http
-    guard response.status / 100 == 2 || response.status == 404 else { throw failure(response, key) }
+    guard response.status / 100 == 2 || response.isMissingObject else {
+      throw failure(response, key)
+    }
   }
 
   /// Returns the objects whose keys begin with `prefix`.
