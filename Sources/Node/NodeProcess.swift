@@ -126,7 +126,7 @@ final class NodeProcess: Sendable {
   ///   progress can take minutes and is abandoned as in a crash; archive threads are not joined.
   func stop() -> Bool {
     let end = SystemClock.monotonic() + 4_500_000
-    log.notice("stopping: transferring leadership")
+    log.notice("stopping")
     ports.admin.beginStopping()
     screening.work.stop()
     // FIX clients reconnect as soon as they are notified, and must not reach this node again.

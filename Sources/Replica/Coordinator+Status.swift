@@ -124,7 +124,7 @@ extension Coordinator {
       let missing = admission.voters.filter { peer in
         peer != identity.id && peers.handshake(of: peer) == nil
       }
-      faults.append("first start: waiting to hear from nodes \(missing)")
+      faults.append("this node has no configuration yet: waiting to hear from nodes \(missing)")
     }
     if clock.isBehind {
       faults.append(

@@ -164,13 +164,16 @@ tests:
       - {series: 'castle_ready{job="castle", instance="n1"}', values: "1x40"}
       - {series: 'castle_ready{job="castle", instance="n2"}', values: "1x40"}
       - {series: 'castle_ready{job="castle", instance="n3"}', values: "1x4 stale"}
+      - {series: 'castle_is_learner{job="castle", instance="n1"}', values: "0x40"}
+      - {series: 'castle_ready{job="castle", instance="replica"}', values: "1x40"}
+      - {series: 'castle_is_learner{job="castle", instance="replica"}', values: "1x40"}
     alert_rule_test:
       - {eval_time: 5m, alertname: CastleNextFailureStopsTrading}
       - eval_time: 7m
         alertname: CastleNextFailureStopsTrading
         exp_alerts:
           - exp_labels: {severity: page, job: "castle"}
-            exp_annotations: {summary: "Ready nodes: 2. Another failure will stop trading."}
+            exp_annotations: {summary: "Ready voters: 2. Another failure will stop trading."}
 
   - name: CastleSlowAnswers
     interval: 15s
@@ -453,7 +456,7 @@ tests:
         alertname: CastleCutOff
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n2"}
-            exp_annotations: {summary: "n2 is connected to only 1 of its peers."}
+            exp_annotations: {summary: "n2 is connected to only 1 of the voters."}
 
   - name: CastleLagging
     interval: 15s

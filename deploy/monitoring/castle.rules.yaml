@@ -14,11 +14,11 @@ groups:
 
       # Assumes three voters. With five, use "< 4".
       - alert: CastleNextFailureStopsTrading
-        expr: sum by (job) (castle_ready) < 3
+        expr: sum by (job) (castle_ready unless castle_is_learner == 1) < 3
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "Ready nodes: {{ $value }}. Another failure will stop trading."
+          summary: "Ready voters: {{ $value }}. Another failure will stop trading."
 
       - alert: CastleSlowAnswers
         expr: histogram_quantile(0.99, sum by (job, le) (rate(castle_request_seconds_bucket[5m]))) > 0.25
@@ -163,7 +163,7 @@ groups:
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} is connected to only {{ $value }} of its peers."
+          summary: "{{ $labels.instance }} is connected to only {{ $value }} of the voters."
 
       - alert: CastleLagging
         expr: castle_peer_match_lag > 100000

@@ -123,6 +123,7 @@ public struct NodeStatus: Sendable {
         w.null()
       }
       w.field("fenced", replica.fence != nil)
+      w.field("highestId", replica.configuration?.highestID.value ?? 0)
       w.key("members")
       writeMembers(to: &w)
     }

@@ -5,7 +5,8 @@
 //
 // Each request handles one batch. Pass the response's `key` and `person` to continue. Repeating a
 // finished pass changes nothing.
-// Invariant: nothing is re-encrypted until every member has the new secret.
+// Invariant: nothing is re-encrypted until every member has the new secret. A read replica that has left is exempt; if
+// it returns without that secret, it does not serve.
 // Not here: which values are encrypted (Gateway).
 
 import Gateway
@@ -44,9 +45,10 @@ struct ResealHandlers: AdminHandlers {
   private func requireMembers(have secret: SecretName) throws(AdminRequestError) {
     let status = context.status
     for id in status.replica.members.map(\.member.id) where id != status.replica.id {
-      guard let (statusReport, receivedAt) = status.statusReport[id],
-        status.time - receivedAt < Self.reportAgeMax
-      else {
+      let report = status.statusReport[id]
+      let isStale = report.map { status.time - $0.time >= Self.reportAgeMax } ?? false
+      if id.isReader, isStale || !status.connected.contains(id) { continue }
+      guard let statusReport = report?.statusReport, !isStale else {
         throw .failure(
           AdminFailure(
             409,

@@ -14,13 +14,18 @@ extension AdminService {
     let waiting = loops.reduce(0) { $0 + $1.pendingRequests }
     let subscriptions = loops[0].streams.feed.count
     let fixConnections = loops.reduce(0) { $0 + $1.fix.count }
-    let peersConnected = peers.connected.withLock { $0.count }
+    let learners = status.members.filter { $0.standing == .learner }.map(\.member.id)
+    let peersConnected = peers.connected.withLock { connected in
+      connected.count { !$0.isReader && !learners.contains($0) }
+    }
+    let isLearner = status.id.isReader || learners.contains(status.id)
     let freeBytes = shared.freeBytes.load(ordering: .relaxed)
     let spaceIsLow = shared.spaceIsLow.load(ordering: .relaxed)
     return shared.metrics.text(
       gauges: [
         ("ready", "1 if the node is ready to serve clients.", isReady(status) ? "1" : "0"),
         ("is_leader", "1 if the node is the leader.", status.role == .leader ? "1" : "0"),
+        ("is_learner", "1 for a learner or a read replica.", isLearner ? "1" : "0"),
         ("pending_writes", "Writes pending on this node.", "\(status.load.pendingWrites)"),
         ("pending_reads", "Reads pending on this node.", "\(status.load.pendingReads)"),
         ("read_rounds", "Read index rounds since start.", "\(status.load.readRounds)"),
@@ -38,7 +43,7 @@ extension AdminService {
         ("http_waiting", "Requests waiting for a response.", "\(waiting)"),
         ("stream_subscriptions", "Active stream subscriptions.", "\(subscriptions)"),
         ("fix_connections", "Open FIX connections.", "\(fixConnections)"),
-        ("peers_connected", "Peers that this node is connected to.", "\(peersConnected)"),
+        ("peers_connected", "Voters that this node is connected to.", "\(peersConnected)"),
         ("suspect_log", "1 while a damaged log is being repaired.", status.isSuspect ? "1" : "0"),
         (
           "history_bytes", "Size of the local files of orders and trades.",

@@ -86,7 +86,12 @@ struct BehaviourGate {
     to version: UInt32, of member: Member, _ peers: Peers
   ) -> String? {
     let name = "behaviour version \(version) is refused: node \(member.id)"
-    guard let handshake = peers.handshake(of: member) else {
+    let known = peers.handshake(of: member)
+    if member.id.isReader, known?.applies(version) != true, !peers.isConnected(member.id) {
+      return
+        "\(name) is a read replica that has left; retry in a few seconds, when it has been removed"
+    }
+    guard let handshake = known else {
       return
         "\(name) has not said which versions it supports; start it so that it connects to"
         + " the leader (node \(node)), or remove it"
