@@ -243,6 +243,37 @@ def test_a_running_backup_does_not_follow_a_cluster_that_replaces_its_own(tmp_pa
             run.wait()
 
 
+def test_a_running_backup_follows_a_new_admin_token_and_a_restored_cluster(tmp_path):
+    config = tmp_path / "castle.conf"
+    config.touch()
+    with Cluster(nodes=1, extra=["--config", str(config)]) as cluster:
+        token = cluster.folder / "admin.token"
+        run = subprocess.Popen(
+            [BUILD / "exctl", "backup", "run", "--to", tmp_path / "backup", "--log-every", "1s",
+             "--admin-urls", f"http://127.0.0.1:{cluster.admin_ports[0]}", "--admin-token-file", token])
+        try:
+            until(30, "no snapshot is saved", lambda: cluster.metrics(0)["castle_archived_index"] > 0)
+            cluster.token = "the-token-after-the-rotation"
+            token.write_text(cluster.token)
+            cluster.processes[0].send_signal(signal.SIGHUP)
+            cluster.wait_log(0, "settings reloaded: the admin token")
+            cluster.customer("anna")
+            committed = cluster.told(0)["commitIndex"]
+            until(40, "the backup has stopped", lambda: cluster.metrics(0)["castle_archived_index"] >= committed)
+
+            cluster.kill(0)
+            shutil.rmtree(cluster.folder / "node1")
+            code, _, err = offline(
+                "snapshot", "restore", tmp_path / "backup", "--data-dir", cluster.folder / "node1", "--id", 1)
+            assert code == DONE, err
+            cluster.serve(0)
+            restored = tmp_path / "backup" / cluster.told(0)["exchangeId"]
+            until(60, "the restored exchange has no backup", lambda: list(restored.glob("snapshot-*/manifest")))
+        finally:
+            run.kill()
+            run.wait()
+
+
 def test_a_copy_of_a_cluster_is_not_mixed_with_the_original(tmp_path):
     backup, other = tmp_path / "backup", tmp_path / "other"
     with Cluster(nodes=1) as cluster:

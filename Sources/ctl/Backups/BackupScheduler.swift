@@ -20,9 +20,9 @@ struct BackupScheduler {
   /// The error code of a run that needs a snapshot while another run holds the lease.
   static let leasedCode = "leased"
 
-  let client: AdminClient
+  private var client: AdminClient
   /// A client with a longer timeout, for taking snapshots.
-  let snapshotClient: AdminClient
+  private var snapshotClient: AdminClient
   let destination: any BackupDestination
   /// The interval between snapshots, in seconds.
   let intervalSeconds: Int
@@ -56,6 +56,9 @@ struct BackupScheduler {
     self.mibPerSecond = mibPerSecond
   }
 
+  /// Replaces the token of later requests.
+  mutating func use(token: String) { (client.token, snapshotClient.token) = (token, token) }
+
   /// Archives the log and saves a snapshot if one is due. Returns that snapshot, or `nil`.
   mutating func runOnce() throws(CtlFailure) -> SnapshotDownload.Saved? {
     var saved: SnapshotDownload.Saved?
@@ -68,7 +71,14 @@ struct BackupScheduler {
       if newest != nil { _ = try? archiveLog() }
       throw error
     }
-    var progress = try archiveLog()
+    var progress: LogArchive.Progress?
+    do throws(CtlFailure) {
+      progress = try archiveLog()
+    } catch {
+      // The cluster may have been restored or recovered. It then has no backup until a scan notices its new id.
+      nextScan = 0
+      throw error
+    }
     if progress == .needsSnapshot {
       saved = try scan(isNeeded: true) ?? saved
       progress = try archiveLog()

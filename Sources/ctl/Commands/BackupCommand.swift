@@ -49,6 +49,10 @@ struct BackupCommand: ParsableCommand {
           usleep(10_000_000)
         }
         sleep(UInt32(clamping: logEvery.seconds))
+        // The token may have been rotated.
+        if !lastError.isEmpty, let token = try? cluster.client().token {
+          scheduler.use(token: token)
+        }
       }
     }
   }

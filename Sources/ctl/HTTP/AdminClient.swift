@@ -14,7 +14,7 @@ import Wire
 /// A client for a cluster's admin ports.
 struct AdminClient {
   var urls: [NodeURL]
-  let token: String
+  var token: String
   /// The timeout of each attempt.
   var seconds: Double
   /// A PEM file of trusted certificate authorities, or `nil` for the system's.
