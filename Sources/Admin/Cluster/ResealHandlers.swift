@@ -44,10 +44,12 @@ struct ResealHandlers: AdminHandlers {
 
   private func requireMembers(have secret: SecretName) throws(AdminRequestError) {
     let status = context.status
+    // Read replicas do not connect to each other, and a voter needs a moment after its start.
+    let knowsReaders = !status.replica.id.isReader && status.uptimeSeconds >= 5
     for id in status.replica.members.map(\.member.id) where id != status.replica.id {
       let report = status.statusReport[id]
       let isStale = report.map { status.time - $0.time >= Self.reportAgeMax } ?? false
-      if id.isReader, isStale || !status.connected.contains(id) { continue }
+      if id.isReader, knowsReaders, isStale || !status.connected.contains(id) { continue }
       guard let statusReport = report?.statusReport, !isStale else {
         throw .failure(
           AdminFailure(
