@@ -34,7 +34,7 @@ class Module:
         self.variables = {
             "region": REGION, "package": "castle_0.0.0_amd64.deb", "domain": {"zone_id": zone, "name": DOMAIN},
             "nodes": {"1": "a", "2": "b", "3": "c"}, "readers": {"min": 1, "max": 2}, "history_days": 30,
-            "ami_id": image, **variables}
+            "fix": True, "reserves": True, "ami_id": image, **variables}
         for root in (self.folder / "secrets", self.folder):
             (root / "override.tf").write_text(PROVIDER.format(aws.url))
             terraform(root, "init", env=aws.env)

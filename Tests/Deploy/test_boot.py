@@ -43,6 +43,8 @@ FSTAB = "[Service]\nExecStartPost=/bin/mount --all\n"
 # The rest of the module takes minutes, and no machine needs it (test_moto).
 NEEDED = ("aws_instance.node", "aws_launch_template.reader", "aws_s3_object.members",
           "aws_s3_bucket_object_lock_configuration.backups")
+HEADERS = "Authorization: Bearer $(token)\nX-Scope: castle"
+SETTINGS = {"trace-url": "http://127.0.0.1:1", "trace-headers-file": "/etc/castle/secrets/trace.headers"}
 
 
 class Cloud:
@@ -85,7 +87,8 @@ def cloud(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cloud]:
     take_address()
     folder = tmp_path_factory.mktemp("boot")
     with account(HOST) as aws, new_site(folder) as site:
-        made = Cloud(Module(aws, folder, package=os.environ["CASTLE_DEB"]), site)
+        aws.aws("ssm", "put-parameter", "--type", "SecureString", "--name", "/castle/trace.headers", "--value", HEADERS)
+        made = Cloud(Module(aws, folder, package=os.environ["CASTLE_DEB"], settings=SETTINGS), site)
         made.module.apply(*NEEDED)
         yield made
 
@@ -174,13 +177,74 @@ def test_a_lost_machine_is_replaced(cloud: Cloud) -> None:
         machine.shell("systemctl restart castle; exctl health --wait 120; exctl verify; exctl account show early")
 
 
+def published(machine: Machine, text: str) -> str:
+    """Returns a command that succeeds if the node's summary of the proof of liabilities contains the text."""
+    return f"curl -fsS --cacert $CASTLE_CA https://{machine.address}:8081/castle/v1/reserves | grep -F '{text}'"
+
+
+def test_every_node_serves_a_proof_that_one_has_uploaded(cloud: Cloud) -> None:
+    for amount in (5, 7):
+        cloud.nodes["1"].shell(f"""
+            exctl deposit early BTC {amount} --id proof{amount}
+            cd /var/lib/castle
+            exctl reserves build --file new.proof --scratch .
+            aws s3 cp new.proof "$FILES/reserves/reserves.proof"
+            rm new.proof""")
+        for machine in cloud.nodes.values():
+            machine.shell("systemctl is-active castle-reserves.timer")
+            machine.wait("systemctl start castle-reserves; " + published(machine, f'"{5 if amount == 5 else 12}.0000'))
+            assert machine.shell("stat -c %a /var/lib/castle/reserves/reserves.proof") == "600"
+
+
+def test_a_secret_changes_only_on_request(cloud: Cloud) -> None:
+    machine, file = cloud.nodes["1"], SETTINGS["trace-headers-file"]
+    parameter = ("ssm", "put-parameter", "--overwrite", "--type", "SecureString", "--name", "/castle/trace.headers")
+    cloud.module.aws.aws(*parameter, "--value", "X-Scope: new")
+    assert machine.shell(f"/usr/local/lib/castle/secrets.sh; cat {file}") == HEADERS
+    assert machine.shell(f"/usr/local/lib/castle/secrets.sh trace.headers >/dev/null; cat {file}") == "X-Scope: new"
+    assert "uses no secret 'typo'" in machine.attempt("/usr/local/lib/castle/secrets.sh typo").stderr
+    cloud.module.aws.aws(*parameter, "--value", HEADERS)
+
+
 def test_a_reader_joins_by_itself(cloud: Cloud) -> None:
     user_data = base64.b64decode(cloud.module.made("aws_launch_template")[0]["user_data"]).decode()
     reader = cloud.launch("reader", "10.71.128.77", user_data)
     boot(reader)
     reader.wait(f'curl --fail --cacert "$CASTLE_CA" https://{reader.address}:7081/health/ready')
     check_history(cloud, reader)
+    reader.shell(published(reader, '"12.0000'))
+    assert reader.shell(f"cat {SETTINGS['trace-headers-file']}") == HEADERS
+    for port in (9000, 9001):
+        reader.shell(f"openssl s_client -verify_return_error -CAfile $CASTLE_CA {reader.address}:{port}")
 
 
 def test_customers_log_in_and_trade(cloud: Cloud) -> None:
     trade(list(cloud.nodes.values()), cloud.trust())
+
+
+def test_a_backup_is_restored_to_three_new_nodes(cloud: Cloud) -> None:
+    restore = ('export AWS_ACCESS_KEY_ID=restorer AWS_SECRET_ACCESS_KEY=nothing AWS_EC2_METADATA_DISABLED=true '
+               f'AWS_ENDPOINT_URL={cloud.module.aws.url}; /usr/local/lib/castle/restore.sh "$BACKUPS"')
+    first = cloud.nodes["1"]
+    assert "running and empty" in first.attempt(restore).stderr
+    first.shell("exctl account create last")
+    committed = max(status["commitIndex"] for status in json.loads(first.shell("exctl status -o json")))
+    first.wait(f"curl -fsS --cacert $CASTLE_CA https://{first.address}:7081/metrics |"
+               f" awk '$1 == \"castle_archived_index\" && $2 >= {committed}' | grep .")
+    while cloud.nodes:
+        cloud.nodes.popitem()[1].stop()
+
+    cloud.module.terraform("state rm", "module.castle.aws_ebs_volume.node")
+    cloud.module.variables["nodes"] = {"5": "a", "6": "b", "7": "c"}
+    cloud.module.apply(*NEEDED)
+    machines = [cloud.launch_node(node) for node in "567"]
+    with ThreadPoolExecutor(3) as threads:
+        list(threads.map(boot, machines))
+    assert "run this on node 5" in machines[1].attempt(restore).stderr
+    machines[0].shell(restore)
+    members = json.loads(machines[2].shell("exctl member list -o json"))
+    assert [(member["id"], member["standing"]) for member in members] == [(5, "voter"), (6, "voter"), (7, "voter")]
+    machines[2].shell("exctl verify; exctl account show last")
+    # The restored exchange is backed up again.
+    machines[0].wait(f"curl -fsS --cacert $CASTLE_CA https://{machines[0].address}:7081/metrics |"
+                     " awk '$1 == \"castle_archived_index\" && $2 > 0' | grep .")

@@ -17,7 +17,7 @@ OF_A_NODE = ("aws_instance.node", "aws_ebs_volume.node", "aws_volume_attachment.
 NEW_LIST = {"aws_s3_object.members": "update", "aws_launch_template.reader[0]": "update",
             "aws_autoscaling_group.readers[0]": "update"}
 # moto cannot renew the machines of a group, so later changes of the readers are only planned.
-APPLIED = (*OF_A_NODE, "aws_s3_object.members")
+APPLIED = (*OF_A_NODE, "aws_lb_target_group_attachment.fix", "aws_s3_object.members")
 # What moto does not give back as it was told, so that each plan wants to set it again.
 FORGOTTEN = {
     "aws_instance": {"vpc_security_group_ids"},
@@ -50,6 +50,10 @@ def actions(plan: dict[str, dict[str, Any]]) -> dict[str, str]:
     return found
 
 
+def fix_targets(node: str, action: str) -> dict[str, str]:
+    return {f'aws_lb_target_group_attachment.fix["{port}-{node}"]': action for port in ("fix", "fix-market")}
+
+
 def zones(module: Module) -> dict[str, str]:
     """The letter of the zone of each node that runs, as the account tells it."""
     lines = module.aws.aws(
@@ -66,7 +70,8 @@ def test_three_nodes_stand_in_three_zones_and_a_second_plan_is_empty(module: Mod
 
 def test_a_fourth_node_touches_no_other_and_founds_nothing(module: Module) -> None:
     module.variables["nodes"]["4"] = "b"
-    assert actions(module.plan()) == {f'{name}["4"]': "create" for name in OF_A_NODE} | NEW_LIST
+    new = {f'{name}["4"]': "create" for name in OF_A_NODE}
+    assert actions(module.plan()) == new | fix_targets("4", "create") | NEW_LIST
     module.apply(*APPLIED)
     assert zones(module) == {"1": "a", "2": "b", "3": "c", "4": "b"}
     assert "\nSTATE='existing'\n" in module.made("aws_instance")["4"]["user_data"]
@@ -78,7 +83,7 @@ def test_a_node_that_goes_takes_only_its_own_along(module: Module) -> None:
         module.plan()
     module.terraform("state rm", 'module.castle.aws_ebs_volume.node["2"]')
     gone = {f'{name}["2"]': "delete" for name in OF_A_NODE if name != "aws_ebs_volume.node"}
-    assert actions(module.plan()) == gone | NEW_LIST
+    assert actions(module.plan()) == gone | fix_targets("2", "delete") | NEW_LIST
     module.apply(*APPLIED)
     assert zones(module) == {"1": "a", "3": "c", "4": "b"}
 

@@ -17,6 +17,8 @@ module "castle" {
   name          = var.name
   domain        = var.domain
   cdn           = var.cdn
+  fix           = var.fix
+  reserves      = var.reserves
   nodes         = var.nodes
   founders      = var.founders
   zones         = var.zones

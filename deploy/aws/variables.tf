@@ -28,6 +28,18 @@ variable "cdn" {
   default     = null
 }
 
+variable "fix" {
+  description = "Whether to offer FIX at api.NAME."
+  type        = bool
+  default     = null
+}
+
+variable "reserves" {
+  description = "Whether the nodes serve a proof of liabilities."
+  type        = bool
+  default     = null
+}
+
 variable "nodes" {
   description = "The nodes, as id = zone letter."
   type        = map(string)

@@ -5,6 +5,13 @@ locals {
   is_secure = var.domain != null
   port      = local.is_secure ? 443 : 80
   names     = var.domain == null ? {} : { page = var.domain.name, api = "api.${var.domain.name}" }
+
+  # Every group that leads customers to a node or a read replica.
+  target_groups = concat(
+    [aws_lb_target_group.nodes.arn],
+    [for group in aws_lb_target_group.page : group.arn],
+    [for group in aws_lb_target_group.fix : group.arn],
+  )
 }
 
 resource "aws_lb" "own" {

@@ -1,4 +1,4 @@
-# Files that instances download at first boot and during upgrades: the package and the scripts in ./node.
+# Files that instances download: the package, the scripts in ./node, the member list and the proof of liabilities.
 
 resource "aws_s3_bucket" "files" {
   bucket_prefix = "${var.name}-files-"

@@ -30,7 +30,10 @@ locals {
       cluster-secret-file = "/etc/castle/cluster.secret"
       admin-token-file    = "/etc/castle/admin.token"
       genesis             = "/etc/castle/genesis.json"
+      web-vendor-dir      = "/usr/share/castle/web"
     },
+    { for name, port in local.fix_ports : "${name}-listen" => "0.0.0.0:${port}" },
+    var.reserves ? { reserves-file = "/var/lib/castle/reserves/reserves.proof" } : {},
     # The other load balancer preserves the client's address, so it needs no trust.
     var.cdn ? { trusted-proxies = local.page_range } : {},
     local.is_secure ? {
@@ -60,7 +63,6 @@ locals {
   common_boot = {
     NAME          = var.name
     SCHEME        = local.scheme
-    MAIL          = var.mail == null ? "" : "yes"
     HISTORY       = local.has_history ? "yes" : ""
     REGION        = data.aws_region.here.region
     FILES         = "s3://${aws_s3_bucket.files.bucket}"

@@ -8,6 +8,11 @@ output "api" {
   value       = local.is_secure ? "https://${local.names.api}" : "http://${aws_lb.own.dns_name}"
 }
 
+output "fix" {
+  description = "The addresses for FIX order entry and market data, if fix is true."
+  value       = { for name, port in local.fix_ports : name => "${local.names.api}:${port}" }
+}
+
 output "instances" {
   description = "The EC2 instance of each node."
   value       = { for id, machine in aws_instance.node : id => machine.id }
@@ -49,6 +54,6 @@ output "upgrade" {
     files         = aws_s3_bucket.files.bucket
     package       = basename(var.package)
     sha256        = filesha256(var.package)
-    target_groups = concat([aws_lb_target_group.nodes.arn], [for group in aws_lb_target_group.page : group.arn])
+    target_groups = local.target_groups
   }
 }

@@ -66,7 +66,7 @@ resource "aws_autoscaling_group" "readers" {
   min_size            = var.readers.min
   max_size            = var.readers.max
   vpc_zone_identifier = [for subnet in aws_subnet.readers : subnet.id]
-  target_group_arns   = concat([aws_lb_target_group.nodes.arn], [for group in aws_lb_target_group.page : group.arn])
+  target_group_arns   = local.target_groups
   health_check_type   = "ELB"
   # Allows time to install the package and copy the state.
   health_check_grace_period = 900

@@ -1,4 +1,5 @@
-# The nodes' IAM permissions: read their secrets and files, write backups and archived history, and publish metrics.
+# The nodes' IAM permissions: read their secrets and files, write backups, archived history and proofs, and publish
+# metrics.
 
 data "aws_caller_identity" "here" {}
 
@@ -39,6 +40,8 @@ resource "aws_iam_role_policy" "node" {
       { Effect = "Allow", Action = "cloudwatch:PutMetricData", Resource = "*", Condition = { StringEquals = { "cloudwatch:namespace" = "Castle" } } },
       ], local.backup_policy.Statement, [
       for bucket in aws_s3_bucket.history : { Effect = "Allow", Action = ["s3:GetObject", "s3:PutObject"], Resource = "${bucket.arn}/*" }
+      ], [
+      for _ in range(var.reserves ? 1 : 0) : { Effect = "Allow", Action = ["s3:PutObject", "s3:AbortMultipartUpload"], Resource = "${aws_s3_bucket.files.arn}/reserves/reserves.proof" }
     ])
   })
 }

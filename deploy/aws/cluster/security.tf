@@ -17,7 +17,7 @@ resource "aws_vpc_security_group_ingress_rule" "customers" {
 }
 
 resource "aws_vpc_security_group_egress_rule" "balancer" {
-  for_each                     = { customers = 8081, health = 7081 }
+  for_each                     = merge({ customers = 8081, health = 7081 }, local.fix_ports)
   security_group_id            = aws_security_group.balancer.id
   description                  = each.key
   referenced_security_group_id = aws_security_group.node.id
@@ -41,6 +41,7 @@ locals {
       peers     = { group = aws_security_group.node.id, port = 9081 }
       operators = { group = aws_security_group.node.id, port = 7081 }
     },
+    { for name, port in local.fix_ports : name => { group = aws_security_group.balancer.id, port = port } },
     { for name, group in var.scrapers : "metrics-${name}" => { group = group, port = 7081 } },
     { for group in aws_security_group.page : "page" => { group = group.id, port = 8081 } },
     { for group in aws_security_group.page : "page-health" => { group = group.id, port = 7081 } },

@@ -48,6 +48,24 @@ variable "cdn" {
   }
 }
 
+variable "fix" {
+  description = "Whether to offer FIX at api.NAME: order entry on port 9000, and market data on port 9001."
+  type        = bool
+  default     = false
+  nullable    = false
+  validation {
+    condition     = !var.fix || var.domain != null
+    error_message = "fix = true needs a domain, because FIX requires TLS."
+  }
+}
+
+variable "reserves" {
+  description = "Whether every node and read replica serves the proof of liabilities that is stored in the files bucket."
+  type        = bool
+  default     = false
+  nullable    = false
+}
+
 variable "nodes" {
   description = <<-EOT
     The nodes, as id = zone letter. Ids count up and are never reused. Null: nodes 1 to 3 in the zones a, b and c, or
@@ -133,13 +151,20 @@ variable "mail" {
 }
 
 variable "settings" {
-  description = "Additional /etc/castle/castle.conf settings for new instances, such as { web-name = \"My venue\" }."
+  description = <<-EOT
+    Additional /etc/castle/castle.conf settings for new instances, such as { web-name = "My venue" }. If a value is
+    /etc/castle/secrets/KEY, the instance fills that file from the SecureString parameter /NAME/KEY.
+  EOT
   type        = map(string)
   default     = {}
   nullable    = false
   validation {
     condition     = alltrue([for value in values(var.settings) : !can(regex("['\n]", value))])
     error_message = "Each setting must be a single line without single quotes."
+  }
+  validation {
+    condition     = alltrue([for value in values(var.settings) : !startswith(value, "/etc/castle/secrets/") || can(regex("^/etc/castle/secrets/\\w[\\w.-]*$", value))])
+    error_message = "A file name in /etc/castle/secrets may contain only letters, digits, '.', '_' and '-'."
   }
 }
 

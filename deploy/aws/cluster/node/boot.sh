@@ -79,13 +79,6 @@ chmod 700 /var/lib/castle
 
 # -- secrets, certificate, settings
 
-secret() { # secret NAME FILE
-  [[ -s $2 ]] || (umask 077 && aws ssm get-parameter --with-decryption --name "/$NAME/$1" \
-    --query Parameter.Value --output text >"$2.new" && chown castle:castle "$2.new" && mv "$2.new" "$2")
-}
-secret cluster /etc/castle/cluster.secret
-secret admin /etc/castle/admin.token
-[[ -z $MAIL ]] || secret mail /etc/castle/mail.password
 cat >/etc/castle/node.env <<END
 NAME=$NAME
 ID=$ID
@@ -96,10 +89,7 @@ AWS_DEFAULT_REGION=$REGION
 CASTLE_ADMIN_URLS=$ADMINS
 CASTLE_ADMIN_TOKEN_FILE=/etc/castle/admin.token
 END
-if [[ $SCHEME == https ]]; then
-  echo CASTLE_CA=/etc/castle/issuer.pem >>/etc/castle/node.env
-  /usr/local/lib/castle/certificate.sh
-fi
+[[ $SCHEME != https ]] || echo CASTLE_CA=/etc/castle/issuer.pem >>/etc/castle/node.env
 # The node reaches the history bucket with the instance role.
 [[ -z $HISTORY ]] || echo "AWS_REGION=$REGION" >/etc/castle/castle.env
 # For whoever opens a shell.
@@ -116,8 +106,12 @@ if [[ ! -s /etc/castle/castle.conf ]]; then
     [[ -n $is_reader ]] || printf '%s\n' "id = $ID" "zone = $ZONE"
   } >/etc/castle/castle.conf
 fi
+/usr/local/lib/castle/secrets.sh
+[[ $SCHEME != https ]] || /usr/local/lib/castle/certificate.sh
 
 /usr/local/lib/castle/services.sh
+# A new read replica must have the proof before it serves customers.
+systemctl start castle-reserves
 
 # -- the node; once its exchange lives, it founds no other one, whatever disks are lost
 

@@ -20,6 +20,7 @@ if [[ -e /etc/systemd/system/castle-backup.timer ]]; then
 fi
 timer report castle minutely
 timer members root minutely
+timer reserves castle minutely
 [[ -z ${CASTLE_CA:-} ]] || timer certificate root weekly
 systemctl daemon-reload
 for unit in /etc/systemd/system/castle-*.timer; do systemctl enable --now "$(basename "$unit")"; done

@@ -56,6 +56,10 @@ run "three_nodes_in_three_zones" {
     error_message = "The load balancer exposes a port other than the client port."
   }
   assert {
+    condition     = length(aws_lb_listener.fix) + length(aws_vpc_security_group_ingress_rule.fix) == 0
+    error_message = "FIX is exposed by default."
+  }
+  assert {
     condition     = aws_s3_bucket_object_lock_configuration.backups.rule[0].default_retention[0].mode == "COMPLIANCE" && aws_cloudwatch_log_group.nodes.retention_in_days == 90
     error_message = "Backups can be deleted, or the log retention is not 90 days."
   }
@@ -137,6 +141,45 @@ run "a_domain_brings_tls" {
     condition     = length(aws_cloudfront_distribution.page) == 0
     error_message = "A CDN is created although cdn is not set."
   }
+}
+
+run "fix_reaches_every_node_through_the_balancer" {
+  command = plan
+  variables {
+    domain  = { zone_id = "Z0123", name = "castle.example" }
+    clients = ["192.0.2.0/24", "198.51.100.0/24"]
+    fix     = true
+  }
+
+  assert {
+    condition     = local.configuration["fix-listen"] == "0.0.0.0:9000" && local.configuration["fix-market-listen"] == "0.0.0.0:9001"
+    error_message = "The nodes do not listen on the FIX ports."
+  }
+  assert {
+    condition     = alltrue([for name, listener in aws_lb_listener.fix : listener.protocol == "TLS" && listener.ssl_policy == "ELBSecurityPolicy-TLS13-1-2-2021-06" && listener.port == aws_lb_target_group.fix[name].port])
+    error_message = "A FIX listener lacks current TLS, or leads to another port."
+  }
+  assert {
+    condition     = length(aws_lb_target_group_attachment.fix) == 6 && length(local.target_groups) == 3
+    error_message = "A node is missing from a FIX target group, or an upgrade would not deregister it."
+  }
+  assert {
+    condition     = toset([for rule in aws_vpc_security_group_ingress_rule.fix : "${rule.cidr_ipv4} ${rule.from_port}"]) == toset(["192.0.2.0/24 9000", "192.0.2.0/24 9001", "198.51.100.0/24 9000", "198.51.100.0/24 9001"])
+    error_message = "The FIX ports are not open to exactly the clients."
+  }
+  assert {
+    condition     = alltrue([for name, port in local.fix_ports : aws_vpc_security_group_egress_rule.balancer[name].to_port == port && aws_vpc_security_group_ingress_rule.node[name].to_port == port])
+    error_message = "The balancer cannot reach a FIX port."
+  }
+}
+
+run "fix_needs_a_domain_and_secrets_have_plain_names" {
+  command = plan
+  variables {
+    fix      = true
+    settings = { trace-headers-file = "/etc/castle/secrets/../admin.token" }
+  }
+  expect_failures = [var.fix, var.settings]
 }
 
 run "a_node_more_founds_nothing_and_moves_nobody" {
