@@ -12,7 +12,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/tools.sh
 
 parts=("$@")
-((${#parts[@]} > 0)) || parts=(monitoring aws kubernetes package)
+((${#parts[@]} > 0)) || parts=(monitoring aws chart kubernetes package)
 test=(.venv/bin/python3 -m pytest "${pytest_options[@]}" -rs)
 
 leave_out() {
@@ -20,13 +20,10 @@ leave_out() {
   echo "$part: skipped because $1"
 }
 
-# Debian's package is unpacked, as installing it would start a server.
 has_prometheus() {
   export PATH=$tools/prometheus/usr/bin:$PATH
   command -v promtool >/dev/null && command -v prometheus >/dev/null && return
-  command -v apt-get >/dev/null || return
-  (cd "$tools" && { apt-get download -qq prometheus || { apt-get update -qq && apt-get download -qq prometheus; }; } &&
-    dpkg -x prometheus_*.deb prometheus && rm prometheus_*.deb) >"$tools/prometheus.log" 2>&1
+  unpack prometheus prometheus
 }
 
 # Terraform and a folder with AWS's provider, from conda-forge or else from Terraform's registry. Afterwards nothing is
@@ -122,16 +119,23 @@ for part in "${parts[@]}"; do
         "check_$part"
       fi
       ;;
+    chart)
+      if has_kubectl && has_helm; then
+        "${test[@]}" Tests/Deploy/test_{chart,kustomize}.py
+      else
+        leave_out "kubectl or helm is not available"
+      fi
+      ;;
     kubernetes)
       if ! has_kubectl; then
         leave_out "kubectl is not available"
       elif ! alone true 2>/dev/null; then
         leave_out "creating a network namespace requires root and, in a container, extra privileges"
       else
-        "${test[@]}" Tests/Deploy/test_kubernetes.py
+        "${test[@]}" Tests/Deploy/test_pods.py
       fi
       ;;
     package) check_package ;;
-    *) die "unknown part '$part'; expected monitoring, aws, kubernetes, package, moto or root" ;;
+    *) die "unknown part '$part'; expected monitoring, aws, chart, kubernetes, package, moto or root" ;;
   esac
 done

@@ -71,7 +71,7 @@ run_suite() {
           "Tests/Compat/test_${pair%:*}.py"
       done
       ;;
-    deploy) for pair in monitoring aws kubernetes; do suite "$pair" scripts/deploy-check.sh "$pair"; done ;;
+    deploy) for pair in monitoring aws chart kubernetes; do suite "$pair" scripts/deploy-check.sh "$pair"; done ;;
   esac
 }
 

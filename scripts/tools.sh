@@ -9,6 +9,22 @@ forge() { # forge FOLDER PACKAGE ...
   micromamba create --yes --quiet --prefix "$tools/$1" --channel conda-forge "${@:2}" >"$tools/$1.log" 2>&1
 }
 
+# Unpacks Debian packages into a folder of their own, because installing them would start servers.
+unpack() { # unpack FOLDER PACKAGE ...
+  command -v apt-get >/dev/null || return
+  mkdir -p "$tools"
+  (
+    cd "$tools" && { apt-get download -qq "${@:2}" || { apt-get update -qq && apt-get download -qq "${@:2}"; }; } || exit
+    for package in "${@:2}"; do dpkg -x "$package"_*.deb "$1" && rm "$package"_*.deb || exit; done
+  ) >"$tools/$1.log" 2>&1
+}
+
+# Puts Helm on the path. Fails if it cannot be installed.
+has_helm() {
+  export PATH=$PATH:$tools/helm/bin
+  command -v helm >/dev/null || forge helm kubernetes-helm
+}
+
 # Installs MinIO for the S3 tests. Without it they run against moto (Tests/Cluster/object_store.py).
 need_minio() {
   [[ -x $tools/minio/bin/minio && -x $tools/minio/bin/mc ]] || forge minio minio-server minio-client ||

@@ -111,11 +111,9 @@ def test_each_alarm_is_a_heading_of_the_manual() -> None:
 
 
 def test_shellcheck_finds_nothing_in_the_scripts() -> None:
-    files = [*SCRIPTS, FOLDER / "upgrade.sh", ROOT / "deploy" / "kubernetes" / "base" / "start.sh"]
-    for file in files:
-        shell = "sh" if file.name == "start.sh" else "bash"
+    for file in (*SCRIPTS, FOLDER / "upgrade.sh"):
         done = subprocess.run(
-            ["shellcheck", "--shell", shell, "--exclude", "SC1091", file], capture_output=True, text=True)
+            ["shellcheck", "--shell", "bash", "--exclude", "SC1091", file], capture_output=True, text=True)
         assert done.returncode == 0, done.stdout
 
 

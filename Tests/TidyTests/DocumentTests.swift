@@ -80,6 +80,8 @@ import Testing
       ("deploy/aws/terraform.tfvars.example", "castle_\(version)_amd64.deb"),
       ("deploy/kubernetes/base/kustomization.yaml", "newTag: \(version)}"),
       ("deploy/kubernetes/backup/kustomization.yaml", "newTag: \(version)}"),
+      ("deploy/kubernetes/restore/kustomization.yaml", "newTag: \(version)}"),
+      ("deploy/helm/castle/Chart.yaml", "version: \(version)\nappVersion: \(version)\n"),
     ]
     for (path, fragment) in expected {
       #expect(try text(path).contains(fragment), "\(path) does not name version \(version)")

@@ -4,6 +4,9 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../base, disks.yaml]
 patches:
+  - target: {kind: Service, name: castle}
+    patch: |
+      - {op: remove, path: /spec/ports/0}
   - path: balancer.yaml
   - target: {kind: StatefulSet, name: castle}
     patch: |

@@ -1,12 +1,14 @@
 # A three-node cluster: kubectl apply -k deploy/kubernetes/base (see docs/operating/kubernetes.md).
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-resources: [services.yaml, nodes.yaml]
+resources: [services.yaml, nodes.yaml, ../../helm/castle/files]
 images:
   - {name: castle, newName: castle, newTag: 0.4.0}
 # Without a hash suffix, editing a setting restarts no pod. The change applies when a pod is next recreated.
 generatorOptions: {disableNameSuffixHash: true}
 configMapGenerator:
   - name: castle
+    behavior: merge
+    # The pods' first ids. Afterwards, the id on a pod's volume counts.
     literals: [ids=1 2 3]
-    files: [castle.conf, start.sh]
+    files: [castle.conf]

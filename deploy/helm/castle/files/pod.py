@@ -1,0 +1,123 @@
+"""Shared by the scripts of the pods: the voters' addresses and status, logging and errors.
+
+A container that restarts gets the newest scripts but keeps its pod's specification, so the scripts must also work with
+the environment and mounts of earlier releases. They must work with the previous image too, for a rollback.
+"""
+
+import http.client
+import json
+import os
+import re
+import signal
+import ssl
+import sys
+import time
+import urllib.parse
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+CONFIG = Path("/etc/castle")
+VOLUME = Path("/var/lib/castle")
+GUIDE = "docs/operating/kubernetes.md"
+
+# A node's admin status, or the response of a pod that runs no node.
+Status = dict[str, Any]
+
+
+class Failure(Exception):
+    """A problem that the operator must solve."""
+
+
+@dataclass(frozen=True)
+class Voter:
+    """A pod of the StatefulSet."""
+
+    ordinal: int
+    url: urllib.parse.SplitResult
+
+    @property
+    def name(self) -> str:
+        return str(self.url.hostname).split(".")[0]
+
+    @property
+    def peer_address(self) -> str:
+        return ".".join(str(self.url.hostname).split(".")[:2]) + ":9081"
+
+    def get(self, path: str, headers: dict[str, str] | None = None) -> tuple[int, bytes]:
+        """Returns the HTTP status and the body, or status 0 and the reason if the pod does not respond."""
+        connection = http.client.HTTPConnection(self.url.netloc, timeout=2)
+        try:
+            if self.url.scheme == "https":
+                context = ssl.create_default_context(cafile=os.environ.get("CASTLE_CA"))
+                connection = http.client.HTTPSConnection(self.url.netloc, timeout=2, context=context)
+            connection.request("GET", path, headers=headers or {})
+            response = connection.getresponse()
+            return response.status, response.read()
+        except (OSError, http.client.HTTPException) as error:
+            return 0, str(error).encode()
+        finally:
+            connection.close()
+
+    def status(self) -> Status:
+        """Returns the node's status. Without one, the result has an `error`."""
+        token = token_text(Path("/etc/castle-secrets/admin.token"))
+        body = self.get("/admin/v1/status", {"Authorization": f"Bearer {token}"})[1]
+        try:
+            return dict(json.loads(body))
+        except (TypeError, ValueError):
+            return {"error": body.decode(errors="replace").strip()}
+
+
+def token_text(file: Path) -> str:
+    """Returns the token in a file of any encoding that exnode accepts. A token consists of printable ASCII."""
+    found = re.search(rb"[!-~]+", file.read_bytes().replace(b"\0", b""))
+    return found[0].decode() if found else ""
+
+
+def voters() -> list[Voter]:
+    # The read replicas of release 0.3 lack the variable.
+    urls = os.environ.get("CASTLE_ADMIN_URLS") or ",".join(f"http://castle-{n}.castle-nodes:7081" for n in range(3))
+    return [Voter(ordinal, urllib.parse.urlsplit(url)) for ordinal, url in enumerate(urls.split(","))]
+
+
+def statuses() -> list[Status]:
+    return [voter.status() for voter in voters()]
+
+
+def release() -> str:
+    """Returns the name of the StatefulSet, with which the names of the other objects start."""
+    return voters()[0].name.removesuffix("-0")
+
+
+def own_voter() -> Voter:
+    name = os.environ["POD"]
+    for voter in voters():
+        if voter.name == name:
+            return voter
+    raise Failure(f"pod {name} is not one of the three voters; scale the StatefulSet to 3, and add read replicas")
+
+
+def member_ids(status: Status) -> list[int]:
+    """Returns the ids of the members that a node knows, except read replicas. Empty until it has joined a cluster."""
+    return [member["id"] for member in status.get("members", []) if member["id"] < 1 << 40]
+
+
+def highest_id(status: Status) -> int:
+    """Returns the highest id that the node's cluster has used. Release 0.3 reports only the present members."""
+    return max([int(status.get("highestId", 0)), *member_ids(status)])
+
+
+def log(text: str) -> None:
+    print(f"{time.strftime('%FT%TZ', time.gmtime())} {text}", file=sys.stderr, flush=True)
+
+
+def run(main: Callable[[], None]) -> None:
+    """Runs a script, and exits with 1 after a `Failure`."""
+    # The first process of a container has no default signal handlers.
+    signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
+    try:
+        main()
+    except Failure as failure:
+        sys.exit(f"error: {failure}")

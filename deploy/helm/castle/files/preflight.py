@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""The Helm hook that runs before an installation, upgrade or rollback changes anything.
+
+It checks the values with the programs of the new image, and generates the cluster's Secret once. Helm never sees that
+Secret, so no upgrade, rollback or uninstallation can change it. The chart describes the checks in preflight.json.
+"""
+
+import base64
+import json
+import secrets
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import kube
+import pod
+import secret_files
+import start
+from pod import CONFIG, GUIDE, Failure, log
+from secret_files import MOUNTED
+
+REFERENCES = Path("/etc/castle-references")
+
+
+def check(subject: str, command: list[str]) -> None:
+    done = subprocess.run(command, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise Failure(f"{subject}: {done.stderr.strip() or done.stdout.strip()}")
+
+
+def check_references(references: list[dict[str, Any]]) -> None:
+    for number, reference in enumerate(references):
+        present = [file.name for file in (REFERENCES / str(number)).iterdir() if not file.name.startswith(".")]
+        subject = f"{reference['value']}: the Secret '{reference['secret']}'"
+        if not present:
+            raise Failure(f"{subject} is missing or empty; create it in the release's namespace")
+        if missing := [key for key in reference["keys"] if key not in present]:
+            raise Failure(f"{subject} has no key {' or '.join(missing)}; its keys are {', '.join(sorted(present))}")
+
+
+def new_secret(is_restoring: bool) -> dict[str, bytes]:
+    """Returns the content for the cluster's Secret, or nothing if it exists."""
+    name = pod.release()
+    if kube.read("Secret", name) is not None:
+        return {}
+    if is_restoring or kube.read("ConfigMap", f"{name}-bootstrap") is not None:
+        raise Failure(
+            f"existingSecret: the Secret '{name}' is missing, and a new cluster secret could not decrypt the existing"
+            f" exchange's API keys and logins. Create the Secret from your copy, or follow 'Start again' in {GUIDE}")
+    return {key: secrets.token_hex(32).encode() + b"\n" for key in ("cluster.secret", "admin.token")}
+
+
+def check_certificate() -> None:
+    """Checks that the pods will trust each other's admin ports."""
+    for voter in pod.voters():
+        check(f"tls.existingSecret: with tls.ports=all, the certificate must be valid for {voter.url.hostname}", [
+            "openssl", "verify", "-CAfile", f"{MOUNTED}/ca.crt", "-untrusted", f"{MOUNTED}/tls.crt",
+            "-purpose", "sslserver", "-verify_hostname", str(voter.url.hostname), f"{MOUNTED}/tls.crt"])
+
+
+def is_ready(voter: pod.Voter) -> bool:
+    """The running pod may have other TLS settings than the new values. The request carries no token."""
+    return any(
+        subprocess.run(["curl", "--fail", "--insecure", "--noproxy", "*", "--max-time", "3",
+                        f"{scheme}://{voter.url.netloc}/health/ready"], capture_output=True).returncode == 0
+        for scheme in ("http", "https"))
+
+
+def check_quorum() -> None:
+    """Rejects a rolling update that would stop trading. Kubernetes replaces the last pod whatever the others' state."""
+    ready = {voter.name: is_ready(voter) for voter in pod.voters()}
+    down = [name for name in list(ready)[:-1] if not ready[name]]
+    if down and any(ready.values()):
+        raise Failure(
+            f"{down[0]} is not ready, so restarting another pod would stop trading. Repair it first, or set"
+            " nodes.updateStrategy=OnDelete and delete the pods yourself")
+
+
+def main() -> None:
+    plan = json.loads((CONFIG / "preflight.json").read_text())
+    check_references(plan["references"])
+    generated = new_secret((CONFIG / "restoring").exists()) if plan["generatesSecret"] else {}
+    secret_files.copy()
+    for name, content in generated.items():
+        secret_files.write(name, content)
+    if pod.voters()[0].url.scheme == "https":
+        check_certificate()
+    check("genesis", ["exctl", "genesis", start.genesis()])
+    _, _, config, *flags = start.exnode("--id", "1", "--data-dir", "/dev/shm/node1", "--genesis", start.genesis())
+    check("the nodes' settings", ["exnode", "config", "check", config, *flags])
+    for number, reference in enumerate(plan["references"]):
+        if name := reference.get("connector"):
+            secret_files.copy(REFERENCES / str(number))
+            config = f"{CONFIG}/connector-{name}.conf"
+            check(f"connectors.{name}", ["excustody", "config", "check", "--offline", "--config", config])
+    if plan["isRolling"]:
+        check_quorum()
+    if generated:
+        encoded = {name: base64.b64encode(content).decode() for name, content in generated.items()}
+        kube.apply("Secret", pod.release(), encoded, "castle-preflight")
+        log(f"generated the Secret {pod.release()}")
+
+
+if __name__ == "__main__":
+    pod.run(main)

@@ -1,0 +1,170 @@
+#!/usr/bin/env python3
+"""Starts the node of a voter or a read replica, or with the argument `connector NAME` a chain connector.
+
+A voter with an empty volume waits until another pod belongs to a cluster. It then starts under a new id, and join.py
+admits it.
+"""
+
+import contextlib
+import http.server
+import json
+import os
+import signal
+import ssl
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Iterator
+from typing import NoReturn
+
+import identity
+import pod
+import secret_files
+from identity import FOUNDER, JOINING, Probation
+from pod import CONFIG, GUIDE, VOLUME, Status, Voter, log
+from secret_files import COPIES, MOUNTED
+
+PAUSE = VOLUME / "pause"
+
+
+@contextlib.contextmanager
+def waiting(cause: str, reason: str) -> Iterator[None]:
+    """Logs why no node runs, and meanwhile gives that reason to every request on the admin port."""
+    body = json.dumps({"waiting": cause, "error": reason}).encode()
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            self.send_response(503)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+        def log_message(self, *_: object) -> None:
+            pass
+
+    log(reason)
+    with http.server.ThreadingHTTPServer(("", 7081), Handler) as server:
+        if pod.voters()[0].url.scheme == "https":
+            context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+            context.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
+            server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield
+        finally:
+            server.shutdown()
+
+
+def wait_while_paused() -> None:
+    if PAUSE.exists():
+        with waiting("paused", f"this pod is paused for maintenance; delete {PAUSE} to continue"):
+            while PAUSE.exists():
+                time.sleep(1)
+
+
+def wait_for_cluster(reason: str) -> list[Status]:
+    """Returns the voters' statuses, once one of them belongs to a cluster or a restore has filled this volume."""
+    statuses = pod.statuses()
+    if not any(map(pod.member_ids, statuses)):
+        with waiting("empty", reason):
+            while identity.stored_id() is None and not any(map(pod.member_ids, statuses)):
+                time.sleep(1)
+                statuses = pod.statuses()
+    return statuses
+
+
+def peers(statuses: list[Status], own: tuple[Voter, int] | None = None) -> str:
+    """Returns the value of --peers.
+
+    A pod that does not respond is listed under its first id. If that id has been replaced, the cluster's configuration
+    has the address of the new one.
+    """
+    addresses = {own[1]: own[0].peer_address} if own else {}
+    others = [voter for voter in pod.voters() if not own or voter != own[0]]
+    for voter in sorted(others, key=lambda voter: "id" not in statuses[voter.ordinal]):
+        number = statuses[voter.ordinal].get("id", identity.configured_ids()[voter.ordinal])
+        addresses.setdefault(number, voter.peer_address)
+    return ",".join(f"{number}={address}" for number, address in sorted(addresses.items()))
+
+
+def genesis() -> str:
+    """Returns the path of the genesis: the chart's value, the Secret's key, or the standard markets."""
+    for file in (CONFIG / "genesis.json", MOUNTED / "genesis.json"):
+        if file.exists():
+            return str(file)
+    standard = json.loads(subprocess.run(["exctl", "genesis"], capture_output=True, check=True).stdout)
+    return str(secret_files.write("genesis.json", json.dumps(standard | {"clusterId": pod.release()}).encode()))
+
+
+def choose_id(voter: Voter) -> tuple[int, list[Status]]:
+    """Returns this voter's node id and the statuses of all voters."""
+    identity.remove_abandoned_node()
+    if (number := identity.stored_id()) is not None:
+        return number, pod.statuses()
+    if FOUNDER.exists():
+        return identity.FOUNDER_IDS[voter.ordinal], [{}] * 3
+    statuses = wait_for_cluster(
+        f"refusing to start: the volume of {voter.name} is empty, this exchange was created earlier, and no other pod"
+        f" responds as one of its members. If all volumes are lost, follow 'Restore a backup' in {GUIDE}. For a new and"
+        " empty exchange, follow 'Start again' there.")
+    if (number := identity.stored_id()) is None:
+        number = identity.next_id(voter, max(map(pod.highest_id, statuses)))
+        JOINING.touch()
+        log(f"the volume is empty, so this pod starts as the new node {number}. To admit it, run: kubectl exec"
+            f" {voter.name} -- /etc/castle/join.py")
+    return number, statuses
+
+
+def execute(command: list[str], probation: Probation | None = None) -> NoReturn:
+    """Replaces this process with the server. A child process keeps the secrets up to date."""
+    secret_files.copy()
+    server = os.getpid()
+    if os.fork():
+        os.execvp(command[0], command)
+    while os.getppid() == server:
+        secret_files.refresh(server)
+        if probation and probation.must_stop():
+            os.kill(server, signal.SIGTERM)
+    os._exit(0)
+
+
+def exnode(*flags: str) -> list[str]:
+    rotation = ["--next-secret-file", f"{COPIES}/next.secret"] if (MOUNTED / "next.secret").exists() else []
+    return [
+        "exnode", "--config", f"{CONFIG}/castle.conf", "--client-listen", "0.0.0.0:8081",
+        "--admin-listen", "0.0.0.0:7081", "--cluster-secret-file", f"{COPIES}/cluster.secret",
+        "--admin-token-file", f"{COPIES}/admin.token", *rotation, *flags]
+
+
+def start_voter() -> NoReturn:
+    voter = pod.own_voter()
+    number, statuses = choose_id(voter)
+    is_founder = FOUNDER.exists() and number == identity.FOUNDER_IDS[voter.ordinal]
+    state = ["new", "--genesis", genesis()] if is_founder else ["existing"]
+    command = exnode(
+        "--id", str(number), "--data-dir", f"{VOLUME}/node{number}", "--peer-listen", "0.0.0.0:9081",
+        "--peers", peers(statuses, (voter, number)), "--cluster-state", *state)
+    execute(command, Probation(voter, number))
+
+
+def start_reader() -> NoReturn:
+    statuses = wait_for_cluster("waiting for a voter that belongs to a cluster")
+    execute(exnode(
+        "--cluster-state", "reader", "--data-dir", f"{VOLUME}/reader",
+        "--peer-listen", f"{os.environ['ADDRESS']}:9081", "--peers", peers(statuses)))
+
+
+def main() -> None:
+    # Commands that an operator runs in a waiting pod need the copies too.
+    secret_files.copy()
+    wait_while_paused()
+    if sys.argv[1:2] == ["connector"]:
+        execute(["excustody", "run", "--config", f"{CONFIG}/connector-{sys.argv[2]}.conf"])
+    if os.environ["POD"] == "reader":
+        start_reader()
+    start_voter()
+
+
+if __name__ == "__main__":
+    pod.run(main)

@@ -1,0 +1,31 @@
+{{/* The files in /etc/castle. */}}
+
+{{/* (list $ NAME) */}}
+{{- define "castle.connectorConfig" -}}
+{{- $ := first . -}}
+admin-urls = {{ include "castle.adminURLs" $ }}
+admin-token-file = /dev/shm/castle/token
+{{- if include "castle.https" $ }}
+admin-ca-file = /dev/shm/castle/ca.crt
+{{- end }}
+rpc-cookie-file = /dev/shm/castle/rpc-cookie
+journal = /var/lib/castle/journal
+metrics-listen = 0.0.0.0:7089
+{{- range $key, $value := (get $.Values.connectors (index . 1)).settings }}
+{{ $key }} = {{ include "castle.text" $value }}
+{{- end }}
+{{ end -}}
+
+{{- define "castle.files" -}}
+{{ (.Files.Glob "files/*.{py,sh,conf}").AsConfig }}
+{{- with .Values.genesis }}
+genesis.json: {{ ternary . (toJson .) (kindIs "string" .) | toJson }}
+{{- end }}
+{{- if .Values.restore.enabled }}
+restoring: "No pod founds a new exchange while this key exists."
+erased-users: "{{ range .Values.restore.erasedUsers }}{{ int64 . }}\n{{ end }}"
+{{- end }}
+{{- range $name, $_ := .Values.connectors }}
+connector-{{ $name }}.conf: {{ include "castle.connectorConfig" (list $ $name) | toJson }}
+{{- end }}
+{{- end -}}

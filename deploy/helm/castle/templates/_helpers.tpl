@@ -1,0 +1,151 @@
+{{/* Names, labels and the parts that all pods share. Templates with further arguments take a list that starts with $. */}}
+
+{{- define "castle.name" -}}
+{{- $default := ternary .Release.Name (printf "%s-castle" .Release.Name) (contains "castle" .Release.Name) -}}
+{{- .Values.fullnameOverride | default $default -}}
+{{- end -}}
+
+{{/* (list $ APP): `app` is the label by which objects select pods. */}}
+{{- define "castle.labels" -}}
+app: {{ index . 1 }}
+app.kubernetes.io/name: castle
+app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+{{- end -}}
+
+{{/* A value as text. Helm reads every number as a float, and would print a large one with an exponent. */}}
+{{- define "castle.text" -}}
+{{- if kindIs "float64" . -}}
+{{- regexReplaceAll "\\.?0+$" (printf "%.8f" .) "" | default "0" -}}
+{{- else -}}
+{{- toString . -}}
+{{- end -}}
+{{- end -}}
+
+{{/* A dictionary as environment variables, without the empty ones. Kubernetes would expand an unescaped $(NAME). */}}
+{{- define "castle.env" -}}
+{{- range $name, $value := . }}
+{{- with include "castle.text" $value }}
+- {name: {{ $name }}, value: {{ replace "$" "$$" . | quote }}}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Not empty if the client and admin ports use TLS. */}}
+{{- define "castle.https" -}}
+{{- if and .Values.tls.existingSecret (eq .Values.tls.ports "all") }}true{{ end -}}
+{{- end -}}
+
+{{/* (list $ POD): with TLS, the name is long enough for a wildcard certificate. */}}
+{{- define "castle.adminURL" -}}
+{{- $ := first . -}}
+{{- if include "castle.https" $ -}}
+https://{{ index . 1 }}.{{ include "castle.name" $ }}-nodes.{{ $.Release.Namespace }}.svc:7081
+{{- else -}}
+http://{{ index . 1 }}.{{ include "castle.name" $ }}-nodes:7081
+{{- end -}}
+{{- end -}}
+
+{{- define "castle.adminURLs" -}}
+{{- range $n := until 3 -}}
+{{ if $n }},{{ end }}{{ include "castle.adminURL" (list $ (printf "%s-%d" (include "castle.name" $) $n)) }}
+{{- end -}}
+{{- end -}}
+
+{{/* The environment of exctl and of the scripts. */}}
+{{- define "castle.adminEnv" -}}
+- {name: CASTLE_ADMIN_URLS, value: {{ include "castle.adminURLs" . | quote }}}
+- {name: CASTLE_ADMIN_TOKEN_FILE, value: /etc/castle-secrets/admin.token}
+{{- if include "castle.https" . }}
+- {name: CASTLE_CA, value: /etc/castle-secrets/ca.crt}
+{{- end }}
+{{- end -}}
+
+{{/* The variables for the object store of a section such as .Values.backup. */}}
+{{- define "castle.storeEnv" -}}
+{{- $ca := ternary "/etc/castle-secrets/store-ca.crt" "" (not (empty .caSecret)) -}}
+{{- include "castle.env" (dict "AWS_REGION" .region "AWS_ENDPOINT_URL" .endpoint "AWS_CA_BUNDLE" $ca) -}}
+{{- end -}}
+
+{{/* (list $ VALUES DEFAULT): the name of a service account. */}}
+{{- define "castle.accountName" -}}
+{{- $values := index . 1 -}}
+{{- $values.name | default (ternary (index . 2) "default" $values.create) -}}
+{{- end -}}
+
+{{/* (list $ VALUES DEFAULT): a service account, unless it exists already. */}}
+{{- define "castle.account" -}}
+{{- $values := index . 1 -}}
+{{- if $values.create -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ include "castle.accountName" . }}
+  labels: {{- include "castle.labels" (list (first .) (index . 2)) | nindent 4 }}
+  {{- with $values.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+---
+{{- end -}}
+{{- end -}}
+
+{{- define "castle.pod" -}}
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- end -}}
+
+{{- define "castle.container" -}}
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end -}}
+
+{{/* The mounts of the two volumes that every pod has. */}}
+{{- define "castle.mounts" -}}
+- {name: settings, mountPath: /etc/castle}
+- {name: secrets, mountPath: /etc/castle-secrets}
+{{- end -}}
+
+{{- define "castle.settingsVolume" -}}
+- name: settings
+  configMap: {name: {{ include "castle.name" . }}, defaultMode: 0555}
+{{- end -}}
+
+{{/* The specification of a claim for a section such as .Values.nodes.volume. */}}
+{{- define "castle.claim" -}}
+{{- with .storageClass -}}
+storageClassName: {{ quote . }}
+{{ end -}}
+resources:
+  requests: {storage: {{ .size }}}
+{{- end -}}
+
+{{/* The restore section, completed from the backup section. */}}
+{{- define "castle.restore" -}}
+{{- merge (deepCopy .Values.restore) (pick .Values.backup "url" "region" "endpoint" "existingSecret" "caSecret") | toYaml -}}
+{{- end -}}

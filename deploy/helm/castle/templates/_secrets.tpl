@@ -1,0 +1,92 @@
+{{/*
+The Secrets that the values refer to. Each entry has the value's key, the Secret's name, and the required keys with
+their file names. `whole` mounts all other keys too.
+*/}}
+
+{{- define "castle.nodeSecrets" -}}
+- value: existingSecret
+  secret: {{ .Values.existingSecret | default (include "castle.name" .) | quote }}
+  files: {cluster.secret: cluster.secret, admin.token: admin.token}
+  whole: true
+{{- range .Values.extraSecrets }}
+- {value: extraSecrets, secret: {{ quote . }}, files: {}, whole: true}
+{{- end }}
+{{- with .Values.tls.existingSecret }}
+- {value: tls.existingSecret, secret: {{ quote . }}, files: {tls.crt: tls.crt, tls.key: tls.key}}
+{{- end }}
+{{ include "castle.adminCA" . }}
+{{- with .Values.mail.existingSecret }}
+- {value: mail.existingSecret, secret: {{ quote . }}, files: {password: mail.password}}
+{{- end }}
+{{- with .Values.mail.caSecret }}
+- {value: mail.caSecret, secret: {{ quote . }}, files: {ca.crt: mail-ca.crt}}
+{{- end }}
+{{- with .Values.oidc.existingSecret }}
+- {value: oidc.existingSecret, secret: {{ quote . }}, files: {client-secret: oidc.secret}}
+{{- end }}
+{{- with .Values.oidc.caSecret }}
+- {value: oidc.caSecret, secret: {{ quote . }}, files: {ca.crt: oidc-ca.crt}}
+{{- end }}
+{{- with .Values.archive.caSecret }}
+- {value: archive.caSecret, secret: {{ quote . }}, files: {ca.crt: store-ca.crt}}
+{{- end }}
+{{- end -}}
+
+{{- define "castle.adminCA" -}}
+{{- if include "castle.https" . -}}
+- {value: tls.existingSecret, secret: {{ quote .Values.tls.existingSecret }}, files: {ca.crt: ca.crt}}
+{{- end -}}
+{{- end -}}
+
+{{/* (list $ SECTION VALUES): the secrets of a pod that runs exctl. It gets no cluster secret. */}}
+{{- define "castle.toolSecrets" -}}
+{{- $ := first . -}}
+{{- $values := index . 2 -}}
+- value: existingSecret
+  secret: {{ $.Values.existingSecret | default (include "castle.name" $) | quote }}
+  files: {admin.token: admin.token}
+{{ include "castle.adminCA" $ }}
+{{- if $values.caSecret }}
+- {value: {{ index . 1 }}.caSecret, secret: {{ quote $values.caSecret }}, files: {ca.crt: store-ca.crt}}
+{{- end }}
+{{- end -}}
+
+{{/* (list $ NAME): the secrets of a connector. */}}
+{{- define "castle.connectorSecrets" -}}
+{{- $name := index . 1 -}}
+- value: connectors.{{ $name }}.existingSecret
+  secret: {{ (get (first .).Values.connectors $name).existingSecret | quote }}
+  files: {token: token, rpc-cookie: rpc-cookie}
+  connector: {{ quote $name }}
+{{ include "castle.adminCA" (first .) }}
+{{- end -}}
+
+{{/* (list ENTRIES IS_OPTIONAL): the volume with the files of some of the entries above. */}}
+{{- define "castle.secretsVolume" -}}
+{{- $isOptional := index . 1 -}}
+- name: secrets
+  projected:
+    defaultMode: 0440
+    sources:
+      {{- range fromYamlArray (first .) }}
+      - secret:
+          name: {{ quote .secret }}
+          {{- if $isOptional }}
+          optional: true
+          {{- end }}
+          {{- if not .whole }}
+          items:
+            {{- range $key, $path := .files }}
+            - {key: {{ $key }}, path: {{ $path }}}
+            {{- end }}
+          {{- end }}
+      {{- end }}
+{{- end -}}
+
+{{/* The environment from the Secret of a section such as .Values.backup. */}}
+{{- define "castle.storeEnvFrom" -}}
+{{- with .existingSecret -}}
+envFrom:
+  - secretRef: {name: {{ quote . }}}
+{{- end -}}
+{{- end -}}

@@ -1,0 +1,59 @@
+{{/* The rules that involve several values. values.schema.json checks single values, and the preflight hook the rest. */}}
+
+{{- define "castle.seconds" -}}
+{{- $text := . | lower | nospace -}}
+{{- mul (regexFind "^[0-9]+" $text | atoi) (get (dict "s" 1 "m" 60 "h" 3600 "d" 86400) (trunc -1 $text)) -}}
+{{- end -}}
+
+{{- define "castle.validate" -}}
+{{- $v := .Values -}}
+{{- $name := include "castle.name" . -}}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,28}[a-z0-9])?$" $name) -}}
+  {{- fail (printf "fullnameOverride: the name '%s' is unusable; set one of up to 30 lower-case letters, digits and dashes that starts with a letter" $name) -}}
+{{- end -}}
+{{- /* Under another name, the pods would find neither their volumes nor the record of the bootstrap. */ -}}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
+  {{- $isOwn := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name -}}
+  {{- $isVoters := hasKey (dig "spec" "template" "metadata" "labels" dict .) "customers" -}}
+  {{- if and $isOwn $isVoters (ne .metadata.name $name) -}}
+    {{- fail (printf "fullnameOverride: the name '%s' would replace the exchange '%s' with an empty one; set it to '%s'" $name .metadata.name .metadata.name) -}}
+  {{- end -}}
+{{- end -}}
+
+{{/* Each rule is: the value that is set, its key, the value that it requires, and that value's key. */}}
+{{- $url := include "castle.publicURL" . -}}
+{{- $restore := include "castle.restore" . | fromYaml -}}
+{{- range list
+  (list $v.fix.enabled "fix.enabled" $v.tls.existingSecret "tls.existingSecret")
+  (list $v.ingress.enabled "ingress.enabled" $v.ingress.host "ingress.host")
+  (list $v.ingress.enabled "ingress.enabled" $v.trustedProxies "trustedProxies, or all customers would share the rate limits of the ingress controller's address")
+  (list $v.mail.url "mail.url" $v.mail.from "mail.from")
+  (list $v.mail.url "mail.url" $url "publicUrl")
+  (list $v.mail.from "mail.from" $v.mail.url "mail.url")
+  (list $v.mail.user "mail.user" $v.mail.existingSecret "mail.existingSecret")
+  (list $v.mail.existingSecret "mail.existingSecret" $v.mail.user "mail.user")
+  (list $v.oidc.issuer "oidc.issuer" $v.oidc.clientId "oidc.clientId")
+  (list $v.oidc.issuer "oidc.issuer" $v.oidc.existingSecret "oidc.existingSecret")
+  (list $v.oidc.issuer "oidc.issuer" $url "publicUrl")
+  (list $v.oidc.clientId "oidc.clientId" $v.oidc.issuer "oidc.issuer")
+  (list $v.backup.enabled "backup.enabled" (or $v.backup.url $v.backup.existingSecret) "backup.url")
+  (list $v.backup.enabled "backup.enabled" (or $v.backup.region $v.backup.endpoint $v.backup.existingSecret) "backup.region or backup.endpoint")
+  (list $restore.enabled "restore.enabled" (or $restore.url $restore.existingSecret) "restore.url or backup.url")
+  (list (or $restore.toTime $restore.toIndex $restore.exchange) "restore.toTime, restore.toIndex or restore.exchange" $restore.enabled "restore.enabled; remove the value after a restore, or the next one would use it too")
+  (list $v.archive.url "archive.url" (or $v.archive.region $v.archive.endpoint $v.archive.existingSecret) "archive.region or archive.endpoint")
+-}}
+  {{- if and (index . 0) (not (index . 2)) }}{{ fail (printf "%s requires %s" (index . 1) (index . 3)) }}{{ end -}}
+{{- end -}}
+
+{{- if lt (include "castle.seconds" $v.backup.keep | int64) (include "castle.seconds" $v.backup.every | mul 2) -}}
+  {{- fail (printf "backup.keep is %s; it must be at least twice backup.every, which is %s" $v.backup.keep $v.backup.every) -}}
+{{- end -}}
+{{- if and $restore.toTime $restore.toIndex -}}
+  {{- fail "restore.toTime and restore.toIndex are both set; set only one" -}}
+{{- end -}}
+{{- with $v.readers.autoscaling -}}
+  {{- if gt (int .minReplicas) (int .maxReplicas) -}}
+    {{- fail (printf "readers.autoscaling.minReplicas is %v, which is above maxReplicas (%v)" .minReplicas .maxReplicas) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}

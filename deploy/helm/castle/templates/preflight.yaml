@@ -1,0 +1,107 @@
+{{- /* The hook of files/preflight.py. It runs before the release's objects exist, so it has its own. */ -}}
+{{- $release := include "castle.name" . -}}
+{{- $name := printf "%s-preflight" $release -}}
+{{- $generates := empty .Values.existingSecret -}}
+
+{{- $entries := include "castle.nodeSecrets" . | fromYamlArray -}}
+{{- $stores := dict "archive" .Values.archive -}}
+{{- range $section, $values := dict "backup" .Values.backup "restore" (include "castle.restore" . | fromYaml) "reserves" .Values.reserves -}}
+  {{- if $values.enabled -}}
+    {{- $entries = concat $entries (include "castle.toolSecrets" (list $ $section $values) | fromYamlArray) -}}
+    {{- if ne $section "reserves" }}{{ $_ := set $stores $section $values }}{{ end -}}
+  {{- end -}}
+{{- end -}}
+{{- range $section, $values := $stores -}}
+  {{- if $values.existingSecret -}}
+    {{- $files := ternary (dict "BACKUP_TO" "") (dict) (and (ne $section "archive") (empty $values.url)) -}}
+    {{- $entries = append $entries (dict "value" (print $section ".existingSecret") "secret" $values.existingSecret "files" $files) -}}
+  {{- end -}}
+{{- end -}}
+{{- range $key, $_ := .Values.connectors -}}
+  {{- $entries = concat $entries (include "castle.connectorSecrets" (list $ $key) | fromYamlArray) -}}
+{{- end -}}
+{{- $references := list -}}
+{{- range $entries -}}
+  {{- if not (and $generates (eq .value "existingSecret")) -}}
+    {{- $references = append $references (dict "value" .value "secret" .secret "keys" (keys .files | sortAlpha) "connector" .connector) -}}
+  {{- end -}}
+{{- end -}}
+
+{{- define "castle.hook" -}}
+name: {{ index . 1 }}
+labels: {{- include "castle.labels" . | nindent 2 }}
+annotations:
+  helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+  helm.sh/hook-weight: {{ index . 2 | quote }}
+  helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  helm.sh/hook-output-log-policy: hook-failed
+{{- end -}}
+
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "castle.hook" (list . $name 0) | nindent 2 }}
+data:
+  {{- include "castle.files" . | nindent 2 }}
+  preflight.json: {{ dict "references" $references "generatesSecret" $generates "isRolling" (eq .Values.nodes.updateStrategy "RollingUpdate") | toJson | toJson }}
+{{- if $generates }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{- include "castle.hook" (list . $name 0) | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{- include "castle.hook" (list . $name 0) | nindent 2 }}
+rules:
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $release }}], verbs: [get, create, patch]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $release }}-bootstrap], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{- include "castle.hook" (list . $name 0) | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ $name }}}
+{{- end }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {{- include "castle.hook" (list . $name 1) | nindent 2 }}
+spec:
+  backoffLimit: 0
+  template:
+    metadata:
+      labels: {{- include "castle.labels" (list . $name) | nindent 8 }}
+    spec:
+      restartPolicy: Never
+      {{- if $generates }}
+      serviceAccountName: {{ $name }}
+      {{- end }}
+      automountServiceAccountToken: {{ $generates }}
+      {{- include "castle.pod" . | nindent 6 }}
+      containers:
+        - name: preflight
+          {{- include "castle.container" . | nindent 10 }}
+          command: [/etc/castle/preflight.py]
+          {{- with .Values.archive.existingSecret }}
+          envFrom:
+            - secretRef: {name: {{ quote . }}, optional: true}
+          {{- end }}
+          env: {{- include "castle.nodeEnv" . | nindent 12 }}
+          resources:
+            requests: {cpu: 10m, memory: 64Mi}
+            limits: {memory: 256Mi}
+          volumeMounts:
+            {{- include "castle.mounts" . | nindent 12 }}
+            {{- range $number, $_ := $references }}
+            - {name: reference-{{ $number }}, mountPath: /etc/castle-references/{{ $number }}}
+            {{- end }}
+      # The Secrets are optional, so that the hook can name a missing one instead of waiting for it.
+      volumes:
+        - name: settings
+          configMap: {name: {{ $name }}, defaultMode: 0555}
+        {{- include "castle.secretsVolume" (list (include "castle.nodeSecrets" .) true) | nindent 8 }}
+        {{- range $number, $reference := $references }}
+        - name: reference-{{ $number }}
+          secret: {secretName: {{ quote $reference.secret }}, optional: true}
+        {{- end }}

@@ -1,0 +1,50 @@
+{{- if .Values.reserves.enabled -}}
+{{- $name := printf "%s-reserves" (include "castle.name" .) -}}
+{{- $reserves := .Values.reserves -}}
+{{- if not $reserves.existingClaim -}}
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ $name }}
+  labels: {{- include "castle.labels" (list . $name) | nindent 4 }}
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  accessModes: [ReadWriteMany]
+  {{- include "castle.claim" $reserves.volume | nindent 2 }}
+---
+{{ end -}}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ $name }}
+  labels: {{- include "castle.labels" (list . $name) | nindent 4 }}
+spec:
+  # Without a schedule, this is only the template for `kubectl create job --from`.
+  schedule: {{ $reserves.schedule | default "@yearly" | quote }}
+  suspend: {{ empty $reserves.schedule }}
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 0
+      template:
+        metadata:
+          labels: {{- include "castle.labels" (list . $name) | nindent 12 }}
+        spec:
+          restartPolicy: Never
+          automountServiceAccountToken: false
+          {{- include "castle.pod" . | nindent 10 }}
+          containers:
+            - name: exctl
+              {{- include "castle.container" . | nindent 14 }}
+              command: [exctl, reserves, build, --file, /var/lib/castle-reserves/reserves.proof, --scratch, /var/lib/castle-reserves]
+              args: {{ toJson $reserves.args }}
+              env: {{- include "castle.adminEnv" . | nindent 16 }}
+              resources: {{- toYaml $reserves.resources | nindent 16 }}
+              volumeMounts:
+                - {name: reserves, mountPath: /var/lib/castle-reserves}
+                - {name: secrets, mountPath: /etc/castle-secrets}
+          volumes:
+            {{- include "castle.reservesVolume" . | nindent 12 }}
+            {{- include "castle.secretsVolume" (list (include "castle.toolSecrets" (list . "reserves" $reserves)) false) | nindent 12 }}
+{{- end }}

@@ -1,0 +1,66 @@
+{{- if .Values.restore.enabled -}}
+{{- $first := printf "%s-0" (include "castle.name" .) -}}
+{{- $name := printf "%s-restore" (include "castle.name" .) -}}
+{{- $restore := include "castle.restore" . | fromYaml -}}
+{{- with include "castle.account" (list . $restore.serviceAccount $name) -}}
+{{ . }}
+{{ end -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-{{ include "castle.restoreMark" . }}
+  labels: {{- include "castle.labels" (list . $name) | nindent 4 }}
+spec:
+  backoffLimit: 0
+  template:
+    metadata:
+      labels: {{- include "castle.labels" (list . $name) | nindent 8 }}
+    spec:
+      restartPolicy: Never
+      serviceAccountName: {{ include "castle.accountName" (list . $restore.serviceAccount $name) }}
+      automountServiceAccountToken: false
+      {{- include "castle.pod" . | nindent 6 }}
+      # Only pods on one worker can share the first voter's volume.
+      affinity:
+        podAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {statefulset.kubernetes.io/pod-name: {{ $first }}}
+      containers:
+        - name: exctl
+          {{- include "castle.container" . | nindent 10 }}
+          command: [/etc/castle/restore.py]
+          # The arguments of `exctl snapshot restore`, such as --to-time.
+          args:
+            - $(BACKUP_TO)
+            {{- with $restore.toTime }}
+            - {{ printf "--to-time=%s" . | quote }}
+            {{- end }}
+            {{- with $restore.toIndex }}
+            - --to-index={{ int64 . }}
+            {{- end }}
+            {{- with $restore.exchange }}
+            - --exchange={{ . }}
+            {{- end }}
+            {{- if $restore.erasedUsers }}
+            - --erased=/etc/castle/erased-users
+            {{- end }}
+          {{- with include "castle.storeEnvFrom" $restore }}
+          {{- . | nindent 10 }}
+          {{- end }}
+          env:
+            {{- include "castle.adminEnv" . | nindent 12 }}
+            - {name: TMPDIR, value: /var/lib/castle}
+            {{- include "castle.env" (dict "BACKUP_TO" $restore.url) | replace "\n" "\n            " }}
+            {{- include "castle.storeEnv" $restore | replace "\n" "\n            " }}
+          resources: {{- toYaml $restore.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/castle}
+            {{- include "castle.mounts" . | nindent 12 }}
+      volumes:
+        - name: data
+          persistentVolumeClaim: {claimName: data-{{ $first }}}
+        {{- include "castle.settingsVolume" . | nindent 8 }}
+        {{- include "castle.secretsVolume" (list (include "castle.toolSecrets" (list . "restore" $restore)) false) | nindent 8 }}
+{{- end }}

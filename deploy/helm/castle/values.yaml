@@ -1,0 +1,205 @@
+# The values of the Castle chart. docs/operating/kubernetes.md is the guide.
+
+image:
+  # The image that you built from deploy/docker/Dockerfile.
+  repository: castle
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # The names of Secrets with registry credentials.
+  pullSecrets: []
+
+# The name of the StatefulSet, and the prefix of all other objects. Default: the release's name, followed by "-castle"
+# unless it contains that word.
+fullnameOverride: ""
+
+# The assets and markets of a new exchange, as JSON: --set-file genesis=genesis.json. Default: the key genesis.json of
+# the cluster's Secret, or else the output of `exctl genesis` under the name of the StatefulSet.
+genesis: ""
+
+# A Secret with the keys cluster.secret and admin.token. Default: a generated Secret with the name of the StatefulSet.
+existingSecret: ""
+# Further Secrets for the nodes. Each key appears as the file /dev/shm/castle/KEY, for settings such as
+# trace-headers-file.
+extraSecrets: []
+
+# The URL at which customers reach the exchange. Default with an Ingress that has a certificate: https://HOST.
+publicUrl: ""
+# The addresses or CIDR ranges from which an ingress controller or proxy connects. They may claim any client address.
+trustedProxies: []
+# Other settings of exnode, without the leading dashes, such as `log-format: json`. See docs/reference/configuration.md.
+settings: {}
+
+# The three voters.
+nodes:
+  # Neither value can change after installation. docs/operating/deploy.md explains how to choose the size.
+  volume: {size: 100Gi, storageClass: ""}
+  resources:
+    requests: {cpu: "1", memory: 2Gi}
+    limits: {memory: 4Gi}
+  # The pods always run on different workers, and prefer different zones. If true, they require three zones.
+  requireZones: false
+  # With OnDelete, a pod changes only when you delete it.
+  updateStrategy: RollingUpdate
+  # The read replicas use this service account too. Give it access to the history archive.
+  serviceAccount: {create: true, name: "", annotations: {}}
+  podAnnotations: {}
+
+# These apply to all pods.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+
+# The Service for the REST API, WebSockets and the trading page.
+service:
+  type: ClusterIP
+  # Default: 443 if the nodes use TLS on this port, otherwise 80.
+  port: null
+  # Rate limits apply per client address, which most load balancers preserve only with "Local".
+  externalTrafficPolicy: ""
+  annotations: {}
+  # If true, this Service and that of FIX lead to no pod. Use it to keep customers out after a restore.
+  suspended: false
+
+ingress:
+  enabled: false
+  className: ""
+  host: ""
+  # A Secret of type kubernetes.io/tls for the host.
+  tlsSecret: ""
+  annotations: {}
+
+# Limits the peer port to the nodes, and the admin port to this namespace and those labelled castle-metrics=yes.
+networkPolicy:
+  enabled: true
+
+tls:
+  # A Secret of type kubernetes.io/tls, which enables TLS on the nodes. Renewals need no restart.
+  existingSecret: ""
+  # "fix" uses the certificate only for FIX. "all" uses it on the client and admin ports too. The Secret then needs the
+  # key ca.crt, and the certificate must also name *.NAME-nodes.NAMESPACE.svc.
+  ports: all
+
+# Order entry on port 9000 and market data on port 9001 of the Service NAME-fix. Requires tls.existingSecret.
+fix:
+  enabled: false
+  service: {type: ClusterIP, externalTrafficPolicy: "", annotations: {}}
+
+# Below, each caSecret names a Secret whose key ca.crt replaces the system's certificate authorities.
+
+mail:
+  # smtp://HOST:PORT or smtps://HOST:PORT, which enables email. Requires `from` and a public URL.
+  url: ""
+  from: ""
+  user: ""
+  # A Secret with the key password. Required with `user`.
+  existingSecret: ""
+  caSecret: ""
+
+oidc:
+  # The issuer URL, which enables OpenID Connect. Requires clientId, existingSecret and a public URL.
+  issuer: ""
+  clientId: ""
+  label: ""
+  # A Secret with the key client-secret.
+  existingSecret: ""
+  caSecret: ""
+
+# In the next three sections, existingSecret names a Secret whose keys become environment variables, usually
+# AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Leave it empty if the service account has a role. Set `region` for
+# Amazon S3, or `endpoint` for another store.
+
+# Continuous backups.
+backup:
+  enabled: false
+  # s3://BUCKET/FOLDER. Default: the key BACKUP_TO of existingSecret.
+  url: ""
+  region: ""
+  endpoint: ""
+  existingSecret: ""
+  caSecret: ""
+  every: 24h
+  keep: 30d
+  serviceAccount: {create: true, name: "", annotations: {}}
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 512Mi}
+
+# Restores a backup when all three volumes are empty. Disable it again afterwards.
+restore:
+  enabled: false
+  # Each of these five defaults to the value in `backup`. The credentials need the permission to read snapshots.
+  url: ""
+  region: ""
+  endpoint: ""
+  existingSecret: ""
+  caSecret: ""
+  # The point in time, such as 2030-12-31T18:00:00Z, or the log index. Default: the end of the backup.
+  toTime: ""
+  toIndex: null
+  # The exchange id, if the destination holds several.
+  exchange: ""
+  # The numbers of erased users, if the log after the restored point is missing.
+  erasedUsers: []
+  serviceAccount: {create: true, name: "", annotations: {}}
+  resources:
+    requests: {cpu: 100m, memory: 1Gi}
+    limits: {memory: 4Gi}
+
+# The history archive.
+archive:
+  # s3://BUCKET/FOLDER, which enables the archive.
+  url: ""
+  region: ""
+  endpoint: ""
+  existingSecret: ""
+  caSecret: ""
+  # The age in days at which history moves.
+  days: 7
+
+# Read replicas, which serve customers but never vote.
+readers:
+  enabled: false
+  # The number of replicas without autoscaling.
+  replicas: 1
+  # Requires the metrics server.
+  autoscaling: {enabled: true, minReplicas: 1, maxReplicas: 8, cpuPercent: 60}
+  # Each volume is deleted with its pod. With emptyDir, `kubectl drain` needs --delete-emptydir-data.
+  volume: {size: 100Gi, storageClass: "", emptyDir: false}
+  resources:
+    requests: {cpu: "1", memory: 2Gi}
+    limits: {memory: 4Gi}
+
+# The proof of liabilities, on a ReadWriteMany volume that all nodes mount.
+reserves:
+  enabled: false
+  # The volume must have space for a snapshot while a proof is built.
+  existingClaim: ""
+  volume: {size: 100Gi, storageClass: ""}
+  # A cron schedule in UTC. Without one, proofs are built only on request.
+  schedule: ""
+  # Further arguments of `exctl reserves build`, such as ["--wallet-address", "BTC=bc1q..."].
+  args: []
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+    limits: {memory: 4Gi}
+
+# Chain connectors by name. The chart does not run the chain nodes. For example:
+#
+#   ltc:
+#     # A Secret with the keys token (the service's token) and rpc-cookie (USER:PASSWORD).
+#     existingSecret: ltc
+#     # The settings of excustody, except those for files, the admin URLs and metrics.
+#     settings: {asset: LTC, network: LTC, chain: main, rpc-url: "http://litecoind:9332"}
+#     # Optional. The volume holds the journal.
+#     volume: {size: 10Gi, storageClass: ""}
+#     resources: {}
+connectors: {}
+
+# These require the Prometheus Operator. Give them the labels that your Prometheus selects.
+monitoring:
+  podMonitor: {enabled: false, interval: 15s, labels: {}}
+  rules: {enabled: false, labels: {}}
+
+# Further objects to install with the release.
+extraObjects: []
