@@ -1,6 +1,6 @@
 # Entry points for building, testing and packaging. Most targets run a script in scripts/.
 
-.PHONY: help run test test-all unit test-chain test-web test-upgrade test-packages deploy-check drill soak check build docs install deb bench compat sim mutants rules fuzz clean
+.PHONY: help run test test-all unit test-chain test-web test-upgrade test-packages test-kubernetes deploy-check drill soak check build docs manifests install deb bench compat sim mutants rules fuzz clean
 
 help:
 	@echo "make run            start a local three-node demo with funded accounts and a market maker"
@@ -12,12 +12,14 @@ help:
 	@echo "make test-web       test the web pages in a browser, killing or freezing a node twenty times"
 	@echo "make test-upgrade   test a rolling upgrade from the last release under load"
 	@echo "make test-packages  test the package, archive, image and library on a clean Debian system"
+	@echo "make test-kubernetes  follow the Kubernetes guide on a real cluster in namespaces; needs root"
 	@echo "make deploy-check   check the files in deploy/; PARTS=\"moto root\" runs the slow checks"
 	@echo "make drill          restore a backup into three new nodes and trade (PLACE=s3://... SECRET=FILE)"
 	@echo "make soak           run for 30 minutes under load with every feature on, killing nodes (MINUTES=n)"
 	@echo "make check          check formatting, lint and project rules, without building the product"
 	@echo "make build          build exnode, exctl, excustody and exbench in release mode (.build/release)"
 	@echo "make docs           regenerate docs/reference from the help output of the binaries"
+	@echo "make manifests      regenerate deploy/kubernetes from the Helm chart"
 	@echo "make install        install binaries, man pages and systemd unit (PREFIX=/usr/local, DESTDIR)"
 	@echo "make deb            build a Debian package, a standalone archive and checksums in dist/"
 	@echo "make bench          run the benchmarks, about 45 minutes; select with PARTS=\"load engine\""
@@ -61,6 +63,9 @@ soak:
 test-packages:
 	@exec scripts/test-packages.sh $(PARTS)
 
+test-kubernetes:
+	@exec scripts/test-kubernetes.sh $(PARTS)
+
 check:
 	@exec scripts/check.sh
 
@@ -69,6 +74,9 @@ build:
 
 docs: $(if $(CASTLE_BUILD),,build)
 	@exec python3 -B scripts/reference.py
+
+manifests:
+	@exec scripts/manifests.sh
 
 install:
 	@PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" exec scripts/install.sh

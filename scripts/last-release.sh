@@ -3,19 +3,23 @@
 # The commit of the last release.
 release=12c14f2
 
-# Sets CASTLE_RELEASE to the folder with its exnode, unless it is set already.
+# Sets CASTLE_RELEASE to the folder with its exnode and any further programs named, unless it is set already.
 need_last_release() {
   [[ -z ${CASTLE_RELEASE:-} ]] || return 0
-  local folder=$PWD/.build-$release
+  local folder=$PWD/.build-$release product
   CASTLE_RELEASE=$folder/build/release
-  [[ ! -f $folder/built ]] || return 0
-  echo "Building the last release, $release (about ten minutes on two cores)"
-  rm -rf "$folder/source"
-  mkdir -p "$folder/source"
-  git archive "$release" | tar -x -C "$folder/source" ||
-    die "commit $release is not in this clone; run git fetch --unshallow"
-  with_progress build "$folder/build.log" swift build -c release -debug-info-format none \
-    --package-path "$folder/source" --scratch-path "$folder/build" --product exnode ||
-    die "the build of the last release failed; see $folder/build.log"
-  touch "$folder/built"
+  for product in exnode "$@"; do
+    [[ ! -f $folder/$product.built ]] || continue
+    if [[ $product == exnode ]]; then
+      echo "Building the last release, $release (about ten minutes on two cores)"
+      rm -rf "$folder/source"
+      mkdir -p "$folder/source"
+      git archive "$release" | tar -x -C "$folder/source" ||
+        die "commit $release is not in this clone; run git fetch --unshallow"
+    fi
+    with_progress build "$folder/build.log" swift build -c release -debug-info-format none \
+      --package-path "$folder/source" --scratch-path "$folder/build" --product "$product" ||
+      die "the build of the last release failed; see $folder/build.log"
+    touch "$folder/$product.built"
+  done
 }

@@ -1,5 +1,6 @@
 """image.py DOCKERFILE CONTEXT ROOT [WRAPPER ...] -- [ARGUMENT ...]: does the steps of a Dockerfile in a folder with a
 new Debian, then runs the image's program with the arguments, by the wrapper if there is one, in a network of its own.
+Without the last part, it prints the image's configuration instead.
 
 Not here: FROM (ROOT has to be that system), and everything that the Dockerfile does not use.
 """
@@ -54,6 +55,9 @@ def main() -> None:
                 pass
             case _:
                 sys.exit(f"image.py: {word} is not known here")
+    if "--" not in sys.argv:
+        path = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
+        return print(json.dumps({"User": user, "WorkingDir": folder, "Entrypoint": program, "Env": path}))
     end = sys.argv.index("--")
     alone = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
     run(root, [*sys.argv[4:end], *program, *sys.argv[end + 1:]], user, folder, alone)

@@ -1,0 +1,62 @@
+"""An exchange is founded once: empty volumes never become a second one, and wrong values install nothing."""
+
+import json
+
+from installation import VOTERS, run
+
+
+def test_a_wrong_value_fails_the_installation_and_is_named(castle):
+    castle.set_secret("smtp", {"pasword": "misspelled"})
+    mail = {"url": "smtp://mail.example", "from": "a@castle.example", "user": "castle", "existingSecret": "smtp"}
+    for values, words in (
+        ({"existingSecret": "absent"}, "existingSecret: the Secret 'absent' is missing"),
+        ({"publicUrl": "https://castle.example", "mail": mail}, "mail.existingSecret: the Secret 'smtp' has no key"),
+        ({"settings": {"leader-timeout-ms": 7}}, "LEADER_TIMEOUT_MS"),
+        ({"genesis": '{"clusterId": "x", "asets": []}'}, "asets"),
+    ):
+        assert words in castle.rejected("upgrade", "--install", **values)
+        assert castle.get("statefulsets,pvc")["items"] == []
+    assert "secret/castle" not in castle.kubectl("get", "secrets", "-o", "name").split()
+
+
+def test_one_command_installs_three_voters_in_three_zones(castle):
+    genesis = {"clusterId": "own-name", "assets": [{"name": "LTC", "scale": 8}], "symbols": []}
+    castle.upgrade(genesis=json.dumps(genesis), nodes={"requireZones": True})
+    assert castle.ids() == [1, 2, 3]
+    assert {status["clusterId"] for status in castle.statuses()} == {"own-name"}
+    assert sorted(castle.worker(pod) for pod in VOTERS) == ["worker1", "worker2", "worker3"]
+    # Helm stores its manifests in the cluster, and a rollback would restore them.
+    recorded = run("helm", "-n", castle.namespace, "get", "all", "castle")
+    assert not any(text.strip() in recorded for text in castle.secret().values())
+    assert castle.try_exec("ls", "/var/run/secrets/kubernetes.io").returncode != 0
+
+
+def test_an_upgrade_cannot_rename_the_exchange(castle):
+    assert "would replace the exchange 'castle'" in castle.rejected("upgrade", fullnameOverride="other")
+
+
+def test_pods_refuse_to_start_after_losing_their_volumes_directly_after_installation(castle):
+    castle.lose_volumes(*VOTERS)
+    castle.expect_refusal()
+    assert "refusing to start" in castle.try_exec("exctl", "status").stderr
+
+
+def test_a_reinstallation_founds_no_exchange_and_generates_no_secret(castle):
+    secret = castle.secret()
+    castle.uninstall()
+    castle.kubectl("delete", "pvc", "--all")
+    castle.helm("install")
+    castle.expect_refusal()
+    assert castle.secret() == secret
+    castle.uninstall()
+    castle.kubectl("delete", "secret", "castle")
+    assert "Create the Secret from your copy" in castle.rejected("install")
+
+
+def test_a_new_exchange_is_founded_on_request(castle):
+    castle.uninstall()
+    castle.kubectl("delete", "pvc", "-l", "app=castle")
+    castle.kubectl("delete", "configmap", "castle-bootstrap")
+    castle.upgrade(genesis="")
+    assert castle.ids() == [1, 2, 3]
+    assert {status["clusterId"] for status in castle.statuses()} == {"castle"}

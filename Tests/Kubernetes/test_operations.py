@@ -1,0 +1,229 @@
+"""The life of an installation under load, from the last release to a restore."""
+
+import datetime
+import re
+import secrets
+import time
+
+import pytest
+
+from castle import Worker
+from installation import OLD_VERSION, VOTERS, attempt, eventually, reachable, run
+from object_store import REGION, shipped_policy
+from traders import Market
+
+# Each worker offers only this machine's CPUs, and a voter requests one of them.
+SMALL = {"requests": {"cpu": "100m", "memory": "256Mi"}}
+
+
+def readers(count):
+    return {"enabled": True, "autoscaling": {"enabled": False}, "replicas": count, "resources": SMALL}
+
+
+def metric(castle, name, pod="castle-0"):
+    found = re.search(rf"^{name} (\S+)$", castle.exec("curl", "-s", "127.0.0.1:7081/metrics", pod=pod), re.M)
+    return found and float(found[1])
+
+
+def wait_for_backup(castle):
+    committed = max(status["commitIndex"] for status in castle.statuses())
+    eventually(120, "the backup is behind", lambda: (metric(castle, "castle_archived_index") or 0) >= committed)
+
+
+class Availability(Worker):
+    """Records the smallest number of ready voters."""
+
+    def __init__(self, castle):
+        super().__init__()
+        self.castle, self.fewest = castle, 3
+
+    def one(self):
+        self.fewest = min(self.fewest, len(self.castle.ready_pods()))
+        time.sleep(2)
+
+
+@pytest.fixture(scope="module")
+def market(castle):
+    castle.upgrade(image={"tag": OLD_VERSION}, readers=readers(1))
+    return Market(castle)
+
+
+def test_install(castle, market):
+    with market.trading():
+        assert {status["version"] for status in castle.statuses()} == {OLD_VERSION}
+
+
+def test_upgrade_from_the_last_release(castle, market, store):
+    secret, version = castle.secret(), castle.exctl("settings")["level"]
+    for name in ("backup", "restore"):
+        key, password = store.add_user(shipped_policy(name, "venue"))
+        castle.set_secret(name, {"AWS_ACCESS_KEY_ID": key, "AWS_SECRET_ACCESS_KEY": password})
+    backup = {"enabled": True, "url": "s3://venue/castle", "endpoint": reachable(store.url), "region": REGION,
+              "existingSecret": "backup"}
+    with market.trading():
+        with Availability(castle) as availability:
+            castle.upgrade(image={"tag": ""}, backup=backup)
+        assert availability.fewest == 2
+        assert OLD_VERSION not in {status["version"] for status in castle.statuses()}
+        settings = castle.exctl("settings")
+        assert (castle.secret(), settings["level"]) == (secret, version)
+        # The read replica of the last release has left, and must not be in the way.
+        castle.exctl("settings", "behaviour", settings["newestLevel"])
+        assert castle.exctl("settings")["level"] == settings["newestLevel"] > version
+
+
+def test_delete_the_leader(castle, market):
+    with market.trading():
+        castle.restart(castle.leader())
+
+
+def test_drain_a_worker(castle, market):
+    worker = castle.worker(castle.ready_pods("castle-readers")[0])
+    with market.trading():
+        run("kubectl", "drain", worker, "--timeout=180s")
+        assert len(castle.ready_pods()) == 2
+        # A second voter must not be evicted now.
+        other = castle.worker(castle.ready_pods()[0])
+        second = attempt("kubectl", "drain", other, "--pod-selector=app=castle", "--timeout=8s")
+        assert second.returncode != 0 and "disruption budget" in second.stderr
+        run("kubectl", "uncordon", worker, other)
+        castle.wait_ready()
+
+
+def test_cut_off_the_leaders_worker(castle, market):
+    worker = castle.worker(castle.leader())
+    # The Service leads to the pod until Kubernetes notices that its worker is gone.
+    with market.trading(may_fail=True):
+        run("ip", "link", "set", worker, "down")
+        try:
+            eventually(120, "the pod stays ready", lambda: len(castle.ready_pods()) == 2)
+            market.wait_for_orders()
+        finally:
+            run("ip", "link", "set", worker, "up")
+        castle.wait_ready()
+
+
+def test_replace_a_lost_volume(castle, market):
+    with market.trading():
+        castle.lose_volumes("castle-1")
+        castle.wait_log("castle-1", "starts as the new node 5")
+        assert "castle-1 is not ready" in castle.rejected("upgrade", settings={"log-format": "json"})
+        assert [member["id"] for member in castle.exctl("member", "list")][:3] == [1, 2, 3]
+        assert castle.ready_pods() == ["castle-0", "castle-2"]
+        castle.exec("/etc/castle/join.py", pod="castle-1")
+        castle.wait_ready()
+        assert castle.ids() == [1, 5, 3]
+
+
+def test_scale_the_read_replicas(castle, market):
+    with market.trading():
+        for count in (3, 1):
+            castle.upgrade(readers=readers(count))
+            eventually(60, "wrong number of replicas", lambda: len(castle.ready_pods("castle-readers")) == count)
+            assert metric(castle, "castle_peers_connected") == 2
+        # A removed replica takes its volume with it.
+        eventually(120, "claims are left", lambda: len(castle.get("pvc")["items"]) == 4)
+
+
+def test_rotate_the_admin_token(castle, market):
+    old, new = castle.secret()["admin.token"].strip(), secrets.token_hex(32)
+
+    def statuses(token):
+        return {castle.exec("curl", "-so", "/dev/null", "-w", "%{http_code}", "-H", f"Authorization: Bearer {token}",
+                            "127.0.0.1:7081/admin/v1/status", pod=pod)
+                for pod in VOTERS + castle.ready_pods("castle-readers")}
+
+    with market.trading():
+        castle.set_secret("castle", {"admin.token": new})
+        eventually(150, "the new token is rejected", lambda: statuses(new) == {"200"})
+        assert statuses(old) == {"401"}
+        wait_for_backup(castle)
+
+
+def test_rotate_the_cluster_secret(castle, market):
+    def restart_nodes():
+        castle.kubectl("rollout", "restart", "statefulset/castle", "deployment/castle-readers")
+        castle.kubectl("rollout", "status", "--timeout=10m", "statefulset/castle", "deployment/castle-readers")
+
+    new = secrets.token_hex(32)
+    with market.trading():
+        castle.set_secret("castle", {"next.secret": new})
+        restart_nodes()
+        assert castle.exctl("key", "reseal")["moved"] >= len(market.traders)
+        castle.set_secret("castle", {"cluster.secret": new, "next.secret": None})
+        restart_nodes()
+    # The replaced pod has kept its identity through two upgrades and two restarts.
+    assert castle.ids() == [1, 5, 3]
+    for pod in VOTERS:
+        patterns = [part for text in castle.secret().values() for part in ("-e", text.strip())]
+        assert castle.try_exec("grep", "-rqF", *patterns, "/var/lib/castle", pod=pod).returncode == 1
+
+
+def test_uninstall_and_install_again(castle, market):
+    secret = castle.secret()
+    castle.uninstall()
+    castle.upgrade()
+    assert (castle.secret(), castle.ids()) == (secret, [1, 5, 3])
+    with market.trading():
+        pass
+
+
+def test_a_restore_leaves_a_running_exchange_alone(castle, market):
+    with market.trading():
+        castle.helm("upgrade", restore={"enabled": True, "existingSecret": "restore"})
+        castle.kubectl("wait", "--for=condition=Failed", "--timeout=120s", "job", "-l", "app=castle-restore")
+        assert "nothing was restored" in castle.kubectl("logs", "-l", "app=castle-restore")
+        castle.upgrade(restore={"enabled": False})
+
+
+def test_recover_from_two_lost_volumes(castle, market):
+    # Without load, the survivor has every acknowledged order.
+    castle.lose_volumes("castle-0", "castle-2")
+    survivor = {"pod": "castle-1"}
+    castle.exec("touch", "/var/lib/castle/pause", **survivor)
+    castle.kubectl("delete", "pod", "castle-1")
+    castle.wait_log("castle-1", "paused for maintenance")
+    recover = ["exctl", "recover", "force-new-cluster", "--data-dir", "/var/lib/castle/node5"]
+    phrase = re.search(r"Type '(.*)' to go on", castle.try_exec(*recover, **survivor).stdout)[1]
+    castle.exec(*recover, "--confirm", phrase, **survivor)
+    castle.exec("rm", "/var/lib/castle/pause", **survivor)
+    castle.exec("/etc/castle/join.py", **survivor)
+    castle.kubectl("rollout", "restart", "deployment/castle-readers")
+    castle.kubectl("rollout", "status", "--timeout=5m", "deployment/castle-readers")
+    castle.wait_ready()
+    assert castle.ids() == [7, 5, 6]
+    with market.trading():
+        pass
+    wait_for_backup(castle)
+
+
+def test_lose_all_volumes_and_restore(castle, market):
+    exchange = castle.statuses()[0]["exchangeId"]
+    castle.lose_volumes(*VOTERS)
+    castle.expect_refusal()
+    castle.upgrade("--wait-for-jobs", restore={"enabled": True, "existingSecret": "restore"},
+                   service={"suspended": True})
+    assert not any(found["endpoints"] for found in castle.get(
+        "endpointslices", "-l", "kubernetes.io/service-name=castle")["items"])
+    castle.upgrade(restore={"enabled": False}, service={"suspended": False})
+    assert castle.statuses()[0]["exchangeId"] != exchange
+    assert castle.ids() == [1, 2, 3]
+    with market.trading():
+        pass
+
+
+def test_restore_to_a_point_in_time(castle, market):
+    moment = time.time()
+    with market.trading():
+        pass
+    wait_for_backup(castle)
+    castle.kubectl("delete", "job", "-l", "app=castle-restore")
+    castle.kubectl("delete", "pvc,pod", "-l", "app=castle")
+    target = datetime.datetime.fromtimestamp(moment, datetime.UTC).isoformat()
+    castle.upgrade("--wait-for-jobs", restore={"enabled": True, "existingSecret": "restore", "toTime": target})
+    for trader in market.traders:
+        later = [label for label, at in trader.acknowledged.items() if at > moment]
+        assert later and not set(later) & set(trader.stored())
+        trader.acknowledged = {label: at for label, at in trader.acknowledged.items() if at <= moment}
+    with market.trading():
+        pass
