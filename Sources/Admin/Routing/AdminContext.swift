@@ -85,7 +85,9 @@ struct AdminContext {
     guard let authenticator else {
       throw .failure(
         AdminFailure(
-          503, "logins require a cluster secret, and an admin port on loopback or with TLS"))
+          503,
+          "logins require a cluster secret, and an admin port on loopback, TLS or an https public-url"
+        ))
     }
     return authenticator
   }
