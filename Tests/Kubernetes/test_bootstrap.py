@@ -31,8 +31,11 @@ def test_one_command_installs_three_voters_in_three_zones(castle):
     assert castle.try_exec("ls", "/var/run/secrets/kubernetes.io").returncode != 0
 
 
-def test_an_upgrade_cannot_rename_the_exchange(castle):
+def test_an_upgrade_cannot_rename_the_exchange_or_change_its_volumes(castle):
     assert "would replace the exchange 'castle'" in castle.rejected("upgrade", fullnameOverride="other")
+    for key, value in (("size", "200Gi"), ("storageClass", "fast")):
+        assert f"nodes.volume.{key} cannot change" in castle.rejected("upgrade", nodes={"volume": {key: value}})
+    castle.upgrade(nodes={"requireZones": True, "volume": {"size": "102400Mi"}})
 
 
 def test_pods_refuse_to_start_after_losing_their_volumes_directly_after_installation(castle):

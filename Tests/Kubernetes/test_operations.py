@@ -110,7 +110,7 @@ def test_replace_a_lost_volume(castle, market):
         assert "castle-1 is not ready" in castle.rejected("upgrade", settings={"log-format": "json"})
         assert [member["id"] for member in castle.exctl("member", "list")][:3] == [1, 2, 3]
         assert castle.ready_pods() == ["castle-0", "castle-2"]
-        castle.exec("/etc/castle/join.py", pod="castle-1")
+        castle.exec("/etc/castle/join.py")
         castle.wait_ready()
         assert castle.ids() == [1, 5, 3]
 
@@ -169,10 +169,16 @@ def test_uninstall_and_install_again(castle, market):
 
 
 def test_a_restore_leaves_a_running_exchange_alone(castle, market):
+    def restore(outcome, **values):
+        castle.helm("upgrade", restore={"enabled": True, "existingSecret": "restore", **values})
+        job, = (job["metadata"]["name"] for job in castle.get("jobs", "-l", "app=castle-restore")["items"])
+        castle.kubectl("wait", f"--for=condition={outcome}", "--timeout=120s", f"job/{job}")
+        return castle.kubectl("logs", f"job/{job}")
+
     with market.trading():
-        castle.helm("upgrade", restore={"enabled": True, "existingSecret": "restore"})
-        castle.kubectl("wait", "--for=condition=Failed", "--timeout=120s", "job", "-l", "app=castle-restore")
-        assert "nothing was restored" in castle.kubectl("logs", "-l", "app=castle-restore")
+        assert "nothing was restored" in restore("Failed")
+        assert "State hash" in restore("Complete", dryRun=True)
+        assert "2020" in restore("Failed", dryRun=True, toTime="2020-01-01T00:00:00Z")
         castle.upgrade(restore={"enabled": False})
 
 

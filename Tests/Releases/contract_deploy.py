@@ -74,8 +74,19 @@ def demo_variables():
         yield from (f"variable demo {name}" for name in re.findall(r"\$\{(CASTLE_\w+)", without_comments(script)))
 
 
+def chart_values():
+    """Yields the keys of the Helm chart's values."""
+    def keys(values, prefix):
+        for key, value in values.items():
+            yield f"variable helm {prefix}{key}"
+            if isinstance(value, dict) and key != "resources":
+                yield from keys(value, f"{prefix}{key}.")
+
+    return keys(yaml.safe_load((DEPLOY / "helm" / "castle" / "values.yaml").read_text()), "")
+
+
 def deployment_files():
-    for probe in (alerts, terraform, make, paths, demo_variables):
+    for probe in (alerts, terraform, make, paths, demo_variables, chart_values):
         yield from probe()
 
 

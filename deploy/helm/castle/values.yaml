@@ -128,6 +128,8 @@ backup:
 # Restores a backup when all three volumes are empty. Disable it again afterwards.
 restore:
   enabled: false
+  # If true, the job restores to a temporary volume like a read replica's, and leaves the exchange alone.
+  dryRun: false
   # Each of these five defaults to the value in `backup`. The credentials need the permission to read snapshots.
   url: ""
   region: ""

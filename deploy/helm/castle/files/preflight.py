@@ -66,9 +66,8 @@ def is_ready(voter: pod.Voter) -> bool:
         for scheme in ("http", "https"))
 
 
-def check_quorum() -> None:
+def check_quorum(ready: dict[str, bool]) -> None:
     """Rejects a rolling update that would stop trading. Kubernetes replaces the last pod whatever the others' state."""
-    ready = {voter.name: is_ready(voter) for voter in pod.voters()}
     down = [name for name in list(ready)[:-1] if not ready[name]]
     if down and any(ready.values()):
         raise Failure(
@@ -85,8 +84,12 @@ def main() -> None:
         secret_files.write(name, content)
     if pod.voters()[0].url.scheme == "https":
         check_certificate()
-    check("genesis", ["exctl", "genesis", start.genesis()])
-    _, _, config, *flags = start.exnode("--id", "1", "--data-dir", "/dev/shm/node1", "--genesis", start.genesis())
+    ready = {voter.name: is_ready(voter) for voter in pod.voters()}
+    # A running exchange no longer reads its genesis, which may predate stricter rules.
+    state = ["existing"] if any(ready.values()) else ["new", "--genesis", start.genesis()]
+    if not any(ready.values()):
+        check("genesis", ["exctl", "genesis", start.genesis()])
+    _, _, config, *flags = start.exnode("--id", "1", "--data-dir", "/dev/shm/node1", "--cluster-state", *state)
     check("the nodes' settings", ["exnode", "config", "check", config, *flags])
     for number, reference in enumerate(plan["references"]):
         if name := reference.get("connector"):
@@ -94,7 +97,7 @@ def main() -> None:
             config = f"{CONFIG}/connector-{name}.conf"
             check(f"connectors.{name}", ["excustody", "config", "check", "--offline", "--config", config])
     if plan["isRolling"]:
-        check_quorum()
+        check_quorum(ready)
     if generated:
         encoded = {name: base64.b64encode(content).decode() for name, content in generated.items()}
         kube.apply("Secret", pod.release(), encoded, "castle-preflight")

@@ -21,8 +21,10 @@ metrics-listen = 0.0.0.0:7089
 {{- with .Values.genesis }}
 genesis.json: {{ ternary . (toJson .) (kindIs "string" .) | toJson }}
 {{- end }}
-{{- if .Values.restore.enabled }}
+{{- if include "castle.isRestoring" . }}
 restoring: "No pod founds a new exchange while this key exists."
+{{- end }}
+{{- if .Values.restore.erasedUsers }}
 erased-users: "{{ range .Values.restore.erasedUsers }}{{ int64 . }}\n{{ end }}"
 {{- end }}
 {{- range $name, $_ := .Values.connectors }}

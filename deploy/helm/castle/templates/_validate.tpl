@@ -5,6 +5,12 @@
 {{- mul (regexFind "^[0-9]+" $text | atoi) (get (dict "s" 1 "m" 60 "h" 3600 "d" 86400) (trunc -1 $text)) -}}
 {{- end -}}
 
+{{/* Kubernetes stores a size in its own form, such as 1Ti for 1024Gi. */}}
+{{- define "castle.bytes" -}}
+{{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- mulf (regexFind "^[0-9.]+" .) (get $units (regexFind "[a-zA-Z]*$" .)) | int64 -}}
+{{- end -}}
+
 {{- define "castle.validate" -}}
 {{- $v := .Values -}}
 {{- $name := include "castle.name" . -}}
@@ -17,6 +23,15 @@
   {{- $isVoters := hasKey (dig "spec" "template" "metadata" "labels" dict .) "customers" -}}
   {{- if and $isOwn $isVoters (ne .metadata.name $name) -}}
     {{- fail (printf "fullnameOverride: the name '%s' would replace the exchange '%s' with an empty one; set it to '%s'" $name .metadata.name .metadata.name) -}}
+  {{- end -}}
+  {{- if eq .metadata.name $name -}}
+    {{- $claim := (first .spec.volumeClaimTemplates).spec -}}
+    {{- if ne ($claim.storageClassName | default "") $v.nodes.volume.storageClass -}}
+      {{- fail (printf "nodes.volume.storageClass cannot change from '%s' to '%s'; if the exchange has never run, see 'Start again' in docs/operating/kubernetes.md" ($claim.storageClassName | default "") $v.nodes.volume.storageClass) -}}
+    {{- end -}}
+    {{- if ne (include "castle.bytes" $claim.resources.requests.storage) (include "castle.bytes" $v.nodes.volume.size) -}}
+      {{- fail (printf "nodes.volume.size cannot change from %s to %s; see 'Enlarge the volumes' in docs/operating/kubernetes.md" $claim.resources.requests.storage $v.nodes.volume.size) -}}
+    {{- end -}}
   {{- end -}}
 {{- end -}}
 

@@ -19,7 +19,7 @@ spec:
   template:
     metadata:
       {{- include "castle.nodeMetadata" (list . $name) | nindent 6 }}
-        {{- if .Values.restore.enabled }}
+        {{- if include "castle.isRestoring" . }}
         castle/restore: {{ include "castle.restoreMark" . | quote }}
         {{- end }}
     spec:

@@ -20,6 +20,7 @@ spec:
       serviceAccountName: {{ include "castle.accountName" (list . $restore.serviceAccount $name) }}
       automountServiceAccountToken: false
       {{- include "castle.pod" . | nindent 6 }}
+      {{- if not $restore.dryRun }}
       # Only pods on one worker can share the first voter's volume.
       affinity:
         podAffinity:
@@ -27,10 +28,15 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: {statefulset.kubernetes.io/pod-name: {{ $first }}}
+      {{- end }}
       containers:
         - name: exctl
           {{- include "castle.container" . | nindent 10 }}
+          {{- if $restore.dryRun }}
+          command: [exctl, snapshot, restore, --data-dir, /var/lib/castle/trial, --id, "1"]
+          {{- else }}
           command: [/etc/castle/restore.py]
+          {{- end }}
           # The arguments of `exctl snapshot restore`, such as --to-time.
           args:
             - $(BACKUP_TO)
@@ -60,7 +66,15 @@ spec:
             {{- include "castle.mounts" . | nindent 12 }}
       volumes:
         - name: data
+          {{- if $restore.dryRun }}
+          ephemeral:
+            volumeClaimTemplate:
+              spec:
+                accessModes: [ReadWriteOnce]
+                {{- include "castle.claim" .Values.readers.volume | nindent 16 }}
+          {{- else }}
           persistentVolumeClaim: {claimName: data-{{ $first }}}
+          {{- end }}
         {{- include "castle.settingsVolume" . | nindent 8 }}
         {{- include "castle.secretsVolume" (list (include "castle.toolSecrets" (list . "restore" $restore)) false) | nindent 8 }}
 {{- end }}
