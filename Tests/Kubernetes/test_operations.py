@@ -178,7 +178,7 @@ def test_a_restore_leaves_a_running_exchange_alone(castle, market):
     with market.trading():
         assert "nothing was restored" in restore("Failed")
         assert "State hash" in restore("Complete", dryRun=True)
-        assert "2020" in restore("Failed", dryRun=True, toTime="2020-01-01T00:00:00Z")
+        assert "before the earliest restorable time" in restore("Failed", dryRun=True, toTime="2020-01-01T00:00")
         castle.upgrade(restore={"enabled": False})
 
 
