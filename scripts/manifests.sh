@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# manifests.sh [FOLDER]: generates the kustomize manifests from the Helm chart, and copies the alert rules into the chart
-# (make manifests). With FOLDER, writes below it instead of below deploy.
+# manifests.sh [FOLDER]: generates the kustomize manifests from the Helm chart, and copies the alert rules into the
+# chart (make manifests). With FOLDER, writes below it instead of below deploy.
 set -euo pipefail
 out=$(realpath "${1:-$(dirname "${BASH_SOURCE[0]}")/../deploy}")
 cd "$(dirname "${BASH_SOURCE[0]}")/.."

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# test-kubernetes.sh [PART ...]: follows docs/operating/kubernetes.md on a real cluster, under load (make test-kubernetes).
-# The parts are the modules of Tests/Kubernetes: bootstrap, operations, features and kustomize.
+# test-kubernetes.sh [PART ...]: follows docs/operating/kubernetes.md on a real cluster, under load
+# (make test-kubernetes). The parts are the modules of Tests/Kubernetes: bootstrap, operations, features and kustomize.
 #
 # Only the preparation uses the network. The cluster and the tests run in namespaces with no route out.
 set -euo pipefail

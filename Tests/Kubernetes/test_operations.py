@@ -227,6 +227,7 @@ def test_restore_to_a_point_in_time(castle, market):
     castle.kubectl("delete", "pvc,pod", "-l", "app=castle")
     target = datetime.datetime.fromtimestamp(moment, datetime.UTC).isoformat()
     castle.upgrade("--wait-for-jobs", restore={"enabled": True, "existingSecret": "restore", "toTime": target})
+    market.connect()
     for trader in market.traders:
         later = [label for label, at in trader.acknowledged.items() if at > moment]
         assert later and not set(later) & set(trader.stored())
