@@ -2,7 +2,7 @@
 
 import json
 
-from installation import VOTERS, run
+from installation import VOTERS, eventually, run
 
 
 def test_a_wrong_value_fails_the_installation_and_is_named(castle):
@@ -41,7 +41,8 @@ def test_an_upgrade_cannot_rename_the_exchange_or_change_its_volumes(castle):
 def test_pods_refuse_to_start_after_losing_their_volumes_directly_after_installation(castle):
     castle.lose_volumes(*VOTERS)
     castle.expect_refusal()
-    assert "refusing to start" in castle.try_exec("exctl", "status").stderr
+    # DNS caches the old pods' addresses for 30 seconds.
+    eventually(60, "exctl gives no reason", lambda: "refusing to start" in castle.try_exec("exctl", "status").stderr)
 
 
 def test_a_reinstallation_founds_no_exchange_and_generates_no_secret(castle):
