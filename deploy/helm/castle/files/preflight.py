@@ -86,9 +86,11 @@ def main() -> None:
         check_certificate()
     ready = {voter.name: is_ready(voter) for voter in pod.voters()}
     # A running exchange no longer reads its genesis, which may predate stricter rules.
-    state = ["existing"] if any(ready.values()) else ["new", "--genesis", start.genesis()]
+    state = ["existing"]
     if not any(ready.values()):
-        check("genesis", ["exctl", "genesis", start.genesis()])
+        genesis = start.genesis()
+        check("genesis", ["exctl", "genesis", genesis])
+        state = ["new", "--genesis", genesis]
     _, _, config, *flags = start.exnode("--id", "1", "--data-dir", "/dev/shm/node1", "--cluster-state", *state)
     check("the nodes' settings", ["exnode", "config", "check", config, *flags])
     for number, reference in enumerate(plan["references"]):
