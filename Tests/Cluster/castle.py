@@ -122,12 +122,12 @@ def exchange(port, method, target, body=b"", headers=None, timeout=15, tls=None)
     return response.status, dict(response.getheaders()), parsed
 
 
-def until(seconds, what, check):
+def until(seconds, what, check, pause=0.02):
     """Waits until `check` gives something, and returns that; `what` is wrong otherwise, or gives the words for it."""
     end = time.time() + seconds
     while not (found := check()):
         assert time.time() < end, what() if callable(what) else what
-        time.sleep(0.02)
+        time.sleep(pause)
     return found
 
 

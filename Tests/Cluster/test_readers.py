@@ -1,10 +1,10 @@
 """Readers: learners that join by themselves when there is much to read, and are forgotten when they are gone."""
 
-import secrets
 import signal
 
 from castle import Cluster, until
 from test_exctl import DONE, exctl, ok, refused
+from test_secret import new_secret
 
 SILENCE = {"EXNODE_DRILL_READER_MS": "3000"}
 
@@ -94,9 +94,7 @@ def test_a_replica_that_has_left_does_not_block_the_behaviour_version():
 def test_a_replica_that_has_left_does_not_block_a_new_secret():
     with Cluster() as cluster:
         cluster.customer("customer")
-        new = cluster.folder / "new.secret"
-        new.write_text(secrets.token_hex(32))
-        new.chmod(0o600)
+        new = new_secret(cluster)
         reader, _ = add_reader(cluster)
         for node in range(3):
             cluster.kill(node, signal.SIGTERM)

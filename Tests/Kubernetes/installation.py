@@ -5,7 +5,7 @@ import json
 import subprocess
 import time
 
-from castle import ROOT
+from castle import ROOT, until
 
 CHART = ROOT / "deploy" / "helm" / "castle"
 VOTERS = ["castle-0", "castle-1", "castle-2"]
@@ -25,12 +25,8 @@ def run(*words, input=None):
 
 
 def eventually(seconds, what, check):
-    """Like `castle.until`, but with a pause that suits kubectl on two cores."""
-    end = time.time() + seconds
-    while not (found := check()):
-        assert time.time() < end, what() if callable(what) else what
-        time.sleep(1)
-    return found
+    """Waits with a pause that suits kubectl on two cores."""
+    return until(seconds, what, check, pause=1)
 
 
 def reachable(url):

@@ -12,6 +12,8 @@ import shutil
 import subprocess
 import sys
 
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
 
 def steps(text: str) -> list[tuple[str, str]]:
     """The instructions with their arguments, as one line each."""
@@ -30,7 +32,7 @@ def run(
     subprocess.run(
         [*before, "chroot", f"--userspec={user}", f"--groups={group}", root, "env", "-C", folder, *arguments],
         check=True,
-        env={"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": home})
+        env={"PATH": PATH, "HOME": home})
 
 
 def main() -> None:
@@ -56,8 +58,7 @@ def main() -> None:
             case _:
                 sys.exit(f"image.py: {word} is not known here")
     if "--" not in sys.argv:
-        path = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
-        return print(json.dumps({"User": user, "WorkingDir": folder, "Entrypoint": program, "Env": path}))
+        return print(json.dumps({"User": user, "WorkingDir": folder, "Entrypoint": program, "Env": [f"PATH={PATH}"]}))
     end = sys.argv.index("--")
     alone = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
     run(root, [*sys.argv[4:end], *program, *sys.argv[end + 1:]], user, folder, alone)
