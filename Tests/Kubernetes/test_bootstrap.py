@@ -19,6 +19,11 @@ def test_a_wrong_value_fails_the_installation_and_is_named(castle):
     assert "secret/castle" not in castle.kubectl("get", "secrets", "-o", "name").split()
 
 
+def test_a_rehearsed_restore_founds_no_exchange(castle):
+    restore = {"enabled": True, "dryRun": True, "url": "s3://absent/castle", "endpoint": "http://127.0.0.1:1"}
+    assert "Create the Secret from your copy" in castle.rejected("upgrade", "--install", restore=restore)
+
+
 def test_one_command_installs_three_voters_in_three_zones(castle):
     genesis = {"clusterId": "own-name", "assets": [{"name": "LTC", "scale": 8}], "symbols": []}
     castle.upgrade(genesis=json.dumps(genesis), nodes={"requireZones": True})

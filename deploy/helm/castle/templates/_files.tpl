@@ -21,7 +21,7 @@ metrics-listen = 0.0.0.0:7089
 {{- with .Values.genesis }}
 genesis.json: {{ ternary . (toJson .) (kindIs "string" .) | toJson }}
 {{- end }}
-{{- if include "castle.isRestoring" . }}
+{{- if .Values.restore.enabled }}
 restoring: "No pod founds a new exchange while this key exists."
 {{- end }}
 {{- if .Values.restore.erasedUsers }}

@@ -145,11 +145,6 @@ resources:
   requests: {storage: {{ .size }}}
 {{- end -}}
 
-{{/* Not empty if the exchange itself is to be restored. */}}
-{{- define "castle.isRestoring" -}}
-{{- if and .Values.restore.enabled (not .Values.restore.dryRun) }}true{{ end -}}
-{{- end -}}
-
 {{/* The restore section, completed from the backup section. */}}
 {{- define "castle.restore" -}}
 {{- merge (deepCopy .Values.restore) (pick .Values.backup "url" "region" "endpoint" "existingSecret" "caSecret") | toYaml -}}

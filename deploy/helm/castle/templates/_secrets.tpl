@@ -1,3 +1,7 @@
+{{- define "castle.clusterSecret" -}}
+{{- .Values.existingSecret | default (include "castle.name" .) | quote -}}
+{{- end -}}
+
 {{/*
 The Secrets that the values refer to. Each entry has the value's key, the Secret's name, and the required keys with
 their file names. `whole` mounts all other keys too.
@@ -5,7 +9,7 @@ their file names. `whole` mounts all other keys too.
 
 {{- define "castle.nodeSecrets" -}}
 - value: existingSecret
-  secret: {{ .Values.existingSecret | default (include "castle.name" .) | quote }}
+  secret: {{ include "castle.clusterSecret" . }}
   files: {cluster.secret: cluster.secret, admin.token: admin.token}
   whole: true
 {{- range .Values.extraSecrets }}
@@ -43,7 +47,7 @@ their file names. `whole` mounts all other keys too.
 {{- $ := first . -}}
 {{- $values := index . 2 -}}
 - value: existingSecret
-  secret: {{ $.Values.existingSecret | default (include "castle.name" $) | quote }}
+  secret: {{ include "castle.clusterSecret" $ }}
   files: {admin.token: admin.token}
 {{ include "castle.adminCA" $ }}
 {{- if $values.caSecret }}

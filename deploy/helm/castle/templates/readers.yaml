@@ -19,7 +19,7 @@ spec:
   template:
     metadata:
       {{- include "castle.nodeMetadata" (list . $name) | nindent 6 }}
-        {{- if include "castle.isRestoring" . }}
+        {{- if and .Values.restore.enabled (not .Values.restore.dryRun) }}
         castle/restore: {{ include "castle.restoreMark" . | quote }}
         {{- end }}
     spec:
