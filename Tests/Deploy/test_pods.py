@@ -176,3 +176,9 @@ def test_pods_found_an_exchange_once_and_keep_their_identities(pods: list[Pod]) 
         until(30, pod.log, lambda: "refusing to start" in pod.log())
         assert "Restore a backup" in pod.attempt("exctl", "status").stderr
         assert pod.output("ls", "/var/lib/castle") == ""
+
+    # With a stale address, one empty pod responds twice. The third volume could still have data.
+    hosts = pods[0].folder / "etc" / "hosts"
+    hosts.write_text(hosts.read_text().replace(pods[2].address, pods[1].address))
+    output = pods[0].attempt("timeout", "3", "/etc/castle/restore.py", "s3://absent/castle").stderr
+    assert "castle-2 has not reported an empty volume (its address still leads to the pod castle-1)" in output

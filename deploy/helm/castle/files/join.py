@@ -42,15 +42,15 @@ def obstacle(statuses: dict[Voter, Status]) -> str | None:
     return None
 
 
-def wait_for_nodes() -> tuple[dict[Voter, Status], Status]:
+def wait_for_nodes(seconds: int = START_SECONDS) -> tuple[dict[Voter, Status], Status]:
     """Returns the statuses of the three pods, and that of the leader."""
-    deadline, reported = time.monotonic() + START_SECONDS, None
-    while reason := obstacle(statuses := {voter: voter.status() for voter in pod.voters()}):
-        if time.monotonic() > deadline:
-            raise Failure(reason)
-        if reason != reported:
-            log(f"waiting, because {(reported := reason)}")
-        time.sleep(1)
+    statuses: dict[Voter, Status] = {}
+
+    def poll() -> str | None:
+        statuses.update({voter: voter.status() for voter in pod.voters()})
+        return obstacle(statuses)
+
+    pod.wait(seconds, poll)
     return statuses, leader_among(statuses)
 
 

@@ -65,9 +65,13 @@ class Voter:
         token = token_text(Path("/etc/castle-secrets/admin.token"))
         body = self.get("/admin/v1/status", {"Authorization": f"Bearer {token}"})[1]
         try:
-            return dict(json.loads(body))
+            status = dict(json.loads(body))
         except (TypeError, ValueError):
             return {"error": body.decode(errors="replace").strip()}
+        # DNS caches an address that another pod may have taken over.
+        if status.get("pod", self.name) != self.name:
+            return {"error": f"its address still leads to the pod {status['pod']}"}
+        return status
 
 
 def token_text(file: Path) -> str:
@@ -111,6 +115,17 @@ def highest_id(status: Status) -> int:
 
 def log(text: str) -> None:
     print(f"{time.strftime('%FT%TZ', time.gmtime())} {text}", file=sys.stderr, flush=True)
+
+
+def wait(seconds: int, obstacle: Callable[[], str | None]) -> None:
+    """Waits until `obstacle` returns no reason to wait. Logs each new reason, and fails with the last one."""
+    deadline, reported = time.monotonic() + seconds, None
+    while reason := obstacle():
+        if time.monotonic() > deadline:
+            raise Failure(f"gave up after {seconds} seconds, because {reason}")
+        if reason != reported:
+            log(f"waiting, because {(reported := reason)}")
+        time.sleep(1)
 
 
 def run(main: Callable[[], None]) -> None:

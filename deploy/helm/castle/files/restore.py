@@ -9,7 +9,6 @@ import os
 import shutil
 import subprocess
 import sys
-import time
 
 import identity
 import join
@@ -18,23 +17,25 @@ from pod import GUIDE, VOLUME, Failure, log
 
 # The time for the three pods to be scheduled and started.
 START_SECONDS = 600
+# The time for the restored node to load a large state. Its startup probe has the same limit.
+LOAD_SECONDS = 3600
+
+
+def unconfirmed_volumes() -> str | None:
+    """Describes the pods that have not reported an empty volume. Fails if a volume has data."""
+    statuses = {voter.name: voter.status() for voter in pod.voters()}
+    for name, status in statuses.items():
+        if pod.member_ids(status) or status.get("waiting") == "paused":
+            raise Failure(f"the volume of {name} is not empty; see 'Restore a backup' in {GUIDE}")
+    return "; ".join(f"{name} has not reported an empty volume ({status.get('error') or status.get('reason')})"
+                     for name, status in statuses.items() if "waiting" not in status)
 
 
 def require_empty_volumes() -> None:
-    deadline = time.monotonic() + START_SECONDS
-    while True:
-        statuses = {voter.name: voter.status() for voter in pod.voters()}
-        for name, status in statuses.items():
-            if pod.member_ids(status) or status.get("waiting") == "paused":
-                raise Failure(f"nothing was restored, because the volume of {name} is not empty; see 'Restore a backup'"
-                              f" in {GUIDE}")
-        silent = [f"{name} ({status.get('error') or status.get('reason')})"
-                  for name, status in statuses.items() if "waiting" not in status]
-        if not silent:
-            return
-        if time.monotonic() > deadline:
-            raise Failure(f"nothing was restored, because these pods have not reported an empty volume: {silent}")
-        time.sleep(1)
+    try:
+        pod.wait(START_SECONDS, unconfirmed_volumes)
+    except Failure as failure:
+        raise Failure(f"nothing was restored: {failure}") from None
 
 
 def main() -> None:
@@ -53,9 +54,7 @@ def main() -> None:
     partial.rename(VOLUME / f"node{number}")
     os.fsync(os.open(VOLUME, os.O_RDONLY))
     log("restored; if the next steps fail, run /etc/castle/join.py in a voter's pod")
-    # Loading a large state takes longer than an ordinary start.
-    while pod.voters()[0].status().get("role") != "leader":
-        time.sleep(1)
+    join.wait_for_nodes(LOAD_SECONDS)
     join.admit_all()
 
 

@@ -31,7 +31,7 @@ PAUSE = VOLUME / "pause"
 @contextlib.contextmanager
 def waiting(cause: str, reason: str) -> Iterator[None]:
     """Logs why no node runs, and meanwhile gives that reason to every request on the admin port."""
-    body = json.dumps({"waiting": cause, "error": reason}).encode()
+    body = json.dumps({"pod": os.environ.get("POD"), "waiting": cause, "error": reason}).encode()
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
