@@ -9,15 +9,23 @@ from test_secret import new_secret
 SILENCE = {"EXNODE_DRILL_READER_MS": "3000"}
 
 
+def founders(cluster):
+    return ",".join(f"{n + 1}=127.0.0.1:{port}" for n, port in enumerate(cluster.first_peers))
+
+
+def add_reader(cluster, **flags):
+    """Starts a read replica, and returns its number and its flags."""
+    node, flags = cluster.grow(), {"--id": None, "--cluster-state": "reader", "--peers": founders(cluster), **flags}
+    cluster.serve(node, **flags)
+    return node, flags
+
+
 def test_readers_join_by_themselves_and_are_forgotten_when_they_fall_silent():
     cluster = Cluster()
     with cluster.environment(lambda _: SILENCE), cluster:
         cluster.wait_level()
         customer = cluster.customer("customer", USDT=1_000)
-        founders = ",".join(f"{n + 1}=127.0.0.1:{port}" for n, port in enumerate(cluster.first_peers))
-        reader = {"--id": None, "--cluster-state": "reader", "--peers": founders}
-        first, second = cluster.grow(), cluster.grow()
-        cluster.serve(first, second, **reader)
+        (first, reader), (second, _) = add_reader(cluster), add_reader(cluster)
 
         def learners():
             return [m["id"] for m in ok(cluster, "member", "list") if m["standing"] == "learner"]
@@ -42,18 +50,11 @@ def test_readers_join_by_themselves_and_are_forgotten_when_they_fall_silent():
         until(30, learners, lambda: len(learners()) == 2)
         # Operators' ids go on where they were.
         fourth = cluster.grow()
-        cluster.start(fourth, **{"--id": 4, "--peers": f"{founders},4=127.0.0.1:{cluster.peer_ports[fourth]}"})
+        peers = f"{founders(cluster)},4=127.0.0.1:{cluster.peer_ports[fourth]}"
+        cluster.start(fourth, **{"--id": 4, "--peers": peers})
         ok(cluster, "member", "add", "4", "--learner")
         for node in (first, second, fourth):
             cluster.kill(node, signal.SIGTERM)
-
-
-def add_reader(cluster, **flags):
-    """Starts a read replica, and returns its number and its flags."""
-    founders = ",".join(f"{n + 1}=127.0.0.1:{port}" for n, port in enumerate(cluster.first_peers))
-    node, flags = cluster.grow(), {"--id": None, "--cluster-state": "reader", "--peers": founders, **flags}
-    cluster.serve(node, **flags)
-    return node, flags
 
 
 def voter_urls(cluster):

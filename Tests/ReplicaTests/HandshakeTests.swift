@@ -14,13 +14,14 @@ import Wire
 
   static func coordinator(
     _ id: UInt64 = 1, voters: [UInt64] = [1, 2, 3], restored: RestoredReplica = RestoredReplica(),
-    rows: MemoryStore = MemoryStore(), mayBootstrap: Bool = true
+    rows: MemoryStore = MemoryStore(), mayBootstrap: Bool = true,
+    genesis: [Request] = Venue.definitions
   ) throws -> Coordinator {
     var settings = ReplicaSettings()
     settings.mayBootstrap = mayBootstrap
     return try Coordinator(
       identity: Member(id: NodeID(id), incarnation: id * 10), voters: voters.map { NodeID($0) },
-      genesis: Venue.definitions, genesisHash: Venue.genesisHash,
+      genesis: genesis, genesisHash: Venue.genesisHash,
       settings: settings, restored: restored, rows: rows, seed: 1)
   }
 
