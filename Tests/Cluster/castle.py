@@ -291,7 +291,10 @@ ended = set()
 class Cluster:
     """Real exnode processes on loopback, in a folder of their own."""
 
-    def __init__(self, nodes=3, folder=None, extra=(), genesis=None):
+    def __init__(self, nodes=3, folder=None, extra=(), genesis=None, own_session=False):
+        """With `own_session`, Linux gives each node its own share of the CPUs. Other tests then cannot starve its
+        threads of low priority."""
+        self.own_session = own_session
         self.count = nodes
         self.extra = list(extra)
         self.genesis = genesis
@@ -364,7 +367,7 @@ class Cluster:
         log = open(self.folder / f"node{node + 1}.log", "ab")
         self.processes[node] = subprocess.Popen(
             self.arguments(node, **changes), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-            env={**os.environ, **self.variables(node)})
+            env={**os.environ, **self.variables(node)}, start_new_session=self.own_session)
         log.close()
 
     def serve(self, *nodes, seconds=30, **changes):
