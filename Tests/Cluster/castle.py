@@ -365,8 +365,10 @@ class Cluster:
 
     def start(self, node, **changes):
         log = open(self.folder / f"node{node + 1}.log", "ab")
+        # A signal to the tests' process group does not reach another session.
+        guard = ["setpriv", "--pdeathsig", "KILL"] if self.own_session else []
         self.processes[node] = subprocess.Popen(
-            self.arguments(node, **changes), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+            guard + self.arguments(node, **changes), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
             env={**os.environ, **self.variables(node)}, start_new_session=self.own_session)
         log.close()
 
