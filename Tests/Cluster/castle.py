@@ -339,11 +339,14 @@ class Cluster:
         self.count += 1
         return self.count - 1
 
+    def founders(self):
+        """The value of --peers that lists the first nodes."""
+        return ",".join(f"{n + 1}=127.0.0.1:{port}" for n, port in enumerate(self.first_peers))
+
     def arguments(self, node, **changes):
-        ports = list(enumerate(self.first_peers))
-        if node >= len(ports):
-            ports.append((node, self.peer_ports[node]))
-        peers = ",".join(f"{i + 1}=127.0.0.1:{p}" for i, p in ports)
+        peers = self.founders()
+        if node >= len(self.first_peers):
+            peers += f",{node + 1}=127.0.0.1:{self.peer_ports[node]}"
         flags = {
             "--id": node + 1,
             "--data-dir": self.folder / f"node{node + 1}",

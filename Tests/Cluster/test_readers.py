@@ -9,13 +9,9 @@ from test_secret import new_secret
 SILENCE = {"EXNODE_DRILL_READER_MS": "3000"}
 
 
-def founders(cluster):
-    return ",".join(f"{n + 1}=127.0.0.1:{port}" for n, port in enumerate(cluster.first_peers))
-
-
 def add_reader(cluster, **flags):
     """Starts a read replica, and returns its number and its flags."""
-    node, flags = cluster.grow(), {"--id": None, "--cluster-state": "reader", "--peers": founders(cluster), **flags}
+    node, flags = cluster.grow(), {"--id": None, "--cluster-state": "reader", "--peers": cluster.founders(), **flags}
     cluster.serve(node, **flags)
     return node, flags
 
@@ -50,7 +46,7 @@ def test_readers_join_by_themselves_and_are_forgotten_when_they_fall_silent():
         until(30, learners, lambda: len(learners()) == 2)
         # Operators' ids go on where they were.
         fourth = cluster.grow()
-        peers = f"{founders(cluster)},4=127.0.0.1:{cluster.peer_ports[fourth]}"
+        peers = f"{cluster.founders()},4=127.0.0.1:{cluster.peer_ports[fourth]}"
         cluster.start(fourth, **{"--id": 4, "--peers": peers})
         ok(cluster, "member", "add", "4", "--learner")
         for node in (first, second, fourth):
