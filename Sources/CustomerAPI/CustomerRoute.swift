@@ -96,6 +96,16 @@ struct CustomerRoute: RouteRow {
     authenticated("DELETE", "factor", isAttempt: true) { call, caller, _ in
       try call.endFactor(caller)
     },
+    authenticated("GET", "passkeys") { call, caller, _ in call.listPasskeys(caller) },
+    authenticated("POST", "passkeys/start", isAttempt: true) { call, caller, _ in
+      try call.beginPasskey(caller)
+    },
+    authenticated("POST", "passkeys", isAttempt: true) { call, caller, _ in
+      try call.addPasskey(caller)
+    },
+    authenticated("DELETE", "passkeys/{id}", isAttempt: true) { call, caller, path in
+      try call.removePasskey(path[0], caller)
+    },
     authenticated("GET", "sessions") { call, caller, _ in call.listSessions(caller) },
     authenticated("DELETE", "sessions") { call, caller, _ in
       call.endSessions(.allBut(caller.session.id), caller)

@@ -26,6 +26,8 @@ public struct CustomerService: Sendable {
   /// themselves.
   let composer: MailComposer?
   let openID: OpenIDClient?
+  let relyingParty: RelyingParty?
+  let translations: Translations
 
   /// Fails if logins are disabled.
   ///
@@ -45,6 +47,8 @@ public struct CustomerService: Sendable {
     self.openID = openID
     site = SiteCheck(publicURL: settings.publicURL)
     networkNames = settings.networkNames
+    relyingParty = settings.relyingParty
+    translations = settings.translations
   }
 
   /// Returns the action for a request.
@@ -102,6 +106,13 @@ struct CustomerCall: Sendable {
 
   var vault: Vault { api.flow.vault }
   var time: Int64 { steps.time }
+  /// The language of the page that sent the request.
+  var language: String { api.translations.language(for: headers) }
+
+  /// Returns this request as one that a passkey may authorise. A login has the session `.edge`.
+  func passkeyRequest(in session: KeyID) -> PasskeyRequest {
+    PasskeyRequest(request, session: session, party: api.relyingParty)
+  }
 
   /// Enforces the route's access rule and runs its handler.
   func action(_ route: CustomerRoute, _ arguments: [String], isRetry: Bool) throws -> Action {
@@ -115,7 +126,7 @@ struct CustomerCall: Sendable {
       guard let caller = authenticate(token) else {
         // Another node may have just opened the session.
         if !isRetry, catalog.directory.session(token.session) == nil { return .barrier }
-        throw UserError.login
+        return explainEnd(of: token.session)
       }
       try api.site.check(request.method, headers, token)
       let action = try handler(self, caller, arguments)

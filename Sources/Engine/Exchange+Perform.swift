@@ -126,18 +126,24 @@ extension Command {
   /// factor, because starting the setup consumed one. `setCredentials` checks the credentials' version
   /// itself.
   fileprivate func completesFactorSetup(_ proof: Proof) -> Bool {
-    guard case .people(.setCredentials(let set)) = self, case .factor = set.change else {
-      return false
+    guard case .people(.setCredentials(let set)) = self,
+      proof == Proof(version: set.version, factor: .password)
+    else { return false }
+    return switch set.change {
+    case .factor: set.confirmedStep != 0
+    case .addPasskey: true
+    case .password, .codes, .name, .removePasskey: false
     }
-    return set.confirmedStep != 0 && proof == Proof(version: set.version, factor: .password)
   }
 
   /// Whether the command replaces the recovery codes.
   fileprivate var renewsCodes: Bool {
     guard case .people(.setCredentials(let set)) = self else { return false }
     return switch set.change {
-    case .factor, .codes: true
-    case .password, .name: false
+    case .factor(let secrets): !secrets.factor.isEmpty || secrets.codes.isEmpty
+    case .codes: true
+    case .addPasskey(_, let passkey): passkey.isFirstFactor
+    case .password, .name, .removePasskey: false
     }
   }
 }

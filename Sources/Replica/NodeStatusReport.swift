@@ -41,6 +41,8 @@ public struct NodeStatusReport: Hashable, Sendable {
   public var secrets: [SecretName] = []
   /// The newest behaviour version that the node supports, or 0 if its binary predates this field.
   public var newestBehaviour: UInt32 = 0
+  /// The listen address of the admin port, or empty if the binary predates this field.
+  public var adminAddress = ""
 
   public init() {}
 }
@@ -65,6 +67,7 @@ extension NodeStatusReport {
     writer.u8(UInt8(min(secrets.count, Self.secretsMax)))
     for secret in secrets.prefix(Self.secretsMax) { writer.u32(secret.value) }
     writer.u32(newestBehaviour)
+    writer.blob16(Array(adminAddress.utf8.prefix(Self.textMax)))
     return writer.bytes
   }
 
@@ -95,5 +98,6 @@ extension NodeStatusReport {
       secrets.append(SecretName(try reader.u32()))
     }
     if reader.left > 0 { newestBehaviour = try reader.u32() }
+    if reader.left > 0 { adminAddress = try text() }
   }
 }

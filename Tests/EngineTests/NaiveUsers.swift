@@ -208,6 +208,8 @@ struct NaiveUsers {
     case .step(let step):
       try check(user.hasFactor && step > user.lastStep && step <= stamp / 30_000_000 + 2)
     case .recovery(let number): try check(user.codesLeft & (1 << number) != 0)
+    // This model has no passkeys; PasskeyTests has its own.
+    case .passkey: try check(false)
     }
   }
 
@@ -222,7 +224,7 @@ struct NaiveUsers {
       }
     }
     switch proof.factor {
-    case .password: break
+    case .password, .passkey: break
     case .step(let step): users[actor].lastStep = max(step, users[actor].lastStep)
     case .recovery(let number):
       if !hasOtherCodes { users[actor].codesLeft &= ~(1 << number) }
@@ -471,6 +473,7 @@ struct NaiveUsers {
     users[at].version += 1
     defer { users[at].lastStep = max(users[at].lastStep, set.confirmedStep) }
     switch set.change {
+    case .addPasskey, .removePasskey: try check(false)
     case .password(let secrets):
       try check(secrets.verifier != [])
       if hasFactor(old, stamp) {
@@ -553,7 +556,10 @@ struct NaiveUsers {
     case .isWatched(let isWatched): users[at].isWatched = isWatched
     case .factorEnds(let ends):
       try check(!ends || (old.hasFactor && !isOwn))
-      users[at].factorEnds = ends ? stamp + 24 * Self.hour : 0
+      let isGone =
+        behaviour >= Behaviour.passkeys && old.hasFactor && (1...stamp).contains(old.factorEnds)
+      try check(ends || !isGone)
+      users[at].factorEnds = isGone ? stamp : ends ? stamp + 24 * Self.hour : 0
       if ends { hold(at, 96, stamp) }
       if users[at].factorEnds > old.factorEnds { recover(at, stamp) }
     }

@@ -26,13 +26,34 @@ enum ParserFuzz {
 
   static let readers: [Reader] = [
     query, signature, json, restRequest, socketRequest, streamRequest, frames, proxyHeader,
-    peerMessage, fixFrames, fixSession, providerResponse,
+    peerMessage, fixFrames, fixSession, providerResponse, passkey,
   ]
 
   /// Runs the parser that the first byte selects. Throws if a property is violated.
   static func run(_ input: [UInt8]) throws {
     guard let first = input.first else { return }
     try readers[Int(first) % readers.count](Array(input.dropFirst()))
+  }
+
+  // MARK: Passkeys
+
+  /// A CBOR value has no more items than bytes, and no prefix of it is a value. An accepted key can be used.
+  @Sendable static func passkey(_ input: [UInt8]) throws {
+    func items(_ value: CBOR) -> Int {
+      switch value {
+      case .array(let all): all.reduce(1) { $0 + items($1) }
+      case .map(let pairs): pairs.reduce(1) { $0 + items($1.key) + items($1.value) }
+      case .integer, .bytes, .text, .simple: 1
+      }
+    }
+    if let value = try? CBOR(input) {
+      try require(items(value) <= input.count, "more items than bytes")
+      try require((try? CBOR(Array(input.dropLast()))) == nil, "a truncated value decodes")
+    }
+    for data in [try? AuthenticatorData(input), try? AuthenticatorData(attestation: input)] {
+      guard let credential = data?.credential else { continue }
+      try require(ParsedKey(credential.key)?.verifies([], over: input) == false, "an unusable key")
+    }
   }
 
   // MARK: HTTP

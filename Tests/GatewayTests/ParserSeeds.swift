@@ -21,6 +21,25 @@ extension ParserFuzz {
     let plain = texts.flatMap { reader, texts in texts.map { [UInt8(reader)] + $0.utf8 } }
     return plain + frames.map { [6, 3] + $0 } + proxyHeaders.map { [7] + $0 }
       + peerMessages.map { [8] + $0 } + fixBodies.map { [9, 3] + FIXClient.frame($0.utf8) }
+      + passkeys.map { [12] + $0 }
+  }
+
+  /// Authenticator data with an Ed25519, a P-256 and an RSA key and an extension, alone and in an attestation object.
+  private static var passkeys: [[UInt8]] {
+    let keys = [
+      "a4010103272006215820" + String(repeating: "11", count: 32),
+      "a5010203262001215820" + "6b17d1f2e12c4247f8bce6e563a440f277037d812deb33a0f4a13945d898c296"
+        + "225820" + "4fe342e2fe1a7f9b8ee7eb4a7c0f9e162bce33576b315ececbb6406837bf51f5",
+      "a401030339010020590100" + String(repeating: "c1", count: 256) + "2143010001",
+    ]
+    let start =
+      String(repeating: "00", count: 32) + "c500000001" + String(repeating: "00", count: 16)
+      + "0002abcd"
+    return keys.flatMap { key -> [[UInt8]] in
+      let data = Hex.decode((start + key + "a1616182f5f90000").utf8) ?? []
+      let head: [UInt8] = [0xA2, 0x61, 0x78, 0xA0, 0x68] + Array("authData".utf8)
+      return [data, head + [0x59, UInt8(data.count >> 8), UInt8(data.count & 0xFF)] + data]
+    }
   }
 
   private static let providerResponses = [

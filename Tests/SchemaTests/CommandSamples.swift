@@ -215,6 +215,9 @@ extension Sample {
     let open = OpenSession(
       user: V.user, proof: Proof(version: 2, factor: .step(9)), scope: .service, token: V.hash,
       device: V.bytes("device"), subject: V.otherHash, replaced: V.key)
+    let passkey = NewPasskey(isFirstFactor: true, signCount: 5, sealed: V.bytes("passkey"))
+    var byPasskey = open
+    byPasskey.proof.factor = .passkey(PasskeyProof(number: 3, uses: 4, signCount: 5))
     let login = Reseal.Login(user: V.user, version: 2, name: V.hash, secrets: V.secrets)
     return [
       user("bookAttempt.login", .bookAttempt(BookAttempt(subject: V.hash))),
@@ -226,6 +229,9 @@ extension Sample {
       end("all", .all), end("one", .one(V.key)), end("allBut", .allBut(V.key)),
       user("setSecret", .setSecret(SecretName(11))), user("reseal.empty", .reseal(Reseal())),
       user("reseal", .reseal(Reseal(keys: [resealedKey], logins: [login]))),
+      set("addPasskey", .addPasskey(V.secrets, passkey)),
+      set("removePasskey", .removePasskey(V.secrets, number: 3)),
+      user("openSession.passkey", .openSession(byPasskey)),
     ] + identityCommands(open)
   }
 

@@ -138,6 +138,10 @@ extension Sample {
         "row.identityOwner", IdentityOwner(user: V.user, usedAt: 9),
         encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeIdentityOwner(value: $0) }),
       Sample(
+        "row.passkeyList",
+        PasskeyList(uses: 4, entries: [.init(number: 3, addedAt: 9, usedAt: 10, signCount: 5)]),
+        encode: { EngineRows.row($0) }, decode: { try EngineRows.decodePasskeyList(value: $0) }),
+      Sample(
         "row.identityDetails", IdentityDetails(linkedAt: 9, sealed: V.bytes("identity")),
         encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeIdentityDetails(value: $0) }),
       Sample(

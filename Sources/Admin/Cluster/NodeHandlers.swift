@@ -124,6 +124,7 @@ extension NodeStatus {
       w.field("version", statusReport.version)
       w.field("newestLevel", statusReport.newestBehaviour)
       w.field("clientAddress", statusReport.clientAddress)
+      w.field("adminAddress", statusReport.adminAddress)
       w.field("zone", statusReport.zone)
       w.field("appliedIndex", statusReport.appliedIndex)
       w.field(

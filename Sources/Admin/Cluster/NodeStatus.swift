@@ -50,6 +50,7 @@ public struct NodeStatus: Sendable {
   public var processID: Int32 = 0
   /// The host and port of the client listener.
   public var clientAddress = ""
+  public var adminAddress = ""
   /// The leadership priority. The healthy member with the highest value leads.
   public var priority = 100
   /// The node's failure domain; empty if not configured.

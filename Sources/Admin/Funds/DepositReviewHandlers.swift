@@ -22,7 +22,9 @@ struct DepositReviewHandlers: AdminHandlers {
 
   private func decide(_ action: ReviewDeposit.Action) throws(AdminRequestError) -> Action {
     let review = try context.readBody { fields throws(AdminFailure) in
-      ReviewDeposit(id: try fields.movementID(), action: action, note: try fields.note())
+      ReviewDeposit(
+        id: try fields.movementID(), action: action,
+        note: try fields.note(at: context.catalog.behaviour))
     }
     return submit(review)
   }
@@ -31,7 +33,8 @@ struct DepositReviewHandlers: AdminHandlers {
   func payBack() throws(AdminRequestError) -> Action {
     let review = try context.readBody { fields throws(AdminFailure) in
       ReviewDeposit(
-        id: try fields.movementID(), action: .return, note: try fields.note(),
+        id: try fields.movementID(), action: .return,
+        note: try fields.note(at: context.catalog.behaviour),
         address: try fields.word("address", 1...CommandCodec.Limit.address),
         tag: try fields.word("tag", 0...CommandCodec.Limit.address))
     }

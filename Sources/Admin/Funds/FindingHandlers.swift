@@ -56,7 +56,7 @@ struct FindingHandlers: AdminHandlers {
   func dismiss() throws(AdminRequestError) -> Action {
     let (network, id, note) = try context.readBody { fields throws(AdminFailure) in
       let (network, id) = try Self.name(&fields)
-      return (network, id, try fields.note())
+      return (network, id, try fields.note(at: context.catalog.behaviour))
     }
     let dismissal = try write(.dismissFinding(network: network, id: id, note: note), network, id)
     return .withState { model in

@@ -142,7 +142,8 @@ struct FundsHandlers: AdminHandlers {
   private func moveWithdrawal(to state: WithdrawalState) throws(AdminRequestError) -> Action {
     let move = try context.readBody { fields throws(AdminFailure) in
       MoveWithdrawal(
-        account: .operator, id: try fields.movementID(), state: state, note: try fields.note())
+        account: .operator, id: try fields.movementID(), state: state,
+        note: try fields.note(at: context.catalog.behaviour))
     }
     return context.write(.moveWithdrawal(move)) { reply, w in
       w.field("id", move.id)
@@ -153,7 +154,7 @@ struct FundsHandlers: AdminHandlers {
   /// Releases the claim on the unsent withdrawal `{id, note?}`, so that any connector can claim it.
   func release() throws(AdminRequestError) -> Action {
     let (id, note) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.movementID(), try fields.note())
+      (try fields.movementID(), try fields.note(at: context.catalog.behaviour))
     }
     return context.write(.money(.release(id: id, note: note))) { reply, w in
       w.field("id", id)
@@ -284,6 +285,8 @@ struct FundsHandlers: AdminHandlers {
     withdrawal.writeTransactions(to: &w)
     withdrawal.review.write(to: &w)
     w.field("agreed", withdrawal.approvers.count)
+    w.key("approvers")
+    w.array { w in for user in withdrawal.approvers { w.int(user.value) } }
     w.field("needed", withdrawal.needed)
     w.key("connector")
     if withdrawal.connector == .nobody { w.null() } else { w.int(withdrawal.connector.value) }

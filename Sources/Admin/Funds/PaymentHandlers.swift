@@ -121,7 +121,8 @@ struct PaymentHandlers: AdminHandlers {
       id: try fields.movementID(), isConfirmed: isConfirmed,
       transaction: try fields.word("txId", length), output: try fields.output(),
       replaces: isConfirmed ? "" : try fields.word("replaces", length))
-    let note = try fields.note()
+    // This note may stand for the transaction id, so it stays ASCII.
+    let note = try fields.note(at: Behaviour.first)
     if !isConfirmed, payment.transaction.isEmpty { payment.transaction = note }
     if payment.output == nil, payment.replaces.isEmpty, !isConfirmed || payment.transaction.isEmpty
     {

@@ -37,7 +37,7 @@ struct ReversalHandlers: AdminHandlers {
   /// Clears an open reversal: `{id, note?}` -> `{id, cleared}`.
   func clearReversal() throws(AdminRequestError) -> Action {
     let (id, note) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.movementID(), try fields.note())
+      (try fields.movementID(), try fields.note(at: context.catalog.behaviour))
     }
     return .readState(
       then: { model in

@@ -40,7 +40,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
   /// Removes a deposit from the list without moving funds: `{id, note?}` -> `{id, dismissed}`.
   func dismiss() throws(AdminRequestError) -> Action {
     let (id, reason) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.movementID(), try fields.note())
+      (try fields.movementID(), try fields.note(at: context.catalog.behaviour))
     }
     return .withState { model in
       guard try UntaggedDeposit.queue(model).deposits.contains(where: { $0.id == id }) else {
@@ -49,7 +49,10 @@ struct UntaggedDepositHandlers: AdminHandlers {
       }
       let note = AuditNote(
         subject: .untaggedDeposits, action: UntaggedDeposit.dismissAction,
-        details: "id=\(id) note=\(reason)")
+        details: "id=\(id) note=\(CommandFields.escaped(reason))")
+      guard note.isValid else {
+        return .respond(AdminResponse.error(AdminFailure(400, "note is too long; shorten it")))
+      }
       return context.write(.people(.note(note))) { _, w in
         w.field("id", id)
         w.field("dismissed", true)

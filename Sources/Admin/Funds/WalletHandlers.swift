@@ -72,9 +72,18 @@ struct WalletHandlers: AdminHandlers {
       }
       return (asset, amount, .custody(.reportWallet(holding)))
     }
-    return context.write(.money(command)) { _, w in
-      w.field("asset", asset.name)
-      w.field("amount", decimal: amount, scale: Int(asset.scale))
+    let respond: @Sendable (UInt64) -> Action = { index in
+      .respond(
+        AdminResponse.object(at: index) { w in
+          w.field("asset", asset.name)
+          w.field("amount", decimal: amount, scale: Int(asset.scale))
+        })
+    }
+    return .withState { model in
+      let isDue = try DailyReserve.isDue(asset.id, model, at: context.time)
+      return context.submit(.money(command)) { _, index in
+        isDue ? DailyReserve.record(asset.id, context) { respond(index) } : respond(index)
+      }
     }
   }
 

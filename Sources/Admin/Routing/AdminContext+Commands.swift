@@ -1,7 +1,7 @@
 // AdminContext+Commands: submits admin commands under the caller's identity.
 //
-// Invariant: if the operator sent an authenticator code, the command carries its proof, which
-// `apply` consumes.
+// Invariant: if the operator sent an authenticator code or a passkey's response, the command carries its proof,
+// which `apply` consumes.
 // Not here: building commands (the handlers), authorising them (Engine).
 
 import Gateway
@@ -34,7 +34,12 @@ extension AdminContext {
   ) -> Action {
     proving(command) { command in
       guard let request = self.request(command) else { return Self.tooLong }
-      return .write(request) { self.response($0, fields, proposed) }
+      guard case .user = caller else {
+        return .write(request) { self.response($0, fields, proposed) }
+      }
+      return .submit(request) {
+        challenge(after: $0) ?? .respond(self.response($0, fields, proposed))
+      }
     }
   }
 
@@ -57,25 +62,52 @@ extension AdminContext {
           default: return then(reply, index)
           }
         }
-        return .respond(self.response(outcome, { _, _ in }, proposed))
+        return challenge(after: outcome) ?? .respond(self.response(outcome, { _, _ in }, proposed))
       }
     }
   }
 
-  /// Wraps the command in a second-factor proof if the request carries a code.
+  /// This request as one that the caller's passkey may authorise.
+  var passkeyRequest: PasskeyRequest {
+    PasskeyRequest(request, session: caller.key, party: authenticator?.relyingParty)
+  }
+
+  /// Returns the code in `X-Castle-Code`, or `nil` if there is none.
+  func code() throws(AdminFailure) -> LoginCode? {
+    guard let text = request.browser?.code, !text.isEmpty else { return nil }
+    guard let code = LoginCode(text) else {
+      throw AdminFailure(400, "the code must be a 6-digit authenticator code or a recovery code")
+    }
+    return code
+  }
+
+  /// Wraps the command in a second-factor proof if the request carries a code or a passkey's response.
   private func proving(
     _ command: Command, _ submit: @escaping @Sendable (Command) -> Action
   ) -> Action {
-    guard case .user(let login) = caller, let authenticator, let text = request.browser?.code,
-      !text.isEmpty, !command.skipsProof
-    else { return submit(command) }
-    guard let code = LoginCode(text) else {
-      return .respond(
-        AdminResponse.error(
-          AdminFailure(400, "the code must be a 6-digit authenticator code or a recovery code")))
+    guard case .user(let login) = caller, let authenticator, !command.skipsProof else {
+      return submit(command)
     }
-    return authenticator.prove(code, login, at: time) { proof in
-      submit(.proven(ProvenCommand(proof: proof, command: command)))
+    do throws(AdminFailure) {
+      let code = try code()
+      guard code != nil || passkeyRequest.isSigned else { return submit(command) }
+      return authenticator.prove(code, or: passkeyRequest, login, at: time) { proof in
+        submit(.proven(ProvenCommand(proof: proof, command: command)))
+      }
+    } catch {
+      return .respond(AdminResponse.error(error))
+    }
+  }
+
+  /// Offers the operator's passkeys if the command was rejected because it lacks a second factor.
+  private func challenge(after outcome: WriteOutcome) -> Action? {
+    guard case .reply(.rejected(.proofMissing), _, _) = outcome, case .user(let login) = caller,
+      let vault = authenticator?.vault
+    else { return nil }
+    return .withState { model in
+      let user = model.catalog.directory.user(login.user.id) ?? login.user
+      let error = try PasskeyCheck(passkeyRequest, of: user, model, vault, at: time).missingFactor
+      return .respond(error == .code ? response(outcome, { _, _ in }, { _, _ in }) : error.response)
     }
   }
 

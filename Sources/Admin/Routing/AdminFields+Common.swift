@@ -46,13 +46,29 @@ extension AdminFields {
     return amount
   }
 
-  /// Reads the optional `note`. Joins its words with `-`, because audit values cannot contain
-  /// spaces.
-  mutating func note() throws(AdminFailure) -> String {
-    let note = (try optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
-      .joined(separator: "-")
-    guard isPrintable(note, 0...CommandCodec.Limit.address) else {
-      throw invalid("note", "must be up to 128 characters, all ASCII")
+  /// Reads the optional `note`, with single spaces between its words. Older behaviour versions store only ASCII
+  /// without spaces, so there the words are joined with `-`.
+  mutating func note(at behaviour: UInt32) throws(AdminFailure) -> String {
+    let words = (try optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
+    let limit = CommandCodec.Limit.address
+    guard behaviour >= Behaviour.readableAudit else {
+      let note = words.joined(separator: "-")
+      guard isPrintable(note, 0...limit) else {
+        throw invalid("note", "must be up to \(limit) characters, all ASCII")
+      }
+      return note
+    }
+    let note = words.joined(separator: " ")
+    guard note.utf8.count <= limit else {
+      throw invalid("note", "is \(note.utf8.count) bytes long in UTF-8; shorten it to \(limit)")
+    }
+    // These characters could make the note pose as other text.
+    let isHidden = { (scalar: Unicode.Scalar) in
+      scalar.properties.generalCategory == .control || (0x202A...0x202E).contains(scalar.value)
+        || (0x2066...0x2069).contains(scalar.value)
+    }
+    guard !note.unicodeScalars.contains(where: isHidden) else {
+      throw invalid("note", "must not contain control characters")
     }
     return note
   }

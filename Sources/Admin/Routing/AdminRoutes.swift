@@ -86,6 +86,8 @@ extension AdminRoute {
     route("GET", "customers", [.viewCustomers], CustomerHandlers.listCustomers),
     route("GET", "customers/{account}", [.viewCustomers], CustomerHandlers.showCustomer),
     route("GET", "customers/{account}/orders", [.viewCustomers], CustomerHandlers.listOrders),
+    route("GET", "customers/{account}/trades", [.viewCustomers], CustomerHandlers.listTrades),
+    route("GET", "customers/{account}/payees", [.viewCustomers], CustomerHandlers.listPayees),
     route("GET", "customers/{account}/deposits", [.viewCustomers], CustomerHandlers.listDeposits),
     route(
       "GET", "customers/{account}/withdrawals", [.viewCustomers], CustomerHandlers.listWithdrawals),
@@ -147,6 +149,7 @@ extension AdminRoute {
     route("GET", "custody/reversals", [.viewFunds], ReversalHandlers.listReversals),
     route("POST", "custody/reversals/clear", [.clearReversal], ReversalHandlers.clearReversal),
     route("GET", "reports/fees", [.viewCustomers], ReportHandlers.listFees),
+    route("GET", "reports/finance", [.viewCustomers], FinanceHandlers.showReport),
   ]
 
   private static let users: [AdminRoute] = [
@@ -158,6 +161,10 @@ extension AdminRoute {
       access: .anonymous({ try LoginHandlers.accept($0, $1, at: $2) })),
     route("GET", "whoami", [.viewStatus], UserHandlers.showCaller),
     route("POST", "logout", [.viewStatus], UserHandlers.logout),
+    route("GET", "passkeys", [.manageOwnPasskeys], PasskeyHandlers.list),
+    route("POST", "passkeys/start", [.manageOwnPasskeys], PasskeyHandlers.begin),
+    route("POST", "passkeys", [.manageOwnPasskeys], PasskeyHandlers.add),
+    route("POST", "passkeys/{n}/remove", [.manageOwnPasskeys], PasskeyHandlers.remove),
     route("POST", "tickets", [.viewStatus], TicketHandlers.issue),
     route("POST", "tickets/end", [.viewStatus], TicketHandlers.end),
     route("GET", "people", [.viewCustomers], UserHandlers.listUsers),

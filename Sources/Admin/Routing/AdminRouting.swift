@@ -121,6 +121,14 @@ extension AdminContext {
     .failure(AdminFailure(404, "no such path: \(request.path.prefix(100))"))
   }
 
+  /// The privileges that the caller holds. The admin token cannot approve, because it is not a person.
+  var privileges: [Privilege] {
+    Privilege.allCases.filter { privilege in
+      if case .token = caller, [.decide, .manageOwnPasskeys].contains(privilege) { return false }
+      return (try? require(anyOf: [privilege])) != nil
+    }
+  }
+
   /// Rejects a caller who holds none of the privileges.
   func require(anyOf privileges: [Privilege]) throws(AdminRequestError) {
     switch caller {

@@ -134,8 +134,10 @@ struct AuditSearchHandlers: AdminHandlers {
       record: record, who: names.user(record.user), subject: names.user(note.subject),
       details: names.named(note.details))
     guard !filter.words.isEmpty, !filter.alternatives.contains(note.action) else { return entry }
-    let text = [note.action, entry.details, entry.who ?? "", entry.subject ?? ""]
-      .joined(separator: " ").lowercased()
+    let text = [
+      note.action, AdminContext.unescaped(entry.details[...]), entry.who ?? "", entry.subject ?? "",
+    ]
+    .joined(separator: " ").lowercased()
     return filter.words.allSatisfy { text.contains($0) } ? entry : nil
   }
 }

@@ -100,15 +100,28 @@ struct CustomerHandlers: AdminHandlers {
     }
   }
 
+  /// Lists the saved withdrawal addresses, oldest first. Their labels are personal data and are left out.
+  func listPayees(_ name: String) throws(AdminRequestError) -> Action {
+    let account = try context.account(name).id
+    return .reading { model in
+      AdminResponse.list("payees", try model.payees(account), at: model.appliedIndex) { payee, w in
+        w.field("number", payee.number)
+        w.field("asset", model.catalog.terms(of: payee.asset).name)
+        w.field("network", payee.network)
+        w.field("address", payee.address)
+        w.field("tag", payee.tag)
+        w.field("addedAt", payee.addedAt)
+        w.field("usableFrom", payee.usableFrom)
+      }
+    }
+  }
+
   // MARK: History, newest first. `next` is the `before` value for the next page, or null.
 
   /// Lists the orders of any status on one symbol: `?symbol=S&before=ID&limit=N`.
   func listOrders(_ name: String) throws(AdminRequestError) -> Action {
     let account = try context.account(name).id
-    guard let symbolName = context.queryText("symbol") else {
-      throw .failure(AdminFailure(400, "symbol is missing"))
-    }
-    let symbol = try context.symbol(symbolName).id
+    let symbol = try requiredSymbol().id
     return try page(
       "orders", cursor: { $0.id.value },
       read: { model, before, limit in
@@ -118,6 +131,40 @@ struct CustomerHandlers: AdminHandlers {
         w.key("order")
         OperatorOrderJSON.write(order, catalog, into: &w)
       })
+  }
+
+  /// Lists the trades on one symbol: `?symbol=S&before=ID&limit=N`.
+  func listTrades(_ name: String) throws(AdminRequestError) -> Action {
+    let account = try context.account(name).id
+    let symbol = try requiredSymbol()
+    return try page(
+      "trades", cursor: { $0.id.value },
+      read: { model, before, limit in
+        try model.accountTrades(
+          account, symbol.id, before: before.map { TradeID($0) }, limit: limit)
+      },
+      write: { (trade: AccountTrade, catalog, w) in
+        let (base, quote) = (catalog.baseScale(symbol), catalog.quoteScale(symbol))
+        let fee = catalog.terms(of: trade.commissionAsset)
+        w.field("id", trade.id.value)
+        w.field("orderId", trade.order.value)
+        w.field("symbol", symbol.name)
+        w.field("price", decimal: trade.price, scale: quote)
+        w.field("qty", decimal: trade.quantity, scale: base)
+        w.field("quoteQty", decimal: trade.quoteQuantity, scale: quote)
+        w.field("commission", decimal: trade.commission, scale: fee.scale)
+        w.field("commissionAsset", fee.name)
+        w.field("time", trade.time)
+        w.field("isBuyer", trade.isBuyer)
+        w.field("isMaker", trade.isMaker)
+      })
+  }
+
+  private func requiredSymbol() throws(AdminRequestError) -> SymbolInfo {
+    guard let name = context.queryText("symbol") else {
+      throw .failure(AdminFailure(400, "symbol is missing"))
+    }
+    return try context.symbol(name)
   }
 
   /// Lists the on-chain deposits: `?before=TIME&limit=N`.

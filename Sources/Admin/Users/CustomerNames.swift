@@ -49,7 +49,10 @@ struct CustomerNames {
           name = user(UserID(id))
         }
       }
-      pairs.append(name.flatMap { $0.isEmpty ? nil : "\(halves[0])=\($0)" } ?? String(pair))
+      // `account=all` and `account=new` have their own meanings.
+      pairs.append(
+        name.flatMap { ["", "all", "new"].contains($0) ? nil : "\(halves[0])=\($0)" }
+          ?? String(pair))
     }
     return pairs.joined(separator: " ")
   }

@@ -35,10 +35,9 @@ enum LoginHandlers {
     guard let name = LoginName(typed), password.utf8.count <= PasswordRules.bytesMax else {
       return .respond(UserError.wrong.response)
     }
-    let device = Device(
-      address: request.address.ip?.description ?? "", program: request.browser?.program ?? "")
-    let entry = LoginFlow.Entry(
-      name: name, password: password, code: code, scope: .operator, device: device)
+    var entry = LoginFlow.Entry(
+      name: name, password: password, code: code, scope: .operator, device: Device(of: request))
+    entry.passkey = PasskeyRequest(request, session: .edge, party: authenticator.relyingParty)
     return authenticator.flow.login(entry, at: time) { opened in
       .json {
         $0.object {
@@ -57,10 +56,11 @@ enum LoginHandlers {
     _ request: HTTPRequest, _ authenticator: OperatorAuthenticator, at time: Int64
   ) throws(AdminFailure) -> Action {
     var fields = try AdminFields(parsing: request.body)
-    let sent = OperatorAuthenticator.Acceptance(
+    var sent = OperatorAuthenticator.Acceptance(
       token: try fields.text("token"), password: try fields.text("password"),
       code: try code(&fields), setup: try fields.optionalText("setup"))
     try fields.finish()
+    sent.passkey = PasskeyRequest(request, session: .edge, party: authenticator.relyingParty)
     return authenticator.accept(sent, at: time)
   }
 

@@ -15,18 +15,22 @@ struct ProposalHandlers: AdminHandlers {
   let context: AdminContext
 
   /// Lists the pending proposals as
-  /// `{"proposals": [{number, person, action, details, command, fields, agreed, ends}]}`, oldest
+  /// `{"proposals": [{number, person, action, details, command, fields, previous, agreed, ends}]}`, oldest
   /// first. `fields` holds `{name, value}`, and `current` where the command replaces a different
-  /// value. `details` holds the same fields on one line, and `named` has names instead of ids.
+  /// value. `previous` has these values by name, and also those of fields that the command removes.
+  /// `details` holds the same fields on one line, and `named` has names instead of ids.
   func listProposals() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       do {
         let found = try model.proposals().filter { $0.end > context.time }.map {
-          ($0, try model.record($0.number)?.note, try fields(of: $0.command, model))
+          (
+            $0, try model.record($0.number)?.note, try fields(of: $0.command, model),
+            try Self.replaced(by: $0.command, model)
+          )
         }
         var names = CustomerNames(model, context.authenticator)
         return AdminResponse.list("proposals", found, at: model.appliedIndex) { item, w in
-          Self.write(item.0, item.1, item.2, model.catalog, to: &w)
+          Self.write(item.0, item.1, item.2, previous: item.3, to: &w)
           w.field("named", names.named(item.2.appended(to: "")))
         }
       } catch {
@@ -101,37 +105,21 @@ struct ProposalHandlers: AdminHandlers {
     return UserHandlers.masked(name)
   }
 
-  /// Returns a command that would restore the values that `command` replaces, where these matter to
-  /// an approver.
-  private static func current(_ command: Command, _ catalog: Catalog) -> Command? {
-    switch command {
-    case .money(.setNetwork(var network)):
-      if let old = catalog.network(network.asset, network.name) { return .money(.setNetwork(old)) }
-      // A new asset's shared address replaces that of every other asset on its chain.
-      guard !network.sharedAddress.isEmpty,
-        let sibling = catalog.networks.first(where: { $0.name == network.name })
-      else { return nil }
-      network.sharedAddress = sibling.sharedAddress
-      return .money(.setNetwork(network))
-    case .people(.setPolicy): return .people(.setPolicy(catalog.directory.policy))
-    case .people(.setPerson(let set)):
-      guard case .roles = set.change, let user = catalog.directory.user(set.user) else {
-        return nil
-      }
-      return .people(.setPerson(SetUser(user: user.id, change: .roles(user.roles))))
-    default: return nil
-    }
+  private static func replaced(by command: Command, _ model: ReadModel) throws -> [(
+    name: String, value: String
+  )] {
+    guard let old = try model.restoring(command) else { return [] }
+    return CommandFields.replaced(
+      by: command, restoring: old, assets: model.catalog.assets, symbols: model.catalog.symbols)
   }
 
   private static func write(
-    _ proposal: Proposal, _ note: AuditNote?, _ fields: CommandFields, _ catalog: Catalog,
+    _ proposal: Proposal, _ note: AuditNote?, _ fields: CommandFields,
+    previous: [(name: String, value: String)],
     to w: inout JSONWriter
   ) {
     // The audit record starts with `proposal=N action=NAME`.
     let start = (note?.details ?? "").split(separator: " ").prefix(2)
-    let before = current(proposal.command, catalog).map {
-      CommandFields($0, assets: catalog.assets, symbols: catalog.symbols)
-    }
     w.field("number", proposal.number)
     w.field("person", proposal.user.value)
     w.field("action", note?.action ?? "")
@@ -140,12 +128,19 @@ struct ProposalHandlers: AdminHandlers {
     w.key("fields")
     w.array { w in
       for (name, value) in fields.all {
-        let old = before?.all.first { $0.name == name }?.value
+        let old = previous.first { $0.name == name }?.value
         w.object { w in
           w.field("name", name)
           w.field("value", value)
-          if let old, old != value { w.field("current", old) }
+          if let old { w.field("current", old) }
         }
+      }
+    }
+    w.key("previous")
+    w.object { w in
+      for (name, value) in previous {
+        w.key(dynamic: name)
+        w.string(value)
       }
     }
     w.key("agreed")

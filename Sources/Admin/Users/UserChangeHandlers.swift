@@ -153,14 +153,18 @@ struct UserChangeHandlers: AdminHandlers {
   private func change(_ name: String, _ change: SetUser.Change) throws(AdminRequestError)
     -> Action
   {
-    try set(name, change, try context.readBody { fields throws(AdminFailure) in try fields.note() })
+    try set(
+      name, change,
+      try context.readBody { fields throws(AdminFailure) in
+        try fields.note(at: context.catalog.behaviour)
+      })
   }
 
   /// Sets a user's roles from `{roles, note?}`.
   func setRoles(_ name: String) throws(AdminRequestError) -> Action {
     let (roles, note) = try context.readBody { fields throws(AdminFailure) in
       guard let roles = try Self.roles(&fields) else { throw fields.missing("roles") }
-      return (roles, try fields.note())
+      return (roles, try fields.note(at: context.catalog.behaviour))
     }
     return try set(name, .roles(roles), note)
   }
@@ -172,7 +176,7 @@ struct UserChangeHandlers: AdminHandlers {
       (
         try fields.integer("level", in: 0...Int64(User.levelMax)),
         try fields.expiry(now: context.time),
-        try fields.note()
+        try fields.note(at: context.catalog.behaviour)
       )
     }
     // Round up to whole days.
@@ -183,7 +187,7 @@ struct UserChangeHandlers: AdminHandlers {
   /// Sets whether all of a customer's withdrawals require manual review, from `{watched, note?}`.
   func setWatched(_ name: String) throws(AdminRequestError) -> Action {
     let (isWatched, note) = try context.readBody { fields throws(AdminFailure) in
-      (try fields.flag("watched"), try fields.note())
+      (try fields.flag("watched"), try fields.note(at: context.catalog.behaviour))
     }
     return try set(name, .isWatched(isWatched), note)
   }

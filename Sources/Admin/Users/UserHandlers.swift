@@ -19,15 +19,20 @@ struct UserHandlers: AdminHandlers {
 
   // MARK: Reads
 
-  /// Returns the caller as `{person, name, roles, ends}`, or `{"person": null}` for the admin
-  /// token.
+  /// Returns the caller as `{person, name, roles, ends, privileges}`. The admin token has only `privileges`, and
+  /// a null `person`.
   func showCaller() throws(AdminRequestError) -> Action {
+    let privileges: @Sendable (inout JSONWriter) -> Void = { w in
+      w.key("privileges")
+      w.array { w in for privilege in context.privileges { w.string("\(privilege)") } }
+    }
     guard case .user(let login) = context.caller else {
       return .respond(
         .json { w in
           w.object { w in
             w.key("person")
             w.null()
+            privileges(&w)
           }
         })
     }
@@ -42,6 +47,7 @@ struct UserHandlers: AdminHandlers {
             w.field("name", name ?? "")
             Self.write(login.user.roles, to: &w)
             w.field("ends", login.session.end)
+            privileges(&w)
           }
         })
     }
@@ -229,6 +235,7 @@ struct UserHandlers: AdminHandlers {
     w.field("level", user.level(at: model.stamp))
     w.field("levelEnds", Int64(user.levelEnds) * User.day)
     w.field("factor", user.hasFactor)
+    w.field("passkeys", (try? model.passkeyList(of: user.id).entries.count) ?? 0)
     w.field("watched", user.isWatched)
     w.field("heldUntil", user.heldUntil)
     w.field("factorEnds", user.factorEnds)

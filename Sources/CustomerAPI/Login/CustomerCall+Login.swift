@@ -11,9 +11,7 @@ import Support
 import Wire
 
 extension CustomerCall {
-  var device: Device {
-    Device(address: request.address.ip?.description ?? "", program: headers.program)
-  }
+  var device: Device { Device(of: request) }
 
   /// Logs a customer in and sets the cookies: `{name, password, code?}` ->
   /// `{person, account, csrf, ends}`.
@@ -34,6 +32,7 @@ extension CustomerCall {
       name: name, password: password, code: code, scope: .customer, device: device)
     entry.deviceCookie = api.cookies.device(headers)
     entry.before = api.cookies.token(headers)
+    entry.passkey = passkeyRequest(in: .edge)
     return entry
   }
 
@@ -62,11 +61,27 @@ extension CustomerCall {
     }
   }
 
+  /// Rejects a request whose session has ended. If a lock ended it, `GET me` says so, but only to a browser whose
+  /// device cookie proves an earlier login of that customer.
+  func explainEnd(of session: KeyID) -> Action {
+    guard request.method == "GET", request.path == HTTPRequest.castlePrefix + "me",
+      let cookie = api.cookies.device(headers)
+    else { return UserSteps.fail(.login) }
+    return steps.readState { [self] model in
+      guard let opening = try model.record(session.openingRecord)?.note,
+        let user = model.catalog.directory.user(opening.subject), user.state == .locked,
+        let name = LoginName(try profile(of: user, model).login),
+        DeviceCookie(cookie, for: name, vault) != nil
+      else { throw UserError.login }
+      throw UserError.lockedOut
+    }
+  }
+
   // MARK: Emailed links
 
   /// `{token, password, code?}`: sets the password from an invitation or reset link, and logs in.
   ///
-  /// A user with a second factor must also send a code, so that access to the mailbox alone is not
+  /// A user with a second factor must also prove it, so that access to the mailbox alone is not
   /// enough. This request consumes the code, so the response is `{}` and the user logs in with the
   /// next code.
   func choosePassword() throws(UserError) -> Action {
@@ -93,7 +108,8 @@ extension CustomerCall {
         if let violation = PasswordRules.violation(to: password, of: name) {
           throw UserError.input(violation)
         }
-        let proof = try api.flow.proof(code, of: user, secrets, at: time)
+        let passkeys = try PasskeyCheck(passkeyRequest(in: .edge), of: user, model, vault, at: time)
+        let proof = try api.flow.proof(code, or: passkeys, of: user, secrets, at: time)
         let job = PasswordJob.fresh(password, slot)
         return steps.hash(job) { hash in
           let verifier = PasswordVerifier(job, hash: hash, vault)

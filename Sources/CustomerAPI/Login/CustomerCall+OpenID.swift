@@ -129,11 +129,15 @@ extension CustomerCall {
         let name = LoginName(try profile(of: user, model).login)
       else { throw UserError.openID(.expired) }
       guard user.state != .closed else { throw UserError.openID(.closed) }
-      // A missing code does not count as an attempt.
-      if user.state != .locked, user.needsCode(at: time), code == nil { throw UserError.code }
       var entry = entry(name, "", code)
+      let request = passkeyRequest(in: .edge)
+      let passkeys = try PasskeyCheck(request, of: user, model, vault, at: time)
+      // A missing code does not count as an attempt.
+      if user.state != .locked, user.needsCode(at: time), code == nil, !request.isSigned {
+        throw passkeys.missingFactor
+      }
       entry.identity = IdentityProof(identity: hash, startedAt: startedAt)
-      return api.flow.login(entry, as: user, secrets, in: directory, at: time) {
+      return api.flow.login(entry, as: user, secrets, passkeys, in: directory, at: time) {
         withoutAttempt(loginResponse($0))
       }
     }
@@ -155,7 +159,8 @@ extension CustomerCall {
       guard try vault.link(of: identity, in: model) == nil else { return enter() }
       let name = try newLoginName(identity, startedAt, model)
       let state: User.State = model.catalog.directory.policy.signUp == .open ? .active : .pending
-      let (add, seal) = AddUser.generate(name, .newAccount, state, [], level: 1, vault)
+      let (add, seal) = AddUser.generate(
+        name, .newAccount, state, [], level: 1, language: language, vault)
       let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
       return steps.submit(
         .people(.identity(.signUp(add, new))), as: .edge,

@@ -14,7 +14,7 @@ extension CustomerCall {
   /// The response whether or not an email was sent.
   private static let accepted = Response(status: 202, body: Array("{}".utf8))
 
-  /// Returns `{signUp, mail, openID, notice}`, which the page needs before login.
+  /// Returns `{signUp, mail, openID, passkeySite, notice}`, which the page needs before login.
   func showVenue() -> Action {
     let (policy, notice) = (catalog.directory.policy, catalog.directory.notice)
     return .respond(
@@ -23,6 +23,9 @@ extension CustomerCall {
           $0.field("signUp", "\(policy.signUp)")
           $0.field("mail", api.composer != nil)
           $0.field("openID", optional: provider?.registration.label)
+          $0.field(
+            "passkeySite",
+            optional: catalog.behaviour >= Behaviour.passkeys ? api.relyingParty?.id : nil)
           $0.key("notice")
           guard let notice, time < notice.ends else { return $0.null() }
           notice.write(to: &$0)
@@ -73,9 +76,10 @@ extension CustomerCall {
       throw .input(
         "Omit the field 'password'. You will choose a password after opening the emailed link.")
     }
-    return mail(to: name) { [vault, time] model in
+    return mail(to: name) { [vault, time, language] model in
       vault.user(named: name, in: model.catalog.directory) == nil
-        ? composer.signUp(name, at: model.stamp) : composer.known(name, at: time)
+        ? composer.signUp(name, in: language, at: model.stamp)
+        : composer.known(name, in: language, at: time)
     }
   }
 
@@ -124,12 +128,12 @@ extension CustomerCall {
     level: UInt8, then: @escaping @Sendable (UserID?) -> Action
   ) -> Action {
     let job = PasswordJob.fresh(password, slot)
-    return steps.hash(job) { [steps, vault, catalog] hash in
+    return steps.hash(job) { [steps, vault, catalog, language] hash in
       // During secret rotation, the name may be stored under a hash that `apply` does not check.
       guard vault.user(named: name, in: catalog.directory) == nil else { return then(nil) }
       let verifier = PasswordVerifier(job, hash: hash, vault)
       let (add, _) = AddUser.generate(
-        name, .newAccount, state, [], level: level, password: verifier, vault)
+        name, .newAccount, state, [], level: level, password: verifier, language: language, vault)
       return steps.submit(
         .people(.addPerson(add)), as: .edge, refused: { $0 == .personExists ? then(nil) : nil }
       ) { reply, _ in
@@ -183,7 +187,7 @@ extension CustomerCall {
           guard let user = directory.user(user.id), user.version == proof.version,
             vault.user(named: name, in: directory) == nil
           else { return nil }
-          return composer.address(name, user, at: time)
+          return composer.address(name, user, in: language, at: time)
         }
       }
     }

@@ -11,7 +11,8 @@ struct CustomerActivity {
   private static let actions: Set<String> = [
     "session.open", "session.end", "login.wait", "login.code", "identity.link", "identity.unlink",
     "person.add", "person.name", "person.address", "person.password", "person.factor",
-    "person.factorSetup", "person.factorEnds", "person.codes", "person.profile", "person.state",
+    "person.factorSetup", "person.passkey", "person.factorEnds", "person.codes", "person.profile",
+    "person.state",
     "person.level", "person.hold", "person.link", "key.create", "key.revoke", "payee.add",
     "payee.remove", "account.create", "account.discount", "order.cancel", "withdrawal.request",
     "withdrawal.approved", "withdrawal.rejected", "withdrawal.cancelled", "withdrawal.sent",
@@ -23,7 +24,7 @@ struct CustomerActivity {
     "scope", "proof", "session", "all", "but", "tries", "until", "via", "on", "state", "level",
     "for", "cause", "person", "account", "name", "key", "permissions", "payee", "network",
     "address", "tag", "asset", "amount", "id", "transaction", "output", "symbol", "order", "list",
-    "used",
+    "used", "passkeys",
   ]
 
   /// The number of records that one request reads at most, including hidden ones.

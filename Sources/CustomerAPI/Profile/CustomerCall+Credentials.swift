@@ -1,4 +1,4 @@
-// CustomerCall+Credentials: lets users change their password, second factor (2FA, MFA) and recovery
+// CustomerCall+Credentials: lets users change their password, second factors (2FA, MFA) and recovery
 // codes.
 //
 // Invariants: each change requires fresh authentication and ends all other sessions; a new second
@@ -43,7 +43,10 @@ extension CustomerCall {
     {
       throw .openID(.staleLogin)
     }
-    if needsCode, sent.code == nil { throw .code }
+    let request = passkeyRequest(in: caller.session.id)
+    if needsCode, sent.code == nil, !request.isSigned {
+      return api.flow.requireFactor(of: caller.user.id, request, steps)
+    }
     let needsPassword = (needsPassword || !needsCode) && caller.user.hasPassword
     if needsPassword, sent.password == nil { throw .password }
     guard let slot = api.flow.slots.take(isKnown: true) else { throw .busy }
@@ -52,22 +55,20 @@ extension CustomerCall {
         guard let user = model.catalog.directory.user(caller.user.id),
           user.version == caller.user.version, let secrets = try model.secrets(of: user.id)
         else { throw UserError.outdated }
+        let passkeys = try PasskeyCheck(request, of: user, model, vault, at: time)
         let proceed: @Sendable () -> Action = {
           do throws(UserError) {
             return try then(
-              try api.flow.proof(sent.code, of: user, secrets, at: time), user, secrets)
+              try api.flow.proof(sent.code, or: passkeys, of: user, secrets, at: time), user,
+              secrets)
           } catch {
             guard error == .wrong || error == .used else { return UserSteps.fail(error) }
             return steps.fail(error, in: caller.session.id)
           }
         }
         guard needsPassword else { return proceed() }
-        guard let verifier = PasswordVerifier(stored: secrets.verifier) else {
-          throw UserError.outdated
-        }
-        return steps.hash(PasswordJob(sent.password ?? "", against: verifier, slot)) { hash in
-          verifier.matches(hash, vault) ? proceed() : steps.fail(.wrong, in: caller.session.id)
-        }
+        return try api.flow.compare(
+          sent.password ?? "", secrets, slot, in: caller.session.id, steps, then: proceed)
       }
     }
   }
@@ -116,7 +117,7 @@ extension CustomerCall {
     }
   }
 
-  // MARK: Second factor
+  // MARK: Authenticator app
 
   /// Starts setting up a second factor: `{password, code?}` -> `{secret, uri, qr, setup}`. Nothing
   /// is stored yet: `setup` holds the encrypted secret until the client confirms it with a code.
@@ -181,24 +182,28 @@ extension CustomerCall {
     }
   }
 
-  /// Disables two-factor authentication: `{password, code}` -> `{}`.
+  /// Removes the authenticator app: `{password, code}` -> `{}`. The recovery codes stay only if a passkey does.
   func endFactor(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    guard caller.user.hasFactor else { throw .state }
-    guard !catalog.directory.policy.requiresFactor else { throw .forbidden }
-    return try prove(sent, caller, needsPassword: true) {
-      [self] proof, _, secrets throws(UserError) in
-      var secrets = secrets
-      secrets.factor = []
-      secrets.codes = []
-      return change(.factor(secrets), proof, secrets, caller)
+    return readState(caller) { [self] model, user in
+      guard user.version == caller.user.version else { throw UserError.outdated }
+      guard try model.secrets(of: user.id)?.factor.isEmpty == false else { throw UserError.state }
+      let isLast = try StoredPasskeys(of: user, model, vault, at: time).count == 0
+      if isLast, model.catalog.directory.policy.requiresFactor { throw UserError.lastFactor }
+      return try prove(sent, caller, needsPassword: true) {
+        [self] proof, _, secrets throws(UserError) in
+        var secrets = secrets
+        secrets.factor = []
+        if isLast { secrets.codes = [] }
+        return change(.factor(secrets), proof, secrets, caller)
+      }
     }
   }
 
   /// Replaces the recovery codes with new ones: `{password, code}` -> `{recoveryCodes}`.
   func regenerateRecoveryCodes(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    guard caller.user.hasFactor else { throw .state }
+    guard caller.user.needsCode(at: time) else { throw .state }
     return try prove(sent, caller, needsPassword: true) {
       [self] proof, _, _ throws(UserError) in
       replace(caller, proof) { secrets, codes in
@@ -260,7 +265,8 @@ private struct FactorSetup {
     w.u64(session.value)
     w.u32(proof.version)
     switch proof.factor {
-    case .password:
+    // A setup carries a real proof only at behaviour versions that have no passkeys.
+    case .password, .passkey:
       w.u8(0)
       w.i64(0)
     case .step(let step):

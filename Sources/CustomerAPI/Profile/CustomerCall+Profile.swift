@@ -18,13 +18,15 @@ extension CustomerCall {
   }
 
   /// Returns the logged-in user's profile and session as `{person, account, login, name,
-  /// phishingWord, quote, state, level, heldUntil, factor, codesLeft, factorRequired, hasPassword,
-  /// openID, csrf, ends}`.
+  /// phishingWord, quote, language, state, level, heldUntil, factor, authenticator, passkeys, codesLeft,
+  /// factorRequired, hasPassword, openID, csrf, ends}`.
   func showMe(_ caller: AuthenticatedUser) -> Action {
     read(caller) { [self] model, user in
       let profile = try profile(of: user, model)
       let directory = model.catalog.directory
       let link = try vault.identity(of: user.id, in: model)
+      let hasApp = try model.secrets(of: user.id)?.factor.isEmpty == false
+      let passkeys = try model.passkeyList(of: user.id).entries.count
       return .json {
         $0.object {
           $0.field("person", user.id.value)
@@ -34,10 +36,13 @@ extension CustomerCall {
           $0.field("name", profile.name)
           $0.field("phishingWord", profile.phishingWord)
           $0.field("quote", profile.quote)
+          $0.field("language", api.translations.offered(profile.language))
           $0.field("state", "\(user.state)")
           $0.field("level", user.level(at: time))
           $0.field("heldUntil", user.heldUntil > time ? user.heldUntil : 0)
           $0.field("factor", user.needsCode(at: time))
+          $0.field("authenticator", user.needsCode(at: time) && hasApp)
+          $0.field("passkeys", user.needsCode(at: time) ? passkeys : 0)
           $0.field("factorRequired", directory.policy.requiresFactor)
           $0.field("codesLeft", user.codesLeft.nonzeroBitCount)
           $0.field("hasPassword", user.hasPassword)
@@ -49,16 +54,23 @@ extension CustomerCall {
     }
   }
 
-  /// Updates the profile: `{name?, phishingWord?, quote?}` -> `{}`. Absent fields are unchanged.
+  /// Updates the profile: `{name?, phishingWord?, quote?, language?}` -> `{}`. Absent fields are unchanged.
   func setProfile(_ caller: AuthenticatedUser) throws(UserError) -> Action {
-    let (name, word, quote) = try CustomerFields.read(request.body) { fields throws(UserError) in
+    let (name, word, quote, tag) = try CustomerFields.read(request.body) {
+      fields throws(UserError) in
       (
         try Self.line("name", Profile.nameMax, &fields),
         try Self.line("phishingWord", Profile.phishingWordMax, &fields),
-        try fields.optionalText("quote").map { PlainText.trimmed($0).uppercased() }
+        try fields.optionalText("quote").map { PlainText.trimmed($0).uppercased() },
+        try fields.optionalText("language")
       )
     }
     if let quote, !quote.isEmpty, catalog.asset(named: quote) == nil { throw .unknown("asset") }
+    let language = tag.flatMap(api.translations.match)
+    if tag != nil, language == nil {
+      let offered = api.translations.languages.joined(separator: ", ")
+      throw .input("The field 'language' must be one of \(offered).")
+    }
     return steps.readState { [self] model in
       guard let seal = PersonalDataCipher(try model.secrets(of: caller.user.id), vault),
         let sealed = try model.profile(of: caller.user.id)
@@ -67,6 +79,7 @@ extension CustomerCall {
       if let name { profile.name = name }
       if let word { profile.phishingWord = word }
       if let quote { profile.quote = quote }
+      if let language { profile.language = language }
       guard profile.bytes.count <= Profile.bytesMax else {
         throw UserError.input("The profile is too long.")
       }

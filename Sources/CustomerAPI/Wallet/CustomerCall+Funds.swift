@@ -140,7 +140,8 @@ extension CustomerCall {
     }
     // Using a recovery code puts withdrawals on hold, including this one.
     if case .recovery = sent.code {
-      throw .input("Withdrawals require a 6-digit authenticator code, not a recovery code.")
+      throw .input(
+        "Withdrawals require a passkey or a 6-digit authenticator code, not a recovery code.")
     }
     let account = caller.user.account
     let id =

@@ -3,6 +3,7 @@
 // Customers' orders and routine events, such as login attempts and session use, are not audited.
 // Invariant: details are `name=value` pairs in printable ASCII, without secrets or personal data.
 // From `Behaviour.strictApprovals` on, the details end with any fields that the command's audit text omits.
+// From `Behaviour.readableAudit` on, `old.NAME` follows for each field whose value the command replaces.
 // Not here: each command's text (the +Commands files), its fields (CommandFields), numbering and
 // hashing (AuditLog).
 
@@ -14,11 +15,16 @@ extension Exchange {
   func auditFields(of command: Command) -> CommandFields? {
     guard isAt(Behaviour.strictApprovals) else { return nil }
     let index = command.withdrawalID.flatMap { funds.withdrawals.index(of: $0) }
-    return CommandFields(
+    var fields = CommandFields(
       command, assets: symbols.assets, symbols: symbols.infos,
       withdrawal: index.map { funds.withdrawals.all[$0] },
       reversal: command.reversalID.flatMap { funds.reversals.all[$0] },
       deposit: command.depositID.flatMap { funds.deposits[$0] })
+    guard isAt(Behaviour.readableAudit), let old = try? restoring(command) else { return fields }
+    let replaced = CommandFields.replaced(
+      by: command, restoring: old, assets: symbols.assets, symbols: symbols.infos)
+    for (name, value) in replaced { fields.add("old." + name, value) }
+    return fields
   }
 
   /// Returns the audit note of an accepted command, or `nil` if the command is not recorded.
@@ -60,7 +66,29 @@ extension Exchange {
 
 extension AuditNote {
   /// Returns ` note=...` to append to an audit record's details, or an empty string if `note` is empty.
-  static func reason(_ note: String) -> String { note.isEmpty ? "" : " note=\(note)" }
+  static func reason(_ note: String) -> String {
+    note.isEmpty ? "" : " note=" + CommandFields.escaped(note)
+  }
+}
+
+extension SharedState {
+  /// Rejects an operator's note that is too long or contains control characters.
+  func check(note: String) throws(Rejection) {
+    let limit = CommandCodec.Limit.address
+    let isValid =
+      isAt(Behaviour.readableAudit)
+      ? note.utf8.count <= limit && note.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
+      : Names.isPrintable(note, 0...limit)
+    guard isValid else { throw .invalidDefinition }
+  }
+
+  /// Returns the subject of a review of the account's funds. The customer's own activity list omits these actions.
+  func reviewSubject(_ account: AccountID?) -> UserID {
+    guard isAt(Behaviour.readableAudit), let account, let index = customer(account),
+      accounts.owner(index) >= 0
+    else { return .nobody }
+    return UserTable.id(accounts.owner(index))
+  }
 }
 
 extension SymbolTable {

@@ -36,9 +36,7 @@ extension FundsState {
       return try withdraw(pay, actor, stamp, users, symbols, &shared, &events)
     case .claim(let id): return try claim(id, actor, stamp, users, &shared, &events)
     case .release(let id, let note):
-      guard Names.isPrintable(note, 0...CommandCodec.Limit.address) else {
-        throw .invalidDefinition
-      }
+      try shared.check(note: note)
       return try release(id, stamp, users, &shared, &events)
     case .custody(let command):
       return try apply(custody: command, actor, stamp, &users, symbols, &shared, &events)
@@ -62,8 +60,13 @@ extension FundsState {
         users.owner(of: $0 == .custody ? DepositTag.account(of: report.tag) ?? $0 : $0, shared)
       } ?? .nobody
     case .custody(.reportPayment(let payment)): owner(ofWithdrawal: payment.id, users, shared)
-    case .setNetwork, .setAllowances, .addAddresses, .reportHolding, .clearReversal, .custody:
-      .nobody
+    case .custody(.reviewDeposit(let review)): shared.reviewSubject(deposits[review.id]?.account)
+    case .custody(.screen(let item, _, _)) where item.kind == .deposit:
+      shared.reviewSubject(deposits[item.id]?.account)
+    case .custody(.screen(let item, _, _)):
+      shared.reviewSubject(withdrawals.index(of: item.id).map { withdrawals.all[$0].account })
+    case .clearReversal(let id, _): shared.reviewSubject(reversals.all[id]?.account)
+    case .setNetwork, .setAllowances, .addAddresses, .reportHolding, .custody: .nobody
     }
   }
 
@@ -125,13 +128,15 @@ extension FundsState {
     }
   }
 
-  /// Returns the audit record for a reversal's new status. It has no subject, so the customer does not see it.
-  func auditNote(_ reversal: DepositReversal, _ symbols: borrowing SymbolTable) -> AuditNote {
+  /// Returns the audit record for a reversal's new status.
+  func auditNote(
+    _ reversal: DepositReversal, _ symbols: borrowing SymbolTable, _ shared: borrowing SharedState
+  ) -> AuditNote {
     let details =
       movementText(reversal.account, reversal.asset, reversal.amount, reversal.id, symbols)
       + " status=\(reversal.status) network=\(reversal.network) transaction=\(reversal.transaction)"
     return AuditNote(
-      subject: .nobody,
+      subject: shared.reviewSubject(reversal.account),
       action: reversal.status == .confirmed ? "deposit.reconfirmed" : "deposit.vanished",
       details: String(details.prefix(AuditNote.detailsMax)))
   }

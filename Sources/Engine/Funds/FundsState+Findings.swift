@@ -31,7 +31,7 @@ extension FundsState {
   )
     throws(Rejection) -> Reply
   {
-    guard Names.isPrintable(note, 0...CommandCodec.Limit.address) else { throw .invalidDefinition }
+    try shared.check(note: note)
     guard var finding = custody.finding(network, id), finding.isDismissible else {
       throw .reviewRefused
     }

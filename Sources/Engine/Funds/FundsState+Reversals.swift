@@ -57,7 +57,7 @@ extension FundsState {
       revokeApprovals(of: reversal.account, stamp, &shared, &events)
     }
     store(reversal, &shared)
-    shared.audit.record(auditNote(reversal, symbols), actor, stamp, &shared.writer, &events)
+    shared.audit.record(auditNote(reversal, symbols, shared), actor, stamp, &shared.writer, &events)
     // A chain node that restarts at a lower height also reports fewer confirmations, so that alone stops nothing.
     if shared.isAt(Behaviour.chainCustody), reversal.status == .gone || reversal.status == .changed
     {
@@ -95,7 +95,7 @@ extension FundsState {
     throws(Rejection) -> Reply
   {
     guard shared.isAt(Behaviour.custodyChecks) else { throw .levelRefused }
-    guard Names.isPrintable(note, 0...CommandCodec.Limit.address) else { throw .invalidDefinition }
+    try shared.check(note: note)
     guard var reversal = reversals.all[id] else { throw .reversalUnknown }
     reversal.isCleared = true
     store(reversal, &shared)

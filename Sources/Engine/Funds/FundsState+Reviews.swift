@@ -2,7 +2,7 @@
 //
 // Invariants: a deposit under review stays pending and moves no funds. No report lifts a hold, not even
 // one that drops the deposit. A deposit is credited or returned, never both, and has at most one open
-// return. The audit records of a review have no subject, so the customer does not see them.
+// return. The customer does not see the audit records of a review.
 // Not here: reports and credits (FundsState+Deposits), calling the screening endpoint (Node).
 
 import Schema
@@ -70,8 +70,10 @@ extension FundsState {
     _ shared: inout SharedState, _ events: inout EventBatch
   ) {
     guard deposit.review.state == .held, old?.isHeld != true else { return }
-    let details = depositText(deposit, symbols) + " reason=\(deposit.review.reason)"
-    let note = AuditNote(subject: .nobody, action: "deposit.hold", details: details)
+    let details =
+      depositText(deposit, symbols) + " reason=" + CommandFields.escaped(deposit.review.reason)
+    let note = AuditNote(
+      subject: shared.reviewSubject(deposit.account), action: "deposit.hold", details: details)
     shared.audit.record(note, actor, deposit.updatedAt, &shared.writer, &events)
   }
 
@@ -83,8 +85,8 @@ extension FundsState {
   ) throws(Rejection) -> Reply {
     let limit = CommandCodec.Limit.address
     let isReturn = review.action == .return
-    guard Names.isPrintable(review.note, 0...limit),
-      Names.isPrintable(review.address, isReturn ? 1...limit : 0...0),
+    try shared.check(note: review.note)
+    guard Names.isPrintable(review.address, isReturn ? 1...limit : 0...0),
       Names.isPrintable(review.tag, 0...(isReturn ? limit : 0))
     else { throw .invalidDefinition }
     guard let old = deposits[review.id] else { throw .depositUnknown }

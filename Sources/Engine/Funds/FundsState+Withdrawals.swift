@@ -69,7 +69,9 @@ extension FundsState {
     } else if key != .admin {
       throw .permissionMissing
     }
-    guard Names.isPrintable(move.note, 0...CommandCodec.Limit.address) else {
+    try shared.check(note: move.note)
+    // The note of a sent withdrawal is its transaction id.
+    guard move.state != .sent || Names.isPrintable(move.note, 0...CommandCodec.Limit.address) else {
       throw .invalidDefinition
     }
     guard let index = withdrawals.index(of: move.id) else {

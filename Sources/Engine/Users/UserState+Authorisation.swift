@@ -93,10 +93,16 @@ extension UserState {
       else { throw .proofUsed }
     case .recovery(let number):
       guard number < 8, user.codesLeft >> number & 1 == 1 else { throw .proofUsed }
+    case .passkey(let signed):
+      let list = passkeys[user.id]
+      guard list.entries.contains(where: { $0.number == signed.number }) else {
+        throw .proofOutdated
+      }
+      guard signed.uses == list.uses else { throw .proofUsed }
     }
   }
 
-  /// Marks the proof's authenticator code or recovery code as used. A recovery code also starts a withdrawal hold.
+  /// Marks the proof's code or challenge as used. A recovery code also starts a withdrawal hold.
   mutating func use(
     _ proof: Proof, of index: Int32, renewed: Bool = false, _ stamp: Int64,
     _ shared: inout SharedState, _ events: inout EventBatch
@@ -104,6 +110,7 @@ extension UserState {
     var user = table[index]
     switch proof.factor {
     case .password: return
+    case .passkey(let signed): return passkeys.use(signed, of: user.id, stamp, &shared.writer)
     case .step(let step): user.lastStep = max(step, user.lastStep)
     case .recovery(let number):
       // The command may have replaced the recovery codes.

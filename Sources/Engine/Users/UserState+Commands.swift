@@ -106,7 +106,10 @@ extension UserState {
     case .setCredentials(let set):
       return switch set.change {
       case .password: note("person.password")
-      case .factor(let secrets): note("person.factor", "on=\(!secrets.factor.isEmpty)")
+      case .factor(let secrets):
+        note("person.factor", "on=\(!secrets.factor.isEmpty)" + passkeyCount(of: set.user))
+      case .addPasskey: note("person.passkey", "on=true" + passkeyCount(of: set.user))
+      case .removePasskey: note("person.passkey", "on=false" + passkeyCount(of: set.user))
       case .codes: note("person.codes")
       case .name(_, _, let before): note("person.name", sealed: before)
       }
@@ -156,6 +159,12 @@ extension UserState {
     }
   }
 
+  /// Returns ` passkeys=N` for a user who has passkeys.
+  private func passkeyCount(of user: UserID) -> String {
+    let count = passkeys[user].entries.count
+    return count == 0 ? "" : " passkeys=\(count)"
+  }
+
   private static func until(_ day: UInt16) -> String {
     day == 0 ? "" : " until=\(Int64(day) * Attempt.day)"
   }
@@ -178,6 +187,7 @@ extension Proof.Factor {
     case .password: "password"
     case .step: "code"
     case .recovery: "recovery"
+    case .passkey: "passkey"
     }
   }
 }

@@ -25,7 +25,15 @@ extension UserState {
     }
     try shared.each(rows, RowKind.userSecrets) { _, key, value, hash throws(WireError) in
       guard value.first == 1 else { throw .invalid("row version") }
-      table.secretsHashes[try rowOwner(of: key, RowKind.userSecrets)] = hash
+      guard let (user, number) = try EngineRows.decodePasskeyKey(key) else {
+        table.secretsHashes[try rowOwner(of: key, RowKind.userSecrets)] = hash
+        return
+      }
+      guard table.index(of: user) != nil else { throw .invalid("row of an unknown user") }
+      try passkeys.load(user, number, value, hash: hash)
+    }
+    guard (0..<Int32(table.count)).allSatisfy({ passkeys.isComplete(UserTable.id($0)) }) else {
+      throw WireError.invalid("passkey row")
     }
     try shared.each(rows, RowKind.profile) { _, key, value, hash throws(WireError) in
       guard value.first == 1 else { throw .invalid("row version") }
@@ -76,6 +84,9 @@ extension UserState {
       }
       if identities[user.id] != nil, user.isOperator || user.state == .erased {
         broken.append("\(name) must not have a linked identity")
+      }
+      if !user.hasFactor, !passkeys[user.id].entries.isEmpty {
+        broken.append("\(name) has a passkey but no second factor")
       }
       if let account = shared.customer(user.account) {
         if shared.accounts.links[Int(account)].owner != index

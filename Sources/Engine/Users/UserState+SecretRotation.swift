@@ -26,7 +26,10 @@ extension UserState {
   ) throws(Rejection) -> Reply {
     guard
       reseal.keys.allSatisfy({ $0.sealedSecret.count <= CommandCodec.Limit.sealedSecret }),
-      reseal.logins.allSatisfy({ $0.secrets.isValid && $0.name != .none })
+      reseal.logins.allSatisfy({
+        // A login that has changed since is skipped below, so its passkeys may be gone.
+        $0.secrets.isValid(hasPasskeys: shared.isAt(Behaviour.passkeys)) && $0.name != .none
+      })
     else { throw .invalidDefinition }
     for new in reseal.keys {
       guard var key = shared.accounts.key(new.id), !key.revoked, !key.sealedSecret.isEmpty else {

@@ -2,7 +2,7 @@
 //
 // Invariants: a command is fully validated before anything changes. An account's lock matches its
 // owner's state. A user who cannot log in has no sessions.
-// Not here: authorisation (UserState+Authorisation), logins (UserState+Sessions).
+// Not here: authorisation (UserState+Authorisation), credentials (UserState+Credentials), logins (UserState+Sessions).
 
 import Schema
 import Wire
@@ -92,103 +92,6 @@ extension UserState {
     guard !table[actor.user].roles.isDisjoint(with: roles) else { throw .roleMissing }
   }
 
-  mutating func setCredentials(
-    _ set: SetCredentials, _ actor: Actor, _ stamp: Int64, _ funds: inout FundsState,
-    _ shared: inout SharedState, _ events: inout EventBatch
-  ) throws(Rejection) -> Reply {
-    guard let index = table.index(of: set.user) else { throw .personUnknown }
-    try checkOwn(index, actor)
-    var user = table[index]
-    guard user.state.mayLogIn || user.state == .invited else { throw .personStateRefused }
-    guard set.version == user.version else { throw .proofOutdated }
-    guard !user.isOperator || user.heldUntil <= stamp else { throw .invitationDelayed }
-    try secret.checkCurrent(set.secret)
-    let old = user
-    user.version += 1
-    try use(confirmedStep: set.confirmedStep, &user, stamp, shared)
-    var new = set.change
-    if case .password(let secrets) = new, user.hasFactor, !user.needsCode(at: stamp),
-      !user.isOperator
-    {
-      // The lost second factor has expired, and a password change must not bring it back. Operators
-      // are exempt because they enrol a new factor along with the password.
-      new = .password(UserSecrets(verifier: secrets.verifier, key: secrets.key))
-    }
-    switch new {
-    case .password(let secrets):
-      guard secrets.isValid, !secrets.verifier.isEmpty else { throw .invalidDefinition }
-      if user.needsCode(at: stamp) {
-        // Keep the second factor and the remaining recovery codes.
-        guard !secrets.factor.isEmpty else { throw .invalidDefinition }
-        user.hasPassword = true
-      } else {
-        copyFlags(secrets, &user)
-        begin(factorOf: &user, stamp)
-      }
-      guard !user.isOperator || user.hasFactor else { throw .proofMissing }
-      if user.state == .invited {
-        user.state = .active
-      } else {
-        // A reset by link proves only access to the mailbox, so it blocks withdrawals for longer.
-        hold(&user, for: actor.key == .edge ? 72 : 24, stamp)
-      }
-    case .factor(let secrets):
-      guard secrets.isValid else { throw .invalidDefinition }
-      guard !secrets.factor.isEmpty || !user.isOperator else { throw .proofMissing }
-      copyFlags(secrets, &user)
-      begin(factorOf: &user, stamp)
-      if old.hasFactor || stamp - user.createdAt >= Attempt.day { hold(&user, for: 24, stamp) }
-    case .codes(let secrets):
-      guard secrets.isValid, user.hasFactor, !secrets.factor.isEmpty else {
-        throw .invalidDefinition
-      }
-      copyFlags(secrets, &user)
-    case .name(let name, let profile, _):
-      guard name != .none, profile.count <= UserSecrets.profileMax else {
-        throw .invalidDefinition
-      }
-      guard table.find(name).map({ $0 == index }) ?? true else { throw .personExists }
-      user.name = name
-      hold(&user, for: 72, stamp)
-    }
-    store(new, of: user, at: index, actor, stamp, &funds, &shared, &events)
-    return .done
-  }
-
-  /// Stores validated credentials, and revokes the access obtained with the old ones.
-  private mutating func store(
-    _ new: SetCredentials.Change, of user: User, at index: Int32, _ actor: Actor,
-    _ stamp: Int64, _ funds: inout FundsState, _ shared: inout SharedState,
-    _ events: inout EventBatch
-  ) {
-    let old = table[index]
-    switch new {
-    case .password(let secrets), .factor(let secrets), .codes(let secrets):
-      put(secrets, of: index, &shared)
-    case .name(_, let profile, _): put(profile: profile, of: index, &shared)
-    }
-    change(index, user, &shared, &events)
-    if case .codes = new { return }
-    endSessions(of: index, but: actor.user == index ? actor.key : .edge, &shared, &events)
-    if old.name != user.name { release(name: old.name, stamp, &shared) }
-    if case .password = new, old.state != .invited {
-      secureAccount(
-        of: index, after: actor.key == .edge ? .reset : .password, stamp, &funds, &shared, &events
-      )
-    }
-  }
-
-  /// Marks the code that confirmed a new second factor as used.
-  private func use(
-    confirmedStep step: Int64, _ user: inout User, _ stamp: Int64,
-    _ shared: borrowing SharedState
-  ) throws(Rejection) {
-    guard step != 0 else { return }
-    guard shared.isAt(Behaviour.accountRecovery) else { throw .levelRefused }
-    guard step <= stamp / Self.stepLength + 2 else { throw .proofUsed }
-    user.lastStep = max(user.lastStep, step)
-  }
-
   mutating func setPerson(
     _ set: SetUser, _ actor: Actor, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
@@ -198,9 +101,7 @@ extension UserState {
     let isOwn = actor.user == index
     if !isOwn, actor.user >= 0, !table[actor.user].isOperator { throw .roleMissing }
     guard user.state != .erased else { throw .personStateRefused }
-    guard Names.isPrintable(set.note, 0...CommandCodec.Limit.address) else {
-      throw .invalidDefinition
-    }
+    try shared.check(note: set.note)
     switch set.change {
     case .state(let state):
       // Only admins may change another operator's state. Otherwise any operator could lock out all
@@ -237,7 +138,11 @@ extension UserState {
     case .factorEnds(let ends):
       guard user.hasFactor || !ends else { throw .personStateRefused }
       guard !isOwn || !ends else { throw .roleMissing }
-      user.factorEnds = ends ? stamp + Attempt.day : 0
+      // Neither a cancellation nor another reset may revive factors that have expired.
+      let hasExpired =
+        shared.isAt(Behaviour.passkeys) && user.hasFactor && !user.needsCode(at: stamp)
+      guard ends || !hasExpired else { throw .personStateRefused }
+      user.factorEnds = hasExpired ? stamp : ends ? stamp + Attempt.day : 0
       if ends { hold(&user, for: 24 + 72, stamp) }
     }
     let old = table[index]
@@ -319,6 +224,7 @@ extension UserState {
     shared.writer.delete(EngineRows.profileKey(id), hash: table.profileHashes[Int(index)])
     table.profileHashes[Int(index)] = 0
     identities.remove(id, &shared.writer)
+    passkeys.remove(nil, of: id, &shared.writer)
     funds.removePayees(of: user.account, &shared)
     change(index, user, &shared, &events)
   }
@@ -388,13 +294,6 @@ extension UserState {
     return .done
   }
 
-  /// Completes a change of second factor and cancels any scheduled removal.
-  private func begin(factorOf user: inout User, _ stamp: Int64) {
-    user.factorEnds = 0
-    // Also consume the code that confirmed the new factor.
-    if user.hasFactor { user.lastStep = max(user.lastStep, stamp / Self.stepLength) }
-  }
-
   /// Records that the account's owner has completed a withdrawal, which ends mandatory review.
   mutating func markWithdrawn(
     _ account: AccountID, _ shared: inout SharedState, _ events: inout EventBatch
@@ -412,7 +311,7 @@ extension UserState {
   // MARK: Rows
 
   /// Copies the flags that describe `secrets` into the user's in-memory state.
-  private func copyFlags(_ secrets: UserSecrets, _ user: inout User) {
+  func copyFlags(_ secrets: UserSecrets, _ user: inout User) {
     user.hasPassword = !secrets.verifier.isEmpty
     user.hasFactor = !secrets.factor.isEmpty
     user.codesLeft = UInt8(truncatingIfNeeded: (1 << secrets.codes.count) - 1)
@@ -440,7 +339,7 @@ extension UserState {
       replacing: table.secretsHashes[Int(index)])
   }
 
-  private mutating func put(profile: [UInt8], of index: Int32, _ shared: inout SharedState) {
+  mutating func put(profile: [UInt8], of index: Int32, _ shared: inout SharedState) {
     table.profileHashes[Int(index)] = shared.writer.write(
       EngineRows.profileKey(table[index].id), EngineRows.row(profile: profile),
       replacing: table.profileHashes[Int(index)])

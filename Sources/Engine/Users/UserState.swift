@@ -1,4 +1,4 @@
-// UserState: users, linked identities, sessions, login attempts, proposals, the user policy, the public
+// UserState: users, linked identities, passkeys, sessions, login attempts, proposals, the user policy, the public
 // notice and the current cluster secret.
 //
 // Its methods receive everything else as parameters: `SharedState` for accounts and rows, and
@@ -12,6 +12,7 @@ import Schema
 struct UserState: ~Copyable {
   var table = UserTable()
   var identities = IdentityTable()
+  var passkeys = PasskeyTable()
   var attempts = AttemptTable()
   var proposals = ProposalTable()
   var policy = UserPolicy.standard

@@ -23,6 +23,10 @@ public struct BrowserHeaders: Sendable {
   public var program: String
   /// `X-Castle-Code`: an operator's second-factor code for a command.
   public var code: String?
+  /// `X-Castle-Passkey`: a passkey's response to this request's challenge.
+  public var passkey: String?
+  /// The `Accept-Language` header.
+  public var languages: String?
   /// `X-Castle-Active`: whether the operator has just used the console, as opposed to the console's polling.
   public var isActive = false
 
@@ -126,7 +130,10 @@ package struct SiteCheck: Sendable {
       if let token, !ConstantTime.equal(Array(sent.utf8), Array(token.csrf.utf8)) { throw .csrf }
     }
     guard headers.fetchSite != "cross-site", headers.fetchSite != "same-site" else { throw .csrf }
-    if let origin = headers.origin, !isOwn(origin, headers.host) { throw .csrf }
+    guard let origin = headers.origin, !isOwn(origin, headers.host) else { return }
+    // The exchange's own page under another host name. Reloading it would not help.
+    if let publicURL, headers.fetchSite == "same-origin" { throw .otherAddress(publicURL.origin) }
+    throw .csrf
   }
 
   /// Returns whether `origin` is the exchange's own.

@@ -12,6 +12,7 @@ public struct PublicURL: Hashable, Sendable, CustomStringConvertible {
   public let isSecure: Bool
   /// The `Origin` header form: lower case, without a default port or trailing slash.
   public let origin: String
+  public let host: String
 
   /// Parses `http://host[:port]` or `https://host[:port]`, with an optional trailing slash.
   public init?(_ text: String) {
@@ -28,6 +29,7 @@ public struct PublicURL: Hashable, Sendable, CustomStringConvertible {
       address.port > 0,
       address.host.utf8.allSatisfy({ !"?#@\\\"<>'%".utf8.contains($0) })
     else { return nil }
+    host = address.host
     let all = address.description
     origin =
       scheme + (address.port == defaultPort ? String(all.dropLast(":\(defaultPort)".count)) : all)

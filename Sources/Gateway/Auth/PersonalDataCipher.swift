@@ -54,11 +54,16 @@ public struct Profile: Hashable, Sendable {
   public var phishingWord = ""
   /// The asset in which values are shown; empty for the exchange's default.
   public var quote = ""
+  /// The language of emails; empty for the exchange's default.
+  public var language = ""
 
   public static let nameMax = 60
   public static let phishingWordMax = 30
 
-  public init(login: String) { self.login = login }
+  public init(login: String, language: String = "") {
+    self.login = login
+    self.language = language
+  }
 
   package init(_ bytes: [UInt8]) {
     let fields = SealedFields(bytes)
@@ -66,10 +71,14 @@ public struct Profile: Hashable, Sendable {
     name = fields["name"]
     phishingWord = fields["word"]
     quote = fields["quote"]
+    language = fields["lang"]
   }
 
   package var bytes: [UInt8] {
-    SealedFields.write([("login", login), ("name", name), ("word", phishingWord), ("quote", quote)])
+    SealedFields.write([
+      ("login", login), ("name", name), ("word", phishingWord), ("quote", quote),
+      ("lang", language),
+    ])
   }
 }
 
@@ -90,6 +99,11 @@ public struct Device: Hashable, Sendable {
     self.program = String(
       decoding: program.utf8.filter { (0x20..<0x7F).contains($0) }.prefix(Self.programMax),
       as: UTF8.self)
+  }
+
+  public init(of request: HTTPRequest) {
+    self.init(
+      address: request.address.ip?.description ?? "", program: request.browser?.program ?? "")
   }
 
   package init(_ bytes: [UInt8]) {

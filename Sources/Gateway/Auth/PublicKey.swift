@@ -131,12 +131,7 @@ public struct PublicSignature: Sendable {
 
   /// Returns whether the signature is valid. Do not call this on an event loop.
   public func isValid() -> Bool {
-    guard let key = keys.open(publicKey), let context = EVP_MD_CTX_new() else { return false }
-    defer { EVP_MD_CTX_free(context) }
-    // Ed25519 has a built-in digest.
-    let digest = kind == .rsa ? EVP_sha256() : nil
-    return EVP_DigestVerifyInit(context, nil, digest, nil, key.pointer) == 1
-      && EVP_DigestVerify(context, signature, signature.count, message, message.count) == 1
+    keys.open(publicKey)?.verifies(signature, over: message) ?? false
   }
 }
 
@@ -159,6 +154,22 @@ package final class PublicKeys: Sendable {
 /// A key parsed by libcrypto.
 final class ParsedKey: @unchecked Sendable {  // libcrypto keys are thread-safe
   let pointer: OpaquePointer
+
+  /// Returns whether the signature is valid: Ed25519, or SHA-256 with RSA PKCS#1 or ECDSA.
+  func verifies(_ signature: [UInt8], over message: [UInt8]) -> Bool {
+    guard let context = EVP_MD_CTX_new() else { return false }
+    defer { EVP_MD_CTX_free(context) }
+    // Ed25519 has a built-in digest.
+    let digest = EVP_PKEY_get_base_id(pointer) == EVP_PKEY_ED25519 ? nil : EVP_sha256()
+    if EVP_DigestVerifyInit(context, nil, digest, nil, pointer) == 1,
+      EVP_DigestVerify(context, signature, signature.count, message, message.count) == 1
+    {
+      return true
+    }
+    // TLS on the same thread would otherwise find this error in libcrypto's queue.
+    ERR_clear_error()
+    return false
+  }
 
   init?(_ der: [UInt8]) {
     let key = der.withUnsafeBufferPointer { bytes -> OpaquePointer? in

@@ -101,6 +101,8 @@ extension SetCredentials {
       case .password(let secrets): .password(renewed(secrets))
       case .factor(let secrets): .factor(renewed(secrets))
       case .codes(let secrets): .codes(renewed(secrets))
+      case .addPasskey(let secrets, let new): .addPasskey(renewed(secrets), new)
+      case .removePasskey(let secrets, let number): .removePasskey(renewed(secrets), number: number)
       case .name: preconditionFailure("a name change must read the secret before hashing")
       }
     self.init(user: user, version: version, secret: secret, change: change)
@@ -111,7 +113,7 @@ extension AddUser {
   /// Creates the command that adds a user, and generates the user's encryption key.
   public static func generate(
     _ name: LoginName, _ owner: Owner, _ state: User.State, _ roles: Roles, level: UInt8,
-    password: PasswordVerifier? = nil, _ vault: Vault
+    password: PasswordVerifier? = nil, language: String = "", _ vault: Vault
   ) -> (add: AddUser, seal: PersonalDataCipher) {
     let secret = vault.secrets.named
     let (seal, key) = PersonalDataCipher.generate(vault)
@@ -119,7 +121,7 @@ extension AddUser {
     let add = AddUser(
       owner: owner, state: state, roles: roles, level: level, secret: secret,
       name: vault.hash(of: name), secrets: secrets.renewed(vault) ?? secrets,
-      profile: seal.seal(Profile(login: name.text)))
+      profile: seal.seal(Profile(login: name.text, language: language)))
     return (add, seal)
   }
 }

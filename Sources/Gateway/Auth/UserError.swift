@@ -15,6 +15,15 @@ public enum UserError: Error, Hashable, Sendable {
   /// A withdrawal or address error.
   case funds(FundsRejection)
   case openID(OpenIDError)
+  /// Like `code`, for a user who can also sign this challenge with a passkey.
+  case challenge(PasskeyOptions)
+  case passkey(PasskeyError)
+  /// The policy requires a second factor, and the user has no other one.
+  case lastFactor
+  /// Like `login`, for a session that ended because the account was locked.
+  case lockedOut
+  /// Like `csrf`, for a page that was not opened at this public URL.
+  case otherAddress(String)
   /// Rate limited for this many seconds.
   case wait(Int64)
   case busy, unclear
@@ -49,13 +58,18 @@ extension UserError {
       }
   }
 
-  /// The response, with the body `{"code": ..., "error": message}`.
+  /// The response, with the body `{"code": ..., "error": message}`. A challenge adds `passkey`, and
+  /// `lockedOut` adds `locked`.
   public var response: Response {
     let (status, code, message) = details
     var result = Response.json(status: status, capacity: 160) {
       $0.object {
         $0.field("code", code)
         $0.field("error", message)
+        if self == .lockedOut { $0.field("locked", true) }
+        guard case .challenge(let options) = self else { return }
+        $0.key("passkey")
+        options.write(to: &$0)
       }
     }
     if case .wait(let seconds) = self { result.retryAfter = seconds }
@@ -68,10 +82,16 @@ extension UserError {
     case .input(let message): (400, "input", message)
     case .wrong: (401, "wrong", "The name, password or code is incorrect.")
     case .code: (401, "code", "Enter your authenticator code.")
+    case .challenge: (401, "code", "Use your passkey, or enter your authenticator code.")
+    case .passkey(let error): (400, "passkey", error.message)
+    case .lastFactor:
+      (403, "forbidden", "This exchange requires a second factor. Add another one first.")
     case .password: (401, "password", "Enter your password.")
     case .login: (401, "login", "Log in first.")
+    case .lockedOut: (401, "login", "This account is locked. Contact the exchange.")
     case .locked: (403, "locked", "This account is locked. Contact the exchange.")
     case .csrf: (403, "csrf", "Reload the page and try again.")
+    case .otherAddress(let url): (403, "csrf", "Open the exchange at \(url) to continue.")
     case .forbidden: (403, "forbidden", "You do not have permission to do this.")
     case .factor: (403, "factor", "Enable two-factor authentication first.")
     case .unknown(let noun): (404, "unknown", "There is no such \(noun).")

@@ -43,6 +43,8 @@ public struct Vault: Sendable {
   let names: Codes
   let links: Codes
   let devices: Codes
+  /// Authenticates the challenges that passkeys sign.
+  let challenges: Codes
   /// Encrypts the cookie of an `OpenIDAttempt`.
   let openID: SecretBox
 
@@ -52,6 +54,7 @@ public struct Vault: Sendable {
     names = Codes(secrets, for: "names")
     links = Codes(secrets, for: "links")
     devices = Codes(secrets, for: "devices")
+    challenges = Codes(secrets, for: "challenges")
     openID = SecretBox(secrets, for: "openid")
   }
 }

@@ -25,6 +25,9 @@ public struct GatewaySettings: Sendable {
   public var publicURL: PublicURL?
   /// The names under which customers see networks.
   public var networkNames = NetworkNames()
+  /// The site to which customers' passkeys belong; `nil` if they cannot use any.
+  public var relyingParty: RelyingParty?
+  public var translations = Translations()
 
   public init(
     weightPerMinute: Int = 6000, rawRequestsPer5Minutes: Int = 300_000, addressesMax: Int = 10_000,

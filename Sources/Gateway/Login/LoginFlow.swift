@@ -1,7 +1,7 @@
 // LoginFlow: logs in customers and operators.
 //
 // The steps are: acquire a hashing slot, record the attempt in the log, look up the user, verify
-// the password, verify the code, and open the session. `apply` consumes the code. Recording
+// the password, verify the code or passkey, and open the session. `apply` consumes it. Recording
 // attempts provides brute-force protection: repeated failures cause a temporary lockout.
 // Invariant: an unknown name goes through the same steps and gets the same response as a wrong
 // password.
@@ -34,6 +34,8 @@ public struct LoginFlow: Sendable {
     public var before: SessionToken?
     /// Replaces the password in a login through the OpenID Connect provider.
     public var identity: IdentityProof?
+    /// The request, if a passkey may replace the code.
+    public var passkey: PasskeyRequest?
 
     public init(
       name: LoginName, password: String, code: LoginCode?, scope: SessionScope, device: Device
@@ -77,11 +79,15 @@ public struct LoginFlow: Sendable {
         let verifier = secrets.flatMap { PasswordVerifier(stored: $0.verifier) }
         let job = PasswordJob(entry.password, against: verifier ?? .placeholder, slot)
         let before = Self.previousSession(entry, in: directory)
+        let passkeys = try user.flatMap {
+          try self.passkeys(entry.passkey, of: $0, model, at: time)
+        }
         return steps.hash(job) { hash in
           guard let user, let secrets, let verifier, verifier.matches(hash, vault) else {
             return UserSteps.fail(.wrong)
           }
-          return admit(user, secrets, entry, subject: subject, replaced: before, steps, render)
+          return admit(
+            user, secrets, passkeys, entry, subject: subject, replaced: before, steps, render)
         }
       }
     }
@@ -90,7 +96,8 @@ public struct LoginFlow: Sendable {
   /// Logs in a customer whom the OpenID Connect provider has authenticated. A code shares the lockout of password
   /// logins, so the provider gives no further guesses at it.
   package func login(
-    _ entry: Entry, as user: User, _ secrets: UserSecrets, in directory: Directory,
+    _ entry: Entry, as user: User, _ secrets: UserSecrets, _ passkeys: PasskeyCheck,
+    in directory: Directory,
     at time: Int64, render: @escaping @Sendable (Opened) -> Response
   ) -> Action {
     let steps = UserSteps(time: time)
@@ -101,14 +108,21 @@ public struct LoginFlow: Sendable {
     let before = Self.previousSession(entry, in: directory)
     // Without a code there is no secret to guess, so a stranger's wrong passwords must not block the login.
     guard user.needsCode(at: time) else {
-      return admit(user, secrets, entry, subject: subject, replaced: before, steps, render)
+      return admit(
+        user, secrets, passkeys, entry, subject: subject, replaced: before, steps, render)
     }
     guard let slot = slots.take(isKnown: device != nil) else { return UserSteps.fail(.busy) }
     return steps.book(BookAttempt(subject: subject)) { [entry] in
       withExtendedLifetime(slot) {
-        admit(user, secrets, entry, subject: subject, replaced: before, steps, render)
+        admit(user, secrets, passkeys, entry, subject: subject, replaced: before, steps, render)
       }
     }
+  }
+
+  private func passkeys(
+    _ request: PasskeyRequest?, of user: User, _ model: ReadModel, at time: Int64
+  ) throws -> PasskeyCheck? {
+    try request.map { try PasskeyCheck($0, of: user, model, vault, at: time) }
   }
 
   /// Returns the session that the login replaces, or `.edge`.
@@ -121,14 +135,15 @@ public struct LoginFlow: Sendable {
 
   /// Checks the user's state and second factor, and opens the session.
   private func admit(
-    _ user: User, _ secrets: UserSecrets, _ entry: Entry, subject: ShortHash, replaced: KeyID,
+    _ user: User, _ secrets: UserSecrets, _ passkeys: PasskeyCheck?, _ entry: Entry,
+    subject: ShortHash, replaced: KeyID,
     _ steps: UserSteps, _ render: @escaping @Sendable (Opened) -> Response
   ) -> Action {
     guard user.state == .active || user.state == .pending else {
       return UserSteps.fail(user.state == .locked ? .locked : .wrong)
     }
     do throws(UserError) {
-      let proof = try proof(entry.code, of: user, secrets, at: steps.time)
+      let proof = try proof(entry.code, or: passkeys, of: user, secrets, at: steps.time)
       return open(
         user, secrets, proof, entry, subject: subject, replaced: replaced, steps, render)
     } catch {
@@ -143,15 +158,18 @@ public struct LoginFlow: Sendable {
 
   /// Verifies the second factor, if the user has one, and returns the proof.
   ///
-  /// - Throws: `.code` if a code is missing, `.wrong` if it is incorrect, `.used` if it was used.
+  /// - Throws: `.code` or `.challenge` if it is missing, `.wrong` if it is incorrect, `.used` if it was used.
   public func proof(
-    _ code: LoginCode?, of user: User, _ secrets: UserSecrets, at time: Int64
+    _ code: LoginCode?, or passkeys: PasskeyCheck? = nil, of user: User, _ secrets: UserSecrets,
+    at time: Int64
   ) throws(UserError) -> Proof {
     guard user.needsCode(at: time) else {
       return Proof(version: user.version, factor: .password)
     }
     switch code {
-    case nil: throw .code
+    case nil:
+      guard let passkeys else { throw .code }
+      return try passkeys.proof()
     case .digits(let digits):
       guard let secret = vault.personalData.open(secrets.factor),
         let step = TOTP(secret: secret).step(of: digits, at: time)
@@ -164,6 +182,27 @@ public struct LoginFlow: Sendable {
       }
       guard user.codesLeft >> index & 1 == 1 else { throw .used }
       return Proof(version: user.version, factor: .recovery(index))
+    }
+  }
+
+  /// Rejects a request that lacks a second factor, with a challenge if the user has a passkey. This does not count
+  /// as an attempt.
+  public func requireFactor(of id: UserID, _ request: PasskeyRequest, _ steps: UserSteps) -> Action
+  {
+    steps.readState { [vault] model in
+      guard let user = model.catalog.directory.user(id) else { throw UserError.login }
+      throw try PasskeyCheck(request, of: user, model, vault, at: steps.time).missingFactor
+    }
+  }
+
+  /// Continues with `then` if a logged-in user has entered their password.
+  package func compare(
+    _ password: String, _ secrets: UserSecrets, _ slot: LoginSlot, in session: KeyID,
+    _ steps: UserSteps, then: @escaping @Sendable () -> Action
+  ) throws(UserError) -> Action {
+    guard let verifier = PasswordVerifier(stored: secrets.verifier) else { throw .outdated }
+    return steps.hash(PasswordJob(password, against: verifier, slot)) { [vault] hash in
+      verifier.matches(hash, vault) ? then() : steps.fail(.wrong, in: session)
     }
   }
 

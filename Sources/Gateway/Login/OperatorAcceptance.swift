@@ -18,6 +18,8 @@ extension OperatorAuthenticator {
     public var code: LoginCode?
     /// The `setup` value from the first response, which `code` confirms.
     public var setup: String?
+    /// The request, if a passkey may replace the code of a password reset.
+    public var passkey: PasskeyRequest?
 
     public init(token: String, password: String, code: LoginCode?, setup: String?) {
       self.token = token
@@ -58,10 +60,15 @@ extension OperatorAuthenticator {
         user: user, secrets: secrets, name: name, slot: slot,
         behaviour: try model.settings().behaviour)
       if user.needsCode(at: time) {
-        guard let code = sent.code else { throw UserError.code }
+        let passkeys = try sent.passkey.map {
+          try PasskeyCheck($0, of: user, model, vault, at: time)
+        }
+        guard sent.code != nil || sent.passkey?.isSigned == true else {
+          throw passkeys?.missingFactor ?? .code
+        }
         return steps.book(BookAttempt(subject: link.subject.ofOperator)) {
           do throws(UserError) {
-            let proof = try flow.proof(code, of: user, secrets, at: time)
+            let proof = try flow.proof(sent.code, or: passkeys, of: user, secrets, at: time)
             return choose(sent.password, applicant, proof, steps)
           } catch {
             return UserSteps.fail(error == .wrong ? .wrongCode : error)

@@ -1,4 +1,4 @@
-// OperatorAuthenticator: authenticates operators on the admin port by bearer token and second-factor code.
+// OperatorAuthenticator: authenticates operators on the admin port by bearer token and second factor.
 //
 // Not here: routes (Admin), role permissions (Schema's Privilege).
 
@@ -21,6 +21,8 @@ public struct OperatorAuthenticator: Sendable {
   public let site: String
   /// Composes emails; `nil` without a mail server.
   public var composer: MailComposer?
+  /// The site to which operators' passkeys belong; `nil` if they cannot use any.
+  public var relyingParty: RelyingParty?
 
   public var vault: Vault { flow.vault }
 
@@ -45,22 +47,30 @@ public struct OperatorAuthenticator: Sendable {
     return .submit(login.session.id.use(at: time)) { _ in .barrier }
   }
 
-  /// Records an attempt, verifies the code, and continues with a single-use proof.
+  /// Records an attempt, verifies the code or else the request's passkey, and continues with a single-use proof.
+  ///
+  /// - Parameter password: the password to verify as well, for a change of credentials.
   public func prove(
-    _ code: LoginCode, _ login: OperatorLogin, at time: Int64,
-    then: @escaping @Sendable (Proof) -> Action
+    _ code: LoginCode?, or request: PasskeyRequest, password: String? = nil, _ login: OperatorLogin,
+    at time: Int64, then: @escaping @Sendable (Proof) -> Action
   ) -> Action {
-    let steps = UserSteps(time: time)
-    return steps.book(BookAttempt(session: login.session.id)) { [flow] in
+    let (steps, session) = (UserSteps(time: time), login.session.id)
+    return steps.book(BookAttempt(session: session)) { [flow] in
       steps.readState { model in
         guard let user = model.catalog.directory.user(login.user.id),
           let secrets = try model.secrets(of: user.id)
         else { throw UserError.login }
-        do throws(UserError) {
-          return then(try flow.proof(code, of: user, secrets, at: time))
-        } catch {
-          return steps.fail(error == .wrong ? .wrongCode : error, in: login.session.id)
+        let passkeys = try PasskeyCheck(request, of: user, model, flow.vault, at: time)
+        let proceed: @Sendable () -> Action = {
+          do throws(UserError) {
+            return then(try flow.proof(code, or: passkeys, of: user, secrets, at: time))
+          } catch {
+            return steps.fail(error == .wrong && code != nil ? .wrongCode : error, in: session)
+          }
         }
+        guard let password else { return proceed() }
+        guard let slot = flow.slots.take(isKnown: true) else { throw UserError.busy }
+        return try flow.compare(password, secrets, slot, in: session, steps, then: proceed)
       }
     }
   }

@@ -1,19 +1,20 @@
 // Mail: an email to one recipient, and its wire format (RFC 5322).
 //
 // Invariant: the only user input in the headers is the address, which `LoginName.isMailAddress` has
-// validated.
+// validated. A subject cannot start another header.
 // Not here: the contents (MailComposer), sending (Node).
 
 import Schema
 import Support
 import Wire
 
-/// A plain-text email.
+/// An email.
 public struct Mail: Hashable, Sendable {
   public var to: String
-  /// The subject line: ASCII, without line breaks.
   public var subject: String
   public var text: String
+  /// The HTML version of `text`, if there is one.
+  public var html: String?
   /// The number of the audit record that this email reports; `nil` for an email that a user
   /// requested.
   public var record: UInt64?
@@ -35,24 +36,58 @@ public struct Mail: Hashable, Sendable {
   public func message(from sender: String, name: String, at time: Int64) -> [UInt8] {
     let domain = sender.split(separator: "@").last ?? "castle"
     var lines = [
-      "From: \(sender)", "To: \(to)", "Subject: \(subject)",
+      "From: \(sender)", "To: \(to)", "Subject: \(Self.header(subject))",
       "Date: \(CivilTime.header(time).replacing("GMT", with: "+0000"))",
       "Message-ID: <\(name)@\(domain)>", "Auto-Submitted: auto-generated", "MIME-Version: 1.0",
-      "Content-Type: text/plain; charset=utf-8",
     ]
-    if text.utf8.allSatisfy({ $0 < 0x80 }) {
-      lines += ["Content-Transfer-Encoding: 7bit", ""]
-      lines += text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+    if let html {
+      // The hash keeps the boundary out of the text.
+      let boundary = "=_" + Hex.encode(SHA256.of(text.utf8).prefix(12))
+      lines += [
+        "Content-Type: multipart/alternative; boundary=\"\(boundary)\"", "", "--\(boundary)",
+      ]
+      lines += Self.part(text, type: "plain") + ["--\(boundary)"]
+      lines += Self.part(html, type: "html") + ["--\(boundary)--"]
     } else {
-      lines += ["Content-Transfer-Encoding: base64", ""]
-      let code = Array(Base64.encode(Array(text.utf8)).utf8)
-      lines += stride(from: 0, to: code.count, by: Self.codePerLine).map {
-        String(decoding: code[$0..<min($0 + Self.codePerLine, code.count)], as: UTF8.self)
-      }
+      lines += Self.part(text, type: "plain")
     }
     return Array((lines.joined(separator: "\r\n") + "\r\n").utf8)
   }
 
+  /// Returns the content headers and the lines of one body.
+  private static func part(_ text: String, type: String) -> [String] {
+    let head = "Content-Type: text/\(type); charset=utf-8"
+    let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+    if lines.allSatisfy({ isPlain($0) && $0.utf8.count <= lineMax }) {
+      return [head, "Content-Transfer-Encoding: 7bit", ""] + lines
+    }
+    let code = Array(Base64.encode(Array(text.utf8)).utf8)
+    return [head, "Content-Transfer-Encoding: base64", ""]
+      + stride(from: 0, to: code.count, by: codePerLine).map {
+        String(decoding: code[$0..<min($0 + codePerLine, code.count)], as: UTF8.self)
+      }
+  }
+
+  /// Returns a header's value, as encoded words (RFC 2047) unless it is plain ASCII.
+  private static func header(_ text: String) -> String {
+    guard !isPlain(text) || text.contains("=?") || text.utf8.count > 200 else { return text }
+    var words: [[UInt8]] = [[]]
+    for scalar in text.unicodeScalars {
+      let bytes = scalar.properties.generalCategory == .control ? [0x20] : Array(scalar.utf8)
+      if words[words.count - 1].count + bytes.count > bytesPerWord { words.append([]) }
+      words[words.count - 1] += bytes
+    }
+    return words.map { "=?utf-8?B?\(Base64.encode($0))?=" }.joined(separator: "\r\n ")
+  }
+
+  private static func isPlain(_ text: String) -> Bool {
+    text.utf8.allSatisfy { (0x20..<0x7F).contains($0) }
+  }
+
+  /// The longest line (RFC 5322, 2.1.1).
+  private static let lineMax = 998
   /// The longest line of Base64 (RFC 2045, 6.8).
   private static let codePerLine = 76
+  /// The bytes of an encoded word that keep the first line of a subject within 76 characters.
+  private static let bytesPerWord = 39
 }

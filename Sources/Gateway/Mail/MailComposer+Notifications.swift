@@ -23,37 +23,49 @@ extension MailComposer {
       let sealed = try model.profile(of: user.id)
     else { return [] }
     let (profile, device) = (seal.profile(sealed), seal.device(record.note.sealed))
-    guard let event = Self.event(record.note, device) else { return [] }
-    var text = "\(event).\n\n\(destination(record.note))"
-    text += "When: \(CivilTime.text(record.stamp)) UTC\n"
+    guard let key = Self.event(record.note, device) else { return [] }
+    let messages = translations.messages(in: profile.language)
+    var details = Self.details(of: record.note)
+    details["amount"] = details["amount"]?.replacing(".", with: messages.text("mail.decimalMark"))
+    let event = messages.text(key, details)
+    var facts = destination(record.note, messages) + [Self.when(record.stamp, messages)]
     if !device.address.isEmpty {
-      text += "From: \(device.address), using \"\(Self.unlinked(device.program))\"\n"
+      let values = ["address": device.address, "browser": Self.unlinked(device.program)]
+      facts.append(messages.text("mail.from", values))
     }
+    var body: [MailParagraph] = [.text("\(event)."), .text(facts.joined(separator: "\n"))]
     if user.state == .active || user.state == .pending {
-      text += """
-
-        If this was not you, lock your account here (no login required):
-
-        \(address(of: Link(.freeze, for: user, at: time)))
-        """
+      body += [
+        .text(messages.text("mail.lock")), .link(address(of: Link(.freeze, for: user, at: time))),
+      ]
     }
     return [profile.login, device.formerLogin].compactMap { LoginName($0) }
-      .filter(\.isMailAddress).map {
-        var mail = compose(
-          to: $0.text, word: profile.phishingWord, event, record: record.number, end: .max, text)
-        mail.user = user.id
-        return mail
-      }
+      .filter(\.isMailAddress).map { notification(record, to: $0, user, profile, event, body) }
+  }
+
+  private func notification(
+    _ record: AuditRecord, to name: LoginName, _ user: User, _ profile: Profile, _ subject: String,
+    _ body: [MailParagraph]
+  ) -> Mail {
+    var mail = compose(to: profile, subject, body, end: .max)
+    (mail.to, mail.record, mail.user) = (name.text, record.number, user.id)
+    return mail
+  }
+
+  private static func when(_ stamp: Int64, _ messages: Translations.Messages) -> String {
+    let parts = CivilTime.text(stamp).split { $0 == "-" || $0 == " " }.map(String.init)
+    let names = ["year", "month", "day", "time"]
+    return messages.text("mail.when", Dictionary(uniqueKeysWithValues: zip(names, parts)))
   }
 
   /// Returns the lines that show where a new payee or a withdrawal sends money, so that the owner can recognise it.
-  private func destination(_ note: AuditNote) -> String {
-    guard note.action == "payee.add" || note.action == "withdrawal.request" else { return "" }
+  private func destination(_ note: AuditNote, _ messages: Translations.Messages) -> [String] {
+    guard note.action == "payee.add" || note.action == "withdrawal.request" else { return [] }
     var details = Self.details(of: note)
     details["network"] = details["network"].map { networkNames[$0] }
-    return [("Network", "network"), ("Address", "address"), ("Tag", "tag")].compactMap {
-      title, name in details[name].map { "\(title): \(Self.defanged($0))\n" }
-    }.joined()
+    return [("mail.toNetwork", "network"), ("mail.toAddress", "address"), ("mail.toTag", "tag")]
+      .compactMap { key, name in details[name].map { messages.text(key, [name: Self.defanged($0)]) }
+      }
   }
 
   /// Breaks up URLs and host names. On a network without an address pattern, a thief could enter a
@@ -95,11 +107,9 @@ extension MailComposer {
         else { return nil }
         let profile = seal.profile(sealed)
         guard let name = LoginName(profile.login), name.isMailAddress else { return nil }
-        var mail = compose(
-          to: name.text, word: profile.phishingWord, event, record: record.number, end: .max,
-          "\(event).\n\nWhen: \(CivilTime.text(record.stamp)) UTC\nCommand: \(verb)\n")
-        mail.user = user.id
-        return mail
+        let facts = "When: \(CivilTime.text(record.stamp)) UTC\nCommand: \(verb)"
+        return notification(
+          record, to: name, user, profile, event, [.text("\(event)."), .text(facts)])
       }
   }
 
@@ -151,58 +161,41 @@ extension MailComposer {
       }, uniquingKeysWith: { first, _ in first })
   }
 
-  /// Returns the subject line for the user, or `nil` if the event appears only on the web page.
+  /// Returns the message key of the subject line, or `nil` if the event appears only on the web page.
   private static func event(_ note: AuditNote, _ device: Device) -> String? {
     let details = details(of: note)
-    let sum = [details["amount"], details["asset"]].compactMap { $0 }.joined(separator: " ")
+    let isOn = details["on"] == "true"
     switch note.action {
     case "session.open":
-      if details["proof"] == "recovery" { return "A recovery code was used to log in" }
-      return device.isNew ? "Login from a new device" : nil
+      if details["proof"] == "recovery" { return "mail.recoveryCode" }
+      return device.isNew ? "mail.newDevice" : nil
     case "person.state": return states[details["state"] ?? ""]
-    case "person.factor":
-      return details["on"] == "true"
-        ? "Two-factor authentication was enabled or moved to a new device"
-        : "Two-factor authentication was disabled"
-    case "person.factorEnds":
-      return details["on"] == "true" ? "Two-factor authentication will be reset in 24 hours" : nil
-    case "person.link":
-      return details["from"] == nil
-        ? nil
-        : "An operator issued a password reset link that becomes valid in 24 hours"
-    case "login.code" where details["via"] != nil:
-      return "A login attempt through your sign-in provider used a wrong code"
-    case "identity.unlink" where details["cause"] != nil:
-      return "Your sign-in provider was unlinked to protect your account"
-    case "key.revoke" where details["cause"] != nil:
-      return "An API key that could withdraw was revoked to protect your account"
-    case "payee.remove" where details["cause"] != nil:
-      return "A recently added withdrawal address was removed to protect your account"
-    case "deposit.book", "deposit.credited": return "A deposit of \(sum) was credited"
-    case "withdrawal.book", "withdrawal.request": return "A withdrawal of \(sum) was requested"
+    case "person.factor" where !isOn && details["passkeys"] != nil: return "mail.appRemoved"
+    case "person.factor": return isOn ? "mail.factorOn" : "mail.factorOff"
+    case "person.passkey": return isOn ? "mail.passkeyAdded" : "mail.passkeyRemoved"
+    case "person.factorEnds": return isOn ? "mail.factorReset" : nil
+    case "person.link": return details["from"] == nil ? nil : "mail.resetLink"
+    case "login.code" where details["via"] != nil: return "mail.providerCode"
+    case "identity.unlink" where details["cause"] != nil: return "mail.providerRemoved"
+    case "key.revoke" where details["cause"] != nil: return "mail.keyRemoved"
+    case "payee.remove" where details["cause"] != nil: return "mail.payeeRemoved"
     default: return events[note.action]
     }
   }
 
   private static let states = [
-    "active": "Your account is active", "locked": "Your account was locked",
-    "closed": "Your account was closed",
+    "active": "mail.active", "locked": "mail.locked", "closed": "mail.closed",
   ]
 
   private static let events = [
-    "login.wait": "Several attempts to log in to your account failed",
-    "login.code": "A login attempt used your correct password but a wrong code",
-    "person.password": "Your password was changed",
-    "person.codes": "Your recovery codes were replaced",
-    "person.address": "A change of your login email address was requested",
-    "person.name": "Your login email address was changed",
-    "person.level": "Your verification level was changed",
-    "identity.link": "A sign-in provider was linked to your account",
-    "identity.unlink": "Your sign-in provider was unlinked",
-    "key.create": "An API key was created",
-    "payee.add": "A withdrawal address was added",
-    "withdrawal.sent": "A withdrawal was sent",
-    "withdrawal.failed": "A withdrawal failed and the funds were returned",
-    "withdrawal.rejected": "A withdrawal was rejected and the funds were returned",
+    "login.wait": "mail.failedLogins", "login.code": "mail.wrongCode",
+    "person.password": "mail.passwordChanged", "person.codes": "mail.codesReplaced",
+    "person.address": "mail.addressRequested", "person.name": "mail.addressChanged",
+    "person.level": "mail.levelChanged", "identity.link": "mail.providerLinked",
+    "identity.unlink": "mail.providerUnlinked", "key.create": "mail.keyCreated",
+    "payee.add": "mail.payeeAdded", "deposit.book": "mail.deposit",
+    "deposit.credited": "mail.deposit", "withdrawal.book": "mail.withdrawal",
+    "withdrawal.request": "mail.withdrawal", "withdrawal.sent": "mail.withdrawalSent",
+    "withdrawal.failed": "mail.withdrawalFailed", "withdrawal.rejected": "mail.withdrawalRejected",
   ]
 }

@@ -14,14 +14,17 @@ public struct MailComposer: Sendable {
   public let site: PublicURL
   let vault: Vault
   let networkNames: NetworkNames
+  let translations: Translations
+  public var style = MailStyle()
 
   public init(
-    venue: String, site: PublicURL, vault: Vault, networkNames: NetworkNames = NetworkNames()
+    venue: String, site: PublicURL, vault: Vault, translations: Translations,
+    networkNames: NetworkNames = NetworkNames()
   ) {
-    // The name appears in subject lines, so keep only printable ASCII.
-    self.venue = String(venue.unicodeScalars.filter { (0x20..<0x7F).contains($0.value) })
+    self.venue = venue
     self.site = site
     self.vault = vault
+    self.translations = translations
     self.networkNames = networkNames
   }
 
@@ -30,94 +33,73 @@ public struct MailComposer: Sendable {
   }
 
   /// Returns the sign-up email for a new address.
-  public func signUp(_ name: LoginName, at time: Int64) -> Mail {
+  public func signUp(_ name: LoginName, in language: String, at time: Int64) -> Mail {
     let link = Link(.signUp, named: name, at: time)
-    return compose(
-      to: name.text, "Open your account", end: link.end,
-      """
-      We received a request to open an account at \(venue) with this email address.
-      To continue, choose a password within 24 hours:
-
-      \(address(of: link))
-
-      If you did not request this, ignore this email. No account will be opened.
-      """)
+    return request("mail.signUp", to: Profile(login: name.text, language: language), link)
   }
 
   /// Returns the sign-up email for an address that already has an account.
-  public func known(_ name: LoginName, at time: Int64) -> Mail {
-    compose(
-      to: name.text, "You already have an account", end: time + Link.Purpose.signUp.life,
-      """
-      We received a request to open an account at \(venue) with this email address.
-      You already have an account. Log in or reset your password here:
-
-      \(site.origin)/
-
-      If you did not request this, ignore this email. Nothing has changed.
-      """)
+  public func known(_ name: LoginName, in language: String, at time: Int64) -> Mail {
+    request(
+      "mail.known", to: Profile(login: name.text, language: language), "\(site.origin)/",
+      end: time + Link.Purpose.signUp.life)
   }
 
   /// Returns the password reset email.
   public func password(_ profile: Profile, _ user: User, at time: Int64) -> Mail {
-    let link = Link(.password, for: user, at: time)
-    return compose(
-      to: profile.login, word: profile.phishingWord, "Reset your password", end: link.end,
-      """
-      We received a request to reset your password at \(venue).
-      Use this link within 30 minutes. With two-factor authentication, you also need a code:
-
-      \(address(of: link))
-
-      If you did not request this, ignore this email. Your password will not change.
-      """)
+    request("mail.password", to: profile, Link(.password, for: user, at: time))
   }
 
   /// Returns the email that confirms a new login address.
-  public func address(
-    _ name: LoginName, _ user: User, at time: Int64
-  ) -> Mail {
+  public func address(_ name: LoginName, _ user: User, in language: String, at time: Int64) -> Mail
+  {
     // Omit the anti-phishing word, because the address may belong to someone else.
     let link = Link(.address, for: user, named: name, at: time)
-    return compose(
-      to: name.text, "Confirm your email address", end: link.end,
-      """
-      We received a request to use this email address to log in to \(venue).
-      Confirm it within 30 minutes:
-
-      \(address(of: link))
-
-      If you did not request this, ignore this email.
-      """)
+    return request("mail.address", to: Profile(login: name.text, language: language), link)
   }
 
   /// Returns the email for a customer invited by an operator.
   public func invitation(_ profile: Profile, _ user: User, at time: Int64) -> Mail {
-    let link = Link(.invitation, for: user, at: time)
-    return compose(
-      to: profile.login, "Set up your account", end: link.end,
-      """
-      You have been invited to \(venue). Choose a password within three days:
-
-      \(address(of: link))
-      """)
+    request("mail.invitation", to: profile, Link(.invitation, for: user, at: time))
   }
 
   /// Returns a test email for checking delivery.
   public func test(_ name: LoginName, at time: Int64) -> Mail {
     compose(
-      to: name.text, "Test email", end: time + 600_000_000,
-      "An operator of \(venue) sent this message to test email delivery.")
+      to: Profile(login: name.text, language: Translations.english), "Test email",
+      [.text("An operator of \(venue) sent this message to test email delivery.")],
+      end: time + 600_000_000)
   }
 
-  /// Composes an email. `word` is the recipient's anti-phishing word.
-  func compose(
-    to address: String, word: String = "", _ subject: String, record: UInt64? = nil, end: Int64,
-    _ text: String
-  ) -> Mail {
-    Mail(
-      to: address, subject: "\(venue): \(subject)",
-      text: (word.isEmpty ? "" : "Your anti-phishing word: \(word)\n\n") + text,
-      record: record, end: end)
+  private func request(_ key: String, to profile: Profile, _ link: Link) -> Mail {
+    request(key, to: profile, address(of: link), end: link.end)
+  }
+
+  /// Composes the email whose messages start with `key`, around one link.
+  private func request(_ key: String, to profile: Profile, _ link: String, end: Int64) -> Mail {
+    let messages = translations.messages(in: profile.language)
+    let (text, ignore) = (
+      messages.text(key + ".text", ["name": venue]), messages.text(key + ".ignore")
+    )
+    return compose(
+      to: profile, messages.text(key + ".subject"), [.text(text), .link(link), .text(ignore)],
+      end: end)
+  }
+
+  /// Adds the anti-phishing word, the footer and the branding.
+  func compose(to profile: Profile, _ subject: String, _ body: [MailParagraph], end: Int64) -> Mail
+  {
+    let messages = translations.messages(in: profile.language)
+    var all = body
+    if !profile.phishingWord.isEmpty {
+      all.insert(.text(messages.text("mail.word", ["word": profile.phishingWord])), at: 0)
+    }
+    if let url = style.supportURL { all.append(.text(messages.text("mail.support", ["url": url]))) }
+    var mail = Mail(
+      to: profile.login, subject: "\(venue): \(subject)",
+      text: all.map(\.plain).joined(separator: "\n\n"), end: end)
+    mail.html = style.html(
+      all, venue: venue, site: site, language: translations.offered(profile.language))
+    return mail
   }
 }

@@ -16,14 +16,6 @@ enum SigningAlgorithm: String, Sendable {
 /// An RSA key of 2048 to 8192 bits, or a P-256 key.
 struct SigningKey: Sendable {
   private static let countMax = 64
-  /// The DER encodings of the algorithm identifiers in a SubjectPublicKeyInfo (RFC 3279, RFC 5480).
-  private static let rsaIdentifier: [UInt8] = [
-    0x30, 0x0D, 0x06, 0x09, 0x2A, 0x86, 0x48, 0x86, 0xF7, 0x0D, 0x01, 0x01, 0x01, 0x05, 0x00,
-  ]
-  private static let p256Identifier: [UInt8] = [
-    0x30, 0x13, 0x06, 0x07, 0x2A, 0x86, 0x48, 0xCE, 0x3D, 0x02, 0x01, 0x06, 0x08, 0x2A, 0x86, 0x48,
-    0xCE, 0x3D, 0x03, 0x01, 0x07,
-  ]
 
   private let id: String?
   private let algorithms: [SigningAlgorithm]
@@ -39,24 +31,22 @@ struct SigningKey: Sendable {
       // Some providers add the padding that RFC 7515 omits.
       json[name]?.text.flatMap { Base64URL.decode($0.prefix { $0 != "=" }) } ?? []
     }
-    let (identifier, bits, possible): ([UInt8], [UInt8], [SigningAlgorithm])
+    let (der, possible): ([UInt8], [SigningAlgorithm])
     switch json["kty"]?.text {
     case "RSA":
       let (modulus, exponent) = (number("n").drop { $0 == 0 }, number("e").drop { $0 == 0 })
       guard (256...1_024).contains(modulus.count), (1...8).contains(exponent.count) else {
         return nil
       }
-      bits = Self.der(0x30, Self.der(integer: modulus) + Self.der(integer: exponent))
-      (identifier, possible) = (Self.rsaIdentifier, [.rs256, .ps256])
+      (der, possible) = (DER.rsaKey(modulus: modulus, exponent: exponent), [.rs256, .ps256])
     case "EC" where json["crv"]?.text == "P-256":
-      let point = [number("x"), number("y")]
-      guard point.allSatisfy({ $0.count <= 32 }) else { return nil }
-      bits = [4] + point.flatMap { [UInt8](repeating: 0, count: 32 - $0.count) + $0 }
-      (identifier, possible) = (Self.p256Identifier, [.es256])
+      let (x, y) = (number("x"), number("y"))
+      guard x.count <= 32, y.count <= 32 else { return nil }
+      (der, possible) = (DER.p256Key(x: x, y: y), [.es256])
     default: return nil
     }
     guard json["use"]?.text ?? "sig" == "sig",
-      let key = ParsedKey(Self.der(0x30, identifier + Self.der(0x03, [0] + bits)))
+      let key = ParsedKey(der)
     else { return nil }
     self.key = key
     id = json["kid"]?.text
@@ -88,22 +78,9 @@ struct SigningKey: Sendable {
     case .es256:
       // JWS concatenates r and s, but libcrypto expects DER.
       guard signature.count == 64 else { return false }
-      signature = Self.der(
-        0x30, Self.der(integer: signature[..<32]) + Self.der(integer: signature[32...]))
+      signature = DER.pair(signature[..<32], signature[32...])
     }
     return EVP_DigestVerify(context, signature, signature.count, token.signed, token.signed.count)
       == 1
-  }
-
-  /// Encodes a DER element of less than 65,536 bytes.
-  private static func der(_ tag: UInt8, _ content: [UInt8]) -> [UInt8] {
-    let (high, low) = (UInt8(content.count >> 8), UInt8(content.count & 0xFF))
-    let length: [UInt8] = high > 0 ? [0x82, high, low] : low > 0x7F ? [0x81, low] : [low]
-    return [tag] + length + content
-  }
-
-  private static func der(integer bytes: ArraySlice<UInt8>) -> [UInt8] {
-    let digits = Array(bytes.drop { $0 == 0 })
-    return der(0x02, (digits.first ?? 0x80) > 0x7F ? [0] + digits : digits)
   }
 }

@@ -12,6 +12,8 @@ extension UserID {
   package static let untaggedDeposits = UserID(4_294_967_296)
   /// The subject of records that end a console ticket.
   package static let endedTickets = UserID(4_294_967_297)
+  /// The subject of the daily records of each asset's liabilities and holdings.
+  package static let dailyReserves = UserID(4_294_967_298)
 }
 
 /// The console tickets that were most recently ended.

@@ -82,6 +82,20 @@ extension ReadModel {
     ) { _, value throws(WireError) in try Self.orderView(value) }
   }
 
+  /// Returns the account's trades with ids below `before`, newest first. A page may exceed `limit` by one to keep
+  /// both sides of a self-trade together.
+  public func accountTrades(
+    _ account: AccountID, _ symbol: SymbolID, before: TradeID?, limit: Int
+  ) throws -> [AccountTrade] {
+    var page = try rows.collect(
+      from: MarketRows.key(MarketRows.accountTradePrefix, account, symbol).bytes,
+      upTo: MarketRows.key(MarketRows.accountTradePrefix, account, symbol, before?.value ?? .max),
+      reverse: true, limit: limit + 1
+    ) { key, value throws(WireError) in try AccountTrade(symbol: symbol, key: key, value: value) }
+    if page.count > limit, page[limit].id != page[limit - 1].id { page.removeLast() }
+    return page
+  }
+
   /// Returns the account's trades in id order, for one order or by the rules of `HistoryWindow`. A
   /// self-trade is listed once per side. A page may exceed `limit` by one to keep both sides
   /// together, because the next page starts at the next id.

@@ -47,6 +47,14 @@ extension ReadModel {
     try reserves(pending: try pendingDeposits(limit: .max))
   }
 
+  /// Returns the time of the asset's newest wallet report, or `nil` if there is none.
+  public func newestReport(of asset: AssetID) throws -> Int64? {
+    let holdings = try rows.collect(prefix: EngineRows.holdingPrefix, EngineRows.decodeHolding)
+    let wallets = try rows.collect(prefix: EngineRows.walletPrefix, EngineRows.decodeWallet)
+    let unnamed = holdings.filter { $0.asset == asset }.map(\.reportedAt)
+    return (unnamed + wallets.filter { $0.asset == asset }.map(\.reportedAt)).max()
+  }
+
   /// Like `reserves()`, for a caller that has already read all pending deposits.
   public func reserves(pending: [Deposit]) throws -> [Reserve] {
     func totals(_ account: AccountID) throws -> [AssetID: Int64] {

@@ -118,10 +118,12 @@ extension FeeDay {
 extension ReadModel {
   private static let feesMax = 10_000
 
-  /// Returns the fee totals from day `first` (days since 1970), oldest first. At most the latest
-  /// 10,000 totals are returned.
-  public func fees(since first: Int64) throws -> [FeeDay] {
-    let end = RowKey.after(RowKey.start(MarketRows.feePrefix).bytes)
+  /// Returns the fee totals from day `first` (days since 1970) until before day `before`, oldest first. At most
+  /// the latest 10,000 totals are returned.
+  public func fees(since first: Int64, before: Int64? = nil) throws -> [FeeDay] {
+    let end =
+      before.map { MarketRows.feeKey(max(0, $0)) }
+      ?? RowKey.after(RowKey.start(MarketRows.feePrefix).bytes)
     return try rows.collect(
       from: MarketRows.feeKey(max(0, first)), upTo: end, reverse: true, limit: Self.feesMax,
       FeeDay.read

@@ -35,7 +35,7 @@ extension Command {
     case .admin(let command): command.behaviour
     case .people(let command): command.behaviour
     case .money(let command): command.behaviour
-    case .proven(let proven): max(Behaviour.users, proven.command.behaviour)
+    case .proven(let proven): max(proven.proof.behaviour, proven.command.behaviour)
     }
   }
 

@@ -51,14 +51,18 @@ package struct CommandFields {
     return (pairs + missing.map { "\($0.name)=\($0.value)" }).joined(separator: " ")
   }
 
-  /// Adds a field unless one with this name already exists. Spaces and bytes outside printable ASCII
-  /// are percent-encoded.
+  /// Adds a field unless one with this name already exists.
   package mutating func add(_ name: String, _ value: String) {
     guard !all.contains(where: { $0.name == name }) else { return }
+    all.append((name, Self.escaped(value)))
+  }
+
+  /// Percent-encodes spaces and bytes outside printable ASCII.
+  package static func escaped(_ value: String) -> String {
     let bytes = value.utf8.flatMap { byte -> [UInt8] in
       byte > 0x20 && byte < 0x7F ? [byte] : Array(("%" + Hex.encode([byte])).utf8)
     }
-    all.append((name, String(decoding: bytes, as: UTF8.self)))
+    return String(decoding: bytes, as: UTF8.self)
   }
 
   /// Formats `units` of 10^-`scale` without trailing zeros.

@@ -17,7 +17,7 @@ package struct Permit: Sendable {
   package var edge = false
   /// Whether customers hold the privilege for their own accounts. The command checks ownership.
   package var customers = false
-  /// Whether customers need a fresh authenticator code.
+  /// Whether customers need a fresh authenticator code or passkey signature.
   package var customersProve = false
   /// Whether operators always need a fresh authenticator code. A command that becomes a proposal
   /// needs one regardless of this flag.
@@ -30,6 +30,7 @@ package struct Permit: Sendable {
 /// The permission to perform one kind of action.
 package enum Privilege: CaseIterable, Sendable {
   case viewStatus, viewCustomers, viewFunds, viewAudit, viewEvents, openProfile, endOwnSessions
+  case manageOwnPasskeys
 
   case inviteCustomer, inviteWithLevel, assignOwner, sendLink, sendAdminLink, approveSignUp
   case lockCustomer, endCustomerSessions, restoreAccess, cancelInvitation, closeCustomer, erase
@@ -55,7 +56,7 @@ package enum Privilege: CaseIterable, Sendable {
     let (desk, strict) = (Roles.desk, Behaviour.strictApprovals)
     return switch self {
     case .viewStatus: Permit(roles: .all, token: true)
-    case .viewCustomers, .endOwnSessions: Permit(roles: .staff)
+    case .viewCustomers, .endOwnSessions, .manageOwnPasskeys: Permit(roles: .staff)
     case .viewFunds: Permit(roles: Roles.staff.union(.custody))
     case .viewAudit: Permit(roles: [.risk, .admin, .auditor])
     // Event consumers run unattended, so the admin token keeps this privilege.

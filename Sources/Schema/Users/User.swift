@@ -100,7 +100,7 @@ public struct User: Hashable, Sendable {
   /// A bit mask of the unused recovery codes, indexed like `UserSecrets.codes`.
   public var codesLeft: UInt8 = 0
   public var hasPassword = false
-  /// Whether a second factor is stored. It may have expired; see `needsCode(at:)`.
+  /// Whether an authenticator app or a passkey is stored. They may have expired; see `needsCode(at:)`.
   public var hasFactor = false
   /// Whether every withdrawal requires manual review.
   public var isWatched = false
@@ -133,7 +133,7 @@ public struct User: Hashable, Sendable {
   /// Whether the user is an operator or service rather than a customer.
   public var isOperator: Bool { !roles.isEmpty }
 
-  /// Returns whether authentication at `time` requires a code in addition to the password.
+  /// Returns whether authentication at `time` requires a code or a passkey in addition to the password.
   public func needsCode(at time: Int64) -> Bool {
     hasFactor && (factorEnds == 0 || time < factorEnds)
   }
@@ -172,7 +172,7 @@ extension User: RowRecord {
 public struct UserSecrets: Hashable, Sendable {
   /// The encrypted password hash and its parameters, at most `verifierMax` bytes. Empty if unset.
   public var verifier: [UInt8]
-  /// The encrypted TOTP secret, at most `factorMax` bytes. Empty if there is no second factor.
+  /// The encrypted TOTP secret, at most `factorMax` bytes. Empty without an authenticator app.
   public var factor: [UInt8]
   /// Hashes of up to `codesMax` recovery codes, including used ones.
   public var codes: [ShortHash]
@@ -196,11 +196,14 @@ public struct UserSecrets: Hashable, Sendable {
     self.key = key
   }
 
-  /// Whether all fields are within their limits. Recovery codes require a second factor.
-  public var isValid: Bool {
+  /// Whether the secrets are valid for a user without passkeys.
+  public var isValid: Bool { isValid(hasPasskeys: false) }
+
+  /// Returns whether all fields are within their limits. Recovery codes require a second factor.
+  public func isValid(hasPasskeys: Bool) -> Bool {
     verifier.count <= Self.verifierMax && factor.count <= Self.factorMax
       && codes.count <= Self.codesMax && key.count <= Self.keyMax
-      && (codes.isEmpty || !factor.isEmpty)
+      && (codes.isEmpty || !factor.isEmpty || hasPasskeys)
   }
 }
 

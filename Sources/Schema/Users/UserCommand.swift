@@ -47,12 +47,13 @@ extension UserCommand {
   /// The lowest behaviour version at which the command may enter the log.
   var behaviour: UInt32 {
     switch self {
-    case .setCredentials(let set) where set.confirmedStep != 0: Behaviour.accountRecovery
+    case .setCredentials(let set): set.behaviour
+    case .openSession(let open): open.proof.behaviour
     case .addService: Behaviour.strictApprovals
+    case .identity(.logIn(let open, _)): max(Behaviour.openID, open.proof.behaviour)
     case .identity: Behaviour.openID
-    case .bookAttempt, .addPerson, .setCredentials, .openSession, .useSession, .endSessions,
-      .setPerson, .setProfile, .erasePerson, .setPolicy, .note, .decide, .bookMail, .noteMailed,
-      .setNotice, .setSecret, .reseal:
+    case .bookAttempt, .addPerson, .useSession, .endSessions, .setPerson, .setProfile, .erasePerson,
+      .setPolicy, .note, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
       Behaviour.users
     }
   }

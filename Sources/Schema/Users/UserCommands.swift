@@ -18,6 +18,8 @@ public struct Proof: Hashable, Sendable {
     case step(Int64)
     /// A recovery code, identified by its index in `UserSecrets.codes`.
     case recovery(UInt8)
+    /// A passkey's signature. Needs `Behaviour.passkeys`.
+    case passkey(PasskeyProof)
   }
 
   /// The `User.version` at verification. The proof is rejected if the version has since changed.
@@ -27,6 +29,11 @@ public struct Proof: Hashable, Sendable {
   public init(version: UInt32, factor: Factor) {
     self.version = version
     self.factor = factor
+  }
+
+  /// The lowest behaviour version at which the proof may enter the log.
+  var behaviour: UInt32 {
+    if case .passkey = factor { Behaviour.passkeys } else { Behaviour.users }
   }
 }
 
@@ -41,6 +48,7 @@ extension Proof.Factor: BinaryCodable {
     case password = 0
     case step = 1
     case recovery = 2
+    case passkey = 3
   }
 
   func encode(into w: inout ByteWriter) {
@@ -48,6 +56,7 @@ extension Proof.Factor: BinaryCodable {
     case .password: w.tagged(Tag.password)
     case .step(let step): w.tagged(Tag.step, step)
     case .recovery(let index): w.tagged(Tag.recovery, index)
+    case .passkey(let proof): w.tagged(Tag.passkey, proof)
     }
   }
 
@@ -56,6 +65,7 @@ extension Proof.Factor: BinaryCodable {
     case .password: .password
     case .step: try .step(r.read())
     case .recovery: try .recovery(r.read())
+    case .passkey: try .passkey(r.read())
     }
   }
 }
@@ -234,7 +244,7 @@ public struct SetCredentials: Hashable, Sendable {
     /// Sets a new password. The value holds all of the user's secrets. An invited user becomes
     /// active and may also set a second factor.
     case password(UserSecrets)
-    /// Sets a new second factor and recovery codes, or removes the factor. The value holds all of
+    /// Sets a new authenticator app and recovery codes, or removes the app. The value holds all of
     /// the user's secrets.
     case factor(UserSecrets)
     /// Sets new recovery codes. The value holds all of the user's secrets.
@@ -242,6 +252,10 @@ public struct SetCredentials: Hashable, Sendable {
     /// A new login name and the profile that contains it. `before` is the old name, encrypted for
     /// the audit log.
     case name(ShortHash, profile: [UInt8], before: [UInt8])
+    /// Adds a passkey. The first value holds all of the user's other secrets. Needs `Behaviour.passkeys`.
+    case addPasskey(UserSecrets, NewPasskey)
+    /// Removes a passkey. The first value holds all of the user's other secrets. Needs `Behaviour.passkeys`.
+    case removePasskey(UserSecrets, number: UInt32)
   }
 
   public var user: UserID
@@ -262,6 +276,15 @@ public struct SetCredentials: Hashable, Sendable {
     self.user = user
     self.version = version
     self.change = change
+  }
+
+  /// The lowest behaviour version at which the command may enter the log.
+  var behaviour: UInt32 {
+    switch change {
+    case .addPasskey, .removePasskey: Behaviour.passkeys
+    case .password, .factor, .codes, .name:
+      confirmedStep == 0 ? Behaviour.users : Behaviour.accountRecovery
+    }
   }
 }
 
@@ -286,6 +309,8 @@ extension SetCredentials.Change: BinaryCodable {
     case factor = 2
     case codes = 3
     case name = 4
+    case addPasskey = 5
+    case removePasskey = 6
   }
 
   func encode(into w: inout ByteWriter) {
@@ -297,6 +322,8 @@ extension SetCredentials.Change: BinaryCodable {
       w.tagged(Tag.name, name)
       w.blob16(profile)
       w.blob16(before)
+    case .addPasskey(let secrets, let new): w.tagged(Tag.addPasskey, secrets, new)
+    case .removePasskey(let secrets, let number): w.tagged(Tag.removePasskey, secrets, number)
     }
   }
 
@@ -309,6 +336,8 @@ extension SetCredentials.Change: BinaryCodable {
       try .name(
         r.read(), profile: r.blob16(limit: UserSecrets.profileMax),
         before: r.blob16(limit: AuditNote.sealedMax))
+    case .addPasskey: try .addPasskey(r.read(), r.read())
+    case .removePasskey: try .removePasskey(r.read(), number: r.read())
     }
   }
 }
@@ -415,7 +444,8 @@ public struct SetUser: Hashable, Sendable {
 
   public var user: UserID
   public var change: Change
-  /// The reason for the audit log: 0 to 128 printable ASCII characters.
+  /// The reason for the audit log, of at most 128 bytes. Below `Behaviour.readableAudit`, it must be printable ASCII
+  /// without spaces.
   public var note: String
 
   public init(user: UserID, change: Change, note: String = "") {

@@ -50,6 +50,7 @@ extension EngineRows {
     try read(value)
   }
 
+  /// Returns the row of a profile or a passkey, which the engine cannot decrypt.
   package static func row(profile: [UInt8]) -> [UInt8] { [1] + profile }
 
   public static func decodeProfile(value: [UInt8]) throws(WireError) -> [UInt8] {

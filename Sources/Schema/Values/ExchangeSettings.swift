@@ -150,8 +150,15 @@ public enum Behaviour {
   /// Segment files hold candles, can be large, and an event file grows with each commit.
   @inlinable public static var largeSegments: UInt32 { 13 }
 
+  /// Users can register passkeys as a second factor.
+  @inlinable public static var passkeys: UInt32 { 14 }
+
+  /// An operator's note can be in any language. An audit record lists the values that a command replaced, and a
+  /// deposit review is recorded under its customer.
+  @inlinable public static var readableAudit: UInt32 { 14 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 13 }
+  @inlinable public static var newest: UInt32 { 14 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {

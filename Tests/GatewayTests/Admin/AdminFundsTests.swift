@@ -238,7 +238,8 @@ import Testing
     #expect(admin.post(path, clear, as: rosa).status == 401)
     #expect(admin.post(path, clear, as: rosa, code: try admin.code(of: "rosa")).status == 200)
     let record = admin.get("audit?last=1").text
-    #expect(record.contains("deposit.clear") && record.contains("confirmed-again"), "\(record)")
+    #expect(
+      record.contains("deposit.clear") && record.contains("note=confirmed%20again"), "\(record)")
     #expect(field(admin.get("custody/reversals"), "reversals", "0") == nil)
     #expect(field(admin.get("withdrawals"), "withdrawals", "0", "depositReversed") == "false")
   }

@@ -62,7 +62,7 @@ import Testing
     let found = try #require(admin.venue.model.catalog.directory.user(user))
     let lastDay = (admin.venue.time / Self.day + 1) * Self.day
     #expect(found.level(at: lastDay) == 2 && found.level(at: lastDay + Self.day) == 1)
-    #expect(admin.get("audit?last=1").text.contains("note=case-17"))
+    #expect(admin.get("audit?last=1").text.contains("note=case%2017"))
     for wrong in [
       #"{"level":2,"until":"2001-01-01"}"#, #"{"level":4}"#, #"{"until":"2099-01-01"}"#,
     ] { #expect(admin.post("people/\(user.value)/level", wrong).status == 400) }

@@ -80,7 +80,7 @@ import Testing
     let auditor = try admin.addOperator("ann", "auditor")
     let own = ["logout", "tickets", "tickets/end", "people/{user}/end-sessions"]
     for route in AdminRoute.all where route.method == "POST" && route.privileges != nil {
-      guard !own.contains(route.path) else { continue }
+      guard !own.contains(route.path), route.privileges != [.manageOwnPasskeys] else { continue }
       #expect(admin.post(path(route, "1"), as: auditor).status == 403, "\(route.path)")
     }
   }
@@ -144,6 +144,7 @@ import Testing
     .viewEvents: "Read [events](../operating/events.md)",
     .openProfile: "View a customer's profile (audited; at most 200 views a day)",
     .endOwnSessions: "End your own sessions",
+    .manageOwnPasskeys: "Add or remove your own passkeys, with your password and a second factor",
     .inviteCustomer: "Invite a customer to a new account at verification level 0",
     .inviteWithLevel: "Invite a customer to a new account at a higher verification level",
     .assignOwner: "Invite a customer to an existing account",

@@ -56,7 +56,8 @@ struct RecoveryTests {
     var names = NetworkNames()
     names.byCode["BTC"] = "Bitcoin"
     let composer = MailComposer(
-      venue: "Castle", site: CustomerFixture.site, vault: customers.vault, networkNames: names)
+      venue: "Castle", site: CustomerFixture.site, vault: customers.vault, translations: .builtIn,
+      networkNames: names)
     return try venue.model.records(after: 0, limit: 1000).flatMap {
       try composer.notices($0, venue.model, at: venue.time)
     }

@@ -35,13 +35,14 @@ final class AdminFixture {
     self.secrets = secrets
     api.authenticator = OperatorAuthenticator(
       LoginFlow(vault: vault), venue: "Test", site: "http://exchange")
+    api.authenticator?.relyingParty = RelyingParty(id: "localhost", name: "Test")
     api.vault = vault
   }
 
   /// Handles a request as a node does, repeating it after a read barrier.
   func send(
     _ method: String, _ path: String, _ body: String = "{}", as token: String? = token,
-    code: String? = nil
+    code: String? = nil, passkey: String? = nil
   ) -> Response {
     let parts = path.split(separator: "?", maxSplits: 1).map(String.init)
     var request = HTTPRequest(
@@ -51,6 +52,7 @@ final class AdminFixture {
       address: ClientAddress("1.2.3.4"))
     request.browser = BrowserHeaders(program: "tests")
     request.browser?.code = code
+    request.browser?.passkey = passkey
     var replica = ReplicaStatus(id: NodeID(1), incarnation: 1)
     replica.behaviour = venue.model.catalog.behaviour
     for isRetry in [false, true] {

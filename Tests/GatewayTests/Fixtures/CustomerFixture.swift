@@ -16,6 +16,7 @@ final class TestBrowser {
   var csrf = "none"
   var address = "203.0.113.7"
   var idempotencyKey: String?
+  var languages: String?
 
   var headers: BrowserHeaders {
     BrowserHeaders(
@@ -54,10 +55,14 @@ final class CustomerFixture {
     try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.users)))
     var settings = GatewaySettings()
     settings.login = .loopback
+    settings.relyingParty = RelyingParty(id: "localhost", name: "Castle")
+    settings.translations = .builtIn
     api = try #require(
       CustomerService(
         LoginFlow(vault: vault), settings: settings, venue: "castle",
-        composer: mails ? MailComposer(venue: "Castle", site: Self.site, vault: vault) : nil,
+        composer: mails
+          ? MailComposer(venue: "Castle", site: Self.site, vault: vault, translations: .builtIn)
+          : nil,
         openID: openID))
     trading = RESTAPI(settings: settings)
   }
@@ -68,12 +73,14 @@ final class CustomerFixture {
   @discardableResult
   func send(
     _ method: String, _ path: String, _ body: String = "", query: String = "",
-    by browser: TestBrowser, isRetry: Bool = true
+    by browser: TestBrowser, passkey: String? = nil, isRetry: Bool = true
   ) -> Response {
     var request = HTTPRequest(
       method: method, path: "/castle/v1/" + path, query: Array(query.utf8), body: Array(body.utf8),
       address: ClientAddress(browser.address))
     request.browser = browser.headers
+    request.browser?.passkey = passkey
+    request.browser?.languages = browser.languages
     let response = venue.finish(
       api.handle(
         request, catalog: venue.model.catalog, secrets: venue.secrets, time: venue.time,

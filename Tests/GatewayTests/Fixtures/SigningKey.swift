@@ -23,13 +23,15 @@ final class SigningKey: @unchecked Sendable {  // Immutable after initialisation
   deinit { EVP_PKEY_free(pointer) }
 
   /// The public key in the format of `openssl pkey -pubout`.
-  var pem: String {
+  var pem: String { Self.pem("PUBLIC KEY", Base64.encode(der)) }
+
+  var der: [UInt8] {
     var der = [UInt8](repeating: 0, count: Int(i2d_PUBKEY(pointer, nil)))
     der.withUnsafeMutableBufferPointer { bytes in
       var at = bytes.baseAddress
       _ = i2d_PUBKEY(pointer, &at)
     }
-    return Self.pem("PUBLIC KEY", Base64.encode(der))
+    return der
   }
 
   static func pem(_ name: String, _ code: String) -> String {
@@ -42,13 +44,15 @@ final class SigningKey: @unchecked Sendable {  // Immutable after initialisation
     return text + "-----END \(name)-----\n"
   }
 
-  func sign(_ message: String) -> [UInt8] {
+  func sign(_ message: String) -> [UInt8] { sign(Array(message.utf8)) }
+
+  func sign(_ message: [UInt8]) -> [UInt8] {
     let context = EVP_MD_CTX_new()
     defer { EVP_MD_CTX_free(context) }
     EVP_DigestSignInit(context, nil, isRSA ? EVP_sha256() : nil, nil, pointer)
     var signature = [UInt8](repeating: 0, count: 1024)
     var count = signature.count
-    EVP_DigestSign(context, &signature, &count, Array(message.utf8), message.utf8.count)
+    EVP_DigestSign(context, &signature, &count, message, message.count)
     return Array(signature[..<count])
   }
 }

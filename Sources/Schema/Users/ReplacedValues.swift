@@ -1,0 +1,113 @@
+// ReplacedValues: finds the values that a command replaces, for proposals and the audit log.
+//
+// Invariant: the result is hashed into the audit log, so changing it requires a new behaviour version.
+// Not here: the fields of each command (CommandFields).
+
+/// The stored values that commands can replace. The engine and the read model both provide them.
+package protocol CurrentValues: ~Copyable {
+  func currentSettings() throws -> ExchangeSettings
+  func currentPolicy() -> UserPolicy
+  func currentFeeSchedule() throws -> FeeSchedule
+  func currentAsset(_ id: AssetID) -> AssetInfo?
+  func currentSymbol(_ id: SymbolID) -> SymbolInfo?
+  func currentAccount(_ id: AccountID) -> AccountInfo?
+  func currentUser(_ id: UserID) -> User?
+  func currentNetworks() -> [Network]
+  func currentAllowance(_ asset: AssetID, level: UInt8) throws -> Int64
+  /// Returns the commission that was set for exactly this account, or for all accounts if it is `.operator`.
+  func currentCommission(_ account: AccountID, _ symbol: SymbolID) -> Commission?
+}
+
+extension CurrentValues where Self: ~Copyable {
+  /// Returns a command that would restore the values that `command` replaces, or `nil` if it replaces none.
+  package func restoring(_ command: Command) throws -> Command? {
+    switch command {
+    case .people(.setPolicy): return .people(.setPolicy(currentPolicy()))
+    case .people(.setPerson(let set)): return restoring(set).map { .people(.setPerson($0)) }
+    case .money(.setNetwork(let new)): return restoring(new).map { .money(.setNetwork($0)) }
+    case .money(.setAllowances(var all)):
+      for index in all.indices {
+        all[index].amount = try currentAllowance(all[index].asset, level: all[index].level)
+      }
+      return .money(.setAllowances(all))
+    case .setFeeSchedule: return .setFeeSchedule(try currentFeeSchedule())
+    case .setExchangeLimits: return .setExchangeLimits(try currentSettings().limits)
+    case .setFeatures: return .setFeatures(try currentSettings().disabledFeatures)
+    case .setCommission(let set): return restoring(set).map { .setCommission($0) }
+    case .setAssetLimit(var set):
+      guard let old = currentAsset(set.asset) else { return nil }
+      set.orderMax = old.orderMax
+      return .setAssetLimit(set)
+    case .setSymbolStatus(var set):
+      guard let old = currentSymbol(set.symbol) else { return nil }
+      set.status = old.status
+      return .setSymbolStatus(set)
+    case .setSymbolFilters(var set):
+      guard let old = currentSymbol(set.symbol) else { return nil }
+      set.filters = old.filters
+      return .setSymbolFilters(set)
+    case .setSelfTradeRules(var set):
+      guard let old = currentSymbol(set.symbol) else { return nil }
+      set.rules = old.selfTrade
+      return .setSelfTradeRules(set)
+    case .setOrderLimits(var set):
+      guard let old = currentAccount(set.account) else { return nil }
+      set.limits = old.limits
+      return .setOrderLimits(set)
+    default: return nil
+    }
+  }
+
+  private func restoring(_ new: SetUser) -> SetUser? {
+    guard let user = currentUser(new.user) else { return nil }
+    var old = new
+    switch new.change {
+    case .state: old.change = .state(user.state)
+    case .roles: old.change = .roles(user.roles)
+    case .level: old.change = .level(user.level, ends: user.levelEnds)
+    case .heldUntil: old.change = .heldUntil(user.heldUntil)
+    case .isWatched, .factorEnds: return nil
+    }
+    return old
+  }
+
+  private func restoring(_ new: Network) -> Network? {
+    let siblings = currentNetworks().filter { $0.name == new.name }
+    if let old = siblings.first(where: { $0.asset == new.asset }) { return old }
+    // A new asset's shared address replaces that of every other asset on its chain.
+    guard !new.sharedAddress.isEmpty, let sibling = siblings.first else { return nil }
+    var old = new
+    old.sharedAddress = sibling.sharedAddress
+    return old
+  }
+
+  /// Returns the rates that apply now, which may be those of all accounts or of the symbol.
+  private func restoring(_ new: AccountCommission) -> AccountCommission? {
+    guard let symbol = currentSymbol(new.symbol) else { return nil }
+    var old = new
+    old.commission =
+      currentCommission(new.account, new.symbol) ?? currentCommission(.operator, new.symbol)
+      ?? Commission(standard: CommissionRates(maker: symbol.makerRate, taker: symbol.takerRate))
+    return old
+  }
+}
+
+extension CommandFields {
+  /// Returns the previous value of each field that `command` changes, given the command that restores them. The value
+  /// is empty if the field had none.
+  package static func replaced(
+    by command: Command, restoring: Command, assets: [AssetInfo], symbols: [SymbolInfo]
+  ) -> [(name: String, value: String)] {
+    var new = CommandFields(command, assets: assets, symbols: symbols)
+    var old = CommandFields(restoring, assets: assets, symbols: symbols)
+    // These terms are listed only while one of them is set.
+    if case (.money(.setNetwork(let after)), .money(.setNetwork(let before))) = (command, restoring)
+    {
+      new.add(custodyTermsOf: after)
+      old.add(custodyTermsOf: before)
+    }
+    let changed = old.all.filter { field in !new.all.contains { $0 == field } }
+    let added = new.all.filter { field in !old.all.contains { $0.name == field.name } }
+    return changed + added.map { ($0.name, "") }
+  }
+}
