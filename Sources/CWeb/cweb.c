@@ -43,6 +43,9 @@ static const unsigned char js_core_decimal_js[] = {
 static const unsigned char js_core_dom_js[] = {
 #embed "../../web/js/core/dom.js"
 };
+static const unsigned char js_core_passkey_js[] = {
+#embed "../../web/js/core/passkey.js"
+};
 static const unsigned char js_core_shape_js[] = {
 #embed "../../web/js/core/shape.js"
 };
@@ -106,6 +109,9 @@ static const unsigned char js_market_state_js[] = {
 static const unsigned char js_market_trade_js[] = {
 #embed "../../web/js/market/trade.js"
 };
+static const unsigned char js_market_uri_js[] = {
+#embed "../../web/js/market/uri.js"
+};
 static const unsigned char js_market_venue_js[] = {
 #embed "../../web/js/market/venue.js"
 };
@@ -127,8 +133,17 @@ static const unsigned char js_net_signer_js[] = {
 static const unsigned char js_net_socket_js[] = {
 #embed "../../web/js/net/socket.js"
 };
+static const unsigned char js_operator_accept_js[] = {
+#embed "../../web/js/operator/accept.js"
+};
+static const unsigned char js_operator_access_js[] = {
+#embed "../../web/js/operator/access.js"
+};
 static const unsigned char js_operator_api_js[] = {
 #embed "../../web/js/operator/api.js"
+};
+static const unsigned char js_operator_customer_actions_js[] = {
+#embed "../../web/js/operator/customer-actions.js"
 };
 static const unsigned char js_operator_customer_js[] = {
 #embed "../../web/js/operator/customer.js"
@@ -148,6 +163,9 @@ static const unsigned char js_operator_forms_js[] = {
 static const unsigned char js_operator_health_js[] = {
 #embed "../../web/js/operator/health.js"
 };
+static const unsigned char js_operator_links_js[] = {
+#embed "../../web/js/operator/links.js"
+};
 static const unsigned char js_operator_list_js[] = {
 #embed "../../web/js/operator/list.js"
 };
@@ -156,6 +174,9 @@ static const unsigned char js_operator_main_js[] = {
 };
 static const unsigned char js_operator_markets_js[] = {
 #embed "../../web/js/operator/markets.js"
+};
+static const unsigned char js_operator_notice_js[] = {
+#embed "../../web/js/operator/notice.js"
 };
 static const unsigned char js_operator_operators_js[] = {
 #embed "../../web/js/operator/operators.js"
@@ -169,11 +190,20 @@ static const unsigned char js_operator_overview_js[] = {
 static const unsigned char js_operator_parts_js[] = {
 #embed "../../web/js/operator/parts.js"
 };
+static const unsigned char js_operator_passkeys_js[] = {
+#embed "../../web/js/operator/passkeys.js"
+};
+static const unsigned char js_operator_proposals_js[] = {
+#embed "../../web/js/operator/proposals.js"
+};
 static const unsigned char js_operator_settings_js[] = {
 #embed "../../web/js/operator/settings.js"
 };
 static const unsigned char js_operator_signin_js[] = {
 #embed "../../web/js/operator/signin.js"
+};
+static const unsigned char js_operator_stale_js[] = {
+#embed "../../web/js/operator/stale.js"
 };
 static const unsigned char js_operator_state_js[] = {
 #embed "../../web/js/operator/state.js"
@@ -181,8 +211,8 @@ static const unsigned char js_operator_state_js[] = {
 static const unsigned char js_operator_tiers_js[] = {
 #embed "../../web/js/operator/tiers.js"
 };
-static const unsigned char js_operator_together_js[] = {
-#embed "../../web/js/operator/together.js"
+static const unsigned char js_operator_totals_js[] = {
+#embed "../../web/js/operator/totals.js"
 };
 static const unsigned char js_operator_trail_js[] = {
 #embed "../../web/js/operator/trail.js"
@@ -196,11 +226,23 @@ static const unsigned char js_operator_watch_js[] = {
 static const unsigned char js_operator_withdrawals_js[] = {
 #embed "../../web/js/operator/withdrawals.js"
 };
+static const unsigned char js_pages_activity_js[] = {
+#embed "../../web/js/pages/activity.js"
+};
+static const unsigned char js_pages_allocation_js[] = {
+#embed "../../web/js/pages/allocation.js"
+};
+static const unsigned char js_pages_asset_js[] = {
+#embed "../../web/js/pages/asset.js"
+};
 static const unsigned char js_pages_balances_js[] = {
 #embed "../../web/js/pages/balances.js"
 };
 static const unsigned char js_pages_consent_js[] = {
 #embed "../../web/js/pages/consent.js"
+};
+static const unsigned char js_pages_copy_js[] = {
+#embed "../../web/js/pages/copy.js"
 };
 static const unsigned char js_pages_credentials_js[] = {
 #embed "../../web/js/pages/credentials.js"
@@ -208,8 +250,14 @@ static const unsigned char js_pages_credentials_js[] = {
 static const unsigned char js_pages_deposit_js[] = {
 #embed "../../web/js/pages/deposit.js"
 };
+static const unsigned char js_pages_display_js[] = {
+#embed "../../web/js/pages/display.js"
+};
 static const unsigned char js_pages_door_js[] = {
 #embed "../../web/js/pages/door.js"
+};
+static const unsigned char js_pages_factors_js[] = {
+#embed "../../web/js/pages/factors.js"
 };
 static const unsigned char js_pages_fees_js[] = {
 #embed "../../web/js/pages/fees.js"
@@ -235,14 +283,14 @@ static const unsigned char js_pages_movements_js[] = {
 static const unsigned char js_pages_openid_js[] = {
 #embed "../../web/js/pages/openid.js"
 };
+static const unsigned char js_pages_panels_js[] = {
+#embed "../../web/js/pages/panels.js"
+};
 static const unsigned char js_pages_payees_js[] = {
 #embed "../../web/js/pages/payees.js"
 };
 static const unsigned char js_pages_proof_js[] = {
 #embed "../../web/js/pages/proof.js"
-};
-static const unsigned char js_pages_qr_js[] = {
-#embed "../../web/js/pages/qr.js"
 };
 static const unsigned char js_pages_reserves_js[] = {
 #embed "../../web/js/pages/reserves.js"
@@ -262,47 +310,41 @@ static const unsigned char js_pages_tiers_js[] = {
 static const unsigned char js_pages_transfer_js[] = {
 #embed "../../web/js/pages/transfer.js"
 };
+static const unsigned char js_pages_trend_js[] = {
+#embed "../../web/js/pages/trend.js"
+};
 static const unsigned char js_pages_wallet_js[] = {
 #embed "../../web/js/pages/wallet.js"
 };
 static const unsigned char js_pages_withdraw_js[] = {
 #embed "../../web/js/pages/withdraw.js"
 };
-static const unsigned char js_text_account_js[] = {
-#embed "../../web/js/text/account.js"
+static const unsigned char js_text_messages_js[] = {
+#embed "../../web/js/text/messages.js"
 };
-static const unsigned char js_text_alerts_js[] = {
-#embed "../../web/js/text/alerts.js"
-};
-static const unsigned char js_text_banner_js[] = {
-#embed "../../web/js/text/banner.js"
-};
-static const unsigned char js_text_change_js[] = {
-#embed "../../web/js/text/change.js"
-};
-static const unsigned char js_text_en_js[] = {
-#embed "../../web/js/text/en.js"
-};
-static const unsigned char js_text_openid_js[] = {
-#embed "../../web/js/text/openid.js"
+static const unsigned char js_text_more_js[] = {
+#embed "../../web/js/text/more.js"
 };
 static const unsigned char js_text_operator_desk_js[] = {
 #embed "../../web/js/text/operator-desk.js"
 };
+static const unsigned char js_text_operator_fields_js[] = {
+#embed "../../web/js/text/operator-fields.js"
+};
+static const unsigned char js_text_operator_tiers_js[] = {
+#embed "../../web/js/text/operator-tiers.js"
+};
+static const unsigned char js_text_operator_trail_js[] = {
+#embed "../../web/js/text/operator-trail.js"
+};
 static const unsigned char js_text_operator_js[] = {
 #embed "../../web/js/text/operator.js"
 };
-static const unsigned char js_text_public_js[] = {
-#embed "../../web/js/text/public.js"
+static const unsigned char js_text_problems_js[] = {
+#embed "../../web/js/text/problems.js"
 };
-static const unsigned char js_text_reserves_js[] = {
-#embed "../../web/js/text/reserves.js"
-};
-static const unsigned char js_text_tiers_js[] = {
-#embed "../../web/js/text/tiers.js"
-};
-static const unsigned char js_text_trail_js[] = {
-#embed "../../web/js/text/trail.js"
+static const unsigned char js_text_text_js[] = {
+#embed "../../web/js/text/text.js"
 };
 static const unsigned char js_views_alerts_js[] = {
 #embed "../../web/js/views/alerts.js"
@@ -364,6 +406,12 @@ static const unsigned char js_views_orders_js[] = {
 static const unsigned char js_views_past_js[] = {
 #embed "../../web/js/views/past.js"
 };
+static const unsigned char js_views_proof_js[] = {
+#embed "../../web/js/views/proof.js"
+};
+static const unsigned char js_views_session_js[] = {
+#embed "../../web/js/views/session.js"
+};
 static const unsigned char js_views_signin_js[] = {
 #embed "../../web/js/views/signin.js"
 };
@@ -378,6 +426,15 @@ static const unsigned char js_views_tape_js[] = {
 };
 static const unsigned char js_views_ticket_js[] = {
 #embed "../../web/js/views/ticket.js"
+};
+static const unsigned char messages_de_json[] = {
+#embed "../../web/messages/de.json"
+};
+static const unsigned char messages_en_json[] = {
+#embed "../../web/messages/en.json"
+};
+static const unsigned char messages_es_json[] = {
+#embed "../../web/messages/es.json"
 };
 static const unsigned char operator_html[] = {
 #embed "../../web/operator.html"
@@ -400,6 +457,7 @@ static const cweb_file files[] = {
   {"js/core/csv.js", js_core_csv_js, sizeof js_core_csv_js},
   {"js/core/decimal.js", js_core_decimal_js, sizeof js_core_decimal_js},
   {"js/core/dom.js", js_core_dom_js, sizeof js_core_dom_js},
+  {"js/core/passkey.js", js_core_passkey_js, sizeof js_core_passkey_js},
   {"js/core/shape.js", js_core_shape_js, sizeof js_core_shape_js},
   {"js/core/store.js", js_core_store_js, sizeof js_core_store_js},
   {"js/core/sumtree.js", js_core_sumtree_js, sizeof js_core_sumtree_js},
@@ -421,6 +479,7 @@ static const cweb_file files[] = {
   {"js/market/rules.js", js_market_rules_js, sizeof js_market_rules_js},
   {"js/market/state.js", js_market_state_js, sizeof js_market_state_js},
   {"js/market/trade.js", js_market_trade_js, sizeof js_market_trade_js},
+  {"js/market/uri.js", js_market_uri_js, sizeof js_market_uri_js},
   {"js/market/venue.js", js_market_venue_js, sizeof js_market_venue_js},
   {"js/market/worth.js", js_market_worth_js, sizeof js_market_worth_js},
   {"js/net/cluster.js", js_net_cluster_js, sizeof js_net_cluster_js},
@@ -428,34 +487,48 @@ static const cweb_file files[] = {
   {"js/net/person.js", js_net_person_js, sizeof js_net_person_js},
   {"js/net/signer.js", js_net_signer_js, sizeof js_net_signer_js},
   {"js/net/socket.js", js_net_socket_js, sizeof js_net_socket_js},
+  {"js/operator/accept.js", js_operator_accept_js, sizeof js_operator_accept_js},
+  {"js/operator/access.js", js_operator_access_js, sizeof js_operator_access_js},
   {"js/operator/api.js", js_operator_api_js, sizeof js_operator_api_js},
+  {"js/operator/customer-actions.js", js_operator_customer_actions_js, sizeof js_operator_customer_actions_js},
   {"js/operator/customer.js", js_operator_customer_js, sizeof js_operator_customer_js},
   {"js/operator/customers.js", js_operator_customers_js, sizeof js_operator_customers_js},
   {"js/operator/deposits.js", js_operator_deposits_js, sizeof js_operator_deposits_js},
   {"js/operator/finance.js", js_operator_finance_js, sizeof js_operator_finance_js},
   {"js/operator/forms.js", js_operator_forms_js, sizeof js_operator_forms_js},
   {"js/operator/health.js", js_operator_health_js, sizeof js_operator_health_js},
+  {"js/operator/links.js", js_operator_links_js, sizeof js_operator_links_js},
   {"js/operator/list.js", js_operator_list_js, sizeof js_operator_list_js},
   {"js/operator/main.js", js_operator_main_js, sizeof js_operator_main_js},
   {"js/operator/markets.js", js_operator_markets_js, sizeof js_operator_markets_js},
+  {"js/operator/notice.js", js_operator_notice_js, sizeof js_operator_notice_js},
   {"js/operator/operators.js", js_operator_operators_js, sizeof js_operator_operators_js},
   {"js/operator/orders.js", js_operator_orders_js, sizeof js_operator_orders_js},
   {"js/operator/overview.js", js_operator_overview_js, sizeof js_operator_overview_js},
   {"js/operator/parts.js", js_operator_parts_js, sizeof js_operator_parts_js},
+  {"js/operator/passkeys.js", js_operator_passkeys_js, sizeof js_operator_passkeys_js},
+  {"js/operator/proposals.js", js_operator_proposals_js, sizeof js_operator_proposals_js},
   {"js/operator/settings.js", js_operator_settings_js, sizeof js_operator_settings_js},
   {"js/operator/signin.js", js_operator_signin_js, sizeof js_operator_signin_js},
+  {"js/operator/stale.js", js_operator_stale_js, sizeof js_operator_stale_js},
   {"js/operator/state.js", js_operator_state_js, sizeof js_operator_state_js},
   {"js/operator/tiers.js", js_operator_tiers_js, sizeof js_operator_tiers_js},
-  {"js/operator/together.js", js_operator_together_js, sizeof js_operator_together_js},
+  {"js/operator/totals.js", js_operator_totals_js, sizeof js_operator_totals_js},
   {"js/operator/trail.js", js_operator_trail_js, sizeof js_operator_trail_js},
   {"js/operator/values.js", js_operator_values_js, sizeof js_operator_values_js},
   {"js/operator/watch.js", js_operator_watch_js, sizeof js_operator_watch_js},
   {"js/operator/withdrawals.js", js_operator_withdrawals_js, sizeof js_operator_withdrawals_js},
+  {"js/pages/activity.js", js_pages_activity_js, sizeof js_pages_activity_js},
+  {"js/pages/allocation.js", js_pages_allocation_js, sizeof js_pages_allocation_js},
+  {"js/pages/asset.js", js_pages_asset_js, sizeof js_pages_asset_js},
   {"js/pages/balances.js", js_pages_balances_js, sizeof js_pages_balances_js},
   {"js/pages/consent.js", js_pages_consent_js, sizeof js_pages_consent_js},
+  {"js/pages/copy.js", js_pages_copy_js, sizeof js_pages_copy_js},
   {"js/pages/credentials.js", js_pages_credentials_js, sizeof js_pages_credentials_js},
   {"js/pages/deposit.js", js_pages_deposit_js, sizeof js_pages_deposit_js},
+  {"js/pages/display.js", js_pages_display_js, sizeof js_pages_display_js},
   {"js/pages/door.js", js_pages_door_js, sizeof js_pages_door_js},
+  {"js/pages/factors.js", js_pages_factors_js, sizeof js_pages_factors_js},
   {"js/pages/fees.js", js_pages_fees_js, sizeof js_pages_fees_js},
   {"js/pages/files.js", js_pages_files_js, sizeof js_pages_files_js},
   {"js/pages/history.js", js_pages_history_js, sizeof js_pages_history_js},
@@ -464,29 +537,27 @@ static const cweb_file files[] = {
   {"js/pages/markets.js", js_pages_markets_js, sizeof js_pages_markets_js},
   {"js/pages/movements.js", js_pages_movements_js, sizeof js_pages_movements_js},
   {"js/pages/openid.js", js_pages_openid_js, sizeof js_pages_openid_js},
+  {"js/pages/panels.js", js_pages_panels_js, sizeof js_pages_panels_js},
   {"js/pages/payees.js", js_pages_payees_js, sizeof js_pages_payees_js},
   {"js/pages/proof.js", js_pages_proof_js, sizeof js_pages_proof_js},
-  {"js/pages/qr.js", js_pages_qr_js, sizeof js_pages_qr_js},
   {"js/pages/reserves.js", js_pages_reserves_js, sizeof js_pages_reserves_js},
   {"js/pages/security.js", js_pages_security_js, sizeof js_pages_security_js},
   {"js/pages/settings.js", js_pages_settings_js, sizeof js_pages_settings_js},
   {"js/pages/statement.js", js_pages_statement_js, sizeof js_pages_statement_js},
   {"js/pages/tiers.js", js_pages_tiers_js, sizeof js_pages_tiers_js},
   {"js/pages/transfer.js", js_pages_transfer_js, sizeof js_pages_transfer_js},
+  {"js/pages/trend.js", js_pages_trend_js, sizeof js_pages_trend_js},
   {"js/pages/wallet.js", js_pages_wallet_js, sizeof js_pages_wallet_js},
   {"js/pages/withdraw.js", js_pages_withdraw_js, sizeof js_pages_withdraw_js},
-  {"js/text/account.js", js_text_account_js, sizeof js_text_account_js},
-  {"js/text/alerts.js", js_text_alerts_js, sizeof js_text_alerts_js},
-  {"js/text/banner.js", js_text_banner_js, sizeof js_text_banner_js},
-  {"js/text/change.js", js_text_change_js, sizeof js_text_change_js},
-  {"js/text/en.js", js_text_en_js, sizeof js_text_en_js},
-  {"js/text/openid.js", js_text_openid_js, sizeof js_text_openid_js},
+  {"js/text/messages.js", js_text_messages_js, sizeof js_text_messages_js},
+  {"js/text/more.js", js_text_more_js, sizeof js_text_more_js},
   {"js/text/operator-desk.js", js_text_operator_desk_js, sizeof js_text_operator_desk_js},
+  {"js/text/operator-fields.js", js_text_operator_fields_js, sizeof js_text_operator_fields_js},
+  {"js/text/operator-tiers.js", js_text_operator_tiers_js, sizeof js_text_operator_tiers_js},
+  {"js/text/operator-trail.js", js_text_operator_trail_js, sizeof js_text_operator_trail_js},
   {"js/text/operator.js", js_text_operator_js, sizeof js_text_operator_js},
-  {"js/text/public.js", js_text_public_js, sizeof js_text_public_js},
-  {"js/text/reserves.js", js_text_reserves_js, sizeof js_text_reserves_js},
-  {"js/text/tiers.js", js_text_tiers_js, sizeof js_text_tiers_js},
-  {"js/text/trail.js", js_text_trail_js, sizeof js_text_trail_js},
+  {"js/text/problems.js", js_text_problems_js, sizeof js_text_problems_js},
+  {"js/text/text.js", js_text_text_js, sizeof js_text_text_js},
   {"js/views/alerts.js", js_views_alerts_js, sizeof js_views_alerts_js},
   {"js/views/averages.js", js_views_averages_js, sizeof js_views_averages_js},
   {"js/views/banner.js", js_views_banner_js, sizeof js_views_banner_js},
@@ -507,11 +578,16 @@ static const cweb_file files[] = {
   {"js/views/notice.js", js_views_notice_js, sizeof js_views_notice_js},
   {"js/views/orders.js", js_views_orders_js, sizeof js_views_orders_js},
   {"js/views/past.js", js_views_past_js, sizeof js_views_past_js},
+  {"js/views/proof.js", js_views_proof_js, sizeof js_views_proof_js},
+  {"js/views/session.js", js_views_session_js, sizeof js_views_session_js},
   {"js/views/signin.js", js_views_signin_js, sizeof js_views_signin_js},
   {"js/views/slider.js", js_views_slider_js, sizeof js_views_slider_js},
   {"js/views/submit.js", js_views_submit_js, sizeof js_views_submit_js},
   {"js/views/tape.js", js_views_tape_js, sizeof js_views_tape_js},
   {"js/views/ticket.js", js_views_ticket_js, sizeof js_views_ticket_js},
+  {"messages/de.json", messages_de_json, sizeof messages_de_json},
+  {"messages/en.json", messages_en_json, sizeof messages_en_json},
+  {"messages/es.json", messages_es_json, sizeof messages_es_json},
   {"operator.html", operator_html, sizeof operator_html},
   {"verify_reserves.py", verify_reserves_py, sizeof verify_reserves_py},
 };

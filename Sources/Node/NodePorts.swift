@@ -55,8 +55,9 @@ struct NodePorts {
     let flow = settings.clusterSecrets.isEmpty ? nil : LoginFlow(vault: Vault(known))
     let venue = genesis.contents.clusterID
     let composer = flow.flatMap { Self.mailComposer(settings, $0.vault) }
-    let client = clientService(settings, flow, venue, composer, secrets, shared, queues)
-    api.authenticator = flow.flatMap { operatorAuthenticator(settings, $0, venue) }
+    let issuer = settings.web.branding.ownName ?? venue
+    let client = clientService(settings, flow, issuer, composer, secrets, shared, queues)
+    api.authenticator = flow.flatMap { operatorAuthenticator(settings, $0, issuer) }
     api.authenticator?.composer = composer
     api.vault = flow?.vault
     let addresses = AddressConnections(connectionLimits(settings))
@@ -230,14 +231,21 @@ struct NodePorts {
     guard settings.adminLogin.isAllowed else { return nil }
     let scheme = settings.tls == nil ? "http" : "https"
     let own = "\(scheme)://\(settings.sharedListen ?? settings.clientListen)"
-    return OperatorAuthenticator(flow, venue: venue, site: settings.publicURL?.origin ?? own)
+    var authenticator = OperatorAuthenticator(
+      flow, venue: venue, site: settings.publicURL?.origin ?? own)
+    authenticator.relyingParty = settings.web.passkeys.operators
+    return authenticator
   }
 
   /// Creates the email composer. Returns `nil` without a mail server.
   private static func mailComposer(_ settings: NodeSettings, _ vault: Vault) -> MailComposer? {
     guard settings.mail != nil, let site = settings.publicURL else { return nil }
-    return MailComposer(
-      venue: settings.web.name, site: site, vault: vault, networkNames: settings.web.networkNames)
+    let branding = settings.web.branding
+    var composer = MailComposer(
+      venue: branding.name, site: site, vault: vault, translations: branding.translations,
+      networkNames: branding.networkNames)
+    composer.style = branding.mailStyle
+    return composer
   }
 
   private static func gatewaySettings(_ settings: NodeSettings) -> GatewaySettings {
@@ -248,7 +256,9 @@ struct NodePorts {
     gateway.messagesPerSecond = settings.limits.streamMessagesPerSecond
     gateway.login = settings.clientLogin
     gateway.publicURL = settings.publicURL
-    gateway.networkNames = settings.web.networkNames
+    gateway.networkNames = settings.web.branding.networkNames
+    gateway.translations = settings.web.branding.translations
+    gateway.relyingParty = settings.web.passkeys.customers
     return gateway
   }
 }

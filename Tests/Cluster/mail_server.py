@@ -45,7 +45,8 @@ class Mailbox:
     def to(self, address, words="", seconds=15):
         """The texts of the mails to this address alone that hold these words, once there is one."""
         def found():
-            return [m.get_content() for to, m in list(self.mails) if to == [address] and words in m.get_content()]
+            texts = [mail.get_body(("plain",)).get_content() for to, mail in list(self.mails) if to == [address]]
+            return [text for text in texts if words in text]
         return until(seconds, lambda: f"no mail to {address} with '{words}': {self.mails}", found)
 
     def token(self, address, word):

@@ -69,7 +69,7 @@ import Testing
     #expect(try parseSettings("zone = \(zone)").zone == zone)
     #expect(throws: SettingError.self) { try parseSettings("zone = \(zone)z") }
     let name = String(repeating: "é", count: 40)
-    #expect(try parseSettings("web-name = \(name)").web.name == name)
+    #expect(try parseSettings("web-name = \(name)").web.branding.name == name)
     #expect(throws: SettingError.self) { try parseSettings("web-name = \(name)é") }
   }
 

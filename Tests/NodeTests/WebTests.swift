@@ -10,21 +10,26 @@ import Testing
 
 @Suite struct MinifierTests {
   @Test(arguments: [
-    ("// note\n\n  a();\n", "a();\n"),
-    ("/** one line */\n/*\n * several\n */\na();", "a();\n"),
-    ("go('https://a.example'); // note", "go('https://a.example'); // note\n"),
-    ("/** @type {T} */ (a).b();", "/** @type {T} */ (a).b();\n"),
-    ("/* a */ b(); /* c */", "/* a */ b(); /* c */\n"),
-    ("/* a\n */ b();\nc();", "b();\nc();\n"),
-    ("/* a\n */ \nb();", "b();\n"),
-    ("/* a\r\n */\r\nb();\r\n", "b();\r\n"),
-    ("/*/ a\n */\nb();", "b();\n"),
-    ("", ""),
+    ("// note\n\n  const a = b(c, d,\n);\n", "const a=b(c,d);"),
+    (
+      "/** one */ a(); /*/ two\r\n */ go('https://a.example  /* */'); // three",
+      "a();go('https://a.example  /* */');"
+    ),
+    ("a = b / c / d - -e + ++f;", "a=b/c/d- -e+ ++f;"),
+    (#"if (a) { return /[/' ]\/ /g.test(b); }"#, #"if(a){return/[/' ]\/ /g.test(b)}"#),
+    ("a(`b  ${c({ d: `}  ${e}` })}  \\` f`);", "a(`b  ${c({d:`}  ${e}`})}  \\` f`);"),
+    ("", ""), ("a('b", "a('b"),
   ])
-  func `comment lines and indentation are removed, and code is kept`(
-    source: String, expected: String
-  ) {
-    #expect(string(Minifier.of(utf8(source))) == expected)
+  func `a script loses its comments and white space, but no text`(source: String, expected: String)
+  {
+    #expect(string(Minifier.script(utf8(source))) == expected)
+  }
+
+  @Test func `a style sheet keeps the spaces that have a meaning`() {
+    let source =
+      "/* a */\n.a :is(b, c) > d {\n  width: calc(1px + 2px);\n  content: ' ; ';\n}\n@media a and (b: 1) {}"
+    let expected = ".a :is(b,c)>d{width:calc(1px + 2px);content:' ; '}@media a and (b:1){}"
+    #expect(string(Minifier.styleSheet(utf8(source))) == expected)
   }
 }
 
@@ -86,8 +91,8 @@ import Testing
     let about = string(try #require(get("/castle/v1/web", site)).body)
     #expect(
       about.contains(
-        #""links":{"support":"MAILTO:help@example.com?subject=Hello","#
-          + #""privacy":"https://example.com/privacy"}"#))
+        #""links":{"privacy":"https://example.com/privacy","#
+          + #""support":"MAILTO:help@example.com?subject=Hello"}"#))
     #expect(about.contains(#""networkNames":{"BTC":"Bitcoin","TRX":"Tron (TRC20)"}"#))
   }
 

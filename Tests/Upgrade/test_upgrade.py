@@ -15,9 +15,10 @@ import time
 
 import pytest
 
-from browser import customer
+from browser import PASSWORD, customer
 from castle import BUILD, Cluster, Unanswered, Worker, exchange
 from money import COLD, open_money
+from passkey import Passkey
 from test_exctl import ok
 from test_handover import Crowd
 
@@ -146,9 +147,13 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
         assert all("by TLS" in cluster.log(node) for node in range(3))
         newest = {node["newestLevel"] for node in ok(cluster, "status")}
         assert len(newest) == 1 and ok(cluster, "settings")["level"] == level
+        assert connector.owner.refusal("POST", "passkeys/start", {"password": PASSWORD}) == "unavailable"
         if level < max(newest):
             ok(cluster, "settings", "level", str(max(newest)))
         assert ok(cluster, "settings")["level"] == max(newest)
+        cluster.wait_shown()
+        options = connector.owner.send("POST", "passkeys/start", {"password": PASSWORD})
+        connector.owner.send("POST", "passkeys", Passkey().create(options))
         crowd.goes_on(1000)
         operator.stop = True
         operator.join(timeout=20)
@@ -162,4 +167,5 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
     for transaction in connector.reported:
         connector.report(transaction.lower().removeprefix("0x"))
     assert connector.credited() == len(connector.reported)
+    assert connector.owner.send("GET", "me")["passkeys"] == 1
     cluster.check_hashes()

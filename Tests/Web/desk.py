@@ -4,7 +4,9 @@ Not here: starting them (conftest), nodes by themselves (Tests/Cluster/castle.py
 """
 
 import os
+import re
 
+from axe_playwright_python.base import AXE_SCRIPT
 from castle import ROOT, Cluster, Customer, until
 from people import Clock
 from playwright.sync_api import Page, expect
@@ -26,6 +28,8 @@ PAINTED = """async () => {
   for (let frame = 0; frame < 3; frame += 1) await new Promise(requestAnimationFrame);
   await Promise.allSettled(document.getAnimations().map((one) => one.finished));
 }"""
+FINDINGS = """async () => (await axe.run({ resultTypes: ['violations'] })).violations
+  .flatMap((one) => one.nodes.map((node) => `${one.id}: ${node.html.slice(0, 150)}`))"""
 
 
 def resize(page: Page, width: int, height: int = 900) -> None:
@@ -33,6 +37,26 @@ def resize(page: Page, width: int, height: int = 900) -> None:
     page.set_viewport_size({"width": width, "height": height})
     until(30, "the window keeps its size", lambda: page.evaluate("[innerWidth, innerHeight]") == [width, height])
     page.evaluate(PAINTED)
+
+
+def review(page: Page, name: str, part: str = "") -> None:
+    """Saves pictures of the view and checks it. `part` is scrolled into view, and must not scroll sideways either."""
+    PICTURES.mkdir(parents=True, exist_ok=True)
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(AXE_SCRIPT)
+    findings = []
+    for theme in ("light", "dark"):
+        page.emulate_media(color_scheme=theme)
+        for width in (390, 768, 1440):
+            resize(page, width)
+            for selector in filter(None, ("html", part)):
+                if page.locator(selector).evaluate("(one) => one.scrollWidth > one.clientWidth"):
+                    findings.append(f"{width} {theme}: {selector} scrolls sideways")
+            if part:
+                page.locator(part).evaluate("(one) => one.scrollIntoView({ block: 'center' })")
+            page.screenshot(path=PICTURES / f"site-{name}-{width}-{theme}.png")
+            findings += [f"{width} {theme}: {one}" for one in page.evaluate(FINDINGS)]
+    assert not findings, "\n".join([name, *findings])
 
 
 class Venue:
@@ -79,12 +103,14 @@ class Desk:
     def __init__(self, page: Page, url: str) -> None:
         self.page, self.url, self.complaints, self.elsewhere = page, url, [], []
         page.on("pageerror", lambda error: self.complaints.append(str(error)))
-        page.on("console", lambda line: "Content Security" in line.text and self.complaints.append(line.text))
+        page.on("console", lambda line: re.search("Content Security|Missing message", line.text)
+                and self.complaints.append(line.text))
         page.on("request", lambda one: one.url.startswith(("http", "ws")) and one.url.split("/")[2] != url.split("/")[2]
                 and self.elsewhere.append(one.url))
 
     def open(self) -> "Desk":
-        self.page.goto(self.url)
+        self.page.goto("about:blank")
+        self.page.goto(f"{self.url}#trade")
         return self.ready()
 
     def ready(self) -> "Desk":
@@ -96,7 +122,8 @@ class Desk:
         return self
 
     def live(self) -> None:
-        until(60, "not live", lambda: self.text(".header-link") == "Live" and not self.page.locator(".old").count())
+        until(60, "not live", lambda: self.page.locator(".header-live").count()
+              and not self.page.locator(".old").count())
 
     def chart(self, interval: str | None = None) -> None:
         """Returns when candles are drawn: of this interval, or of the one that the page chooses."""
@@ -109,6 +136,7 @@ class Desk:
     def log_in(self, customer: Customer, money: str = "1,000,000.00") -> "Desk":
         """With an API key."""
         self.page.locator(".header-account").click()
+        expect(self.page.get_by_role("dialog")).to_be_visible()
         other = self.page.get_by_role("button", name="Use an API key instead")
         if other.count():
             other.click()

@@ -10,10 +10,11 @@ from axe_playwright_python.sync_playwright import Axe
 from browser import PASSWORD as CUSTOMER_PASSWORD
 from browser import Browser as CustomerBrowser
 from castle import BUILD, Cluster, Refused, exchange, until
+from console import Console
 from desk import ALL_PICTURES, PAINTED, PICTURES, resize
 from money import COLD, open_money
-from people import PASSWORD, App, Clock, Operator
-from playwright.sync_api import Browser, Locator, Page, expect
+from people import App, Clock, Operator
+from playwright.sync_api import Browser, expect
 
 EMAIL, NAME = "ada@example.com", "<b>Ada</b> \u202eLovelace"
 CUT_TABLES = "[...document.querySelectorAll('.list-scroll')].some((box) => box.scrollWidth > box.clientWidth)"
@@ -44,68 +45,6 @@ def cluster() -> Iterator[Cluster]:
                      amount="0.25", confirmations=3)
         post("custody/holdings", asset="BTC", amount="21", network="BTC", wallet="cold")
         yield cluster
-
-
-class Console:
-    """A tab with the console of one node."""
-
-    def __init__(self, browser: Browser, cluster: Cluster, node: int = 0, **options) -> None:
-        self.context = browser.new_context(viewport={"width": 1440, "height": 900}, **options)
-        self.page, self.complaints, self.codes = self.context.new_page(), [], []
-        self.page.on("pageerror", lambda error: self.complaints.append(str(error)))
-        self.page.on("console", lambda line: "Content Security" in line.text and self.complaints.append(line.text))
-        self.page.goto(f"http://127.0.0.1:{cluster.admin_ports[node]}/")
-        self.dialog = self.page.get_by_role("dialog").first
-
-    def with_token(self, token: str) -> "Console":
-        self.page.get_by_label("Admin token").fill(token)
-        return self.enter()
-
-    def as_operator(self, operator: Operator) -> "Console":
-        # Recovery codes stand in for authenticator codes, which would each take 30 seconds.
-        self.codes = operator.recovery
-        self.page.get_by_role("tab", name="Personal login").click()
-        self.page.get_by_label("Username").fill(operator.name)
-        self.page.get_by_label("Password").fill(PASSWORD)
-        self.page.get_by_label("Authenticator code").fill(self.codes.pop())
-        return self.enter()
-
-    def enter(self) -> "Console":
-        self.page.get_by_role("button", name="Log in").click()
-        expect(self.page.get_by_role("button", name="Log out")).to_be_visible()
-        return self
-
-    def go(self, name: str) -> None:
-        self.page.locator("nav").get_by_role("link", name=name).click()
-        expect(self.page.locator("nav [aria-current=page]")).to_contain_text(name)
-
-    def row(self, panel: str, text: str) -> Locator:
-        return self.page.locator(f"main .{panel} tbody tr", has_text=text)
-
-    def fill(self, **fields: str) -> None:
-        for label, value in fields.items():
-            self.dialog.get_by_label(label.replace("_", " ")).fill(value)
-
-    def press(self, name: str, within: Locator | Page | None = None) -> None:
-        (within or self.dialog).get_by_role("button", name=name, exact=True).click()
-
-    def confirm(self, name: str, code: bool = False) -> None:
-        self.press(name)
-        if code:
-            prompt = self.page.get_by_role("dialog", name="Verification")
-            prompt.get_by_label("Code").fill(self.codes.pop())
-            self.press("Continue", prompt)
-        dialogs = self.page.locator("dialog")
-        until(30, dialogs.all_inner_texts, lambda: not dialogs.count())
-
-    def search(self, text: str) -> None:
-        self.go("Customers")
-        self.page.get_by_label("Find a customer").fill(text)
-        self.page.keyboard.press("Enter")
-
-    def close(self) -> None:
-        self.context.close()
-        assert not self.complaints, self.complaints
 
 
 @pytest.fixture
@@ -206,7 +145,7 @@ def test_two_operators_run_the_venue_while_a_node_dies(browser: Browser, cluster
 
     jonas.go("Reviews")
     jonas.press("Review", jonas.row("withdrawals", account))
-    for text in (COLD, "First withdrawal", "Manual deposit: 3 BTC", "Never"):
+    for text in (COLD, "First withdrawal", f"Credited 3 BTC to {account} manually.", "Never"):
         expect(jonas.dialog).to_contain_text(text)
     jonas.confirm("Approve", code=True)
     assert [one["state"] for one in admin(f"withdrawals?account={account}")["withdrawals"]] == ["approved"]
@@ -238,7 +177,7 @@ def test_two_operators_run_the_venue_while_a_node_dies(browser: Browser, cluster
     rows = list(csv.DictReader(io.StringIO(table.value.path().read_text(encoding="utf-8-sig"))))
     assert {row["Concerns"] for row in rows} == {account}
     assert ("jonas", "withdrawal.approved") in [(row["By"], row["Action"]) for row in rows]
-    assert [row["By"] for row in rows if '=1+1,"odd"-case' in row["Details"]] == ["maria"]
+    assert [row["By"] for row in rows if '=1+1,"odd"%20case' in row["Details"]] == ["maria"]
     with maria.page.expect_download() as chain:
         maria.press("Export verifiable log", maria.page)
     chain.value.save_as(tmp_path / "audit.jsonl")
@@ -404,7 +343,7 @@ def test_deposits_are_released_returned_and_assigned(console: Console, cluster: 
     with console.page.expect_download() as table:
         console.press("Export CSV", console.page)
     exported = table.value.path().read_text(encoding="utf-8-sig")
-    assert "tag=<i>memo</i>;'=1+1" in exported and "note=Jose's-refund---sent" in exported
+    assert "tag=<i>memo</i>;'=1+1" in exported and "José’s refund – sent" in exported
 
 
 def test_settings_change_only_what_was_edited(console: Console, cluster: Cluster) -> None:
@@ -439,7 +378,7 @@ def test_every_view_fits_and_is_accessible(browser: Browser, cluster: Cluster) -
         looks += [(390, "dark"), (768, "light"), (1440, "light")]
 
     def look(name: str) -> None:
-        expect(page.get_by_text("Loading…")).to_have_count(0)
+        expect(page.get_by_text("Loading…").filter(visible=True)).to_have_count(0)
         for width, theme in looks:
             resize(page, width)
             page.emulate_media(color_scheme=theme)

@@ -32,10 +32,6 @@ def test_somebody_signs_up_and_logs_in(desk: Desk, venue: Venue) -> None:
     expect(dialog.locator(".wrong").last).not_to_be_empty()
     dialog.get_by_label("New password").fill(PASSWORD)
     dialog.get_by_role("button", name="Sign up").click()
-    expect(dialog).to_contain_text("You can log in now")
-    dialog.get_by_role("button", name="Close").last.click()
-    page.locator(".header-account").click()
-    log_in(page, "neo@example.com")
     expect(page.locator(".header-account")).to_have_text("Log out")
 
 
@@ -46,7 +42,7 @@ def test_a_link_chooses_a_new_password_and_stands_in_no_history(desk: Desk, venu
     page, password = desk.page, "another horse, 8 batteries"
     page.goto(f"{venue.url}#password={link.split('=')[-1]}")
     page.get_by_role("textbox", name="New password").fill(password)
-    assert "#" not in page.url
+    assert "password" not in page.url
     page.get_by_role("dialog").get_by_role("button", name="Log in").click()
     page.get_by_label("Authenticator code").fill(totp(secret, step=1))
     page.get_by_role("dialog").get_by_role("button", name="Log in").click()

@@ -183,7 +183,7 @@ def test_nobody_is_shut_out_of_wallet_and_settings(
     page = Desk(context.new_page(), venue.url).open().page
     findings = []
     # What comes last of each.
-    marks = {"wallet": ".wallet-today", "deposit": ".transfer-address code", "addresses": ".payee",
+    marks = {"wallet": ".allocation li", "deposit": ".transfer-address code", "addresses": ".payee",
              "settings": ".settings-line:has-text('ada@example.com')"}
     for name, mark in marks.items():
         if name in ("wallet", "settings"):

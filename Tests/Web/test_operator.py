@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 from castle import BUILD, Cluster, until
+from console import Console
 from desk import PICTURES, resize
 from people import Operator
 from playwright.sync_api import Browser, BrowserContext, Page, expect
@@ -139,7 +140,9 @@ def test_roles_are_changed(console: Page, demo: tuple[Cluster, Plug]) -> None:
     assert demo[0].admin("GET", "/admin/v1/people/cleo")["roles"] == ["support", "auditor"]
 
 
-def test_a_proposal_shows_its_fields_and_what_they_replace(console: Page, demo: tuple[Cluster, Plug]) -> None:
+def test_a_proposal_shows_its_fields_and_what_they_replace(
+    console: Page, browser: Browser, demo: tuple[Cluster, Plug]
+) -> None:
     cluster = demo[0]
     link = cluster.admin("POST", "/admin/v1/people", {"name": "maker", "roles": ["admin"]})["link"]
     maker = Operator(cluster, "maker", link).login()
@@ -149,8 +152,15 @@ def test_a_proposal_shows_its_fields_and_what_they_replace(console: Page, demo: 
     proposed = maker.ask("POST", "networks", {**network, "sharedAddress": "<b>theirs</b>"}, code=maker.recovery[0])
     cluster.admin("POST", "/admin/v1/policy", {"others": 0})
     console.get_by_role("link", name="Operators").click()
-    row(console, "proposals", "<b>theirs</b>").get_by_role("button", name="Approve").click()
-    expect(console.get_by_role("dialog")).to_contain_text("<b>theirs</b> (currently ours)")
+    expect(row(console, "proposals", "<b>theirs</b> (was ours)")).to_be_visible()
+    # The admin token is no person, so it cannot decide.
+    expect(row(console, "proposals", "theirs").get_by_role("button")).to_have_count(0)
+    link = cluster.admin("POST", "/admin/v1/people", {"name": "checker", "roles": ["risk"]})["link"]
+    checker = Console(browser, cluster).as_operator(Operator(cluster, "checker", link))
+    checker.go("Operators")
+    checker.press("Approve", checker.row("proposals", "theirs"))
+    expect(checker.dialog).to_contain_text("<b>theirs</b> (currently ours)")
+    checker.close()
     assert maker.ask("POST", f"proposals/{proposed[1]['proposal']}/refuse", code=maker.recovery[1])[0] == 200
 
 

@@ -1,8 +1,11 @@
 """The page as it is served: its files, its policy, its size, its forms, and what it does without the chart library."""
 
 import gzip
+import json
+import os
 import pathlib
 import re
+import subprocess
 
 import pytest
 from castle import ROOT, Cluster, exchange, free_ports
@@ -13,25 +16,44 @@ SITE = ROOT / "web"
 SIZES = [(1440, 900), (1366, 700), (1180, 800), (768, 1024), (390, 844), (360, 740)]
 
 
-def lean(text: str) -> str:
-    """A script or style sheet without comments and indentation."""
-    text = re.sub(r"^ *(//.*|/\*(?:(?!\*/)[\s\S])*\*/)$", "", text, flags=re.MULTILINE)
-    return "".join(f"{line.lstrip(' ')}\n" for line in text.splitlines() if line.strip(" "))
+# Exits with 0 if each pair of scripts on standard input has the same syntax tree.
+COMPARE = """
+const tree = (text) => JSON.stringify(require('acorn').parse(text, { ecmaVersion: 'latest', sourceType: 'module' }),
+  (key, value) => (key === 'start' || key === 'end' ? undefined : typeof value === 'bigint' ? `${value}` : value));
+for (const [name, source, served] of JSON.parse(require('fs').readFileSync(0, 'utf8'))) {
+  require('assert').ok(tree(source) === tree(served), `${name} differs from its source`);
+}"""
+RULES = """(text) => {
+  const sheet = new CSSStyleSheet();
+  sheet.replaceSync(text);
+  return [...sheet.cssRules].map((rule) => rule.cssText.replace(/\\s*([,()])\\s*/g, '$1').replace(/\\s+/g, ' '));
+}"""
 
 
-def test_files_are_those_of_the_folder_and_kept_by_browsers(venue: Venue) -> None:
+def test_files_are_those_of_the_folder_and_kept_by_browsers(context: BrowserContext, venue: Venue) -> None:
     port = venue.cluster.client_ports[0]
     status, headers, page = exchange(port, "GET", "/")
     assert status == 200 and headers["Cache-Control"] == "no-cache"
     assert exchange(port, "GET", "/", headers={"If-None-Match": headers["ETag"]})[0] == 304
     build = re.search(rb'data-build="(\w{16})"', page)[1].decode()
+    scripts, blank = [], context.new_page()
     for file in SITE.rglob("*.*"):
-        if file.is_dir() or "operator" in str(file.relative_to(SITE)) or file.name in ("index.html", "boot.js"):
+        name = str(file.relative_to(SITE))
+        if name.startswith("messages/") or file.suffix == ".html" or name == "boot.js":
             continue
-        status, headers, body = exchange(port, "GET", f"/web/{build}/{file.relative_to(SITE)}")
-        assert status == 200 and "immutable" in headers["Cache-Control"] and "X-MBX-USED-WEIGHT" not in headers
-        if file.suffix in (".js", ".css"):
-            assert body.decode() == lean(file.read_text()), f"{file} is older in the program"
+        if "operator" in name:
+            console = exchange(venue.cluster.admin_ports[0], "GET", "/")[2].decode()
+            address = venue.cluster.admin_ports[0], "GET", re.search(r"/web/[\w-]+/", console)[0] + name
+        else:
+            address = port, "GET", f"/web/{build}/{name}"
+        status, headers, body = exchange(*address)
+        assert status == 200 and "immutable" in headers["Cache-Control"] and "X-MBX-USED-WEIGHT" not in headers, name
+        if file.suffix == ".css":
+            assert blank.evaluate(RULES, body.decode()) == blank.evaluate(RULES, file.read_text()), name
+        elif file.suffix == ".js" and name not in ("js/text/messages.js", "js/text/more.js"):
+            scripts.append([name, file.read_text(), body.decode()])
+    subprocess.run(["node", "-e", COMPARE], input=json.dumps(scripts), text=True, check=True,
+                   env={**os.environ, "NODE_PATH": "/usr/share/nodejs"})
     status, headers, _ = exchange(port, "GET", "/web/0123456789abcdef/js/main.js")
     assert (status, headers["Cache-Control"], headers["Connection"]) == (404, "no-store", "close")
     for path in ("/web/", f"/web/{build}/", f"/web/{build}/../../etc/passwd", f"/web/{build}/operator.html"):
@@ -41,9 +63,11 @@ def test_files_are_those_of_the_folder_and_kept_by_browsers(venue: Venue) -> Non
     assert about["name"] == "Castle" and about["addresses"] == []
 
 
+@pytest.mark.parametrize("language", ["en", "de", "es"])
 def test_the_page_fits_its_budget(
-        context: BrowserContext, venue: Venue, capsys: pytest.CaptureFixture[str]) -> None:
+        context: BrowserContext, venue: Venue, capsys: pytest.CaptureFixture[str], language: str) -> None:
     received = []
+    context.add_cookies([{"name": "castle-language", "value": language, "url": venue.url}])
     page = context.new_page()
     tools = context.new_cdp_session(page)
     # The page's own processor time, not what it waited for a busy machine.
@@ -134,7 +158,7 @@ def test_nodes_of_two_versions_answer_while_the_page_loads(browser: Browser, tmp
         for _ in range(4):
             context = browser.new_context()
             page = context.new_page()
-            page.goto(f"http://127.0.0.1:{port}/")
+            page.goto(f"http://127.0.0.1:{port}/#trade")
             page.locator(".ticket-go").wait_for(timeout=40_000)
             context.close()
         context = browser.new_context()

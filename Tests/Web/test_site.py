@@ -5,10 +5,9 @@ import shutil
 from collections.abc import Iterator
 
 import pytest
-from axe_playwright_python.base import AXE_SCRIPT
 from browser import PASSWORD, Browser, customer
 from castle import ROOT, Cluster, Customer, Refused, ended, until
-from desk import PICTURES, Desk, Venue, resize
+from desk import Desk, Venue, review
 from money import open_money
 from people import Clock
 from playwright.sync_api import BrowserContext, Locator, Page, expect
@@ -16,8 +15,6 @@ from playwright.sync_api import BrowserContext, Locator, Page, expect
 NETWORK = "Bitcoin <b>(SegWit)</b>"
 LINKS = {"Support": "mailto:help@castle.example", "Terms": "https://castle.example/terms",
          "Privacy": "https://castle.example/privacy?lang=en"}
-FINDINGS = """async () => (await axe.run({ resultTypes: ['violations'] })).violations
-  .flatMap((one) => one.nodes.map((node) => `${one.id}: ${node.html.slice(0, 150)}`))"""
 
 
 @pytest.fixture(scope="module")
@@ -35,26 +32,6 @@ def venue() -> Iterator[Venue]:
         yield made
     while ended:
         shutil.rmtree(ended.pop())
-
-
-def review(page: Page, name: str, part: str = "") -> None:
-    """Saves pictures of the view and checks it. `part` is scrolled into view, and must not scroll sideways either."""
-    PICTURES.mkdir(parents=True, exist_ok=True)
-    if not page.evaluate("'axe' in window"):
-        page.evaluate(AXE_SCRIPT)
-    findings = []
-    for theme in ("light", "dark"):
-        page.emulate_media(color_scheme=theme)
-        for width in (390, 768, 1440):
-            resize(page, width)
-            for selector in filter(None, ("html", part)):
-                if page.locator(selector).evaluate("(one) => one.scrollWidth > one.clientWidth"):
-                    findings.append(f"{width} {theme}: {selector} scrolls sideways")
-            if part:
-                page.locator(part).evaluate("(one) => one.scrollIntoView({ block: 'center' })")
-            page.screenshot(path=PICTURES / f"site-{name}-{width}-{theme}.png")
-            findings += [f"{width} {theme}: {one}" for one in page.evaluate(FINDINGS)]
-    assert not findings, "\n".join([name, *findings])
 
 
 def log_in(page: Page, name: str) -> None:
@@ -106,7 +83,7 @@ def test_a_visitor_sees_markets_fees_and_links(desk: Desk, venue: Venue) -> None
 
     page.get_by_role("link", name="Markets").click()
     rows = page.locator(".overview tbody tr")
-    expect(rows.first).to_contain_text("BTC/USDT 60,010.00 +0.03 % 60,010.00 59,990.00 0.020 BTC", use_inner_text=True)
+    expect(rows.first).to_contain_text("BTC/USDT Bitcoin 60,010.00 +0.03 % 60,010.00 59,990.00", use_inner_text=True)
     review(page, "markets")
     page.get_by_role("button", name="24h turnover").click()
     expect(rows.last).to_contain_text("BTC/USDT")
@@ -253,9 +230,6 @@ def test_a_pending_customer_is_told_and_gets_no_deposit_address(desk: Desk, venu
     dialog.get_by_label("Email address").fill(name)
     dialog.get_by_label("New password").fill(PASSWORD)
     dialog.get_by_role("button", name="Sign up").click()
-    dialog.get_by_role("button", name="Close").click()
-    page.locator(".header-account").click()
-    log_in(page, name)
     banner = page.locator(".banner")
     expect(banner).to_contain_text("awaiting approval")
     expect(banner.get_by_role("link")).to_have_attribute("href", LINKS["Support"])
@@ -295,6 +269,7 @@ def test_a_key_is_read_only_unless_more_is_selected(desk: Desk, venue: Venue, co
     log_in(page, name)
     page.get_by_role("link", name="Settings").click()
     expect(page.locator(".settings")).to_contain_text(name)
+    page.get_by_role("link", name="API keys").click()
 
     def submit() -> None:
         dialog.get_by_label("Password").fill(PASSWORD)

@@ -99,7 +99,7 @@ def test_a_rejected_change_keeps_the_order_or_says_that_it_is_gone(desk: Desk, v
     expect(desk.page.locator("dialog .field", has_text="Amount")).to_contain_text("Insufficient balance.")
     assert [order["orderId"] for order in customer.get("/api/v3/openOrders")] == [stop["orderId"]]
     change(desk, "50000", "10")
-    expect(note).to_have_text("Order changedSell 10 BTC/USDT at 50,000.00×")
+    expect(note).to_have_text("Order changedSell 10 BTC/USDT at 50,000.00 when the price reaches 50,010.00×")
     until(30, desk.rows, lambda: "10.00000" in desk.rows()[0])
 
     # The order ends while the dialog is open.

@@ -5,7 +5,7 @@ import { el, mood } from './core/dom.js';
 import { findMarket, show, start } from './market/feed.js';
 import { store } from './market/state.js';
 import { followVenue } from './market/venue.js';
-import { words } from './text/en.js';
+import { t } from './text/text.js';
 import { chart } from './views/chart.js';
 import { footer, header } from './views/header.js';
 import { ladder } from './views/ladder.js';
@@ -14,7 +14,7 @@ import { market } from './views/market.js';
 import { later, messages, note } from './views/messages.js';
 import { notice } from './views/notice.js';
 import { orders } from './views/orders.js';
-import { comeBack, signin, signout } from './views/signin.js';
+import { comeBack, signin, signout } from './views/session.js';
 import { tape } from './views/tape.js';
 import { ticket } from './views/ticket.js';
 
@@ -30,7 +30,7 @@ const bar = market();
 const trade = el(
   'div',
   { class: 'trade' },
-  el('h1', { class: 'hidden' }, words.pages.trade),
+  el('h1', { class: 'hidden' }, t('page.trade')),
   bar.element,
   chart(),
   orders(),
@@ -45,7 +45,8 @@ store.on(['choices'], () => {
 const lost = el('div', { class: 'lost', role: 'alert', hidden: true });
 const main = el('main', {}, trade, messages());
 const announced = notice();
-document.body.replaceChildren(top.element, announced.element, main, footer(), lost);
+const skip = el('button', { class: 'button skip', onclick: () => form.leave() }, t('header.skip'));
+document.body.replaceChildren(skip, top.element, announced.element, main, footer(), lost);
 
 /** @typedef {{ element: HTMLElement, show: () => void }} Page */
 
@@ -67,7 +68,11 @@ const opened = new Map();
 const venue = followVenue().then(announced.show);
 /** Returns the parts of an address such as `#trade/BTCUSDT`. Unlike decodeURIComponent, it accepts any input. */
 const address = () => (new URLSearchParams(`a=${location.hash.slice(1)}`).get('a') ?? '').trim().split('/');
-const wanted = () => ALL.find((name) => name === address()[0].toLowerCase()) ?? 'trade';
+/** The page of the plain address: customers continue to trade, and visitors get the overview. */
+const home = state.choices.isPerson || history.state ? 'trade' : 'markets';
+const wanted = () => ALL.find((name) => name === address()[0].toLowerCase()) ?? home;
+/** The address of the page behind a dialog that a link opens. */
+let behind = '';
 const isMarketURL = () => /^#trade(\/|$)/i.test(location.hash);
 /** Returns the name of the market in the address. The plain address keeps its market in the history entry. */
 const sought = () => (isMarketURL() && address().slice(1).join('/')) || (history.state ?? '');
@@ -78,7 +83,7 @@ function followAddress() {
   const name = sought();
   const found = findMarket(name);
   if (found) void show(found.symbol);
-  else if (name) note('bad', words.unknownMarket(name.slice(0, 40)), '', 20_000);
+  else if (name) note('bad', t('market.unknown', { name: name.slice(0, 40) }), '', 20_000);
   const { symbol } = state.market;
   history.replaceState(symbol, '', isMarketURL() ? marketURL(symbol) : undefined);
 }
@@ -97,11 +102,12 @@ async function turn() {
   const door = DOORS.exec(location.hash);
   if (door) {
     // A link works once, and does not belong into the history.
-    history.replaceState(null, '', location.pathname);
+    history.replaceState(null, '', location.pathname + behind);
     // What a door offers depends on the exchange.
     await venue;
     (await import('./pages/door.js')).openDoor(door[1], door[2]);
   }
+  behind = location.hash;
   followAddress();
   const page = wanted();
   top.show(page);
@@ -114,7 +120,7 @@ async function turn() {
     }
   }
   if (page !== wanted()) return;
-  trade.hidden = page !== 'trade';
+  trade.hidden = skip.hidden = page !== 'trade';
   for (const [name, view] of opened) view.element.hidden = name !== page;
   opened.get(page)?.show();
 }
@@ -127,6 +133,7 @@ function go() {
   void later(turning, hash);
 }
 addEventListener('hashchange', go);
+trade.hidden = wanted() !== 'trade';
 go();
 
 store.on(['account'], () => {
@@ -137,8 +144,8 @@ store.on(['link'], () => {
   lost.hidden = !(state.link === 'lost' && state.isOld);
   if (lost.hidden || lost.childElementCount) return;
   lost.replaceChildren(
-    el('strong', {}, words.link.lost),
-    el('p', {}, words.lostText),
+    el('strong', {}, t('connection.lost')),
+    el('p', {}, t('connection.lostText')),
     ...state.about.addresses.map((url) => el('a', { href: url }, url)),
   );
 });

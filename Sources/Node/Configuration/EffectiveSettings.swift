@@ -47,7 +47,9 @@ extension NodeSettings {
     case .historyArchiveSize: history.archive == nil ? nil : String(history.archivedBytesMin >> 20)
     case .web: "on"
     case .tlsPorts: certificate == nil ? nil : "all"
-    case .webName: web.name
+    case .passkeyDomain: web.passkeys.customers?.id
+    case .adminPasskeyDomain: web.passkeys.operators.id
+    case .webName: web.branding.name
     case .mailHeloName: mail?.server.heloName
     case .oidcLabel: services.openID?.registration.label
     case .traceRatio: tracing.map { String($0.ratio) }

@@ -285,6 +285,12 @@ struct WebFlags: ParsableArguments {
   var webVendorDir: String?
   @Option(
     help: """
+      A directory with the exchange's name, logo, accent colour, asset names and icons, links and \
+      translations (default: none).
+      """)
+  var brandingDir: String?
+  @Option(
+    help: """
       The exchange's name in the web interface and in emails, 1 to 40 characters (default: \
       Castle).
       """)
@@ -313,6 +319,18 @@ struct WebFlags: ParsableArguments {
   var nodeUrls: String?
   @Option(
     help: """
+      The domain to which customers' passkeys belong. Changing it makes existing passkeys unusable \
+      (default: the host of --public-url, or localhost).
+      """)
+  var passkeyRpId: String?
+  @Option(
+    help: """
+      The domain to which operators' passkeys belong. The console must be opened at it or below it \
+      (default: localhost).
+      """)
+  var adminPasskeyRpId: String?
+  @Option(
+    help: """
       The proof of liabilities to serve, as written by 'exctl reserves build'. It can be replaced \
       while the node runs (default: none).
       """)
@@ -323,7 +341,8 @@ struct WebFlags: ParsableArguments {
       (.web, web), (.webFolder, webDir), (.webVendorFolder, webVendorDir), (.webName, webName),
       (.webLogo, webLogo), (.nodeURLs, nodeUrls), (.reservesFile, reservesFile),
       (.webSupportURL, webSupportUrl), (.webTermsURL, webTermsUrl), (.webPrivacyURL, webPrivacyUrl),
-      (.networkNames, networkNames),
+      (.networkNames, networkNames), (.brandingFolder, brandingDir), (.passkeyDomain, passkeyRpId),
+      (.adminPasskeyDomain, adminPasskeyRpId),
     ]
   }
 }

@@ -56,6 +56,7 @@ enum SettingName: String, CaseIterable {
   case web
   case webFolder = "web-dir"
   case webVendorFolder = "web-vendor-dir"
+  case brandingFolder = "branding-dir"
   case webName = "web-name"
   case webLogo = "web-logo"
   case webSupportURL = "web-support-url"
@@ -68,6 +69,8 @@ enum SettingName: String, CaseIterable {
   case tlsKey = "tls-key"
   case tlsPorts = "tls-ports"
   case publicURL = "public-url"
+  case passkeyDomain = "passkey-rp-id"
+  case adminPasskeyDomain = "admin-passkey-rp-id"
   case mailURL = "mail-url"
   case mailFrom = "mail-from"
   case mailUser = "mail-user"

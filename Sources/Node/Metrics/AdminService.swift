@@ -129,6 +129,7 @@ final class AdminService: HTTPService {
     status.residentBytes = Self.residentBytes()
     status.processID = getpid()
     status.clientAddress = facts.clientAddress
+    status.adminAddress = facts.settings.adminListen.description
     status.priority = Int(facts.settings.election.priority)
     status.zone = facts.settings.zone
     status.freeBytes = shared.freeBytes.load(ordering: .relaxed)

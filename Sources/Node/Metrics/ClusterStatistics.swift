@@ -113,6 +113,7 @@ extension AdminService {
     statusReport.version = status.version
     statusReport.newestBehaviour = status.newestBehaviour
     statusReport.clientAddress = status.clientAddress
+    statusReport.adminAddress = status.adminAddress
     statusReport.zone = status.zone
     statusReport.commitIndex = replica.commitIndex
     statusReport.appliedIndex = replica.appliedIndex

@@ -5,10 +5,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
 
-const SITE = path.resolve(
-  import.meta.dirname ?? path.dirname(new URL(import.meta.url).pathname),
-  '../../../web',
-);
+const SITE = path.resolve(import.meta.dirname ?? path.dirname(new URL(import.meta.url).pathname), '../../../web');
 const files = readdirSync(SITE, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.js'));
 
 /** What each folder may import besides itself. @type {Record<string, string[]>} */
@@ -42,11 +39,19 @@ test('no text becomes markup, and no file is too long', () => {
     // A table of words is as long as it is.
     const most = name.startsWith('js/text/') ? 600 : 300;
     assert.ok(source.split('\n').length <= most, `${name} has more than ${most} lines`);
-    for (const line of source.split('\n')) {
-      assert.ok(line.length <= 120, `${name}: ${line}`);
-      // The program sends files without comments, line by line.
-      assert.ok(line.split('`').length % 2 === 1, `${name}: a text goes on in the next line: ${line}`);
-      assert.doesNotMatch(line, /[;{}),] *\/\*(?!.*\*\/)/, `${name}: a comment behind code goes on: ${line}`);
-    }
+    for (const line of source.split('\n')) assert.ok(line.length <= 120, `${name}: ${line}`);
   }
+});
+
+test('the console names only privileges that exist', () => {
+  const known = readFileSync(path.join(SITE, '../Sources/Schema/Users/Privilege.swift'), 'utf8');
+  const source = files.map((name) => (name.includes('operator') ? readFileSync(path.join(SITE, name), 'utf8') : ''));
+  const verbs =
+    'approve|cancel|clear|close|configure|dismiss|end|halt|hold|invite|limit|lock|manage|open|send|set|view';
+  const named = [...source.join().matchAll(new RegExp(`'((?:${verbs})[A-Z]\\w+)'`, 'g'))].map((one) => one[1]);
+  assert.ok(named.length > 20);
+  assert.deepEqual(
+    named.filter((name) => !new RegExp(`case [\\w, ]*\\b${name}\\b`).test(known)),
+    [],
+  );
 });

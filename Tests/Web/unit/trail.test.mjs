@@ -1,20 +1,43 @@
-// trail: what a record of the exchange says to people.
+// trail: audit records and proposals read as sentences.
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { told } from '../../../web/js/text/trail.js';
+import { describe } from '../../../web/js/text/operator-trail.js';
 
-test('a record is a sentence, whatever stands in it', () => {
-  const deposit = told('deposit.book', 'account=7 asset=USDT amount=1000.5 id=first one');
-  assert.equal(deposit, 'Manual deposit: 1,000.5 USDT, account 7, first one');
-  assert.equal(told('person.factor', 'on=true'), '2FA changed: on');
+const sentence = (...given) => describe(...given).sentence;
+
+test('a record is a sentence with units', () => {
   assert.equal(
-    told('proposal.make', 'proposal=9 action=allowance.set asset=BTC level=1,2 amount=5,20'),
-    'Proposal created: proposal 9, Daily withdrawal limit set, asset BTC, level 1,2, 5,20',
+    sentence('deposit.book', 'account=7 asset=USDT amount=1000.5 id=first note=AML-12%20Stra%c3%9fe'),
+    'Credited 1,000.5 USDT to account 7 manually. Note: “AML-12 Straße”',
   );
-  assert.equal(told('notice.set', 'text=Back%20at%20six'), 'Announcement published: Back at six');
-  assert.equal(told('person.password', ''), 'Password set');
-  assert.equal(told('person.add', 'state=active roles=admin,risk'), 'User added: active, admin,risk');
-  assert.equal(told('of.later', 'x=<b>=1'), 'of.later: x <b>=1', 'what later programs write is shown as it is');
+  assert.equal(sentence('person.factor', 'on=true'), 'Set up an authenticator app.');
+  assert.equal(
+    sentence('proposal.make', 'proposal=9 action=deposit.book account=7 asset=BTC amount=2'),
+    'Made proposal 9: Credit 2 BTC to account 7 manually.',
+  );
+});
+
+test('a change names the previous value', () => {
+  const tiers = 'asset=USDT tier0=volume:0,maker:0.0025,taker:0.004 old.tier0=volume:0,maker:-0.0001,taker:0.001';
+  assert.equal(
+    sentence('settings.feeTiers', tiers, { isDone: false }),
+    'Set the fee tiers. Tier 0: from 0 USDT, maker 0.25 %, taker 0.4 % ' +
+      '(was from 0 USDT, maker rebate 0.01 %, taker 0.1 %).',
+  );
+  assert.equal(sentence('person.level', 'level=2 old.level=1'), 'Set the verification level to 2 (was 1).');
+});
+
+test('typed text cannot pose as more of the sentence', () => {
+  const invite = (login) => sentence('person.add', `state=invited login=${login} roles=admin`);
+  assert.equal(invite('jos%c3%a9'), 'Invited a user named josé with the roles admin.');
+  for (const login of ['bob%20as%20auditor.', 'bob%c2%a0as%e2%80%ae']) assert.ok(invite(login).includes(login));
+  assert.equal(describe('payee.add', 'tag=__proto__').lines[0].value, '__proto__');
+});
+
+test('records of older and newer releases are shown whole', () => {
+  assert.equal(sentence('deposit.hold', 'note=ticket-12'), 'Held a deposit. Note: “ticket-12”');
+  const { sentence: unknown, rest } = describe('of.later', 'someField=<b>=1');
+  assert.deepEqual([unknown, rest[0].label, rest[0].value], ['of.later.', 'Some field', '<b>=1']);
 });

@@ -36,6 +36,15 @@ test('one meaning, however it is written', () => {
     assert.deepEqual(typed(written, 'BTC'), { value: meant }, written);
 });
 
+test('a language with a decimal comma is asked about the other mark', () => {
+  const read = (written) => typed(written, 'BTC', ',');
+  assert.deepEqual(read('1,234'), { value: '1.234' });
+  assert.deepEqual(read('59.990,5'), { value: '59990.5' });
+  assert.deepEqual(read('0.125'), { value: '0.125' });
+  assert.deepEqual(read('1.234'), { problem: 'twofold', one: '1234', other: '1.234' });
+  assert.deepEqual(read('60,000'), { problem: 'twofold', one: '60000', other: '60' });
+});
+
 test('two meanings are not guessed', () => {
   assert.deepEqual(typed('1,234'), { problem: 'twofold', one: '1234', other: '1.234' });
   for (const written of ['55.000', '55,000', '055.000 ']) {

@@ -13,7 +13,6 @@ test('pasted values are read as they are meant', () => {
     ['integer', '1,000', 1000],
     ['word', ' bc1q\u200b abc\n', 'bc1qabc'],
     ['name', ' sol ', 'SOL'],
-    ['note', ' “José” – Müller’s…\n', '"Jose" - Muller\'s...'],
     ['amount', '  ', undefined],
   ]) {
     const found = parse(kind, raw, 'BTC');

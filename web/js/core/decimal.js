@@ -7,6 +7,21 @@
 const DECIMALS = 8;
 export const ONE = 10n ** BigInt(DECIMALS);
 
+const language = globalThis.document?.documentElement.lang ?? 'en';
+/** The page's language. Outside English it has the browser's region: Mexico and Spain write numbers differently. */
+export const LOCALE =
+  (language !== 'en' && navigator.languages.find((one) => one.startsWith(`${language}-`))) || language;
+const sample = (12_345.6).toLocaleString(new Intl.Locale(LOCALE, { numberingSystem: 'latn' }).toString());
+/** The decimal mark, and the separator of thousands. */
+export const POINT = sample.at(-2) === ',' ? ',' : '.';
+const GROUP = sample.slice(2, -5);
+
+/**
+ * Returns a number such as "1.5" with the customer's decimal mark, for a field.
+ * @param {string} digits
+ */
+export const local = (digits) => digits.replace('.', POINT);
+
 /**
  * "1.5" as 150000000n.
  * @param {string} plain digits with at most one point; decimals beyond the eighth are cut
@@ -25,7 +40,7 @@ export function units(plain) {
 export const fromFloat = (value) => BigInt(Math.round(value * Number(ONE)));
 
 /**
- * As people write it into a field: "1.5".
+ * As the API and files write it: "1.5".
  * @param {bigint} value
  * @param {number} [decimals] that many; without it as few as are needed
  */
@@ -38,14 +53,14 @@ export function plain(value, decimals) {
 }
 
 /**
- * As people read it: "67,722.95". What is beyond the decimals is cut.
+ * As people read it: "67,722.95", or "67.722,95" in German. What is beyond the decimals is cut.
  * @param {bigint} value
  * @param {number} [decimals]
  */
 export function text(value, decimals) {
   const [whole, part] = plain(value, decimals).split('.');
-  const grouped = whole.replace(/\B(?=(\d{3})+$)/g, ',').replace('-', '−');
-  return part ? `${grouped}.${part}` : grouped;
+  const grouped = whole.replace(/\B(?=(\d{3})+$)/g, GROUP).replace('-', '−');
+  return part ? grouped + POINT + part : grouped;
 }
 
 /**
@@ -53,6 +68,10 @@ export function text(value, decimals) {
  * @param {bigint} value
  */
 export function brief(value) {
+  // The letters differ between languages: a German "Billion" is a trillion.
+  if (LOCALE !== 'en' && value >= 1000n * ONE) {
+    return (value / ONE).toLocaleString(LOCALE, { notation: 'compact', maximumSignificantDigits: 4 });
+  }
   for (const [size, letter] of /** @type {[bigint, string][]} */ ([
     [10n ** 12n, 'T'],
     [10n ** 9n, 'B'],

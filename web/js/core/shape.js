@@ -51,3 +51,24 @@ export function line() {
     },
   };
 }
+
+/** The margin of a QR code, in squares. */
+const BORDER = 4;
+
+/**
+ * Draws a QR code.
+ * @param {string[]} dark rows of "1" and "0" @param {string} name for screen readers
+ */
+export function qr(dark, name) {
+  const size = dark.length + 2 * BORDER;
+  const { element, paths } = drawing(`0 0 ${size} ${size}`, '');
+  element.setAttribute('class', 'qr');
+  element.removeAttribute('aria-hidden');
+  element.setAttribute('role', 'img');
+  element.setAttribute('aria-label', name);
+  const moves = dark.flatMap((row, y) =>
+    [...row].map((one, x) => (one === '1' ? `M${x + BORDER} ${y + BORDER}h1v1h-1z` : '')),
+  );
+  paths[0].setAttribute('d', moves.join(''));
+  return element;
+}

@@ -1,8 +1,13 @@
 // time: moments as people read them, all in the browser's own time zone.
 // Not here: the exchange's clock (net/cluster).
 
+import { LOCALE } from './decimal.js';
+
 const clockForm = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' });
-const dateForm = new Intl.DateTimeFormat('en-CA', { year: 'numeric', month: '2-digit', day: '2-digit' });
+const DATE = /** @type {const} */ ({ year: 'numeric', month: '2-digit', day: '2-digit' });
+const isoForm = new Intl.DateTimeFormat('en-CA', DATE);
+// English speakers disagree about the order of day and month, so they get ISO dates.
+const dateForm = LOCALE === 'en' ? isoForm : new Intl.DateTimeFormat(LOCALE, DATE);
 
 /**
  * "03:52:20".
@@ -11,10 +16,22 @@ const dateForm = new Intl.DateTimeFormat('en-CA', { year: 'numeric', month: '2-d
 export const clock = (milliseconds) => clockForm.format(milliseconds);
 
 /**
- * "2026-12-19 03:52:20".
+ * "2026-12-19 03:52:20", or "19.12.2026 03:52:20" in German.
  * @param {number} milliseconds
  */
 export const moment = (milliseconds) => `${dateForm.format(milliseconds)} ${clockForm.format(milliseconds)}`;
+
+/**
+ * Like `moment`, without the seconds.
+ * @param {number} microseconds
+ */
+export const minute = (microseconds) => moment(microseconds / 1000).slice(0, -3);
+
+/**
+ * Like `moment`, but the same in every language, for files.
+ * @param {number} milliseconds
+ */
+export const isoMoment = (milliseconds) => `${isoForm.format(milliseconds)} ${clockForm.format(milliseconds)}`;
 
 /**
  * The clock today, the day too for what is older.
@@ -32,7 +49,7 @@ export function span(seconds) {
   if (seconds < 90) return `${Math.max(1, Math.ceil(seconds))} s`;
   if (seconds < 5400) return `${Math.round(seconds / 60)} min`;
   if (seconds < 172_800) return `${Math.round(seconds / 3600)} h`;
-  return `${Math.round(seconds / 86_400)} days`;
+  return Math.round(seconds / 86_400).toLocaleString(LOCALE, { style: 'unit', unit: 'day' });
 }
 
 /** Milliseconds between two candles, by the name of their interval. */

@@ -3,6 +3,8 @@
 //
 // Not here: whether the amount is allowed (market/rules).
 
+import { POINT } from './decimal.js';
+
 /** Where digits of other scripts begin; full-width ones are made plain by NFKC. */
 const ZEROS = [0x660, 0x6f0, 0x966, 0x9e6];
 
@@ -28,9 +30,10 @@ function simple(raw, unit) {
 /**
  * @param {string} raw
  * @param {string} [unit] may stand behind it; any other word, such as mBTC or million, means another amount
+ * @param {string} [point] the decimal mark of the reader's language
  * @returns {Typed} digits with at most one point; empty for an empty text
  */
-export function typed(raw, unit = '') {
+export function typed(raw, unit = '', point = POINT) {
   const text = simple(raw, unit);
   if (text === '') return { value: '' };
   const [commas, points] = [text.split(',').length - 1, text.split('.').length - 1];
@@ -48,8 +51,8 @@ export function typed(raw, unit = '') {
   }
   if (!/^(\d+\.?\d*|\.\d+)$/.test(result)) return { problem: 'number' };
   const value = result.replace(/^0+(?=\d)/, '').replace(/^\./, '0.');
-  // After a point, only a needless last zero suggests thousands. Otherwise 1.234 could not be entered.
-  if (/^[1-9]\d{0,2}\.\d{3}$/.test(value) && (commas || value.endsWith('0'))) {
+  // After the language's own mark, only a needless last zero suggests thousands. Otherwise 1.234 could not be entered.
+  if (/^[1-9]\d{0,2}\.\d{3}$/.test(value) && (!text.includes(point) || value.endsWith('0'))) {
     return { problem: 'twofold', one: value.replace('.', ''), other: value.replace(/\.?0+$/, '') };
   }
   return { value };

@@ -72,6 +72,7 @@ export function leave() {
   state.isPending = false;
   state.ownFees = new Map();
   state.balances = new Map();
+  state.hasBalances = false;
   state.orders = new Map();
   state.sent = new Map();
   mark('account', 'balances', 'orders', 'history');
@@ -122,6 +123,7 @@ export async function load() {
         { free: units(one.free), locked: units(one.locked) },
       ]),
     );
+    state.hasBalances = true;
     state.ownFees = feesOf(fees.body);
     state.orders = new Map(orders.body.map(orderOf).map((/** @type {any} */ order) => [order.id, order]));
     // What both reflect; applying an event once more changes nothing.

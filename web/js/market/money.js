@@ -12,7 +12,7 @@ import { store } from './state.js';
 /**
  * @typedef {{ asset: string, network: string, isDefault: boolean, takesDeposits: boolean, takesWithdrawals: boolean,
  *   fee: bigint, min: bigint, max: bigint, step: bigint, confirmations: number, depositMin: bigint, needsTag: boolean,
- *   takesTag: boolean, left: bigint }} Network `max` 0: none; `left`: of the allowance of 24 hours
+ *   takesTag: boolean, allowance: bigint, left: bigint }} Network `max` 0: none; `left`: of the `allowance` of 24 hours
  * @typedef {{ number: number, asset: string, network: string, address: string, tag: string, label: string,
  *   usableFrom: number }} Payee times are microseconds
  * @typedef {{ id: string, isOut: boolean, time: number, asset: string, amount: bigint, network: string,
@@ -21,7 +21,7 @@ import { store } from './state.js';
  */
 
 const nothing = () => ({
-  me: { factor: true, heldUntil: 0, state: '' },
+  me: /** @type {any} the response of `GET me` */ ({ factor: true }),
   /**
    * Unknown at first.
    * @type {Network[] | undefined}
@@ -87,6 +87,7 @@ export async function fetchTerms() {
     depositMin: units(one.depositMin),
     needsTag: one.needsTag,
     takesTag: one.needsTag || one.tagPattern !== '',
+    allowance: units(one.allowance),
     left: units(one.left),
   }));
   money.mark('terms');

@@ -49,8 +49,8 @@ export function course([head, ...rows], ends, priceOf) {
 }
 
 /**
- * The value at the last 30 midnights and now, and what prices alone have changed since midnight (UTC).
- * @returns {Promise<{ values: bigint[], today: bigint }>}
+ * The value at the last 30 midnights (UTC) and now, and today's price gain on the balances held at midnight.
+ * @returns {Promise<{ values: bigint[], today: bigint | undefined }>}
  */
 export async function lately() {
   const midnight = Math.floor(now() / DAY) * DAY;
@@ -72,11 +72,11 @@ export async function lately() {
   );
   /** @param {string} asset @param {number} day */
   const priceOf = (asset, day) => priceIn(asset, quote(), (symbol) => closes.get(symbol)?.[day]);
-  const values = course(parsed(table), ends, priceOf);
+  const rows = parsed(table);
+  const values = course(rows, ends, priceOf);
+  // Coins that arrived during the day took no part in the earlier price changes.
+  const [repriced] = course(rows, [midnight], (asset) => priceIn(asset, quote()));
+  const today = values[ends.length - 1] ? repriced - values[ends.length - 1] : undefined;
   values.push(holdings().reduce((sum, one) => sum + (one.value ?? 0n), 0n));
-  const today = [...balances].reduce((sum, [asset, { free, locked }]) => {
-    const [before, after] = [priceOf(asset, ends.length - 1), priceIn(asset, quote())];
-    return before && after ? sum + times(free + locked, after - before) : sum;
-  }, 0n);
   return { values, today };
 }

@@ -10,6 +10,7 @@ import { decimalsOf, floor, times, units } from '../core/decimal.js';
  * @property {string} base
  * @property {string} quote
  * @property {boolean} isOpen
+ * @property {boolean} isListed
  * @property {bigint} tick
  * @property {bigint} step
  * @property {bigint} marketStep the amount step of market orders
@@ -38,6 +39,7 @@ export function marketOf(one) {
     base: one.baseAsset,
     quote: one.quoteAsset,
     isOpen: one.status === 'TRADING',
+    isListed: one.status !== 'BREAK',
     tick,
     step,
     marketStep: units(filters.MARKET_LOT_SIZE?.stepSize ?? '0') || step,

@@ -16,7 +16,8 @@ import { Book } from './book.js';
  * @typedef {{ time: number, open: number, high: number, low: number, close: number, volume: number,
  *   last: number }} Candle
  * @typedef {{ name: string, hasLogo: boolean, version: string, login: string, addresses: string[],
- *   links: Record<string, string>, networkNames: Record<string, string> }} About
+ *   links: Record<string, string>, networkNames: Record<string, string>, languages?: string[],
+ *   assetNames?: Record<string, string>, assetIcons?: Record<string, string> }} About
  * @typedef {Map<string, { maker: bigint, taker: bigint }>} Fees by symbol, as parts of one
  * @typedef {{ free: bigint, locked: bigint }} Balance
  * @typedef {{ id: string, symbol: string, side: string, type: string, price: bigint, amount: bigint, time: number,
@@ -67,7 +68,7 @@ export const store = createStore({
   /** @type {About} the default login form also offers API keys, so it is safe to open before the settings arrive */
   about: { name: 'Castle', hasLogo: false, version: '', login: 'people', addresses: [], links: {}, networkNames: {} },
   /** What the exchange offers to who has no login, and what its operators announce. */
-  venue: { signUp: 'off', mail: false, openID: '', notice: /** @type {Notice | null} */ (null) },
+  venue: { signUp: 'off', mail: false, openID: '', passkeySite: '', notice: /** @type {Notice | null} */ (null) },
   /** @type {import('../net/socket.js').Link} */
   link: 'connecting',
   /** Prices are older than they should be. */
@@ -93,6 +94,8 @@ export const store = createStore({
   ended: '',
   /** The customer awaits approval. */
   isPending: false,
+  /** Whether `balances` has been loaded for this session. */
+  hasBalances: false,
   /** @type {Map<string, Balance>} */
   balances: new Map(),
   /** @type {Map<number, Order>} those that are open */

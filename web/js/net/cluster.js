@@ -22,8 +22,8 @@ export class Refused extends Error {
     this.status = answer.status;
     /** @type {number | string} Binance's number, or Castle's word */
     this.code = answer.body?.code ?? 0;
-    /** @type {any} the result of each half of a cancel-replace */
-    this.data = answer.body?.data;
+    /** @type {any} may have the halves of a cancel-replace in `data`, or a challenge in `passkey` */
+    this.body = answer.body;
     this.retryAfter = Number(answer.headers.get('Retry-After') ?? 0);
   }
 }

@@ -19,25 +19,27 @@ let proof = 'none';
 
 /**
  * Asks something of the exchange's own interface for people. A change keeps its key however often it is sent, so that
- * it happens once.
+ * it happens once. If the exchange asks for a second factor and the customer has a passkey, the passkey is tried.
  * @param {string} method @param {string} path @param {object} [body]
  * @param {string} [key] the same for what is meant once, and is sent again with another code
  * @returns {Promise<any>} rejected with `Refused` or `Unanswered`
  */
 export async function call(method, path, body, key = newKey()) {
   if (method === 'GET') return (await read(BASE + path, { cache: 'no-store' })).body;
-  const answer = await repeat(
-    BASE + path,
-    {
-      method,
-      headers: { 'X-Castle-CSRF': proof, 'Idempotency-Key': key, 'Content-Type': 'application/json' },
-      body: body ? JSON.stringify(body) : undefined,
-    },
-    30_000,
-    ({ status }) => status < 500 || status === 503 || status === 504,
-    // Comparing a password takes a while, and is not to be done twice.
-    6,
-  );
+  const headers = { 'X-Castle-CSRF': proof, 'Idempotency-Key': key, 'Content-Type': 'application/json' };
+  /** @param {Record<string, string>} [more] */
+  const send = (more) =>
+    repeat(
+      BASE + path,
+      { method, headers: { ...headers, ...more }, body: body ? JSON.stringify(body) : undefined },
+      30_000,
+      ({ status }) => status < 500 || status === 503 || status === 504,
+      // Comparing a password takes a while, and is not to be done twice.
+      6,
+    );
+  let answer = await send();
+  const signed = answer.body?.passkey && (await (await import('../core/passkey.js')).sign(answer.body.passkey));
+  if (signed) answer = await send({ 'X-Castle-Passkey': signed });
   if (answer.status >= 400) throw new Refused(answer);
   return answer.body;
 }

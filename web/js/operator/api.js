@@ -4,6 +4,7 @@
 // key, which is useless without the HttpOnly cookie (see docs/operating/console.md).
 // Not here: which requests are sent.
 
+import { sign } from '../core/passkey.js';
 import { words } from '../text/operator.js';
 
 const STORED = 'castle.console';
@@ -30,11 +31,14 @@ for (const type of ['pointerdown', 'keydown', 'input', 'wheel']) {
 
 /** A request that failed, with the reason in one sentence. */
 export class Refused extends Error {
-  /** @param {number} status 0 if there was no response @param {string} message @param {string} [code] */
-  constructor(status, message, code) {
+  /** @param {number} status 0 if there was no response @param {string} message @param {any} [body] */
+  constructor(status, message, body) {
     super(message);
     this.status = status;
-    this.code = code;
+    /** @type {string | undefined} */
+    this.code = body?.code;
+    /** The challenge for a passkey, if the operator can use one instead of a code. */
+    this.passkey = body?.passkey;
   }
 }
 
@@ -87,7 +91,7 @@ async function request(method, path, body, headers) {
   } catch {
     failure = { error: text.slice(0, 200) };
   }
-  throw new Refused(response.status, failure.error ?? words.noAnswer, failure.code);
+  throw new Refused(response.status, failure.error ?? words.noAnswer, failure);
 }
 
 /** The node's figures as text, for Prometheus. */
@@ -110,17 +114,22 @@ export function readText(path, query = {}) {
 export const read = async (path, query) => JSON.parse(await readText(path, query));
 
 /**
- * Makes a change, and asks for an authenticator code if it needs one.
- * @param {string} path @param {unknown} [body] @returns {Promise<any>}
+ * Makes a change. If it needs a second factor, tries a passkey, and otherwise asks for an authenticator code.
+ * @param {string} path @param {object} [body] @returns {Promise<any>}
  */
 export async function write(path, body = {}) {
+  /** @param {object} sent @param {Record<string, string>} [headers] */
+  const send = async (sent, headers) => JSON.parse((await request('POST', path, sent, headers)) || '{}');
   try {
-    return JSON.parse((await request('POST', path, body)) || '{}');
+    return await send(body);
   } catch (error) {
-    if (!(error instanceof Refused) || error.status !== 401 || error.code !== 'code' || path === 'login') throw error;
-    const code = await askCode();
+    if (!(error instanceof Refused) || error.status !== 401 || error.code !== 'code') throw error;
+    const signed = error.passkey && (await sign(error.passkey));
+    if (signed) return send(body, { 'X-Castle-Passkey': signed });
+    // A form with its own field for the code shows the error instead.
+    const code = 'code' in body ? undefined : await askCode();
     if (!code) throw error;
-    return JSON.parse((await request('POST', path, body, { 'X-Castle-Code': code })) || '{}');
+    return path === 'accept' ? send({ ...body, code }) : send(body, { 'X-Castle-Code': code });
   }
 }
 

@@ -1,17 +1,19 @@
-// customer: one customer's page: status and actions, balances, orders, funds, keys, sessions and audit records.
-// Not here: finding a customer (customers).
+// customer: one customer's page: status, balances, orders, funds, keys, sessions and audit records.
+// Not here: finding a customer (customers), the actions (customer-actions).
 
 import { text, units } from '../core/decimal.js';
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
+import { needs } from './access.js';
 import { read, write } from './api.js';
-import { change, stateOf } from './customers.js';
+import { endSessions, revoke, tools } from './customer-actions.js';
+import { stateOf } from './customers.js';
 import { depositState } from './deposits.js';
-import { NOTE, confirm } from './forms.js';
+import { confirm } from './forms.js';
 import { byOffset, card, group, list } from './list.js';
-import { openOrders, orderHistory } from './orders.js';
-import { action, badge, brief, button, customer, facts, number, sum, untrusted, when, whole } from './parts.js';
+import { openOrders, orderHistory, trades } from './orders.js';
+import { action, badge, brief, customer, facts, number, sum, untrusted, when, whole } from './parts.js';
 import { standing } from './tiers.js';
 import { records } from './trail.js';
 
@@ -20,88 +22,13 @@ const ROWS = 10;
 
 /** @typedef {import('./customers.js').Customer} Customer */
 
-/** @param {Customer} one */
-function setLevel(one) {
-  confirm({
-    title: `${w.setLevel}: ${one.account}`,
-    text: w.levelText,
-    yes: w.setLevel,
-    review: 'all',
-    async effect({ level, until }) {
-      /** @type {{ level: number, asset: string, amount: string }[]} */
-      const all = (await read('allowances')).allowances;
-      const limits = all.filter((limit) => limit.level === level).map(sum);
-      return `${w.levelEffect(one.level ?? 0, level, until)} ${w.levelLimits(limits)}`;
-    },
-    fields: [
-      { name: 'level', label: w.level, kind: 'integer', value: one.level, options: w.levels },
-      { name: 'until', label: w.levelUntil, kind: 'date', isOptional: true, hint: w.levelHint },
-      NOTE,
-    ],
-    change: (values) => write(`people/${one.person}/level`, values),
-  });
-}
-
-/** @param {Customer} one @param {boolean} watched */
-function setWatched(one, watched) {
-  const label = watched ? w.watch : w.unwatch;
-  confirm({
-    title: `${label}: ${one.account}`,
-    text: watched ? w.watchText : w.unwatchText,
-    yes: label,
-    fields: [NOTE],
-    change: (values) => write(`people/${one.person}/watch`, { ...values, watched }),
-  });
-}
-
-/** @param {Customer} one */
-function endSessions(one) {
-  confirm({
-    title: `${w.endSessions}: ${one.account}`,
-    text: w.endSessionsText,
-    yes: w.endSessions,
-    isBad: true,
-    change: () => write(`people/${one.person}/end-sessions`),
-  });
-}
-
-/** @param {string} apiKey */
-function revoke(apiKey) {
-  confirm({
-    title: `${w.revoke} ${apiKey.slice(0, 8)}…`,
-    text: w.revokeText,
-    yes: w.revoke,
-    isBad: true,
-    change: () => write('keys/revoke', { apiKey }),
-  });
-}
-
-/**
- * The actions that apply in the customer's current state.
- * @param {Customer} one @param {any} person @param {(() => unknown) | undefined} reveal
- */
-function tools(one, person, reveal) {
-  if (!person || person.state === 'erased') return [];
-  const { changes } = desk.customers;
-  /** @param {keyof typeof changes} name @param {string} [style] */
-  const offer = (name, style) => button(changes[name].label, () => change(one, name), style);
-  const isOpen = person.state !== 'closed';
-  return [
-    person.state === 'pending' && offer('approve', ''),
-    person.state === 'pending' && offer('decline', 'quiet danger'),
-    reveal && button(w.reveal, reveal),
-    isOpen && button(w.setLevel, () => setLevel(one)),
-    isOpen && button(person.watched ? w.unwatch : w.watch, () => setWatched(one, !person.watched)),
-    isOpen && person.factor && offer(person.factorEnds ? 'keepFactor' : 'resetFactor'),
-    isOpen && person.heldUntil > Date.now() * 1000 && offer('liftHold'),
-    person.state === 'locked' && offer('unlock'),
-    ['active', 'pending'].includes(person.state) && offer('lock', 'quiet danger'),
-  ];
-}
-
 /** @param {Customer & { addresses: any[] }} one @param {any} person @param {any} profile */
 function status(one, person, profile) {
-  const factor = person?.factorEnds ? w.factorEnds(when(person.factorEnds)) : person?.factor ? w.on : w.off;
+  const factor = person?.factorEnds
+    ? w.factorEnds(when(person.factorEnds))
+    : person?.factor
+      ? w.on(person.passkeys)
+      : w.off;
   return facts([
     [w.status, stateOf(one)],
     one.email && [w.email, untrusted(profile?.name ?? one.email)],
@@ -153,7 +80,21 @@ function fundsHistory(name) {
     load: async () => ({ items: (await read(`accounts/${name}/transfers`, { limit: ROWS })).transfers.reverse() }),
     cells: (one) => [when(one.time), sum(one), brief(one.id)],
   });
-  return { withdrawals, deposits, movements };
+  const payees = list({
+    ...w.payeeList,
+    name: 'payees',
+    /** @returns {Promise<{ items: any[] }>} */
+    load: async () => ({ items: (await read(`customers/${name}/payees`)).payees }),
+    cells: (one) => [
+      when(one.addedAt),
+      one.asset,
+      one.network,
+      whole(one.address),
+      one.tag || words.none,
+      when(one.usableFrom),
+    ],
+  });
+  return { withdrawals, deposits, movements, payees };
 }
 
 /**
@@ -212,14 +153,19 @@ export function customerPage(name) {
       key.addresses.join(', ') || w.anyAddress,
       when(key.createdAt),
       key.until ? when(key.until) : w.noExpiry,
-      key.revoked ? el('span', { class: 'soft' }, w.revoked) : action(w.revoke, () => revoke(key.apiKey), true),
+      key.revoked
+        ? el('span', { class: 'soft' }, w.revoked)
+        : needs(
+            action(w.revoke, () => revoke(key.apiKey), true),
+            'revokeKey',
+          ),
     ],
   });
   const logOut = action(w.endSessions, async () => endSessions((await owner()).one), true);
   const sessions = list({
     ...w.sessionList,
     name: 'sessions',
-    tools: logOut,
+    tools: needs(logOut, 'endCustomerSessions'),
     async load() {
       const { person, profile } = await owner();
       /** @type {any[]} */
@@ -231,7 +177,7 @@ export function customerPage(name) {
     },
     cells: (one) => [when(one.openedAt), when(one.usedAt), one.address ?? w.hidden, untrusted(one.program ?? w.hidden)],
   });
-  const { withdrawals, deposits, movements } = fundsHistory(name);
+  const { withdrawals, deposits, movements, payees } = fundsHistory(name);
   return group(
     'page',
     el('div', { class: 'crumbs' }, el('a', { href: '#customers' }, words.pages.customers), '/', title),
@@ -239,11 +185,16 @@ export function customerPage(name) {
     group('pair', balances, movements),
     openOrders(name),
     orderHistory(name),
+    trades(name),
     withdrawals,
     deposits,
+    payees,
     standing(name),
     keys,
     sessions,
-    records(w.audit, () => ({ user: name }), ROWS),
+    needs(
+      records(w.audit, () => ({ user: name }), ROWS),
+      'viewAudit',
+    ),
   );
 }

@@ -4,10 +4,13 @@
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
+import { can, needs } from './access.js';
 import { Refused, read, write } from './api.js';
 import { NOTE, confirm } from './forms.js';
+import { MAIL, showLink } from './links.js';
 import { PAGE, list } from './list.js';
-import { action, actions, badge, customer, field, filters, untrusted, when } from './parts.js';
+import { action, actions, badge, button, customer, field, filters, untrusted, when } from './parts.js';
+import { proposalMark } from './proposals.js';
 import { store } from './state.js';
 
 const w = desk.customers;
@@ -52,8 +55,15 @@ export function signUps() {
       untrusted(one.email ?? ''),
       when(one.createdAt),
       actions(
-        action(w.changes.approve.label, () => change(one, 'approve')),
-        action(w.changes.decline.label, () => change(one, 'decline'), true),
+        proposalMark('person', one.person),
+        needs(
+          action(w.changes.approve.label, () => change(one, 'approve')),
+          'approveSignUp',
+        ),
+        needs(
+          action(w.changes.decline.label, () => change(one, 'decline'), true),
+          'closeCustomer',
+        ),
       ),
     ],
   });
@@ -98,6 +108,19 @@ function reason(matched) {
   return symbol ? w.orderOn(symbol) : (w.matches[kind] ?? kind);
 }
 
+function invite() {
+  const { email, level, levels } = desk.customer;
+  /** @type {import('./forms.js').Spec[]} */
+  const verified = can('inviteWithLevel') ? [{ name: 'level', label: level, kind: 'integer', options: levels }] : [];
+  confirm({
+    title: w.invite,
+    text: w.inviteText,
+    fields: [{ name: 'name', label: email, kind: 'word' }, ...verified, MAIL],
+    yes: w.invite,
+    change: async (values) => showLink(words.links.invitation, await write('people', { ...values, account: 'new' })),
+  });
+}
+
 export function directory() {
   const { element, input } = field(w.search, { type: 'search', placeholder: w.searchHint });
   let wanted = '';
@@ -112,7 +135,12 @@ export function directory() {
     name: 'customers',
     columns: w.columns,
     none: w.none,
-    tools: filters(apply, element, el('button', { class: 'button' }, w.go)),
+    tools: filters(
+      apply,
+      element,
+      el('button', { class: 'button' }, w.go),
+      needs(button(w.invite, invite), 'inviteCustomer'),
+    ),
     async load(after, isWanted) {
       if (wanted) {
         const items = await search(wanted, isWanted);

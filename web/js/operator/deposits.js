@@ -4,11 +4,13 @@
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
+import { needs } from './access.js';
 import { read, write } from './api.js';
 import { identify } from './customers.js';
 import { NOTE, confirm, prepare, tell } from './forms.js';
 import { byOffset, list } from './list.js';
 import { action, actions, badge, brief, customer, facts, sum, when, whole } from './parts.js';
+import { proposalMark } from './proposals.js';
 
 const w = desk.deposits;
 
@@ -54,7 +56,10 @@ function offer(one, name) {
       isBad,
       change: (values) => write(`deposits/${name}`, { id: one.id, ...values }),
     });
-  return action(label, open, isBad);
+  return needs(
+    action(label, open, isBad),
+    name === 'hold' ? 'holdDeposit' : name === 'return' ? 'returnDeposit' : 'releaseDeposit',
+  );
 }
 
 /**
@@ -148,7 +153,10 @@ export function untagged() {
   return list({
     ...w.untagged,
     name: 'untagged',
-    tools: action(w.unlisted, () => prepare(assignUnlisted)),
+    tools: needs(
+      action(w.unlisted, () => prepare(assignUnlisted)),
+      'bookFunds',
+    ),
     load: byOffset('deposits/untagged', 'deposits', {}, w.truncated),
     cells: (/** @type {Untagged} */ one) => [
       when(one.reportedAt),
@@ -157,8 +165,15 @@ export function untagged() {
       brief(one.tag || w.noTag),
       badge(one.confirmed ? w.confirmed : w.unconfirmed, !one.confirmed),
       actions(
-        action(w.assign, () => assign(one)),
-        action(w.dismiss, () => dismiss(one), true),
+        proposalMark('id', one.id),
+        needs(
+          action(w.assign, () => assign(one)),
+          'bookFunds',
+        ),
+        needs(
+          action(w.dismiss, () => dismiss(one), true),
+          'holdDeposit',
+        ),
       ),
     ],
   });
@@ -186,6 +201,7 @@ export function held() {
       ...start(one),
       desk.holdReason(one.reason),
       actions(
+        proposalMark('id', one.id),
         one.reason === 'bookedByHand' && offer(one, 'merge'),
         offer(one, 'release'),
         one.confirmations >= one.needed ? offer(one, 'return') : offer(one, 'discard'),
@@ -234,7 +250,13 @@ export function reversals() {
     cells: (one) => [
       ...start({ ...one, seenAt: one.reportedAt }),
       states[one.status] ?? one.status,
-      action(words.reversals.clear, () => clear(one), true),
+      actions(
+        proposalMark('id', one.id),
+        needs(
+          action(words.reversals.clear, () => clear(one), true),
+          'clearReversal',
+        ),
+      ),
     ],
   });
 }

@@ -7,10 +7,12 @@ import { el } from '../core/dom.js';
 import { span } from '../core/time.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
+import { needs } from './access.js';
 import { read, write } from './api.js';
 import { NOTE, confirm, prepare } from './forms.js';
 import { PAGE, byOffset, card, group, list } from './list.js';
-import { action, button, choice, facts, filters, number, when } from './parts.js';
+import { action, actions, button, choice, facts, filters, number, when } from './parts.js';
+import { proposalMark } from './proposals.js';
 import { store } from './state.js';
 import * as watch from './watch.js';
 
@@ -82,7 +84,14 @@ export function findings() {
       when(one.foundAt),
       one.network,
       one.text,
-      one.dismissible && action(w.dismiss, () => dismiss(one), true),
+      actions(
+        proposalMark('id', one.id),
+        one.dismissible &&
+          needs(
+            action(w.dismiss, () => dismiss(one), true),
+            'dismissFinding',
+          ),
+      ),
     ],
   });
 }
@@ -109,7 +118,10 @@ export function wallets() {
     name: 'wallets',
     async load() {
       const all = await readHoldings();
-      return { items: all.flatMap(({ asset, wallets }) => wallets.map((wallet) => ({ ...wallet, asset }))) };
+      // A report that names no wallet covers all of them.
+      const walletsOf = (/** @type {Holding} */ { wallets, reported, held, toldAt }) =>
+        reported && !wallets.length ? [{ network: words.none, wallet: w.allWallets, amount: held, toldAt }] : wallets;
+      return { items: all.flatMap((one) => walletsOf(one).map((wallet) => ({ ...wallet, asset: one.asset }))) };
     },
     cells: (one) => [one.asset, one.network, one.wallet, number(one.amount), when(one.toldAt)],
   });

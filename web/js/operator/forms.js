@@ -31,7 +31,7 @@ function control(spec) {
     ({ element, select: input } = choice(label, options));
     input.value = String(value ?? Object.keys(options)[0] ?? '');
   } else {
-    const type = kind === 'date' ? 'date' : kind === 'time' ? 'datetime-local' : 'text';
+    const type = kind === 'date' ? 'date' : kind === 'time' ? 'datetime-local' : kind === 'password' ? kind : 'text';
     ({ element, input } = field(label, { type, value: editable(kind, value) }));
     const suffix = kind === 'percent' ? '%' : unit;
     if (suffix) input.after(el('span', { class: 'unit', 'aria-hidden': 'true' }, suffix));
@@ -74,19 +74,20 @@ export function shown({ kind, unit, options }, value) {
 /**
  * Opens the dialog for a change. With `review`, a second step lists the new values before they are sent: all of them,
  * or only those that differ from the current ones. `effect` adds a sentence to that step, and may reject the values.
- * @param {{ title: string, text: string, yes: string, isBad?: boolean, isWide?: boolean, body?: Node[],
+ * Without `yes`, the dialog only shows its contents.
+ * @param {{ title: string, text: string, yes?: string, isBad?: boolean, isWide?: boolean, body?: Node[],
  *   fields?: Spec[], review?: 'all' | 'changes', effect?: (values: Values) => string | Promise<string>,
- *   other?: HTMLElement, change: (values: Values, changed: Values) => Promise<any> }} question
+ *   other?: HTMLElement, change?: (values: Values, changed: Values) => Promise<any> }} question
  */
 export function confirm(question) {
-  const { title, text, yes, isBad = false, isWide = false, body = [], fields = [], review, change } = question;
+  const { title, text, yes = '', isBad = false, isWide = false, body = [], fields = [], review, change } = question;
   const controls = fields.map(control);
   const form = el('div', { class: 'controls' }, ...controls.map((one) => one.element));
   const summary = el('div', { class: 'effect', tabindex: -1 });
   const wrong = el('p', { class: 'sell', role: 'alert' });
-  const go = el('button', { class: 'button' });
+  const go = el('button', { class: 'button', hidden: !yes });
   const back = () => (review && form.hidden ? step(false) : dialog.close());
-  const no = el('button', { class: 'button quiet', type: 'button', onclick: back }, words.back);
+  const no = el('button', { class: 'button quiet', type: 'button', onclick: back }, yes ? words.back : words.close);
   const onsubmit = (/** @type {Event} */ event) => (event.preventDefault(), void submit());
   const dialog = el(
     'dialog',
@@ -132,7 +133,11 @@ export function confirm(question) {
 
   async function submit() {
     /** @param {Spec} spec */
-    const assetOf = ({ unitFrom }) => controls.find(({ spec }) => spec.name === unitFrom)?.typed().split(' ')[0];
+    const assetOf = ({ unitFrom }) =>
+      controls
+        .find(({ spec }) => spec.name === unitFrom)
+        ?.typed()
+        .split(' ')[0];
     const results = controls.map((one) => one.read(assetOf(one.spec)));
     controls.forEach((one, at) => one.blame(results[at].problem ?? ''));
     const invalid = controls.find((_, at) => results[at].problem);
@@ -145,9 +150,9 @@ export function confirm(question) {
     say(wrong, '');
     try {
       if (isPreview) return await summarise(values, changed);
-      const result = await change(values, Object.fromEntries(changed.map(({ name }) => [name, values[name] ?? ''])));
+      const result = await change?.(values, Object.fromEntries(changed.map(({ name }) => [name, values[name] ?? ''])));
       dialog.close();
-      tell(result?.proposal ? words.form.proposed(result.proposal) : (result?.told ?? words.form.done(title)));
+      tell(result?.told ?? (result?.proposal ? words.form.proposed(result.proposal) : words.form.done(title)));
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       report(error, !isPreview);
@@ -180,7 +185,6 @@ export const prepare = (open) =>
 export const NOTE = {
   name: 'note',
   label: words.withdrawals.reason,
-  kind: 'note',
   isOptional: true,
   hint: words.form.note,
 };

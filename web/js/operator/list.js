@@ -18,6 +18,9 @@ export const PAGE = 25;
  * @typedef {import('../core/dom.js').Child} Child
  */
 
+/** @param {Refused} error */
+const isOutage = ({ status }) => status === 0 || status >= 500;
+
 /**
  * Returns the `load` function of a list that the admin API pages by offset.
  * @param {string} path @param {string} name the list's key in the response @param {import('./api.js').Query} [query]
@@ -65,7 +68,12 @@ export function list({ title, name, columns, none, tools, load, cells }) {
       seen.set(key, (seen.get(key) ?? 0) + 1);
       return { item, key: `${seen.get(key)}${key}` };
     });
-    rows(body, keyed, ({ key }) => key, ({ item }) => tableRow(columns, cells(item)));
+    rows(
+      body,
+      keyed,
+      ({ key }) => key,
+      ({ item }) => tableRow(columns, cells(item)),
+    );
     say(note, remark || (items.length ? '' : none));
     note.hidden = !note.textContent;
     element.classList.toggle('empty', items.length === 0);
@@ -84,6 +92,7 @@ export function list({ title, name, columns, none, tools, load, cells }) {
       // The last row of a later page was just dealt with.
       if (!page.items.length && !page.next && cursors.length > 1) return void (await turn(cursors.slice(0, -1)));
       next = page.next;
+      element.classList.remove('stale');
       show(page.items, page.note ?? '');
       later.disabled = (next ?? null) === null;
       pager.hidden = earlier.disabled && later.disabled;
@@ -92,7 +101,8 @@ export function list({ title, name, columns, none, tools, load, cells }) {
       if (!(error instanceof Refused)) throw error;
       if (mine !== latest || error.status === 401) return;
       // The rows stay while the cluster is unreachable.
-      if (error.status === 0 || error.status >= 500) return void (body.firstChild || show([], sentence(error.message)));
+      if (isOutage(error)) element.classList.add('stale');
+      if (isOutage(error) && body.firstChild) return;
       show([], sentence(error.message));
       pager.hidden = true;
     } finally {
@@ -111,7 +121,13 @@ export function list({ title, name, columns, none, tools, load, cells }) {
   }
 
   element.classList.add('empty');
-  return { element, refresh, restart: () => turn([undefined]) };
+  function restart() {
+    // The previous result must not pass for the new one.
+    show([], words.searching);
+    pager.hidden = true;
+    return turn([undefined]);
+  }
+  return { element, refresh, restart };
 }
 
 /**
@@ -126,17 +142,20 @@ export function card({ title, name, load, show, tools }) {
   const actions = el('span', { class: 'actions' });
   const header = el('header', {}, el('h2', {}, title), actions);
   let shown = '';
+  const element = el('section', { class: `panel list ${name}`, 'aria-label': title }, header, body);
   return {
-    element: el('section', { class: `panel list ${name}`, 'aria-label': title }, header, body),
+    element,
     async refresh() {
       try {
         const data = await load();
+        element.classList.remove('stale');
         if (JSON.stringify(data) === shown) return;
         shown = JSON.stringify(data);
         body.replaceChildren(...show(data));
         actions.replaceChildren(...el('span', {}, ...(tools?.(data) ?? [])).childNodes);
       } catch (error) {
         if (!(error instanceof Refused)) throw error;
+        element.classList.toggle('stale', isOutage(error));
         if (!shown) body.replaceChildren(el('p', { class: 'soft' }, sentence(error.message)));
       }
     },
@@ -153,6 +172,6 @@ export function group(name, ...parts) {
   const all = parts.map((part) => (part instanceof HTMLElement ? { element: part } : part));
   return {
     element: el('div', { class: name }, ...all.map((part) => part.element)),
-    refresh: () => Promise.all(all.map((part) => part.refresh?.())),
+    refresh: () => Promise.all(all.map((part) => part.element.classList.contains('denied') || part.refresh?.())),
   };
 }

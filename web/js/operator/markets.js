@@ -4,6 +4,7 @@
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
+import { needs } from './access.js';
 import { read, write } from './api.js';
 import { confirm, prepare } from './forms.js';
 import { PAGE, byOffset, list } from './list.js';
@@ -146,7 +147,12 @@ async function addMarket() {
 /** @param {boolean} [isShort] whether it is the overview's narrow table */
 export function markets(isShort = false) {
   const search = field(words.markets.search, { type: 'search', oninput: () => table.restart() });
-  const add = !isShort && button(w.add, () => prepare(addMarket), '');
+  const add =
+    !isShort &&
+    needs(
+      button(w.add, () => prepare(addMarket), ''),
+      'configureMarkets',
+    );
   /** @type {import('./list.js').Table} */
   const table = list({
     title: words.markets.title,
@@ -166,7 +172,10 @@ export function markets(isShort = false) {
     },
     cells(market) {
       const isOpen = market.status === 'TRADING';
-      const status = action(isOpen ? words.markets.halt : words.markets.resume, () => turn(market));
+      const status = needs(
+        action(isOpen ? words.markets.halt : words.markets.resume, () => turn(market)),
+        'haltMarkets',
+      );
       const first = [el('strong', {}, pair(market)), badge(words.markets.states[market.status], !isOpen)];
       if (isShort) return [...first, status];
       return [
@@ -174,10 +183,19 @@ export function markets(isShort = false) {
         ...[market.tickSize, market.stepSize, market.minNotional].map(number),
         ...[market.commission.standard.maker, market.commission.standard.taker].map((rate) => feeText(market, rate)),
         actions(
-          action(w.editFilters, () => editFilters(market)),
-          action(w.editFees, () => editFees(market)),
+          needs(
+            action(w.editFilters, () => editFilters(market)),
+            'configureMarkets',
+          ),
+          needs(
+            action(w.editFees, () => editFees(market)),
+            'setCommission',
+          ),
           status,
-          action(w.delist, () => prepare(() => delist(market)), true),
+          needs(
+            action(w.delist, () => prepare(() => delist(market)), true),
+            'configureMarkets',
+          ),
         ),
       ];
     },
@@ -218,13 +236,16 @@ export function assets() {
     name: 'assets',
     columns: [w.ticker, `${w.scale}>`, `${w.orderMax}>`, ' >'],
     none: w.noAssets,
-    tools: button(w.addAsset, addAsset),
+    tools: needs(button(w.addAsset, addAsset), 'configureMarkets'),
     load: byOffset('assets', 'assets'),
     cells: (asset) => [
       el('strong', {}, asset.name),
       String(asset.scale),
       number(asset.orderMax) === '0' ? desk.noLimit : number(asset.orderMax),
-      action(w.limit, () => limitAsset(asset)),
+      needs(
+        action(w.limit, () => limitAsset(asset)),
+        'configureMarkets',
+      ),
     ],
   });
 }

@@ -1,14 +1,15 @@
-// orders: open orders with their cancellation, and a customer's order history.
+// orders: open orders with their cancellation, and a customer's past orders and trades.
 // Not here: cancelling a whole market's orders (markets).
 
-import { units } from '../core/decimal.js';
+import { over, text, units } from '../core/decimal.js';
 import { el } from '../core/dom.js';
 import { words } from '../text/operator.js';
+import { needs } from './access.js';
 import { read, write } from './api.js';
 import { identify } from './customers.js';
 import { confirm } from './forms.js';
 import { PAGE, list } from './list.js';
-import { action, customer, facts, field, filters, marketChoice, number, when } from './parts.js';
+import { action, customer, facts, field, filters, marketChoice, number, sum, when } from './parts.js';
 import { store } from './state.js';
 import * as watch from './watch.js';
 
@@ -16,7 +17,8 @@ const w = words.orders;
 
 /**
  * @typedef {{ orderId: number, orderListId: number, symbol: string, side: string, type: string, status: string,
- *   price: string, stopPrice: string, origQty: string, executedQty: string, time: number }} Order
+ *   price: string, stopPrice: string, origQty: string, executedQty: string, cummulativeQuoteQty: string,
+ *   time: number }} Order
  */
 
 /** @param {string} constant such as "STOP_LOSS" */
@@ -24,15 +26,17 @@ const spoken = (constant) => constant[0] + constant.slice(1).toLowerCase().repla
 
 /** @param {Order} order */
 function cellsOf(order) {
-  const amount = units(order.origQty);
+  const [amount, filled] = [units(order.origQty), units(order.executedQty)];
   return [
     String(order.orderId),
     order.symbol,
     el('span', { class: order.side === 'BUY' ? 'buy' : 'sell' }, spoken(order.side)),
     spoken(order.type),
+    units(order.stopPrice ?? '0') ? number(order.stopPrice) : words.none,
     units(order.price) ? number(order.price) : words.none,
     number(order.origQty),
-    `${amount ? (units(order.executedQty) * 100n) / amount : 0} %`,
+    `${amount ? (filled * 100n) / amount : 0} %`,
+    filled ? text(over(units(order.cummulativeQuoteQty), filled)) : words.none,
   ];
 }
 
@@ -84,7 +88,10 @@ export function openOrders(only) {
   let typed = '';
   const apply = () => ((typed = account.input.value.trim()), table.restart());
   const market = marketChoice(apply, w.allMarkets);
-  const all = action(w.cancelAll, () => cancelAll(only ?? ''), true);
+  const all = needs(
+    action(w.cancelAll, () => cancelAll(only ?? ''), true),
+    'cancelOrders',
+  );
   const show = el('button', { class: 'button quiet' }, w.show);
   /** @type {import('./list.js').Table} */
   const table = list({
@@ -105,31 +112,62 @@ export function openOrders(only) {
       when(order.time),
       ...(only ? [] : [customer(account)]),
       ...cellsOf(order),
-      action(w.cancel, () => cancel(account, order), true),
+      needs(
+        action(w.cancel, () => cancel(account, order), true),
+        'cancelOrders',
+      ),
     ],
   });
   return table;
 }
 
-/** @param {string} account as it is written in a URL */
-export function orderHistory(account) {
+/**
+ * A table of a customer's history on the market that the operator chooses.
+ * @param {string} account as it is written in a URL @param {'orders' | 'trades'} kind
+ * @param {{ title: string, name: string, columns: string[], none: string,
+ *   cells: (item: any) => (Node | string)[] }} plan
+ */
+function byMarket(account, kind, plan) {
   const market = marketChoice(() => table.restart());
   /** @type {import('./list.js').Table} */
   const table = list({
-    title: w.history,
-    name: 'history',
-    columns: [w.time, ...w.columns, w.status],
-    none: w.noHistory,
+    ...plan,
     tools: filters(() => table.restart(), market.element),
     async load(before) {
       if (!store.state.markets.length) await watch.markets();
       market.fill();
       if (!market.select.value) return { items: [] };
-      const query = { symbol: market.select.value, before, limit: 10 };
-      const { orders, next } = await read(`customers/${account}/orders`, query);
-      return { items: /** @type {{ order: Order }[]} */ (orders), next };
+      const page = await read(`customers/${account}/${kind}`, { symbol: market.select.value, before, limit: 10 });
+      return { items: page[kind], next: page.next };
     },
-    cells: ({ order }) => [when(order.time), ...cellsOf(order), w.states[order.status] ?? spoken(order.status)],
   });
   return table;
 }
+
+/** @param {string} account as it is written in a URL */
+export const orderHistory = (account) =>
+  byMarket(account, 'orders', {
+    title: w.history,
+    name: 'history',
+    columns: [w.time, ...w.columns, w.status],
+    none: w.noHistory,
+    cells: ({ order }) => [when(order.time), ...cellsOf(order), w.states[order.status] ?? spoken(order.status)],
+  });
+
+/** @param {string} account as it is written in a URL */
+export const trades = (account) =>
+  byMarket(account, 'trades', {
+    title: w.trades,
+    name: 'trades',
+    columns: w.tradeColumns,
+    none: w.noTrades,
+    cells: (one) => [
+      when(one.time),
+      String(one.orderId),
+      one.symbol,
+      el('span', { class: one.isBuyer ? 'buy' : 'sell' }, one.isBuyer ? 'Buy' : 'Sell'),
+      one.isMaker ? 'Maker' : 'Taker',
+      ...[one.price, one.qty, one.quoteQty].map(number),
+      sum({ amount: one.commission, asset: one.commissionAsset }),
+    ],
+  });

@@ -4,6 +4,7 @@
 import { el, mood, say } from '../core/dom.js';
 import { clock, span } from '../core/time.js';
 import { short, size, words } from '../text/operator.js';
+import { needs } from './access.js';
 import { write } from './api.js';
 import { confirm } from './forms.js';
 import { answers, healthOf } from './health.js';
@@ -88,7 +89,7 @@ export function nodes() {
       let shown;
       const button = el('button', { class: 'link danger', onclick: () => shown && kill(shown) }, words.demo.kill);
       return {
-        cells: [el('span', { class: 'nodes-name' }, dot, cells[0]), ...cells.slice(1), button],
+        cells: [el('span', { class: 'nodes-name' }, dot, cells[0]), ...cells.slice(1), needs(button, 'operateCluster')],
         update(/** @type {import('./state.js').Member} */ node) {
           shown = node;
           const time = state.nodes?.time ?? 0;

@@ -3,6 +3,7 @@
 
 import { text, units } from '../core/decimal.js';
 import { el, rows, say } from '../core/dom.js';
+import { castle } from '../core/shape.js';
 import { recent } from '../core/time.js';
 import { words } from '../text/operator.js';
 import { store } from './state.js';
@@ -74,15 +75,15 @@ addEventListener('resize', fitTables);
  * @template Item
  * @param {{ title: string, name: string, columns: string[], topics: string[], none?: string,
  *   key: (item: Item) => string, items: () => Item[],
- *   make: () => { cells: (Node | string)[], update: (item: Item) => void }, tools?: Node }} table
+ *   make: (item: Item) => { cells: (Node | string)[], update?: (item: Item) => void }, tools?: Node }} table
  */
 export function panel({ title, name, columns, topics, none = '', key, items, make, tools }) {
   const side = el('span', { class: 'soft' });
   const { element, body, note } = frame(title, name, columns, tools ?? side);
   store.on([...topics, 'reasons'], () => {
     const list = items();
-    rows(body, list, key, () => {
-      const row = make();
+    rows(body, list, key, (item) => {
+      const row = make(item);
       return Object.assign(tableRow(columns, row.cells), { update: row.update });
     });
     const reason = store.state.reasons[name];
@@ -197,13 +198,39 @@ export const when = (microseconds) => recent(microseconds / 1000);
 export const whole = (value) => el('code', {}, value);
 
 /**
- * Text that a customer wrote. Control characters and direction overrides are spelled out, so that it cannot pose as
+ * Text that a user wrote. Control characters and direction overrides are spelled out, so that it cannot pose as
  * other text.
  * @param {string} value
  */
-export function untrusted(value) {
+export const untrusted = (value) => el('bdi', {}, harmless(value));
+
+/**
+ * Spells out the characters that could hide or reorder text.
+ * @param {string} value
+ */
+export function harmless(value) {
   const spelled = (/** @type {string} */ one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  return el('bdi', {}, value.replace(/[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu, spelled));
+  return value.replace(/[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu, spelled);
+}
+
+/**
+ * A secret or a link in full, with a button that copies it.
+ * @param {string} value
+ */
+export function copyable(value) {
+  const copy = action(words.copy, () => navigator.clipboard.writeText(value).then(() => say(copy, words.copied)));
+  // Browsers offer the clipboard only to secure pages.
+  return el('p', { class: 'copyable' }, whole(value), navigator.clipboard && copy);
+}
+
+/** The exchange's logo. */
+export function logo() {
+  const place = el('span', { class: 'logo' });
+  const own = new URL('../../icon.svg', import.meta.url);
+  store.on(['about'], () =>
+    place.replaceChildren(store.state.about.hasLogo ? el('img', { src: own, alt: '' }) : castle()),
+  );
+  return place;
 }
 
 /**

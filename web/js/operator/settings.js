@@ -4,6 +4,7 @@
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
+import { needs } from './access.js';
 import { read, write } from './api.js';
 import { confirm, prepare, shown } from './forms.js';
 import { PAGE, byOffset, card, group, list } from './list.js';
@@ -29,7 +30,7 @@ function toggle(one, way) {
     }),
   );
   link.setAttribute('aria-label', title);
-  return actions(isOpen ? el('span', { class: 'buy' }, n.isOpen) : badge(n.closed), link);
+  return actions(isOpen ? el('span', { class: 'buy' }, n.isOpen) : badge(n.closed), needs(link, 'configureNetworks'));
 }
 
 /**
@@ -78,7 +79,10 @@ export function networks() {
     name: 'networks',
     columns: [...n.columns, `${n.ways.deposits}>`, `${n.ways.withdrawals}>`, ' >'],
     none: n.none,
-    tools: button(w.addNetwork, () => prepare(addNetwork)),
+    tools: needs(
+      button(w.addNetwork, () => prepare(addNetwork)),
+      'configureNetworks',
+    ),
     load: byOffset('networks', 'networks'),
     cells: (one) => [
       el('strong', {}, one.asset),
@@ -87,7 +91,10 @@ export function networks() {
       String(one.confirmations),
       toggle(one, 'deposits'),
       toggle(one, 'withdrawals'),
-      action(desk.edit, () => editNetwork(one)),
+      needs(
+        action(desk.edit, () => editNetwork(one)),
+        'configureNetworks',
+      ),
     ],
   });
 }
@@ -127,25 +134,31 @@ export function allowances() {
     cells: ({ asset, amounts }) => [
       el('strong', {}, asset),
       ...amounts.map(number),
-      action(desk.edit, () => editAllowances(asset, amounts)),
+      needs(
+        action(desk.edit, () => editAllowances(asset, amounts)),
+        'configureNetworks',
+      ),
     ],
   });
 }
 
 /**
  * A panel that shows a group of settings and edits them.
- * @param {{ title: string, text: string }} texts @param {string} name
+ * @param {{ title: string, text: string }} texts @param {string} name @param {string} privilege
  * @param {() => Promise<(Spec & { zero?: string })[]>} load `zero` is the meaning of 0
  * @param {(values: Values, changed: Values) => Promise<unknown>} change
  */
-function editable({ title, text }, name, load, change) {
+function editable({ title, text }, name, privilege, load, change) {
   return card({
     title,
     name,
     load,
     show: (fields) => [facts(fields.map((one) => [one.label, (!one.value && one.zero) || shown(one, one.value)]))],
     tools: (fields) => [
-      action(desk.edit, () => confirm({ title, text, fields, review: 'changes', yes: desk.save, change })),
+      needs(
+        action(desk.edit, () => confirm({ title, text, fields, review: 'changes', yes: desk.save, change })),
+        privilege,
+      ),
     ],
   });
 }
@@ -154,18 +167,21 @@ export function rules() {
   const policy = editable(
     w.policy,
     'policy',
+    'setPolicy',
     async () => filled(w.policy.fields, await read('policy')),
     (_, changed) => write('policy', changed),
   );
   const limits = editable(
     w.limits,
     'limits',
+    'configureMarkets',
     async () => filled(w.limits.fields, (await read('settings')).limits),
     (values) => write('limits', values),
   );
   const features = editable(
     w.features,
     'features',
+    'haltMarkets',
     async () => {
       const { served, refused } = await read('settings');
       const known = Object.keys(w.features.names);

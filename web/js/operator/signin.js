@@ -5,8 +5,7 @@ import { el, mood, say } from '../core/dom.js';
 import { words } from '../text/operator.js';
 import { Refused, sentence, takeTicket, write } from './api.js';
 import { confirm, tell } from './forms.js';
-import { field } from './parts.js';
-import { castle } from '../core/shape.js';
+import { field, logo } from './parts.js';
 import { store } from './state.js';
 import { word } from './values.js';
 import { enter, leave } from './watch.js';
@@ -57,8 +56,10 @@ export function signIn() {
   const person = [
     field(say_.name, { autocomplete: 'username' }),
     field(say_.password, { type: 'password', autocomplete: 'current-password' }),
-    field(say_.code, { autocomplete: 'one-time-code', inputmode: 'numeric' }),
+    field(say_.code, { autocomplete: 'one-time-code', inputmode: 'numeric', placeholder: say_.orPasskey }),
   ];
+  const title = el('h1');
+  store.on(['about'], () => say(title, `${store.state.about.name} ${say_.title}`));
   const wrong = el('p', { class: 'sell', role: 'alert' });
   const hint = el('p', { class: 'soft' }, say_.tokenHint);
   const go = el('button', { class: 'button' }, words.logIn);
@@ -90,7 +91,7 @@ export function signIn() {
     if (!name.trim() || !password) return say(wrong, say_.missing);
     const opened = await write('login', { name: name.trim(), password, code: word(code) });
     await takeTicket(opened.token);
-    enter(name.trim().toLowerCase());
+    await enter(name.trim().toLowerCase());
   }
 
   const form = el(
@@ -111,14 +112,15 @@ export function signIn() {
         }
       },
     },
-    castle(),
-    el('h1', {}, say_.title),
+    logo(),
+    title,
     el('div', { class: 'tabs', role: 'tablist' }, ...tabs),
     token.element,
     hint,
     ...person.map((one) => one.element),
     wrong,
     go,
+    el('a', { href: '#invitation' }, say_.invited),
   );
   const { isExpired, who } = store.state;
   turn(!who);

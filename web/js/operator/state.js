@@ -5,19 +5,19 @@ import { createStore } from '../core/store.js';
 
 /**
  * @typedef {{ id: number, standing: string, address: string, connected: boolean, lastSeen: number | null,
- *   leader?: boolean, ready?: boolean, reason?: string, version?: string, clientAddress?: string,
- *   zone?: string, appliedIndex?: number, behind?: number, syncTime?: number, clockOffset?: number, freeBytes?: number,
- *   residentBytes?: number, uptimeSeconds?: number }} Member
+ *   leader?: boolean, ready?: boolean, reason?: string, version?: string, clientAddress?: string, zone?: string,
+ *   adminAddress?: string, appliedIndex?: number, behind?: number, syncTime?: number, clockOffset?: number,
+ *   freeBytes?: number, residentBytes?: number, uptimeSeconds?: number }} Member
  * @typedef {{ self: number, time: number, needed: number, demo: boolean, nodes: Member[],
  *   agreement: { index: number, equal: number[], different: number[] } | null }} Nodes
  * @typedef {{ time: number, commands: number, commitTime: number, syncTime: number, slowestLag: number,
  *   connections: number }} Figures
  * @typedef {{ number: number, person: number, command: string, agreed: number[], ends: number, named: string,
- *   fields: { name: string, value: string, current?: string }[] }} Proposal
+ *   fields: { name: string, value: string }[], previous?: Record<string, string> }} Proposal
  * @typedef {{ text: string, begins: number, ends: number, stops: boolean }} Notice
  * @typedef {{ name: string, base: string, quote: string, status: string }} Market
  * @typedef {{ person: number, name: string, state: string, roles: string[], account: string | null,
- *   factor: boolean }} Person
+ *   factor: boolean, passkeys?: number, factorEnds: number }} Person
  * @typedef {{ acknowledged?: number, lost?: number, longestGap?: number,
  *   nodes?: { address: string, there: boolean, found: number }[] }} Count
  */
@@ -28,6 +28,12 @@ export const store = createStore({
   isExpired: false,
   /** The person's name; empty with the admin token. */
   who: '',
+  /** The operator's id; `null` with the admin token. */
+  person: /** @type {number | null} */ (null),
+  /** Unknown until the node has answered, which needs a quorum. */
+  privileges: /** @type {string[] | undefined} */ (undefined),
+  /** The exchange's branding. */
+  about: { name: 'Castle', hasLogo: false },
   /** Since when nobody answers, milliseconds; 0 while somebody does. */
   silentSince: 0,
   nodes: /** @type {Nodes | undefined} */ (undefined),

@@ -3,7 +3,8 @@
 
 import { plain, text, times, units } from '../core/decimal.js';
 import { el } from '../core/dom.js';
-import { tierDesk as w, tiers as shared } from '../text/tiers.js';
+import { tierDesk as w } from '../text/operator-tiers.js';
+import { needs } from './access.js';
 import { Refused, read, write } from './api.js';
 import { confirm, prepare } from './forms.js';
 import { card, list } from './list.js';
@@ -11,6 +12,7 @@ import { assetOptions } from './markets.js';
 import { action, actions, facts, number } from './parts.js';
 import { store } from './state.js';
 import { percent, word } from './values.js';
+import * as watch from './watch.js';
 
 /** @typedef {import('./forms.js').Spec} Spec @typedef {import('./forms.js').Values} Values */
 
@@ -22,7 +24,7 @@ const EXAMPLE = units('10000');
 const PARTS = /** @type {const} */ (['volume', 'taker', 'maker', 'rebate']);
 
 /** @param {string} fraction negative for a rebate */
-const rate = (fraction) => (fraction.startsWith('-') ? shared.rebate(percent(fraction.slice(1))) : percent(fraction));
+const rate = (fraction) => (fraction.startsWith('-') ? w.rebate(percent(fraction.slice(1))) : percent(fraction));
 
 /** @param {Values | undefined} tier @param {number} at @returns {Spec[]} */
 function tierFields(tier, at) {
@@ -31,7 +33,7 @@ function tierFields(tier, at) {
   const values = isRebate ? { ...tier, maker: undefined, rebate: tier?.maker.slice(1) } : { ...tier };
   return PARTS.map((part) => ({
     name: `${part}${at}`,
-    label: `${shared.name(at + 1)} ${w.fields[part]}`,
+    label: `${w.name(at + 1)} ${w.fields[part]}`,
     kind: part === 'volume' ? 'amount' : 'percent',
     value: values[part],
     isOptional: true,
@@ -84,8 +86,15 @@ function effect(values, current) {
   }
 }
 
+/** Returns the asset that most markets are quoted in. */
+function usualQuote() {
+  const quotes = store.state.markets.map((one) => one.quote);
+  const count = (/** @type {string} */ asset) => quotes.filter((one) => one === asset).length;
+  return [...new Set(quotes)].sort((a, b) => count(b) - count(a))[0];
+}
+
 async function edit() {
-  const [options, current] = await Promise.all([assetOptions(), read('fee-tiers')]);
+  const [options, current] = await Promise.all([assetOptions(), read('fee-tiers'), watch.markets()]);
   const isOnly = current.asset !== null && !current.allSymbols;
   const listed = (isOnly ? current.symbols : current.exceptSymbols).join(', ');
   const rows = Array.from({ length: Math.min(TIERS_MAX, current.tiers.length + SPARE) }, (_, at) => at);
@@ -93,7 +102,7 @@ async function edit() {
     title: w.edit,
     text: w.text,
     fields: [
-      { name: 'asset', label: w.asset, options, value: current.asset ?? undefined },
+      { name: 'asset', label: w.asset, options, value: current.asset ?? usualQuote() },
       { name: 'scope', label: w.markets, options: w.scopes, value: isOnly ? 'only' : listed ? 'except' : 'all' },
       ...rows.flatMap((at) => tierFields(current.tiers[at], at)),
       { name: 'listed', label: w.listed, hint: w.listedHint, value: listed, isOptional: true },
@@ -119,23 +128,28 @@ export function schedule() {
     true,
   );
   remove.hidden = true;
-  const [name, , maker, taker] = shared.columns('');
   return list({
-    title: shared.title,
+    title: w.title,
     name: 'fee-tiers',
-    columns: [name, `${shared.volume}>`, `${maker}>`, `${taker}>`],
+    columns: w.columns,
     none: w.none,
-    tools: actions(action(w.edit, () => prepare(edit)), remove),
+    tools: needs(
+      actions(
+        action(w.edit, () => prepare(edit)),
+        remove,
+      ),
+      'setCommission',
+    ),
     /** @returns {Promise<{ items: Values[], note: string }>} */
     async load() {
       const { asset, tiers, symbols } = await read('fee-tiers');
       remove.hidden = !asset;
       return {
         items: tiers.map((/** @type {Values} */ tier) => ({ ...tier, asset })),
-        note: asset ? shared.applies(symbols) : '',
+        note: asset ? w.applies(symbols) : '',
       };
     },
-    cells: (one) => [shared.name(one.tier), `≥ ${number(one.volume)} ${one.asset}`, rate(one.maker), rate(one.taker)],
+    cells: (one) => [w.name(one.tier), `≥ ${number(one.volume)} ${one.asset}`, rate(one.maker), rate(one.taker)],
   });
 }
 
@@ -151,10 +165,10 @@ export const standing = (account) =>
     show: ({ asset, tier, volume, volumeToday, tierTomorrow, ownRates }) => [
       asset
         ? facts([
-            [w.standing, shared.name(tier)],
-            [shared.volume, `${number(volume)} ${asset}`],
-            [shared.today, `${number(volumeToday)} ${asset}`],
-            [shared.tomorrow, shared.name(tierTomorrow)],
+            [w.standing, w.name(tier)],
+            [w.volume, `${number(volume)} ${asset}`],
+            [w.today, `${number(volumeToday)} ${asset}`],
+            [w.tomorrow, w.name(tierTomorrow)],
             ownRates.length > 0 && [w.ownRates, ownRates.join(', ')],
           ])
         : el('p', { class: 'soft' }, w.none),

@@ -1,15 +1,16 @@
 // trail: the audit log, with its search, filters and exports.
-// Not here: the wording of a record (text/trail).
+// Not here: the wording of a record (text/operator-trail).
 
 import { download } from '../core/csv.js';
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
+import { actionsNamed, describe } from '../text/operator-trail.js';
 import { words } from '../text/operator.js';
-import { actionsNamed, told } from '../text/trail.js';
 import { read, readText } from './api.js';
 import { prepare, tell } from './forms.js';
 import { list } from './list.js';
-import { button, choice, customer, field, filters, when } from './parts.js';
+import { button, choice, customer, field, filters, harmless, untrusted, when } from './parts.js';
+import { store } from './state.js';
 
 const w = desk.audit;
 const DAY = 86_400_000;
@@ -32,8 +33,10 @@ function whoDid({ actor, who, action, subject }) {
  * @param {AuditRecord} record
  */
 function sentenceOf({ action, details }) {
-  const title = told(action, details);
-  return el('span', { title }, title.replace(/\b([0-9a-f]{10})[0-9a-f]{22,}\b/g, '$1…'));
+  const { sentence, rest } = describe(action, details, { markets: store.state.markets });
+  const title = rest.map(({ label, value }) => `${label}: ${value}`).join(' · ');
+  const short = title.replace(/\b([0-9a-f]{10})[0-9a-f]{22,}\b/g, '$1…');
+  return el('span', {}, untrusted(sentence), title && el('small', { title }, untrusted(short)));
 }
 
 /**
@@ -91,9 +94,10 @@ async function exportTable(query) {
   if (next !== null) return tell(w.tooMany);
   const lines = items.reverse().map((one) => {
     const time = new Date(one.time / 1000).toISOString();
+    const { sentence } = describe(one.action, one.details, { markets: store.state.markets });
     // Spreadsheets in many countries also split a line at semicolons, which customers can put in an address or tag.
-    const details = one.details.replace(/;(?=["\s]*[=+\-@])/g, ";'");
-    return [String(one.number), time, whoDid(one), one.action, one.subject ?? '', details];
+    const texts = [one.details, harmless(sentence)].map((text) => text.replace(/;(?=["\s]*[=+\-@])/g, ";'"));
+    return [String(one.number), time, whoDid(one), one.action, one.subject ?? '', ...texts];
   });
   download(fileName('csv'), [w.exportColumns, ...lines]);
   tell(w.exported(lines.length));
@@ -143,7 +147,7 @@ export function auditLog() {
     const q = text.input.value.trim();
     query = {
       q,
-      // The log holds "person.state" where the table shows "User status changed".
+      // The log holds "person.state" where the table shows "Locked the login".
       orAction: actionsNamed(q).join(','),
       user: user.input.value.trim(),
       action: kind.select.value,

@@ -7,9 +7,8 @@ import { words } from '../text/operator.js';
 
 /**
  * @typedef {'text' | 'word' | 'name' | 'amount' | 'percent' | 'integer' | 'flag' | 'choice' | 'date' | 'time'
- *   | 'note'} Kind
+ *   | 'password'} Kind
  * `word` is an address or id, without white space. `name` is an upper-case word. `percent` is sent as a fraction.
- * `note` is text for the audit log, which stores only ASCII.
  */
 
 /**
@@ -17,19 +16,6 @@ import { words } from '../text/operator.js';
  * @param {string} raw
  */
 export const word = (raw) => raw.normalize('NFKC').replace(/[\s\p{Cf}]/gu, '');
-
-/**
- * Replaces typographic punctuation and accented letters with ASCII. The admin API rejects any other character.
- * @param {string} raw
- */
-const ascii = (raw) =>
-  raw
-    .replace(/\p{sc=Latin}\p{M}*/gu, (letter) => letter.normalize('NFD').replace(/\p{M}/gu, ''))
-    .normalize('NFKC')
-    .replace(/\p{Cf}/gu, '')
-    .replace(/\p{Pd}/gu, '-')
-    .replace(/[‘’‚]/g, "'")
-    .replace(/[“”„«»]/g, '"');
 
 /**
  * Parses what was typed or pasted. An empty field gives `undefined`.
@@ -40,7 +26,7 @@ export function parse(kind, raw, unit) {
   if (kind === 'word' || kind === 'name') {
     return { value: (kind === 'name' ? word(raw).toUpperCase() : word(raw)) || undefined };
   }
-  if (kind === 'note') return { value: ascii(raw).trim() || undefined };
+  if (kind === 'password') return { value: raw || undefined };
   if (kind !== 'amount' && kind !== 'percent' && kind !== 'integer') return { value: raw.trim() || undefined };
   const found = typed(raw, kind === 'percent' ? '%' : unit);
   if ('problem' in found) {

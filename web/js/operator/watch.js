@@ -4,7 +4,8 @@
 // Not here: requests (api), the lists of single pages (list).
 
 import { words } from '../text/operator.js';
-import { Refused, dropTicket, isIdle, metrics, read, sentence, write } from './api.js';
+import { can } from './access.js';
+import { Refused, dropTicket, hasTicket, isIdle, metrics, read, sentence, write } from './api.js';
 import { store } from './state.js';
 
 const { state, mark } = store;
@@ -55,8 +56,16 @@ export const backups = () =>
     state.savedAt = Number(line?.[1] ?? 0);
   });
 
-/** Reads the lengths of the queues, for the badges. */
+/** Reads who is logged in. The admin token's privileges change with the policy. */
+export const caller = () =>
+  keep('access', async () => {
+    const { person, privileges } = await read('whoami');
+    Object.assign(state, { person, privileges });
+  });
+
+/** Reads the proposals and the lengths of the queues, for the badges. */
 export const queues = () =>
+  can('viewCustomers') &&
   Promise.all([
     keep('proposals', async () => (state.proposals = (await read('proposals')).proposals)),
     keep('queues', async () => (state.signUps = (await read('customers?state=pending&limit=1')).total)),
@@ -81,19 +90,23 @@ void repeat(1000, nodes);
  * Shows the console to the holder of the ticket.
  * @param {string} who the operator's name; empty for the admin token
  */
-export function enter(who) {
+export async function enter(who) {
   sessionStorage.setItem(WHO, who);
   // Another operator must not see the pages or the unfinished forms of the previous one.
   if (state.isExpired && who !== state.who) return location.reload();
+  // Without a quorum the answer takes seconds, and the nodes' health must not wait for it.
+  await Promise.race([caller(), new Promise((resolve) => setTimeout(resolve, 1000))]);
+  if (!hasTicket()) return;
   Object.assign(state, { isIn: true, isExpired: false, who });
   mark('session');
   void nodes();
 }
 
 /** Continues the login of this tab after a reload. The first request ends it if it has expired. */
-export function resume() {
-  enter(sessionStorage.getItem(WHO) ?? '');
+export async function resume() {
+  state.who = sessionStorage.getItem(WHO) ?? '';
   endIfIdle();
+  await enter(state.who);
 }
 
 function expire() {

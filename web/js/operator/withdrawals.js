@@ -1,15 +1,20 @@
 // withdrawals: the review of withdrawals, and the approved ones that are not confirmed yet.
 // Not here: a customer's past withdrawals (customer).
 
+import { plain, units } from '../core/decimal.js';
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
+import { can, needs } from './access.js';
 import { read, write } from './api.js';
 import { stateOf } from './customers.js';
 import { NOTE, confirm } from './forms.js';
 import { PAGE, byOffset, card, group, list } from './list.js';
 import { action, actions, badge, brief, button, customer, facts, number, sum, when, whole } from './parts.js';
+import { nameOf, proposalMark } from './proposals.js';
+import { store } from './state.js';
 import { records } from './trail.js';
+import * as watch from './watch.js';
 
 const w = words.withdrawals;
 const r = desk.review;
@@ -17,7 +22,8 @@ const r = desk.review;
 /**
  * @typedef {{ id: string, state: string, account: string, accountId: number, asset: string, amount: string,
  *   fee: string, network: string, address: string, tag: string, txId: string, requestedAt: number, agreed: number,
- *   needed: number, causes: string[], review: string, reason: string }} Withdrawal `needed` counts approvals
+ *   needed: number, approvers?: number[], causes: string[], review: string, reason: string }} Withdrawal
+ *   `needed` counts approvals
  */
 
 /** @param {Withdrawal} one @returns {string[][]} a label and an explanation for each cause of the review */
@@ -27,24 +33,35 @@ const causesOf = (one) => [
   ...one.causes.map((cause) => r.causes[cause] ?? [cause, cause]),
 ];
 
+/**
+ * Returns the amount that leaves the account, as the customer entered it.
+ * @param {Withdrawal} one
+ */
+const gross = ({ amount, fee, asset }) => sum({ amount: plain(units(amount) + units(fee)), asset });
+
+/** @param {Withdrawal} one */
+const approvals = ({ agreed, needed, approvers = [] }) =>
+  w.agreed(agreed, needed) + (agreed ? r.by(approvers.map(nameOf)) : '');
+
 /** @param {Withdrawal} one */
 const details = (one) =>
   facts([
     [r.customer, customer(one.account, one.accountId)],
-    [r.amount, el('strong', {}, sum(one))],
+    [r.amount, el('strong', {}, gross(one))],
     [r.fee, `${number(one.fee)} ${one.asset}`],
+    [r.arrives, sum(one)],
     one.network && [r.network, one.network],
     [r.address, whole(one.address)],
     one.tag && [r.tag, whole(one.tag)],
     [r.requested, when(one.requestedAt)],
-    one.needed > 1 && [r.approvals, w.agreed(one.agreed, one.needed)],
+    one.needed > 1 && [r.approvals, approvals(one)],
   ]);
 
 /** @param {Withdrawal} one */
 function reject(one) {
   confirm({
-    title: `${w.reject} ${sum(one)}`,
-    text: w.rejectText(sum(one), one.account),
+    title: `${w.reject} ${gross(one)}`,
+    text: w.rejectText(gross(one), one.account),
     body: [details(one)],
     fields: [{ name: 'note', label: w.reason, options: w.reasons }],
     yes: w.reject,
@@ -81,21 +98,43 @@ function activity(one) {
       ];
     },
   });
-  return group('page', standing, records(r.activity, () => ({ user: one.account }), 5));
+  return group(
+    'page',
+    standing,
+    needs(
+      records(r.activity, () => ({ user: one.account }), 5),
+      'viewAudit',
+    ),
+  );
+}
+
+/**
+ * Returns why this operator cannot approve the withdrawal, or an empty string.
+ * @param {Withdrawal} one
+ */
+function obstacle(one) {
+  if (!can('approveWithdrawal')) return r.denied;
+  if (one.review === 'screening') return r.screening;
+  return one.approvers?.includes(store.state.person ?? 0) ? r.approved : '';
 }
 
 /** @param {Withdrawal} one */
-function review(one) {
+async function review(one) {
+  if (one.agreed) await watch.people();
+  const reason = obstacle(one);
   const causes = causesOf(one).map(([label, text]) => el('li', {}, el('strong', {}, `${label}. `), text));
   // The fee account has no customer's page.
   const recent = group('page', ...(one.accountId < 1000 ? [] : [activity(one)]));
   const dialog = confirm({
-    title: r.title(sum(one)),
-    text: one.agreed + 1 < one.needed ? r.firstText : r.approveText,
+    title: r.title(gross(one)),
+    text: reason || (one.agreed + 1 < one.needed ? r.firstText : r.approveText),
     body: [el('ul', { class: 'causes' }, ...causes), details(one), recent.element],
     isWide: true,
-    yes: w.approve,
-    other: button(w.reject, () => (dialog.close(), reject(one)), 'quiet danger'),
+    yes: reason ? undefined : w.approve,
+    other: needs(
+      button(w.reject, () => (dialog.close(), reject(one)), 'quiet danger'),
+      'rejectWithdrawal',
+    ),
     async change() {
       const result = await write('withdrawals/approve', { id: one.id });
       return result.state === 'requested' ? { told: r.recorded(result.agreed, result.needed) } : result;
@@ -118,10 +157,13 @@ export function queue(isShort = false) {
     cells: (one) => [
       when(one.requestedAt),
       customer(one.account, one.accountId),
-      sum(one),
+      gross(one),
       ...(isShort ? [] : [el('span', {}, one.network && `${one.network}, `, whole(one.address))]),
       [...causesOf(one).map(([label]) => label), ...(one.agreed ? [w.agreed(one.agreed, one.needed)] : [])].join(', '),
-      action(r.open, () => review(one)),
+      actions(
+        proposalMark('id', one.id),
+        action(r.open, () => review(one)),
+      ),
     ],
   });
 }
@@ -149,12 +191,21 @@ export function payments() {
     cells: (one) => [
       when(one.requestedAt),
       customer(one.account, one.accountId),
-      sum(one),
+      gross(one),
       el('span', {}, one.network && `${one.network}, `, brief(one.address)),
       desk.withdrawalStates[one.state] ?? one.state,
       actions(
-        one.state === 'sending' && action(words.payments.release, () => release(one), true),
-        one.state === 'approved' && action(w.reject, () => reject(one), true),
+        proposalMark('id', one.id),
+        one.state === 'sending' &&
+          needs(
+            action(words.payments.release, () => release(one), true),
+            'releaseWithdrawal',
+          ),
+        one.state === 'approved' &&
+          needs(
+            action(w.reject, () => reject(one), true),
+            'rejectWithdrawal',
+          ),
       ),
     ],
   });

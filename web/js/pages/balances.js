@@ -1,21 +1,23 @@
 // balances: what an account holds of each asset, and what that is worth.
 // Not here: what came in and went out (pages/movements).
 
-import { ONE, text } from '../core/decimal.js';
+import { ONE, plain, text } from '../core/decimal.js';
 import { download } from '../core/csv.js';
 import { el, rows, say } from '../core/dom.js';
+import { store } from '../market/state.js';
 import { holdings, quote, usual } from '../market/worth.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
+import { assetLabel } from './asset.js';
 
-const w = account.wallet;
+const COLUMNS = [t('transfer.asset'), t('column.total'), t('ticket.available'), t('wallet.locked')];
 
 /** @param {(kind: 'deposit' | 'withdraw', asset: string) => void} ontransfer */
 export function balances(ontransfer) {
   const empty = el('input', { type: 'checkbox', onchange: () => paint() });
   const body = el('tbody', {});
   const worth = el('th', { scope: 'col', class: 'number' });
-  const names = w.columns.slice(0, -1).map((name, i) => {
+  const none = el('p', { class: 'orders-none soft' });
+  const names = COLUMNS.map((name, i) => {
     return el('th', { scope: 'col', class: i ? `number${i > 1 ? ' wide' : ''}` : '' }, name);
   });
   const element = el(
@@ -24,31 +26,32 @@ export function balances(ontransfer) {
     el(
       'div',
       { class: 'head' },
-      el('h2', {}, w.balances),
-      el('label', { class: 'soft' }, empty, w.empty),
-      el('button', { class: 'link', onclick: save }, words.csv),
+      el('h2', {}, t('wallet.balances')),
+      el('label', { class: 'soft' }, empty, t('wallet.showZero')),
+      el('button', { class: 'link', onclick: save }, t('history.csv')),
     ),
     el(
       'table',
-      { 'aria-label': w.balances },
+      { 'aria-label': t('wallet.balances') },
       el('thead', {}, el('tr', {}, ...names, worth, el('td', { class: 'wide' }))),
       body,
     ),
+    none,
   );
 
   /** @param {ReturnType<typeof holdings>[0]} first */
   function line({ asset }) {
     const cells = ['', 'number', 'number wide', 'number wide', 'number'].map((kind) => el('td', { class: kind }));
-    cells[0].append(el('i', { class: 'coin', 'aria-hidden': 'true' }, asset.slice(0, 3)), el('b', {}, asset));
+    cells[0].append(assetLabel(asset, el('b', {}, asset)));
     const links = /** @type {const} */ (['deposit', 'withdraw']).map((kind) =>
       el(
         'button',
         {
           class: 'link',
-          'aria-label': `${account.transfer.tabs[kind]} ${asset}`,
+          'aria-label': `${t(`transferTab.${kind}`)} ${asset}`,
           onclick: () => ontransfer(kind, asset),
         },
-        account.transfer.tabs[kind],
+        t(`transferTab.${kind}`),
       ),
     );
     return Object.assign(el('tr', {}, ...cells, el('td', { class: 'number wide wallet-ways' }, ...links)), {
@@ -67,21 +70,23 @@ export function balances(ontransfer) {
   }
 
   function paint() {
-    say(worth, w.valueIn(quote()));
+    say(worth, t('wallet.valueIn', { asset: quote() }));
     rows(
       body,
       holdings().filter((one) => empty.checked || one.total > 0n),
       (one) => one.asset,
       line,
     );
+    none.hidden = body.childElementCount > 0;
+    say(none, t(store.state.hasBalances ? 'wallet.noBalances' : 'common.loading'));
   }
 
   function save() {
     download('balances.csv', [
-      [...w.columns.slice(0, 4), w.valueIn(quote())],
+      [...COLUMNS, t('wallet.valueIn', { asset: quote() })],
       ...holdings().map((one) => [
         one.asset,
-        ...[one.total, one.free, one.locked, one.value ?? 0n].map((amount) => text(amount).replaceAll(',', '')),
+        ...[one.total, one.free, one.locked, one.value ?? 0n].map((amount) => plain(amount)),
       ]),
     ]);
   }

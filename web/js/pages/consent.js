@@ -3,7 +3,7 @@
 
 import { el } from '../core/dom.js';
 import { store } from '../market/state.js';
-import { account } from '../text/account.js';
+import { t } from '../text/more.js';
 import { pageLink } from '../views/header.js';
 
 /** Returns the nodes that go below a form's button. They stay hidden if the operator has set neither link. */
@@ -11,10 +11,13 @@ export function consent() {
   const element = el('p', { class: 'soft consent', hidden: true });
   // A link can open the form before the settings have arrived.
   store.on(['markets'], () => {
-    const names = /** @type {const} */ (['terms', 'privacy']).filter((name) => store.state.about.links[name]);
-    if (!element.hidden || !names.length) return;
-    const links = names.flatMap((name, i) => [i ? account.consent.and : ' ', pageLink(name, account.consent[name])]);
-    element.append(account.consent.text, ...links, '.');
+    const { terms, privacy } = store.state.about.links;
+    if (!element.hidden || !(terms || privacy)) return;
+    const sentence = t(terms && privacy ? 'signup.acceptBoth' : terms ? 'signup.acceptTerms' : 'signup.acceptPrivacy');
+    // Every second part is the name of a placeholder.
+    const link = (/** @type {string} */ name) =>
+      pageLink(name, t(name === 'terms' ? 'signup.terms' : 'signup.privacy'));
+    element.append(...sentence.split(/\{(\w+)\}/).map((part, i) => (i % 2 ? link(part) : part)));
     element.hidden = false;
   });
   return [element];

@@ -3,21 +3,20 @@
 
 import { text } from '../core/decimal.js';
 import { el } from '../core/dom.js';
+import { qr } from '../core/shape.js';
 import { networkName, networks } from '../market/money.js';
 import { store } from '../market/state.js';
 import { Refused } from '../net/cluster.js';
 import { call } from '../net/person.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
+import { rejection } from '../text/problems.js';
 import { choiceField, setOptions } from '../views/field.js';
 import { factList } from '../views/facts.js';
-import { copyButton, qr } from './qr.js';
-
-const w = account.transfer;
+import { copyButton } from './copy.js';
 
 export function deposit() {
-  const asset = choiceField(w.asset, [], () => turn());
-  const network = choiceField(w.network, [], () => void show());
+  const asset = choiceField(t('transfer.asset'), [], () => turn());
+  const network = choiceField(t('transfer.network'), [], () => void show());
   const place = el('div', { class: 'transfer-address', 'aria-live': 'polite' });
   const terms = factList(2);
   const element = el('div', { class: 'transfer-form' }, asset.element, network.element, place, terms.element);
@@ -47,11 +46,11 @@ export function deposit() {
     network.element.hidden = terms.element.hidden = !one;
     if (!one) {
       shown = '';
-      return place.replaceChildren(coin ? el('p', { class: 'soft' }, w.noDeposits(coin)) : '');
+      return place.replaceChildren(coin ? el('p', { class: 'soft' }, t('deposit.closed', { asset: coin })) : '');
     }
     terms.set([
-      [w.after, w.confirmations(one.confirmations)],
-      [w.smallest, one.depositMin ? `${text(one.depositMin)} ${coin}` : '–'],
+      [t('deposit.after'), t('deposit.confirmations', { count: one.confirmations })],
+      [t('deposit.minimum'), one.depositMin ? `${text(one.depositMin)} ${coin}` : '–'],
     ]);
     const { session } = store.state;
     if (shown === `${coin} ${chain}` && owner === session) return;
@@ -66,17 +65,21 @@ export function deposit() {
     } catch (error) {
       shown = '';
       place.replaceChildren(
-        el('p', { class: 'doubt', role: 'alert' }, error instanceof Refused ? words.refusal(error) : words.nobody),
+        el(
+          'p',
+          { class: 'doubt', role: 'alert' },
+          error instanceof Refused ? rejection(error) : t('connection.noResponse'),
+        ),
       );
     }
   }
 
   /** @param {{ address: string, tag: string, qr?: string[] }} answer @param {string} coin @param {string} chain */
   const addressOf = ({ address, tag, qr: code }, coin, chain) => [
-    ...(code ? [qr(code, w.qr)] : []),
-    secret(w.yourAddress, address),
-    ...(tag ? [secret(w.tag, tag), el('p', { class: 'doubt' }, w.tagText)] : []),
-    el('p', { class: 'soft' }, w.only(coin, networkName(chain))),
+    ...(code ? [qr(code, t('deposit.qr'))] : []),
+    secret(t('deposit.address'), address),
+    ...(tag ? [secret(t('transfer.tag'), tag), el('p', { class: 'doubt' }, t('deposit.tagText'))] : []),
+    el('p', { class: 'soft' }, t('deposit.only', { asset: coin, network: networkName(chain) })),
   ];
 
   /** @param {string} name @param {string} value */

@@ -6,39 +6,43 @@
 import { el } from '../core/dom.js';
 import { leave } from '../market/account.js';
 import { store } from '../market/state.js';
-import { call, takeLink } from '../net/person.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { call, logIn, takeLink } from '../net/person.js';
+import { t } from '../text/more.js';
 import { ask } from '../views/confirm.js';
 import { textField } from '../views/field.js';
 import { openForm } from '../views/form.js';
-import { begin, codeField, providerButton, signin, wantsProvider } from '../views/signin.js';
+import { codeField, placeCode } from '../views/proof.js';
+import { begin } from '../views/session.js';
+import { providerButton, signin, wantsProvider } from '../views/signin.js';
 import { consent } from './consent.js';
 import { returnFromProvider, visitProvider } from './openid.js';
-
-const w = account.door;
 
 const nameField = (/** @type {string} */ name) =>
   textField(name, { type: 'email', autocomplete: 'username', spellcheck: 'false', required: true });
 const passwordField = () =>
-  textField(account.newPassword, { type: 'password', autocomplete: 'new-password', required: true });
+  textField(t('signup.newPassword'), { type: 'password', autocomplete: 'new-password', required: true });
 
 /** @param {string} title @param {string} text */
-const tell = (title, text) => ask({ title, body: [el('p', { class: 'soft' }, text)], yes: words.close });
+const tell = (title, text) => ask({ title, body: [el('p', { class: 'soft' }, text)], isNotice: true });
 
 function signUp() {
   const { signUp: policy, mail } = store.state.venue;
-  if (policy === 'off') return void tell(words.person.signup, w.closed);
-  const [name, password] = [nameField(w.mail), passwordField()];
+  if (policy === 'off') return void tell(t('header.signUp'), t('signup.closed'));
+  const [name, password] = [nameField(t('signup.email')), passwordField()];
   openForm({
-    title: words.person.signup,
-    text: mail ? w.signUpText : `${account.passwordRule} ${policy === 'approval' ? w.signUpDirect : ''}`,
+    title: t('header.signUp'),
+    text: mail ? t('signup.byMail') : `${t('signup.passwordRule')} ${t('signup.approval')}`,
     fields: mail ? [name] : [name, password],
-    yes: mail ? w.send : words.person.signup,
+    yes: mail ? t('signup.sendLink') : t('header.signUp'),
     async send() {
       const typed = name.input.value.trim();
       await call('POST', 'signup', { name: typed, ...(mail ? {} : { password: password.input.value }) });
-      void tell(mail ? w.look : w.signedUp, mail ? w.lookText(typed) : w.signUpDirect);
+      if (mail) return void tell(t('signup.checkMail'), t('signup.checkMailText', { name: typed }));
+      // The response is the same for an address that has an account, so only the login shows whether it worked.
+      await logIn(typed, password.input.value).then(
+        begin,
+        () => void tell(t('header.logIn'), t('signup.notLoggedIn')).then(signin),
+      );
     },
     place: (error) => (error.code === 'input' ? (/password/i.test(error.message) ? password : name) : undefined),
     extra: [providerButton(), ...consent()],
@@ -46,17 +50,17 @@ function signUp() {
 }
 
 function recover() {
-  if (!store.state.venue.mail) return void tell(words.person.recover, w.noMail);
-  const name = nameField(words.person.name);
+  if (!store.state.venue.mail) return void tell(t('login.recover'), t('recovery.noMail'));
+  const name = nameField(t('login.name'));
   openForm({
-    title: words.person.recover,
-    text: w.recoverText,
+    title: t('login.recover'),
+    text: t('recovery.text'),
     fields: [name],
-    yes: w.send,
+    yes: t('signup.sendLink'),
     async send() {
       const typed = name.input.value.trim();
       await call('POST', 'recover', { name: typed });
-      void tell(w.look, w.lookText(typed));
+      void tell(t('signup.checkMail'), t('signup.checkMailText', { name: typed }));
     },
     place: (error) => (error.code === 'input' ? name : undefined),
   });
@@ -66,18 +70,17 @@ function recover() {
 function choosePassword(kind, token) {
   const [password, code] = [passwordField(), codeField()];
   openForm({
-    title: kind === 'signup' ? account.welcome : account.newPassword,
-    text: account.passwordRule,
+    title: kind === 'signup' ? t('signup.welcome') : t('signup.newPassword'),
+    text: t('signup.passwordRule'),
     extra: kind === 'signup' ? consent() : [],
     fields: [password, code],
-    yes: words.logIn,
+    yes: t('header.logIn'),
     async send() {
       const session = await takeLink(kind, token, password.input.value, code.input.value.trim());
       if (session) begin(session);
       else signin();
     },
-    place: (error) =>
-      error.code === 'code' || error.code === 'used' ? code : error.code === 'input' ? password : undefined,
+    place: (error) => placeCode(error, code) ?? (error.code === 'input' ? password : undefined),
   });
 }
 
@@ -86,7 +89,7 @@ function choosePassword(kind, token) {
  * @param {string} path @param {string} token @param {[string, string]} question @param {() => void} done
  */
 function agree(path, token, [title, text], done) {
-  const password = textField(words.person.password, { type: 'password', autocomplete: 'current-password' });
+  const password = textField(t('login.password'), { type: 'password', autocomplete: 'current-password' });
   password.element.hidden = true;
   openForm({
     title,
@@ -108,11 +111,22 @@ const DOORS = {
   signup: (token) => (token ? choosePassword('signup', token) : signUp()),
   invitation: (token) => choosePassword('signup', token),
   recover,
-  openid: (query) => (query ? returnFromProvider(query) : wantsProvider ? visitProvider() : signin()),
+  openid: (query) => (query ? returnFromProvider(query) : wantsProvider ? visitProvider(location.hash) : signin()),
   password: (token) => choosePassword('recover', token),
   email: (token) =>
-    agree('email/confirm', token, [w.email, w.emailText], () => void tell(w.emailDone, '').then(signin)),
-  freeze: (token) => agree('freeze', token, [w.freeze, w.freezeText], () => void tell(w.frozen, w.frozenText)),
+    agree(
+      'email/confirm',
+      token,
+      [t('recovery.email'), t('recovery.emailText')],
+      () => void tell(t('recovery.emailDone'), '').then(signin),
+    ),
+  freeze: (token) =>
+    agree(
+      'freeze',
+      token,
+      [t('recovery.lock'), t('recovery.lockText')],
+      () => void tell(t('recovery.locked'), t('recovery.lockedText')),
+    ),
 };
 
 /** @param {string} name @param {string} [token] */

@@ -6,8 +6,7 @@ import { el, say } from '../core/dom.js';
 import { networkName } from '../market/money.js';
 import { feesOn, store } from '../market/state.js';
 import { fetchRates } from '../market/venue.js';
-import { words } from '../text/en.js';
-import { publicWords as w } from '../text/public.js';
+import { t } from '../text/more.js';
 import { rateText } from '../views/facts.js';
 import { marketName, marketURL } from '../views/lists.js';
 import { feeTiers } from './tiers.js';
@@ -43,14 +42,23 @@ export function fees() {
   /** @type {{ asset: string, network: string, fee: string, min: string }[]} */
   let networks = [];
   const whose = el('span', { class: 'soft' });
-  const trading = panel(w.trading, w.tradingColumns, w.tradingText, whose);
-  const withdrawals = panel(w.withdrawals, w.withdrawalColumns, w.withdrawalText);
-  const failure = el('p', { class: 'doubt', role: 'alert', hidden: true }, w.unavailable);
+  const trading = panel(
+    t('fees.trading'),
+    [t('column.market'), t('fees.maker'), t('fees.taker')],
+    t('fees.tradingText'),
+    whose,
+  );
+  const withdrawals = panel(
+    t('fees.withdrawals'),
+    [t('transfer.asset'), t('transfer.network'), t('column.fee'), t('fees.minimum')],
+    t('fees.withdrawalText'),
+  );
+  const failure = el('p', { class: 'doubt', role: 'alert', hidden: true }, t('fees.unavailable'));
   const tiers = feeTiers();
   const element = el(
     'section',
-    { class: 'page fees', hidden: true, 'aria-label': words.pages.fees },
-    el('div', { class: 'page-title' }, el('h1', {}, words.pages.fees)),
+    { class: 'page fees', hidden: true, 'aria-label': t('page.fees') },
+    el('div', { class: 'page-title' }, el('h1', {}, t('page.fees'))),
     failure,
     trading.element,
     tiers.element,
@@ -59,13 +67,16 @@ export function fees() {
 
   function paint() {
     if (element.hidden) return;
-    say(whose, state.ownFees.size ? w.own : w.standard);
+    say(whose, state.ownFees.size ? t('fees.own') : t('fees.standard'));
     trading.set(
-      [...state.markets.keys()].sort().map((symbol) => {
-        const rates = feesOn(symbol);
-        const link = el('a', { href: marketURL(symbol) }, marketName(symbol));
-        return [link, ...(rates ? [rates.maker, rates.taker].map(rateText) : ['–', '–'])];
-      }),
+      [...state.markets.keys()]
+        .filter((symbol) => state.markets.get(symbol)?.isListed)
+        .sort()
+        .map((symbol) => {
+          const rates = feesOn(symbol);
+          const link = el('a', { href: marketURL(symbol) }, marketName(symbol));
+          return [link, ...(rates ? [rates.maker, rates.taker].map(rateText) : ['–', '–'])];
+        }),
     );
     withdrawals.element.hidden = !networks.length;
     withdrawals.set(

@@ -3,43 +3,40 @@
 
 import { ONE, plain } from '../core/decimal.js';
 import { download } from '../core/csv.js';
-import { moment } from '../core/time.js';
+import { isoMoment } from '../core/time.js';
 import { average } from '../market/orders.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
 import { marketName } from '../views/lists.js';
-
-const { columns, states, types, ways } = words;
 
 /** @param {import('../market/orders.js').Order[]} orders */
 export const saveOrders = (orders) =>
   download('orders.csv', [
     [
-      ...['time', 'market', 'side', 'type', 'price', 'amount', 'filled'].map((name) => columns[name]),
-      account.history.average,
-      columns.state,
+      ...['time', 'market', 'side', 'type', 'price', 'amount', 'filled'].map((name) => t(`column.${name}`)),
+      t('ticket.average'),
+      t('column.state'),
     ],
     ...orders.map((one) => [
-      moment(one.time),
+      isoMoment(one.time),
       marketName(one.symbol),
-      ways[one.side],
-      types[one.type] ?? one.type,
+      t(`side.${one.side}`),
+      t(`type.${one.type}`),
       plain(one.price),
       plain(one.amount),
       plain(one.filled),
       plain(average(one, ONE)),
-      states[one.status] ?? one.status,
+      t(`status.${one.status}`),
     ]),
   ]);
 
 /** @param {import('../market/orders.js').Fill[]} fills */
 export const saveFills = (fills) =>
   download('trades.csv', [
-    ['time', 'market', 'side', 'price', 'amount', 'total', 'fee'].map((name) => columns[name]),
+    ['time', 'market', 'side', 'price', 'amount', 'total', 'fee'].map((name) => t(`column.${name}`)),
     ...fills.map((one) => [
-      moment(one.time),
+      isoMoment(one.time),
       marketName(one.symbol),
-      ways[one.side],
+      t(`side.${one.side}`),
       plain(one.price),
       plain(one.amount),
       plain(one.total),

@@ -1,11 +1,11 @@
 // history: the page of all orders and trades, with filters, and as a file.
 // Not here: the rows (views/past, views/orders), the files (pages/files).
 
+import { LOCALE } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
 import { pastFills, pastOrders } from '../market/history.js';
 import { store } from '../market/state.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
 import { choiceField, setOptions, textField } from '../views/field.js';
 import { marketName } from '../views/lists.js';
 import { note } from '../views/messages.js';
@@ -14,7 +14,6 @@ import { fillRow, pastRow, tables } from '../views/past.js';
 import { saveFills, saveOrders } from './files.js';
 
 const { state } = store;
-const w = account.history;
 const PAGE = 100;
 /** More do not go into a file: the rest comes by days. */
 const FILE = 20_000;
@@ -47,37 +46,45 @@ export function history() {
     (!side.select.value || one.side === side.select.value);
   const views = { open: openTable(isWanted), past: tables.past(), fills: tables.fills() };
   const names = /** @type {(keyof typeof views)[]} */ (Object.keys(views));
-  const tabs = names.map((name) => el('button', { role: 'tab', onclick: () => turn(name) }, words.tabs[name]));
+  const tabs = names.map((name) => el('button', { role: 'tab', onclick: () => turn(name) }, t(`tab.${name}`)));
 
-  const market = choiceField(words.columns.market, [], () => void load());
-  const side = choiceField(words.side, [['', words.all], ...Object.entries(words.ways)], () => void load());
-  const ends = ['FILLED', 'CANCELED', 'EXPIRED', 'EXPIRED_IN_MATCH'];
-  const status = choiceField(
-    words.columns.state,
-    [['', words.all], ...ends.map((one) => /** @type {[string, string]} */ ([one, words.states[one]]))],
+  const market = choiceField(t('column.market'), [], () => void load());
+  const side = choiceField(
+    t('column.side'),
+    [
+      ['', t('history.all')],
+      ['BUY', t('side.BUY')],
+      ['SELL', t('side.SELL')],
+    ],
     () => void load(),
   );
-  const [from, until] = [w.from, words.until].map((name) =>
+  const ends = ['FILLED', 'CANCELED', 'EXPIRED', 'EXPIRED_IN_MATCH'];
+  const status = choiceField(
+    t('column.state'),
+    [['', t('history.all')], ...ends.map((one) => /** @type {[string, string]} */ ([one, t(`status.${one}`)]))],
+    () => void load(),
+  );
+  const [from, until] = [t('history.from'), t('history.to')].map((name) =>
     textField(name, { type: 'date', onchange: () => void load() }),
   );
   const filters = [market, side, status, from, until];
-  const older = el('button', { class: 'button quiet', onclick: () => void load(true) }, words.older);
-  const file = el('button', { class: 'link wide', onclick: () => void save() }, words.csv);
+  const older = el('button', { class: 'button quiet', onclick: () => void load(true) }, t('history.more'));
+  const file = el('button', { class: 'link wide', onclick: () => void save() }, t('history.csv'));
   const nothing = el('p', { class: 'orders-none soft', 'aria-live': 'polite' });
   const main = el(
     'section',
     { class: 'panel' },
     el('div', { class: 'head' }, el('div', { class: 'tabs', role: 'tablist' }, ...tabs), file),
     el('div', { class: 'history-filters' }, ...filters.map((one) => one.element)),
-    el('div', { class: 'history-rows' }, ...names.map((name) => views[name].element)),
+    el('div', { class: 'history-rows', tabindex: -1 }, ...names.map((name) => views[name].element)),
     nothing,
     el('div', { class: 'history-older' }, older),
   );
-  const closed = el('p', { class: 'page-closed soft' }, words.none.account);
+  const closed = el('p', { class: 'page-closed soft' }, t('empty.account'));
   const element = el(
     'section',
-    { class: 'page history', hidden: true, 'aria-label': words.pages.orders },
-    el('h1', { class: 'hidden' }, words.pages.orders),
+    { class: 'page history', hidden: true, 'aria-label': t('page.orders') },
+    el('h1', { class: 'hidden' }, t('page.orders')),
     closed,
     main,
   );
@@ -105,7 +112,7 @@ export function history() {
       for (const one of [views.past, views.fills]) one.body.replaceChildren();
     }
     if (element.hidden || !state.session || kind === 'open') return paint();
-    paint(words.loading);
+    paint(t('common.loading'));
     older.disabled = true;
     try {
       const { fetch, row } = PAST[kind];
@@ -115,7 +122,7 @@ export function history() {
       views[kind].body.append(...page.entries.map((one) => row(/** @type {any} */ (one))));
       paint();
     } catch {
-      if (turn === asked) paint(words.nobody);
+      if (turn === asked) paint(t('connection.noResponse'));
     } finally {
       older.disabled = false;
     }
@@ -136,7 +143,7 @@ export function history() {
     older.hidden = !next;
     nothing.hidden = !views[shown].element.hidden;
     const isFiltered = filters.some((one) => !one.element.hidden && ('select' in one ? one.select : one.input).value);
-    say(nothing, instead ?? (isFiltered ? w.nothing : words.none[shown]));
+    say(nothing, instead ?? (isFiltered ? t('history.noMatch') : t(`empty.${shown}`)));
   }
 
   async function save() {
@@ -146,9 +153,9 @@ export function history() {
     try {
       const { entries, next } = await fetch(filter(), FILE);
       save(/** @type {any} */ (entries));
-      if (next) note('plain', w.cut, w.cutText(FILE));
+      if (next) note('plain', t('history.cut'), t('history.cutText', { count: FILE.toLocaleString(LOCALE) }));
     } catch {
-      note('bad', words.nobody);
+      note('bad', t('connection.noResponse'));
     } finally {
       file.disabled = false;
     }
@@ -156,7 +163,7 @@ export function history() {
 
   store.on(['markets'], () =>
     setOptions(market.select, [
-      ['', words.all],
+      ['', t('history.all')],
       ...[...state.markets.keys()]
         .map((symbol) => /** @type {[string, string]} */ ([symbol, marketName(symbol)]))
         .sort(),

@@ -7,8 +7,8 @@ import { Invalid, verify } from '../core/sumtree.js';
 import { query } from '../market/account.js';
 import { store } from '../market/state.js';
 import { canSign } from '../net/signer.js';
-import { reserves as w } from '../text/reserves.js';
-import { fetchSummary, saveJSON, table } from './proof.js';
+import { t } from '../text/more.js';
+import { fetchSummary, saveJSON, table, when } from './proof.js';
 
 const { state } = store;
 
@@ -17,27 +17,46 @@ const { state } = store;
 /** @param {any} summary @param {any} proof @param {string | number} account @returns {Promise<Verdict>} */
 async function verdictOf(summary, proof, account) {
   // Two nodes can serve different files while the operator replaces them.
-  if (!proof.published || proof.index !== summary.index) return { sentence: w.changing };
+  if (!proof.published || proof.index !== summary.index) return { sentence: t('reserves.changing') };
   // Otherwise one account's leaves would verify for every customer with the same balances.
-  if (String(proof.accountId) !== String(account)) return { sentence: w.failed(w.otherAccount), isFailure: true };
-  if (!canSign()) return { sentence: w.insecure };
+  if (String(proof.accountId) !== String(account))
+    return { sentence: t('reserves.failed', { reason: t('reserves.otherAccount') }), isFailure: true };
+  if (!canSign()) return { sentence: t('reserves.insecure') };
   try {
     const balances = await verify(summary, proof);
-    return { sentence: (balances.size ? w.verified : w.absent)(proof.accountId, summary.time), balances };
+    return {
+      sentence: t(balances.size ? 'reserves.verified' : 'reserves.absent', {
+        account: proof.accountId,
+        time: when(summary.time),
+      }),
+      balances,
+    };
   } catch (error) {
-    return { sentence: w.failed(error instanceof Invalid ? error.message : String(error)), isFailure: true };
+    return {
+      sentence: t('reserves.failed', { reason: error instanceof Invalid ? error.message : String(error) }),
+      isFailure: true,
+    };
   }
 }
 
 export function inclusion() {
   const status = el('p', { role: 'status' });
   const result = el('div', {});
-  const accounts = el('select', { 'aria-label': w.account, hidden: true, onchange: check });
-  const download = el('button', { class: 'link', onclick: () => saveJSON('proof.json', proof) }, w.proofFile);
+  const accounts = el('select', { 'aria-label': t('reserves.account'), hidden: true, onchange: check });
+  const download = el(
+    'button',
+    { class: 'link', onclick: () => saveJSON('proof.json', proof) },
+    t('reserves.proofFile'),
+  );
   const element = el(
     'section',
     { class: 'panel inclusion', hidden: true },
-    el('div', { class: 'head' }, el('h2', {}, w.title), el('a', { href: '#reserves' }, w.toPage)),
+    el(
+      'div',
+      { class: 'head' },
+      el('h2', {}, t('reserves.title')),
+      el('a', { href: '#reserves' }, t('reserves.toPage')),
+    ),
     el(
       'div',
       { class: 'proof-text' },
@@ -45,14 +64,14 @@ export function inclusion() {
       el(
         'p',
         { class: 'proof-actions' },
-        el('button', { class: 'button quiet', onclick: check }, w.verify),
+        el('button', { class: 'button quiet', onclick: check }, t('reserves.verify')),
         accounts,
         download,
       ),
     ),
     result,
   );
-  const link = el('a', { class: 'proof-link', href: '#reserves', hidden: true }, w.title);
+  const link = el('a', { class: 'proof-link', href: '#reserves', hidden: true }, t('reserves.title'));
   /** @type {any} */
   let proof;
   /** Counts checks and logins, so that a late response is ignored. */
@@ -66,19 +85,23 @@ export function inclusion() {
     say(status, sentence);
     mood(status, { sell: isFailure, buy: !!balances?.size });
     const lines = [...(balances ?? [])].map(([asset, amount]) => [asset, text(amount)]);
-    result.replaceChildren(...(lines.length ? [table(w.included, w.includedColumns, lines)] : []));
+    result.replaceChildren(
+      ...(lines.length
+        ? [table(t('reserves.included'), [t('transfer.asset'), t('reserves.includedBalance')], lines)]
+        : []),
+    );
   }
 
   /** @param {{ accountId: number, name: string }[]} subAccounts */
   function offer(subAccounts) {
     accounts.hidden = !subAccounts.length;
     const options = subAccounts.map(({ accountId, name }) => el('option', { value: accountId }, name));
-    accounts.replaceChildren(el('option', { value: '' }, w.own), ...options);
+    accounts.replaceChildren(el('option', { value: '' }, t('reserves.own')), ...options);
   }
 
   async function check() {
     const [own, accountId] = [(round += 1), accounts.value];
-    paint({ sentence: w.invitation });
+    paint({ sentence: t('reserves.invitation') });
     try {
       const [summary, { body }, expected] = await Promise.all([
         fetchSummary(),
@@ -90,7 +113,7 @@ export function inclusion() {
       if (!accountId) offer(body.subAccounts ?? []);
       paint(verdict, body);
     } catch {
-      if (own === round) paint({ sentence: w.unreachable });
+      if (own === round) paint({ sentence: t('reserves.unreachable') });
     }
   }
 
@@ -98,9 +121,9 @@ export function inclusion() {
     if (owner === state.session) return;
     [owner, round] = [state.session, round + 1];
     offer([]);
-    paint({ sentence: w.invitation });
+    paint({ sentence: t('reserves.invitation') });
   });
-  paint({ sentence: w.invitation });
+  paint({ sentence: t('reserves.invitation') });
 
   return {
     element,

@@ -1,4 +1,4 @@
-// markets: the public overview of all markets, with a search and sortable columns.
+// markets: the overview on which visitors land, with a search, tabs, favourites and sortable columns.
 // Not here: the short list on the trade page (views/market).
 
 import { brief, over, text } from '../core/decimal.js';
@@ -6,11 +6,13 @@ import { el, mood, rows, say } from '../core/dom.js';
 import { bare } from '../market/feed.js';
 import { store } from '../market/state.js';
 import { priceIn, quote } from '../market/worth.js';
-import { words } from '../text/en.js';
-import { publicWords as w } from '../text/public.js';
+import { t } from '../text/more.js';
 import { ratesText } from '../views/facts.js';
+import { canSignUp } from '../views/header.js';
 import { marketName, marketURL } from '../views/lists.js';
-import { change, searchField } from '../views/market.js';
+import { change, searchField, starButton } from '../views/market.js';
+import { assetLabel, assetName } from './asset.js';
+import { trend } from './trend.js';
 
 const { state } = store;
 
@@ -19,10 +21,12 @@ const { state } = store;
  * @typedef {object} Column
  * @property {string} name
  * @property {string} kind its classes
- * @property {(market: Market) => string} text
+ * @property {(market: Market) => string} [text]
  * @property {(market: Market) => bigint | string} [rank] the value by which it sorts
  */
 
+/** The tabs that are not named after a quote asset. */
+const [ALL, FAVOURITES] = ['*', '★'];
 const NONE = { last: 0n, open: 0n, high: 0n, low: 0n, volume: 0n, turnover: 0n };
 /** @param {Market} market */
 const day = (market) => state.tickers.get(market.symbol) ?? NONE;
@@ -31,38 +35,41 @@ const price = (key) => (/** @type {Market} */ one) => (day(one)[key] ? text(day(
 
 /** @type {Column[]} */
 const COLUMNS = [
-  { name: words.columns.market, kind: '', text: (one) => marketName(one.symbol), rank: (one) => one.symbol },
-  { name: w.last, kind: 'number', text: price('last'), rank: (one) => day(one).last },
+  { name: t('column.market'), kind: '', rank: (one) => one.symbol },
+  { name: t('overview.last'), kind: 'number', text: price('last'), rank: (one) => day(one).last },
   {
-    name: words.day.change,
+    name: t('day.change'),
     kind: 'number',
     text: (one) => change(day(one)).text,
     rank: (one) => over(day(one).last - day(one).open, day(one).open),
   },
-  { name: words.day.high, kind: 'number widest', text: price('high') },
-  { name: words.day.low, kind: 'number widest', text: price('low') },
-  { name: words.day.volume, kind: 'number widest', text: (one) => `${brief(day(one).volume)} ${one.base}` },
+  { name: t('overview.trend'), kind: 'trend wide' },
+  { name: t('day.high'), kind: 'number widest', text: price('high') },
+  { name: t('day.low'), kind: 'number widest', text: price('low') },
   {
-    name: words.day.turnover,
+    name: t('day.turnover'),
     kind: 'number wide',
-    text: (one) => `${brief(day(one).turnover)} ${one.quote}`,
+    text: (one) => (day(one).turnover ? `${brief(day(one).turnover)} ${one.quote}` : '–'),
     // Markets with different quote assets are compared by value.
     rank: (one) => day(one).turnover * (priceIn(one.quote, quote()) ?? 1n),
   },
-  { name: w.rates, kind: 'number wide soft', text: (one) => ratesText(one.symbol) },
+  { name: t('ticket.rates'), kind: 'number widest soft', text: (one) => ratesText(one.symbol) },
 ];
 
 /** @param {Market} market */
 function line(market) {
   const cells = COLUMNS.map(({ kind }) => el('td', { class: kind }));
-  const link = el('a', { href: marketURL(market.symbol) });
-  const halted = el('span', { class: 'badge' }, words.halted);
-  cells[0].append(link, halted);
+  const star = starButton(market.symbol);
+  const halted = el('span', { class: 'badge' }, t('market.halted'));
+  const link = el('a', { href: marketURL(market.symbol) }, marketName(market.symbol));
+  cells[0].append(star.element, assetLabel(market.base, link, halted));
+  cells[3].append(trend(market.symbol));
   return Object.assign(el('tr', {}, ...cells), {
     update() {
-      COLUMNS.forEach((column, i) => say(i ? cells[i] : link, column.text(market)));
+      COLUMNS.forEach((column, i) => column.text && say(cells[i], column.text(market)));
       const { sign } = change(day(market));
-      mood(cells[2], { buy: sign > 0, sell: sign < 0 });
+      for (const cell of cells.slice(2, 4)) mood(cell, { buy: sign > 0, sell: sign < 0 });
+      star.paint();
       halted.hidden = market.isOpen;
     },
   });
@@ -71,6 +78,11 @@ function line(market) {
 export function markets() {
   let sorted = COLUMNS[6];
   let isAscending = false;
+  let tab = ALL;
+  const tabs = el('div', { class: 'tabs', role: 'tablist' });
+  const title = el('h1');
+  const invitation = el('p', { class: 'soft' }, t('overview.welcomeText'));
+  const signUp = el('a', { class: 'button', href: '#signup' }, t('header.signUp'));
   const search = searchField();
   search.addEventListener('input', paint);
   const heads = COLUMNS.map((column) =>
@@ -81,13 +93,13 @@ export function markets() {
     ),
   );
   const body = el('tbody');
-  const table = el('table', { 'aria-label': words.markets }, el('thead', {}, el('tr', {}, ...heads)), body);
+  const table = el('table', { 'aria-label': t('page.markets') }, el('thead', {}, el('tr', {}, ...heads)), body);
   const nothing = el('p', { class: 'orders-none soft', role: 'status' });
   const element = el(
     'section',
-    { class: 'page overview', hidden: true, 'aria-label': words.markets },
-    el('div', { class: 'page-title' }, el('h1', {}, words.markets), search),
-    el('div', { class: 'panel' }, table, nothing),
+    { class: 'page overview', hidden: true, 'aria-label': t('page.markets') },
+    el('div', { class: 'page-title' }, el('div', {}, title, invitation), signUp),
+    el('div', { class: 'panel' }, el('div', { class: 'head' }, tabs, search), table, nothing),
   );
 
   /** @param {Column} column */
@@ -97,11 +109,28 @@ export function markets() {
     paint();
   }
 
+  /** @param {string} name */
+  function tabButton(name) {
+    const label = name === ALL ? t('history.all') : name === FAVOURITES ? t('overview.favourites') : name;
+    const button = el('button', { role: 'tab', onclick: () => ((tab = name), paint()) }, label);
+    return Object.assign(button, { update: () => button.setAttribute('aria-selected', String(tab === name)) });
+  }
+
+  /** @param {Market} one */
+  const isInTab = (one) =>
+    tab === FAVOURITES ? state.choices.stars.includes(one.symbol) : tab === ALL || tab === one.quote;
+
   function paint() {
     if (element.hidden) return;
+    const isVisitor = !state.session && state.markets.size > 0;
+    say(title, isVisitor ? t('overview.welcome', { name: state.about.name }) : t('page.markets'));
+    invitation.hidden = !!state.session;
+    signUp.hidden = !canSignUp();
+    const listed = [...state.markets.values()].filter((one) => one.isListed);
+    rows(tabs, [FAVOURITES, ALL, ...new Set(listed.map((one) => one.quote))], String, tabButton);
     const sought = bare(search.value);
-    const found = [...state.markets.values()]
-      .filter((one) => bare(one.symbol).includes(sought))
+    const found = listed
+      .filter((one) => isInTab(one) && [one.symbol, assetName(one.base)].some((name) => bare(name).includes(sought)))
       .map((one) => ({ one, rank: sorted.rank?.(one) ?? 0n }))
       .sort((a, b) => (Number(a.rank > b.rank) - Number(a.rank < b.rank)) * (isAscending ? 1 : -1))
       .map(({ one }) => one);
@@ -112,9 +141,10 @@ export function markets() {
     });
     mood(body, { old: state.isOld });
     nothing.hidden = found.length > 0;
-    say(nothing, state.link === 'connecting' && !state.markets.size ? words.loading : words.noMarket);
+    const none = tab === FAVOURITES && !sought ? 'overview.noFavourites' : 'market.none';
+    say(nothing, t(state.link === 'connecting' && !state.markets.size ? 'common.loading' : none));
   }
 
-  store.on(['markets', 'tickers', 'fees', 'account', 'link'], paint);
+  store.on(['markets', 'tickers', 'fees', 'account', 'link', 'choices', 'venue'], paint);
   return { element, show: paint };
 }

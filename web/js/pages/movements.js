@@ -1,19 +1,27 @@
 // movements: what came in and went out, newest first, with what can still be cancelled, and the way to a statement.
 // Not here: asking for a withdrawal (pages/withdraw).
 
-import { text } from '../core/decimal.js';
+import { plain, text } from '../core/decimal.js';
 import { download } from '../core/csv.js';
 import { el, mood, rows, say } from '../core/dom.js';
-import { moment } from '../core/time.js';
+import { isoMoment, minute } from '../core/time.js';
 import { canCancel, cancelWithdrawal, fetchMovements, money, networkName } from '../market/money.js';
 import { store } from '../market/state.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
+import { rejection } from '../text/problems.js';
 import { ask } from '../views/confirm.js';
 import { note } from '../views/messages.js';
 import { statement } from './statement.js';
 
-const w = account.wallet;
+/** Columns with their classes: `wide` ones go on phones. */
+const COLUMNS = [
+  [t('column.time'), ''],
+  [t('column.type'), 'wide'],
+  [t('transfer.amount'), 'number'],
+  [t('transfer.network'), 'wide'],
+  [t('wallet.reference'), 'wide'],
+  [t('column.state'), 'number'],
+];
 /** States in which nothing more happens as somebody expects it. */
 const OVER = ['credited', 'confirmed', 'cancelled', 'rejected', 'failed', 'gone', 'small', 'returned'];
 
@@ -23,28 +31,30 @@ const OVER = ['credited', 'confirmed', 'cancelled', 'rejected', 'failed', 'gone'
 const amountOf = (one) => `${text(one.amount)} ${one.asset}`;
 /** @param {Movement} one */
 const referenceOf = (one) =>
-  one.state === 'pending' ? w.confirmations(one.confirmations, one.needed) : one.txId || one.address || one.id;
+  one.state === 'pending'
+    ? t('wallet.confirmations', { count: Math.min(one.confirmations, one.needed), needed: one.needed })
+    : one.txId || one.address || one.id;
 
 export function movements() {
   const body = el('tbody', {});
-  const nothing = el('p', { class: 'orders-none soft' }, words.loading);
-  const older = el('button', { class: 'button quiet', onclick: () => void fetchMovements(true) }, words.older);
+  const nothing = el('p', { class: 'orders-none soft' }, t('common.loading'));
+  const older = el('button', { class: 'button quiet', onclick: () => void fetchMovements(true) }, t('history.more'));
   const more = el('div', { class: 'history-older' }, older);
-  const file = el('button', { class: 'link', onclick: statement }, account.statement.name);
+  const file = el('button', { class: 'link', onclick: statement }, t('statement.name'));
   const element = el(
     'section',
     { class: 'panel movements' },
     el(
       'div',
       { class: 'head' },
-      el('h2', {}, w.movements),
+      el('h2', {}, t('wallet.movements')),
       file,
-      el('button', { class: 'link', onclick: save }, words.csv),
+      el('button', { class: 'link', onclick: save }, t('history.csv')),
     ),
     el(
       'table',
-      { 'aria-label': w.movements },
-      el('thead', {}, el('tr', {}, ...w.past.map(([name, kind]) => el('th', { scope: 'col', class: kind }, name)))),
+      { 'aria-label': t('wallet.movements') },
+      el('thead', {}, el('tr', {}, ...COLUMNS.map(([name, kind]) => el('th', { scope: 'col', class: kind }, name)))),
       body,
     ),
     nothing,
@@ -54,22 +64,22 @@ export function movements() {
   /** @param {Movement} one */
   async function cancel(one) {
     const isSure = await ask({
-      title: words.cancel,
-      body: [el('p', {}, w.cancelText(amountOf(one)))],
-      yes: words.cancel,
+      title: t('common.cancel'),
+      body: [el('p', {}, t('wallet.cancelText', { amount: amountOf(one) }))],
+      yes: t('common.cancel'),
       tone: 'selling',
     });
     if (!isSure) return;
-    await cancelWithdrawal(one.id).catch((error) => note('bad', words.notChanged, words.refusal(error)));
+    await cancelWithdrawal(one.id).catch((error) => note('bad', t('form.failed'), rejection(error)));
     await fetchMovements();
   }
 
   /** @param {Movement} first */
   function line(first) {
-    const cells = w.past.map(([, kind], i) => el('td', { class: `${kind}${i === 0 || i === 3 ? ' soft' : ''}` }));
+    const cells = COLUMNS.map(([, kind], i) => el('td', { class: `${kind}${i === 0 || i === 3 ? ' soft' : ''}` }));
     const state = el('span', {});
     const reference = el('span', { class: 'soft wallet-reference' });
-    const button = el('button', { class: 'link danger', onclick: () => void cancel(shown) }, words.cancel);
+    const button = el('button', { class: 'link danger', onclick: () => void cancel(shown) }, t('common.cancel'));
     let shown = first;
     cells[4].append(reference);
     cells[5].append(button, state);
@@ -77,13 +87,13 @@ export function movements() {
       /** @param {Movement} one */
       update(one) {
         shown = one;
-        say(cells[0], moment(one.time).slice(0, 16));
-        say(cells[1], one.isOut ? w.withdrawal : w.deposit);
+        say(cells[0], minute(one.time * 1000));
+        say(cells[1], one.isOut ? t('wallet.withdrawal') : t('wallet.deposit'));
         say(cells[2], `${one.isOut ? '−' : '+'}${amountOf(one)}`);
         say(cells[3], networkName(one.network));
         say(reference, referenceOf(one));
         reference.title = [one.address, one.txId].filter(Boolean).join('\n');
-        say(state, w.states[one.state] ?? one.state);
+        say(state, t(`movement.${one.state}`));
         mood(state, { badge: !OVER.includes(one.state) });
         button.hidden = !canCancel(one);
       },
@@ -92,14 +102,14 @@ export function movements() {
 
   function save() {
     download('movements.csv', [
-      w.past.map(([name]) => name),
+      COLUMNS.map(([name]) => name),
       ...money.state.movements.map((one) => [
-        moment(one.time),
-        one.isOut ? w.withdrawal : w.deposit,
-        `${one.isOut ? '-' : ''}${amountOf(one).replaceAll(',', '')}`,
+        isoMoment(one.time),
+        one.isOut ? t('wallet.withdrawal') : t('wallet.deposit'),
+        `${one.isOut ? '-' : ''}${plain(one.amount)} ${one.asset}`,
         networkName(one.network),
         one.txId || one.address,
-        w.states[one.state] ?? one.state,
+        t(`movement.${one.state}`),
       ]),
     ]);
   }
@@ -108,7 +118,7 @@ export function movements() {
     const { movements: all, next, isKnown } = money.state;
     rows(body, all, (one) => `${one.isOut ? 'w' : 'd'}${one.id}`, line);
     nothing.hidden = all.length > 0;
-    say(nothing, isKnown ? w.nothing : words.loading);
+    say(nothing, isKnown ? t('wallet.noMovements') : t('common.loading'));
     more.hidden = next.deposits === null && next.withdrawals === null;
     file.hidden = store.state.session?.kind !== 'person';
   });

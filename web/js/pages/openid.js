@@ -7,25 +7,24 @@ import { el, say } from '../core/dom.js';
 import { choose, store } from '../market/state.js';
 import { Refused, repeat } from '../net/cluster.js';
 import { call, present } from '../net/person.js';
-import { words } from '../text/en.js';
-import { openid as w } from '../text/openid.js';
+import { t } from '../text/more.js';
+import { rejection } from '../text/problems.js';
 import { ask } from '../views/confirm.js';
 import { openForm } from '../views/form.js';
 import { note } from '../views/messages.js';
-import { codeField } from '../views/signin.js';
+import { codeField, placeCode, proofOf } from '../views/proof.js';
 import { consent } from './consent.js';
-import { proofField } from './credentials.js';
 
 const { state } = store;
 /** The key in `sessionStorage` of the page to show after the login. */
 const RETURN_TO = 'castle.openid';
 
-const label = () => state.venue.openID || w.provider;
+const label = () => state.venue.openID || t('openid.provider');
 
 /** @param {string} text */
-const showFailure = (text) => void ask({ title: w.failed, body: [el('p', {}, text)], yes: words.close });
+const showFailure = (text) => void ask({ title: t('openid.failed'), body: [el('p', {}, text)], isNotice: true });
 /** @param {unknown} error */
-const showError = (error) => showFailure(error instanceof Refused ? error.message : words.nobody);
+const showError = (error) => showFailure(error instanceof Refused ? rejection(error) : t('connection.noResponse'));
 
 /**
  * Sends a request that waits for the provider. Unlike `call`, it sends no copy while the response is merely slow,
@@ -57,9 +56,10 @@ export function visitProvider(returnTo = '', csrf) {
 export async function returnFromProvider(query) {
   const response = new URLSearchParams(query);
   const error = response.get('error');
-  if (error === 'access_denied') return showFailure(w.cancelled(label()));
-  if (error) return showFailure(w.error(label(), /^[a-z_]{1,40}$/.test(error) ? error : 'error'));
-  note('plain', w.verifying);
+  if (error === 'access_denied') return showFailure(t('openid.cancelled', { name: label() }));
+  if (error)
+    return showFailure(t('openid.error', { name: label(), code: /^[a-z_]{1,40}$/.test(error) ? error : 'error' }));
+  note('plain', t('openid.verifying'));
   try {
     const fields = { state: response.get('state') ?? '', code: response.get('code') ?? '' };
     const { next, email } = await send('callback', fields);
@@ -98,20 +98,22 @@ async function logIn(email) {
     await finish('login');
   } catch (error) {
     const needed = error instanceof Refused ? error.code : undefined;
-    if (needed === 'code') askForCode();
+    if (needed === 'code') askForCode(/** @type {Refused} */ (error));
     else if (needed === 'signup') confirmSignUp(email);
     else throw error;
   }
 }
 
-function askForCode() {
+/** @param {Refused} reason */
+function askForCode(reason) {
   const code = codeField();
+  placeCode(reason, code);
   code.element.hidden = false;
   openForm({
-    title: words.logIn,
-    text: w.codeText,
+    title: t('header.logIn'),
+    text: t('openid.codeText'),
     fields: [code],
-    yes: words.logIn,
+    yes: t('header.logIn'),
     send: () => finish('login', { code: code.input.value.trim() }),
     place: (error) => (['code', 'used', 'wrong', 'input'].includes(String(error.code)) ? code : undefined),
   });
@@ -120,11 +122,11 @@ function askForCode() {
 /** @param {string} email */
 function confirmSignUp(email) {
   openForm({
-    title: words.person.signup,
-    text: `${w.signUpText(email)} ${state.venue.signUp === 'approval' ? w.approval : ''}`,
+    title: t('header.signUp'),
+    text: `${t('openid.signUpText', { email })} ${state.venue.signUp === 'approval' ? t('openid.approval') : ''}`,
     fields: [],
     extra: consent(),
-    yes: w.create,
+    yes: t('openid.create'),
     send: () => finish('signup'),
   });
 }
@@ -135,7 +137,13 @@ async function confirmLink(email) {
   await present();
   const me = await call('GET', 'me');
   location.hash = 'settings';
-  changeLink('POST', me, w.linkTitle(label()), w.linkText(email), w.link);
+  changeLink(
+    'POST',
+    me,
+    t('openid.linkTitle', { name: label() }),
+    t('openid.linkText', { identity: email || t('openid.identity') }),
+    t('openid.link'),
+  );
 }
 
 /**
@@ -144,19 +152,17 @@ async function confirmLink(email) {
  * @param {string} title @param {string} text @param {string} yes
  */
 function changeLink(method, me, title, text, yes) {
-  const [password, code] = [proofField(false), proofField(true)];
-  /** @type {Record<string, typeof code>} */
-  const fields = { wrong: password, password, ...(me.factor ? { code, used: code, input: code } : {}) };
+  const proof = proofOf(me);
   openForm({
     title,
-    text: `${text} ${w.effects}`,
-    fields: me.factor ? [password, code] : [password],
+    text: `${text} ${t('security.holdText')}`,
+    fields: proof.fields,
     yes,
     async send() {
-      await call(method, 'openid/link', { password: password.input.value, code: code.input.value.trim() });
+      await call(method, 'openid/link', proof.values());
       store.mark('account');
     },
-    place: (error) => fields[error.code],
+    place: proof.place,
   });
 }
 
@@ -171,16 +177,17 @@ export function providerLine() {
   function act() {
     if (!me.openID) visitProvider('#settings', me.csrf);
     else if (!me.hasPassword) visitProvider('#settings');
-    else changeLink('DELETE', me, w.unlinkTitle(label()), w.unlinkText, w.unlink);
+    else
+      changeLink('DELETE', me, t('openid.unlinkTitle', { name: label() }), t('openid.unlinkText'), t('openid.unlink'));
   }
 
   function show() {
     if (!me) return;
-    const linked = [w.linked, me.openID?.email].filter(Boolean).join(': ');
+    const linked = [t('openid.linked'), me.openID?.email].filter(Boolean).join(': ');
     element.hidden = !state.venue.openID && !me.openID;
     say(name, label());
-    say(detail, !me.openID ? w.notLinked : me.hasPassword ? linked : `${linked}. ${w.onlyLogin}`);
-    say(button, !me.openID ? w.link : me.hasPassword ? w.unlink : w.again);
+    say(detail, !me.openID ? t('openid.notLinked') : me.hasPassword ? linked : `${linked}. ${t('openid.onlyLogin')}`);
+    say(button, !me.openID ? t('openid.link') : me.hasPassword ? t('openid.unlink') : t('banner.logIn'));
   }
 
   store.on(['venue'], show);

@@ -2,19 +2,22 @@
 // Not here: withdrawing (pages/withdraw).
 
 import { el, rows, say } from '../core/dom.js';
+import { minute, span } from '../core/time.js';
 import { fetchTerms, money, networkName, networks } from '../market/money.js';
+import { isPaymentURI, payment } from '../market/uri.js';
 import { now } from '../net/cluster.js';
 import { call, newKey } from '../net/person.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
+import { rejection } from '../text/problems.js';
 import { ask } from '../views/confirm.js';
 import { choiceField, setOptions, textField } from '../views/field.js';
 import { openForm } from '../views/form.js';
 import { note } from '../views/messages.js';
-
-const w = account.transfer;
+import { proofOf } from '../views/proof.js';
 
 /** @typedef {import('../market/money.js').Payee} Payee */
+/** @typedef {import('../market/uri.js').Payment & { network: string }} Payment */
+/** @typedef {(number: number, asset: string, amount?: bigint) => void} OnAdded `amount` is that of a payment URI */
 
 /**
  * The ends of an address: people compare them.
@@ -22,27 +25,49 @@ const w = account.transfer;
  */
 export const brief = (address) => (address.length > 20 ? `${address.slice(0, 8)}…${address.slice(-6)}` : address);
 
-export function payees() {
+/**
+ * Returns the milliseconds until an address is usable. A moment is no wait, because the page's clock is an estimate.
+ * @param {{ usableFrom: number }} payee
+ */
+export const waitFor = ({ usableFrom }) => (usableFrom / 1000 > now() + 2000 ? usableFrom / 1000 - now() : 0);
+
+/**
+ * Reads a payment URI.
+ * @param {string} text @returns {Payment | string} the payment, or the reason why it cannot be made
+ */
+export function readPayment(text) {
+  const found = payment(text);
+  if (!found) return t('withdraw.uriInvalid');
+  const ways = networks().filter((one) => one.asset === found.asset);
+  // A URI means the asset's own chain, on which the same address can have another owner than on other networks.
+  const way = ways.length === 1 ? ways[0] : ways.find((one) => one.network === found.asset);
+  if (ways.length && !way) return t('withdraw.uriNetwork', { asset: found.asset });
+  if (!way?.takesWithdrawals) return t('withdraw.uriAsset', { asset: found.asset });
+  return found.tag && !way.takesTag ? t('withdraw.uriInvalid') : { ...found, network: way.network };
+}
+
+/** @param {OnAdded} onadded */
+export function payees(onadded) {
   const list = el('div', {});
-  const nothing = el('p', { class: 'soft' }, w.noPayees);
+  const nothing = el('p', { class: 'soft' }, t('payee.none'));
   const element = el(
     'div',
     { class: 'transfer-form' },
     nothing,
     list,
-    el('button', { class: 'button quiet', onclick: () => addPayee() }, w.newPayee),
+    el('button', { class: 'button quiet', onclick: () => addPayee(onadded) }, t('payee.new')),
   );
 
   /** @param {Payee} one */
   async function remove(one) {
     const isSure = await ask({
-      title: `${w.remove}: ${one.label || brief(one.address)}`,
-      body: [el('p', {}, w.removeText)],
-      yes: w.remove,
+      title: `${t('form.delete')}: ${one.label || brief(one.address)}`,
+      body: [el('p', {}, t('payee.deleteText'))],
+      yes: t('form.delete'),
       tone: 'selling',
     });
     if (!isSure) return;
-    await call('DELETE', `payees/${one.number}`).catch((error) => note('bad', words.notChanged, words.refusal(error)));
+    await call('DELETE', `payees/${one.number}`).catch((error) => note('bad', t('form.failed'), rejection(error)));
     await fetchTerms();
   }
 
@@ -59,14 +84,14 @@ export function payees() {
           el('b', {}, one.label || one.asset),
           el('span', { class: 'soft' }, ` ${one.asset} · ${networkName(one.network)}`),
         ),
-        el('button', { class: 'link danger', onclick: () => void remove(one) }, w.remove),
+        el('button', { class: 'link danger', onclick: () => void remove(one) }, t('form.delete')),
         el('code', {}, one.tag ? `${one.address} · ${one.tag}` : one.address),
         state,
       ),
       {
         update() {
-          const wait = one.usableFrom / 1000 - now();
-          say(state, wait > 0 ? w.from(wait / 1000) : w.usable);
+          const wait = waitFor(one);
+          say(state, wait > 0 ? t('payee.waiting', { time: span(wait / 1000) }) : t('payee.usable'));
         },
       },
     );
@@ -83,21 +108,23 @@ export function payees() {
 
 /**
  * Asks for an address, and enters it.
- * @param {string} [coin]
+ * @param {OnAdded} onadded @param {string} [coin] @param {Payment} [given] fills in the form
  */
-export function addPayee(coin) {
+export function addPayee(onadded, coin, given) {
   const ways = networks().filter((one) => one.takesWithdrawals);
   const coins = [...new Set(ways.map((one) => one.asset))];
   const asset = choiceField(
-    w.asset,
+    t('transfer.asset'),
     coins.map((one) => [one, one]),
     () => turn(),
   );
-  const network = choiceField(w.network, [], () => turnTag());
-  const address = textField(w.address, { autocomplete: 'off', spellcheck: 'false', required: true });
-  const tag = textField(w.tag, { autocomplete: 'off', spellcheck: 'false' });
-  const label = textField(w.label, { autocomplete: 'off', maxlength: 40 });
-  const code = textField(words.person.code, { inputmode: 'numeric', autocomplete: 'one-time-code', required: true });
+  const network = choiceField(t('transfer.network'), [], () => turnTag());
+  const address = textField(t('transfer.address'), { autocomplete: 'off', spellcheck: 'false', required: true });
+  const tag = textField(t('transfer.tag'), { autocomplete: 'off', spellcheck: 'false' });
+  const label = textField(t('form.label'), { autocomplete: 'off', maxlength: 40 });
+  const proof = proofOf(money.state.me, false);
+  /** @type {Payment | undefined} */
+  let pasted;
   const key = newKey();
 
   function turn() {
@@ -118,12 +145,32 @@ export function addPayee(coin) {
   if (coin && coins.includes(coin)) asset.select.value = coin;
   turn();
 
+  /** @param {Payment} one */
+  function fill(one) {
+    pasted = one;
+    asset.select.value = one.asset;
+    turn();
+    network.select.value = one.network;
+    turnTag();
+    [address.input.value, tag.input.value] = [one.address, one.tag];
+    label.input.value ||= one.label.slice(0, label.input.maxLength);
+  }
+  if (given) fill(given);
+  address.input.addEventListener('input', (event) => {
+    // A URI that is being typed is not complete yet.
+    const isTyped = event instanceof InputEvent && event.data?.length === 1;
+    if (isTyped || !isPaymentURI(address.input.value)) return;
+    const found = readPayment(address.input.value);
+    address.fault(typeof found === 'string' ? found : '');
+    if (typeof found !== 'string') fill(found);
+  });
+
   openForm({
-    title: w.newPayee,
-    text: w.payeeText,
+    title: t('payee.new'),
+    text: t('payee.text'),
     body: [asset.element, network.element],
-    fields: [address, tag, label, code],
-    yes: w.add,
+    fields: [address, tag, label, ...proof.fields],
+    yes: t('payee.add'),
     async send() {
       const body = {
         asset: asset.select.value,
@@ -131,16 +178,24 @@ export function addPayee(coin) {
         address: address.input.value.trim(),
         ...(tag.element.hidden || !tag.input.value.trim() ? {} : { tag: tag.input.value.trim() }),
         label: label.input.value.trim(),
-        code: code.input.value.trim(),
+        ...proof.values(),
       };
-      const { usableFrom } = await call('POST', 'payees', body, key);
-      note('good', w.added, usableFrom / 1000 > now() ? w.early(usableFrom) : w.usable);
+      const { number, usableFrom } = await call('POST', 'payees', body, key);
+      note(
+        'good',
+        t('payee.added'),
+        waitFor({ usableFrom }) ? t('withdraw.early', { time: minute(usableFrom) }) : t('payee.usable'),
+      );
       await fetchTerms();
+      onadded(
+        number,
+        body.asset,
+        pasted?.address === body.address && pasted.asset === body.asset ? pasted.amount : undefined,
+      );
     },
     place(error) {
-      if (['code', 'used', 'wrong'].includes(String(error.code))) return code;
       if (error.code === 'input' && /\btag\b/.test(error.message) && !tag.element.hidden) return tag;
-      return ['input', 'taken'].includes(String(error.code)) ? address : undefined;
+      return ['input', 'taken'].includes(String(error.code)) ? address : proof.place(error);
     },
   });
 }

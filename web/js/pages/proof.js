@@ -2,10 +2,18 @@
 // Not here: the page (pages/reserves), the panel (pages/inclusion).
 
 import { el } from '../core/dom.js';
+import { moment } from '../core/time.js';
 import { read } from '../net/cluster.js';
 
 // The trade page does not need these styles, so they load with this module.
 document.head.append(el('link', { rel: 'stylesheet', href: new URL('../../css/reserves.css', import.meta.url) }));
+
+/**
+ * Formats a time in UTC, as in statements.
+ * @param {string} time ISO 8601
+ */
+export const when = (time) =>
+  `${moment(Date.parse(`${time.slice(0, 10)}T12:00`)).slice(0, -8)}${time.slice(11, 19)} UTC`;
 
 /** @returns {Promise<any>} the response of `GET /castle/v1/reserves` */
 export const fetchSummary = async () => (await read('/castle/v1/reserves', { cache: 'no-store' })).body;

@@ -1,70 +1,47 @@
-// settings: what this browser remembers of how somebody likes the page.
-// Not here: what belongs to an account.
+// settings: the navigation between the settings pages, at `#settings/security`, `/keys` and `/display`.
+// Not here: the pages (pages/security, pages/keys, pages/display).
 
-import { el, say } from '../core/dom.js';
-import { choose, store } from '../market/state.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { el } from '../core/dom.js';
+import { store } from '../market/state.js';
+import { call } from '../net/person.js';
+import { t } from '../text/more.js';
+import { display } from './display.js';
+import { keys } from './keys.js';
 import { security } from './security.js';
 
 const { state } = store;
-const w = account.settings;
-
-/**
- * A choice of a few.
- * @param {string} name @param {[string, string][]} options @param {'theme' | 'colours'} key
- */
-function choice(name, options, key) {
-  const select = el(
-    'select',
-    { 'aria-label': name, onchange: () => choose({ [key]: select.value || undefined }) },
-    ...options.map(([value, text]) => el('option', { value }, text)),
-  );
-  store.on(['choices'], () => (select.value = state.choices[key] ?? ''));
-  return el('div', { class: 'settings-line' }, name, select);
-}
-
-/**
- * Something that is on or off.
- * @param {string} name @param {'tape' | 'orders' | 'mirrored' | 'confirm' | 'keys' | 'notices'} key
- * @param {() => Promise<boolean>} [ask] whether it can be switched on
- */
-function toggle(name, key, ask = async () => true) {
-  const box = el('input', { type: 'checkbox', onchange: async () => choose({ [key]: box.checked && (await ask()) }) });
-  store.on(['choices'], () => (box.checked = state.choices[key]));
-  return el('label', { class: 'settings-line' }, name, box);
-}
 
 export function settings() {
-  const blocked = el('p', { class: 'settings-line soft', role: 'status', hidden: true });
-
-  async function askForNotices() {
-    const isAllowed = (await globalThis.Notification?.requestPermission()) === 'granted';
-    blocked.hidden = isAllowed;
-    say(blocked, w.blocked);
-    return isAllowed;
-  }
-
+  const parts = [
+    { name: 'security', title: t('security.title'), ...security(show) },
+    { name: 'keys', title: t('keys.title'), ...keys(show) },
+    { name: 'display', title: t('display.title'), ...display() },
+  ];
+  const links = parts.map(({ name, title }) => el('a', { href: `#settings/${name}` }, title));
+  const closed = el('p', { class: 'page-closed soft' }, t('display.logIn'));
   const element = el(
     'section',
-    { class: 'page settings', hidden: true, 'aria-label': words.pages.settings },
-    el('h1', { class: 'hidden' }, words.pages.settings),
-    el(
-      'section',
-      { class: 'panel' },
-      el('div', { class: 'head' }, el('h2', {}, w.browser)),
-      choice(w.theme, w.themes, 'theme'),
-      choice(w.colours, w.pairs, 'colours'),
-      toggle(w.tape, 'tape'),
-      toggle(w.orders, 'orders'),
-      toggle(w.mirrored, 'mirrored'),
-      toggle(w.confirm, 'confirm'),
-      toggle(w.keys, 'keys'),
-      toggle(w.notices, 'notices', askForNotices),
-      blocked,
-    ),
+    { class: 'page settings', hidden: true, 'aria-label': t('page.settings') },
+    el('div', { class: 'page-title' }, el('h1', {}, t('page.settings'))),
+    el('nav', { 'aria-label': t('page.settings') }, ...links),
+    el('div', {}, closed, ...parts.map((part) => part.element)),
   );
-  const guards = security();
-  element.append(guards.element);
-  return { element, show: guards.load };
+
+  function show() {
+    const { session } = state;
+    const isPerson = session?.kind === 'person';
+    const name = location.hash.split('/')[1]?.toLowerCase();
+    const shown = parts.find((part) => part.name === name) ?? parts[isPerson ? 0 : 2];
+    closed.hidden = isPerson || shown === parts[2];
+    parts.forEach((part, i) => {
+      part.element.hidden = part !== shown || !closed.hidden;
+      links[i].setAttribute('aria-current', part === shown ? 'page' : 'false');
+    });
+    if (element.hidden || !closed.hidden) return;
+    const me = isPerson ? call('GET', 'me') : Promise.resolve();
+    me.then((mine) => session === state.session && shown.load(mine)).catch(() => {});
+  }
+
+  store.on(['account'], show);
+  return { element, show };
 }

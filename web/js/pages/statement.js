@@ -3,27 +3,26 @@
 
 import { save } from '../core/csv.js';
 import { lines } from '../market/past.js';
-import { account } from '../text/account.js';
+import { t } from '../text/more.js';
 import { textField } from '../views/field.js';
 import { openForm } from '../views/form.js';
 
-const w = account.statement;
 const DAY = 86_400_000;
 
 /** @param {number} time milliseconds */
 const dayOf = (time) => new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
 
 export function statement() {
-  const from = textField(w.from, { type: 'date', required: true, value: dayOf(Date.now() - 30 * DAY) });
-  const to = textField(w.to, { type: 'date', required: true, value: dayOf(Date.now()) });
+  const from = textField(t('history.from'), { type: 'date', required: true, value: dayOf(Date.now() - 30 * DAY) });
+  const to = textField(t('history.to'), { type: 'date', required: true, value: dayOf(Date.now()) });
   openForm({
-    title: w.name,
-    text: w.text,
+    title: t('statement.name'),
+    text: t('statement.text'),
     fields: [from, to],
-    yes: w.get,
+    yes: t('statement.download'),
     async send() {
       const [first, last] = [from, to].map(({ input }) => new Date(`${input.value}T00:00`).getTime());
-      if (!(first <= last)) return (from.fault(w.order), false);
+      if (!(first <= last)) return (from.fault(t('statement.order')), false);
       const table = await lines(first, last + DAY);
       save(`statement-${from.input.value}-${to.input.value}.csv`, table);
     },

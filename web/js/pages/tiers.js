@@ -6,7 +6,7 @@ import { el } from '../core/dom.js';
 import { query } from '../market/account.js';
 import { store } from '../market/state.js';
 import { read } from '../net/cluster.js';
-import { tiers as w } from '../text/tiers.js';
+import { t } from '../text/more.js';
 
 const { state } = store;
 
@@ -15,22 +15,28 @@ document.head.append(el('link', { rel: 'stylesheet', href: new URL('../../css/ti
 /** @param {string} fraction negative for a rebate */
 function rate(fraction) {
   const value = units(fraction) * 100n;
-  return value < 0n ? w.rebate(`${text(-value)} %`) : `${text(value)} %`;
+  return value < 0n ? t('tiers.rebate', { rate: `${text(-value)} %` }) : `${text(value)} %`;
 }
+
+/** @param {number | null} number */
+const tierName = (number) => (number ? t('tiers.name', { number }) : t('tiers.none'));
 
 /** @param {any} standing the response of `GET /castle/v1/account/feeTier` */
 function summary({ asset, tier, volume, volumeToday, tierTomorrow, nextTier, volumeToNextTier }) {
   const amount = (/** @type {string} */ value) => `${text(units(value))} ${asset}`;
-  let next = w.highest;
+  let next = t('tiers.highest');
   if (nextTier) {
-    next = tierTomorrow >= nextTier ? w.reached(tierTomorrow) : w.missing(nextTier, amount(volumeToNextTier));
+    next =
+      tierTomorrow >= nextTier
+        ? t('tiers.reached', { number: tierTomorrow })
+        : t('tiers.missing', { number: nextTier, amount: amount(volumeToNextTier) });
   }
   const lines = [
-    [w.yours, w.name(tier)],
-    [w.volume, amount(volume)],
-    [w.today, amount(volumeToday)],
-    ...(tierTomorrow < tier ? [[w.tomorrow, w.name(tierTomorrow)]] : []),
-    [w.next, next],
+    [t('tiers.yours'), tierName(tier)],
+    [t('tiers.volume'), amount(volume)],
+    [t('tiers.today'), amount(volumeToday)],
+    ...(tierTomorrow < tier ? [[t('tiers.tomorrow'), tierName(tierTomorrow)]] : []),
+    [t('tiers.next'), next],
   ];
   return el('dl', {}, ...lines.flatMap(([name, value]) => [el('dt', { class: 'soft' }, name), el('dd', {}, value)]));
 }
@@ -39,20 +45,27 @@ function summary({ asset, tier, volume, volumeToday, tierTomorrow, nextTier, vol
 function table({ asset, tiers, tier }) {
   /** @param {number} column */
   const kind = (column) => (column ? 'number' : undefined);
-  const head = w.columns(asset).map((name, i) => el('th', { scope: 'col', class: kind(i) }, name));
+  const head = [t('tiers.tier'), t('tiers.volumeIn', { asset }), t('tiers.maker'), t('tiers.taker')].map((name, i) =>
+    el('th', { scope: 'col', class: kind(i) }, name),
+  );
   const body = tiers.map((/** @type {any} */ one) => {
     const cells = [String(one.tier), `≥ ${text(units(one.volume))}`, rate(one.maker), rate(one.taker)];
     const row = el('tr', {}, ...cells.map((cell, i) => el('td', { class: kind(i) }, cell)));
     if (one.tier === tier) row.setAttribute('aria-current', 'true');
     return row;
   });
-  return el('table', { 'aria-label': w.title }, el('thead', {}, el('tr', {}, ...head)), el('tbody', {}, ...body));
+  return el(
+    'table',
+    { 'aria-label': t('tiers.title') },
+    el('thead', {}, el('tr', {}, ...head)),
+    el('tbody', {}, ...body),
+  );
 }
 
 /** Returns the panel, which stays hidden while the exchange has no tiers. */
 export function feeTiers() {
   const body = el('div', {});
-  const head = el('div', { class: 'head' }, el('h2', {}, w.title));
+  const head = el('div', { class: 'head' }, el('h2', {}, t('tiers.title')));
   const element = el('section', { class: 'panel fee-tiers', hidden: true }, head, body);
   /** Counts requests, so that a late response is ignored. */
   let round = 0;
@@ -65,11 +78,15 @@ export function feeTiers() {
       if (own !== round) return;
       element.hidden = !found.asset;
       if (!found.asset) return;
-      const note = [w.applies(found.symbols), found.ownRates?.length ? w.own(found.ownRates) : ''].join(' ');
+      const note = [
+        t('tiers.rule'),
+        found.symbols.length ? t('tiers.applies', { markets: found.symbols.join(', ') }) : t('tiers.unused'),
+        found.ownRates?.length ? t('tiers.own', { markets: found.ownRates.join(', ') }) : '',
+      ].join(' ');
       const standing = 'volume' in found ? [summary(found)] : [];
       body.replaceChildren(...standing, table(found), el('p', { class: 'soft' }, note));
     } catch {
-      if (own === round) body.replaceChildren(el('p', { class: 'soft' }, w.unreachable));
+      if (own === round) body.replaceChildren(el('p', { class: 'soft' }, t('tiers.unreachable')));
     }
   }
 

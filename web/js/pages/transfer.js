@@ -4,27 +4,31 @@
 import { el, say } from '../core/dom.js';
 import { money } from '../market/money.js';
 import { store } from '../market/state.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
 import { deposit } from './deposit.js';
 import { payees } from './payees.js';
 import { withdraw } from './withdraw.js';
 
-const w = account.transfer;
 const NAMES = /** @type {const} */ (['withdraw', 'deposit', 'payees']);
 
 /** @typedef {typeof NAMES[number]} Name */
 
 export function transfer() {
-  const parts = { withdraw: withdraw(), deposit: deposit(), payees: payees() };
+  const form = withdraw();
+  const book = payees((number, asset, amount) => {
+    if (!amount) return;
+    turn('withdraw');
+    form.fill(number, asset, amount);
+  });
+  const parts = { withdraw: form, deposit: deposit(), payees: book };
   /** @type {Name} */
   let shown = 'withdraw';
-  const tabs = NAMES.map((name) => el('button', { role: 'tab', onclick: () => turn(name) }, w.tabs[name]));
+  const tabs = NAMES.map((name) => el('button', { role: 'tab', onclick: () => turn(name) }, t(`transferTab.${name}`)));
   const closed = el('p', { class: 'transfer-form soft' });
-  const head = el('div', { class: 'head tabs', role: 'tablist', 'aria-label': w.name }, ...tabs);
+  const head = el('div', { class: 'head tabs', role: 'tablist', 'aria-label': t('transfer.name') }, ...tabs);
   const element = el(
     'section',
-    { class: 'panel transfer', 'aria-label': w.name },
+    { class: 'panel transfer', 'aria-label': t('transfer.name') },
     head,
     closed,
     ...NAMES.map((name) => parts[name].element),
@@ -35,7 +39,7 @@ export function transfer() {
     shown = name;
     const isPerson = store.state.session?.kind === 'person';
     const { networks } = money.state;
-    say(closed, !isPerson ? w.byName : networks ? w.byHand : words.loading);
+    say(closed, !isPerson ? t('transfer.needsLogin') : networks ? t('transfer.manual') : t('common.loading'));
     const isOpen = isPerson && !!networks?.length;
     closed.hidden = isOpen;
     head.hidden = !isOpen;

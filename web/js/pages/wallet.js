@@ -8,8 +8,8 @@ import { fetchMovements, fetchTerms } from '../market/money.js';
 import { lately } from '../market/past.js';
 import { store } from '../market/state.js';
 import { holdings, priceIn, quote, usual } from '../market/worth.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
+import { allocation } from './allocation.js';
 import { balances } from './balances.js';
 import { inclusion } from './inclusion.js';
 import { movements } from './movements.js';
@@ -17,7 +17,6 @@ import { feeTiers } from './tiers.js';
 import { transfer } from './transfer.js';
 
 const { state } = store;
-const w = account.wallet;
 /** Milliseconds between two looks at what is confirmed meanwhile, and at the past. */
 const [PAUSE, REST] = [10_000, 300_000];
 
@@ -25,9 +24,17 @@ export function wallet() {
   const value = el('strong', {});
   const other = el('span', { class: 'soft' });
   const today = el('span', {});
-  const change = el('p', { class: 'wallet-today', hidden: true }, el('span', { class: 'soft' }, w.today), ' ', today);
+  const change = el(
+    'p',
+    { class: 'wallet-today', hidden: true },
+    el('span', { class: 'soft' }, t('wallet.today')),
+    ' ',
+    today,
+  );
   const curve = line();
-  const month = el('figure', { class: 'wallet-month', 'aria-label': w.month, hidden: true }, curve.element);
+  const month = el('figure', { class: 'wallet-month', 'aria-label': t('wallet.month'), hidden: true }, curve.element);
+  const parts = allocation();
+  const unpriced = el('p', { class: 'soft' });
   const ways = transfer();
   const held = balances((kind, asset) => ways.open(kind, asset));
   const proof = inclusion();
@@ -38,20 +45,28 @@ export function wallet() {
     el(
       'div',
       { class: 'wallet-worth' },
-      el('div', {}, el('p', { class: 'soft' }, w.value), el('p', { class: 'wallet-value' }, value, ' ', other), change),
+      el(
+        'div',
+        {},
+        el('p', { class: 'soft' }, t('wallet.value')),
+        el('p', { class: 'wallet-value' }, value, ' ', other),
+        change,
+        unpriced,
+      ),
       month,
     ),
+    parts.element,
     held.element,
     ways.element,
     movements().element,
     tiers.element,
     proof.element,
   );
-  const closed = el('p', { class: 'page-closed soft' }, words.none.account, proof.link);
+  const closed = el('p', { class: 'page-closed soft' }, t('empty.account'), proof.link);
   const element = el(
     'section',
-    { class: 'page wallet', hidden: true, 'aria-label': words.pages.wallet },
-    el('h1', { class: 'hidden' }, words.pages.wallet),
+    { class: 'page wallet', hidden: true, 'aria-label': t('page.wallet') },
+    el('h1', { class: 'hidden' }, t('page.wallet')),
     closed,
     main,
   );
@@ -60,11 +75,18 @@ export function wallet() {
     main.hidden = !state.session;
     closed.hidden = !!state.session;
     if (element.hidden || !state.session) return;
-    const total = holdings().reduce((sum, one) => sum + (one.value ?? 0n), 0n);
+    const all = holdings();
+    const total = all.reduce((sum, one) => sum + (one.value ?? 0n), 0n);
     const coin = 'BTC';
     const price = quote() === coin ? undefined : priceIn(coin, quote());
-    say(value, text(total, usual(quote())));
+    say(value, state.hasBalances ? text(total, usual(quote())) : '–');
     say(other, price ? `${quote()} ≈ ${text(over(total, price), 5)} ${coin}` : quote());
+    const assets = all
+      .filter((one) => one.total && one.value === undefined)
+      .map((one) => one.asset)
+      .join(', ');
+    say(unpriced, assets && t('wallet.unpriced', { assets }));
+    parts.paint(all);
     held.paint();
   }
 
@@ -81,10 +103,11 @@ export function wallet() {
     }
     if (session?.kind !== 'person' || !state.balances.size || Date.now() - looked < REST) return;
     looked = Date.now();
-    const { values, today: gain } = await lately();
+    const { values, today: moved } = await lately();
     if (session !== state.session) return;
     const last = values[values.length - 1];
-    change.hidden = last === 0n;
+    const gain = moved ?? 0n;
+    change.hidden = moved === undefined;
     say(today, `${gain < 0n ? '−' : '+'}${text(gain < 0n ? -gain : gain, usual(quote()))} ${quote()}`);
     mood(today, { buy: gain > 0n, sell: gain < 0n });
     // The line begins with the account.

@@ -1,45 +1,57 @@
-// withdraw: how much of an asset goes where, what arrives, and what stands against it; then the code.
+// withdraw: how much of an asset goes where, what arrives, and what stands against it; then the second factor.
 // Not here: the addresses (pages/payees), the rules (market/money).
 
 import { decimalsOf, plain, text } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
+import { minute } from '../core/time.js';
 import { fetchMovements, fetchTerms, money, most, networkName, networks, reckon } from '../market/money.js';
 import { store } from '../market/state.js';
-import { now } from '../net/cluster.js';
 import { call, newKey } from '../net/person.js';
-import { account } from '../text/account.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
 import { factList } from '../views/facts.js';
 import { amountField, choiceField, setOptions, textField } from '../views/field.js';
 import { openForm } from '../views/form.js';
+import { pageLink } from '../views/header.js';
 import { note } from '../views/messages.js';
-import { addPayee, brief } from './payees.js';
+import { proofOf } from '../views/proof.js';
+import { addPayee, brief, readPayment, waitFor } from './payees.js';
 
-const w = account.transfer;
 const free = (/** @type {string} */ asset) => store.state.balances.get(asset)?.free ?? 0n;
 
 export function withdraw() {
-  const asset = choiceField(w.asset, [], () => turn());
-  const more = el('button', { type: 'button', class: 'link', onclick: () => addPayee(asset.select.value) }, w.newPayee);
-  const payee = choiceField(w.to, [], () => paint(), more);
+  const asset = choiceField(t('transfer.asset'), [], () => turn());
+  const more = el(
+    'button',
+    { type: 'button', class: 'link', onclick: () => addPayee(fill, asset.select.value) },
+    t('payee.new'),
+  );
+  const payee = choiceField(t('withdraw.to'), [], () => paint(), more);
   const all = el('button', { type: 'button', class: 'link', onclick: takeAll });
   const amount = amountField({
-    name: w.amount,
+    name: t('transfer.amount'),
     step: () => termsOf()?.step ?? 0n,
     onchange: () => paint(),
     extra: all,
   });
+  const uri = textField(t('withdraw.uri'), {
+    autocomplete: 'off',
+    spellcheck: 'false',
+    placeholder: 'bitcoin:…',
+    oninput: readURI,
+    onchange: readURI,
+  });
   const facts = factList(3);
   const doubt = el('p', { class: 'doubt', role: 'status', hidden: true });
-  const go = el('button', { class: 'button' }, w.go);
+  const go = el('button', { class: 'button' }, t('withdraw.continue'));
   const element = el(
     'form',
     { class: 'transfer-form', novalidate: true, onsubmit: submit },
+    doubt,
     asset.element,
     payee.element,
     amount.element,
+    uri.element,
     facts.element,
-    doubt,
     go,
   );
 
@@ -67,38 +79,67 @@ export function withdraw() {
     paint();
   }
 
+  /** @type {import('./payees.js').OnAdded} */
+  function fill(number, coin, value) {
+    asset.select.value = coin;
+    turn();
+    payee.select.value = String(number);
+    // A payment URI names the amount that must arrive.
+    if (value) amount.set(value + (termsOf()?.fee ?? 0n));
+    paint();
+  }
+
+  /** @param {Event} event */
+  function readURI(event) {
+    uri.fault('');
+    // A URI that is being typed is not complete yet.
+    if (!uri.input.value.trim() || (event instanceof InputEvent && event.data?.length === 1)) return;
+    const found = readPayment(uri.input.value);
+    if (typeof found === 'string') return uri.fault(found);
+    uri.input.value = '';
+    amount.set(undefined);
+    const known = money.state.payees.find(
+      (one) => one.network === found.network && one.address === found.address && one.tag === found.tag,
+    );
+    if (known) fill(known.number, found.asset, found.amount);
+    else addPayee(fill, found.asset, found);
+  }
+
   function takeAll() {
     const terms = termsOf();
     if (terms) amount.set(most(terms, free(asset.select.value)));
     paint();
   }
 
-  /** What holds every withdrawal back, whatever is typed. */
+  /** @returns {[string, (Node | false)?] | undefined} why no withdrawal is possible, and the link to the remedy */
   function obstacle() {
     const { me } = money.state;
-    const [terms, to] = [termsOf(), chosen()];
-    if (!asset.select.value) return '';
-    if (me.state === 'pending') return w.pending;
-    if (!me.factor) return w.noFactor;
-    if (me.heldUntil) return w.held(me.heldUntil);
-    if (!terms?.takesWithdrawals || !terms.left) return w.closed(asset.select.value);
-    if (!to) return w.nowhere;
-    return to.usableFrom / 1000 > now() ? w.early(to.usableFrom) : '';
+    const [coin, terms, to] = [asset.select.value, termsOf(), chosen()];
+    const support = !!store.state.about.links.support && pageLink('support', t('form.contact'));
+    if (!coin) return undefined;
+    if (me.state === 'pending') return [t('withdraw.pending'), support];
+    if (!me.factor) return [t('withdraw.noFactor'), el('a', { href: '#settings/security' }, t('withdraw.addFactor'))];
+    if (me.heldUntil) return [t('withdraw.held', { time: minute(me.heldUntil) })];
+    if (!terms?.takesWithdrawals) return [t('withdraw.closed', { asset: coin })];
+    if (!terms.allowance) return [t('withdraw.unverified', { level: me.level, asset: coin }), support];
+    if (!terms.left) return [t('withdraw.usedUp', { asset: coin })];
+    if (!to) return [t('withdraw.noAddress')];
+    return waitFor(to) ? [t('withdraw.early', { time: minute(to.usableFrom) })] : undefined;
   }
 
   function paint() {
     const [coin, terms] = [asset.select.value, termsOf()];
-    const reason = obstacle();
-    say(doubt, reason);
-    if (reason === w.noFactor) doubt.append(' ', el('a', { href: '#settings' }, words.pages.settings), '.');
+    const [reason, remedy] = obstacle() ?? [''];
+    // An unchanged text is kept, so that its link keeps the focus.
+    if (doubt.firstChild?.textContent !== reason) doubt.replaceChildren(reason, ...(remedy ? [' ', remedy] : []));
     doubt.hidden = !reason;
     go.disabled = !!reason || !coin;
-    say(all, w.all(text(terms ? most(terms, free(coin)) : 0n)));
+    say(all, t('withdraw.max', { amount: text(terms ? most(terms, free(coin)) : 0n) }));
     const { arrives } = terms ? reckon(terms, amount.value(), free(coin)) : { arrives: 0n };
     facts.set([
-      [w.fee, terms ? `${text(terms.fee)} ${coin}` : '–'],
-      [w.arrives, arrives ? `${text(arrives)} ${coin}` : '–'],
-      [w.left, terms ? `${text(terms.left)} ${coin}` : '–'],
+      [t('withdraw.fee'), terms ? `${text(terms.fee)} ${coin}` : '–'],
+      [t('withdraw.arrives'), arrives ? `${text(arrives)} ${coin}` : '–'],
+      [t('withdraw.left'), terms ? `${text(terms.left)} ${coin}` : '–'],
     ]);
   }
 
@@ -111,7 +152,7 @@ export function withdraw() {
     const found = reckon(terms, value, free(coin));
     if (found.fault || value === undefined) {
       if (value === undefined) amount.explain();
-      else amount.fault(w.faults[found.fault ?? 'missing'](text(found.value)));
+      else amount.fault(t(`withdrawInvalid.${found.fault ?? 'missing'}`, { value: text(found.value) }));
       return amount.input.focus();
     }
     confirm(to, value, found.arrives);
@@ -120,34 +161,42 @@ export function withdraw() {
   /** @param {import('../market/money.js').Payee} to @param {bigint} value @param {bigint} arrives */
   function confirm(to, value, arrives) {
     const coin = asset.select.value;
-    const code = textField(words.person.code, { inputmode: 'numeric', autocomplete: 'one-time-code', required: true });
+    const proof = proofOf(money.state.me, false);
+    // A recovery code cannot authorise a withdrawal.
+    const fields = proof.fields.filter((one) => !one.element.hidden);
     const key = newKey();
     const list = factList(3);
     list.set([
-      [w.arrives, `${text(arrives, Math.max(2, decimalsOf(arrives)))} ${coin}`],
-      [w.network, networkName(to.network)],
-      [to.tag && w.tag, to.tag],
+      [t('withdraw.arrives'), `${text(arrives, Math.max(2, decimalsOf(arrives)))} ${coin}`],
+      [t('transfer.network'), networkName(to.network)],
+      [to.tag && t('transfer.tag'), to.tag],
     ]);
     openForm({
-      title: w.ask(`${text(value)} ${coin}`),
-      text: w.askText,
-      body: [el('p', {}, el('span', { class: 'soft' }, w.address), el('br'), el('code', {}, to.address)), list.element],
-      fields: [code],
-      yes: w.tabs.withdraw,
+      title: t('withdraw.title', { amount: `${text(value)} ${coin}` }),
+      text: t('withdraw.check'),
+      body: [
+        el('p', {}, el('span', { class: 'soft' }, t('transfer.address')), el('br'), el('code', {}, to.address)),
+        list.element,
+      ],
+      fields,
+      yes: t('transferTab.withdraw'),
       async send() {
-        const body = { payee: to.number, asset: coin, amount: plain(value), code: code.input.value.trim() };
+        const body = { payee: to.number, asset: coin, amount: plain(value), ...proof.values() };
         const made = await call('POST', 'withdrawals', body, key);
-        note('good', w.done, w.doneText[made.state] ?? '');
+        note('good', t('withdraw.done'), t(made.state === 'requested' ? 'withdraw.inReview' : 'withdraw.approved'));
         amount.set(undefined);
         await Promise.all([fetchMovements(), fetchTerms()]).catch(() => {});
       },
-      place: (error) => (['code', 'used', 'wrong'].includes(String(error.code)) ? code : undefined),
+      place: (error) => (fields.length ? proof.place(error) : undefined),
     });
   }
 
   store.on(['balances'], paint);
+  // An address becomes usable without any event.
+  setInterval(paint, 10_000);
   return {
     element,
+    fill,
     /** @param {string} coin */
     show(coin) {
       const known = networks().map((one) => one.asset);

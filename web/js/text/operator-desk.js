@@ -28,6 +28,8 @@ const customers = {
   search: 'Find a customer',
   searchHint: 'Email, name, account, order id, address or transaction',
   go: 'Search',
+  invite: 'Invite customer',
+  inviteText: 'A new account is opened. The customer gets a link with which to choose a password.',
   notFound: 'No customer matches. Enter a whole email address, id or address, or a whole word of a name.',
   many: 'More customers may match. Enter the full name or the email address.',
   signUps: 'Sign-ups awaiting approval',
@@ -67,6 +69,14 @@ const customers = {
       text: 'The account is closed permanently, and the customer can no longer log in.',
       isBad: true,
     },
+    close: {
+      path: 'close',
+      label: 'Close account',
+      text:
+        'The account is closed permanently, and the customer can no longer log in or trade. ' +
+        'Remaining balances stay until an operator pays them out. Open orders stay until they are cancelled.',
+      isBad: true,
+    },
     lock: {
       path: 'lock',
       label: 'Lock',
@@ -87,7 +97,7 @@ const customers = {
       path: 'end-factors',
       label: 'Reset 2FA',
       text:
-        'The second factor is removed in 24 hours, unless the customer logs in with it first. ' +
+        'The app and all passkeys are removed in 24 hours, unless the customer logs in with one first. ' +
         'Withdrawals are blocked for four days.',
       isBad: true,
     },
@@ -118,7 +128,7 @@ const customer = {
   levels: { 0: '0', 1: '1', 2: '2', 3: '3' },
   until: /** @param {number} level @param {string} time */ (level, time) => `${level}, until ${time}`,
   factor: 'Second factor',
-  on: 'On',
+  on: /** @param {number} count */ (count) => (count ? `On, with ${many(count, 'passkey')}` : 'On'),
   off: 'Off',
   factorEnds: /** @param {string} time */ (time) => `Removed at ${time}`,
   withdrawals: 'Withdrawals',
@@ -150,6 +160,24 @@ const customer = {
   anyAddress: 'Any',
   noExpiry: 'Never',
   audit: 'Audit records',
+  book: 'Book funds',
+  bookText: 'This changes the balance at once, for money that moved outside Castle. It sends no coins.',
+  direction: 'Booking',
+  directions: { deposits: 'Credit a deposit', withdrawals: 'Debit a withdrawal' },
+  asset: 'Asset',
+  reference: 'Reference',
+  referenceHint: 'Such as the bank’s transfer id. A reference is booked only once.',
+  bookEffect: /** @param {boolean} isCredit @param {string} amount @param {string} account */ (
+    isCredit,
+    amount,
+    account,
+  ) => (isCredit ? `${amount} is credited to ${account}.` : `${amount} is debited from ${account}.`),
+  booked: 'This reference was already booked. Nothing was booked again.',
+  payeeList: {
+    title: 'Saved addresses',
+    columns: ['Added', 'Asset', 'Network', 'Address*', 'Tag', 'Usable from'],
+    none: 'No saved addresses.',
+  },
   balanceList: { title: 'Balances', columns: ['Asset', 'Available>', 'Locked>', 'Total>'], none: 'No balances.' },
   movementList: { title: 'Latest funds movements', columns: ['Time', 'Amount>', 'Id'], none: 'No movements.' },
   withdrawalList: {
@@ -180,6 +208,11 @@ const review = {
   customer: 'Customer',
   amount: 'Amount',
   fee: 'Fee',
+  arrives: 'Recipient gets',
+  approved: 'You have approved this withdrawal. Another operator must also approve it.',
+  screening: 'This withdrawal cannot be approved yet.',
+  denied: 'Approving it needs the risk or treasury role.',
+  by: /** @param {string[]} names */ (names) => ` (${names.join(', ')})`,
   network: 'Network',
   address: 'Address',
   tag: 'Tag',
@@ -320,6 +353,22 @@ const markets = {
 };
 
 const finance = {
+  totals: 'Totals',
+  currency: 'Currency',
+  owed: 'Owed',
+  held: 'In wallets and in flight',
+  missing: 'Not covered',
+  feeAccount: 'Fee account',
+  volume: 'Trading volume',
+  revenue: 'Fee revenue',
+  coverage: 'Lowest coverage',
+  noCoverage: 'No record',
+  /** @param {string[]} unpriced */
+  method: (unpriced) =>
+    'All amounts are converted at the last prices, and days are in UTC. Coverage is that of the least covered ' +
+    'asset at the day’s first wallet report; today’s is current.' +
+    (unpriced.length ? ` Left out for lack of a price: ${unpriced.join(', ')}.` : ''),
+  allWallets: 'All wallets',
   period: 'Period',
   periods: { 7: 'Last 7 days', 31: 'Last 31 days', 92: 'Last 92 days' },
   findings: {
@@ -441,7 +490,7 @@ const audit = {
   until: 'Until',
   older: 'None among the latest records. Choose Next for older ones.',
   exportChain: 'Export verifiable log',
-  exportColumns: ['Record', 'Time (UTC)', 'By', 'Action', 'Concerns', 'Details'],
+  exportColumns: ['Record', 'Time (UTC)', 'By', 'Action', 'Concerns', 'Details', 'Description'],
   exportMax: 200_000,
   tooMany: 'More than 200,000 records match. Narrow the dates, or export the verifiable log.',
   exporting: 'Exporting…',
@@ -455,7 +504,8 @@ export const desk = {
   noLimit: 'No limit',
   exportCSV: 'Export CSV',
   holdReason: /** @param {string} reason a keyword, a screening result or an operator's note */ (reason) =>
-    HOLD_REASONS[reason] ?? (reason.replace(/^screening:/, 'Screening: ').replaceAll('-', ' ') || 'Held manually'),
+    HOLD_REASONS[reason] ??
+    (reason.replace(/^screening:(.*)/, (_, rest) => `Screening: ${rest.replaceAll('-', ' ')}`) || 'Held manually'),
   withdrawalStates: /** @type {Record<string, string>} */ ({
     requested: 'In review',
     approved: 'Waiting for a wallet',

@@ -41,7 +41,11 @@ export const words = {
   back: 'Back',
   none: '–',
   loading: 'Loading…',
-  title: /** @param {string} page */ (page) => `${page} · Castle operator console`,
+  title: /** @param {string} page @param {string} name */ (page, name) => `${page} · ${name} operator console`,
+  searching: 'Searching…',
+  close: 'Close',
+  copy: 'Copy',
+  copied: 'Copied',
   pages: {
     overview: 'Overview',
     customers: 'Customers',
@@ -81,7 +85,7 @@ export const words = {
   },
 
   signIn: {
-    title: 'Operator console',
+    title: 'operator console',
     token: 'Admin token',
     tokenHint: 'The first line of the --admin-token-file file. The demo uses data/demo/admin.token.',
     byToken: 'Token',
@@ -92,6 +96,42 @@ export const words = {
     missing: 'Enter your credentials.',
     expired: 'Your session has ended. Log in again to continue where you left off.',
     wrongToken: 'Invalid admin token for this node.',
+    orPasskey: 'Leave empty to use your passkey',
+    invited: 'I have an invitation or a password link',
+  },
+  accept: {
+    title: 'Set up your login',
+    link: 'Invitation or password link',
+    password: 'New password',
+    rule: 'Use several unrelated words. Operators also need an authenticator app, and can add passkeys afterwards.',
+    go: 'Continue',
+    scan: 'Scan this code with your authenticator app, then enter the code that it shows.',
+    qr: 'QR code of the setup key',
+    codes: 'Save these recovery codes now. Each replaces your second factor once, and they are not shown again.',
+    done: /** @param {string} name */ (name) =>
+      `The login of ${name} is ready. Log in with the next code from your app.`,
+  },
+  passkeys: {
+    title: 'Your passkeys',
+    columns: ['Name', 'Site', 'Added', 'Last used', ' >'],
+    none: 'No passkeys. With one, you can approve without waiting for a new code.',
+    add: 'Add passkey',
+    name: 'Name of the passkey',
+    password: 'Your password',
+    text: 'Your other sessions are logged out. Codes from your authenticator app keep working.',
+    remove: 'Remove',
+    notCreated: 'No passkey was created. The request was cancelled, or this device already has one for you.',
+    unavailable: 'Passkeys need behaviour version 14.',
+    otherSite: /** @param {string} site */ (site) =>
+      `Passkeys work only if the console is opened at ${site}. The node’s admin-passkey-rp-id sets this name.`,
+  },
+  stale: {
+    text: /** @param {string} since */ (since) =>
+      `No response from this node since ${since}. Everything below may be out of date.`,
+    others: 'Open this page on',
+    node: /** @param {number} id */ (id) => `node ${id}`,
+    tunnel: /** @param {number} id @param {string} address @param {string} host */ (id, address, host) =>
+      `node ${id} (through a tunnel to ${address} on ${host})`,
   },
   code: { title: 'Verification', text: 'Enter a new authenticator code to continue.', name: 'Code', yes: 'Continue' },
 
@@ -160,8 +200,7 @@ export const words = {
     text: 'The demo places ten orders per second and checks that every node has each acknowledged order.',
     waiting: 'Waiting for the first orders.',
     acknowledged: 'Orders acknowledged',
-    found: /** @param {number} there */ (there) =>
-      there === 1 ? 'Found on 1 node' : `Found on ${there} nodes`,
+    found: /** @param {number} there */ (there) => (there === 1 ? 'Found on 1 node' : `Found on ${there} nodes`),
     lost: 'Lost',
     gap: 'Longest wait for a response',
     kill: 'Kill',
@@ -193,7 +232,7 @@ export const words = {
       'asked-by-customer': 'Cancelled at the customer’s request',
     },
     rejectText: /** @param {string} amount @param {string} account */ (amount, account) =>
-      `${amount} and the fee will return to the available balance of ${account}.`,
+      `${amount} will return to the available balance of ${account}.`,
   },
 
   money: {
@@ -259,14 +298,29 @@ export const words = {
   },
   proposals: {
     title: 'Proposals awaiting approval',
-    columns: ['Expires', 'Proposed by', 'Action', 'Approved by'],
+    columns: ['Expires', 'Proposed by', 'Action*', 'Approved by'],
     none: 'No pending proposals.',
     agree: 'Approve',
     refuse: 'Reject',
     ask: /** @param {string} verb @param {number} number */ (verb, number) => `${verb} proposal ${number}`,
-    agreeText: /** @param {string} what */ (what) => `This proposal runs once it has all required approvals: ${what}.`,
-    refuseText: /** @param {string} what */ (what) => `This proposal will be discarded: ${what}.`,
+    agreeText: /** @param {string} what */ (what) => `${what} This takes effect once it has all required approvals.`,
+    refuseText: /** @param {string} what */ (what) => `${what} This proposal will be discarded.`,
     current: /** @param {string} value */ (value) => ` (currently ${value})`,
+    own: 'Waiting for another operator',
+    withdraw: 'Withdraw',
+    mark: /** @param {number} number */ (number) => `Proposal ${number} open`,
+  },
+  links: {
+    invitation: 'Invitation link',
+    password: 'Password link',
+    text: 'The link lets its holder choose a password. The audit log records that you issued it.',
+    mail: 'Send it by email instead of showing it',
+    issue: 'Issue link',
+    mailed: 'The link was sent by email.',
+    /** @param {string} name @param {string} from empty if the link works at once @param {string} until */
+    pass: (name, from, until) =>
+      `Pass this link to ${name} through a channel that you trust. ` +
+      `It works once, ${from && `from ${from} `}until ${until}.`,
   },
   notice: {
     title: 'Announcement',
@@ -297,7 +351,10 @@ export const words = {
   orders: {
     title: 'Open orders',
     history: 'Order history',
-    columns: ['Order', 'Market', 'Side', 'Type', 'Price>', 'Amount>', 'Filled>'],
+    columns: ['Order', 'Market', 'Side', 'Type', 'Trigger>', 'Price>', 'Amount>', 'Filled>', 'Average fill>'],
+    trades: 'Trades',
+    tradeColumns: ['Time', 'Order', 'Market', 'Side', 'Role', 'Price>', 'Amount>', 'Total>', 'Fee>'],
+    noTrades: 'No trades on this market.',
     time: 'Time',
     status: 'Status',
     states: /** @type {Record<string, string>} */ ({ NEW: 'Open', CANCELED: 'Cancelled' }),
@@ -322,6 +379,19 @@ export const words = {
     none: 'No operators or services yet. Only the admin token has access.',
     yes: 'Yes',
     no: 'No',
+    factor: /** @param {number} count */ (count) => (count ? `App, ${many(count, 'passkey')}` : 'App'),
+    invite: 'Invite operator',
+    inviteText: 'You get a link to pass on. With it, the operator chooses a password and sets up a second factor.',
+    name: 'Username or email',
+    noRole: 'select at least one role',
+    afterApproval: /** @param {number} number */ (number) =>
+      `Proposal ${number} was created. Once it is approved, select “Invitation link” beside the new user.`,
+    close: 'Remove',
+    closeText: 'This login is closed permanently. Its audit records stay.',
+    resetFactor: 'Reset 2FA',
+    resetText:
+      'The app and all passkeys are removed in 24 hours, unless the operator logs in first. ' +
+      'Then issue a password link, with which the operator sets up a new app.',
     lock: 'Lock',
     unlock: 'Unlock',
     lockText: 'This user will be logged out everywhere and cannot log in until unlocked. No data is deleted.',

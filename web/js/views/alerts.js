@@ -1,13 +1,12 @@
 // alerts: asks for a price of which somebody wants to be told, and shows those that are waited for.
 // Not here: looking for them (market/alerts), telling (views/messages), their lines in the chart (views/lines).
 
-import { text } from '../core/decimal.js';
 import { el } from '../core/dom.js';
 import { MOST_ALERTS, addAlert, dropAlert } from '../market/alerts.js';
 import { priceFault } from '../market/rules.js';
 import { store } from '../market/state.js';
-import { alertWords as w } from '../text/alerts.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
+import { brokenRule } from '../text/problems.js';
 import { amountField } from './field.js';
 import { openForm } from './form.js';
 import { alertPrice, marketName } from './lists.js';
@@ -23,7 +22,7 @@ function waiting() {
       dropAlert(alert);
       row.remove();
     };
-    row.append(el('button', { type: 'button', class: 'link', onclick: forget }, w.forget));
+    row.append(el('button', { type: 'button', class: 'link', onclick: forget }, t('form.delete')));
     list.append(row);
   }
   return list;
@@ -32,21 +31,20 @@ function waiting() {
 export function openAlerts() {
   const { market } = state;
   if (!market) return;
-  const price = amountField({ name: words.price, step: () => market.tick, onchange() {} });
+  const price = amountField({ name: t('column.price'), step: () => market.tick, onchange() {} });
   price.setUnit(market.quote);
   price.set(state.tickers.get(market.symbol)?.last, market.priceDecimals);
   openForm({
-    title: w.about(`${market.base}/${market.quote}`),
-    text: w.text,
+    title: t('alert.title', { market: `${market.base}/${market.quote}` }),
+    text: t('alert.text'),
     fields: [price],
-    yes: w.add,
+    yes: t('alert.add'),
     async send() {
       const at = price.value();
-      if (at === undefined) return price.explain(), false;
+      if (at === undefined) return (price.explain(), false);
       const fault = priceFault(market, at);
-      if (fault)
-        price.fault(words.faults.rule(fault[0], fault[1] === undefined ? '' : text(fault[1]), 'price', market));
-      else if (state.choices.alerts.length >= MOST_ALERTS) price.fault(w.most(MOST_ALERTS));
+      if (fault) price.fault(brokenRule(fault[0], fault[1], 'price', market));
+      else if (state.choices.alerts.length >= MOST_ALERTS) price.fault(t('alert.limit', { count: MOST_ALERTS }));
       else {
         addAlert(market.symbol, at);
         // Who says no is told in the page alone.

@@ -5,7 +5,7 @@ import { fromFloat, text } from '../core/decimal.js';
 import { colour, el, say } from '../core/dom.js';
 import { AVERAGES, averageAt } from '../market/candles.js';
 import { store } from '../market/state.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 
 const { state } = store;
 /** One for each average. */
@@ -20,7 +20,7 @@ const DYES = ['--accent', '--warning', '--soft'];
 export function averageLines(drawing, legend, shifted) {
   const parts = AVERAGES.map((size, i) => {
     const value = el('b', {});
-    const name = el('span', {}, `${i === 0 ? words.chart.average : ''} ${size} `, value);
+    const name = el('span', {}, `${i === 0 ? t('chart.average') : ''} ${size} `, value);
     name.style.color = `var(${DYES[i]})`;
     return { size, value, name };
   });

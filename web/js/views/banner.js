@@ -4,17 +4,17 @@
 import { el } from '../core/dom.js';
 import { store } from '../market/state.js';
 import { call } from '../net/person.js';
-import { bannerWords as w } from '../text/banner.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
 import { pageLink } from './header.js';
 import { note } from './messages.js';
+// A static import, so that the dialog is there even if the page's files are replaced before the session ends.
 import { signin } from './signin.js';
 
 const { state, mark } = store;
 /** Milliseconds between two checks of a pending account. */
 const PAUSE = 5000;
 
-const element = el('aside', { class: 'banner', 'aria-label': w.name, 'aria-live': 'polite', hidden: true });
+const element = el('aside', { class: 'banner', 'aria-label': t('banner.name'), 'aria-live': 'polite', hidden: true });
 /** A modal dialog blocks the banner, so it gets a copy. */
 const copy = el('p', { class: 'doubt', role: 'alert' });
 /** @type {typeof state.session} */
@@ -24,8 +24,10 @@ let owner = '';
 /** @type {HTMLDialogElement[]} the dialogs that were open when the session ended */
 let interrupted = [];
 let shown = '';
+/** Whether a lock ended the session. */
+let isLocked = false;
 
-const logIn = () => el('button', { type: 'button', class: 'link', onclick: signin }, w.logIn);
+const logIn = () => el('button', { type: 'button', class: 'link', onclick: signin }, t('banner.logIn'));
 
 function dismiss() {
   state.ended = '';
@@ -33,23 +35,31 @@ function dismiss() {
 }
 
 function paint() {
-  const reason = state.ended || (state.isPending ? 'pending' : '');
+  if (!state.ended) isLocked = false;
+  const reason = isLocked ? 'locked' : state.ended || (state.isPending ? 'pending' : '');
   if (reason === shown) return;
   shown = reason;
   element.hidden = !reason;
   copy.remove();
   if (!reason) return;
-  if (reason === 'pending') {
-    const support = state.about.links.support ? pageLink('support', w.support) : undefined;
-    return element.replaceChildren(el('p', {}, w.pending, ' ', support));
-  }
+  const support = state.about.links.support ? pageLink('support', t('form.contact')) : undefined;
+  if (reason === 'pending') return element.replaceChildren(el('p', {}, t('banner.pending'), ' ', support));
+  if (reason === 'person') void checkLock();
   element.replaceChildren(
-    el('p', {}, w[reason], ' ', logIn()),
-    el('button', { 'aria-label': words.notice.close, onclick: dismiss }, '×'),
+    el('p', {}, t(`banner.${reason}`), ' ', isLocked ? support : logIn()),
+    el('button', { 'aria-label': t('common.dismiss'), onclick: dismiss }, '×'),
   );
   interrupted = [...document.querySelectorAll('dialog')];
-  copy.replaceChildren(w[reason], ' ', logIn());
+  copy.replaceChildren(t(`banner.${reason}`), ' ', isLocked ? '' : logIn());
   interrupted[interrupted.length - 1]?.prepend(copy);
+}
+
+async function checkLock() {
+  isLocked = await call('GET', 'me').then(
+    () => false,
+    (error) => !!error.body?.locked,
+  );
+  paint();
 }
 
 /**
@@ -63,16 +73,16 @@ async function followApproval(own) {
   if (own !== state.session) return;
   if (me && state.isPending !== (me.state === 'pending')) {
     state.isPending = !state.isPending;
-    if (!state.isPending) note('good', w.approved, w.approvedText);
+    if (!state.isPending) note('good', t('banner.approved'), t('banner.approvedText'));
     mark('account');
   }
   if (!me || state.isPending) setTimeout(followApproval, PAUSE, own);
 }
 
 document.querySelector('main')?.before(element);
-new ResizeObserver(() =>
-  document.documentElement.style.setProperty('--banner', `${element.offsetHeight}px`),
-).observe(element);
+new ResizeObserver(() => document.documentElement.style.setProperty('--banner', `${element.offsetHeight}px`)).observe(
+  element,
+);
 
 store.on(['account'], () => {
   if (state.session && state.session !== session) {

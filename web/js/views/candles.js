@@ -2,7 +2,7 @@
 //
 // Not here: the candles themselves (market/candles), their averages (views/averages), lines at a price (views/lines).
 
-import { fromFloat, text } from '../core/decimal.js';
+import { LOCALE, fromFloat, local, text } from '../core/decimal.js';
 import { colour, el, mood, say } from '../core/dom.js';
 import { INTERVALS } from '../core/time.js';
 import { showOlder } from '../market/feed.js';
@@ -30,7 +30,7 @@ export function candleChart(library, place, legend) {
     rightPriceScale: { borderVisible: true, scaleMargins: { top: 0.08, bottom: 0.24 } },
     timeScale: { timeVisible: true, secondsVisible: false, rightOffset: 4, barSpacing: 8 },
     crosshair: { mode: 0 },
-    localization: { locale: 'en-GB' },
+    localization: { locale: LOCALE === 'en' ? 'en-GB' : LOCALE },
   });
   const candles = drawing.addCandlestickSeries({ priceLineStyle: 1 });
   const volume = drawing.addHistogramSeries({
@@ -84,7 +84,8 @@ export function candleChart(library, place, legend) {
       const grown = all.length - count;
       const isOther = interval !== state.interval + state.market?.symbol;
       const decimals = state.market?.priceDecimals ?? 2;
-      candles.applyOptions({ priceFormat: { type: 'price', precision: decimals, minMove: 10 ** -decimals } });
+      const formatter = (/** @type {number} */ price) => local(price.toFixed(decimals));
+      candles.applyOptions({ priceFormat: { type: 'custom', formatter, minMove: 10 ** -decimals } });
       drawing.timeScale().applyOptions({ secondsVisible: state.interval === '1s' });
       candles.setData(all.map(bar));
       volume.setData(all.map(column));
@@ -120,7 +121,7 @@ export function candleChart(library, place, legend) {
     const decimals = state.market?.priceDecimals ?? 2;
     const { open, high, low, close, volume: size } = candle;
     const shown = [open, high, low, close].map((price) => text(fromFloat(price), decimals));
-    [...shown, size.toLocaleString('en', { maximumFractionDigits: 2 })].forEach((value, i) => say(parts[i], value));
+    [...shown, size.toLocaleString(LOCALE, { maximumFractionDigits: 2 })].forEach((value, i) => say(parts[i], value));
     mood(legend, { buy: close >= open, sell: close < open });
     averages.tell(state.candles.indexOf(candle));
   }

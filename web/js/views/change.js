@@ -7,8 +7,8 @@ import { amend, keepsPlace, lacksAllOrNothing } from '../market/amend.js';
 import { amountFault, priceFault } from '../market/rules.js';
 import { store } from '../market/state.js';
 import { canChange, legsOf } from '../market/trade.js';
-import { changeWords as w } from '../text/change.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
+import { brokenRule, rejection } from '../text/problems.js';
 import { ask, doubtsOf } from './confirm.js';
 import { amountField } from './field.js';
 import { openForm } from './form.js';
@@ -49,19 +49,19 @@ const latest = (order) => state.orders.get(order.id) ?? order;
  */
 function tellChange(order, market, outcome) {
   const about = `change ${order.id}`;
-  if (outcome.result === 'done') return tellAccepted(w.changed, order, market, outcome.body.newOrderResponse);
-  if (outcome.result === 'unknown') return note('bad', words.unknown.title, words.unknown.change, WARNING, about);
-  const halves = outcome.error.data;
+  if (outcome.result === 'done') return tellAccepted(t('amend.changed'), order, market, outcome.body.newOrderResponse);
+  if (outcome.result === 'unknown') return note('bad', t('order.unknown'), t('order.checkOpen'), WARNING, about);
+  const halves = outcome.error.body?.data;
   const isCancelled = halves?.cancelResult === 'SUCCESS';
   const failed = isCancelled ? halves.newOrderResponse : halves?.cancelResponse;
   const error = Object.assign(outcome.error, failed && { code: failed.code, message: failed.msg });
   if (isCancelled) {
     clearResult();
-    note('bad', w.notReplaced.title, w.notReplaced.text(words.refusal(error, market)), LONG, about);
+    note('bad', t('amend.notReplaced'), t('amend.notReplacedText', { reason: rejection(error) }), LONG, about);
   } else if (/Unknown order/.test(error.message) || (state.session && !state.orders.has(order.id))) {
-    note('bad', w.notOpen.title, w.notOpen.text, 10_000);
+    note('bad', t('amend.notOpen'), t('amend.notOpenText'), 10_000);
   } else if (/cancel restrictions/.test(error.message)) {
-    note('bad', words.notChanged, w.triggered, 10_000);
+    note('bad', t('form.failed'), t('amend.triggered'), 10_000);
   } else {
     return error;
   }
@@ -75,8 +75,8 @@ function tellChange(order, market, outcome) {
 async function apply(order, terms) {
   const outcome = await amend(latest(order), terms, 'ALL_OR_NOTHING');
   if (!lacksAllOrNothing(outcome)) return outcome;
-  const body = [el('p', { class: 'doubt' }, w.twoSteps.text)];
-  if (!(await ask({ title: w.twoSteps.title, body, yes: w.twoSteps.yes }))) return undefined;
+  const body = [el('p', { class: 'doubt' }, t('amend.twoStepsText'))];
+  if (!(await ask({ title: t('amend.twoSteps'), body, yes: t('amend.twoStepsYes') }))) return undefined;
   return amend(latest(order), terms, 'STOP_ON_FAILURE');
 }
 
@@ -85,12 +85,12 @@ async function apply(order, terms) {
  * @param {Order} order @param {Terms} terms
  */
 function effectOf(order, terms) {
-  if (!canChange(order)) return legsOf(order).length > 1 ? w.linked : w.keepsPlace;
-  if (keepsPlace(order, terms)) return w.keepsPlace;
-  if (!order.isWorking) return order.trail ? w.trailsAnew : w.newID;
+  if (!canChange(order)) return legsOf(order).length > 1 ? t('amend.linked') : t('amend.keepsPlace');
+  if (keepsPlace(order, terms)) return t('amend.keepsPlace');
+  if (!order.isWorking) return order.trail ? t('amend.trailsAnew') : t('amend.newID');
   const [bid, ask] = [state.book.bids.prices[0], state.book.asks.prices[0]];
   const meets = order.side === 'BUY' ? ask && terms.price >= ask : bid && terms.price <= bid;
-  return meets && order.symbol === state.market?.symbol ? w.meetsOthers : w.losesPlace;
+  return meets && order.symbol === state.market?.symbol ? t('amend.fills') : t('amend.losesPlace');
 }
 
 /**
@@ -98,14 +98,14 @@ function effectOf(order, terms) {
  * @param {Name} name @param {bigint} value @param {Order} order @param {Market} market
  */
 function faultOf(name, value, order, market) {
-  if (name === 'trail') return value < POINT || value % POINT ? w.trailStep : '';
+  if (name === 'trail') return value < POINT || value % POINT ? t('amend.trailStep') : '';
   // A trailing order without a trigger price starts to follow the market at once.
   if (name === 'stop' && order.trail && !value) return '';
   const fault = name === 'amount' ? amountFault(market, value) : priceFault(market, value);
-  if (fault) return words.faults.rule(fault[0], fault[1] === undefined ? '' : text(fault[1]), name, market);
+  if (fault) return brokenRule(fault[0], fault[1], name, market);
   if (name !== 'amount') return '';
-  if (value <= order.filled) return w.filled(text(order.filled));
-  return value > order.amount && !canChange(order) ? w.onlyLess(text(order.amount)) : '';
+  if (value <= order.filled) return t('amend.filled', { amount: text(order.filled) });
+  return value > order.amount && !canChange(order) ? t('amend.onlyLess', { amount: text(order.amount) }) : '';
 }
 
 /**
@@ -118,7 +118,7 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
   if (!market) return onclose();
   /** @param {Name} name @param {bigint} step @param {string} unit @param {bigint} value @param {number} [decimals] */
   const field = (name, step, unit, value, decimals) => {
-    const made = amountField({ name: words.ticket[name], step: () => step, onchange: tell });
+    const made = amountField({ name: t(`ticket.${name}`), step: () => step, onchange: tell });
     made.setUnit(unit);
     made.set(value, decimals);
     return made;
@@ -154,9 +154,9 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
   tell();
 
   const dialog = openForm({
-    title: w.changeOrder(order.side, `${market.base}/${market.quote}`),
+    title: t(`amend.${order.side}`, { market: `${market.base}/${market.quote}` }),
     fields: names.map((name) => fields[name]),
-    yes: words.change,
+    yes: t('common.change'),
     async send() {
       for (const name of names) {
         const value = fields[name].value();
@@ -169,13 +169,13 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
       }
       const wanted = terms();
       if (names.every((name) => wanted[name] === order[name])) return true;
-      if (!state.session) return signin(), false;
-      if (waits && latest(order).isWorking) return note('bad', words.notChanged, w.triggered, 10_000);
+      if (!state.session) return (signin(), false);
+      if (waits && latest(order).isWorking) return note('bad', t('form.failed'), t('amend.triggered'), 10_000);
       const outcome = await apply(order, wanted);
       if (!outcome) return false;
       const error = tellChange({ ...order, ...wanted }, market, outcome);
       if (error && dialog.open) throw error;
-      return error && note('bad', words.notChanged, words.refusal(error, market), 10_000);
+      return error && note('bad', t('form.failed'), rejection(error), 10_000);
     },
     place(error) {
       const name = PLACES.find(([part]) => part.test(error.message))?.[1];

@@ -8,7 +8,7 @@ import { el, mood } from '../core/dom.js';
 import { INTERVALS } from '../core/time.js';
 import { showInterval } from '../market/feed.js';
 import { choose, store } from '../market/state.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 import { candleChart } from './candles.js';
 import { icon } from './header.js';
 import { later } from './messages.js';
@@ -24,27 +24,27 @@ export function chart() {
   const place = el('div', { class: 'chart-place' });
   const depth = el('div', { class: 'chart-depth' });
   const legend = el('div', { class: 'chart-legend' });
-  const missing = el('p', { class: 'chart-missing soft', hidden: true }, words.noChart);
-  const empty = el('p', { class: 'chart-missing soft', hidden: true }, words.none.tape);
-  const credit = el('a', { class: 'chart-credit', href: HOME, target: '_blank', rel: 'noopener' }, words.credit);
+  const missing = el('p', { class: 'chart-missing soft', hidden: true }, t('chart.missing'));
+  const empty = el('p', { class: 'chart-missing soft', hidden: true }, t('empty.fills'));
+  const credit = el('a', { class: 'chart-credit', href: HOME, target: '_blank', rel: 'noopener' }, t('chart.credit'));
   const intervals = /** @type {(keyof typeof INTERVALS)[]} */ (Object.keys(INTERVALS)).map((interval) =>
     el('button', { 'data-interval': interval, onclick: () => void showInterval(interval) }, interval),
   );
   /** @param {string} name @param {string} shape @param {string} kind @param {() => void} onclick */
   const tool = (name, shape, kind, onclick) =>
     el('button', { class: `chart-tool ${kind}`, 'aria-label': name, title: name, onclick }, icon(shape, 16));
-  const averages = tool(words.chart.averages, WAVE, 'wide', () => choose({ averages: !state.choices.averages }));
+  const averages = tool(t('chart.averages'), WAVE, 'wide', () => choose({ averages: !state.choices.averages }));
   const alerts = tool(
-    words.alerts.title,
+    t('chart.alerts'),
     BELL,
     '',
     () => void later(import('./alerts.js').then((it) => it.openAlerts())),
   );
-  const views = ['price', 'depth'].map((view) => el('button', { onclick: () => turn(view) }, words.chart[view]));
+  const views = ['price', 'depth'].map((view) => el('button', { onclick: () => turn(view) }, t(`chart.${view}`)));
   const body = el('div', { class: 'chart-body' }, place, depth, legend, missing, empty, credit);
   const element = el(
     'section',
-    { class: 'chart', 'aria-label': words.chart.name },
+    { class: 'chart', 'aria-label': t('chart.name') },
     el(
       'div',
       { class: 'chart-bar' },

@@ -6,7 +6,7 @@ import { el } from '../core/dom.js';
 import { FIELDS, sizeOf } from '../market/draft.js';
 import { choose, store } from '../market/state.js';
 import { usual } from '../market/worth.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 import { factList } from './facts.js';
 
 const { state } = store;
@@ -30,17 +30,18 @@ export function doubtsOf(draft, market, last) {
   const doubts = [];
   if (draft.kind === 'limit' && last > 0n) {
     const off = over(draft.price - last, last);
-    if (isBuying ? off > FAR : off < -FAR) doubts.push(words.doubts.price(percent(off), isBuying));
+    if (isBuying ? off > FAR : off < -FAR)
+      doubts.push(t(isBuying ? 'confirm.priceAbove' : 'confirm.priceBelow', { part: percent(off) }));
   }
   const stop = FIELDS[draft.kind].includes('stop') && draft.stop;
   if (stop && last > 0n && (stop > last * 2n || stop * 2n < last)) {
-    doubts.push(words.doubts.price(percent(over(stop - last, last)), stop > last, words.ticket.stop.toLowerCase()));
+    doubts.push(t(stop > last ? 'confirm.stopAbove' : 'confirm.stopBelow', { part: percent(over(stop - last, last)) }));
   }
   if (draft.kind === 'market') {
     const met = state.book.meet(draft.side, sizeOf(draft, market), ONE);
     const off = last > 0n && met.worst > 0n ? over(met.worst - last, last) : 0n;
-    if (off > WORST || off < -WORST) doubts.push(words.doubts.worst(percent(off)));
-    if (!met.isWhole) doubts.push(words.doubts.book);
+    if (off > WORST || off < -WORST) doubts.push(t('confirm.slippage', { part: percent(off) }));
+    if (!met.isWhole) doubts.push(t('confirm.liquidity'));
   }
   return doubts;
 }
@@ -56,26 +57,28 @@ export function confirmOrder(draft, market, doubts) {
   const about = met.amount ? `${text(over(met.total, met.amount), market.priceDecimals)} ${market.quote}` : '';
   const priced = (/** @type {bigint} */ value) => `${text(value, market.priceDecimals)} ${market.quote}`;
   const has = FIELDS[draft.kind];
-  const price = has.includes('price') ? priced(draft.price) : words.atMarket(draft.kind === 'market' ? about : '');
+  const atMarket = draft.kind === 'market' && about ? t('confirm.about', { price: about }) : t('kind.market');
+  const price = has.includes('price') ? priced(draft.price) : atMarket;
+  const title = t(`submit.${draft.side}`, { asset: market.base });
   /** @type {[string, string][]} */
   const facts = [
-    [words.side, words.ways[draft.side]],
-    [words.amount, amount],
-    [words.price, price],
+    [t('column.side'), t(`side.${draft.side}`)],
+    [t('column.amount'), amount],
+    [t('column.price'), price],
   ];
-  if (has.includes('stop')) facts.push([words.ticket.stop, priced(draft.stop)]);
+  if (has.includes('stop')) facts.push([t('ticket.stop'), priced(draft.stop)]);
   if (draft.kind === 'limit')
-    facts.push([words.total, `${text(times(draft.price, draft.amount), usual(market.quote))} ${market.quote}`]);
+    facts.push([t('column.total'), `${text(times(draft.price, draft.amount), usual(market.quote))} ${market.quote}`]);
   const list = factList(facts.length);
   list.set(facts);
   return ask({
-    title: words.ticket.go[draft.side](market.base),
+    title,
     body: [
       ...doubts.map((doubt) => el('p', { class: 'doubt' }, doubt)),
       list.element,
-      doubts.length ? undefined : el('label', { class: 'confirm-never' }, never, words.neverAsk),
+      doubts.length ? undefined : el('label', { class: 'confirm-never' }, never, t('confirm.neverAsk')),
     ],
-    yes: words.ticket.go[draft.side](market.base),
+    yes: title,
     tone: draft.side === 'BUY' ? 'buying' : 'selling',
   }).then((isSure) => {
     if (isSure && never.checked) choose({ confirm: false });
@@ -85,10 +88,11 @@ export function confirmOrder(draft, market, doubts) {
 
 /**
  * Asks a question that has to be answered first.
- * @param {{ title: string, body: (Node | string | undefined)[], yes: string, tone?: string }} question
+ * @param {{ title: string, body: (Node | string | undefined)[], yes?: string, tone?: string,
+ *   isNotice?: boolean }} question a notice has only one button
  * @returns {Promise<boolean>}
  */
-export function ask({ title, body, yes, tone = '' }) {
+export function ask({ title, body, yes = t('common.close'), tone = '', isNotice = false }) {
   return new Promise((resolve) => {
     // The second click of the double click that opened the dialog must not answer it.
     const agree = (/** @type {MouseEvent} */ event) => void (event.detail < 2 && dialog.close('yes'));
@@ -100,6 +104,9 @@ export function ask({ title, body, yes, tone = '' }) {
         onclose: () => {
           resolve(dialog.returnValue === 'yes');
           dialog.remove();
+          // Nor may the second click on its button reach the page behind it.
+          const ignore = (/** @type {MouseEvent} */ event) => event.detail > 1 && event.stopPropagation();
+          addEventListener('click', ignore, { capture: true, once: true });
         },
       },
       el('h2', {}, title),
@@ -107,7 +114,7 @@ export function ask({ title, body, yes, tone = '' }) {
       el(
         'div',
         { class: 'confirm-choice' },
-        el('button', { class: 'button quiet', onclick: () => dialog.close('no') }, words.back),
+        !isNotice && el('button', { class: 'button quiet', onclick: () => dialog.close('no') }, t('common.back')),
         el('button', { class: `button ${tone}`, autofocus: true, onclick: agree }, yes),
       ),
     );

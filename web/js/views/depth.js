@@ -4,7 +4,7 @@
 import { decimalsOf, share, text } from '../core/decimal.js';
 import { colour, el } from '../core/dom.js';
 import { store } from '../market/state.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
 
 const { state } = store;
 const FOOT = 20;
@@ -37,7 +37,7 @@ function marks(most, count) {
 
 /** @param {HTMLElement} element */
 export function depthChart(element) {
-  const canvas = el('canvas', { role: 'img', 'aria-label': words.chart.depth });
+  const canvas = el('canvas', { role: 'img', 'aria-label': t('chart.depth') });
   element.append(canvas);
 
   function paint() {

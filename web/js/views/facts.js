@@ -2,12 +2,12 @@
 // bring.
 // Not here: the form (views/ticket).
 
-import { ONE, over, plain, text, times } from '../core/decimal.js';
+import { ONE, over, text, times } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
 import { sizeOf } from '../market/draft.js';
 import { feesOn, store } from '../market/state.js';
 import { usual } from '../market/worth.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 
 const { state } = store;
 
@@ -56,9 +56,9 @@ export function estimate() {
       /** @param {string} value */
       const known = (value) => (amount > 0n ? value : '–');
       set([
-        [met ? words.ticket.average : '', known(`${text(over(total, amount), market.priceDecimals)} ${market.quote}`)],
-        [words.ticket.fee, known(`${text(fee, shown)} ${asset}`)],
-        [words.ticket.receive, known(`${text(all - fee, shown)} ${asset}`)],
+        [met ? t('ticket.average') : '', known(`${text(over(total, amount), market.priceDecimals)} ${market.quote}`)],
+        [t('ticket.fee'), known(`${text(fee, shown)} ${asset}`)],
+        [t('ticket.receive'), known(`${text(all - fee, shown)} ${asset}`)],
       ]);
     },
   };
@@ -69,10 +69,10 @@ export function estimate() {
  * @param {string} asset
  */
 export const freeText = (asset) =>
-  state.session ? `${text(state.balances.get(asset)?.free ?? 0n, usual(asset))} ${asset}` : '';
+  state.hasBalances ? `${text(state.balances.get(asset)?.free ?? 0n, usual(asset))} ${asset}` : '';
 
 /** @param {bigint} rate a part of one */
-export const rateText = (rate) => `${plain(rate * 100n)} %`;
+export const rateText = (rate) => `${text(rate * 100n)} %`;
 
 /** @param {string} symbol */
 export function ratesText(symbol) {
@@ -87,25 +87,24 @@ export function marketFacts() {
   const element = el(
     'div',
     { class: 'ticket-facts' },
-    el('div', {}, el('h2', {}, words.ticket.available), balances.element),
-    el('div', {}, el('h2', {}, words.ticket.market), rules.element),
+    el('div', {}, el('h2', {}, t('ticket.available')), balances.element),
+    el('div', {}, el('h2', {}, t('ticket.rules')), rules.element),
   );
 
   store.on(['balances', 'market', 'account', 'fees'], () => {
     const { market } = state;
     if (!market) return;
     /** @param {string} asset @param {number} [decimals] */
-    const free = (asset, decimals) => (state.session ? text(state.balances.get(asset)?.free ?? 0n, decimals) : '–');
+    const free = (asset, decimals) => (state.hasBalances ? text(state.balances.get(asset)?.free ?? 0n, decimals) : '–');
     balances.set([
       [market.base, free(market.base)],
       [market.quote, free(market.quote, Math.min(2, market.quoteDecimals))],
     ]);
-    const [fee, least, tick, step] = words.ticket.rules;
     rules.set([
-      [fee, ratesText(market.symbol)],
-      [least, `${text(market.worth)} ${market.quote}`],
-      [tick, text(market.tick)],
-      [step, text(market.step)],
+      [t('ticket.rates'), ratesText(market.symbol)],
+      [t('ticket.minimum'), `${text(market.worth)} ${market.quote}`],
+      [t('ticket.tick'), text(market.tick)],
+      [t('ticket.step'), text(market.step)],
     ]);
   });
   return element;

@@ -3,9 +3,9 @@
 // Not here: what the amounts mean together (views/ticket).
 
 import { el, say } from '../core/dom.js';
-import { plain, units } from '../core/decimal.js';
+import { local, plain, units } from '../core/decimal.js';
 import { typed } from '../core/typed.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 
 let count = 0;
 
@@ -59,8 +59,8 @@ export function amountField({ name, step = () => 0n, onchange, extra }) {
   function explain() {
     const found = read();
     if (!('problem' in found)) fault('');
-    else if (found.problem === 'twofold') fault(words.faults.twofold(found.one, found.other));
-    else fault(words.faults.number);
+    else if (found.problem === 'twofold') fault(t('invalid.ambiguous', { one: found.one, other: local(found.other) }));
+    else fault(t('invalid.number'));
   }
 
   input.addEventListener('input', () => {
@@ -69,7 +69,7 @@ export function amountField({ name, step = () => 0n, onchange, extra }) {
   });
   input.addEventListener('change', () => {
     const found = read();
-    if ('value' in found) input.value = found.value;
+    if ('value' in found) input.value = local(found.value);
   });
   input.addEventListener('keydown', (event) => {
     if (event.key !== 'ArrowUp' && event.key !== 'ArrowDown') return;
@@ -77,7 +77,7 @@ export function amountField({ name, step = () => 0n, onchange, extra }) {
     const size = step() * (event.shiftKey ? 100n : 1n) * (event.key === 'ArrowUp' ? 1n : -1n);
     const next = (value() ?? 0n) + size;
     if (size === 0n || next < 0n) return;
-    input.value = plain(next);
+    input.value = local(plain(next));
     fault('');
     onchange();
   });
@@ -95,7 +95,7 @@ export function amountField({ name, step = () => 0n, onchange, extra }) {
      */
     set(amount, decimals) {
       const padded = amount ? plain(amount, decimals) : '';
-      const text = 'value' in typed(padded) ? padded : plain(units(padded));
+      const text = local('value' in typed(local(padded)) ? padded : plain(units(padded)));
       if (input.value !== text) input.value = text;
       fault('');
     },

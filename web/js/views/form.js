@@ -1,11 +1,21 @@
 // form: a dialog with a few fields that is sent, and says beside the field what was wrong.
-// Not here: what is asked (views/signin, views/security).
+// Not here: what is asked (views/signin, pages/credentials).
 
 import { el, say } from '../core/dom.js';
 import { Refused } from '../net/cluster.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
+import { rejection } from '../text/problems.js';
 
 /** @typedef {ReturnType<typeof import('./field.js').textField>} Field */
+
+/** An error that the page itself has found. Its message is shown as it is. */
+export class FormError extends Error {}
+
+/** @param {unknown} error @param {boolean} hasField whether the sentence appears beside a field */
+function explain(error, hasField) {
+  if (!(error instanceof Refused)) return error instanceof FormError ? error.message : t('connection.noResponse');
+  return error.body?.passkey ? t(hasField ? 'passkey.notUsed' : 'passkey.needed') : rejection(error);
+}
 
 /**
  * @param {object} plan
@@ -32,7 +42,7 @@ export function openForm({ title, text = '', body = [], fields, yes, send, place
     el(
       'div',
       { class: 'confirm-choice' },
-      el('button', { type: 'button', class: 'button quiet', onclick: () => dialog.close() }, words.back),
+      el('button', { type: 'button', class: 'button quiet', onclick: () => dialog.close() }, t('common.back')),
       button,
     ),
     ...extra,
@@ -46,15 +56,15 @@ export function openForm({ title, text = '', body = [], fields, yes, send, place
     for (const field of fields) field.fault('');
     const empty = fields.find((field) => !field.element.hidden && field.input.required && !field.input.value.trim());
     if (empty) {
-      empty.fault(words.missing);
+      empty.fault(t('form.required'));
       return empty.input.focus();
     }
     button.disabled = true;
     try {
       if ((await send()) !== false) dialog.close();
     } catch (error) {
-      const sentence = error instanceof Refused ? words.refusal(error) : words.nobody;
       const field = error instanceof Refused ? place?.(error) : undefined;
+      const sentence = explain(error, !!field);
       if (field) {
         field.element.hidden = false;
         field.fault(sentence);

@@ -3,7 +3,7 @@
 
 import { el, mood, say } from '../core/dom.js';
 import { choose, store } from '../market/state.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 
 const { state } = store;
 const LOGO = new URL('../../icon.svg', import.meta.url).href;
@@ -35,23 +35,24 @@ const HALF = 'M10 2a8 8 0 1 0 0 16 8 8 0 0 0 0-16zm0 2v12a6 6 0 0 1 0-12z';
 export function header({ pages, onaccount }) {
   const name = el('span', {}, state.about.name);
   const home = el('a', { class: 'header-home', href: '#trade' }, icon(TOWER), name);
-  const links = pages.map((page) => el('a', { href: `#${page}`, 'data-page': page }, words.pages[page]));
+  const links = pages.map((page) => el('a', { href: `#${page}`, 'data-page': page }, t(`page.${page}`)));
   const dot = el('i', { class: 'header-dot' });
   const link = el('span', {});
   const account = el('button', { class: 'button quiet header-account', onclick: onaccount });
+  const signUp = el('a', { class: 'button header-signup', href: '#signup' }, t('header.signUp'));
   const theme = el(
     'button',
     {
       class: 'header-theme',
-      'aria-label': words.theme,
-      title: words.theme,
+      'aria-label': t('header.theme'),
+      title: t('header.theme'),
       onclick: () => choose({ theme: isDark() ? 'light' : 'dark' }),
     },
     icon(HALF, 18),
   );
   const settings = el(
     'a',
-    { class: 'header-theme', href: '#settings', 'aria-label': words.pages.settings, title: words.pages.settings },
+    { class: 'header-theme', href: '#settings', 'aria-label': t('page.settings'), title: t('page.settings') },
     icon(KNOBS, 18),
   );
   const element = el(
@@ -63,17 +64,19 @@ export function header({ pages, onaccount }) {
     theme,
     settings,
     account,
+    signUp,
   );
 
-  store.on(['link', 'account', 'market'], () => {
+  store.on(['link', 'account', 'market', 'markets', 'venue'], () => {
+    signUp.hidden = !canSignUp();
     say(name, state.about.name);
     if (state.about.hasLogo && home.querySelector('svg')) {
       home.firstChild?.replaceWith(el('img', { src: LOGO, alt: '', height: 24 }));
     }
     const isHalted = state.link === 'live' && state.market?.isOpen === false;
     mood(dot, { 'header-live': state.link === 'live' && !isHalted, 'header-gone': state.link === 'lost' });
-    say(link, isHalted ? words.halted : words.link[state.link]);
-    say(account, state.session ? words.logOut : words.logIn);
+    say(link, isHalted ? t('market.halted') : t(`connection.${state.link}`));
+    say(account, state.session ? t('header.logOut') : t('header.logIn'));
   });
   store.on(['choices'], () => {
     const { theme: wanted, colours } = state.choices;
@@ -95,11 +98,18 @@ export function header({ pages, onaccount }) {
   };
 }
 
-/** The links to the fees and to the operator's own pages. */
+export const canSignUp = () => !state.session && state.venue.signUp !== 'off';
+
+/** The links to the fees, the languages and to the operator's own pages. */
 export function footer() {
-  const element = el('footer', { class: 'footer' }, el('a', { href: '#fees' }, words.pages.fees));
+  const element = el(
+    'footer',
+    { class: 'footer' },
+    el('a', { href: '#fees' }, t('page.fees')),
+    el('a', { href: '#settings/display' }, t('footer.language')),
+  );
   store.on(['markets'], () => {
-    if (element.childElementCount < 2) element.append(...Object.keys(state.about.links).map((name) => pageLink(name)));
+    if (element.childElementCount < 3) element.append(...Object.keys(state.about.links).map((name) => pageLink(name)));
   });
   return element;
 }
@@ -108,7 +118,7 @@ export function footer() {
  * Links to one of the operator's pages. It opens in a new tab, which keeps the forms and an API key's session.
  * @param {string} name @param {string} [text]
  */
-export const pageLink = (name, text = words.links[name]) =>
+export const pageLink = (name, text = t(`footer.${name}`)) =>
   el('a', { href: state.about.links[name], target: '_blank', rel: 'noopener' }, text);
 
 export function isDark() {

@@ -7,7 +7,7 @@
 import { floor, share, text } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { store } from '../market/state.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 import { tone } from './tape.js';
 
 const { state } = store;
@@ -18,7 +18,7 @@ const HESITATION = 150;
 
 /** @param {(price: bigint, sum: bigint | undefined, side: 'BUY' | 'SELL') => void} onpick */
 export function ladder(onpick) {
-  const group = el('select', { 'aria-label': words.book.group, onchange: () => store.mark('book') });
+  const group = el('select', { 'aria-label': t('book.group'), onchange: () => store.mark('book') });
   const last = el('span', { class: 'ladder-last' });
   const spread = el('span', { class: 'soft' });
   const [asks, bids] = [half('sell'), half('buy')];
@@ -31,19 +31,19 @@ export function ladder(onpick) {
   );
   const element = el(
     'section',
-    { class: 'ladder', 'aria-label': words.book.name },
+    { class: 'ladder', 'aria-label': t('book.name') },
     el(
       'div',
       { class: 'head' },
-      el('h2', {}, words.book.name),
-      el('label', { class: 'ladder-group' }, el('span', { class: 'soft' }, words.book.group), group),
+      el('h2', {}, t('book.name')),
+      el('label', { class: 'ladder-group' }, el('span', { class: 'soft' }, t('book.group')), group),
     ),
     el(
       'div',
       { class: 'ladder-names soft' },
-      el('span', {}, words.price),
-      el('span', {}, words.amount),
-      el('span', {}, words.book.sum),
+      el('span', {}, t('column.price')),
+      el('span', {}, t('column.amount')),
+      el('span', {}, t('book.sum')),
     ),
     body,
   );
@@ -152,7 +152,10 @@ export function ladder(onpick) {
     say(last, price ? text(price, market.priceDecimals) : '–');
     mood(last, tone(state.tape[0]));
     const [bid, ask] = [book.bids.prices[0], book.asks.prices[0]];
-    say(spread, bid !== undefined && ask !== undefined ? words.book.spread(text(ask - bid, market.priceDecimals)) : '');
+    say(
+      spread,
+      bid !== undefined && ask !== undefined ? t('book.spread', { size: text(ask - bid, market.priceDecimals) }) : '',
+    );
     mood(element, { old: state.isOld });
   });
   return element;

@@ -6,7 +6,7 @@ import { ONE, floor, fromFloat, units } from '../core/decimal.js';
 import { colour } from '../core/dom.js';
 import { store } from '../market/state.js';
 import { canChange } from '../market/trade.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
 import { later } from './messages.js';
 
 const { state } = store;
@@ -23,7 +23,7 @@ function wanted() {
   const all = new Map();
   for (const alert of state.choices.alerts) {
     if (alert.symbol !== symbol) continue;
-    all.set(`alert ${alert.price}`, { price: units(alert.price), token: '--accent-button', title: words.alerts.line });
+    all.set(`alert ${alert.price}`, { price: units(alert.price), token: '--accent-button', title: t('chart.alert') });
   }
   for (const order of state.orders.values()) {
     if (order.symbol !== symbol || !order.price) continue;

@@ -5,7 +5,7 @@ import { text, units } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { store } from '../market/state.js';
 import { usual } from '../market/worth.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 
 const { state } = store;
 
@@ -36,7 +36,7 @@ export function table(columns, caption) {
     el(
       'thead',
       {},
-      el('tr', {}, ...columns.map(([name, kind]) => el('th', { class: kind, scope: 'col' }, words.columns[name]))),
+      el('tr', {}, ...columns.map(([name, kind]) => el('th', { class: kind, scope: 'col' }, t(`column.${name}`)))),
     ),
     body,
   );
@@ -54,7 +54,7 @@ export function row(columns) {
 
 /** @param {Element} cell @param {string} side */
 export function saySide(cell, side) {
-  say(cell, words.ways[/** @type {'BUY' | 'SELL'} */ (side)]);
+  say(cell, t(`side.${side}`));
   mood(cell, { buy: side === 'BUY', sell: side === 'SELL' });
 }
 
@@ -63,6 +63,21 @@ export function saySide(cell, side) {
  * @param {import('../market/orders.js').Order} order
  */
 export function typeText({ type, trail, shown }) {
-  const name = trail ? words.kinds.trail + (type.endsWith('LIMIT') ? ' limit' : '') : (words.types[type] ?? type);
-  return !shown ? name : type === 'LIMIT' ? words.kinds.iceberg : `${name} iceberg`;
+  const name = t(!trail ? `type.${type}` : type.endsWith('LIMIT') ? 'kind.trailLimit' : 'kind.trail');
+  return !shown ? name : t(type === 'LIMIT' ? 'kind.iceberg' : 'kind.icebergOf', { type: name });
+}
+
+/**
+ * Describes an order, such as "Buy 0.5 BTC/USDT at 60,000.00".
+ * @param {{ side: string, amount: bigint, price: bigint, stop: bigint }} order @param {string} symbol
+ */
+export function orderText({ side, amount, price, stop }, symbol) {
+  const at = (/** @type {bigint} */ value) => text(value, state.markets.get(symbol)?.priceDecimals);
+  let order = t('order.terms', {
+    side: t(`side.${side}`),
+    amount: amount ? text(amount) : '',
+    market: marketName(symbol),
+  });
+  if (price) order = t('order.atPrice', { order, price: at(price) });
+  return stop ? t('order.whenReached', { order, price: at(stop) }) : order;
 }

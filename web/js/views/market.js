@@ -5,7 +5,7 @@ import { brief, decimalsOf, over, text } from '../core/decimal.js';
 import { el, mood, rows, say } from '../core/dom.js';
 import { bare } from '../market/feed.js';
 import { choose, store } from '../market/state.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 import { marketURL } from './lists.js';
 import { tone } from './tape.js';
 
@@ -21,7 +21,7 @@ export function change(ticker) {
   const part = over(ticker.last - ticker.open, ticker.open) * 100n;
   const rounded = (part < 0n ? -part : part) + 500_000n;
   const digits = text(rounded, 2);
-  const sign = digits === '0.00' ? 0 : part < 0n ? -1 : 1;
+  const sign = rounded < 1_000_000n ? 0 : part < 0n ? -1 : 1;
   return { text: `${sign < 0 ? '−' : sign > 0 ? '+' : ''}${digits} %`, sign };
 }
 
@@ -33,7 +33,7 @@ export function market() {
     const value = el('span', { class: 'market-value' });
     return {
       value,
-      element: el('span', { class: `market-fact ${key}` }, el('span', { class: 'soft' }, words.day[key]), value),
+      element: el('span', { class: `market-fact ${key}` }, el('span', { class: 'soft' }, t(`day.${key}`)), value),
     };
   };
   const facts = {
@@ -78,7 +78,11 @@ export function market() {
     say(facts.volume.value, ticker ? `${brief(ticker.volume)} ${present.base}` : '–');
     say(facts.turnover.value, ticker ? `${brief(ticker.turnover)} ${present.quote}` : '–');
     const title = `${present.base}/${present.quote} · ${state.about.name}`;
-    document.title = last ? `${text(last, present.priceDecimals)} ${title}` : title;
+    document.title = element.closest('[hidden]')
+      ? state.about.name
+      : last
+        ? `${text(last, present.priceDecimals)} ${title}`
+        : title;
   });
   return { element, open: () => list.toggle() };
 }
@@ -87,21 +91,41 @@ export function searchField() {
   return el('input', {
     type: 'search',
     class: 'markets-search',
-    placeholder: words.findMarket,
-    'aria-label': words.findMarket,
+    placeholder: t('market.search'),
+    'aria-label': t('market.search'),
     autocomplete: 'off',
     spellcheck: 'false',
   });
 }
 
+/**
+ * The button that makes a market a favourite.
+ * @param {string} name the market's symbol
+ */
+export function starButton(name) {
+  const isOn = () => state.choices.stars.includes(name);
+  const onclick = () => {
+    const { stars } = state.choices;
+    choose({ stars: isOn() ? stars.filter((one) => one !== name) : [...stars, name] });
+  };
+  const element = el('button', { class: 'markets-star', onclick });
+  return {
+    element,
+    paint() {
+      say(element, isOn() ? '★' : '☆');
+      element.setAttribute('aria-label', t(isOn() ? 'market.unpin' : 'market.pin', { name }));
+    },
+  };
+}
+
 function marketList() {
   const search = searchField();
   const body = el('div', { class: 'markets-rows' });
-  const nothing = el('p', { class: 'soft markets-none' }, words.noMarket);
+  const nothing = el('p', { class: 'soft markets-none' }, t('market.none'));
   /** @type {HTMLElement & { hidePopover?: () => void, togglePopover?: () => void }} */
   const element = el(
     'div',
-    { class: 'markets', popover: 'auto', role: 'dialog', 'aria-label': words.markets },
+    { class: 'markets', popover: 'auto', role: 'dialog', 'aria-label': t('page.markets') },
     search,
     body,
     nothing,
@@ -113,7 +137,7 @@ function marketList() {
     /** @param {Market} one */
     const worth = (one) => state.tickers.get(one.symbol)?.turnover ?? 0n;
     return [...state.markets.values()]
-      .filter((one) => bare(one.symbol).includes(sought))
+      .filter((one) => one.isListed && bare(one.symbol).includes(sought))
       .sort(
         (a, b) =>
           Number(stars.has(b.symbol)) - Number(stars.has(a.symbol)) ||
@@ -125,15 +149,7 @@ function marketList() {
   function choice(one) {
     const price = el('span', { class: 'number' });
     const day = el('span', { class: 'number' });
-    const star = el('button', {
-      class: 'markets-star',
-      onclick: () => {
-        const { stars } = state.choices;
-        choose({
-          stars: stars.includes(one.symbol) ? stars.filter((name) => name !== one.symbol) : [...stars, one.symbol],
-        });
-      },
-    });
+    const star = starButton(one.symbol);
     const pick = el(
       'button',
       {
@@ -147,16 +163,14 @@ function marketList() {
       price,
       day,
     );
-    const row = el('div', { class: 'markets-row' }, star, pick);
+    const row = el('div', { class: 'markets-row' }, star.element, pick);
     return Object.assign(row, {
       update() {
         const ticker = state.tickers.get(one.symbol);
-        const isStarred = state.choices.stars.includes(one.symbol);
-        say(star, isStarred ? '★' : '☆');
-        star.setAttribute('aria-label', isStarred ? words.unstar(one.symbol) : words.star(one.symbol));
+        star.paint();
         say(price, ticker?.last ? text(ticker.last, decimalsOf(one.tick)) : '–');
         const moved = change(ticker);
-        say(day, one.isOpen ? moved.text : words.halted);
+        say(day, one.isOpen ? moved.text : t('market.halted'));
         mood(day, { buy: moved.sign > 0, sell: moved.sign < 0 });
         mood(row, { chosen: one === state.market });
       },

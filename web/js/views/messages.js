@@ -8,9 +8,10 @@ import { onFill } from '../market/account.js';
 import { average, partText } from '../market/orders.js';
 import { watchAlerts } from '../market/alerts.js';
 import { store } from '../market/state.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
+import { rejection } from '../text/problems.js';
 import { ask } from './confirm.js';
-import { alertPrice, marketName } from './lists.js';
+import { alertPrice, marketName, orderText } from './lists.js';
 
 const { state, mark } = store;
 const LIFE = 6000;
@@ -56,7 +57,7 @@ export function messages() {
           { class: `note ${one.tone}` },
           el('strong', {}, one.title),
           el('p', { class: 'soft' }, one.text),
-          el('button', { 'aria-label': words.close, onclick: () => dismiss(one.id) }, '×'),
+          el('button', { 'aria-label': t('common.close'), onclick: () => dismiss(one.id) }, '×'),
         ),
     ),
   );
@@ -74,13 +75,12 @@ export function messages() {
         filling.delete(order.id);
         const market = state.markets.get(order.symbol);
         if (!market) return;
-        const filled = order.filled === order.amount ? words.filled : words.filledPart(partText(order));
-        const body = words.fillText(
-          order.side,
-          text(order.filled),
-          `${market.base}/${market.quote}`,
-          text(average(order, ONE), market.priceDecimals),
-        );
+        const filled =
+          order.filled === order.amount ? t('status.FILLED') : t('order.filledPart', { part: partText(order) });
+        const body = t('order.atAverage', {
+          order: orderText({ side: order.side, amount: order.filled, price: 0n, stop: 0n }, order.symbol),
+          price: text(average(order, ONE), market.priceDecimals),
+        });
         note('good', filled, body, LIFE, `order ${order.id}`);
         if (document.hidden && state.choices.notices && globalThis.Notification?.permission === 'granted') {
           new Notification(filled, { body, tag: String(order.id) });
@@ -89,7 +89,7 @@ export function messages() {
     );
   });
   watchAlerts((alert) => {
-    const title = words.alerts.reached(marketName(alert.symbol), alertPrice(alert));
+    const title = t('chart.reached', { market: marketName(alert.symbol), price: alertPrice(alert) });
     note('plain', title, '', LONG);
     if (document.hidden && globalThis.Notification?.permission === 'granted') {
       new Notification(title, { tag: `${alert.symbol} ${alert.price}` });
@@ -112,8 +112,14 @@ export const later = (opening, hash = location.hash) =>
       ({ ok }) => ok,
       () => false,
     );
-    if (!isUp) note('bad', words.nobody);
-    else if (await ask({ title: words.reload, body: [el('p', {}, words.outdated)], yes: words.reload })) {
+    if (!isUp) note('bad', t('connection.noResponse'));
+    else if (
+      await ask({
+        title: t('connection.reload'),
+        body: [el('p', {}, t('connection.outdated'))],
+        yes: t('connection.reload'),
+      })
+    ) {
       history.replaceState(null, '', hash);
       location.reload();
     }
@@ -133,12 +139,10 @@ export function clearResult() {
 export function tellAccepted(title, order, market, response) {
   const status = response?.status;
   if (status?.startsWith('EXPIRED') && !Number(response.executedQty)) {
-    return note('bad', words.states[status], status === 'EXPIRED' ? words.expired : '');
+    return note('bad', t(`status.${status}`), status === 'EXPIRED' ? t('order.expired') : '');
   }
   if (status === 'FILLED' || status?.startsWith('EXPIRED')) return clearResult();
-  const price = order.price || order.stop;
-  const at = price ? text(price, market.priceDecimals) : '';
-  note('good', title, words.orderText(order.side, text(order.amount), marketName(market.symbol), at));
+  note('good', title, orderText(order, market.symbol));
 }
 
 /**
@@ -146,17 +150,17 @@ export function tellAccepted(title, order, market, response) {
  * @param {import('../market/draft.js').Draft} draft @param {Market} market @param {Outcome} outcome
  */
 export function tellOutcome(draft, market, outcome) {
-  if (outcome.result === 'done') return tellAccepted(words.placed, draft, market, outcome.body);
-  if (outcome.result === 'refused') return note('bad', words.notPlaced, words.refusal(outcome.error, market), 10_000);
-  note('bad', words.unknown.title, words.unknown.text(outcome.id), WARNING, outcome.id);
+  if (outcome.result === 'done') return tellAccepted(t('order.placed'), draft, market, outcome.body);
+  if (outcome.result === 'refused') return note('bad', t('order.notPlaced'), rejection(outcome.error), 10_000);
+  note('bad', t('order.unknown'), t('order.checkHistory', { id: outcome.id }), WARNING, outcome.id);
 }
 
 /**
- * Reports a cancel that failed. The table shows one that succeeded.
- * @param {Outcome} outcome
+ * Reports the result of a cancel.
+ * @param {Outcome} outcome @param {string} title of a success @param {string} subject the order or the market
  */
-export function tellCancel(outcome) {
-  if (outcome.result === 'refused') note('bad', words.notCancelled, words.refusal(outcome.error));
-  else if (outcome.result === 'unknown') note('bad', words.unknown.title, words.unknown.change, WARNING, 'cancel');
-  else clearResult();
+export function tellCancel(outcome, title, subject) {
+  if (outcome.result === 'refused') note('bad', t('order.notCancelled'), rejection(outcome.error));
+  else if (outcome.result === 'unknown') note('bad', t('order.unknown'), t('order.checkOpen'), WARNING, 'cancel');
+  else note('good', title, subject);
 }

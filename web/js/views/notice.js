@@ -7,7 +7,7 @@
 import { el, say } from '../core/dom.js';
 import { recent } from '../core/time.js';
 import { choose, store } from '../market/state.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 import { note } from './messages.js';
 
 const { state } = store;
@@ -19,7 +19,7 @@ export function notice() {
     'aside',
     { class: 'notice', hidden: true },
     text,
-    el('button', { 'aria-label': words.notice.close, onclick: close }, '×'),
+    el('button', { 'aria-label': t('common.dismiss'), onclick: close }, '×'),
   );
   let told = 0;
 
@@ -32,10 +32,8 @@ export function notice() {
   function sentence() {
     const one = state.venue.notice;
     if (!one || one.ends === state.choices.noticed) return '';
-    const times = /** @type {[string, string]} */ (
-      [one.begins, one.ends].map((time) => recent(time / 1000).slice(0, -3))
-    );
-    return one.stops ? `${words.notice.stops(...times)} ${one.text}` : one.text;
+    const [from, to] = [one.begins, one.ends].map((time) => recent(time / 1000).slice(0, -3));
+    return one.stops ? `${t('connection.downtime', { from, to })} ${one.text}` : one.text;
   }
 
   /** Puts the line into its place, or takes it away. */

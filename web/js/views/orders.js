@@ -3,15 +3,15 @@
 // Rows stay the same elements while their order lives, so that focus and selection last.
 // Not here: rows of the past (views/past), the page with filters (pages/history), changing an order (views/change).
 
-import { text, times } from '../core/decimal.js';
+import { local, text, times } from '../core/decimal.js';
 import { el, rows, say } from '../core/dom.js';
 import { calmly, recent } from '../core/time.js';
 import { partText, percent } from '../market/orders.js';
 import { store } from '../market/state.js';
 import { canChange, cancel, cancelAll, dismiss, legsOf } from '../market/trade.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 import { ask } from './confirm.js';
-import { marketName, marketURL, row, saySide, table, totalText, typeText } from './lists.js';
+import { marketName, marketURL, orderText, row, saySide, table, totalText, typeText } from './lists.js';
 import { later, tellCancel } from './messages.js';
 
 const { state } = store;
@@ -53,15 +53,11 @@ const joined = (...parts) => parts.filter(Boolean).join(' · ');
  */
 function acceptsLegs(order) {
   const legs = legsOf(order);
-  const title = words.legs.title(legs.length);
-  const lines = legs.map((one) => {
-    const price = one.price || one.stop;
-    const at = price ? text(price, state.markets.get(one.symbol)?.priceDecimals) : '';
-    const size = one.amount ? text(one.amount) : '';
-    const terms = words.orderText(one.side, size, marketName(one.symbol), at);
-    return el('p', {}, terms, el('small', {}, joined(typeText(one), `#${one.id}`)));
-  });
-  const body = [el('p', { class: 'doubt' }, words.legs.text), ...lines];
+  const title = t(legs.length === 2 ? 'order.cancelBoth' : 'order.cancelThree');
+  const lines = legs.map((one) =>
+    el('p', {}, orderText(one, one.symbol), el('small', {}, joined(typeText(one), `#${one.id}`))),
+  );
+  const body = [el('p', { class: 'doubt' }, t('order.linked')), ...lines];
   return legs.length < 2 || ask({ title, body, yes: title, tone: 'selling' });
 }
 
@@ -86,7 +82,7 @@ function openRow(first) {
   const change = el(
     'button',
     { class: 'link', onclick: () => void later(import('./change.js').then((it) => it.changeOrder(order))) },
-    words.change,
+    t('common.change'),
   );
   const end = el(
     'button',
@@ -95,12 +91,14 @@ function openRow(first) {
       onclick: async (/** @type {MouseEvent} */ event) => {
         // The second click of a double click can land on the next row, which has moved up.
         if (event.detail > 1 || !(await acceptsLegs(order)) || !state.session) return;
+        // The row is about to disappear, and would take the focus with it.
+        /** @type {HTMLElement | null} */ (element.closest('[tabindex]'))?.focus({ preventScroll: true });
         end.disabled = true;
-        tellCancel(await cancel(order));
+        tellCancel(await cancel(order), t('order.cancelled'), orderText(order, order.symbol));
         end.disabled = false;
       },
     },
-    words.cancel,
+    t('common.cancel'),
   );
   cells.action.append(change, end);
   return Object.assign(element, {
@@ -112,20 +110,20 @@ function openRow(first) {
       say(cells.time, recent(order.time));
       say(cells.id, String(order.id));
       saySide(cells.side, order.side);
-      const link = joined(listText(order), order.status === 'PENDING_NEW' && words.states.PENDING_NEW);
+      const link = joined(listText(order), order.status === 'PENDING_NEW' && t('status.PENDING_NEW'));
       type(typeText(order), link);
       say(summary, `${typeText(order)} #${order.id}\n${link}`);
       const trigger = joined(
-        order.stop && words.trigger(text(order.stop, decimals)),
-        order.trail && words.trail(order.trail / 100),
+        order.stop && t('order.trigger', { price: text(order.stop, decimals) }),
+        order.trail && t('order.trail', { percent: local(String(order.trail / 100)) }),
       );
       price(
-        order.price ? text(order.price, decimals) : words.kinds.market,
-        trigger && order.isWorking ? words.triggered : trigger,
+        order.price ? text(order.price, decimals) : t('kind.market'),
+        trigger && order.isWorking ? t('order.triggered') : trigger,
       );
       amount(
         order.amount ? text(order.amount, market?.amountDecimals) : '–',
-        order.shown ? words.visible(text(order.shown)) : '',
+        order.shown ? t('order.visible', { amount: text(order.shown) }) : '',
       );
       say(part, partText(order));
       bar.style.transform = `scaleX(${percent(order) / 100})`;
@@ -141,7 +139,7 @@ function openRow(first) {
  */
 function sentRow(first) {
   const { cells, element } = row(OPEN);
-  const seen = el('button', { class: 'link', onclick: () => dismiss(first.id) }, words.looked);
+  const seen = el('button', { class: 'link', onclick: () => dismiss(first.id) }, t('common.dismiss'));
   const now = el('span', {});
   cells.action.append(now, seen);
   return Object.assign(element, {
@@ -152,12 +150,16 @@ function sentRow(first) {
       say(cells.time, recent(sent.time));
       say(cells.market, marketName(sent.symbol));
       saySide(cells.side, sent.side);
-      say(cells.type, words.types[sent.type] ?? sent.type);
+      say(cells.type, t(`type.${sent.type}`));
       say(cells.price, sent.price ? text(sent.price, market?.priceDecimals) : '');
       say(cells.amount, sent.amount ? text(sent.amount, market?.amountDecimals) : '');
-      say(now, words.sent[sent.state]);
+      say(now, t(`sent.${sent.state}`));
       element.title =
-        sent.state === 'checking' ? words.checkingText : sent.state === 'unknown' ? words.unknown.text(sent.id) : '';
+        sent.state === 'checking'
+          ? t('order.checking')
+          : sent.state === 'unknown'
+            ? t('order.checkHistory', { id: sent.id })
+            : '';
       seen.hidden = sent.state !== 'unknown';
     },
   });
@@ -168,7 +170,7 @@ function sentRow(first) {
  * @param {(order: { symbol: string, side: string }) => boolean} [isWanted]
  */
 export function openTable(isWanted = () => true) {
-  const made = table(OPEN, words.tabs.open);
+  const made = table(OPEN, t('tab.open'));
   made.element.className = 'open';
   return {
     ...made,
@@ -195,12 +197,12 @@ export function orders() {
    * @type {Map<string, HTMLElement | undefined>}
    */
   const known = new Map();
-  const tabs = names.map((name) => el('button', { role: 'tab', onclick: () => turn(name) }, words.tabs[name]));
-  const everything = el('button', { class: 'link', onclick: endAll }, words.cancelAll);
+  const tabs = names.map((name) => el('button', { role: 'tab', onclick: () => turn(name) }, t(`tab.${name}`)));
+  const everything = el('button', { class: 'link', onclick: endAll }, t('order.cancelAll'));
   const nothing = el('p', { class: 'orders-none soft' });
   const element = el(
     'section',
-    { class: 'orders', 'aria-label': words.pages.orders },
+    { class: 'orders', 'aria-label': t('page.orders') },
     el('div', { class: 'head' }, el('div', { class: 'tabs', role: 'tablist' }, ...tabs), everything),
     el('div', { class: 'orders-body', tabindex: 0 }, open.element, past, nothing),
   );
@@ -208,9 +210,16 @@ export function orders() {
   async function endAll() {
     const symbol = state.market?.symbol ?? '';
     const count = [...state.orders.values()].filter((order) => order.symbol === symbol).length;
-    const question = words.cancelAllText(count, marketName(symbol));
-    if (await ask({ title: words.cancelAll, body: [el('p', {}, question)], yes: words.cancelAll, tone: 'selling' })) {
-      tellCancel(await cancelAll(symbol));
+    const question = t('order.cancelAllText', { count, market: marketName(symbol) });
+    if (
+      await ask({
+        title: t('order.cancelAll'),
+        body: [el('p', {}, question)],
+        yes: t('order.cancelAll'),
+        tone: 'selling',
+      })
+    ) {
+      tellCancel(await cancelAll(symbol), t('order.allCancelled'), marketName(symbol));
     }
   }
 
@@ -245,12 +254,12 @@ export function orders() {
     const found = known.get(shown);
     if (past.firstChild !== found) past.replaceChildren(found ?? '');
     names.forEach((name, i) => tabs[i].setAttribute('aria-selected', String(name === shown)));
-    say(tabs[0], state.orders.size ? `${words.tabs.open} (${state.orders.size})` : words.tabs.open);
+    say(tabs[0], state.orders.size ? `${t('tab.open')} (${state.orders.size})` : t('tab.open'));
     everything.hidden =
       shown !== 'open' || ![...state.orders.values()].some((order) => order.symbol === state.market?.symbol);
     nothing.hidden = !!found || !open.element.hidden;
-    const none = shown !== 'open' && !known.has(shown) ? words.loading : words.none[shown];
-    say(nothing, state.session ? none : words.none.account);
+    const none = shown !== 'open' && !known.has(shown) ? t('common.loading') : t(`empty.${shown}`);
+    say(nothing, state.session ? none : t('empty.account'));
   }
   store.on(['orders', 'account', 'market', 'markets'], paint);
   store.on(['history'], fetchPast);

@@ -7,7 +7,7 @@ import { recent } from '../core/time.js';
 import { pastFills, pastOrders } from '../market/history.js';
 import { average } from '../market/orders.js';
 import { store } from '../market/state.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
 import { marketName, row, saySide, table, totalText, typeText } from './lists.js';
 
 const { state } = store;
@@ -53,7 +53,7 @@ export function pastRow(order) {
   );
   say(cells.filled, `${text(order.filled, market?.amountDecimals)} / ${text(order.amount, market?.amountDecimals)}`);
   say(cells.total, order.paid ? totalText(order.paid, order.symbol) : '–');
-  say(cells.state, words.states[order.status] ?? order.status);
+  say(cells.state, t(`status.${order.status}`));
   return element;
 }
 
@@ -71,7 +71,7 @@ export function fillRow(fill) {
   return element;
 }
 
-export const tables = { past: () => table(PAST, words.tabs.past), fills: () => table(FILLS, words.tabs.fills) };
+export const tables = { past: () => table(PAST, t('tab.past')), fills: () => table(FILLS, t('tab.fills')) };
 
 /**
  * Returns a table of the latest entries, or `undefined` if there are none.

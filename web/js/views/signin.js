@@ -1,51 +1,18 @@
 // signin: the dialogs in which somebody proves who they are: by name and password, or by an API key.
-// Not here: sessions (net/person, net/signer), links that the exchange has sent (pages/door).
+// Not here: the session that follows (views/session), links that the exchange has sent (pages/door).
 
 import { el } from '../core/dom.js';
-import { enter, leave } from '../market/account.js';
-import { resume } from '../market/trade.js';
-import { choose, store } from '../market/state.js';
-import { logIn, present } from '../net/person.js';
+import { store } from '../market/state.js';
+import { logIn } from '../net/person.js';
 import { canSign, keySession } from '../net/signer.js';
-import { words } from '../text/en.js';
+import { t } from '../text/more.js';
 import { textField } from './field.js';
 import { openForm } from './form.js';
-import { note } from './messages.js';
+import { codeField, placeCode } from './proof.js';
+import { begin } from './session.js';
 
 const { state } = store;
 const plainText = { autocomplete: 'off', spellcheck: 'false', autocapitalize: 'none', required: true };
-
-/**
- * Follows the account, and goes on to ask for what an earlier page did not find out.
- * @param {import('../net/signer.js').Session} session
- */
-export function begin(session) {
-  choose({ isPerson: session.kind === 'person' });
-  enter(session);
-  resume((sent, outcome) => {
-    const market = state.markets.get(sent.symbol);
-    const name = market ? `${market.base}/${market.quote}` : sent.symbol;
-    if (outcome.result === 'done') note('good', words.found.placed, name, undefined, sent.id);
-    else if (outcome.result === 'refused') note('plain', words.found.never, name);
-    else note('bad', words.unknown.title, words.unknown.text(sent.id), 60_000, sent.id);
-  });
-}
-
-/** Goes on with the login that the browser remembers. */
-export async function comeBack() {
-  if (state.session || state.about.login !== 'people' || !state.choices.isPerson) return;
-  const session = await present();
-  if (session) begin(session);
-  else choose({ isPerson: false });
-}
-
-export async function signout() {
-  const { session } = state;
-  leave();
-  await session?.leave();
-  // A logout takes what the browser has stored; how the page looks is no secret.
-  choose({ isPerson: false });
-}
 
 export function signin() {
   if (state.about.login === 'people') byName();
@@ -68,20 +35,12 @@ export function providerButton() {
     document.querySelector('dialog')?.close();
     location.hash = 'openid';
   };
-  return name ? el('button', { type: 'button', class: 'button quiet', onclick }, words.person.via + name) : undefined;
-}
-
-/** Asked for where an answer says that it is needed. */
-export function codeField() {
-  const field = textField(words.person.code, { inputmode: 'numeric', autocomplete: 'one-time-code', required: true });
-  field.element.hidden = true;
-  return field;
+  return name ? el('button', { type: 'button', class: 'button quiet', onclick }, t('login.via', { name })) : undefined;
 }
 
 function byName() {
-  const w = words.person;
-  const name = textField(w.name, { ...plainText, autocomplete: 'username', name: 'name' });
-  const password = textField(w.password, {
+  const name = textField(t('login.name'), { ...plainText, autocomplete: 'username', name: 'name' });
+  const password = textField(t('login.password'), {
     type: 'password',
     autocomplete: 'current-password',
     name: 'password',
@@ -89,16 +48,16 @@ function byName() {
   });
   const code = codeField();
   const dialog = openForm({
-    title: words.logIn,
+    title: t('header.logIn'),
     fields: [name, password, code],
-    yes: words.logIn,
+    yes: t('header.logIn'),
     send: async () => begin(await logIn(name.input.value.trim(), password.input.value, code.input.value.trim())),
-    place: (error) => (error.code === 'code' || error.code === 'used' ? code : undefined),
+    place: (error) => placeCode(error, code),
     extra: [
       providerButton(),
-      other(w.recover, () => leaveFor('recover')),
-      state.venue.signUp === 'off' ? undefined : other(w.signup, () => leaveFor('signup')),
-      other(w.byKey, () => {
+      other(t('login.recover'), () => leaveFor('recover')),
+      state.venue.signUp === 'off' ? undefined : other(t('header.signUp'), () => leaveFor('signup')),
+      other(t('login.byKey'), () => {
         dialog.close();
         byKey();
       }),
@@ -124,15 +83,14 @@ const pasted = (input) =>
     .replace(/^["'](.*)["']$/, '$1');
 
 function byKey() {
-  const w = words.key;
-  const key = textField(w.name, { ...plainText, name: 'key' });
-  const secret = textField(w.secret, { ...plainText, type: 'password', name: 'secret' });
+  const key = textField(t('login.key'), { ...plainText, name: 'key' });
+  const secret = textField(t('login.secret'), { ...plainText, type: 'password', name: 'secret' });
   const isSafe = canSign();
   openForm({
-    title: w.title,
-    text: isSafe ? w.text : w.insecure,
+    title: t('login.keyTitle'),
+    text: isSafe ? t('login.keyText') : t('login.insecure'),
     fields: isSafe ? [key, secret] : [],
-    yes: isSafe ? words.logIn : words.close,
+    yes: isSafe ? t('header.logIn') : t('common.close'),
     async send() {
       if (!isSafe) return;
       const session = await keySession(pasted(key.input), pasted(secret.input));

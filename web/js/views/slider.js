@@ -2,7 +2,7 @@
 // Not here: which amount that is (views/ticket).
 
 import { el } from '../core/dom.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 
 const PARTS = [0, 25, 50, 75, 100];
 
@@ -13,7 +13,7 @@ export function slider(onpick) {
     min: 0,
     max: 100,
     value: 0,
-    'aria-label': words.ticket.part,
+    'aria-label': t('ticket.part'),
     oninput: () => onpick(Number(input.value)),
   });
   const buttons = PARTS.map((part) => el('button', { type: 'button', onclick: () => onpick(part) }, `${part} %`));

@@ -3,7 +3,7 @@
 import { el, mood, say } from '../core/dom.js';
 import { store } from '../market/state.js';
 import { place } from '../market/trade.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 import { tellOutcome } from './messages.js';
 
 const { state } = store;
@@ -30,12 +30,12 @@ export function submitButton(draft, followsMarket) {
     const { side } = draft();
     const isHalted = market?.isOpen === false;
     mood(element, { buying: !isHalted && side === 'BUY', selling: !isHalted && side === 'SELL', quiet: isHalted });
-    if (!session || !market) say(element, words.ticket.logIn);
-    else if (isPending) say(element, words.ticket.pending);
-    else if (isOld) say(element, words.ticket.waiting);
-    else if (isHalted) say(element, words.ticket.halted);
-    else if (latest.until === Infinity && latest.input === input()) say(element, words.sent.sending);
-    else say(element, words.ticket.go[side](market.base));
+    if (!session || !market) say(element, t('ticket.logIn'));
+    else if (isPending) say(element, t('ticket.pending'));
+    else if (isOld) say(element, t('ticket.waiting'));
+    else if (isHalted) say(element, t('ticket.halted'));
+    else if (latest.until === Infinity && latest.input === input()) say(element, t('sent.sending'));
+    else say(element, t(`submit.${side}`, { asset: market.base }));
     element.disabled = !!session && (isOld || isHalted || isPending);
   }
 

@@ -5,7 +5,7 @@ import { text } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { clock } from '../core/time.js';
 import { store } from '../market/state.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
 
 const { state } = store;
 const ROW = 20;
@@ -21,17 +21,17 @@ export const isUntraded = () => state.tape.length === 0 && state.tickers.get(sta
 
 export function tape() {
   const body = el('div', { class: 'tape-body' });
-  const nothing = el('p', { class: 'tape-none soft', hidden: true }, words.none.tape);
+  const nothing = el('p', { class: 'tape-none soft', hidden: true }, t('empty.fills'));
   const element = el(
     'section',
-    { class: 'tape', 'aria-label': words.tape },
-    el('div', { class: 'head' }, el('h2', {}, words.tape)),
+    { class: 'tape', 'aria-label': t('book.trades') },
+    el('div', { class: 'head' }, el('h2', {}, t('book.trades'))),
     el(
       'div',
       { class: 'tape-names soft' },
-      el('span', {}, words.price),
-      el('span', {}, words.amount),
-      el('span', {}, words.time),
+      el('span', {}, t('column.price')),
+      el('span', {}, t('column.amount')),
+      el('span', {}, t('column.time')),
     ),
     nothing,
     body,

@@ -2,12 +2,13 @@
 // whatever happens to the order or to the connection.
 // Not here: what an order means to the exchange (market/draft), its outcome (market/trade).
 
-import { ONE, floor, over, text, times } from '../core/decimal.js';
+import { ONE, floor, over, times } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { FIELDS, affordable, faultsOf, kindsOf, sizeOf } from '../market/draft.js';
 import { store } from '../market/state.js';
 import { usual } from '../market/worth.js';
-import { words } from '../text/en.js';
+import { t } from '../text/text.js';
+import { brokenRule } from '../text/problems.js';
 import { confirmOrder, doubtsOf } from './confirm.js';
 import { estimate, freeText, marketFacts } from './facts.js';
 import { amountField, choiceField } from './field.js';
@@ -47,7 +48,7 @@ export function ticket({ onlogin }) {
       NAMES.map((name) => [
         name,
         amountField({
-          name: words.ticket[name],
+          name: t(`ticket.${name}`),
           extra: name === 'price' ? best : name === 'amount' ? spendable : undefined,
           step: () =>
             name === 'trail'
@@ -64,32 +65,31 @@ export function ticket({ onlogin }) {
   );
 
   const sides = /** @type {const} */ (['BUY', 'SELL']).map((way) =>
-    el('button', { type: 'button', class: `ticket-side ${way}`, onclick: () => turn(way) }, words.ways[way]),
+    el('button', { type: 'button', class: `ticket-side ${way}`, onclick: () => turn(way) }, t(`side.${way}`)),
   );
   const common = /** @type {const} */ (['limit', 'market']).map((one) =>
-    el('button', { type: 'button', role: 'tab', onclick: () => pick(one) }, words.kinds[one]),
+    el('button', { type: 'button', role: 'tab', onclick: () => pick(one) }, t(`kind.${one}`)),
   );
   const more = el('select', {
     class: 'ticket-more',
-    'aria-label': words.ticket.more,
+    'aria-label': t('ticket.more'),
     onchange: () => pick(/** @type {Kind} */ (more.value || 'limit')),
   });
   const portion = slider(part);
   const postOnly = el('input', { type: 'checkbox', onchange: () => reckon() });
-  const force = choiceField(words.ticket.force, Object.entries(words.forces), () => reckon());
-  const options = el(
-    'div',
-    { class: 'ticket-options' },
-    el('label', {}, postOnly, words.ticket.postOnly),
-    force.select,
+  const force = choiceField(
+    t('ticket.force'),
+    ['GTC', 'IOC', 'FOK'].map((one) => [one, t(`force.${one}`)]),
+    () => reckon(),
   );
+  const options = el('div', { class: 'ticket-options' }, el('label', {}, postOnly, t('ticket.postOnly')), force.select);
   const outlook = estimate();
-  const halted = el('p', { class: 'doubt', role: 'status', hidden: true }, words.marketHalted);
+  const halted = el('p', { class: 'doubt', role: 'status', hidden: true }, t('market.haltedText'));
   const button = submitButton(draft, () => followsMarket);
   const form = el(
     'form',
     { class: 'ticket-form', novalidate: true, onsubmit: submit },
-    el('div', { class: 'ticket-sides', role: 'group', 'aria-label': words.side }, ...sides),
+    el('div', { class: 'ticket-sides', role: 'group', 'aria-label': t('column.side') }, ...sides),
     el('div', { class: 'ticket-kinds' }, el('div', { class: 'tabs', role: 'tablist' }, ...common), more),
     ...NAMES.slice(0, 6).map((name) => fields[name].element),
     portion.element,
@@ -101,7 +101,7 @@ export function ticket({ onlogin }) {
   );
   // A held Enter key would place one order after another.
   form.addEventListener('keydown', (event) => event.key === 'Enter' && event.repeat && event.preventDefault());
-  const element = el('section', { class: 'ticket', 'aria-label': words.ticket.name }, form, marketFacts());
+  const element = el('section', { class: 'ticket', 'aria-label': t('ticket.name') }, form, marketFacts());
 
   // MARK: What people do
 
@@ -135,7 +135,7 @@ export function ticket({ onlogin }) {
 
   const balance = () => {
     const { market } = state;
-    if (!state.session || !market) return undefined;
+    if (!state.hasBalances || !market) return undefined;
     return state.balances.get(side === 'BUY' ? market.quote : market.base)?.free ?? 0n;
   };
   const last = () => state.tape[0]?.price ?? state.book.middle ?? 0n;
@@ -208,8 +208,8 @@ export function ticket({ onlogin }) {
     const others = kinds.filter((one) => one !== 'limit' && one !== 'market');
     if (more.childElementCount !== others.length + 1) {
       more.replaceChildren(
-        el('option', { value: '' }, words.ticket.more),
-        ...others.map((one) => el('option', { value: one }, words.kinds[one])),
+        el('option', { value: '' }, t('ticket.more')),
+        ...others.map((one) => el('option', { value: one }, t(`kind.${one}`))),
       );
     }
     more.value = others.includes(kind) ? kind : '';
@@ -218,7 +218,7 @@ export function ticket({ onlogin }) {
     for (const name of /** @type {const} */ (['amount', 'shown'])) fields[name].setUnit(market.base);
     fields.trail.setUnit('%');
     say(spendable, freeText(side === 'BUY' ? market.quote : market.base));
-    say(best, side === 'BUY' ? words.ticket.bestBid : words.ticket.bestAsk);
+    say(best, side === 'BUY' ? t('ticket.bestBid') : t('ticket.bestAsk'));
     halted.hidden = market.isOpen;
     options.hidden = !['limit', 'stopLimit', 'takeLimit'].includes(kind);
     /** @type {HTMLElement} */ (postOnly.parentElement).hidden = kind !== 'limit';
@@ -241,7 +241,7 @@ export function ticket({ onlogin }) {
     if (faults.length) {
       for (const { field, fault, value } of faults) {
         const name = /** @type {typeof NAMES[number]} */ (FIELDS[kind].includes(field) ? field : 'amount');
-        fields[name].fault(words.faults.rule(fault, value === undefined ? '' : text(value), field, market));
+        fields[name].fault(brokenRule(fault, value, field, market));
       }
       const first = /** @type {typeof NAMES[number]} */ (faults[0].field);
       return fields[FIELDS[kind].includes(first) ? first : 'amount'].input.focus();

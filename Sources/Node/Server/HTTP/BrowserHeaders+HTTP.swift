@@ -20,6 +20,8 @@ extension BrowserHeaders {
       idempotencyKey: headers.first(name: "idempotency-key"),
       program: headers.first(name: "user-agent") ?? "")
     code = headers.first(name: "x-castle-code")
+    passkey = headers.first(name: "x-castle-passkey")
+    languages = headers.first(name: "accept-language")
     isActive = headers.contains(name: "x-castle-active")
   }
 }

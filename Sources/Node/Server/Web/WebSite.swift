@@ -1,16 +1,15 @@
 // Serves the web interface on one port.
 //
 //   GET /                    the page, which refers to other files by BUILD, a hash of them all
-//   GET /web/BUILD/NAME      any other file; cacheable forever
+//   GET /web/BUILD/NAME      any other file; cacheable forever. Outside English, BUILD ends with `-LANGUAGE`
 //   GET /web/boot.js         the loader, shared by all builds so it works in mixed clusters
+//   GET /web/logo.png        the logo in emails, whose address must outlast a build
 //   GET /castle/v1/web       the exchange details that the page needs before login
 //
 // Invariants: responses come from memory, cost no request weight and involve no other thread. The
 // client port never serves the operator console's files.
-// Not here: the contents (CWeb), response headers (WebFile).
+// Not here: the contents (EmbeddedFiles, PageMessages), response headers (WebFile).
 
-import Admin
-import CWeb
 import Gateway
 import NIOHTTP1
 import Support
@@ -32,11 +31,19 @@ final class WebSite: Sendable {
     var main: String { self == .customers ? "js/main.js" : "js/operator/main.js" }
   }
 
+  static let mailLogoPath = "/web/logo.png"
   private static let boot = "boot.js"
   private static let library = "vendor/lightweight-charts.js"
+  private static let tokens = "css/tokens.css"
+  private static let icons = "icons/"
 
   private let audience: Audience
+  private let branding: Branding
+  /// The languages of this port. The console has only English.
+  private let translations: Translations
   private let files: [String: WebFile]
+  /// The page and the message modules, by language.
+  private let translated: [String: [String: WebFile]]
   /// A directory that overrides the embedded files and is read on every request.
   private let folder: String?
   private let build: String
@@ -49,32 +56,32 @@ final class WebSite: Sendable {
   /// - Parameter login: whether users can log in on this port; otherwise only API keys work.
   init?(_ settings: WebSettings, for audience: Audience, _ login: LoginAccess) {
     guard settings.isOn else { return nil }
-    var contents = Self.builtIn()
-    if let vendor = settings.vendorFolder,
-      let bytes = try? SmallFile.read(vendor + "/lightweight-charts.js", what: "chart library")
-    {
-      contents[Self.library] = bytes
-    }
-    if let logo = settings.logo { contents["icon.svg"] = logo }
-    contents["castle.webmanifest"] = contents["castle.webmanifest"].map {
-      Self.manifest($0, settings.name)
+    let (branding, contents) = (settings.branding, Self.contents(settings))
+    let translations = audience == .customers ? branding.translations : Translations()
+    let english = MessageFiles.builtIn[Translations.english] ?? [:]
+    let modules = translations.languages.map {
+      PageMessages.modules(translations.messages(in: $0), english: english, isSplit: true)
     }
     var hash = SHA256()
-    for name in contents.keys.sorted() {
+    for (name, bytes) in ([contents] + modules).flatMap({ $0.sorted { $0.key < $1.key } }) {
       hash.update(name.utf8)
-      hash.update(SHA256.of(contents[name] ?? []))
+      hash.update(SHA256.of(bytes))
     }
     let build = settings.folder == nil ? Hex.encode(hash.finish().prefix(8)) : "folder"
-    self.build = build
-    self.audience = audience
+    let scripts = EmbeddedFiles.imported(by: audience.main)
+    translated = Dictionary(
+      uniqueKeysWithValues: zip(translations.languages, modules).map { language, modules in
+        var own = modules
+        own[audience.entry] = Self.page(
+          contents[audience.entry] ?? [], build, language, branding, scripts)
+        return (language, Self.prepare(own))
+      })
+    files = Self.prepare(contents.filter { audience.mayAccess($0.key) })
+    (self.audience, self.branding, self.translations, self.build) = (
+      audience, branding, translations, build
+    )
     isSecure = login == .secure
     folder = settings.folder
-    let own = contents.filter { audience.mayAccess($0.key) }
-    let scripts = Self.imported(by: audience.main, in: own)
-    files = Dictionary(
-      uniqueKeysWithValues: own.map {
-        ($0, WebFile($0, $0 == audience.entry ? Self.complete($1, build, scripts) : $1))
-      })
     about = WebFile("about.json", Self.about(settings, login))
   }
 
@@ -83,104 +90,115 @@ final class WebSite: Sendable {
     guard path == "/" || path.hasPrefix("/web/") || path == "/castle/v1/web",
       head.method == .GET || head.method == .HEAD
     else { return nil }
-    if path == "/" {
-      return file(audience.entry)?.response(to: head.headers, isSecure, isImmutable: false)
+    func respond(_ file: WebFile?, isImmutable: Bool = false) -> HTTPResponse {
+      file?.response(to: head.headers, isSecure, isImmutable: isImmutable) ?? WebFile.missing
     }
-    if path == "/castle/v1/web" {
-      return about.response(to: head.headers, isSecure, isImmutable: false)
+    switch path {
+    case "/":
+      var headers = BrowserHeaders(cookies: head.headers["cookie"])
+      headers.languages = head.headers.first(name: "accept-language")
+      var response = respond(file(audience.entry, in: translations.language(for: headers)))
+      response.headers.append(("Vary", "Accept-Language, Cookie"))
+      return response
+    case "/castle/v1/web": return respond(about)
+    case "/web/" + Self.boot: return respond(file(Self.boot, in: Translations.english))
+    case Self.mailLogoPath: return respond(files["logo.png"])
+    default:
+      let parts = path.dropFirst("/web/".count).split(separator: "/", maxSplits: 1)
+      guard parts.count == 2,
+        let language = ([Translations.english] + translations.languages).first(where: {
+          Self.prefix(build, $0) == parts[0]
+        })
+      else { return WebFile.missing }
+      return respond(file(String(parts[1]), in: language), isImmutable: folder == nil)
     }
-    let name = path.dropFirst("/web/".count)
-    if name == Self.boot {
-      return file(Self.boot)?.response(to: head.headers, isSecure, isImmutable: false)
-    }
-    guard name.hasPrefix(build + "/"), let file = file(String(name.dropFirst(build.count + 1)))
-    else {
-      return WebFile.missing
-    }
-    return file.response(to: head.headers, isSecure, isImmutable: folder == nil)
   }
 
-  private func file(_ name: String) -> WebFile? {
-    guard let folder, name != Self.library else { return files[name] }
+  private func file(_ name: String, in language: String) -> WebFile? {
+    guard let folder, name != Self.library, !name.hasPrefix(Self.icons) else {
+      return translated[language]?[name] ?? files[name]
+    }
+    func read(_ name: String) -> [UInt8]? { try? SmallFile.read("\(folder)/\(name)", what: "page") }
     let isPlain = name.split(separator: "/", omittingEmptySubsequences: false).allSatisfy {
       !$0.isEmpty && !$0.hasPrefix(".")
     }
-    guard isPlain, audience.mayAccess(name),
-      let bytes = try? SmallFile.read("\(folder)/\(name)", what: "page")
-    else { return nil }
-    return WebFile(name, name == audience.entry ? Self.complete(bytes, build, []) : bytes)
+    guard isPlain, audience.mayAccess(name), let bytes = read(name) else { return nil }
+    switch name {
+    case audience.entry: return WebFile(name, Self.page(bytes, build, language, branding, []))
+    case Self.tokens: return WebFile(name, bytes + branding.styleSheet.utf8)
+    case PageMessages.first, PageMessages.rest:
+      let paths = Set([Translations.english, language].map { "messages/\($0).json" })
+      let own = MessageFiles.all(
+        in: Dictionary(uniqueKeysWithValues: paths.map { ($0, read($0) ?? []) }))
+      let messages = Translations(own, offering: [language]).messages(in: language)
+      let modules = PageMessages.modules(
+        messages, english: own[Translations.english] ?? [:], isSplit: false)
+      return modules[name].map { WebFile(name, $0) }
+    default: return WebFile(name, bytes)
+    }
   }
 
   // MARK: Contents
 
-  private static func builtIn() -> [String: [UInt8]] {
-    var found: [String: [UInt8]] = [:]
-    for number in 0..<cweb_count() {
-      guard let file = cweb_at(number)?.pointee else { continue }
-      let name = String(cString: file.name)
-      let bytes = Array(UnsafeBufferPointer(start: file.bytes, count: file.count))
-      found[name] = name.hasSuffix(".js") || name.hasSuffix(".css") ? Minifier.of(bytes) : bytes
+  private static func prepare(_ contents: [String: [UInt8]]) -> [String: WebFile] {
+    Dictionary(uniqueKeysWithValues: contents.map { ($0, WebFile($0, $1)) })
+  }
+
+  /// Returns the files that are the same in every language.
+  private static func contents(_ settings: WebSettings) -> [String: [UInt8]] {
+    var contents = EmbeddedFiles.all
+    let branding = settings.branding
+    contents[library] = settings.vendorFolder.flatMap {
+      try? SmallFile.read($0 + "/lightweight-charts.js", what: "chart library")
     }
-    return found
+    if let logo = branding.logo { contents["icon.svg"] = logo }
+    contents["logo.png"] = branding.mailLogo
+    for icon in branding.assetIcons.values { contents[icons + icon.file] = icon.bytes }
+    contents[tokens]?.append(contentsOf: branding.styleSheet.utf8)
+    let name = Response.json { $0.string(branding.name) }.body
+    contents["castle.webmanifest"]?.replace("\"Castle\"".utf8, with: name)
+    return contents
   }
 
-  /// Returns the web app manifest with the exchange's name filled in.
-  private static func manifest(_ file: [UInt8], _ name: String) -> [UInt8] {
-    let name = String(decoding: Response.json { $0.string(name) }.body, as: UTF8.self)
-    return Array(String(decoding: file, as: UTF8.self).replacing("\"Castle\"", with: name).utf8)
+  /// Returns the directory of a language's files. Each language has its own, because imports are relative to it.
+  private static func prefix(_ build: String, _ language: String) -> String {
+    language == Translations.english ? build : "\(build)-\(language)"
   }
 
-  /// Fills in the build hash and adds preload links, so that the browser fetches all scripts in
+  /// Fills in the build, language and name, and adds preload links, so that the browser fetches all scripts in
   /// parallel.
-  private static func complete(_ page: [UInt8], _ build: String, _ scripts: [String]) -> [UInt8] {
+  private static func page(
+    _ page: [UInt8], _ build: String, _ language: String, _ branding: Branding, _ scripts: [String]
+  ) -> [UInt8] {
+    let build = prefix(build, language)
     let links = scripts.map { "<link rel=\"modulepreload\" href=\"/web/\(build)/\($0)\">" }
     let text = String(decoding: page, as: UTF8.self).replacing("BUILD", with: build)
-    return Array(text.replacing("<!-- scripts -->", with: links.joined(separator: "\n")).utf8)
-  }
-
-  /// Returns the entry script and its transitive static imports.
-  private static func imported(by first: String, in files: [String: [UInt8]]) -> [String] {
-    var found = [first]
-    var next = 0
-    while next < found.count {
-      let folder = found[next].split(separator: "/").dropLast()
-      let text = String(decoding: files[found[next]] ?? [], as: UTF8.self)
-      next += 1
-      for match in text.matches(of: #/from '([^']+)'/#) {
-        var path = folder
-        for part in match.output.1.split(separator: "/") where part != "." {
-          if part == ".." { _ = path.popLast() } else { path.append(part) }
-        }
-        let name = path.joined(separator: "/")
-        if files[name] != nil, !found.contains(name) { found.append(name) }
-      }
-    }
-    return found
+      .replacing("LANGUAGE", with: language)
+      .replacing("<!-- scripts -->", with: links.joined(separator: "\n"))
+      .replacing("<title>Castle", with: "<title>" + MailStyle.escaped(branding.name))
+    return Array(text.utf8)
   }
 
   private static func about(_ settings: WebSettings, _ login: LoginAccess) -> [UInt8] {
-    Response.json {
+    let branding = settings.branding
+    return Response.json {
       $0.object {
-        $0.field("name", settings.name)
-        $0.field("hasLogo", settings.logo != nil)
+        $0.field("name", branding.name)
+        $0.field("hasLogo", branding.logo != nil)
         $0.field("version", ProductVersion.current)
         $0.field("login", login.isAllowed ? "people" : "key")
         $0.key("addresses")
         $0.array { for url in settings.nodeURLs { $0.string(url) } }
+        $0.key("languages")
+        $0.array { for language in branding.translations.languages { $0.string(language) } }
         $0.key("links")
-        $0.object { json in
-          for (name, url) in settings.links {
-            json.key(dynamic: name)
-            json.string(url)
-          }
-        }
+        $0.object(branding.links)
         $0.key("networkNames")
-        $0.object { json in
-          for (code, name) in settings.networkNames.byCode.sorted(by: { $0.key < $1.key }) {
-            json.key(dynamic: code)
-            json.string(name)
-          }
-        }
+        $0.object(branding.networkNames.byCode)
+        $0.key("assetNames")
+        $0.object(branding.assetNames)
+        $0.key("assetIcons")
+        $0.object(branding.assetIcons.mapValues { icons + $0.file })
       }
     }.body
   }

@@ -1,35 +1,19 @@
-// tiers: the text of the fee tiers, for customers and for operators.
+// operator-tiers: the words of the console's fee tiers.
 
-/** @param {string} rate without its sign */
-const rebate = (rate) => `${rate} rebate`;
-
-export const tiers = {
+export const tierDesk = {
   title: 'Fee tiers',
-  /** @param {string} asset */
-  columns: (asset) => ['Tier', `30-day volume (${asset})`, 'Maker', 'Taker'],
-  rebate,
+  columns: ['Tier', '30-day volume>', 'Maker>', 'Taker>'],
+  /** @param {string} rate without its sign */
+  rebate: (rate) => `${rate} rebate`,
   /** @param {number | null} number */
   name: (number) => (number ? `Tier ${number}` : 'No tier'),
-  yours: 'Your tier',
   volume: '30-day volume',
   today: 'Volume today',
   tomorrow: 'Tier tomorrow',
-  next: 'Next tier',
-  highest: 'You are in the highest tier.',
-  /** @param {number} number @param {string} amount */
-  missing: (number, amount) => `Trade ${amount} more today to reach tier ${number} tomorrow.`,
-  /** @param {number} number */
-  reached: (number) => `You have the volume for tier ${number} from tomorrow.`,
   /** @param {string[]} symbols */
   applies: (symbols) =>
     'The volume of the previous 30 complete days (UTC), including sub-accounts, decides the tier. ' +
     (symbols.length ? `Tiers apply to new orders on ${symbols.join(', ')}.` : 'No market uses the tiers yet.'),
-  /** @param {string[]} symbols */
-  own: (symbols) => `Your individual rates apply instead on ${symbols.join(', ')}.`,
-  unreachable: 'The fee tiers could not be loaded. Open this page again to retry.',
-};
-
-export const tierDesk = {
   none: 'No fee tiers. Customers pay the fees of each market.',
   edit: 'Edit tiers',
   remove: 'Remove tiers',

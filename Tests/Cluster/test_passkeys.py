@@ -1,0 +1,69 @@
+"""Passkeys on three nodes: Castle agrees with Yubico's server, and a response works once in the whole cluster."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from browser import PASSWORD, Browser, customer
+from castle import Cluster, Refused
+from passkey import ALGORITHMS, Passkey
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Cluster() as cluster:
+        yield cluster
+
+
+def enrol(cluster, name, algorithm="ES256"):
+    browser, passkey = customer(cluster, name), Passkey(algorithm)
+    options = browser.send("POST", "passkeys/start", {"password": PASSWORD}, 1)
+    assert len(browser.send("POST", "passkeys", passkey.create(options), 2)["recoveryCodes"]) == 8
+    cluster.wait_shown()
+    return browser, passkey
+
+
+def challenge(browser, path, body, node=0):
+    with pytest.raises(Refused) as refused:
+        browser.send("POST", path, body, node)
+    assert (refused.value.status, refused.value.code) == (401, "code")
+    return refused.value.body["passkey"]
+
+
+@pytest.mark.parametrize("algorithm", ALGORITHMS)
+def test_castle_and_the_reference_server_agree(cluster, algorithm):
+    browser, passkey = enrol(cluster, f"{algorithm.lower()}@example.com", algorithm)
+    faults = [{"origin": "https://localhost.evil.example"}, {"origin": "http://127.0.0.1:8081"}, {"flags": 0},
+              {"party": "evil.example"}, {"kind": "webauthn.create"}, {"is_damaged": True}]
+    for number, fault in enumerate(faults):
+        for changes in (fault, {}):
+            # Each IP address has ten attempts a minute.
+            browser = browser.copy()
+            headers, is_valid = passkey.sign(challenge(browser, "keys", {}, number % 3), **changes)
+            assert is_valid == (not changes)
+            assert (browser.refusal("POST", "keys", {}, (number + 1) % 3, headers=headers) is None) == is_valid, changes
+    assert len(browser.send("GET", "keys")["keys"]) == len(faults)
+
+
+def test_a_response_works_once_although_all_nodes_get_it_at_once(cluster):
+    browser, passkey = enrol(cluster, "race@example.com")
+    for done in range(1, 6):
+        headers, _ = passkey.sign(challenge(browser.copy(), "keys", {}))
+        assert browser.copy().refusal("POST", "keys", {"label": "other"}, headers=headers) == "passkey"
+        with ThreadPoolExecutor() as pool:
+            sent = [pool.submit(browser.copy().refusal, "POST", "keys", {}, node, headers=headers) for node in range(3)]
+        assert [one.result() for one in sent].count(None) == 1
+        assert len(browser.send("GET", "keys")["keys"]) == done
+
+
+def test_a_used_response_stays_used_after_a_restart(cluster):
+    _, passkey = enrol(cluster, "restart@example.com")
+    body, browser = {"name": "restart@example.com", "password": PASSWORD}, Browser(cluster)
+    used, _ = passkey.sign(challenge(browser, "login", body))
+    browser.send("POST", "login", body, 1, headers=used)
+    for node in range(3):
+        cluster.kill(node)
+    cluster.serve(0, 1, 2)
+    thief = Browser(cluster)
+    assert thief.refusal("POST", "login", body, 2, headers=used) == "passkey"
+    thief.send("POST", "login", body, headers=passkey.sign(challenge(thief, "login", body, 2))[0])
+    cluster.check_hashes()

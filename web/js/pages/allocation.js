@@ -1,0 +1,39 @@
+// allocation: shows how an account's value is divided among its assets.
+// Not here: the values (market/worth).
+
+import { over, share, text } from '../core/decimal.js';
+import { el, rows, say } from '../core/dom.js';
+import { t } from '../text/more.js';
+
+/** The number of parts. The last one stands for all remaining assets. */
+const PARTS = 5;
+
+export function allocation() {
+  const bar = el('div', { class: 'allocation-bar', 'aria-hidden': 'true' });
+  const legend = el('ul', { 'aria-label': t('wallet.allocation') });
+  const element = el('div', { class: 'allocation', hidden: true }, bar, legend);
+
+  /** @param {{ asset: string, value: bigint | undefined }[]} holdings the most valuable first */
+  function paint(holdings) {
+    const parts = holdings.flatMap(({ asset, value }) => (value ? [{ asset, value }] : []));
+    const sum = (/** @type {typeof parts} */ some) => some.reduce((all, one) => all + one.value, 0n);
+    const total = sum(parts);
+    if (parts.length > PARTS) parts.push({ asset: t('wallet.rest'), value: sum(parts.splice(PARTS - 1)) });
+    element.hidden = !total;
+    /** @typedef {typeof parts[0]} Part */
+    const key = (/** @type {Part} */ one) => one.asset;
+    rows(bar, parts, key, () => {
+      const piece = el('i');
+      const update = (/** @type {Part} */ one) => (piece.style.flexBasis = `${share(one.value, total) * 100}%`);
+      return Object.assign(piece, { update });
+    });
+    rows(legend, parts, key, ({ asset }) => {
+      const percent = el('span', { class: 'soft' });
+      // Adding half of the last digit rounds to the nearest tenth.
+      const update = (/** @type {Part} */ one) =>
+        say(percent, `${text(over(one.value * 100n, total) + 5_000_000n, 1)} %`);
+      return Object.assign(el('li', {}, asset, ' ', percent), { update });
+    });
+  }
+  return { element, paint };
+}
