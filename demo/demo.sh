@@ -40,6 +40,7 @@ folder=${CASTLE_DEMO_DIR:-data/demo}
 genesis=${CASTLE_GENESIS:+$(realpath -- "$CASTLE_GENESIS")}
 nodes=(1 2 3)
 maker_pid=
+small_maker_pid=
 witness_pid=
 plugs_pid=
 welcome_pid=
@@ -47,6 +48,8 @@ wallet_pid=
 stopping=
 has_fix=yes
 chain_pids=()
+# shellcheck source=../demo/introduce.sh
+. "$here/introduce.sh"
 case ${CASTLE_CHAIN:-} in
   '') ;;
   regtest)
@@ -86,6 +89,7 @@ stop_all() {
     if pid=$(node_pid "$node"); then pids+=("$pid"); fi
   done
   ((${#pids[@]} == 0)) || echo "Stopping"
+  [[ -z $small_maker_pid ]] || kill -TERM "$small_maker_pid" 2>/dev/null || true
   [[ -z $maker_pid ]] || kill -TERM "$maker_pid" 2>/dev/null || true
   ((${#pids[@]} == 0)) || kill -TERM "${pids[@]}" 2>/dev/null || true
   for left in {1..80}; do
@@ -382,6 +386,18 @@ make_market() {
   maker_pid=$!
 }
 
+# Funds and quotes the symbols that seed-demo adds to the standard genesis. It runs in the background, so that the start
+# does not wait for it. A demo with another genesis lacks these symbols, and the first deposit fails.
+make_small_markets() {
+  local asset
+  for asset in ADA DOGE LINK XRP; do
+    fund maker "$asset" 20000000 || return 0
+    grep -qs "\"$asset\"" "$folder/chain" || "$wallet" "$folder/chain" deposit "$asset" 20000000 eth-demo-reserve
+  done
+  CASTLE_API_KEY=$(member maker apiKey) CASTLE_SECRET_KEY=$(member maker secretKey) exec "$bin/exbench" make-market \
+    --symbols ADAUSDT,DOGEUSDT,LINKUSDT,XRPUSDT,ETHBTC,LINKBTC --turn-ms 3000 --depth 12
+}
+
 # Places orders without end, and counts on every node those that were acknowledged; the operators' page shows it.
 bear_witness() {
   CASTLE_API_KEY=$(member witness apiKey) CASTLE_SECRET_KEY=$(member witness secretKey) \
@@ -425,73 +441,6 @@ export CASTLE_FIX_PRIVATE_KEY_FILE="$folder/fix-private.pem"
 export CASTLE_FIX_CA_FILE="$folder/fix-ca.pem"
 END
   )
-}
-
-introduce_money() {
-  [[ -n $wallet_pid ]] || return 0
-  cat <<END
-
-Deposit and withdraw on a simulated blockchain (log: $1/wallet.log):
-  $wallet $1/chain deposit BTC 0.5 ADDRESS   # use the deposit address on ada's wallet page
-  $wallet $1/chain address BTC               # prints a valid address for the address book
-  As ada, withdraw to "My own wallet". Then, as ann, approve the first withdrawal in the operator console.
-END
-}
-
-introduce_fix() {
-  [[ -n $has_fix ]] || return 0
-  cat <<END
-
-Place an order over FIX (order entry on port $fix, market data on $((fix + 1)), with TLS):
-  pip install binance-fix-connector
-  . $1/demo.env && $2 ${here#"$PWD"/}/fix_order.py
-END
-}
-
-introduce() {
-  local node name short=$folder url="http://127.0.0.1:$client"
-  short=${short#"$PWD"/}
-  printf '
-Trading page:     http://127.0.0.1:%s
-' "$shared"
-  [[ ! -s $folder/bob.txt ]] || printf '%-17s log in as bob@example.com, password %s\n' "" "$(<"$folder/bob.txt")"
-  [[ -z $welcome_pid ]] || printf '%-17s or sign up with any email address to get demo funds\n' ""
-  printf "Operator console: http://127.0.0.1:%s   (log in as ann, or with the admin token: cat %s/admin.token)
-" \
-    "$admin" "$short"
-  printf '\n%-6s %-24s %-24s %s\n' NODE CLIENTS ADMIN "PROCESS"
-  for node in "${nodes[@]}"; do
-    printf '%-6s %-24s %-24s %s\n' "$node" "http://127.0.0.1:$((client + node - 1))" \
-      "http://127.0.0.1:$((admin + node - 1))" "$(node_pid "$node" || echo -)"
-  done
-  echo
-  for name in demo maker; do
-    printf 'account %-6s apiKey    %s\n%14s secretKey %s\n' "$name" "$(member "$name" apiKey)" "" \
-      "$(member "$name" secretKey)"
-  done
-  if [[ -s $folder/ada.txt ]]; then
-    printf '\ncustomer ada@example.com   password %s\n' "$(head -n 1 "$folder/ada.txt")"
-    [[ -z $(factor ada) ]] || printf '%26s code     %s code ada\n' "" "$demo"
-  fi
-  if [[ -s $folder/ann.txt ]]; then
-    printf 'operator ann               password %s\n%26s code     %s code ann\n' \
-      "$(head -n 1 "$folder/ann.txt")" "" "$demo"
-    printf '%26s . %s/demo.env && CASTLE_ADMIN_TOKEN_FILE=%s/ann.login exctl login ann\n' "" \
-      "$short" "$short"
-  fi
-  local python=python3
-  [[ ! -x .venv/bin/python3 ]] || python=.venv/bin/python3
-  cat <<END
-
-Try these commands in another terminal (for the second, run "pip install ccxt" first):
-  curl '$url/api/v3/depth?symbol=BTCUSDT&limit=5'
-  $python -c "import ccxt; x = ccxt.binance({'options': {'fetchMarkets': {'types': ['spot']}}}); x.urls['api'] = {k: '$url' + ('/sapi/v1' if k.startswith('sapi') else '/api/v3') for k in x.urls['api']}; print(x.fetch_ticker('BTC/USDT'))"
-  . $short/demo.env && exctl status
-$(introduce_fix "$short" "$python"
-  introduce_money "$short" && [[ -n ${CASTLE_CHAIN:-} ]] && introduce_chain "$short")
-Press Ctrl-C to stop the demo. Its data is kept in $short.
-Castle is ready.
-END
 }
 
 # Tells what ends, until nobody is left.
@@ -574,6 +523,8 @@ done
 rm -f "$folder/people.error"
 [[ -z ${CASTLE_CHAIN:-} ]] || start_chain
 make_market
+make_small_markets >"$folder/small-maker.log" 2>&1 &
+small_maker_pid=$!
 start_wallet
 bear_witness
 if command -v curl >/dev/null && open_signup; then

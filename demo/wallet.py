@@ -146,6 +146,7 @@ class Wallet:
         # The journal has the same format as the chain.
         self.journal = Chain(chain.file.with_name(f"{chain.file.name}.journal"))
         self.told: dict[str, str] = {}
+        self.confirming: set[str] = set()
         self.refreshed = time.monotonic()
 
     def turn(self) -> None:
@@ -189,8 +190,12 @@ class Wallet:
         txid, is_gone = transaction["txId"], transaction.get("gone", False)
         report = {key: transaction[key] for key in ("network", "txId", "address", "tag", "asset", "amount")}
         seen = {"gone": True} if is_gone else {"confirmations": self.chain.confirmations(transaction)}
+        self.confirming.discard(txid)
         try:
-            state = self.desk.ask("custody/deposits", {**report, **seen})["state"]
+            answer = self.desk.ask("custody/deposits", {**report, **seen})
+            state = answer["state"]
+            if state == "pending" and answer.get("review") != "held":
+                self.confirming.add(txid)
         except Refused as refusal:
             state = "rejected"
             print(f"cannot report deposit {txid}: {refusal}", flush=True)
@@ -212,10 +217,10 @@ class Wallet:
                 self.desk.ask("custody/addresses", {"network": name, "addresses": addresses})
 
     def tell_holdings(self) -> None:
-        """What came in less what went out, by asset."""
+        """What came in less what went out, by asset. A deposit that still awaits confirmations does not count."""
         held: dict[str, Decimal] = {}
         for one in self.chain.transactions():
-            if not one.get("gone"):
+            if not one.get("gone") and one["txId"] not in self.confirming:
                 amount = Decimal(one["amount"])
                 held[one["asset"]] = held.get(one["asset"], Decimal(0)) + (-amount if "label" in one else amount)
         is_due = time.monotonic() - self.refreshed > self.REFRESH

@@ -162,7 +162,8 @@ def test_a_customer_who_signs_up_gets_demo_funds_once(run):
         return {one["asset"]: Decimal(one["owed"]) - Decimal(one["held"] or 0)
                 for one in demo.admin("custody/holdings")["holdings"]}
 
-    until(30, lambda: f"the wallet does not match: {missing()}", lambda: missing() == dict.fromkeys(DEMO_FUNDS, 0))
+    until(30, lambda: f"the wallet does not match: {missing()}", lambda: missing() == dict.fromkeys(
+        [*DEMO_FUNDS, "ADA", "DOGE", "LINK", "XRP"], 0))
 
     # A customer who awaits approval stays on the demo's list, so the next run pays again with the same ids.
     demo.admin("policy", {"signUp": "approval"})
@@ -231,6 +232,15 @@ def test_the_demo_opens_with_history_and_a_halt_is_not_a_wait(run):
     demo.wait("Castle is ready.")
     for symbol in ("BTCUSDT", "ETHUSDT"):
         check_history(demo, symbol)
+    tickers = demo.public("ticker/24hr")
+    assert len(tickers) == 8 and all(one["count"] >= 20 for one in tickers)
+
+    def unquoted():
+        last = {one["symbol"]: Decimal(one["lastPrice"]) for one in tickers}
+        return [one for one in demo.public("ticker/bookTicker")
+                if any(abs(Decimal(one[side]) / last[one["symbol"]] - 1) > 0.01 for side in ("bidPrice", "askPrice"))]
+
+    until(30, lambda: f"no quotes near the last price: {unquoted()}", lambda: not unquoted())
     account = demo.admin("accounts/history")
     assert all(Decimal(one["free"]) == Decimal(one["locked"]) == 0 for one in account["balances"])
     assert [key["revoked"] for key in account["keys"]] == [True]

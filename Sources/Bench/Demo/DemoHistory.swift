@@ -20,15 +20,18 @@ struct DemoHistory {
   private static let spacing: [(age: Int64, step: Int64)] = [
     (300, 1), (4 * 3600, 15), (3 * 86_400, 180), (14 * 86_400, 900), (90 * 86_400, 3600),
   ]
+  /// The additional symbols trade this much less often, so that they add little to the start.
+  private static let thinning = 20
   private static let account = AccountID.firstCustomer
 
   private(set) var entries: [Entry] = []
   private(set) var trades = 0
   private var random = Xorshift64(seed: Random.u64())
 
+  /// - Parameter listings: commands that add symbols after the genesis.
   /// - Parameter end: the time of the last entry, in microseconds since 1970.
   /// - Throws: if a symbol is missing, or its rules reject a generated order.
-  init(genesis: [Command], members: [Member], end: Int64) throws {
+  init(genesis: [Command], listings: [Command], members: [Member], end: Int64) throws {
     guard let configuration = Configuration(voters: members) else {
       preconditionFailure("the demo's members must be a valid configuration")
     }
@@ -36,7 +39,9 @@ struct DemoHistory {
     for (age, step) in Self.spacing {
       ages += stride(from: ages[ages.count - 1] + step, through: age, by: Int(step))
     }
-    let markets = try ["BTCUSDT", "ETHUSDT"].map { try DemoMarket($0, in: genesis) }
+    var names = ["BTCUSDT", "ETHUSDT"].map { (name: $0, every: 1) }
+    for case .addSymbol(let symbol) in listings { names.append((symbol.name, Self.thinning)) }
+    let markets = try names.map { try DemoMarket($0.name, every: $0.every, in: genesis + listings) }
     let fills = markets.map { $0.fills(at: ages, &random) }
     let funds = zip(markets, fills).flatMap { $0.funds(for: $1, of: Self.account) }
     let apiKey = Random.alphanumeric(64)
@@ -54,16 +59,19 @@ struct DemoHistory {
     append(.configuration, configuration.encoded)
     append(genesis, at: start)
     append(
-      [.createAccount(create)] + rates(Commission(standard: .none)) + funds.map { .deposit($0) },
+      listings + [.createAccount(create)] + rates(Commission(standard: .none))
+        + funds.map { .deposit($0) },
       at: start)
     for at in ages.indices.reversed() {
-      let orders = zip(markets, fills).flatMap { $0.orders(for: $1[at], of: Self.account) }
+      let orders = zip(markets, fills).flatMap { market, fills in
+        at % market.every == 0 ? market.orders(for: fills[at / market.every], of: Self.account) : []
+      }
       append(orders, as: KeyID(1), at: end - ages[at] * 1_000_000)
     }
     append(
       funds.map { .withdraw($0) } + rates(.ended) + [.revokeKey(RevokeKey(apiKey: apiKey))], at: end
     )
-    trades = ages.count * markets.count
+    trades = fills.reduce(0) { $0 + $1.count }
     try check()
   }
 
@@ -115,12 +123,15 @@ private struct DemoMarket {
   private static let moveMax = 0.000_09
 
   let id: SymbolID
+  /// The symbol trades at every so many ages.
+  let every: Int
   private let symbol: AddSymbol
   /// Each asset's id and the number of its units in one coin.
   private let base: (id: AssetID, one: Double)
   private let quote: (id: AssetID, one: Double)
 
-  init(_ name: String, in genesis: [Command]) throws {
+  init(_ name: String, every: Int, in genesis: [Command]) throws {
+    self.every = every
     var (symbols, assets): ([AddSymbol], [AddAsset]) = ([], [])
     for case .addSymbol(let symbol) in genesis { symbols.append(symbol) }
     for case .addAsset(let asset) in genesis { assets.append(asset) }
@@ -140,11 +151,14 @@ private struct DemoMarket {
     quote = try asset(symbols[at].quote)
   }
 
-  /// Returns a trade for each age in seconds. The ages ascend, so the walk goes back in time.
+  /// Returns the trades at the ages in seconds. The ages ascend, so the walk goes back in time.
   func fills(at ages: [Int64], _ random: inout Xorshift64) -> [Fill] {
     let filters = symbol.filters
     let quantityMax = filters.maxQuantity > 0 ? Double(filters.maxQuantity) : .infinity
-    var price = Double(MarketMaker.openingPrice(of: symbol.name)) / 100
+    let scale = DemoSymbol.named(symbol.name)
+    var price = Double(scale.openingPrice * scale.tickSize) / 1e8
+    let ages = stride(from: 0, to: ages.count, by: every).map { ages[$0] }
+    let lot = Double(scale.lot) / Double(every)
     return zip(ages, [-1] + ages).map { age, later in
       let seconds = Double(age - later)
       let move = Double.random(in: -1...1, using: &random)
@@ -156,7 +170,7 @@ private struct DemoMarket {
       return Fill(
         age: age, price: Self.units(price * quote.one, step: filters.tickSize),
         quantity: Self.units(
-          min(size * size * size * seconds * base.one, quantityMax), step: filters.stepSize),
+          min(size * size * size * seconds * lot * base.one, quantityMax), step: filters.stepSize),
         taker: move > 0 ? .sell : .buy)
     }
   }

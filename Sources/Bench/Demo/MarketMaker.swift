@@ -12,7 +12,7 @@ import NIOCore
 import Support
 import Wire
 
-/// The quotes of one symbol. Prices are in ticks of 0.01, and amounts in the symbol's lot steps.
+/// The quotes of one symbol. Prices are in the ticks of its `DemoSymbol`, and amounts in the symbol's lot steps.
 struct MarketMaker {
   private struct Quote {
     var id: Int64
@@ -33,6 +33,7 @@ struct MarketMaker {
   private static let newQuotesMax = 8
 
   private let symbol: String
+  private let scale: DemoSymbol
   private let depth: Int
   private var random: Xorshift64
   private var middle: Int64
@@ -49,13 +50,9 @@ struct MarketMaker {
   init(symbol: String, depth: Int) {
     self.symbol = symbol
     self.depth = depth
-    random = Xorshift64(seed: UInt64(wallMilliseconds()) &+ UInt64(symbol.utf8.count))
-    middle = Self.openingPrice(of: symbol)
-  }
-
-  /// Returns the price in ticks at which quoting starts in an empty book.
-  static func openingPrice(of symbol: String) -> Int64 {
-    symbol.hasPrefix("ETH") ? 2_600_00 : 60_000_00
+    scale = DemoSymbol.named(symbol)
+    random = Xorshift64(seed: Random.u64())
+    middle = scale.openingPrice
   }
 
   /// The approximate spacing of quotes in ticks (40 cents for Bitcoin).
@@ -68,7 +65,7 @@ struct MarketMaker {
     guard var sides = quotes ?? loadQuotes(signer, clients) else { return }
     quotes = nil
     if random.below(200) == 0 { drift = Int64(random.below(Int(pace / 2) + 1)) - pace / 4 }
-    middle = max(10_000, middle + drift + Int64(random.below(Int(4 * pace) + 1)) - 2 * pace)
+    middle = max(1_000, middle + drift + Int64(random.below(Int(4 * pace) + 1)) - 2 * pace)
     for side in [Side.buy, .sell] {
       guard trade(&sides[side, default: []], side, signer, clients) else { return }
     }
@@ -166,14 +163,16 @@ struct MarketMaker {
       + Int64(random.below(Int(unit)))
   }
 
-  /// The size of the wall quote: 100 units of the base asset.
-  private var wall: Int64 { (0..<decimals).reduce(100) { all, _ in all * 10 } }
+  /// The size of the wall quote: 100 lots of the base asset.
+  private var wall: Int64 { (0..<decimals).reduce(100 * scale.lot) { all, _ in all * 10 } }
 
   private func text(_ amount: Int64) -> String {
     Decimal.text(amount, scale: decimals, decimals: decimals)
   }
 
-  private func price(_ ticks: Int64) -> String { Decimal.text(ticks, scale: 2, decimals: 2) }
+  private func price(_ ticks: Int64) -> String {
+    Decimal.text(ticks, scale: scale.decimals, decimals: scale.decimals)
+  }
 
   // MARK: Nodes
 
@@ -185,7 +184,8 @@ struct MarketMaker {
     var found: [Side: [Quote]] = [.buy: [], .sell: []]
     for order in orders {
       guard let side = order["side"]?.text.flatMap({ Side(rawValue: $0) }),
-        let id = order["orderId"]?.integer, let price = units(order["price"], scale: 2),
+        let id = order["orderId"]?.integer,
+        let price = units(order["price"], scale: scale.decimals),
         let all = units(order["origQty"], scale: decimals)
       else { continue }
       let done = units(order["executedQty"], scale: decimals) ?? 0

@@ -21,7 +21,9 @@ struct SeedDemoCommand: ParsableCommand {
   @Option(help: "Directory to create, for the data directories node1 to node3. Must not exist.")
   var dir: String
 
-  @Option(help: "Genesis file with BTCUSDT and ETHUSDT. Default: the standard genesis.")
+  @Option(
+    help:
+      "Genesis file with BTCUSDT and ETHUSDT. Default: the standard genesis, and six more symbols.")
   var genesis: String?
 
   func run() throws {
@@ -31,7 +33,8 @@ struct SeedDemoCommand: ParsableCommand {
     let contents = try readGenesis()
     let members = (1...3).map { Member(id: NodeID($0), incarnation: Random.u64()) }
     let history = try DemoHistory(
-      genesis: contents.commands, members: members, end: wallMilliseconds() * 1000)
+      genesis: contents.commands, listings: genesis == nil ? DemoSymbol.listings : [],
+      members: members, end: wallMilliseconds() * 1000)
     let last = history.entries[history.entries.count - 1].id
     try LinuxDisk().makeDirectory(dir)
     for member in members {
