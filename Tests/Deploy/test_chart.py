@@ -24,6 +24,7 @@ EVERYTHING = {
     "image": {"repository": "registry.example:5000/castle", "pullSecrets": ["registry"]},
     "genesis": {"clusterId": "own"}, "extraSecrets": ["more"], "trustedProxies": ["192.0.2.0/28"],
     "settings": {"log-format": "json"}, "nodeSelector": {"pool": "exchange"}, "tolerations": [{"operator": "Exists"}],
+    "branding": {"existingConfigMap": "brand"},
     "priorityClassName": "high", "tls": {"existingSecret": "tls"}, "fix": {"enabled": True},
     "nodes": {"podAnnotations": {"a": "b"}, "serviceAccount": {"annotations": {"role": "nodes"}}},
     "service": {"type": "LoadBalancer", "externalTrafficPolicy": "Local"},

@@ -30,6 +30,10 @@ trustedProxies: []
 # Other settings of exnode, without the leading dashes, such as `log-format: json`. See docs/reference/configuration.md.
 settings: {}
 
+branding:
+  # A ConfigMap with the files of the branding directory. See docs/operating/branding.md.
+  existingConfigMap: ""
+
 # The three voters.
 nodes:
   # Neither value can change after installation. docs/operating/deploy.md explains how to choose the size.

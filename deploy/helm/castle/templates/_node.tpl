@@ -35,6 +35,9 @@
 {{- if .Values.reserves.enabled -}}
   {{- $_ = set $settings "reserves-file" "/var/lib/castle-reserves/reserves.proof" -}}
 {{- end -}}
+{{- if .Values.branding.existingConfigMap -}}
+  {{- $_ = set $settings "branding-dir" "/etc/castle-branding" -}}
+{{- end -}}
 {{- $variables := dict -}}
 {{- range $name, $value := $settings -}}
   {{- $_ = set $variables (print "EXNODE_" ($name | upper | replace "-" "_")) $value -}}
@@ -105,6 +108,9 @@ volumeMounts:
   {{- if .Values.reserves.enabled }}
   - {name: reserves, mountPath: /var/lib/castle-reserves, readOnly: true}
   {{- end }}
+  {{- if .Values.branding.existingConfigMap }}
+  - {name: branding, mountPath: /etc/castle-branding}
+  {{- end }}
 {{- end -}}
 
 {{- define "castle.reservesVolume" -}}
@@ -118,6 +124,10 @@ volumeMounts:
 {{ include "castle.secretsVolume" (list (include "castle.nodeSecrets" .) false) }}
 {{- if .Values.reserves.enabled }}
 {{ include "castle.reservesVolume" . }}
+{{- end }}
+{{- with .Values.branding.existingConfigMap }}
+- name: branding
+  configMap: {name: {{ quote . }}}
 {{- end }}
 {{- end -}}
 

@@ -93,6 +93,9 @@ spec:
             limits: {memory: 256Mi}
           volumeMounts:
             {{- include "castle.mounts" . | nindent 12 }}
+            {{- if .Values.branding.existingConfigMap }}
+            - {name: branding, mountPath: /etc/castle-branding}
+            {{- end }}
             {{- range $number, $_ := $references }}
             - {name: reference-{{ $number }}, mountPath: /etc/castle-references/{{ $number }}}
             {{- end }}
@@ -101,6 +104,10 @@ spec:
         - name: settings
           configMap: {name: {{ $name }}, defaultMode: 0555}
         {{- include "castle.secretsVolume" (list (include "castle.nodeSecrets" .) true) | nindent 8 }}
+        {{- with .Values.branding.existingConfigMap }}
+        - name: branding
+          configMap: {name: {{ quote . }}}
+        {{- end }}
         {{- range $number, $reference := $references }}
         - name: reference-{{ $number }}
           secret: {secretName: {{ quote $reference.secret }}, optional: true}
