@@ -206,7 +206,7 @@ def test_two_operators_invite_a_third_and_approve_ten_withdrawals_in_a_minute(br
     maria.fill(Username="sam")
     maria.dialog.get_by_role("checkbox", name=re.compile("^support")).check()
     maria.confirm("Invite operator")
-    proposal = maria.row("proposals", "Invite a user named sam with the roles support.")
+    proposal = maria.row("proposals", "Invite a user named sam with the role support.")
     expect(proposal).to_contain_text("Waiting for another operator")
     expect(proposal.get_by_role("button", name="Approve")).to_have_count(0)
     review(maria.page, "console-proposal")

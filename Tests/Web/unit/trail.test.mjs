@@ -31,7 +31,7 @@ test('a change names the previous value', () => {
 
 test('typed text cannot pose as more of the sentence', () => {
   const invite = (login) => sentence('person.add', `state=invited login=${login} roles=admin`);
-  assert.equal(invite('jos%c3%a9'), 'Invited a user named josé with the roles admin.');
+  assert.equal(invite('jos%c3%a9'), 'Invited a user named josé with the role admin.');
   for (const login of ['bob%20as%20auditor.', 'bob%c2%a0as%e2%80%ae']) assert.ok(invite(login).includes(login));
   assert.equal(describe('payee.add', 'tag=__proto__').lines[0].value, '__proto__');
 });

@@ -65,7 +65,9 @@ function show({ asset, days, unpriced, ...totals }) {
   /** @param {string} title @param {'volume' | 'fees'} name */
   function amounts(title, name) {
     const bars = days.map((one) => ({ day: one.day, value: units(one[name]), label: money(units(one[name])) }));
-    return chart(title, money(bars.reduce((sum, one) => sum + one.value, 0n)), bars, brief);
+    return chart(title, money(bars.reduce((sum, one) => sum + one.value, 0n)), bars, (value) =>
+      value ? brief(value) : '0',
+    );
   }
   const covered = days.map(({ day, coverage, weakest }) => {
     const value = units(coverage ?? '0');

@@ -35,7 +35,7 @@ function whoDid({ actor, who, action, subject }) {
 function sentenceOf({ action, details }) {
   const { sentence, rest } = describe(action, details, { markets: store.state.markets });
   const title = rest.map(({ label, value }) => `${label}: ${value}`).join(' · ');
-  const short = title.replace(/\b([0-9a-f]{10})[0-9a-f]{22,}\b/g, '$1…');
+  const short = title.replace(/\b([\w-]{14})[\w-]{18,}/g, '$1…');
   return el('span', {}, untrusted(sentence), title && el('small', { title }, untrusted(short)));
 }
 

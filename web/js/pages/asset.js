@@ -36,7 +36,7 @@ export const assetName = (asset) => state.about.assetNames?.[asset] ?? KNOWN[ass
 export function assetIcon(asset) {
   const file = state.about.assetIcons?.[asset];
   if (file) return el('img', { class: 'coin', alt: '', src: new URL(`../../${file}`, import.meta.url) });
-  const disc = el('i', { class: 'coin', 'aria-hidden': 'true', 'data-initial': [...(assetName(asset) || asset)][0] });
+  const disc = el('i', { class: 'coin', 'aria-hidden': 'true', 'data-initial': asset[0] });
   const hue = KNOWN[asset]?.[1] ?? [...asset].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 360, 0);
   disc.style.setProperty('--hue', String(hue));
   return disc;

@@ -165,6 +165,7 @@ export function describe(action, details, { isDone = true, markets = [] } = {}) 
   let sentence = inflected(template, isDone)
     .replace(/\[(.*?\{(\w+)\}.*?)\]/g, (_, part, name) => (own[name] ? part : ''))
     .replace(/\{(\w+)\}/g, (_, name) => (used.add(name), lines.find((one) => one.name === name)?.value ?? '?'));
+  if (!own.roles?.includes(',')) sentence = sentence.replace('with the roles', 'with the role');
   if (own.amount || own.held) used.add('asset');
   if (action === 'allowance.set') used.add('level');
   const changes = lines.filter((one) => one.before !== undefined && !['none', variant].includes(one.name));
