@@ -16,6 +16,7 @@ from castle import Cluster, exchange, until
 from contract_custody import custody, screening_endpoint
 from contract_lines import fields, with_keys
 from mail_server import Mailbox
+from passkey import Passkey
 from people import App, Clock
 from providers import Scripted, flags
 from test_openid import visit
@@ -126,11 +127,17 @@ def funds(r):
     assert ada.raw("GET", "/castle/v1/statement")[0] == 200
     r.record("page", "GET", "statement", None)
     for path in ("custody/addresses", "custody/holdings", "deposits?account={account}", "reports/fees",
-                 "accounts/{account}/statement", "people/{name}"):
+                 "accounts/{account}/statement", "people/{name}", "reports/finance?days=2&asset=USDT",
+                 "customers/{account}/payees", "customers/{account}/trades?symbol=BTCUSDT"):
         r.admin("GET", path, account=login["account"], name="ada@example.com")
     r.page(ada, "DELETE", "keys/{key}", key=key)
     r.page(ada, "DELETE", "payees/{number}", number=payee["number"])
     codes = r.page(ada, "POST", "factor/codes", {"password": PASSWORD, "code": codes.pop()})["recoveryCodes"]
+    options = r.page(ada, "POST", "passkeys/start", {"password": PASSWORD, "code": codes.pop()})
+    passkey = Passkey(origin=f"http://localhost:{r.cluster.client_ports[0]}")
+    number = r.page(ada, "POST", "passkeys", passkey.create(options))["number"]
+    r.page(ada, "GET", "passkeys")
+    r.page(ada, "DELETE", "passkeys/{number}", {"password": PASSWORD, "code": codes.pop()}, number=number)
     r.page(ada, "DELETE", "factor", {"password": PASSWORD, "code": codes.pop()})
     r.admin("POST", "keys/revoke", {"apiKey": buyer.key})
     # Resealing needs a report from every node, and those from before the clocks moved have expired.
@@ -240,7 +247,11 @@ def administration(r):
             ("close", {}), ("erase", {})):
         r.admin("POST", "people/{name}/" + action, body, name="lou@example.com")
     (ann, ann_codes), (ben, ben_codes) = r.operator("ann", "admin"), r.operator("ben", "admin")
-    r.operator("cleo", "support")
+    cleo, cleo_codes = r.operator("cleo", "support")
+    options = r.admin("POST", "passkeys/start", {"password": PASSWORD}, cleo, cleo_codes.pop())
+    number = r.admin("POST", "passkeys", Passkey().create(options), cleo)["number"]
+    r.admin("GET", "passkeys", token=cleo)
+    r.admin("POST", "passkeys/{n}/remove", {"password": PASSWORD}, cleo, cleo_codes.pop(), n=number)
     r.admin("POST", "people/{name}/roles", {"roles": ["support", "auditor"]}, name="cleo")
     for action in ("end-factors", "keep-factors"):
         r.admin("POST", "people/{name}/" + action, name="cleo")
@@ -275,7 +286,7 @@ def user_routes():
         cluster = Cluster(extra=[
             "--mail-url", f"smtp://127.0.0.1:{mailbox.port}", "--mail-from", "venue@castle.example",
             "--request-weight-per-minute", "1000000", "--screening-url", f"http://127.0.0.1:{endpoint.server_port}/"])
-        cluster.extra += flags(provider.issuer, cluster.folder, f"http://127.0.0.1:{cluster.client_ports[0]}")
+        cluster.extra += flags(provider.issuer, cluster.folder, f"http://localhost:{cluster.client_ports[0]}")
         clock = Clock(cluster)
         demo = {"EXNODE_DRILL_DEMO": str(cluster.folder)}
         with cluster.environment(lambda node: clock.variables(node) | demo), cluster:
