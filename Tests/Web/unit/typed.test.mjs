@@ -42,6 +42,9 @@ test('a language with a decimal comma is asked about the other mark', () => {
   assert.deepEqual(read('59.990,5'), { value: '59990.5' });
   assert.deepEqual(read('0.125'), { value: '0.125' });
   assert.deepEqual(read('1.234'), { problem: 'twofold', one: '1234', other: '1.234' });
+  assert.deepEqual(read("12'50"), { value: '12.50' });
+  assert.equal(read('12’500').problem, 'twofold');
+  assert.equal(typed("12'50").problem, 'number', 'in English, an apostrophe only groups thousands');
   assert.deepEqual(read('60,000'), { problem: 'twofold', one: '60000', other: '60' });
 });
 

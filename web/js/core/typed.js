@@ -24,7 +24,7 @@ function simple(raw, unit) {
     .replace(/[٬、]/g, ',')
     .replace(/^[\s\p{Sc}+]+|[\s\p{Sc}]+$/gu, '')
     .replace(/(?<=[\d.,])\s*([A-Za-z]{2,10}|%)$/, (all, name) => (name.toUpperCase() === unit ? '' : all))
-    .replace(/(?<=\d)[\s'’_](?=\d)/g, '');
+    .replace(/(?<=\d)[\s_](?=\d)|(?<=\d)['’](?=\d{3}(?!\d))/g, '');
 }
 
 /**
@@ -34,7 +34,8 @@ function simple(raw, unit) {
  * @returns {Typed} digits with at most one point; empty for an empty text
  */
 export function typed(raw, unit = '', point = POINT) {
-  const text = simple(raw, unit);
+  // Where the mark is a comma, a single apostrophe can be one too, as in the Spanish 12'50.
+  const text = simple(point === ',' ? raw.replace(/^([^.,'’´]*\d)['’´](?=\d[^.,'’´]*$)/, '$1.') : raw, unit);
   if (text === '') return { value: '' };
   const [commas, points] = [text.split(',').length - 1, text.split('.').length - 1];
   let result = text;

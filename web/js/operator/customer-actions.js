@@ -69,7 +69,7 @@ async function book({ account }) {
       { name: 'path', label: w.direction, options: w.directions },
       { name: 'asset', label: w.asset, options: await assetOptions() },
       { name: 'amount', label: desk.review.amount, kind: 'amount', unitFrom: 'asset' },
-      { name: 'id', label: w.reference, kind: 'word', hint: w.referenceHint },
+      { name: 'id', label: w.reference, hint: w.referenceHint },
     ],
     review: 'all',
     effect: ({ path, amount, asset }) => w.bookEffect(path === 'deposits', sum({ amount, asset }), account),

@@ -115,9 +115,13 @@ function invite() {
   confirm({
     title: w.invite,
     text: w.inviteText,
-    fields: [{ name: 'name', label: email, kind: 'word' }, ...verified, MAIL],
+    fields: [{ name: 'name', label: email }, ...verified, MAIL],
     yes: w.invite,
-    change: async (values) => showLink(words.links.invitation, await write('people', { ...values, account: 'new' })),
+    async change(values) {
+      // The API accepts any login name, but a customer's emails need an address.
+      if (!/^[^\s@]+@[^\s@]+$/.test(values.name)) throw new Refused(400, w.noAddress);
+      return showLink(words.links.invitation, await write('people', { ...values, account: 'new' }));
+    },
   });
 }
 

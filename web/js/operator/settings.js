@@ -144,11 +144,12 @@ export function allowances() {
 
 /**
  * A panel that shows a group of settings and edits them.
- * @param {{ title: string, text: string }} texts @param {string} name @param {string} privilege
+ * @param {{ title: string, text: string, effect?: (values: Values) => string }} texts
+ * @param {string} name @param {string} privilege
  * @param {() => Promise<(Spec & { zero?: string })[]>} load `zero` is the meaning of 0
  * @param {(values: Values, changed: Values) => Promise<unknown>} change
  */
-function editable({ title, text }, name, privilege, load, change) {
+function editable({ title, text, effect }, name, privilege, load, change) {
   return card({
     title,
     name,
@@ -156,7 +157,7 @@ function editable({ title, text }, name, privilege, load, change) {
     show: (fields) => [facts(fields.map((one) => [one.label, (!one.value && one.zero) || shown(one, one.value)]))],
     tools: (fields) => [
       needs(
-        action(desk.edit, () => confirm({ title, text, fields, review: 'changes', yes: desk.save, change })),
+        action(desk.edit, () => confirm({ title, text, fields, review: 'changes', effect, yes: desk.save, change })),
         privilege,
       ),
     ],
@@ -165,7 +166,7 @@ function editable({ title, text }, name, privilege, load, change) {
 
 export function rules() {
   const policy = editable(
-    w.policy,
+    { ...w.policy, effect: ({ others, requiresPeople }) => (others && !requiresPeople ? w.policy.bypass : '') },
     'policy',
     'setPolicy',
     async () => filled(w.policy.fields, await read('policy')),

@@ -29,6 +29,7 @@ const customers = {
   searchHint: 'Email, name, account, order id, address or transaction',
   go: 'Search',
   invite: 'Invite customer',
+  noAddress: 'name must be an address such as ada@example.com',
   inviteText: 'A new account is opened. The customer gets a link with which to choose a password.',
   notFound: 'No customer matches. Enter a whole email address, id or address, or a whole word of a name.',
   many: 'More customers may match. Enter the full name or the email address.',
@@ -161,12 +162,12 @@ const customer = {
   noExpiry: 'Never',
   audit: 'Audit records',
   book: 'Book funds',
-  bookText: 'This changes the balance at once, for money that moved outside Castle. It sends no coins.',
+  bookText: 'This changes the balance, for money that moved outside Castle. It sends no coins.',
   direction: 'Booking',
   directions: { deposits: 'Credit a deposit', withdrawals: 'Debit a withdrawal' },
   asset: 'Asset',
   reference: 'Reference',
-  referenceHint: 'Such as the bank’s transfer id. A reference is booked only once.',
+  referenceHint: 'Such as the bank’s transfer id, in ASCII without spaces. A reference is booked only once.',
   bookEffect: /** @param {boolean} isCredit @param {string} amount @param {string} account */ (
     isCredit,
     amount,
@@ -440,6 +441,8 @@ const settings = {
       { name: 'requiresFactor', label: 'Customers need a second factor', kind: 'flag' },
       { name: 'requiresPeople', label: 'Restrict the admin token', kind: 'flag' },
     ]),
+    bypass:
+      'The admin token can still move funds without approval. To prevent that, select “Restrict the admin token”.',
   },
   limits: {
     title: 'Open orders per customer',

@@ -73,7 +73,7 @@ const SENTENCES = {
   'person.roles': 'Set|Set the roles[ of {person}] to {roles}',
   'person.state/state=active': 'Activate|Activated the login[ of {person}]',
   'person.state/state=locked': 'Lock|Locked the login[ of {person}]',
-  'person.state/state=closed': 'Close|Closed the account[ of {person}]',
+  'person.state/state=closed': 'Close|Closed the account[ of {person}], leaving any balances and open orders',
   'person.watch/on=true': 'Start|Started to review every withdrawal[ of {person}]',
   'person.watch/on=false': 'Stop|Stopped reviewing every withdrawal[ of {person}]',
   'policy.set': 'Change|Changed the user policy',
@@ -157,7 +157,12 @@ export function describe(action, details, { isDone = true, markets = [] } = {}) 
   const market = markets.find((one) => one.name === own.symbol);
   const fields = { base: market?.base, quote: market?.quote, ...own };
   const names = [...new Set(pairs.map(([name]) => name.replace(/^old\./, '')))];
-  const lines = names.map((name) => lineOf(action, name, own[name] ?? '', own[`old.${name}`], fields));
+  // These say nothing: the mark that there were no tiers, and rarely used rates that are and were zero.
+  const isNoise = (/** @type {string} */ name) =>
+    name === 'none' ? !own.none : /(Buyer|Seller)$/.test(name) && !Number(own[name]) && !Number(own[`old.${name}`]);
+  const lines = names
+    .filter((name) => !isNoise(name))
+    .map((name) => lineOf(action, name, own[name] ?? '', own[`old.${name}`], fields));
 
   const variant = [...names].reverse().find((name) => `${action}/${name}=${own[name]}` in SENTENCES);
   const template = SENTENCES[variant ? `${action}/${variant}=${own[variant]}` : action] ?? action;

@@ -134,6 +134,13 @@ export function candleChart(library, place, legend) {
     if (range && range.from < 10) void showOlder();
   });
 
+  // A chart that got its candles while it was hidden has not scrolled to the latest one.
+  let width = place.clientWidth;
+  new ResizeObserver(() => {
+    if (!width) requestAnimationFrame(() => drawing.timeScale().resetTimeScale());
+    width ||= place.clientWidth;
+  }).observe(place);
+
   dye();
   store.on(['choices'], dye);
   matchMedia('(prefers-color-scheme: light)').addEventListener('change', dye);
