@@ -230,7 +230,9 @@ struct NodePorts {
   ) -> OperatorAuthenticator? {
     guard settings.adminLogin.isAllowed else { return nil }
     let scheme = settings.tls == nil ? "http" : "https"
+    // Browsers offer passkeys on localhost, but not on its address.
     let own = "\(scheme)://\(settings.sharedListen ?? settings.clientListen)"
+      .replacing("http://127.0.0.1:", with: "http://localhost:")
     var authenticator = OperatorAuthenticator(
       flow, venue: venue, site: settings.publicURL?.origin ?? own)
     authenticator.relyingParty = settings.web.passkeys.operators

@@ -51,6 +51,17 @@ import Testing
     }
   }
 
+  @Test func `a message file for a language that is not offered is reported`() throws {
+    let files = [
+      "branding.conf": "languages = de-AT", "messages-fr.json": "{}", "messages-de.json": "{}",
+      "messages-de-AT.json": "{}",
+    ]
+    #expect(
+      try settings(files).branding.warnings == [
+        "messages-fr.json is ignored; add fr to languages in branding.conf"
+      ])
+  }
+
   @Test func `low contrast is reported with a colour that passes`() throws {
     let warnings = try settings(["branding.conf": "accent = f0b90b\naccent-dark = #123"]).branding
       .warnings

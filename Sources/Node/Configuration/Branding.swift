@@ -77,7 +77,11 @@ struct Branding {
         "\(Self.settingsFile): \(key) \(colour) has a contrast of \(tenths / 10).\(tenths % 10):1 in the "
         + "\(theme) theme, but links need 4.5:1; use \(colour.readable(on: background)) instead"
     }
-    return contrasts + ignoredFiles + messages.warnings + languages.compactMap(messages.gaps)
+    let unused = messages.added.filter { !languages.contains($0) && $0 != Translations.english }
+      .filter { base in !languages.contains { $0.hasPrefix(base + "-") } }
+      .map { "messages-\($0).json is ignored; add \($0) to languages in \(Self.settingsFile)" }
+    return contrasts + ignoredFiles + unused + messages.warnings
+      + languages.compactMap(messages.gaps)
   }
 
   /// The rules that follow tokens.css.

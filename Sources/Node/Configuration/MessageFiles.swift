@@ -16,6 +16,8 @@ struct MessageFiles {
 
   private(set) var byLanguage = builtIn
   private(set) var warnings: [String] = []
+  /// The languages of the operator's files.
+  private(set) var added: [String] = []
 
   /// Returns the messages in the files `messages/LANGUAGE.json`.
   static func all(in files: [String: [UInt8]]) -> [String: Translations.Messages] {
@@ -49,6 +51,7 @@ struct MessageFiles {
       }
     }
     byLanguage[language] = messages
+    added.append(language)
   }
 
   /// Returns a warning if some messages of the language are shown in English.
@@ -90,7 +93,8 @@ struct MessageFiles {
     } catch {
       let line = bytes.prefix(error.offset).count { $0 == UInt8(ascii: "\n") } + 1
       throw SettingError(
-        "the message file \(path) is not valid JSON: line \(line): \(error.reason)")
+        "the message file \(path) is not valid JSON: line \(line): \(error.reason); "
+          + "JSON allows neither comments nor a comma after the last message")
     }
     guard case .object = root else {
       throw SettingError("the message file \(path) must be a JSON object of keys and texts")
