@@ -75,6 +75,7 @@ const customers = {
       label: 'Close account',
       text:
         'The account is closed permanently, and the customer can no longer log in or trade. ' +
+        'Withdrawals that no wallet has claimed are cancelled. ' +
         'Remaining balances stay until an operator pays them out. Open orders stay until they are cancelled.',
       isBad: true,
     },
