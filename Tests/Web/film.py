@@ -15,7 +15,7 @@ import time
 from PIL import Image, ImageDraw
 from playwright.sync_api import Locator, Page, sync_playwright
 
-SIZE = {"width": 1180, "height": 640}
+SIZE = {"width": 1200, "height": 640}
 # Milliseconds between two frames, and how long the last one stays.
 PACE, REST = 250, 2500
 
