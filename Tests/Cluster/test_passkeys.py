@@ -44,15 +44,16 @@ def test_castle_and_the_reference_server_agree(cluster, algorithm):
     assert len(browser.send("GET", "keys")["keys"]) == len(faults)
 
 
-def test_a_response_works_once_although_all_nodes_get_it_at_once(cluster):
-    browser, passkey = enrol(cluster, "race@example.com")
-    for done in range(1, 6):
-        headers, _ = passkey.sign(challenge(browser.copy(), "keys", {}))
-        assert browser.copy().refusal("POST", "keys", {"label": "other"}, headers=headers) == "passkey"
-        with ThreadPoolExecutor() as pool:
-            sent = [pool.submit(browser.copy().refusal, "POST", "keys", {}, node, headers=headers) for node in range(3)]
-        assert [one.result() for one in sent].count(None) == 1
-        assert len(browser.send("GET", "keys")["keys"]) == done
+@pytest.mark.parametrize("attempt", range(5))
+def test_a_response_works_once_although_all_nodes_get_it_at_once(cluster, attempt):
+    # Each attempt has its own customer, because five rejections would end the session.
+    browser, passkey = enrol(cluster, f"race-{attempt}@example.com")
+    headers, _ = passkey.sign(challenge(browser, "keys", {}))
+    assert browser.refusal("POST", "keys", {"label": "other"}, headers=headers) == "passkey"
+    with ThreadPoolExecutor() as pool:
+        sent = [pool.submit(browser.copy().refusal, "POST", "keys", {}, node, headers=headers) for node in range(3)]
+    assert [one.result() for one in sent].count(None) == 1
+    assert len(browser.send("GET", "keys")["keys"]) == 1
 
 
 def test_a_used_response_stays_used_after_a_restart(cluster):
