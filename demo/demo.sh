@@ -523,8 +523,6 @@ done
 rm -f "$folder/people.error"
 [[ -z ${CASTLE_CHAIN:-} ]] || start_chain
 make_market
-make_small_markets >"$folder/small-maker.log" 2>&1 &
-small_maker_pid=$!
 start_wallet
 bear_witness
 if command -v curl >/dev/null && open_signup; then
@@ -537,4 +535,6 @@ pull_plugs &
 plugs_pid=$!
 write_environment
 introduce
+make_small_markets >"$folder/small-maker.log" 2>&1 &
+small_maker_pid=$!
 watch
