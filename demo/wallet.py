@@ -194,7 +194,7 @@ class Wallet:
         try:
             answer = self.desk.ask("custody/deposits", {**report, **seen})
             state = answer["state"]
-            if state == "pending" and answer.get("review") != "held":
+            if state == "pending" and answer["confirmations"] < answer["needed"]:
                 self.confirming.add(txid)
         except Refused as refusal:
             state = "rejected"
