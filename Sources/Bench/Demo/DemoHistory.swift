@@ -123,7 +123,7 @@ private struct DemoMarket {
   private static let moveMax = 0.000_09
 
   let id: SymbolID
-  /// The symbol trades at every so many ages.
+  /// The symbol trades at one in this many of the history's timestamps.
   let every: Int
   private let symbol: AddSymbol
   /// Each asset's id and the number of its units in one coin.

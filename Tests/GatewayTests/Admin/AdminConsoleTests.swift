@@ -1,4 +1,4 @@
-// AdminConsoleTests: what the console reads beyond single records: previous values, notes, privileges and finance.
+// AdminConsoleTests: tests replaced values and notes in the audit log, privileges, trades and the finance report.
 
 import Market
 import Schema

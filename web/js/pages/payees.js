@@ -26,7 +26,7 @@ import { proofOf } from '../views/proof.js';
 export const brief = (address) => (address.length > 20 ? `${address.slice(0, 8)}…${address.slice(-6)}` : address);
 
 /**
- * Returns the milliseconds until an address is usable. A moment is no wait, because the page's clock is an estimate.
+ * Returns the milliseconds until an address is usable. Ignores two seconds, because the page's clock may lag.
  * @param {{ usableFrom: number }} payee
  */
 export const waitFor = ({ usableFrom }) => (usableFrom / 1000 > now() + 2000 ? usableFrom / 1000 - now() : 0);

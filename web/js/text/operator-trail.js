@@ -157,7 +157,7 @@ export function describe(action, details, { isDone = true, markets = [] } = {}) 
   const market = markets.find((one) => one.name === own.symbol);
   const fields = { base: market?.base, quote: market?.quote, ...own };
   const names = [...new Set(pairs.map(([name]) => name.replace(/^old\./, '')))];
-  // These say nothing: the mark that there were no tiers, and rarely used rates that are and were zero.
+  // Omit the flag that no tiers existed before, and buyer and seller fees that stay zero.
   const isNoise = (/** @type {string} */ name) =>
     name === 'none' ? !own.none : /(Buyer|Seller)$/.test(name) && !Number(own[name]) && !Number(own[`old.${name}`]);
   const lines = names
