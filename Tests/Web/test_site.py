@@ -76,6 +76,7 @@ def test_a_visitor_sees_markets_fees_and_links(desk: Desk, venue: Venue) -> None
     expect(page.locator(".ticket-facts")).to_contain_text("0.1 % / 0.1 %")
     for name, url in LINKS.items():
         expect(page.locator("footer").get_by_role("link", name=name)).to_have_attribute("href", url)
+    expect(page.locator("footer a[target]")).to_have_text(list(LINKS))
     page.get_by_role("link", name="Fees").click()
     expect(page.locator(".fees tr", has_text="ETH/USDT")).to_have_text("ETH/USDT0.02 %0.35 %")
     expect(page.locator(".fees tr", has_text=NETWORK)).to_have_text(f"BTC{NETWORK}0.00010.001")

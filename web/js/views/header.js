@@ -109,7 +109,8 @@ export function footer() {
     el('a', { href: '#settings/display' }, t('footer.language')),
   );
   store.on(['markets'], () => {
-    if (element.childElementCount < 3) element.append(...Object.keys(state.about.links).map((name) => pageLink(name)));
+    const names = ['support', 'terms', 'privacy'].filter((name) => state.about.links[name]);
+    if (element.childElementCount < 3) element.append(...names.map((name) => pageLink(name)));
   });
   return element;
 }
