@@ -2,7 +2,7 @@
 //
 // Not here: fields and texts (views/ticket), sending (market/account).
 
-import { ONE, decimalsOf, floor, plain, text, times } from '../core/decimal.js';
+import { ONE, floor, plain, times } from '../core/decimal.js';
 import { amountFault, isWorthy, priceFault } from './rules.js';
 
 /**
@@ -159,9 +159,3 @@ export const sizeOf = ({ amount = 0n, total }, market) => (total ? { total, step
 export function affordable(market, free, price) {
   return price > 0n ? floor((free * ONE) / price, market.step) : 0n;
 }
-
-/**
- * An amount as this market writes it.
- * @param {Market} market @param {bigint} amount
- */
-export const amountText = (market, amount) => text(amount, Math.max(market.amountDecimals, decimalsOf(amount)));
