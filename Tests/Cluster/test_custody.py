@@ -294,6 +294,30 @@ def test_a_withdrawal_that_is_released_before_its_report_is_not_broadcast(venue)
     assert paid(venue.chain)[payment] == 1
 
 
+def test_the_wallet_counts_a_held_deposit_but_not_a_confirming_one(venue, monkeypatch):
+    def surplus():
+        venue.wallet.turn()
+        holdings = venue.cluster.admin("GET", "/admin/v1/custody/holdings")["holdings"]
+        btc = next(one for one in holdings if one["asset"] == "BTC")
+        return Decimal(btc["held"]) - Decimal(btc["owed"]) - Decimal(btc["uncredited"])
+
+    address = venue.address(venue.customer("ida"))
+    before = surplus()
+    with monkeypatch.context() as patch:
+        patch.setattr(venue.chain, "pause", 3600)
+        venue.chain.add(network="BTC", address=address, tag="", asset="BTC", amount="0.33")
+        assert surplus() == before
+    [deposit] = venue.wallet.desk.ask("deposits")["deposits"]
+    venue.post("deposits/hold", id=deposit["id"])
+    time.sleep(venue.wallet.CONFIRMATIONS * BLOCK)
+    venue.wallet.turn()
+    assert [one["id"] for one in venue.wallet.desk.ask("deposits")["deposits"]] == [deposit["id"]]
+    assert surplus() == before
+    venue.post("deposits/release", id=deposit["id"])
+    venue.settle()
+    assert surplus() == before
+
+
 def test_wallets_that_hold_less_than_is_owed_raise_an_alarm(venue):
     def missing():
         return [venue.cluster.metrics(node).get('castle_holdings_missing{asset="BTC"}') for node in range(3)]
