@@ -155,7 +155,9 @@ def test_a_customer_signs_up_in_german_adds_a_passkey_trades_and_withdraws(
     [made] = venue.cluster.admin("GET", f"/admin/v1/withdrawals?account={account}")["withdrawals"]
     assert (made["amount"], made["address"], made["state"]) == ("0.12500000", COLD, "requested")
     mailbox.to(name, "0,125")
-    venue.change("withdrawals/reject", {"id": made["id"]})
+    venue.change("withdrawals/reject", {"id": made["id"], "note": "unusual"})
+    page.get_by_role("link", name="Einstellungen").click()
+    expect(page.locator(".settings")).to_contain_text("Ihre Auszahlung von 0,1251 BTC wurde abgelehnt und erstattet.")
     assert not desk.complaints and not desk.elsewhere, (desk.complaints, desk.elsewhere)
     context.close()
 

@@ -8,9 +8,19 @@ import { marketName } from '../views/lists.js';
 import { deviceName } from './panels.js';
 import { brief } from './payees.js';
 
-/** @param {{ action: string, details: string, program: string }} record */
-export function sentence({ action, details, program }) {
-  const fields = Object.fromEntries(details.split(' ').map((pair) => pair.split(/=(.*)/)));
+/** @typedef {{ action: string, details: string, program: string }} Activity */
+
+/** @param {Activity} record */
+const fieldsOf = ({ details }) => Object.fromEntries(details.split(' ').map((pair) => pair.split(/=(.*)/)));
+
+/** @param {Activity} record @param {Activity[]} all the records of the list */
+export function sentence(record, all) {
+  const { action, program } = record;
+  const isWithdrawal = action.startsWith('withdrawal.');
+  const fields = fieldsOf(record);
+  // Only a withdrawal's request has the amount that the customer entered. Later records omit it or deduct the fee.
+  const request = all.find((one) => one.action === 'withdrawal.request' && fieldsOf(one).id === fields.id);
+  if (isWithdrawal && request) Object.assign(fields, fieldsOf(request));
   const key = `activity.${action}`;
   // A variant is named after the value that distinguishes it, such as `activity.person.state.locked`.
   const variant = ['on', 'state', 'proof', 'until'].map((name) => `${key}.${fields[name]}`).find(has);
@@ -22,6 +32,6 @@ export function sentence({ action, details, program }) {
     network: networkName(fields.network),
     symbol: marketName(fields.symbol),
   });
-  // The records of old releases lack some fields.
-  return /\{\w+\}|undefined/.test(found) ? t('activity.unknown') : found;
+  if (!/\{\w+\}|undefined/.test(found)) return found;
+  return isWithdrawal ? t('activity.withdrawal') : t('activity.unknown');
 }

@@ -34,10 +34,10 @@ export function security(reload) {
       `${one.address} · ${moment(one.used / 1000)}`,
       !one.isThis && logOut(t('header.logOut'), `sessions/${one.number}`),
     );
-  /** @param {Entry} one */
-  const activityLine = (one) =>
+  /** @param {Entry} one @param {Entry[]} all */
+  const activityLine = (one, all) =>
     line(
-      sentence(one),
+      sentence(one, all),
       [moment(one.time / 1000), one.byOther ? t('security.byExchange') : one.address].filter(Boolean).join(' · '),
     );
 
@@ -54,7 +54,7 @@ export function security(reload) {
       login.set(me);
       second.set(me, passkeys);
       rows(devices, sessions, key, deviceLine);
-      rows(activity, records, key, activityLine);
+      rows(activity, records, key, (one) => activityLine(one, records));
     },
   };
 }
