@@ -54,9 +54,9 @@ export const isPaymentURI = (raw) => ASSETS.has(/^(\w+):/.exec(compact(raw))?.[1
 
 /** @param {string} raw @returns {Payment | undefined} */
 export function payment(raw) {
-  // A chain id other than Ethereum's, or a token transfer, does not match.
+  // A chain id other than Ethereum's, or a token transfer, does not match. A Bech32 prefix may have a hyphen.
   const [, scheme = '', target, query] =
-    /^(\w+):(?:\/\/)?(?:pay-)?([a-z\d]+)(?:@1)?\/?(?:\?(.*))?$/i.exec(compact(raw)) ?? [];
+    /^(\w+):(?:\/\/)?(?:pay-)?((?:[a-z]+-[a-z]+1)?[a-z\d]+)(?:@1)?\/?(?:\?(.*))?$/i.exec(compact(raw)) ?? [];
   const asset = ASSETS.get(scheme.toLowerCase());
   const pairs = [...new URLSearchParams(query)].map(([name, value]) => [name.toLowerCase(), value]);
   const values = Object.fromEntries(pairs);
