@@ -148,10 +148,12 @@ def test_two_operators_run_the_venue_while_a_node_dies(browser: Browser, cluster
     for text in (COLD, "First withdrawal", f"Credited 3 BTC to {account} manually.", "Never"):
         expect(jonas.dialog).to_contain_text(text)
     jonas.confirm("Approve", code=True)
+    expect(jonas.page.locator(".toast")).to_have_text("Approved the withdrawal of 0.5 BTC.")
     assert [one["state"] for one in admin(f"withdrawals?account={account}")["withdrawals"]] == ["approved"]
 
     maria.search(f" {COLD.upper()}\n")
     maria.row("customers", "Address").get_by_role("link", name=account).click()
+    expect(maria.row("sent", COLD)).to_contain_text("0.5 BTC")
     maria.press("Show personal data", maria.page)
     maria.confirm("Show personal data")
     expect(maria.page.locator(".customer")).to_contain_text("<b>Ada</b> \\u202eLovelace")

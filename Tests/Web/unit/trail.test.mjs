@@ -29,6 +29,11 @@ test('a change names the previous value', () => {
   assert.equal(sentence('person.level', 'level=2 old.level=1'), 'Set the verification level to 2 (was 1).');
 });
 
+test('a link is named by its purpose', () => {
+  assert.equal(sentence('person.link', 'for=password'), 'Issued a password link.');
+  assert.equal(sentence('person.link', 'for=invitation'), 'Issued an invitation link.');
+});
+
 test('typed text cannot pose as more of the sentence', () => {
   const invite = (login) => sentence('person.add', `state=invited login=${login} roles=admin`);
   assert.equal(invite('jos%c3%a9'), 'Invited a user named josé with the role admin.');

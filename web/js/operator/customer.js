@@ -16,6 +16,7 @@ import { openOrders, orderHistory, trades } from './orders.js';
 import { action, badge, brief, customer, facts, number, sum, untrusted, when, whole } from './parts.js';
 import { standing } from './tiers.js';
 import { records } from './trail.js';
+import { gross } from './withdrawals.js';
 
 const w = desk.customer;
 const ROWS = 10;
@@ -60,7 +61,7 @@ function fundsHistory(name) {
     load: load('withdrawals'),
     cells: (one) => [
       when(one.requestedAt),
-      sum(one),
+      gross(one),
       one.network || words.none,
       whole(one.address),
       brief(one.txId || words.none),

@@ -35,7 +35,7 @@ function cellsOf(order) {
     units(order.stopPrice ?? '0') ? number(order.stopPrice) : words.none,
     units(order.price) ? number(order.price) : words.none,
     number(order.origQty),
-    `${amount ? (filled * 100n) / amount : 0} %`,
+    `${amount && filled ? (filled * 100n) / amount || '< 1' : 0} %`,
     filled ? text(over(units(order.cummulativeQuoteQty), filled)) : words.none,
   ];
 }

@@ -37,7 +37,7 @@ const causesOf = (one) => [
  * Returns the amount that leaves the account, as the customer entered it.
  * @param {Withdrawal} one
  */
-const gross = ({ amount, fee, asset }) => sum({ amount: plain(units(amount) + units(fee)), asset });
+export const gross = ({ amount, fee, asset }) => sum({ amount: plain(units(amount) + units(fee)), asset });
 
 /** @param {Withdrawal} one */
 const approvals = ({ agreed, needed, approvers = [] }) =>
@@ -137,6 +137,7 @@ async function review(one) {
     ),
     async change() {
       const result = await write('withdrawals/approve', { id: one.id });
+      if (result.state === 'approved') return { told: r.done(gross(one)) };
       return result.state === 'requested' ? { told: r.recorded(result.agreed, result.needed) } : result;
     },
   });

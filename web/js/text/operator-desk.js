@@ -163,7 +163,7 @@ const customer = {
   noExpiry: 'Never',
   audit: 'Audit records',
   book: 'Book funds',
-  bookText: 'This changes the balance, for money that moved outside Castle. It sends no coins.',
+  bookText: 'This changes the balance, for money that moved outside the exchange. It sends no coins.',
   direction: 'Booking',
   directions: { deposits: 'Credit a deposit', withdrawals: 'Debit a withdrawal' },
   asset: 'Asset',
@@ -207,6 +207,7 @@ const review = {
   firstText: 'Your approval is recorded. The withdrawal is paid only after another operator also approves it.',
   recorded: /** @param {number} count @param {number} needed */ (count, needed) =>
     `Approval recorded: ${count} of ${needed}. Another operator must also approve.`,
+  done: /** @param {string} amount */ (amount) => `Approved the withdrawal of ${amount}.`,
   customer: 'Customer',
   amount: 'Amount',
   fee: 'Fee',
@@ -287,7 +288,7 @@ const deposits = {
   unlisted: 'Assign an unlisted deposit',
   unlistedText:
     'Use this for a deposit to a shared address that is not in the list. ' +
-    'Copy its details from your wallet, because Castle can check them only against a recent report.',
+    'Copy its details from your wallet, because the exchange can check them only against a recent report.',
   assignEffect: /** @param {string} account */ (account) =>
     `The amount is credited to ${account}. This transaction output cannot be assigned again.`,
   assignYes: 'Credit customer',

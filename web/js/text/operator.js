@@ -314,7 +314,7 @@ export const words = {
     invitation: 'Invitation link',
     password: 'Password link',
     text: 'The link lets its holder choose a password. The audit log records that you issued it.',
-    mail: 'Send it by email instead of showing it',
+    mail: 'Email the link instead of showing it',
     issue: 'Issue link',
     mailed: 'The link was sent by email.',
     /** @param {string} name @param {string} from empty if the link works at once @param {string} until */
