@@ -65,7 +65,7 @@ def test_a_withdrawal_tells_what_arrives_and_takes_a_code(wallet: Page, owner: O
     expect(panel.get_by_label("Send to")).to_contain_text("cold")
     panel.get_by_label("Amount").fill("4")
     panel.get_by_role("button", name="Continue").click()
-    expect(panel).to_contain_text("Your remaining daily limit is 3.")
+    expect(panel).to_contain_text("Your remaining daily limit is 3 BTC.")
     panel.get_by_label("Amount").fill(" 0,5 BTC ")
     panel.get_by_role("button", name="Continue").click()
     dialog = wallet.get_by_role("dialog")
@@ -125,6 +125,7 @@ def test_a_deposit_is_seen_and_credited(wallet: Page, owner: Owner, venue: Venue
         venue.change("custody/deposits", {**found, "confirmations": confirmations})
         expect(line(wallet, "+0.125 BTC")).to_contain_text(said)
     until(30, "the balance stays", lambda: float(held.inner_text().replace(",", "")) == before + 0.125 or None)
+    expect(wallet.locator(".allocation li")).to_have_text("BTC 100.0 %")
 
 
 def test_an_address_is_entered_and_its_name_stays_text(wallet: Page, owner: Owner) -> None:

@@ -12,12 +12,14 @@ export function allocation() {
   const bar = el('div', { class: 'allocation-bar', 'aria-hidden': 'true' });
   const legend = el('ul', { 'aria-label': t('wallet.allocation') });
   const element = el('div', { class: 'allocation', hidden: true }, bar, legend);
+  // The rows outlive a call of `paint`, and must divide by the current total.
+  let total = 0n;
 
   /** @param {{ asset: string, value: bigint | undefined }[]} holdings the most valuable first */
   function paint(holdings) {
     const parts = holdings.flatMap(({ asset, value }) => (value ? [{ asset, value }] : []));
     const sum = (/** @type {typeof parts} */ some) => some.reduce((all, one) => all + one.value, 0n);
-    const total = sum(parts);
+    total = sum(parts);
     if (parts.length > PARTS) parts.push({ asset: t('wallet.rest'), value: sum(parts.splice(PARTS - 1)) });
     element.hidden = !total;
     /** @typedef {typeof parts[0]} Part */

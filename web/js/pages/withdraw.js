@@ -152,7 +152,7 @@ export function withdraw() {
     const found = reckon(terms, value, free(coin));
     if (found.fault || value === undefined) {
       if (value === undefined) amount.explain();
-      else amount.fault(t(`withdrawInvalid.${found.fault ?? 'missing'}`, { value: text(found.value) }));
+      else amount.fault(t(`withdrawInvalid.${found.fault ?? 'missing'}`, { value: `${text(found.value)} ${coin}` }));
       return amount.input.focus();
     }
     confirm(to, value, found.arrives);
