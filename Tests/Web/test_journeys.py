@@ -125,6 +125,11 @@ def test_a_customer_signs_up_in_german_adds_a_passkey_trades_and_withdraws(
     press("Anmelden")
     expect(page.locator(".header-account")).to_have_text("Abmelden")
 
+    page.get_by_role("link", name="Märkte").click()
+    page.keyboard.press("Tab")
+    page.get_by_role("link", name="BTC/USDT").press("Enter")
+    expect(page.get_by_role("button", name="Zum Orderformular springen")).to_be_focused()
+
     desk.open()
     expect(page.locator(".ticket-facts")).to_contain_text("50.000,00")
     page.keyboard.press("Tab")

@@ -120,7 +120,10 @@ async function turn() {
     }
   }
   if (page !== wanted()) return;
+  const isChosenByKeyboard = page === 'trade' && trade.hidden && main.querySelector(':focus-visible');
   trade.hidden = skip.hidden = page !== 'trade';
+  // The focus would otherwise stay in the hidden page, which comes after the order form.
+  if (isChosenByKeyboard) skip.focus();
   for (const [name, view] of opened) view.element.hidden = name !== page;
   opened.get(page)?.show();
 }
