@@ -52,6 +52,7 @@ def test_every_kind_of_order_is_placed(desk: Desk, venue: Venue) -> None:
             desk.field(name, value)
         desk.page.locator(".ticket-go").click()
     desk.placed(8)
+    desk.told("Sell 0.05 BTC/USDT · Trail 1.5 %")
     types = sorted(order["type"] for order in customer.get("/api/v3/openOrders"))
     assert types == ["LIMIT", "LIMIT_MAKER", "STOP_LOSS", "STOP_LOSS", "STOP_LOSS_LIMIT", "STOP_LOSS_LIMIT",
                      "TAKE_PROFIT", "TAKE_PROFIT_LIMIT"]
@@ -154,6 +155,9 @@ def test_an_open_page_shows_a_halt_and_its_end(desk: Desk, venue: Venue) -> None
         expect(desk.page.locator(".header-link")).to_have_text("Halted")
         expect(button).to_have_text("Trading halted")
         assert button.is_disabled() and "buying" not in button.get_attribute("class")
+        for page, status in (("Wallet", "Live"), ("Trade", "Halted")):
+            desk.page.get_by_role("link", name=page, exact=True).click()
+            expect(desk.page.locator(".header-link")).to_have_text(status)
     finally:
         venue.change("symbols/BTCUSDT/status", {"status": "TRADING"})
     expect(button).to_have_text("Buy BTC")

@@ -119,8 +119,12 @@ export function factors(onchange) {
       fields: [code],
       yes: t('security.enable'),
       async send() {
-        const { recoveryCodes } = await call('POST', 'factor/confirm', { setup, code: code.input.value.trim() });
-        void showCodes(recoveryCodes).then(onchange);
+        const made = await call('POST', 'factor/confirm', { setup, code: code.input.value.trim() }).catch((error) => {
+          // The API's message also blames the name and the password.
+          if (error.code !== 'wrong') throw error;
+        });
+        if (!made) return (code.fault(t('security.wrongCode')), false);
+        void showCodes(made.recoveryCodes).then(onchange);
       },
       place: () => code,
     });

@@ -35,11 +35,11 @@ export function security(reload) {
       !one.isThis && logOut(t('header.logOut'), `sessions/${one.number}`),
     );
   /** @param {Entry} one @param {Entry[]} all */
-  const activityLine = (one, all) =>
-    line(
-      sentence(one, all),
-      [moment(one.time / 1000), one.byOther ? t('security.byExchange') : one.address].filter(Boolean).join(' · '),
-    );
+  function activityLine(one, all) {
+    // A record with a cause is an automatic safeguard, such as the removal of an address after a lock.
+    const by = one.byOther || / cause=/.test(one.details) ? t('security.byExchange') : one.address;
+    return line(sentence(one, all), [moment(one.time / 1000), by].filter(Boolean).join(' · '));
+  }
 
   return {
     element,

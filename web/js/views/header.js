@@ -67,17 +67,19 @@ export function header({ pages, onaccount }) {
     signUp,
   );
 
-  store.on(['link', 'account', 'market', 'markets', 'venue'], () => {
+  let isTradePage = false;
+  function paint() {
     signUp.hidden = !canSignUp();
     say(name, state.about.name);
     if (state.about.hasLogo && home.querySelector('svg')) {
       home.firstChild?.replaceWith(el('img', { src: LOGO, alt: '', height: 24 }));
     }
-    const isHalted = state.link === 'live' && state.market?.isOpen === false;
+    const isHalted = isTradePage && state.link === 'live' && state.market?.isOpen === false;
     mood(dot, { 'header-live': state.link === 'live' && !isHalted, 'header-gone': state.link === 'lost' });
     say(link, isHalted ? t('market.halted') : t(`connection.${state.link}`));
     say(account, state.session ? t('header.logOut') : t('header.logIn'));
-  });
+  }
+  store.on(['link', 'account', 'market', 'markets', 'venue'], paint);
   store.on(['choices'], () => {
     const { theme: wanted, colours } = state.choices;
     for (const [key, value] of Object.entries({ theme: wanted, colours })) {
@@ -90,6 +92,8 @@ export function header({ pages, onaccount }) {
     element,
     /** @param {string} page */
     show(page) {
+      isTradePage = page === 'trade';
+      paint();
       for (const one of links) {
         if (one.dataset.page === page) one.setAttribute('aria-current', 'page');
         else one.removeAttribute('aria-current');

@@ -2,7 +2,7 @@
 // press, and push nothing aside.
 // Not here: faults of a field, which stand beside it (views/field).
 
-import { ONE, text } from '../core/decimal.js';
+import { ONE, local, text } from '../core/decimal.js';
 import { el, rows } from '../core/dom.js';
 import { onFill } from '../market/account.js';
 import { average, partText } from '../market/orders.js';
@@ -133,7 +133,8 @@ export function clearResult() {
 
 /**
  * Reports an order that the exchange accepted. Its fills have their own notes.
- * @param {string} title @param {{ side: 'BUY' | 'SELL', amount: bigint, price: bigint, stop: bigint }} order
+ * @param {string} title
+ * @param {{ side: 'BUY' | 'SELL', amount: bigint, price: bigint, stop: bigint, trail: number }} order
  * @param {Market} market @param {any} response has no status for stop orders and lists
  */
 export function tellAccepted(title, order, market, response) {
@@ -142,7 +143,8 @@ export function tellAccepted(title, order, market, response) {
     return note('bad', t(`status.${status}`), status === 'EXPIRED' ? t('order.expired') : '');
   }
   if (status === 'FILLED' || status?.startsWith('EXPIRED')) return clearResult();
-  note('good', title, orderText(order, market.symbol));
+  const trail = order.trail ? ` · ${t('order.trail', { percent: local(String(order.trail / 100)) })}` : '';
+  note('good', title, orderText(order, market.symbol) + trail);
 }
 
 /**
