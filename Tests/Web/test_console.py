@@ -367,6 +367,14 @@ def test_settings_change_only_what_was_edited(console: Console, cluster: Cluster
     cluster.admin("POST", "/admin/v1/policy", {"newAddressHours": 0})
 
 
+def test_a_limit_of_zero_reads_as_no_limit(console: Console) -> None:
+    console.go("Settings")
+    console.press("Edit", console.row("networks", "BTC"))
+    console.fill(Maximum_withdrawal="3")
+    console.press("Review")
+    expect(console.dialog).to_contain_text("No limit → 3 BTC")
+
+
 def test_every_view_fits_and_is_accessible(browser: Browser, cluster: Cluster) -> None:
     grace = sign_up(cluster, "grace@example.com")
     sign_up(cluster, "waiting@example.org")

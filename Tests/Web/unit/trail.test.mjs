@@ -29,6 +29,13 @@ test('a change names the previous value', () => {
   assert.equal(sentence('person.level', 'level=2 old.level=1'), 'Set the verification level to 2 (was 1).');
 });
 
+test('the fees of account 0 are those of all customers', () => {
+  for (const account of ['0', 'all']) {
+    const details = `symbol=BTCUSDT account=${account}`;
+    assert.equal(sentence('symbol.commission', details), 'Set the fees on BTCUSDT for all customers.');
+  }
+});
+
 test('a link is named by its purpose', () => {
   assert.equal(sentence('person.link', 'for=password'), 'Issued a password link.');
   assert.equal(sentence('person.link', 'for=invitation'), 'Issued an invitation link.');

@@ -12,8 +12,9 @@ import { editable, parse, percent } from './values.js';
 
 /**
  * @typedef {{ name: string, label: string, kind?: import('./values.js').Kind, value?: any, unit?: string,
- *   unitFrom?: string, hint?: string, options?: Record<string, string>, isOptional?: boolean }} Spec
- * `name` is that of the API's field. `unitFrom` names the field in which the amount's asset is chosen.
+ *   unitFrom?: string, hint?: string, options?: Record<string, string>, isOptional?: boolean, zero?: string }} Spec
+ * `name` is that of the API's field. `unitFrom` names the field in which the amount's asset is chosen. `zero` is
+ * the meaning of 0.
  * @typedef {Record<string, any>} Values
  */
 
@@ -62,9 +63,10 @@ function control(spec) {
  * Returns a value as an operator reads it.
  * @param {Spec} spec @param {any} value
  */
-export function shown({ kind, unit, options }, value) {
+export function shown({ kind, unit, options, zero }, value) {
   if (kind === 'flag') return value ? words.people.yes : words.people.no;
   if ((value ?? '') === '') return words.none;
+  if (zero && !Number(value)) return zero;
   if (kind === 'percent') return percent(value);
   if (kind === 'time') return value.replace('T', ' ');
   const isNumber = kind === 'amount' || kind === 'integer';

@@ -72,6 +72,7 @@ function editFilters(market) {
     kind: unit ? 'amount' : 'integer',
     unit,
     value: market[name],
+    zero: /max/i.test(name) ? desk.noLimit : undefined,
   });
   const { base, quote } = market;
   confirm({
@@ -223,7 +224,7 @@ function limitAsset({ name, orderMax }) {
   confirm({
     title: `${w.limit}: ${name}`,
     text: w.limitText,
-    fields: [{ name: 'orderMax', label: w.orderMax, kind: 'amount', unit: name, value: orderMax }],
+    fields: [{ name: 'orderMax', label: w.orderMax, kind: 'amount', unit: name, value: orderMax, zero: desk.noLimit }],
     review: 'changes',
     yes: desk.save,
     change: (values) => write(`assets/${name}/limit`, values),

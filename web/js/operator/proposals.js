@@ -63,7 +63,7 @@ export function proposals() {
     key: (/** @type {Proposal} */ one) => String(one.number),
     items: () => state.proposals,
     make() {
-      const cells = texts(4);
+      const cells = texts(5);
       /** @type {Proposal} */
       let shown;
       const waiting = el('span', { class: 'soft' }, w.own);
@@ -76,7 +76,8 @@ export function proposals() {
         update(one) {
           shown = one;
           const agreed = one.agreed.map(nameOf).join(', ') || words.none;
-          [when(one.ends), nameOf(one.person), summary(one), agreed].forEach((value, at) => say(cells[at], value));
+          const values = [String(one.number), when(one.ends), nameOf(one.person), summary(one), agreed];
+          values.forEach((value, at) => say(cells[at], value));
           waiting.hidden = ![one.person, ...one.agreed].includes(state.person ?? 0);
           agree.hidden = !can('decide') || !waiting.hidden;
           refuse.hidden = !can('decide');

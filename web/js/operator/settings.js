@@ -146,7 +146,7 @@ export function allowances() {
  * A panel that shows a group of settings and edits them.
  * @param {{ title: string, text: string, effect?: (values: Values) => string }} texts
  * @param {string} name @param {string} privilege
- * @param {() => Promise<(Spec & { zero?: string })[]>} load `zero` is the meaning of 0
+ * @param {() => Promise<Spec[]>} load
  * @param {(values: Values, changed: Values) => Promise<unknown>} change
  */
 function editable({ title, text, effect }, name, privilege, load, change) {
@@ -154,7 +154,7 @@ function editable({ title, text, effect }, name, privilege, load, change) {
     title,
     name,
     load,
-    show: (fields) => [facts(fields.map((one) => [one.label, (!one.value && one.zero) || shown(one, one.value)]))],
+    show: (fields) => [facts(fields.map((one) => [one.label, shown(one, one.value)]))],
     tools: (fields) => [
       needs(
         action(desk.edit, () => confirm({ title, text, fields, review: 'changes', effect, yes: desk.save, change })),

@@ -1,7 +1,7 @@
 // operator-desk: the words of the console's pages for customers, reviews, markets, finance, settings and audit.
 // Not here: the console's frame and overview (operator).
 
-import { many } from './operator.js';
+import { AFTER_APPROVAL, many } from './operator.js';
 
 /**
  * @typedef {{ name: string, label: string, hint?: string, isOptional?: boolean, options?: Record<string, string>,
@@ -99,8 +99,9 @@ const customers = {
       path: 'end-factors',
       label: 'Reset 2FA',
       text:
-        'The app and all passkeys are removed in 24 hours, unless the customer logs in with one first. ' +
-        'Withdrawals are blocked for four days.',
+        'The app and all passkeys are removed in 24 hours, unless the customer first logs in with one or changes ' +
+        'them. Withdrawals are blocked for four days. Recently added withdrawal addresses are removed, unsent ' +
+        'withdrawals to them are cancelled, and API keys that can withdraw are revoked.',
       isBad: true,
     },
     keepFactor: {
@@ -112,7 +113,7 @@ const customers = {
     liftHold: {
       path: 'lift-hold',
       label: 'Lift hold',
-      text: 'The customer can withdraw again immediately. The hold protects an account after its credentials change.',
+      text: 'The customer can withdraw again. The hold protects an account after its credentials change.',
       isBad: true,
     },
   },
@@ -280,7 +281,7 @@ const deposits = {
   confirmed: 'Confirmed',
   unconfirmed: 'Unconfirmed',
   assign: 'Assign',
-  assignText: 'The customer is credited immediately. First ask them for proof that they sent this deposit.',
+  assignText: 'This credits the customer. First ask them for proof that they sent this deposit.',
   unconfirmedText: 'It was not confirmed when it was last reported, so check it in your wallet.',
   ownerHint: 'Account name, email address or deposit tag.',
   dismiss: 'Dismiss',
@@ -402,6 +403,7 @@ const finance = {
 };
 
 const KEEPS = '0 keeps them.';
+const LIMIT = { kind: 'amount', zero: 'No limit' };
 
 const settings = {
   addNetwork: 'Add network',
@@ -412,13 +414,13 @@ const settings = {
     { name: 'fee', label: 'Withdrawal fee', kind: 'amount' },
     { name: 'step', label: 'Withdrawal step', kind: 'amount' },
     { name: 'min', label: 'Minimum withdrawal', kind: 'amount' },
-    { name: 'max', label: 'Maximum withdrawal', kind: 'amount', hint: '0 means no limit.' },
+    { name: 'max', label: 'Maximum withdrawal', ...LIMIT, hint: '0 means no limit.' },
     { name: 'aloneMax', label: 'Auto-approval limit', kind: 'amount', hint: 'Per customer in 24 hours.' },
     { name: 'oneMax', label: 'Single-approver limit', kind: 'amount', hint: 'Above it, two operators approve.' },
     { name: 'depositMin', label: 'Minimum deposit', kind: 'amount' },
     { name: 'confirmations', label: 'Confirmations', kind: 'integer' },
-    { name: 'creditMax', label: 'Automatic credit limit', kind: 'amount', hint: 'In 24 hours. 0 means no limit.' },
-    { name: 'networkFeeMax', label: 'Network fee limit', kind: 'amount', hint: 'In 24 hours. 0 means no limit.' },
+    { name: 'creditMax', label: 'Automatic credit limit', ...LIMIT, hint: 'In 24 hours. 0 means no limit.' },
+    { name: 'networkFeeMax', label: 'Network fee limit', ...LIMIT, hint: 'In 24 hours. 0 means no limit.' },
     { name: 'addressFormat', label: 'Address format', kind: 'word', isOptional: true, hint: 'Such as segwit:bc.' },
     { name: 'addressPattern', label: 'Address pattern', isOptional: true, hint: 'A regular expression.' },
     { name: 'tagPattern', label: 'Tag pattern', isOptional: true, hint: 'A regular expression.' },
@@ -432,7 +434,7 @@ const settings = {
   level: /** @param {number} level */ (level) => `Level ${level}`,
   policy: {
     title: 'Policy',
-    text: 'The policy applies to all users immediately. Data past a retention period is deleted permanently.',
+    text: `Data past a retention period is deleted permanently. ${AFTER_APPROVAL}`,
     fields: /** @type {Setting[]} */ ([
       { name: 'signUp', label: 'Sign-up', options: { off: 'By invitation', approval: 'With approval', open: 'Open' } },
       { name: 'others', label: 'Approvals by other operators', kind: 'integer', options: { 0: '0', 1: '1', 2: '2' } },

@@ -138,6 +138,7 @@ const FIELDS = {
   proof: ['Verified by', oneOf({ code: 'authenticator code', recovery: 'recovery code' })],
   cause: ['Cause', (value) => spaced(value)],
   payee: ['Saved address'],
+  ranges: ['IP ranges', unlessZero(String, 'any address')],
 };
 
 /** @param {string} name such as "needsTag" */

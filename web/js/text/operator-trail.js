@@ -58,8 +58,8 @@ const SENTENCES = {
   'person.erase': 'Erase|Erased the personal data[ of {person}]',
   'person.factor/on=true': 'Set|Set up an authenticator app',
   'person.factor/on=false': 'Remove|Removed the authenticator app',
-  'person.factorEnds/on=true': 'Reset|Reset the second factors[ of {person}]',
-  'person.factorEnds/on=false': 'Cancel|Cancelled the reset of the second factors[ of {person}]',
+  'person.factorEnds/on=true': 'Schedule|Scheduled the removal of the second factors[ of {person}] in 24 hours',
+  'person.factorEnds/on=false': 'Cancel|Cancelled the removal of the second factors[ of {person}]',
   'person.factorSetup': 'Start|Started to set up a second factor',
   'person.hold': 'Set|Set the withdrawal hold[ of {person}]',
   'person.hold/until=0': 'Lift|Lifted the withdrawal hold[ of {person}]',
@@ -97,7 +97,6 @@ const SENTENCES = {
   'snapshot.copy': 'Download|Downloaded a snapshot',
   'symbol.add': 'List|Listed the market {symbol}',
   'symbol.commission': 'Set|Set the fees on {symbol} for {account}',
-  'symbol.commission/account=all': 'Set|Set the fees on {symbol} for all customers',
   'symbol.commission/none=true': 'Reset|Reset the fees on {symbol} for {account} to the default rates',
   'symbol.discount': 'Set|Set the fee discount on {symbol}',
   'symbol.filters': 'Set|Set the filters of {symbol}',
@@ -183,7 +182,9 @@ export function describe(action, details, { isDone = true, markets = [] } = {}) 
   // Beside the values that change, the unchanged ones would only distract. A new shared address can be the only
   // replaced value of a new network.
   const isBrief = others.some((one) => one.name !== 'sharedAddress');
-  return { sentence, lines, rest: isBrief ? [] : lines.filter((one) => !used.has(one.name) && !others.includes(one)) };
+  const rest = isBrief ? [] : lines.filter((one) => !used.has(one.name) && !others.includes(one));
+  // The sentence says what `on` means.
+  return { sentence, lines: lines.filter((one) => one.name !== 'on' || variant !== 'on'), rest };
 }
 
 /**
@@ -191,8 +192,12 @@ export function describe(action, details, { isDone = true, markets = [] } = {}) 
  * @param {import('./operator-fields.js').Fields} fields @returns {Line}
  */
 function lineOf(action, name, value, before, fields) {
+  let label = labelOf(name);
   // The policy has a `factor` too.
-  const label = action === 'settings.discount' && name === 'factor' ? 'Share of the fee paid' : labelOf(name);
-  const shown = (/** @type {string} */ one) => valueOf(name, one, fields);
+  if (action === 'settings.discount' && name === 'factor') label = 'Share of the fee paid';
+  if (action.startsWith('deposit.') && name === 'reason') label = 'Held because';
+  // A proposal writes `all`, and its audit record 0.
+  const isEveryone = action === 'symbol.commission' && name === 'account' && ['all', '0'].includes(value);
+  const shown = (/** @type {string} */ one) => (isEveryone ? 'all customers' : valueOf(name, one, fields));
   return { name, label, value: shown(value), before: before === undefined ? undefined : shown(before) };
 }

@@ -3,6 +3,8 @@
 
 import { span } from '../core/time.js';
 
+export const AFTER_APPROVAL = 'With two-person approval, nothing changes until another operator approves.';
+
 /** @param {(number | string)[]} names @param {string} [word] */
 const list = (names, word = 'and') =>
   names.length < 2 ? String(names[0] ?? '') : `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`;
@@ -293,12 +295,12 @@ export const words = {
     close: 'Close',
     ask: /** @param {boolean} isOpen @param {string} way @param {string} name */ (isOpen, way, name) =>
       `${isOpen ? 'Close' : 'Open'} ${way.toLowerCase()}: ${name}`,
-    closeText: 'New requests are rejected immediately. Those in progress continue.',
-    openText: 'This takes effect for customers immediately.',
+    closeText: `New requests are rejected. Those in progress continue. ${AFTER_APPROVAL}`,
+    openText: `Customers can then make new requests. ${AFTER_APPROVAL}`,
   },
   proposals: {
     title: 'Proposals awaiting approval',
-    columns: ['Expires', 'Proposed by', 'Action*', 'Approved by'],
+    columns: ['Proposal', 'Expires', 'Proposed by', 'Action*', 'Approved by'],
     none: 'No pending proposals.',
     agree: 'Approve',
     refuse: 'Reject',
