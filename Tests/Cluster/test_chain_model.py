@@ -32,7 +32,7 @@ class Model:
     def __init__(self, custody, seed, folder):
         self.custody, self.node, self.connector = custody, custody.node, custody.connector
         self.random, self.folder = random.Random(seed), folder
-        self.count, self.recent, self.requested = 0, [], {}
+        self.count, self.recent, self.requested, self.stolen = 0, [], {}, []
         # The findings that the operator has dismissed during a reconciliation.
         self.dismissed = []
         self.node.allow_replacements()
@@ -81,7 +81,8 @@ class Model:
         self.node.pay(self.unused, self.amount(1))
 
     def steal(self):
-        self.node.call("sendtoaddress", self.node.address(), self.amount("0.5"), wallet="hot")
+        self.stolen.append(self.amount("0.5"))
+        self.node.call("sendtoaddress", self.node.address(), self.stolen[-1], wallet="hot")
 
     def hold_and_bump(self):
         txid = self.deposit()
@@ -225,7 +226,7 @@ class Model:
         for txid, entry in ours.items():
             if fees.pop(txid, None) != -entry["fee"]:
                 problems.append(f"the fee of {txid} is not booked")
-            if "0.500" in str(entry["amount"]):
+            if -entry["amount"] in self.stolen:
                 surplus += entry["amount"]
                 problems += [] if txid in named else [f"the theft {txid} has no finding"]
         problems += [f"the fee of the unmined {txid} is booked" for txid in fees if txid not in named]
