@@ -19,8 +19,9 @@ export function sentence(record, all) {
   const isWithdrawal = action.startsWith('withdrawal.');
   const fields = fieldsOf(record);
   // Only a withdrawal's request has the amount that the customer entered. Later records omit it or deduct the fee.
-  const request = all.find((one) => one.action === 'withdrawal.request' && fieldsOf(one).id === fields.id);
-  if (isWithdrawal && request) Object.assign(fields, fieldsOf(request));
+  const request =
+    isWithdrawal && all.find((one) => one.action === 'withdrawal.request' && fieldsOf(one).id === fields.id);
+  if (request) Object.assign(fields, fieldsOf(request));
   const key = `activity.${action}`;
   // A variant is named after the value that distinguishes it, such as `activity.person.state.locked`.
   const variant = ['on', 'state', 'proof', 'until'].map((name) => `${key}.${fields[name]}`).find(has);

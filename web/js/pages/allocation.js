@@ -12,28 +12,28 @@ export function allocation() {
   const bar = el('div', { class: 'allocation-bar', 'aria-hidden': 'true' });
   const legend = el('ul', { 'aria-label': t('wallet.allocation') });
   const element = el('div', { class: 'allocation', hidden: true }, bar, legend);
-  // The rows outlive a call of `paint`, and must divide by the current total.
-  let total = 0n;
 
   /** @param {{ asset: string, value: bigint | undefined }[]} holdings the most valuable first */
   function paint(holdings) {
     const parts = holdings.flatMap(({ asset, value }) => (value ? [{ asset, value }] : []));
     const sum = (/** @type {typeof parts} */ some) => some.reduce((all, one) => all + one.value, 0n);
-    total = sum(parts);
+    const total = sum(parts);
     if (parts.length > PARTS) parts.push({ asset: t('wallet.rest'), value: sum(parts.splice(PARTS - 1)) });
     element.hidden = !total;
-    /** @typedef {typeof parts[0]} Part */
+    // The rows outlive this call, so they must get the total with each update.
+    const items = parts.map((one) => ({ ...one, total }));
+    /** @typedef {typeof items[0]} Part */
     const key = (/** @type {Part} */ one) => one.asset;
-    rows(bar, parts, key, () => {
+    rows(bar, items, key, () => {
       const piece = el('i');
-      const update = (/** @type {Part} */ one) => (piece.style.flexBasis = `${share(one.value, total) * 100}%`);
+      const update = (/** @type {Part} */ one) => (piece.style.flexBasis = `${share(one.value, one.total) * 100}%`);
       return Object.assign(piece, { update });
     });
-    rows(legend, parts, key, ({ asset }) => {
+    rows(legend, items, key, ({ asset }) => {
       const percent = el('span', { class: 'soft' });
       // Adding half of the last digit rounds to the nearest tenth.
       const update = (/** @type {Part} */ one) =>
-        say(percent, `${text(over(one.value * 100n, total) + 5_000_000n, 1)} %`);
+        say(percent, `${text(over(one.value * 100n, one.total) + 5_000_000n, 1)} %`);
       return Object.assign(el('li', {}, asset, ' ', percent), { update });
     });
   }

@@ -6,6 +6,7 @@ import { create, worksHere } from '../core/passkey.js';
 import { qr } from '../core/shape.js';
 import { minute } from '../core/time.js';
 import { store } from '../market/state.js';
+import { Refused } from '../net/cluster.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
 import { textField } from '../views/field.js';
@@ -119,12 +120,15 @@ export function factors(onchange) {
       fields: [code],
       yes: t('security.enable'),
       async send() {
-        const made = await call('POST', 'factor/confirm', { setup, code: code.input.value.trim() }).catch((error) => {
+        try {
+          const { recoveryCodes } = await call('POST', 'factor/confirm', { setup, code: code.input.value.trim() });
+          void showCodes(recoveryCodes).then(onchange);
+        } catch (error) {
+          if (!(error instanceof Refused && error.code === 'wrong')) throw error;
           // The API's message also blames the name and the password.
-          if (error.code !== 'wrong') throw error;
-        });
-        if (!made) return (code.fault(t('security.wrongCode')), false);
-        void showCodes(made.recoveryCodes).then(onchange);
+          code.fault(t('security.wrongCode'));
+          return false;
+        }
       },
       place: () => code,
     });

@@ -5,6 +5,7 @@ import { el, rows } from '../core/dom.js';
 import { moment } from '../core/time.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
+import { joined } from '../views/lists.js';
 import { sentence } from './activity.js';
 import { credentials } from './credentials.js';
 import { factors } from './factors.js';
@@ -38,7 +39,7 @@ export function security(reload) {
   function activityLine(one, all) {
     // A record with a cause is an automatic safeguard, such as the removal of an address after a lock.
     const by = one.byOther || / cause=/.test(one.details) ? t('security.byExchange') : one.address;
-    return line(sentence(one, all), [moment(one.time / 1000), by].filter(Boolean).join(' · '));
+    return line(sentence(one, all), joined(moment(one.time / 1000), by));
   }
 
   return {

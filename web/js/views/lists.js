@@ -1,7 +1,7 @@
 // lists: the parts that tables of orders and trades share.
 // Not here: open orders (views/orders), past orders and trades (views/past).
 
-import { text, units } from '../core/decimal.js';
+import { local, text, units } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { store } from '../market/state.js';
 import { usual } from '../market/worth.js';
@@ -66,6 +66,12 @@ export function typeText({ type, trail, shown }) {
   const name = t(!trail ? `type.${type}` : type.endsWith('LIMIT') ? 'kind.trailLimit' : 'kind.trail');
   return !shown ? name : t(type === 'LIMIT' ? 'kind.iceberg' : 'kind.icebergOf', { type: name });
 }
+
+/** @param {...(string | number | bigint | boolean)} parts those that are false, zero or empty are omitted */
+export const joined = (...parts) => parts.filter(Boolean).join(' · ');
+
+/** @param {{ trail: number }} order @returns {string} empty unless the order is a trailing stop */
+export const trailText = ({ trail }) => (trail ? t('order.trail', { percent: local(String(trail / 100)) }) : '');
 
 /**
  * Describes an order, such as "Buy 0.5 BTC/USDT at 60,000.00".

@@ -2,7 +2,7 @@
 // press, and push nothing aside.
 // Not here: faults of a field, which stand beside it (views/field).
 
-import { ONE, local, text } from '../core/decimal.js';
+import { ONE, text } from '../core/decimal.js';
 import { el, rows } from '../core/dom.js';
 import { onFill } from '../market/account.js';
 import { average, partText } from '../market/orders.js';
@@ -11,7 +11,7 @@ import { store } from '../market/state.js';
 import { t } from '../text/text.js';
 import { rejection } from '../text/problems.js';
 import { ask } from './confirm.js';
-import { alertPrice, marketName, orderText } from './lists.js';
+import { alertPrice, joined, marketName, orderText, trailText } from './lists.js';
 
 const { state, mark } = store;
 const LIFE = 6000;
@@ -143,8 +143,7 @@ export function tellAccepted(title, order, market, response) {
     return note('bad', t(`status.${status}`), status === 'EXPIRED' ? t('order.expired') : '');
   }
   if (status === 'FILLED' || status?.startsWith('EXPIRED')) return clearResult();
-  const trail = order.trail ? ` · ${t('order.trail', { percent: local(String(order.trail / 100)) })}` : '';
-  note('good', title, orderText(order, market.symbol) + trail);
+  note('good', title, joined(orderText(order, market.symbol), trailText(order)));
 }
 
 /**

@@ -3,7 +3,7 @@
 // Rows stay the same elements while their order lives, so that focus and selection last.
 // Not here: rows of the past (views/past), the page with filters (pages/history), changing an order (views/change).
 
-import { local, text, times } from '../core/decimal.js';
+import { text, times } from '../core/decimal.js';
 import { el, rows, say } from '../core/dom.js';
 import { calmly, recent } from '../core/time.js';
 import { partText, percent } from '../market/orders.js';
@@ -11,7 +11,18 @@ import { store } from '../market/state.js';
 import { canChange, cancel, cancelAll, dismiss, legsOf } from '../market/trade.js';
 import { t } from '../text/text.js';
 import { ask } from './confirm.js';
-import { marketName, marketURL, orderText, row, saySide, table, totalText, typeText } from './lists.js';
+import {
+  joined,
+  marketName,
+  marketURL,
+  orderText,
+  row,
+  saySide,
+  table,
+  totalText,
+  trailText,
+  typeText,
+} from './lists.js';
 import { later, tellCancel } from './messages.js';
 
 const { state } = store;
@@ -43,9 +54,6 @@ function listText(order) {
   const kind = !waiting ? 'OCO' : (waiting.amount ? 'OTO' : 'OPO') + (legs.length > 2 ? 'CO' : '');
   return `${kind}\u00a0${order.list}`;
 }
-
-/** @param {...(string | number | bigint | boolean)} parts those that are false, zero or empty are omitted */
-const joined = (...parts) => parts.filter(Boolean).join(' · ');
 
 /**
  * Whether the user accepts that the other legs of an order's list are cancelled too.
@@ -113,10 +121,7 @@ function openRow(first) {
       const link = joined(listText(order), order.status === 'PENDING_NEW' && t('status.PENDING_NEW'));
       type(typeText(order), link);
       say(summary, `${typeText(order)} #${order.id}\n${link}`);
-      const trigger = joined(
-        order.stop && t('order.trigger', { price: text(order.stop, decimals) }),
-        order.trail && t('order.trail', { percent: local(String(order.trail / 100)) }),
-      );
+      const trigger = joined(order.stop && t('order.trigger', { price: text(order.stop, decimals) }), trailText(order));
       price(
         order.price ? text(order.price, decimals) : t('kind.market'),
         trigger && order.isWorking ? t('order.triggered') : trigger,
