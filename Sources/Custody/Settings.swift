@@ -31,15 +31,15 @@ struct Settings {
     "rpc-url": "The chain node's RPC address. Required.",
     "rpc-cookie-file": "The node's cookie, or a file with USER:PASSWORD. Required.",
     "hot-wallet": "The name of the node's wallet that pays (default hot).",
-    "hot-min": "Alert below this hot balance (default 0).",
+    "hot-min": "Alert below this hot balance, in coins (default 0).",
     "cold-wallet": "The name of the node's watch-only wallet.",
     "cold-address": "The address in cold-wallet that receives sweeps.",
-    "hot-max": "Sweep above this hot balance.",
-    "hot-target": "The hot balance after a sweep (default: midway).",
+    "hot-max": "Sweep above this hot balance, in coins.",
+    "hot-target": "The hot balance after a sweep, in coins (default: midway).",
     "fee-rate-min": "The lowest fee rate, in sat/vB (default 2).",
     "fee-rate-max": "The highest fee rate, in sat/vB (default 200).",
     "fee-max":
-      "The highest fee of one transaction (default 0.01, or the fee of 1,000 vB at fee-rate-max).",
+      "The highest fee of one transaction, in coins (default 0.01, or that of 1,000 vB at fee-rate-max).",
     "fee-target-blocks": "The confirmation target of fee estimates (default 3).",
     "bump-after-blocks": "Raise the fee after this many blocks (default 3).",
     "coins-max": "Consolidate above this number of coins, or never if 0 (default 100).",
@@ -48,6 +48,10 @@ struct Settings {
     "poll-milliseconds": "The pause between rounds (default 5000).",
     "metrics-listen": "The address of /metrics and /health (default: none).",
   ]
+
+  private static let coin: Int64 = 100_000_000
+  /// Ten times the fee of the largest standard transaction at the highest rate. A larger cap was meant in satoshis.
+  private static let highestFeeMax = 100 * coin
 
   var asset: String
   var network: String
@@ -143,6 +147,10 @@ struct Settings {
     lines.check(
       fees.feeMax >= least,
       "fee-max must be at least \(Amount.text(least)), the fee of one payment at fee-rate-min")
+    lines.check(
+      fees.feeMax <= highestFeeMax,
+      "fee-max is in coins and must be at most \(highestFeeMax / coin), got \(lines.text("fee-max") ?? ""); "
+        + "for that many satoshis, write \(Amount.text(fees.feeMax / coin))")
     return fees
   }
 
@@ -173,7 +181,7 @@ private struct SettingLines {
     self.folder = folder
     var malformed: [PlainText.Failure] = []
     let known = Settings.keys.map(\.key)
-    for line in SettingLine.all(in: text, wrong: &malformed) {
+    for line in SettingLine.all(in: text, wrong: &malformed, syntax: Self.syntax) {
       if !known.contains(line.key) {
         let hint = SpellingSuggestion.to(line.key, among: known).map { " (did you mean '\($0)'?)" }
         errors.append("line \(line.number): unknown setting '\(line.key)'\(hint ?? "")")
@@ -184,6 +192,10 @@ private struct SettingLines {
       }
     }
     errors += malformed.map(\.description)
+  }
+
+  private static func syntax(of key: String) -> SettingLine.Syntax {
+    key == "journal" || key.hasSuffix("-file") ? .literal : .text
   }
 
   mutating func check(_ holds: Bool, _ message: String) {

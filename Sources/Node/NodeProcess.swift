@@ -49,7 +49,7 @@ final class NodeProcess: Sendable {
     self.log = log
     self.settings = Mutex(settings)
     if let problem = StartupCheck(settings).problems.first { throw problem }
-    for warning in settings.web.branding.warnings { log.warning("\(warning)") }
+    for warning in settings.warnings { log.warning("\(warning)") }
     if let files = settings.certificate {
       certificate = try CertificateReloader(files, log: log)
     } else {

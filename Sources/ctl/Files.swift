@@ -2,6 +2,7 @@
 
 import Disk
 import Glibc
+import Support
 
 /// Reads a file. Throws if it is larger than `bytesMax`.
 func smallFile(_ path: String, what: String, bytesMax: Int) throws(CtlFailure) -> [UInt8] {
@@ -28,28 +29,61 @@ func writeAll(_ bytes: [UInt8], to descriptor: Int32, _ name: String) throws(Ctl
   }
 }
 
-/// Reads a file of any size line by line.
+/// Reads a file of any size line by line. It accepts the encodings and line endings that `PlainText` does.
 enum Lines {
   private static let lineMax = 1 << 20
 
-  /// Passes each non-empty line to `body`, with its line number.
+  /// Passes each non-empty line to `body` as UTF-8, with its line number.
   static func each(of path: String, _ body: ([UInt8], Int) throws -> Void) throws {
-    guard let file = fopen(path, "r") else {
-      throw CtlFailure(errnoAt: path)
-    }
+    guard let file = fopen(path, "r") else { throw CtlFailure(errnoAt: path) }
     defer { fclose(file) }
-    var line: UnsafeMutablePointer<CChar>?
-    var (size, number) = (0, 0)
-    defer { free(line) }
-    while case let count = getline(&line, &size, file), count > 0 {
-      guard count <= lineMax, let line else {
-        throw CtlFailure("\(path): a line is longer than \(lineMax) bytes")
+    var units = CodeUnits(file)
+    var (line, number, previous): ([UInt16], Int, UInt16) = ([], 1, 0)
+    while let unit = units.next() {
+      defer { previous = unit }
+      if unit == 0x0A, previous == 0x0D { continue }
+      if unit == 0x0A || unit == 0x0D {
+        if !line.isEmpty { try body(units.utf8(line), number) }
+        line.removeAll(keepingCapacity: true)
+        number += 1
+      } else if line.count < lineMax {
+        line.append(unit)
+      } else {
+        throw CtlFailure("\(path): line \(number) is longer than \(lineMax) bytes")
       }
-      var bytes = UnsafeBufferPointer(start: line, count: count).map { UInt8(bitPattern: $0) }
-      while let last = bytes.last, last == 0x0A || last == 0x0D { bytes.removeLast() }
-      number += 1
-      if !bytes.isEmpty { try body(bytes, number) }
     }
     guard ferror(file) == 0 else { throw CtlFailure(errnoAt: path) }
+    if !line.isEmpty { try body(units.utf8(line), number) }
+  }
+}
+
+/// The bytes of a UTF-8 file or the code units of a UTF-16 file, without any byte-order mark.
+private struct CodeUnits {
+  private let file: UnsafeMutablePointer<FILE>
+  /// The bytes that were read to detect the encoding.
+  private var start: ArraySlice<UInt8>
+  /// The position of the high byte in a code unit, or `nil` for UTF-8.
+  private let high: Int?
+
+  init(_ file: UnsafeMutablePointer<FILE>) {
+    self.file = file
+    let bytes = (0..<4).compactMap { _ in UInt8(exactly: fgetc(file)) }
+    let encoding = PlainText.encoding(of: bytes)
+    (start, high) = (bytes.dropFirst(encoding.markBytes), encoding.high)
+  }
+
+  /// Returns the next unit. A truncated last one becomes U+FFFD.
+  mutating func next() -> UInt16? {
+    guard let first = byte() else { return nil }
+    guard let high else { return first }
+    return byte().map { high == 0 ? first << 8 | $0 : $0 << 8 | first } ?? 0xFFFD
+  }
+
+  func utf8(_ units: [UInt16]) -> [UInt8] {
+    high == nil ? units.map { UInt8($0) } : Array(String(decoding: units, as: UTF16.self).utf8)
+  }
+
+  private mutating func byte() -> UInt16? {
+    start.popFirst().map { UInt16($0) } ?? UInt16(exactly: getc_unlocked(file))
   }
 }

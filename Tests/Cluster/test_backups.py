@@ -416,6 +416,14 @@ def test_a_list_of_erased_users_adds_to_the_erasures_in_the_log(tmp_path):
             "snapshot", "restore", backup, "--data-dir", tmp_path / f"node{len(erased)}", "--id", 9,
             "--to-index", index, "--erased", listed, "-o", "json")
         assert code == DONE and sorted(json.loads(out)["erased"]) == erased, out + err
+    # Account ids start above those of these users.
+    listed.write_text("2\r4\r", encoding="utf-16")
+    arguments = ("snapshot", "restore", backup, "--data-dir", tmp_path / "node9", "--id", 9, "--erased", listed)
+    code, _, err = offline(*arguments)
+    assert code == FAILED and "no user has the number 4 (line 2)" in err, err
+    listed.write_text("2\r", encoding="utf-16")
+    code, out, err = offline(*arguments)
+    assert code == DONE and "Users erased again: 2." in out, out + err
 
 
 def test_a_restore_warns_if_no_log_shows_the_later_erasures(venue, tmp_path):

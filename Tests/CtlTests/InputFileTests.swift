@@ -33,7 +33,7 @@ import Testing
   }
 
   private func erased(_ name: String, _ text: String) throws -> [UInt64] {
-    try Restoration.users(in: directory.write(name, text.utf8)).map(\.value)
+    try ErasedUsers(file: directory.write(name, text.utf8)).users.map(\.value)
   }
 
   @Test func `erased users are numbers or audit records`() throws {
@@ -48,10 +48,32 @@ import Testing
     #expect(message { try erased("invalid", "3\n\n" + line) }.contains("line 3: expected"))
   }
 
+  @Test(arguments: ["\n", "\r\n", "\r"], ["", "\u{FEFF}"])
+  func `lines are the same in every encoding`(ending: String, mark: String) throws {
+    let text = mark + ["12", "", "Straße 😀", "last"].joined(separator: ending)
+    let little = text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
+    let big = text.utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
+    for (index, bytes) in [Array(text.utf8), little, big].enumerated() {
+      var lines: [String] = []
+      try Lines.each(of: directory.write("lines\(index)", bytes)) {
+        lines.append("\($1): \(String(decoding: $0, as: UTF8.self))")
+      }
+      #expect(lines == ["1: 12", "3: Straße 😀", "4: last"], "encoding \(index)")
+    }
+  }
+
+  @Test func `only a typed number must belong to a user`() throws {
+    let text = "3\n77\n" + #"{"action":"person.erase","about":99}"#
+    let list = try ErasedUsers(file: directory.write("typed", text.utf8))
+    #expect(
+      message { try list.checkNumbers { $0.value == 3 } }.contains("the number 77 (line 2) at"))
+    #expect(message { try list.checkNumbers { $0.value != 99 } } == "")
+  }
+
   @Test func `an unreadable list of erased users is not an empty list`() {
     #expect(
-      message { try Restoration.users(in: directory.path) } == "\(directory.path): Is a directory")
+      message { try ErasedUsers(file: directory.path) } == "\(directory.path): Is a directory")
     #expect(
-      message { try Restoration.users(in: directory.file("missing")) }.contains("No such file"))
+      message { try ErasedUsers(file: directory.file("missing")) }.contains("No such file"))
   }
 }

@@ -17,6 +17,11 @@ import Testing
         == Settings.Cold(wallet: "c", address: "a", hotMax: 30_000_002, hotTarget: 20_000_001))
   }
 
+  @Test(arguments: ["'hot'", "“hot”", "hot ; main", "'hot' # main"])
+  func `quotes and comments are not part of a value`(value: String) throws {
+    #expect(try settings(minimalSettings + "hot-wallet = \(value)").hotWallet == "hot")
+  }
+
   @Test func `the printed settings have every value in effect`() throws {
     let lines = try settings(
       minimalSettings + "cold-wallet = c\ncold-address = a\nhot-max = 2\nadmin-ca-file = ca.pem\n"
@@ -36,6 +41,9 @@ import Testing
     ("cold-wallet = c\ncold-address = a\nhot-max = 5\nhot-min = 5", "must increase in this order"),
     ("fee-rate-min = 300", "fee-rate-min must not exceed fee-rate-max"),
     ("fee-max = 0.000001", "fee-max must be at least 0.00000500"),
+    ("fee-max = 500000", "at most 100, got 500000; for that many satoshis, write 0.00500000"),
+    ("admin-ca-file = “ca.pem”", "line 9: admin-ca-file: typographic quotes would be part of"),
+    ("admin-ca-file = ca.pem ; ours", "line 9: admin-ca-file: the comment would be part of"),
     ("admin-ca-file = ~/ca.pem", "line 9: admin-ca-file: the ~ in ~/ca.pem is not expanded"),
     ("admin-ca-file = 'ca.pem'", "line 9: admin-ca-file: single quotes would be part of the path"),
     ("address-stock = 1001", "from 1 to 1000, got '1001'"),

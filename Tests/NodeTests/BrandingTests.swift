@@ -95,6 +95,8 @@ import Testing
       module.contains(#""header.logIn":"Entrar""#) && module.contains(#""header.logOut":"Log out""#)
     )
     #expect(!module.contains("mail."))
+    // The nodes name these keys, so the page has no code that would select them for its first load.
+    #expect(module.contains(#""rejected.assetLimit":"#))
     #expect(
       get("/", WebSite(web, for: .operators, .loopback), language: "pt").contains(#"lang="en""#))
   }
@@ -107,12 +109,45 @@ import Testing
     (["branding.conf": "support-url = javascript:a()"], "is not a link"),
     (["logo.png": "<svg/>"], "not in PNG format"),
     (["icon-a.svg": "<svg/>", "icon-A.SVG": "<svg/>"], "second file for the icon of A"),
-    (["messages-fr.json": "{\n\"a\": 1,}"], "line 2"),
+    (["messages-fr.json": "{\n\"a\" \"b\"}"], "line 2"),
+    (["messages-fr.json": " \n"], "the file is empty"),
+    (["messages-fr.json": "```json\n{}\n```"], "Markdown code fence"),
     (["messages-fr.json": "[]"], "must be a JSON object"),
   ])
   func `an invalid file is an error that names the cause`(files: [String: String], cause: String) {
     let message = errorMessage { try settings(files) }
     #expect(message?.contains(cause) == true, "\(message ?? "no error")")
+  }
+
+  @Test func `a message file may have comments and trailing commas`() throws {
+    let file = "{\n  // Header\n  \"header.logIn\": \"Entrer // ici\", # short\n}"
+    let translations = try settings(["messages-fr.json": file]).branding.translations
+    #expect(translations.messages(in: "fr")["header.logIn"] == "Entrer // ici")
+  }
+
+  @Test func `the check prints what the directory supplies`() throws {
+    let folder = TemporaryDirectory()
+    let file = """
+      name = “Harbour”
+      accent = '#0b6e4f'
+      languages = de ; en
+      terms-url = https://a.example/t
+      asset-btc = Bitcoin ; the coin
+      network-trx = Tron
+      """
+    for (name, text) in ["branding.conf": file, "icon-btc.svg": "<svg/>"] {
+      try Data(text.utf8).write(to: URL(fileURLWithPath: folder.file(name)))
+    }
+    let lines = try withExtendedLifetime(folder) {
+      try parseSettings("branding-dir = \(folder.path)").effectiveLines
+    }
+    let expected = [
+      "web-name = Harbour  # branding.conf", "web-terms-url = https://a.example/t  # branding.conf",
+      "network-names = TRX=Tron  # branding.conf", "# web-support-url is not set",
+      "# branding: accent = #0b6e4f", "# branding: languages = de, en",
+      "# branding: asset-BTC = Bitcoin", "# branding: image icon-BTC.svg",
+    ]
+    #expect(expected.filter { !lines.contains($0) } == [])
   }
 
   @Test func `the built-in translations are complete and keep every placeholder`() throws {

@@ -101,6 +101,25 @@ import Wire
       try SettingLine.all(in: text) == [SettingLine(number: 3, key: "data-dir", value: value)])
   }
 
+  @Test(arguments: [
+    ("'a b'", "a b", "a b"), ("“a # b” # c", "a # b", "a # b"), ("«a» ; b", "«a» ; b", "a"),
+    ("a ; b", "a ; b", "a"), ("a; b", "a; b", "a; b"), ("\"a ; b\"", "a ; b", "a ; b"),
+    ("'t Hoekje", "'t Hoekje", "'t Hoekje"), ("'a' <b>", "'a' <b>", "'a' <b>"),
+    ("\"'a'\"", "'a'", "'a'"),
+  ])
+  func `the syntax of a key selects further quotes and comments`(
+    value: String, list: String, text: String
+  ) throws {
+    let file = try PlainText(Array("list = \(value)\ntext = \(value)".utf8))
+    let lines = try SettingLine.all(in: file) { $0 == "list" ? .list : .text }
+    #expect(lines.map(\.value) == [list, text])
+  }
+
+  @Test func `a password keeps its quotes and semicolons`() throws {
+    let file = try PlainText(Array("password = 'a ; b'".utf8))
+    #expect(try SettingLine.all(in: file).map(\.value) == ["'a ; b'"])
+  }
+
   @Test func `reports a malformed line by its number`() {
     #expect(failure(Array("a = 1\r\n\r\nb: 2\r\n".utf8)) == "line 3: expected 'key = value'")
     #expect(

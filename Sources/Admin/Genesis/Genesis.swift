@@ -5,6 +5,7 @@
 // Not here: loading the file and finding an existing cluster's hash (Node), applying the commands
 // (Engine).
 
+import Gateway
 import Schema
 import Support
 import Wire
@@ -106,7 +107,7 @@ public enum Genesis {
       throw GenesisError(error.description)
     }
     do throws(AdminFailure) {
-      return try read(try json(strict))
+      return try read(withPlainReferences(try json(strict)))
     } catch {
       throw GenesisError(error.message)
     }
@@ -116,7 +117,7 @@ public enum Genesis {
   public static func hex(_ hash: [UInt8]) -> String { Hex.encode(hash) }
 
   private static func json(_ text: [UInt8]) throws(AdminFailure) -> JSONValue {
-    guard text.contains(where: { $0 > 0x20 }) else { throw AdminFailure(400, "the file is empty") }
+    if let problem = RelaxedJSON.problem(in: text) { throw AdminFailure(400, problem) }
     do throws(JSONValue.Failure) {
       return try JSONValue.parse(text, bytesMax: bytesMax)
     } catch {
@@ -182,6 +183,23 @@ public enum Genesis {
     contents.likelyMistake =
       nullScale(in: assetValues) ?? (allowsHighFees ? nil : highFee(in: commands))
     return contents
+  }
+
+  /// Returns the genesis with every reference to an asset spelled as assets are named, so that its hash does not
+  /// depend on case or spacing.
+  private static func withPlainReferences(_ json: JSONValue) -> JSONValue {
+    switch json {
+    case .array(let elements): .array(elements.map(withPlainReferences))
+    case .object(let fields):
+      .object(
+        fields.map { field in
+          guard ["base", "quote", "asset"].contains(field.name),
+            case .string(let name) = field.value
+          else { return .init(name: field.name, value: withPlainReferences(field.value)) }
+          return .init(name: field.name, value: .string(PastedText.word(name).uppercased()))
+        })
+    default: json
+    }
   }
 
   /// Returns the genesis without its `allowHighFees` field. That field is not part of the genesis

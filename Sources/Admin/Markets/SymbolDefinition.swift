@@ -10,9 +10,13 @@ enum SymbolDefinition {
   /// Parses `{"name", "scale"}`. The scale defaults to 8.
   static func asset(_ fields: inout AdminFields) throws(AdminFailure) -> AddAsset {
     let name = try fields.text("name")
-    guard isName(name) else { throw fields.invalid("name", "must be 1 to 20 of A-Z and 0-9") }
+    guard isName(name) else { throw fields.invalid("name", nameRule(name)) }
     let scale = try fields.optionalInteger("scale", in: 0...8) ?? 8
     return AddAsset(name: name, scale: UInt8(scale))
+  }
+
+  private static func nameRule(_ name: String) -> String {
+    "must be 1 to 20 of A-Z and 0-9, not '\(name.prefix(40))'"
   }
 
   /// Parses `name`, `base`, `quote`, `tickSize`, `stepSize`, the other filters and the fees.
@@ -30,7 +34,7 @@ enum SymbolDefinition {
       throw fields.invalid("quote", "is not a known asset: \(quote)")
     }
     let name = try fields.optionalText("name") ?? base + quote
-    guard isName(name) else { throw fields.invalid("name", "must be 1 to 20 of A-Z and 0-9") }
+    guard isName(name) else { throw fields.invalid("name", nameRule(name)) }
     let filters = try filters(&fields, baseScale: baseScale, quoteScale: quoteScale)
     // Validate here: if the engine rejected a genesis symbol, it would be silently missing.
     guard filters.isValid else {

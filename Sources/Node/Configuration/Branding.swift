@@ -34,7 +34,8 @@ struct Branding {
   private(set) var translations = Translations()
   private var messages = MessageFiles()
   private var languages: [String] = []
-  private var ignoredFiles: [String] = []
+  /// The warnings about files and values that were found while reading them.
+  private var doubts: [String] = []
 
   var name: String { ownName ?? "Castle" }
 
@@ -55,6 +56,14 @@ struct Branding {
     }
     if let value = sources[.networkNames] {
       networkNames.byCode.merge(try Self.networkNames(value).byCode) { _, single in single }
+      // In `BTC=Bitcoin; fee=low`, only the case suggests that the semicolon belongs to the name.
+      if value.text.prefixMatch(of: #/\s*[A-Z0-9-]+\s*=/#) != nil,
+        let pair = value.text.firstMatch(of: #/;\s*([a-z][^,;]*)/#)?.output.1
+      {
+        doubts.append(
+          "network-names: '\(pair)' is read as another network, because a name cannot contain a semicolon; "
+            + "write its code in upper case if that is intended")
+      }
     }
     if languages.isEmpty {
       languages =
@@ -80,8 +89,25 @@ struct Branding {
     let unused = messages.added.filter { !languages.contains($0) && $0 != Translations.english }
       .filter { base in !languages.contains { $0.hasPrefix(base + "-") } }
       .map { "messages-\($0).json is ignored; add \($0) to languages in \(Self.settingsFile)" }
-    return contrasts + ignoredFiles + unused + messages.warnings
+    return contrasts + doubts + unused + messages.warnings
       + languages.compactMap(messages.gaps)
+  }
+
+  /// The values in effect, in the syntax of `branding.conf`, followed by the images.
+  var effectiveLines: [String] {
+    func pairs(_ prefix: String, _ names: [String: String]) -> [(String, String?)] {
+      names.sorted { $0.key < $1.key }.map { (prefix + $0.key, $0.value) }
+    }
+    let images = [logo.map { _ in "logo.svg" }, mailLogo.map { _ in "logo.png" }].compactMap { $0 }
+    let icons = assetIcons.values.map { "icon-\($0.file)" }.sorted()
+    var values: [(String, String?)] = [
+      ("name", name), ("accent", accent?.description), ("accent-dark", darkAccent?.description),
+      ("languages", languages.joined(separator: ", ")),
+    ]
+    values += Self.pages.map { ("\($0.name)-url", links[$0.name]) }
+    values += pairs("asset-", assetNames) + pairs("network-", networkNames.byCode)
+    return values.map { key, value in value.map { "\(key) = \($0)" } ?? "\(key) is not set" }
+      + (images + icons).map { "image \($0)" }
   }
 
   /// The rules that follow tokens.css.
@@ -148,7 +174,7 @@ struct Branding {
       try messages.add(path, language: language)
       return "the language \(language)"
     } else {
-      ignoredFiles.append(
+      doubts.append(
         "\(path) is ignored; the known files are \(Self.settingsFile), logo.svg, logo.png, icon-ASSET.svg, "
           + "icon-ASSET.png and messages-LANGUAGE.json")
       return nil
@@ -159,7 +185,9 @@ struct Branding {
   private mutating func readSettings(_ path: String) throws(SettingError) {
     let text = try SmallFile.readText(path, what: "branding file")
     let lines: [SettingLine]
-    do throws(PlainText.Failure) { lines = try SettingLine.all(in: text) } catch {
+    do throws(PlainText.Failure) {
+      lines = try SettingLine.all(in: text) { $0 == "languages" ? .list : .text }
+    } catch {
       throw SettingError("\(path) \(error)")
     }
     var seen: Set<String> = []
@@ -270,13 +298,6 @@ struct Branding {
     var names = NetworkNames()
     let pairs = value.text.split { $0 == "," || $0 == ";" || $0.isNewline }.map {
       PlainText.trimmed($0)
-    }
-    // In `BTC=Bitcoin; fee=low`, only the case shows that the semicolon belongs to the name.
-    if value.text.prefixMatch(of: #/\s*[A-Z0-9-]+\s*=/#) != nil,
-      let rest = value.text.firstMatch(of: #/;\s*[a-z][^,;]*/#)?.output
-    {
-      throw value.invalid(
-        "a name cannot contain '\(rest)'; remove the semicolon, or separate networks with commas")
     }
     for pair in pairs where !pair.isEmpty {
       let halves = pair.split(separator: "=").map { PlainText.trimmed($0) }

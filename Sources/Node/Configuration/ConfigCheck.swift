@@ -43,7 +43,7 @@ struct ConfigCheck: ParsableCommand {
       throw ExitCode(1)
     }
     for line in settings.effectiveLines { Self.printLine(line) }
-    for warning in StartupCheck(settings).warnings + settings.web.branding.warnings {
+    for warning in StartupCheck(settings).warnings + settings.warnings {
       Self.printLine("warning: \(warning)")
     }
     Self.printLine("\(file) is valid")

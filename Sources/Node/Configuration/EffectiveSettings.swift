@@ -7,15 +7,43 @@ import Gateway
 import Replica
 
 extension NodeSettings {
+  /// The problems in the settings that do not stop a node from starting.
+  var warnings: [String] { history.warnings + web.branding.warnings }
+
   /// One line per setting in the syntax of the configuration file, with the source of the value as a comment.
+  /// With a branding directory, the branding in effect follows as comments.
   var effectiveLines: [String] {
+    settingLines
+      + (sources[.brandingFolder] == nil
+        ? [] : web.branding.effectiveLines.map { "# branding: \($0)" })
+  }
+
+  private var settingLines: [String] {
     SettingName.allCases.filter { $0 != .config }.map { name in
       if let value = sources[name] { return "\(name.rawValue) = \(value.text)  # \(value.origin)" }
+      if let value = brandingValue(of: name) {
+        return "\(name.rawValue) = \(value)  # \(Branding.settingsFile)"
+      }
       if let value = defaultValue(of: name) { return "\(name.rawValue) = \(value)  # default" }
       let isRequired =
         name == .dataDirectory || name == .adminTokenFile || (name == .id && !id.isReader)
       return "# \(name.rawValue) is not set"
         + (isRequired ? ": pass it when starting the node" : "")
+    }
+  }
+
+  /// Returns the value that the branding directory supplies for a setting that was not given.
+  private func brandingValue(of name: SettingName) -> String? {
+    let branding = web.branding
+    switch name {
+    case .webName: return branding.ownName
+    case .webSupportURL: return branding.links["support"]
+    case .webTermsURL: return branding.links["terms"]
+    case .webPrivacyURL: return branding.links["privacy"]
+    case .networkNames:
+      let pairs = branding.networkNames.byCode.map { "\($0.key)=\($0.value)" }.sorted()
+      return pairs.isEmpty ? nil : pairs.joined(separator: ", ")
+    default: return nil
     }
   }
 

@@ -35,6 +35,14 @@ struct HistorySettings {
     archive = (parts.bucket, parts.folder.isEmpty ? "" : parts.folder + "/")
   }
 
+  /// The problems that do not stop a node from starting.
+  var warnings: [String] {
+    guard days > 0, archive == nil else { return [] }
+    return [
+      "history-days = \(days) has no effect without an archive; set history-archive or remove it"
+    ]
+  }
+
   /// The options of the state store. A file is archived whole, so merges must not make it span too many days.
   var storeOptions: StateStoreOptions {
     var options = StateStoreOptions()

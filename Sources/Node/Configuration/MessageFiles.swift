@@ -22,9 +22,10 @@ struct MessageFiles {
   /// Returns the messages in the files `messages/LANGUAGE.json`.
   static func all(in files: [String: [UInt8]]) -> [String: Translations.Messages] {
     var found: [String: Translations.Messages] = [:]
-    for (name, bytes) in files {
-      guard let language = name.wholeMatch(of: #/messages/(.+)\.json/#)?.output.1 else { continue }
-      found[String(language)] = try? parse(bytes, path: name)
+    let (folder, suffix) = ("messages/", ".json")
+    for (name, bytes) in files where name.hasPrefix(folder) && name.hasSuffix(suffix) {
+      found[String(name.dropFirst(folder.count).dropLast(suffix.count))] = try? parse(
+        bytes, path: name)
     }
     return found
   }
@@ -40,7 +41,11 @@ struct MessageFiles {
 
   /// Adds an operator's file, whose messages replace built-in ones.
   mutating func add(_ path: String, language: String) throws(SettingError) {
-    let own = try Self.parse(try SmallFile.readText(path, what: "message file").bytes, path: path)
+    let strict = RelaxedJSON.removed(from: try SmallFile.readText(path, what: "message file"))
+    if let problem = RelaxedJSON.problem(in: strict) {
+      throw SettingError("the message file \(path) cannot be read: \(problem)")
+    }
+    let own = try Self.parse(strict, path: path)
     let english = Self.builtIn[Translations.english] ?? [:]
     var messages = byLanguage[language] ?? [:]
     for (key, text) in own.sorted(by: { $0.key < $1.key }) {
@@ -93,8 +98,7 @@ struct MessageFiles {
     } catch {
       let line = bytes.prefix(error.offset).count { $0 == UInt8(ascii: "\n") } + 1
       throw SettingError(
-        "the message file \(path) is not valid JSON: line \(line): \(error.reason); "
-          + "JSON allows neither comments nor a comma after the last message")
+        "the message file \(path) is not valid JSON: line \(line): \(error.reason)")
     }
     guard case .object = root else {
       throw SettingError("the message file \(path) must be a JSON object of keys and texts")
@@ -105,7 +109,7 @@ struct MessageFiles {
       switch value {
       case .object(let fields):
         unread += fields.map { (key.isEmpty ? $0.name : "\(key).\($0.name)", $0.value) }
-      case .string(let text) where PlainText.trimmed(text).isEmpty: break
+      case .string(let text) where text.unicodeScalars.allSatisfy(PlainText.isBlank): break
       case .string(let text):
         guard messages.updateValue(text, forKey: key) == nil else {
           throw SettingError("the message file \(path) has '\(key.prefix(80))' twice; remove one")

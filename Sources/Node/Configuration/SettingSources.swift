@@ -194,7 +194,10 @@ struct SettingSources {
   ) -> [SettingName: SettingValue] {
     var found: [SettingName: SettingValue] = [:]
     var wrong: [PlainText.Failure] = []
-    let lines = SettingLine.all(in: text, wrong: &wrong)
+    let lines = SettingLine.all(in: text, wrong: &wrong) { key in
+      let name = SettingName(rawValue: key)
+      return name?.isPath == true ? .literal : name == .networkNames ? .list : .text
+    }
     errors += wrong.map { SettingError("\(file) \($0)", line: $0.line) }
     for line in lines {
       let origin = "\(file) line \(line.number)"

@@ -36,14 +36,7 @@ struct HistoryMover {
     _ settings: HistorySettings, state: StateStore, archive: ArchiveThreads, queues: NodeQueues,
     shared: NodeShared
   ) {
-    guard settings.archive != nil else {
-      if settings.days > 0 {
-        shared.log.warning(
-          "history-days = \(settings.days) has no effect without an archive; set history-archive or remove it"
-        )
-      }
-      return nil
-    }
+    guard settings.archive != nil else { return nil }
     (self.state, self.archive, self.queues, self.shared) = (state, archive, queues, shared)
     archivedBytesMin = settings.archivedBytesMin
     let drill = Drills.historyMilliseconds().map { Int64($0) * 1000 }

@@ -87,16 +87,21 @@ public struct PlainText: Sendable {
 
   // MARK: Encodings
 
-  private static func utf8(of file: [UInt8]) throws(Failure) -> [UInt8] {
-    if file.starts(with: [0xEF, 0xBB, 0xBF]) { return Array(file.dropFirst(3)) }
-    if file.starts(with: [0xFF, 0xFE]) { return try utf8(ofUTF16: file.dropFirst(2), high: 1) }
-    if file.starts(with: [0xFE, 0xFF]) { return try utf8(ofUTF16: file.dropFirst(2), high: 0) }
+  /// Detects the encoding of a file, or of its first bytes. `high` is the position (0 or 1) of the high byte in each
+  /// code unit of UTF-16, and `nil` for UTF-8.
+  public static func encoding(of file: [UInt8]) -> (markBytes: Int, high: Int?) {
+    if file.starts(with: [0xEF, 0xBB, 0xBF]) { return (3, nil) }
+    if file.starts(with: [0xFF, 0xFE]) { return (2, 1) }
+    if file.starts(with: [0xFE, 0xFF]) { return (2, 0) }
     // Without a byte-order mark, UTF-16 can be detected reliably only for Latin text, in which
     // every other byte is NUL.
-    for high in 0...1 where isLatin(file, high: high) {
-      return try utf8(ofUTF16: file[...], high: high)
-    }
-    return file
+    return (0, (0...1).first { isLatin(file, high: $0) })
+  }
+
+  private static func utf8(of file: [UInt8]) throws(Failure) -> [UInt8] {
+    let (markBytes, high) = encoding(of: file)
+    guard let high else { return Array(file.dropFirst(markBytes)) }
+    return try utf8(ofUTF16: file.dropFirst(markBytes), high: high)
   }
 
   private static func isLatin(_ file: [UInt8], high: Int) -> Bool {

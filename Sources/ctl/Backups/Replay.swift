@@ -83,6 +83,8 @@ struct Replay: ~Copyable {
     buffer.remove(model.takeExpiredRows().map { ($0.from, $0.upTo) })
   }
 
+  func hasUser(_ id: UserID) -> Bool { model.catalog.directory.user(id) != nil }
+
   /// Erases users who were erased after the restore point.
   ///
   /// - Returns: the users whose data was still present.

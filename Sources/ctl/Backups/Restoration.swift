@@ -4,7 +4,7 @@
 // Invariants: the state is restored to exactly the requested point, or no exchange is created;
 // users whom the old exchange erased after that point are erased again before the node can start.
 // Not here: choosing the snapshot (RestorePlan), the files of the new directory (Storage's
-// SnapshotRestore), applying entries (Replay).
+// SnapshotRestore), applying entries (Replay), the list of erased users (ErasedUsers).
 
 import Disk
 import Raft
@@ -18,7 +18,7 @@ struct Restoration {
   let path: String
   let node: NodeID
   /// The users to erase again besides those in the archive, or `nil` if the operator gave no list.
-  let erased: [UserID]?
+  let erased: ErasedUsers?
   /// Whether the result is discarded, so that no user has to be erased.
   let isTrial: Bool
 
@@ -35,7 +35,7 @@ struct Restoration {
   /// A time was requested, but the destination has no archived log.
   private var lacksLog = false
 
-  init(path: String, node: NodeID, erased: [UserID]?, isTrial: Bool = false) {
+  init(path: String, node: NodeID, erased: ErasedUsers?, isTrial: Bool = false) {
     self.isTrial = isTrial
     self.path = path
     self.node = node
@@ -45,12 +45,11 @@ struct Restoration {
   // MARK: From one snapshot
 
   mutating func run(snapshot: String) throws {
-    let erased = erased ?? []
     erasureGap = "a single snapshot has no log"
     do throws(StorageError) {
       exchange = try SnapshotRestore.restore(
         from: snapshot, to: path, node: node, incarnation: Random.u64() | 1,
-        advance: { path, state in try finish(path, at: state, erasing: erased) },
+        advance: { path, state in try finish(path, at: state) },
         describe: StateReading.contents
       ).lineage
     } catch {
@@ -112,7 +111,7 @@ struct Restoration {
         """)
     }
     stamp = time
-    return try finish(path, at: contents, erasing: (erased ?? []) + later)
+    return try finish(path, at: contents, later: later)
   }
 
   /// - Returns: the summary of the state, its time, and the users erased after it.
@@ -154,35 +153,17 @@ struct Restoration {
 
   // MARK: Erasure
 
+  /// Erases the listed users, and those whom the log erases `later`.
   private mutating func finish(
-    _ path: String, at contents: SnapshotContents, erasing users: [UserID]
+    _ path: String, at contents: SnapshotContents, later: [UserID] = []
   ) throws -> SnapshotContents {
     restored = contents
+    let users = (erased?.users ?? []) + later
     guard !users.isEmpty else { return contents }
     var replay = try Replay(path: path)
+    try erased?.checkNumbers { replay.hasUser($0) || later.contains($0) }
     erasedAgain = try replay.erase(again: users)
     return erasedAgain.isEmpty ? contents : try replay.finish()
-  }
-
-  /// Reads the users whose personal data must be erased again (GDPR erasure) from a file of audit records or user
-  /// numbers.
-  static func users(in file: String) throws -> [UserID] {
-    var users: [UserID] = []
-    try Lines.each(of: file) { line, lineNumber in
-      let text = PlainText.trimmed(String(decoding: line, as: UTF8.self))
-      if text.isEmpty { return }
-      if let number = UInt64(text) { return users.append(UserID(number)) }
-      guard let record = try? JSONValue.parse(line), let action = record["action"]?.text else {
-        throw CtlFailure(
-          "\(file), line \(lineNumber): expected an audit record or a user number")
-      }
-      guard action == "person.erase" else { return }
-      guard let user = record["about"]?.integer.flatMap({ UInt64(exactly: $0) }) else {
-        throw CtlFailure("\(file), line \(lineNumber): expected a user number in the field 'about'")
-      }
-      users.append(UserID(user))
-    }
-    return users
   }
 
   // MARK: Output

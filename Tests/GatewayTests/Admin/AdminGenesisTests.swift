@@ -62,7 +62,11 @@ import Wire
     ("\n \n", "the file is empty"), (#"{"assets":[]}"#, "clusterId is missing"),
     (#"{"clusterId":"a b"}"#, "clusterId must be"),
     (#"{"clusterId":"a","fees":1}"#, "unknown field fees"),
-    (#"{"clusterId":"a","assets":[{"name":"B","scale":9}]}"#, "assets[0].scale must be"),
+    (
+      #"{"clusterId":"a","assets":[{"name":"B","scale":9}]}"#,
+      "assets[0].scale must be an integer from 0 to 8, not '9'"
+    ),
+    (#"{"clusterId":"a","assets":[{"name":"b c"}]}"#, "A-Z and 0-9, not 'b c'"),
     (#"{"clusterId":"a","assets":[{"name":"B"},{"name":"B"}]}"#, "assets[1].name is duplicated"),
     (
       #"{"clusterId":"a","symbols":[{"base":"B","quote":"C"}]}"#,
@@ -159,6 +163,11 @@ import Wire
     ("the unchanged baseline", baseline),
     ("a byte-order mark", "\u{FEFF}" + baseline),
     ("CRLF line endings", baseline.split(separator: "\n").joined(separator: "\r\n")),
+    (
+      "references to assets in another case",
+      baseline.replacing(#""base": "BTC""#, with: #""base": " btc""#)
+        .replacing(#""asset": "BTC""#, with: #""asset": "Btc ""#)
+    ),
     ("trailing blank lines", baseline + "\n\n  \n"),
     ("no-break spaces", baseline.split(separator: " ").joined(separator: "\u{A0}")),
     (
@@ -213,6 +222,7 @@ import Wire
     ("// a\n/ b\n{\"clusterId\": \"a\"}", "genesis: line 2: not JSON: expected value"),
     ("{\"clusterId\": \"a\",,}", "genesis: line 1: not JSON: key must be a string"),
     ("{\"clusterId\": \"a\", \"assets\": [,]}", "genesis: line 1: not JSON: expected value"),
+    ("```json\n{}\n```", "genesis: the JSON is inside a Markdown code fence"),
     ("{\"clusterId\": \"a//b\"}", "genesis: clusterId must be"),
     ("{\"clusterId\": \"a\\\"#b\"}", "genesis: clusterId must be"),
     ("{\n\u{0}}", "genesis: line 2: found a NUL byte: this is not a text file"),

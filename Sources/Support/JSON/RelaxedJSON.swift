@@ -3,14 +3,21 @@
 // Invariant: byte offsets are preserved, so parse errors point to the original text.
 // Not here: parsing (JSONValue).
 
-import Support
 import Wire
 
 /// Handles line comments (`//` or `#`), trailing commas and unusual whitespace in JSON.
-enum RelaxedJSON {
+public enum RelaxedJSON {
+  /// Returns the reason why `strict` holds no JSON at all, or `nil`. The parser would only name the first byte.
+  public static func problem(in strict: [UInt8]) -> String? {
+    let start = strict.drop { $0 <= 0x20 }
+    if start.isEmpty { return "the file is empty" }
+    return start.starts(with: "```".utf8)
+      ? "the JSON is inside a Markdown code fence; remove the lines that start with ```" : nil
+  }
+
   /// Returns the text with comments, trailing commas and unusual whitespace replaced by spaces.
   /// String contents are unchanged.
-  static func removed(from text: PlainText) -> [UInt8] {
+  public static func removed(from text: PlainText) -> [UInt8] {
     var result: [UInt8] = []
     result.reserveCapacity(text.bytes.count)
     var isString = false
