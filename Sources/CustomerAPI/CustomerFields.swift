@@ -17,7 +17,7 @@ struct CustomerFields {
     var fields = try CustomerFields(body)
     let result = try read(&fields)
     if let unknown = fields.unread.firstName {
-      throw .input("Unknown field: \(unknown.prefix(40)).")
+      throw .input(.unknown(String(unknown.prefix(40))))
     }
     return result
   }
@@ -25,7 +25,7 @@ struct CustomerFields {
   private init(_ body: [UInt8]) throws(UserError) {
     guard let value = body.isEmpty ? .object([]) : try? JSONValue.parse(body, depthMax: 4),
       let unread = UnreadFields(value)
-    else { throw .input("The body must be a JSON object.") }
+    else { throw .input(.body) }
     self.unread = unread
   }
 
@@ -38,21 +38,19 @@ struct CustomerFields {
     case nil: return nil
     case .string(let text): return text
     case .number(let digits): return digits
-    default: throw .input("The field '\(name)' must be a string.")
+    default: throw .input(.notText(name))
     }
   }
 
   mutating func text(_ name: String) throws(UserError) -> String {
-    guard let text = try optionalText(name) else { throw .input("The field '\(name)' is missing.") }
+    guard let text = try optionalText(name) else { throw .input(.missing(name)) }
     return text
   }
 
   /// Reads a second-factor code. An empty code counts as absent.
   mutating func code() throws(UserError) -> LoginCode? {
     guard let text = try optionalText("code"), !text.isEmpty else { return nil }
-    guard let code = LoginCode(text) else {
-      throw .input("The field 'code' must be a 6-digit authenticator code or a recovery code.")
-    }
+    guard let code = LoginCode(text) else { throw .input(.code) }
     return code
   }
 
@@ -61,8 +59,7 @@ struct CustomerFields {
   ) throws(UserError) -> Int64? {
     guard let value = value(name) else { return nil }
     guard let integer = value.integer, range.contains(integer) else {
-      throw .input(
-        "The field '\(name)' must be a number from \(range.lowerBound) to \(range.upperBound).")
+      throw .input(.notNumber(name, range))
     }
     return integer
   }
@@ -71,7 +68,7 @@ struct CustomerFields {
     guard let value = value(name) else { return nil }
     let texts = value.elements?.compactMap(\.text)
     guard let texts, texts.count == value.elements?.count else {
-      throw .input("The field '\(name)' must be a list of strings.")
+      throw .input(.notTexts(name))
     }
     return texts
   }

@@ -13,9 +13,7 @@ import Wire
 /// The API for logged-in users. Safe to share; its only state is the login concurrency limit.
 public struct CustomerService: Sendable {
   /// The response when logins are disabled.
-  public static let loginsDisabled = UserError.unavailable(
-    "Logins require a cluster secret, and TLS unless the port is on loopback."
-  ).response
+  public static let loginsDisabled = UserError.unavailable(.logins).response
 
   let flow: LoginFlow
   let cookies: Cookies
@@ -74,7 +72,7 @@ public struct CustomerService: Sendable {
       let call = CustomerCall(
         api: self, request: request, headers: request.browser ?? BrowserHeaders(),
         catalog: catalog, secrets: secrets, steps: UserSteps(time: time))
-      guard case .found(let route, let arguments) = match else { throw UserError.unknown("path") }
+      guard case .found(let route, let arguments) = match else { throw UserError.unknown(.path) }
       if route.isAttempt, !isRetry {
         do throws(APIError) { try loginAttempts.use(1, address, at: time) } catch {
           throw UserError.wait(error.retryAfter ?? 60)
@@ -172,29 +170,36 @@ struct CustomerCall: Sendable {
   }
 
   /// Submits a command as the user. Requests with the same `Idempotency-Key` execute once.
+  ///
+  /// - Parameter errors: the errors for rejections that have a specific cause with this command.
   func write(
-    _ command: Command, _ caller: AuthenticatedUser,
+    _ command: Command, _ caller: AuthenticatedUser, errors: [Rejection: UserError] = [:],
     _ response: @escaping @Sendable (Reply) -> Response
   ) -> Action {
-    steps.submit(command, as: caller.session.id, id: idempotentRequestID(caller.session.id)) {
-      reply, _ in
-      .respond(response(reply))
-    }
+    submit(command, caller, errors) { .respond(response($0)) }
   }
 
   /// Submits a command whose response contains a newly generated secret. If it duplicates an
   /// earlier request, `isStored` finds a different secret, and an error is returned instead.
   func write(
-    _ command: Command, _ caller: AuthenticatedUser, showing response: Response,
-    if isStored: @escaping @Sendable (ReadModel, Reply) throws -> Bool
+    _ command: Command, _ caller: AuthenticatedUser, errors: [Rejection: UserError] = [:],
+    showing response: Response, if isStored: @escaping @Sendable (ReadModel, Reply) throws -> Bool
   ) -> Action {
-    steps.submit(command, as: caller.session.id, id: idempotentRequestID(caller.session.id)) {
-      [steps] reply, _ in
+    submit(command, caller, errors) { [steps] reply in
       steps.readState { model in
         guard try isStored(model, reply) else { throw UserError.shown }
         return .respond(response)
       }
     }
+  }
+
+  private func submit(
+    _ command: Command, _ caller: AuthenticatedUser, _ errors: [Rejection: UserError],
+    then: @escaping @Sendable (Reply) -> Action
+  ) -> Action {
+    steps.submit(
+      command, as: caller.session.id, id: idempotentRequestID(caller.session.id),
+      refused: { errors[$0].map(UserSteps.fail) }, then: { reply, _ in then(reply) })
   }
 
   func idempotentRequestID(_ session: KeyID) -> [UInt8]? {

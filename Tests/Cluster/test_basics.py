@@ -117,6 +117,22 @@ def test_bad_orders_get_binances_code_and_message(cluster, params, code, msg):
     assert refused.value.status == 400
 
 
+def test_a_rejection_names_its_cause_in_a_header(cluster):
+    poor = cluster.customer("poor", USDT=1000)
+    order = {"symbol": "BTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.01"}
+
+    def cause(path, **params):
+        target = f"/api/v3/{path}?{poor.sign({**order, **params})}"
+        return exchange(cluster.client_ports[1], "POST", target, headers={"X-MBX-APIKEY": poor.key})[1].get(
+            "X-Castle-Error")
+
+    assert cause("order", price="20000", newClientOrderId="old") is None
+    assert cause("order", price="20000.001") == "key=rejected.priceStep&field=price"
+    replace = {"path": "order/cancelReplace", "cancelReplaceMode": "STOP_ON_FAILURE", "price": "20000"}
+    assert cause(**replace, cancelOrigClientOrderId="other") == "key=rejected.closed"
+    assert cause(**replace, cancelOrigClientOrderId="old", quantity="1") == "key=rejected.balance&field=quantity"
+
+
 def test_wrong_keys_and_signatures_are_refused(cluster):
     query = cluster.buyer.sign({"symbol": "BTCUSDT"})
     with pytest.raises(Refused) as refused:

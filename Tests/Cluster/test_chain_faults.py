@@ -109,13 +109,16 @@ def test_an_address_of_mweb_and_an_unknown_network_are_rejected(custody):
     for version in (8, 9):
         with pytest.raises(Refused, match="not a valid address"):
             custody.withdraw(anna, 1, witness_address("rltc", version))
-    request = ("withdrawal", "request", anna, ASSET, "1", "--id", "w", "--address", custody.node.address())
-    for flags in [(), ("--network", "LCT")]:
-        code, _, error = exctl(custody.cluster, *request, *flags)
-        assert code != 0 and "must be a network of LTC" in error, error
-    ok(custody.cluster, *request, "--network", "ltc")
-    custody.approve("w")
+    request = ("withdrawal", "request", anna, ASSET, "1", "--address", custody.node.address())
+    code, _, error = exctl(custody.cluster, *request, "--id", "w", "--network", "LCT")
+    assert code != 0 and "must be a network of LTC" in error, error
+    # The first has no network, so the connector must leave it to an operator.
+    for name, flags in (("by-hand", ()), ("w", ("--network", "ltc"))):
+        ok(custody.cluster, *request, "--id", name, *flags)
+        custody.approve(name)
     custody.in_mempool("w")
+    waiting = ok(custody.cluster, "withdrawal", "list", "--state", "approved")["withdrawals"]
+    assert [one["id"] for one in waiting] == ["by-hand"]
 
 
 # -- Nothing is paid twice, and nothing is lost silently.

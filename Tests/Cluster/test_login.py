@@ -20,7 +20,7 @@ ORDER = "/api/v3/order?symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quanti
 @pytest.fixture(scope="module")
 def cluster():
     # Passwords are hashed at a low priority, and these tests count the hashes that finish in time.
-    with Cluster(own_session=True) as running:
+    with Cluster() as running:
         running.trader = running.customer("trader", USDT=1_000_000)
         running.wait_level()
         yield running
@@ -122,7 +122,7 @@ def guesses(cluster, address, name, count):
 
 
 def test_of_ten_thousand_tries_at_one_name_as_many_are_compared_as_the_waits_allow():
-    single, name = Cluster(nodes=1, own_session=True), "target@example.com"
+    single, name = Cluster(nodes=1), "target@example.com"
     clock = Clock(single)
     with single.environment(clock.variables), single:
         known, addresses = customer(single, name), [Browser(single).address for _ in range(100)]

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from browser import PASSWORD
+from browser import PASSWORD, customer
 from castle import ROOT, Cluster, ended, free_ports, until
 from console import Console
 from desk import ALL_PICTURES, Desk, Venue, review
@@ -164,6 +164,42 @@ def test_a_customer_signs_up_in_german_adds_a_passkey_trades_and_withdraws(
     page.get_by_role("link", name="Einstellungen").click()
     expect(page.locator(".settings")).to_contain_text("Ihre Auszahlung von 0,1251 BTC wurde abgelehnt und erstattet.")
     assert not desk.complaints and not desk.elsewhere, (desk.complaints, desk.elsewhere)
+    context.close()
+
+
+def test_a_german_customer_reads_the_cause_of_a_rejection(browser: Browser, venue: Venue) -> None:
+    context = browser.new_context(locale="de-DE", viewport={"width": 1440, "height": 900})
+    desk, name = Desk(context.new_page(), venue.url), "jan@example.com"
+    page, dialog = desk.page, desk.page.get_by_role("dialog")
+    customer(venue.cluster, name)
+    account = venue.cluster.admin("GET", f"/admin/v1/people/{name}")["account"]
+    venue.change("deposits", {"account": account, "asset": "USDT", "amount": "50000", "id": name})
+    desk.open()
+    page.locator(".header-account").click()
+    dialog.locator("[name=name]").fill(name)
+    dialog.get_by_label("Passwort", exact=True).fill(PASSWORD)
+    desk.answer()
+    expect(page.locator(".ticket-facts")).to_contain_text("50.000,00")
+
+    venue.change("assets/BTC/limit", {"orderMax": "0.1"})
+    desk.field("Preis", "59.000,00")
+    desk.field("Menge", "0,25")
+    page.locator(".ticket-go").click()
+    desk.told("Die Order überschreitet die Obergrenze für eine einzelne Order in diesem Asset.")
+    venue.change("assets/BTC/limit", {"orderMax": "0"})
+
+    page.goto(f"{venue.url}#settings/security")
+    page.get_by_role("button", name="Konto schließen").click()
+    dialog.get_by_label("Passwort").fill(PASSWORD)
+    dialog.get_by_role("button", name="Konto schließen").click()
+    expect(dialog).to_contain_text("Ihr Konto hat noch ein Guthaben")
+    # A node of an earlier release sends no key.
+    page.route("**/castle/v1/me", lambda route: route.fulfill(status=409, json={"code": "state", "error": "No."})
+               if route.request.method == "DELETE" else route.continue_())
+    dialog.get_by_label("Passwort").fill(PASSWORD)
+    dialog.get_by_role("button", name="Konto schließen").click()
+    expect(dialog).to_contain_text("No.")
+    assert not desk.complaints, desk.complaints
     context.close()
 
 

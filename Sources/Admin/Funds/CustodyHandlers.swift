@@ -146,7 +146,7 @@ struct CustodyHandlers: AdminHandlers {
       then: { reply, index in
         guard case .deposit(let deposit) = reply else {
           // The engine recorded a reversal.
-          let conflict = AdminResponse.error(AdminResponse.failure(of: .depositCredited))
+          let conflict = AdminResponse.rejected(.depositCredited)
           return .respond(AdminResponse.at(index, conflict))
         }
         return .respond(
@@ -172,7 +172,7 @@ struct CustodyHandlers: AdminHandlers {
       subject: .nobody, action: "deposit.vanished",
       details: "network=\(report.network) transaction=\(report.transaction)")
     return context.submit(.people(.note(note))) { _, _ in
-      .respond(AdminResponse.error(AdminResponse.failure(of: rejection)))
+      .respond(AdminResponse.rejected(rejection))
     }
   }
 
@@ -180,7 +180,7 @@ struct CustodyHandlers: AdminHandlers {
   private func noteUntagged(_ report: ReportDeposit, _ rejection: Rejection) -> Action? {
     guard rejection == .addressUnknown, context.status.replica.behaviour >= Behaviour.chainCustody
     else { return nil }
-    let rejected = AdminResponse.error(AdminResponse.failure(of: rejection))
+    let rejected = AdminResponse.rejected(rejection)
     return .withState { model in
       guard let note = try UntaggedDeposit.note(of: report, model) else {
         return .respond(rejected)

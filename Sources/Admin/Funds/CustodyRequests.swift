@@ -42,33 +42,6 @@ extension AdminResponse {
     list(name, elements, at: index, rest: { $0.field("next", optional: next) }, write)
   }
 
-  /// Returns the error for a rejection that only `Behaviour.chainCustody` has.
-  static func custodyFailure(of rejection: Rejection) -> AdminFailure? {
-    switch rejection {
-    case .networkForbidden:
-      AdminFailure(
-        403, "this token is not valid on the network; see 'exctl connector list'", code: "network")
-    case .transactionUnknown:
-      AdminFailure(
-        409, "this transaction was not reported for the withdrawal", code: "transaction")
-    case .depositUnknown:
-      AdminFailure(404, "no pending deposit has this id; see 'exctl deposit list'")
-    case .reviewRefused:
-      AdminFailure(
-        409,
-        "the review state does not allow this: a withdrawal must have been screened, a deposit held, and a deposit to return must stay confirmed until it is paid; see 'exctl deposit list'",
-        code: "review")
-    case .depositReported:
-      AdminFailure(
-        409, "a connector has reported this transaction for the account; see 'exctl deposit list'")
-    case .walletUnknown: AdminFailure(404, "no such wallet; see 'exctl connector wallets'")
-    case .addressNotUnused:
-      AdminFailure(
-        409, "an address is assigned, shared or unknown; only unused ones can be retired")
-    default: nil
-    }
-  }
-
   /// Returns a JSON object as of log index `index`.
   static func object(at index: UInt64, _ fields: (inout JSONWriter) -> Void) -> Response {
     at(index, .json { w in w.object { fields(&$0) } })

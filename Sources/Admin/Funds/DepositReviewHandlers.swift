@@ -41,7 +41,7 @@ struct DepositReviewHandlers: AdminHandlers {
     return Action.withState { model in
       guard let deposit = try model.deposit(review.id),
         let network = model.catalog.network(deposit.asset, deposit.network)
-      else { return .respond(AdminResponse.error(AdminResponse.failure(of: .depositUnknown))) }
+      else { return .respond(AdminResponse.rejected(.depositUnknown)) }
       do throws(FundsRejection) {
         try network.check(newAddress: review.address, tag: review.tag)
       } catch {
@@ -85,7 +85,7 @@ struct DepositReviewHandlers: AdminHandlers {
   private func respondSettled(_ review: ReviewDeposit) -> Action {
     .reading { model in
       guard let deposit = try model.deposit(review.id), deposit.state != .pending else {
-        return AdminResponse.error(AdminResponse.failure(of: .depositUnknown))
+        return AdminResponse.rejected(.depositUnknown)
       }
       switch (review.action, deposit.review.state) {
       case (.release, .released), (.merge, .released), (.return, .returning):

@@ -83,7 +83,8 @@ struct FundsHandlers: AdminHandlers {
   }
 
   /// Requests a withdrawal from `{account, asset, amount, fee?, network?, address, id}`, locking
-  /// the amount and fee. The response includes the new `free` balance and `repeated`.
+  /// the amount and fee. The response includes the new `free` balance and `repeated`. Without a
+  /// network, an operator pays it by hand.
   func requestWithdrawal() throws(AdminRequestError) -> Action {
     let names = try context.readBody { fields throws(AdminFailure) in
       let names = (
@@ -118,13 +119,16 @@ struct FundsHandlers: AdminHandlers {
       w.field("fee", decimal: request.fee, scale: Int(asset.scale))
       Self.write(asset, request.amount, request.id, reply, to: &w)
     }
-    guard context.catalog.network(asset.id, request.network) == nil else { return write }
+    guard !request.network.isEmpty, context.catalog.network(asset.id, request.network) == nil else {
+      return write
+    }
     // Where connectors pay the asset, none of them would take this withdrawal. Elsewhere the name is only a label.
     return .withState { model in
       let served = Set(try model.wallets(of: asset.id).map(\.network)).sorted()
       guard try !served.isEmpty && model.withdrawal(request.id) == nil else { return write }
       let problem =
-        "network must be a network of \(asset.name), such as \(served[0]), not '\(request.network)'"
+        "network must be a network of \(asset.name), such as \(served[0]), not '\(request.network)'; "
+        + "omit it to pay by hand"
       return .respond(AdminResponse.error(AdminFailure(400, problem)))
     }
   }

@@ -25,7 +25,8 @@ struct PaymentHandlers: AdminHandlers {
       let isWanted = { (payment: Withdrawal) -> Bool in
         guard query.includes(payment.network) else { return false }
         return payment.state == .approved
-          ? bindings.allow(connector, on: payment.network) : payment.connector == connector
+          ? !payment.isPaidByHand && bindings.allow(connector, on: payment.network)
+          : payment.connector == connector
       }
       var page = try model.payments(
         in: query.isEmpty ? [.approved] : [.approved, .sending, .sent], after: query.after,
@@ -43,7 +44,16 @@ struct PaymentHandlers: AdminHandlers {
   /// Claims the withdrawal `{id}`. Returns the payment as `listPayments` does, plus `repeated`.
   func claim() throws(AdminRequestError) -> Action {
     let id = try context.readBody { fields throws(AdminFailure) in try fields.movementID() }
-    return context.submit(.money(.claim(id: id))) { reply, _ in
+    return .withState { model in
+      guard try model.withdrawal(id)?.isPaidByHand == true else { return claim(id) }
+      let problem =
+        "withdrawal \(id) has no network, so an operator pays it by hand; a connector cannot claim it"
+      return .respond(AdminResponse.error(AdminFailure(409, problem)))
+    }
+  }
+
+  private func claim(_ id: String) -> Action {
+    context.submit(.money(.claim(id: id))) { reply, _ in
       guard case .withdrawal(let result) = reply else { return .respond(AdminResponse.unreadable) }
       return .readState(
         then: { model in
@@ -140,18 +150,18 @@ struct PaymentHandlers: AdminHandlers {
     let (connector, isConnector) = (context.connector, context.isConnector)
     return .reading { model in
       guard let closed = try model.withdrawal(payment.id), !closed.state.isOpen else {
-        return AdminResponse.error(AdminResponse.failure(of: .withdrawalUnknown))
+        return AdminResponse.rejected(.withdrawalUnknown)
       }
       guard closed.state == .confirmed else {
         let message = "the withdrawal is \(closed.state.text) and must not be paid"
         return AdminResponse.error(AdminFailure(409, message, code: "closed"))
       }
       guard !isConnector || closed.connector == connector else {
-        return AdminResponse.error(AdminResponse.failure(of: .claimedByOther))
+        return AdminResponse.rejected(.claimedByOther)
       }
       let id = payment.transaction
       guard id.isEmpty || closed.knows(id) || closed.hashOnChain == id else {
-        return AdminResponse.error(AdminResponse.failure(of: .transactionUnknown))
+        return AdminResponse.rejected(.transactionUnknown)
       }
       return AdminResponse.object(at: model.appliedIndex) { w in
         w.field("id", closed.id)
@@ -160,4 +170,10 @@ struct PaymentHandlers: AdminHandlers {
       }
     }
   }
+}
+
+extension Withdrawal {
+  /// Whether an operator pays it, so that no connector may. A connector that claimed it under an earlier release still
+  /// completes it.
+  fileprivate var isPaidByHand: Bool { network.isEmpty && state != .sending && state != .sent }
 }

@@ -45,7 +45,7 @@ struct ReversalHandlers: AdminHandlers {
         // command.
         do {
           guard try model.reversal(id) != nil else {
-            return .respond(AdminResponse.error(AdminResponse.failure(of: .reversalUnknown)))
+            return .respond(AdminResponse.rejected(.reversalUnknown))
           }
         } catch {
           return .respond(AdminResponse.unreadable)

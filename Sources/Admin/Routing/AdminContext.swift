@@ -98,7 +98,7 @@ struct AdminContext {
     throws(AdminRequestError)
   {
     guard authenticator.vault.user(named: name, in: catalog.directory) == nil else {
-      throw .failure(AdminResponse.failure(of: .personExists))
+      throw .failure(Rejection.personExists.adminFailure)
     }
   }
 

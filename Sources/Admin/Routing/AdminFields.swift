@@ -73,7 +73,11 @@ struct AdminFields {
   ) throws(AdminFailure) -> Int64? {
     guard let value = value(name) else { return nil }
     guard let integer = value.integer, range.contains(integer) else {
-      throw invalid(name, "must be an integer from \(range.lowerBound) to \(range.upperBound)")
+      let shown = if case .number(let literal) = value { literal } else { value.text }
+      throw invalid(
+        name,
+        "must be an integer from \(range.lowerBound) to \(range.upperBound)"
+          + (shown.map { ", not '\($0.prefix(40))'" } ?? ""))
     }
     return integer
   }

@@ -140,7 +140,7 @@ extension AdminContext {
       }
     case .user(let login):
       guard privileges.contains(where: { !$0.permit.roles.isDisjoint(with: login.user.roles) })
-      else { throw .failure(AdminResponse.failure(of: .roleMissing)) }
+      else { throw .failure(Rejection.roleMissing.adminFailure) }
     }
   }
 }

@@ -146,7 +146,7 @@ enum Capital {
   ) throws(APIError) -> (AssetInfo, Network) {
     guard let coin = try parameters.word("coin") else { throw .missing("coin") }
     guard let asset = catalog.asset(named: coin) else {
-      throw APIError(400, -4018, "There is no such coin.")
+      throw FundsRejection.unknownCoin.error
     }
     guard let network = catalog.network(asset.id, try parameters.word("network")) else {
       throw .invalid("network")

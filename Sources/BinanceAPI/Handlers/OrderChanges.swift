@@ -89,6 +89,7 @@ private struct ReplaceResponse: Sendable {
     var response = Response(status: status.number, body: json.bytes)
     if case .placed(let placed) = replaced.order { response.counts = placed.counts }
     if status.number == 429 { response.retryAfter = orderError?.retryAfter }
+    if let cause = (cancelError ?? orderError)?.identity { response.headers.append(cause.header) }
     return response
   }
 

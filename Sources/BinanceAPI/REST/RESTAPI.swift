@@ -104,6 +104,7 @@ public struct RESTAPI: Sendable {
   ) -> HTTPResponse {
     let used = String(limiter.charge(result.weight, address.group, at: time))
     var response = HTTPResponse(result)
+    if let identity = result.error?.identity { response.headers.append(identity.header) }
     // Send both Binance's old header and its current one, because clients may read either.
     response.headers.append(("X-MBX-USED-WEIGHT", used))
     response.headers.append(("X-MBX-USED-WEIGHT-1M", used))

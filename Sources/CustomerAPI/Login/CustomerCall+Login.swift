@@ -92,9 +92,7 @@ extension CustomerCall {
     guard let link = Link(token, vault, at: time) else { throw .link }
     if link.purpose == .signUp { return try openAccount(link, password) }
     guard [.invitation, .password, .laterPassword].contains(link.purpose) else { throw .link }
-    guard link.start <= time else {
-      throw .input("This link can be used from \(CivilTime.text(link.start)) UTC.")
-    }
+    guard link.start <= time else { throw .input(.earlyLink(link.start)) }
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     let choose: @Sendable () -> Action = { [self] in
       steps.readState { model in
@@ -106,7 +104,7 @@ extension CustomerCall {
         else { throw UserError.link }
         guard user.state != .locked else { throw UserError.locked }
         if let violation = PasswordRules.violation(to: password, of: name) {
-          throw UserError.input(violation)
+          throw UserError.input(.password(violation))
         }
         let passkeys = try PasskeyCheck(passkeyRequest(in: .edge), of: user, model, vault, at: time)
         let proof = try api.flow.proof(code, or: passkeys, of: user, secrets, at: time)

@@ -23,8 +23,8 @@ extension CustomerCall {
 
   private func requireProvider() throws(UserError) -> OpenIDClient {
     if let provider { return provider }
-    guard api.openID == nil else { throw UserError(.featureRefused) }
-    throw .unavailable("This exchange has no sign-in provider. Log in with your password.")
+    guard api.openID == nil else { throw .unavailable(.newerVersion) }
+    throw .unavailable(.provider)
   }
 
   /// Runs `work` on a provider thread, and stores the attempt that it returns in the browser's cookie.

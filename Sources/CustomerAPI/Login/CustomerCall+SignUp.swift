@@ -51,9 +51,7 @@ extension CustomerCall {
   }
 
   private func mailAddress(_ typed: String) throws(UserError) -> LoginName {
-    guard let name = LoginName(typed), name.isMailAddress else {
-      throw .input("The field 'name' must be an email address.")
-    }
+    guard let name = LoginName(typed), name.isMailAddress else { throw .input(.email) }
     return name
   }
 
@@ -69,13 +67,10 @@ extension CustomerCall {
     try checkSignUp()
     let name = try mailAddress(typed)
     guard let composer = api.composer else {
-      guard let password else { throw .input("The field 'password' is missing.") }
+      guard let password else { throw .input(.missing("password")) }
       return try signUp(name, password)
     }
-    guard password == nil else {
-      throw .input(
-        "Omit the field 'password'. You will choose a password after opening the emailed link.")
-    }
+    guard password == nil else { throw .input(.passwordUnwanted) }
     return mail(to: name) { [vault, time, language] model in
       vault.user(named: name, in: model.catalog.directory) == nil
         ? composer.signUp(name, in: language, at: model.stamp)
@@ -84,13 +79,13 @@ extension CustomerCall {
   }
 
   func checkSignUp() throws(UserError) {
-    guard catalog.directory.policy.signUp != .off else {
-      throw .unavailable("Accounts are opened by invitation only. Contact the exchange.")
-    }
+    guard catalog.directory.policy.signUp != .off else { throw .unavailable(.signUp) }
   }
 
   private func signUp(_ name: LoginName, _ password: String) throws(UserError) -> Action {
-    if let violation = PasswordRules.violation(to: password, of: name) { throw .input(violation) }
+    if let violation = PasswordRules.violation(to: password, of: name) {
+      throw .input(.password(violation))
+    }
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     // Counted in the log, so that the limit applies across all nodes.
     let subject = ShortHash(SHA256.of("castle signup \(request.address.group)".utf8))
@@ -104,7 +99,9 @@ extension CustomerCall {
   func openAccount(_ link: Link, _ password: String) throws(UserError) -> Action {
     try checkSignUp()
     guard let name = LoginName(link.name), name.isMailAddress else { throw .link }
-    if let violation = PasswordRules.violation(to: password, of: name) { throw .input(violation) }
+    if let violation = PasswordRules.violation(to: password, of: name) {
+      throw .input(.password(violation))
+    }
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     let state = catalog.directory.policy.signUp == .open ? User.State.active : .pending
     return steps.readState { [self] model in
@@ -151,10 +148,7 @@ extension CustomerCall {
     let typed = try CustomerFields.read(request.body) { fields throws(UserError) in
       try fields.text("name")
     }
-    guard let composer = api.composer else {
-      throw .unavailable(
-        "This exchange does not send email. Contact it for a password reset link.")
-    }
+    guard let composer = api.composer else { throw .unavailable(.mail) }
     let name = try mailAddress(typed)
     return mail(to: name) { [self] model in
       guard let user = vault.user(named: name, in: model.catalog.directory),
@@ -265,9 +259,7 @@ extension CustomerCall {
       var (profile, device) = (seal.profile(sealed), device)
       device.formerLogin = profile.login
       profile.login = name.text
-      guard profile.bytes.count <= Profile.bytesMax else {
-        throw UserError.input("The profile is too long.")
-      }
+      guard profile.bytes.count <= Profile.bytesMax else { throw UserError.input(.profile) }
       let secret = vault.secrets.named
       let change = SetCredentials.Change.name(
         vault.hash(of: name), profile: seal.seal(profile), before: seal.seal(device))

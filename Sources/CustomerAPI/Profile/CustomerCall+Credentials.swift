@@ -102,7 +102,7 @@ extension CustomerCall {
     return steps.readState { [self] model in
       let name = LoginName(try profile(of: caller.user, model).login)
       if let violation = PasswordRules.violation(to: new, of: name) {
-        throw UserError.input(violation)
+        throw UserError.input(.password(violation, field: "new"))
       }
       return try prove(sent, caller, needsPassword: true) {
         [self] proof, user, secrets throws(UserError) in
@@ -187,7 +187,9 @@ extension CustomerCall {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
     return readState(caller) { [self] model, user in
       guard user.version == caller.user.version else { throw UserError.outdated }
-      guard try model.secrets(of: user.id)?.factor.isEmpty == false else { throw UserError.state }
+      guard try model.secrets(of: user.id)?.factor.isEmpty == false else {
+        throw UserError.state(.noApp)
+      }
       let isLast = try StoredPasskeys(of: user, model, vault, at: time).count == 0
       if isLast, model.catalog.directory.policy.requiresFactor { throw UserError.lastFactor }
       return try prove(sent, caller, needsPassword: true) {
@@ -203,7 +205,7 @@ extension CustomerCall {
   /// Replaces the recovery codes with new ones: `{password, code}` -> `{recoveryCodes}`.
   func regenerateRecoveryCodes(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    guard caller.user.needsCode(at: time) else { throw .state }
+    guard caller.user.needsCode(at: time) else { throw .state(.factor) }
     return try prove(sent, caller, needsPassword: true) {
       [self] proof, _, _ throws(UserError) in
       replace(caller, proof) { secrets, codes in

@@ -51,7 +51,7 @@ extension CustomerCall {
     let active = catalog.directory.keys(of: caller.user.account).count {
       $0.isActive(at: time)
     }
-    guard active < Self.activeKeysMax else { throw .full }
+    guard active < Self.activeKeysMax else { throw .full() }
     guard caller.user.hasFactor || !catalog.directory.policy.requiresFactor else {
       throw .factor
     }
@@ -68,7 +68,11 @@ extension CustomerCall {
           Self.write(permissions, terms, to: &$0)
         }
       }
-      return write(proven(.createKey(create), proof, own), caller, showing: response) { model, _ in
+      return write(
+        proven(.createKey(create), proof, own), caller,
+        errors: [.personStateRefused: .state(.keyPending), .limitReached: .full(.keyRate)],
+        showing: response
+      ) { model, _ in
         model.catalog.directory.key(named: key) != nil
       }
     }
@@ -93,7 +97,7 @@ extension CustomerCall {
     var permissions: Permissions = []
     for name in try fields.texts("permissions") ?? ["trade"] {
       guard let known = names.first(where: { $0.1 == name }) else {
-        throw .input("The field 'permissions' may contain only trade, withdraw and transfer.")
+        throw .input(.keyPermissions)
       }
       permissions.insert(known.0)
     }
@@ -110,23 +114,20 @@ extension CustomerCall {
         let key = try PublicKey(text: Array(text.utf8))
         (terms.kind, terms.publicKey) = (key.kind, key.der)
       } catch {
-        throw .input("publicKey \(error.reason).")
+        throw .input(.publicKey(reason: error.reason))
       }
     }
     for text in try fields.texts("addresses") ?? [] {
       guard let range = AddressRange(PlainText.trimmed(text)) else {
-        throw .input(
-          "The field 'addresses' must contain IP addresses or ranges such as 203.0.113.0/24.")
+        throw .input(.keyAddresses)
       }
       if !terms.addresses.contains(range) { terms.addresses.append(range) }
     }
     guard terms.addresses.count <= KeyTerms.rangesMax else {
-      throw .input("The field 'addresses' may have at most \(KeyTerms.rangesMax) entries.")
+      throw .input(.keyAddressCount(KeyTerms.rangesMax))
     }
     let isBound = !terms.addresses.isEmpty
-    guard isBound || !permissions.contains(.withdraw) else {
-      throw .input("A key with withdrawal permission must be restricted to IP addresses.")
-    }
+    guard isBound || !permissions.contains(.withdraw) else { throw .input(.keyUnrestricted) }
     let most = isBound ? Self.daysMax : Self.unrestrictedDaysMax
     let days = try fields.integer("days", in: 1...most)
     if let days = days ?? (isBound ? nil : most) { terms.end = time + days * Self.day }

@@ -65,11 +65,10 @@ extension CustomerCall {
         try fields.optionalText("language")
       )
     }
-    if let quote, !quote.isEmpty, catalog.asset(named: quote) == nil { throw .unknown("asset") }
+    if let quote, !quote.isEmpty, catalog.asset(named: quote) == nil { throw .unknown(.asset) }
     let language = tag.flatMap(api.translations.match)
     if tag != nil, language == nil {
-      let offered = api.translations.languages.joined(separator: ", ")
-      throw .input("The field 'language' must be one of \(offered).")
+      throw .input(.language(offered: api.translations.languages))
     }
     return steps.readState { [self] model in
       guard let seal = PersonalDataCipher(try model.secrets(of: caller.user.id), vault),
@@ -80,9 +79,7 @@ extension CustomerCall {
       if let word { profile.phishingWord = word }
       if let quote { profile.quote = quote }
       if let language { profile.language = language }
-      guard profile.bytes.count <= Profile.bytesMax else {
-        throw UserError.input("The profile is too long.")
-      }
+      guard profile.bytes.count <= Profile.bytesMax else { throw UserError.input(.profile) }
       let change = UserCommand.setProfile(caller.user.id, profile: seal.seal(profile))
       return write(.people(change), caller) { _ in Self.done }
     }
@@ -96,7 +93,7 @@ extension CustomerCall {
       return nil
     }
     guard text.utf8.count <= most, text.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-      throw .input("The field '\(name)' must have at most \(most) bytes, and no line breaks.")
+      throw .input(.notLine(name, bytesMax: most))
     }
     return text
   }
@@ -107,7 +104,8 @@ extension CustomerCall {
     return try prove(sent, caller, needsPassword: true) {
       [self] proof, user, secrets throws(UserError) in
       let close = SetUser(user: user.id, change: .state(.closed))
-      return write(proven(.people(.setPerson(close)), proof, secrets), caller) {
+      let command = proven(.people(.setPerson(close)), proof, secrets)
+      return write(command, caller, errors: [.personStateRefused: .state(.closeBalance)]) {
         [cookies = api.cookies] _ in
         var response = Self.done
         response.headers = cookies.logoutHeaders
@@ -154,13 +152,13 @@ extension CustomerCall {
   }
 
   func endSession(_ number: String, _ caller: AuthenticatedUser) throws(UserError) -> Action {
-    guard let record = UInt64(number), record < 1 << 63 else { throw .unknown("session") }
+    guard let record = UInt64(number), record < 1 << 63 else { throw .unknown(.session) }
     let end = EndSessions(user: caller.user.id, which: .one(KeyID(openedIn: record)))
     return steps.submit(
       .people(.endSessions(end)), as: caller.session.id,
       refused: { rejection in
         // The unknown session is either the caller's or the one to be ended.
-        rejection == .sessionUnknown ? UserSteps.fail(.unknown("session")) : nil
+        rejection == .sessionUnknown ? UserSteps.fail(.unknown(.session)) : nil
       }, then: { _, _ in .respond(Self.done) })
   }
 

@@ -91,9 +91,9 @@ extension CustomerCall {
     do throws(APIError) {
       names = (try parameters.text("asset"), try parameters.text("network"))
     } catch {
-      throw .input(error.message)
+      throw .input(InputError(error))
     }
-    guard let name = names.asset else { throw .input("The parameter 'asset' is missing.") }
+    guard let name = names.asset else { throw .input(.missingParameter("asset")) }
     let (asset, network) = try terms(of: name, over: names.network)
     guard network.takesDeposits else {
       throw .funds(.depositsClosed(asset, api.networkNames[network.name]))
@@ -131,7 +131,7 @@ extension CustomerCall {
     let (number, amount, name, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
       guard let payee = try fields.integer("payee", in: 1...Int64.max) else {
-        throw .input("The field 'payee' is missing.")
+        throw .input(.missing("payee"))
       }
       return (
         UInt64(payee), try fields.text("amount"), try fields.optionalText("asset"),
@@ -139,21 +139,18 @@ extension CustomerCall {
       )
     }
     // Using a recovery code puts withdrawals on hold, including this one.
-    if case .recovery = sent.code {
-      throw .input(
-        "Withdrawals require a passkey or a 6-digit authenticator code, not a recovery code.")
-    }
+    if case .recovery = sent.code { throw .input(.recoveryCode) }
     let account = caller.user.account
     let id =
       headers.idempotencyKey.map { WithdrawalID.of(account, page: $0) } ?? WithdrawalID.generate()
     return steps.readState { [self] model in
       guard let payee = try model.payees(account).first(where: { $0.number == number }) else {
-        throw UserError.unknown("address")
+        throw UserError.unknown(.address)
       }
       let asset =
         try name.map { try terms(of: $0, over: payee.network).0 }
         ?? model.catalog.asset(payee.asset)
-      guard let asset else { throw UserError.unknown("asset") }
+      guard let asset else { throw UserError.unknown(.asset) }
       let pay = PayOut(
         account: account, asset: asset.id,
         amount: try PastedText.amount(amount, scale: asset.scale),

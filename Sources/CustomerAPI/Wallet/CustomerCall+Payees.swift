@@ -128,7 +128,7 @@ extension CustomerCall {
   }
 
   func removePayee(_ number: String, _ caller: AuthenticatedUser) throws(UserError) -> Action {
-    guard let number = UInt64(number) else { throw .unknown("address") }
+    guard let number = UInt64(number) else { throw .unknown(.address) }
     return write(.money(.removePayee(caller.user.account, number: number)), caller) { _ in
       Self.done
     }
@@ -139,11 +139,11 @@ extension CustomerCall {
     of asset: String, over network: String?
   ) throws(UserError) -> (AssetInfo, Network) {
     guard let asset = catalog.asset(named: PastedText.word(asset).uppercased()) else {
-      throw .unknown("asset")
+      throw .unknown(.asset)
     }
     let name = network.map { PastedText.word($0).uppercased() }
     guard let network = catalog.network(asset.id, name?.isEmpty == true ? nil : name) else {
-      throw .unknown("network")
+      throw .unknown(.network)
     }
     return (asset, network)
   }

@@ -16,7 +16,7 @@ extension CustomerCall {
       parameters.ignoresSymbolCase = true
       return parameters
     } catch {
-      throw .input(error.message)
+      throw .input(InputError(error))
     }
   }
 
@@ -25,7 +25,7 @@ extension CustomerCall {
     _ name: StaticString, _ parameters: Parameters
   ) throws(UserError) -> Int64? {
     do throws(APIError) { return try parameters.integer(name) } catch {
-      throw .input("The parameter '\(name)' must be a whole number.")
+      throw .input(.notWhole(name.description))
     }
   }
 
@@ -36,10 +36,10 @@ extension CustomerCall {
     let parameters = try parameters()
     let name: String?
     do throws(APIError) { name = try parameters.text("quote") } catch {
-      throw .input(error.message)
+      throw .input(InputError(error))
     }
     let requested = name.flatMap { catalog.asset(named: PlainText.trimmed($0).uppercased()) }
-    if name != nil, requested == nil { throw .unknown("asset") }
+    if name != nil, requested == nil { throw .unknown(.asset) }
     return read(caller) { [self, requested] model, user in
       let own = try profile(of: user, model).quote
       let first = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }
@@ -84,10 +84,8 @@ extension CustomerCall {
     let to = min(try Self.integer("to", parameters) ?? time, time)
     let from = try Self.integer("from", parameters) ?? max(0, to - Self.month)
     let after = try Self.integer("after", parameters) ?? from
-    guard from < to else { throw .input("The parameter 'from' must be before 'to'.") }
-    guard (from..<to).contains(after) else {
-      throw .input("The parameter 'after' must be between 'from' and 'to'.")
-    }
+    guard from < to else { throw .input(.emptyPeriod) }
+    guard (from..<to).contains(after) else { throw .input(.outsidePeriod) }
     return readState(caller) { [self] model, user in
       let reader = try StatementReader(
         of: user.account, from: from, to: to, start: after, model)

@@ -182,4 +182,5 @@ package struct CookieAuthenticator: Sendable {
 
 extension APIError {
   static let crossSiteRequest = APIError(403, -1020, "Reload the page and try again.")
+    .because(.reload)
 }

@@ -15,26 +15,26 @@ public enum PasswordRules {
   /// The minimum number of unpredictable digits and symbols that must be added to a common word.
   private static let choicesMin = 8
 
-  /// Returns an error message for the user, or `nil` if the password is acceptable.
+  /// A rule that a password breaks, with its limit.
+  public enum Violation: Hashable, Sendable {
+    case short(Int)
+    case long(Int)
+    case uniform(Int)
+    case name, common, pattern
+  }
+
+  /// Returns the first rule that the password breaks, or `nil` if it is acceptable.
   public static func violation(
     to password: String, of name: LoginName?, isOperator: Bool = false
-  ) -> String? {
+  ) -> Violation? {
     let least = isOperator ? shortest.operator : shortest.customer
-    if password.count < least { return "The password must have at least \(least) characters." }
-    if password.utf8.count > bytesMax {
-      return "The password must be at most \(bytesMax) bytes long."
-    }
+    if password.count < least { return .short(least) }
+    if password.utf8.count > bytesMax { return .long(bytesMax) }
     let plain = password.lowercased()
-    if Set(plain).count < distinctCharactersMin {
-      return "The password must have at least \(distinctCharactersMin) different characters."
-    }
-    if let name, contains(plain, name) { return "The password must not contain your name." }
-    if isCommon(Array(plain.utf8)) {
-      return "This password is too common. Choose a different one."
-    }
-    guard isPredictable(repeatedUnit(of: Array(plain.utf8))) else { return nil }
-    return
-      "This password is a common word or pattern with few additions. Use several unrelated words."
+    if Set(plain).count < distinctCharactersMin { return .uniform(distinctCharactersMin) }
+    if let name, contains(plain, name) { return .name }
+    if isCommon(Array(plain.utf8)) { return .common }
+    return isPredictable(repeatedUnit(of: Array(plain.utf8))) ? .pattern : nil
   }
 
   /// Returns whether the text is only a few digits and symbols, alone or around a common word or password.

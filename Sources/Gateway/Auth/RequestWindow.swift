@@ -66,7 +66,8 @@ public struct RequestWindow: Equatable, Sendable {
 
 extension APIError {
   static let timestampAhead = APIError(
-    400, -1021, "Timestamp for this request was 1000ms ahead of the server's time.")
+    400, -1021, "Timestamp for this request was 1000ms ahead of the server's time."
+  ).because(.clock)
   static let outsideWindow = APIError(
     400, -1021, "Timestamp for this request is outside of the recvWindow.")
   static let receiveWindowTooLong = APIError(400, -1131, "recvWindow must be less than 60000.")

@@ -9,7 +9,7 @@ import Wire
 /// Parses user input.
 public enum PastedText {
   /// The reason an amount could not be parsed.
-  public enum Failure: Error, Equatable {
+  public enum Failure: Error, Hashable, Sendable {
     case malformed
     /// The text has two possible readings.
     case ambiguous(String, String)
@@ -51,14 +51,7 @@ public enum PastedText {
     do throws(Failure) {
       return try units(typed, scale: Int(scale))
     } catch {
-      switch error {
-      case .malformed: throw .input("amount must be a number such as 0.5.")
-      case .ambiguous(let one, let other):
-        throw .input(
-          "amount \(PlainText.trimmed(typed)) can mean two things: write \(one) or \(other).")
-      case .tooPrecise: throw .input("amount may have at most \(scale) decimals.")
-      case .overflow: throw .input("amount is too large.")
-      }
+      throw .input(.amount(error, typed: PlainText.trimmed(typed), scale: scale))
     }
   }
 

@@ -211,7 +211,7 @@ public struct LoginFlow: Sendable {
     _ user: User, _ secrets: UserSecrets, _ proof: Proof, _ entry: Entry, subject: ShortHash,
     replaced: KeyID, _ steps: UserSteps, _ response: @escaping @Sendable (Opened) -> Response
   ) -> Action {
-    guard let seal = PersonalDataCipher(secrets, vault) else { return UserSteps.fail(.state) }
+    guard let seal = PersonalDataCipher(secrets, vault) else { return UserSteps.fail(.state()) }
     let secret = Random.bytes(SessionToken.secretBytes)
     let command = OpenSession(
       user: user.id, proof: proof, scope: entry.scope, token: SessionToken.hash(of: secret),

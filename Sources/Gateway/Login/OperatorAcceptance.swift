@@ -46,15 +46,15 @@ extension OperatorAuthenticator {
         let name = LoginName(seal.profile(sealed).login)
       else { throw UserError.link }
       guard user.isOperator else {
-        throw UserError.input("This link is for a customer. Open it in a browser.")
+        throw UserError.operatorInput("This link is for a customer. Open it in a browser.")
       }
       guard user.heldUntil <= time else {
-        throw UserError.input(
+        throw UserError.operatorInput(
           "The admin token issued this invitation, so it can be accepted only from "
             + "\(CivilTime.text(user.heldUntil)) UTC.")
       }
       if let violation = PasswordRules.violation(to: sent.password, of: name, isOperator: true) {
-        throw UserError.input(violation)
+        throw UserError.input(.password(violation))
       }
       let applicant = Applicant(
         user: user, secrets: secrets, name: name, slot: slot,
@@ -156,7 +156,7 @@ extension OperatorAuthenticator {
 
 extension UserError {
   /// A specific error for users with a session or link, where there is no account name to conceal.
-  static let wrongCode = UserError.input(
+  static let wrongCode = UserError.operatorInput(
     "This code is wrong or has expired. Enter the latest one.")
 }
 

@@ -31,14 +31,14 @@ public struct UserSteps: Sendable {
     var request = Request(header: header, command: command)
     request.mayBeRetry = id != nil
     // An undecodable command in the log would permanently stop `apply` on every node.
-    guard CommandCodec.roundTrips(request) else { return Self.fail(.input("A field is too long.")) }
+    guard CommandCodec.roundTrips(request) else { return Self.fail(.input(.tooLong)) }
     return .submit(request) { outcome in
       switch outcome {
       case .reply(.rejected(let rejection), _, _):
         refused(rejection) ?? Self.fail(UserError(rejection))
       case .reply(let reply, _, let stamp): then(reply, stamp)
       case .unknown: Self.fail(.unclear)
-      case .refused: Self.fail(UserError(.featureRefused))
+      case .refused: Self.fail(.unavailable(.newerVersion))
       case .expired, .overloaded, .noLeader: Self.fail(.busy)
       }
     }

@@ -18,41 +18,60 @@ public enum ProviderFailure: Error, Equatable, Sendable {
 }
 
 /// The reason why a login, sign-up or link through the provider was rejected.
-public enum OpenIDError: Hashable, Sendable {
+public enum OpenIDError: Hashable, Sendable, CaseIterable {
   case unavailable, rejected, expired, noAccount, unverified, emailTaken, identityTaken, closed
   case alreadyLinked, notLinked, onlyLogin, staleLogin
 
-  var details: (status: Int, code: String, message: String) {
+  var details: UserError.Details {
     switch self {
     case .unavailable:
-      (503, "provider", "The sign-in provider is unavailable. Try again later, or use a password.")
-    case .rejected: (401, "token", "The provider's response could not be verified. Start again.")
+      (
+        503, "provider", "The sign-in provider is unavailable. Try again later, or use a password.",
+        .init(.providerDown)
+      )
+    case .rejected:
+      (
+        401, "token", "The provider's response could not be verified. Start again.",
+        .init(.providerToken)
+      )
     case .expired:
       (
         410, "expired",
-        "This sign-in has expired, was used or began in another browser. Start again."
+        "This sign-in has expired, was used or began in another browser. Start again.",
+        .init(.providerExpired)
       )
-    case .noAccount: (404, "signup", "No account is linked to this identity.")
+    case .noAccount:
+      (404, "signup", "No account is linked to this identity.", .init(.providerUnknown))
     case .unverified:
       (
         403, "unverified",
         "No account is linked to this identity, and the provider has not verified a usable email address. "
-          + "Log in or sign up with a password, then link the provider in Settings."
+          + "Log in or sign up with a password, then link the provider in Settings.",
+        .init(.providerUnverified)
       )
     case .emailTaken:
       (
         409, "exists",
-        "An account with this email address exists. Log in with your password, then link the provider in Settings."
+        "An account with this email address exists. Log in with your password, then link the provider in Settings.",
+        .init(.providerEmail)
       )
-    case .identityTaken: (409, "taken", "This identity is already linked to an account.")
-    case .closed: (403, "closed", "This account is closed.")
-    case .alreadyLinked: (409, "linked", "Your account has a linked identity. Unlink it first.")
-    case .notLinked: (404, "unknown", "Your account has no linked identity.")
-    case .onlyLogin: (409, "state", "Set a password first. Otherwise you could not log in.")
+    case .identityTaken:
+      (409, "taken", "This identity is already linked to an account.", .init(.providerTaken))
+    case .closed: (403, "closed", "This account is closed.", .init(.closed))
+    case .alreadyLinked:
+      (
+        409, "linked", "Your account has a linked identity. Unlink it first.",
+        .init(.providerLinked)
+      )
+    case .notLinked:
+      (404, "unknown", "Your account has no linked identity.", .init(.providerNotLinked))
+    case .onlyLogin:
+      (409, "state", "Set a password first. Otherwise you could not log in.", .init(.providerOnly))
     case .staleLogin:
       (
         403, "fresh",
-        "Log in through your provider again, then repeat this action within 5 minutes."
+        "Log in through your provider again, then repeat this action within 5 minutes.",
+        .init(.providerStale)
       )
     }
   }

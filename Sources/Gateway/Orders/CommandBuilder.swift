@@ -174,5 +174,6 @@ extension APIError {
   fileprivate static let allOrNothingUnavailable = APIError(
     400, -1020,
     "cancelReplaceMode ALL_OR_NOTHING requires behaviour version \(Behaviour.atomicReplace). "
-      + "Use STOP_ON_FAILURE until the exchange has been upgraded.")
+      + "Use STOP_ON_FAILURE until the exchange has been upgraded."
+  ).because(.version)
 }

@@ -40,10 +40,8 @@ package struct PasskeyEnrolment: Sendable {
   /// Returns the relying party, or throws the reason why no passkey can be added. Call it before consuming a code.
   @discardableResult
   package func checkAvailable(behaviour: UInt32) throws(UserError) -> RelyingParty {
-    guard behaviour >= Behaviour.passkeys else { throw UserError(.featureRefused) }
-    guard let party = request.party else {
-      throw .unavailable("This exchange does not offer passkeys. Use an authenticator app.")
-    }
+    guard behaviour >= Behaviour.passkeys else { throw .unavailable(.newerVersion) }
+    guard let party = request.party else { throw .unavailable(.passkeys) }
     return party
   }
 
@@ -52,7 +50,7 @@ package struct PasskeyEnrolment: Sendable {
     withUser { user, _, cipher, stored, model in
       let party = try checkAvailable(behaviour: model.catalog.behaviour)
       guard user.version == proof.version else { throw UserError.outdated }
-      guard stored.count < PasskeyList.countMax else { throw UserError.full }
+      guard stored.count < PasskeyList.countMax else { throw UserError.full() }
       let login = cipher.profile(try model.profile(of: user.id) ?? []).login
       let response = options(party, user, login: login, stored)
       let note = AuditNote(subject: user.id, action: "person.factorSetup", details: "for=passkey")
@@ -96,7 +94,7 @@ package struct PasskeyEnrolment: Sendable {
   ) -> Action {
     withUser { _, secrets, _, stored, model in
       guard let found = stored.all.first(where: { String($0.entry.number) == number }) else {
-        throw UserError.unknown("passkey")
+        throw UserError.unknown(.passkey)
       }
       let isLastFactor = stored.count == 1 && secrets.factor.isEmpty
       if isLastFactor, model.catalog.directory.policy.requiresFactor { throw UserError.lastFactor }
@@ -149,10 +147,7 @@ package struct PasskeyEnrolment: Sendable {
     let name = PlainText.trimmed(sent.name)
     guard (1...PasskeyDetails.nameMax).contains(name.utf8.count),
       name.unicodeScalars.allSatisfy({ $0.properties.generalCategory != .control })
-    else {
-      throw .input(
-        "A passkey's name must have 1 to \(PasskeyDetails.nameMax) bytes, and no line breaks.")
-    }
+    else { throw .input(.passkeyName(bytesMax: PasskeyDetails.nameMax)) }
     guard let clientData = Base64URL.decode(sent.clientData),
       let attestation = Base64URL.decode(sent.attestation)
     else { throw .passkey(.malformed) }

@@ -57,17 +57,29 @@ public struct RelyingParty: Hashable, Sendable {
 public enum PasskeyError: Hashable, Sendable, CaseIterable {
   case malformed, otherSite, expired, used, cloned, registered, unsupported
 
-  var message: String {
+  var details: (text: String, key: AccountMessage) {
     switch self {
-    case .malformed: "The passkey's response could not be read. Try again, or use another passkey."
-    case .otherSite: "The passkey was used on another site. Open the exchange's own address."
-    case .expired: "The passkey request has expired or was for another action. Try again."
-    case .used: "This passkey request was already used. Try again."
+    case .malformed:
+      (
+        "The passkey's response could not be read. Try again, or use another passkey.",
+        .passkeyMalformed
+      )
+    case .otherSite:
+      ("The passkey was used on another site. Open the exchange's own address.", .passkeySite)
+    case .expired:
+      ("The passkey request has expired or was for another action. Try again.", .passkeyExpired)
+    case .used: ("This passkey request was already used. Try again.", .passkeyUsed)
     case .cloned:
-      "This passkey's counter went backwards, so it may have been copied. Use another second factor, and remove it."
-    case .registered: "This passkey is already registered."
+      (
+        "This passkey's counter went backwards, so it may have been copied. Use another second factor, and remove it.",
+        .passkeyCopied
+      )
+    case .registered: ("This passkey is already registered.", .passkeyKnown)
     case .unsupported:
-      "This passkey has an unsupported key type. Use another device or security key."
+      (
+        "This passkey has an unsupported key type. Use another device or security key.",
+        .passkeyType
+      )
     }
   }
 }

@@ -2,7 +2,7 @@
 // except that `engineFault` halts the symbol.
 //
 // Raw values are stored in outcomes and replicated: add new ones, but never renumber.
-// Not here: Binance's error codes and messages (Gateway/Actions/ErrorCode).
+// Not here: Binance's error codes and messages (Gateway/Errors).
 
 /// The reason a command was rejected.
 public enum Rejection: UInt16, Error, Sendable, CaseIterable {

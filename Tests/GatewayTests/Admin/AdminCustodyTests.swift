@@ -58,6 +58,34 @@ import Wire
 
   private var balance: String? { field(admin.get("accounts/alice"), "balances", "0", "free") }
 
+  @Test func `a withdrawal without a network is paid by hand, and no connector gets it`() {
+    let wallet = "'asset':'BTC','network':'BTC','wallet':'hot','amount':'5'"
+    #expect(post("custody/holdings", wallet, as: hot).status == 200)
+    let terms = "'account':'alice','asset':'BTC','amount':'1','address':'there','id':'w1'"
+    #expect(post("withdrawals/request", "\(terms),'network':'BCT'").status == 400)
+    #expect(post("withdrawals/request", terms).status == 200)
+    #expect(post("withdrawals/approve", "'id':'w1'").status == 200)
+    approve("w2")
+
+    let listed = admin.get("custody/withdrawals", as: hot).json["withdrawals"]?.elements
+    #expect(listed?.map { $0["id"]?.text } == ["w2"])
+    for response in [step("claim"), post("withdrawals/claim", "'id':'w1'")] {
+      #expect(response.status == 409 && response.text.contains("pays it by hand"))
+    }
+    #expect(step("sent", "'txId':'aa'").status == 409)
+    #expect(post("withdrawals/sent", "'id':'w1','note':'aa'").status == 200)
+    #expect(field(post("withdrawals/confirm", "'id':'w1'"), "state") == "confirmed")
+  }
+
+  @Test func `a connector completes a withdrawal without a network that it claimed earlier`() throws
+  {
+    approve("w1", network: "")
+    // Earlier releases let this command reach the log.
+    try admin.venue.administer(.money(.claim(id: "w1")))
+    #expect(field(post("withdrawals/claim", "'id':'w1'"), "repeated") == "true")
+    #expect(post("withdrawals/sent", "'id':'w1','txId':'aa'").status == 200)
+  }
+
   @Test func `any version of a bumped payment can be confirmed, and every report can be repeated`()
   {
     approve("w1")

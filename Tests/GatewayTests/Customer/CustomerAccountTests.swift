@@ -57,11 +57,8 @@ import Wire
       responses.insert("\(response.status) \(response.text)")
       steps.insert(customers.venue.steps)
     }
-    #expect(
-      responses == [
-        "401 {\"code\":\"wrong\",\"error\":\"The name, password or code is incorrect.\"}"
-      ]
-    )
+    let text = #""error":"The name, password or code is incorrect.""#
+    #expect(responses == [#"401 {"code":"wrong",\#(text),"key":"error.wrong","values":{}}"#])
     #expect(steps == [["submit", "readState", "passwordHash", "respond"]])
   }
 

@@ -67,12 +67,12 @@ import Wire
     #expect(customers.send("POST", "keys", body, by: ada, passkey: answer).status == 200)
     #expect(
       field(customers.send("POST", "keys", body, by: ada, passkey: answer), "error")
-        == PasskeyError.used.message)
+        == PasskeyError.used.details.text)
     let late = passkey.answer(customers.send("POST", "keys", body, by: ada))
     customers.advance(301)
     #expect(
       field(customers.send("POST", "keys", body, by: ada, passkey: late), "error")
-        == PasskeyError.expired.message)
+        == PasskeyError.expired.details.text)
   }
 
   @Test(arguments: [
@@ -81,7 +81,7 @@ import Wire
   ])
   func `a response from another origin is rejected`(origin: String) {
     passkey.origin = origin
-    #expect(field(signed("POST", "keys", "{}"), "error") == PasskeyError.otherSite.message)
+    #expect(field(signed("POST", "keys", "{}"), "error") == PasskeyError.otherSite.details.text)
   }
 
   @Test func `a response needs the right party, type, key and user presence`() {

@@ -1,6 +1,7 @@
-// TranslationTests: the choice of a language, and translated and branded emails and errors.
+// TranslationTests: the choice of a language, and translated and branded emails.
 //
-// Not here: the message files' keys (Tests/Web/unit), reading the operator's files (NodeTests).
+// Not here: the message files' keys (Tests/Web/unit), errors (ErrorIdentityTests),
+// reading the operator's files (NodeTests).
 
 import Schema
 import Testing
@@ -71,41 +72,5 @@ import Wire
     let lines = String(decoding: mail.message(from: "a@b.c", name: "n", at: 0), as: UTF8.self)
       .split(separator: "\r\n")
     #expect(lines.allSatisfy { !$0.hasPrefix("Bcc") && $0.count <= 78 && $0.allSatisfy(\.isASCII) })
-  }
-
-  /// The page recognises an error by its English text, so a reworded error would lose its translations.
-  @Test func `every error that a customer can cause has a message`() throws {
-    let patterns = try Translations.builtIn.messages(in: "en").filter { $0.key.hasPrefix("error.") }
-      .map {
-        try Regex("\\Q" + $0.value.replacing(#/\{\w+\}/#, with: "\\E.+\\Q") + "\\E")
-      }
-    let openID: [OpenIDError] = [
-      .unavailable, .rejected, .expired, .noAccount, .unverified, .emailTaken, .identityTaken,
-      .closed, .alreadyLinked,
-      .notLinked, .onlyLogin, .staleLogin,
-    ]
-    let funds: [FundsRejection] = [
-      .noDepositAddress, .awaitsApproval, .accountInactive, .known, .idReused, .noAddress("BTC"),
-      .noTag("XRP"),
-      .tagMissing("XRP"), .tagNotAllowed("BTC"),
-    ]
-    let passwords = [
-      "a", "aaaaaaaaaaaaaaaa", "password1234", "123456789012345!", "x adalovelace 9z",
-    ].compactMap {
-      PasswordRules.violation(to: $0, of: LoginName("adalovelace@example.com"))
-    }
-    var errors: [UserError] = [
-      .wrong, .code, .password, .login, .locked, .lockedOut, .csrf, .forbidden, .factor,
-      .lastFactor, .used, .outdated,
-      .taken, .full, .state, .shown, .link, .busy, .unclear, .wait(1), .wait(30), .wait(600),
-      .wait(9_000),
-      UserError(.featureRefused),
-    ]
-    errors +=
-      openID.map(UserError.openID) + funds.map(UserError.funds) + passwords.map(UserError.input)
-    for error in errors + PasskeyError.allCases.map(UserError.passkey) {
-      let text = try #require(field(error.response, "error"))
-      #expect(patterns.contains { text.wholeMatch(of: $0) != nil }, "\(text)")
-    }
   }
 }

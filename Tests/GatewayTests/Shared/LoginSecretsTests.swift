@@ -119,7 +119,7 @@ import Wire
   func `rejects weak passwords with a reason`(password: String, reason: String) throws {
     let name = try #require(LoginName("ada.lovelace@example.com"))
     let violation = try #require(PasswordRules.violation(to: password, of: name))
-    #expect(violation.contains(reason), "\(violation)")
+    #expect(InputError.password(violation).details.text.contains(reason), "\(violation)")
   }
 
   @Test(arguments: [

@@ -33,7 +33,10 @@ import Testing
     ("99999999999999", "amount is too large."),
   ])
   func `rejects ambiguous or malformed amounts with the cause`(typed: String, message: String) {
-    #expect(throws: UserError.input(message)) { try PastedText.amount(typed, scale: 8) }
+    let details = #expect(throws: UserError.self) { try PastedText.amount(typed, scale: 8) }?
+      .details
+    #expect(details?.text == message && details?.code == "input")
+    #expect(details?.identity?.field == "amount")
   }
 
   @Test(arguments: ["BTCUSDT", " btcusdt", "btc/usdt", "Btc-Usdt", "\u{FF22}\u{FF34}\u{FF23}_usdt"])

@@ -41,12 +41,11 @@ test('every key in the code has a message', () => {
 test('every message is used', () => {
   const prefixes = found(page, /`(\w+)\.\$\{/g);
   const words = new Set((page + server).match(/\w+/g));
-  const joined = server.replace(/"\s*\+\s*"/g, '');
   function isUsed(key) {
     const [section, ...rest] = key.split('.');
     if (named.has(key) || named.has(key.replace(/\.\w+$/, ''))) return true;
-    // The page finds an error's message by the text that the API returns.
-    if (section === 'error') return english[key].split(/\{\w+\}/).every((part) => joined.includes(part));
+    // The nodes send these keys. ErrorIdentityTests compares them with the message files.
+    if (section === 'error' || section === 'rejected') return true;
     return prefixes.includes(section) && rest.every((part) => words.has(part));
   }
   assert.deepEqual(

@@ -123,6 +123,7 @@ async function find(sent) {
     } catch (error) {
       if (error instanceof Refused && error.code === -2013 && isOver) {
         forget(sent.id);
+        error.key = 'rejected.lost';
         return { result: 'refused', error };
       }
     }

@@ -25,6 +25,14 @@ export class Refused extends Error {
     /** @type {any} may have the halves of a cancel-replace in `data`, or a challenge in `passkey` */
     this.body = answer.body;
     this.retryAfter = Number(answer.headers.get('Retry-After') ?? 0);
+    // The Binance API has the identity in a header. The page's trading errors have no values.
+    const header = new URLSearchParams(answer.headers.get('X-Castle-Error') ?? '');
+    /** @type {string} the key of the error's message */
+    this.key = answer.body?.key ?? header.get('key') ?? '';
+    /** @type {Record<string, string>} */
+    this.values = answer.body?.values ?? {};
+    /** @type {string} the request's field at fault */
+    this.field = answer.body?.field ?? header.get('field') ?? '';
   }
 }
 

@@ -44,7 +44,7 @@ function signUp() {
         () => void tell(t('header.logIn'), t('signup.notLoggedIn')).then(signin),
       );
     },
-    place: (error) => (error.code === 'input' ? (/password/i.test(error.message) ? password : name) : undefined),
+    place: (error) => ({ name, password: mail ? undefined : password })[error.field],
     extra: [providerButton(), ...consent()],
   });
 }

@@ -67,7 +67,7 @@ function createKey(me, ondone) {
     },
     place(error) {
       if (error.code !== 'input') return proof.place(error);
-      return /addresses/.test(error.message) ? addresses : /label/.test(error.message) ? label : undefined;
+      return { addresses, label }[error.field];
     },
   });
 }

@@ -194,7 +194,7 @@ export function addPayee(onadded, coin, given) {
       );
     },
     place(error) {
-      if (error.code === 'input' && /\btag\b/.test(error.message) && !tag.element.hidden) return tag;
+      if (error.field === 'tag' && !tag.element.hidden) return tag;
       return ['input', 'taken'].includes(String(error.code)) ? address : proof.place(error);
     },
   });

@@ -3,63 +3,18 @@
 
 import { local, text } from '../core/decimal.js';
 import { span } from '../core/time.js';
-import messages from './messages.js';
-import { t } from './text.js';
+import { has, t } from './text.js';
 
 /**
- * The message for a part of the trading API's error text, or for its code.
- * @type {[RegExp | number, string][]}
+ * Returns the message for an error's key. An older node sends no key, and a newer one may send an unknown key; both
+ * give the English text.
+ * @param {import('../net/cluster.js').Refused} error
  */
-const REJECTIONS = [
-  [/PRICE_FILTER/, 'rejected.priceStep'],
-  [/MARKET_LOT_SIZE/, 'rejected.marketAmount'],
-  [/LOT_SIZE/, 'rejected.amount'],
-  [/NOTIONAL/, 'rejected.total'],
-  [/PERCENT_PRICE/, 'rejected.price'],
-  [/MAX_NUM_ORDERS/, 'rejected.orders'],
-  [/MAX_NUM_ALGO/, 'rejected.stops'],
-  [/MAX_NUM_ICEBERG/, 'rejected.icebergs'],
-  [/ICEBERG_PARTS/, 'rejected.visible'],
-  [/TRAILING_DELTA/, 'rejected.trail'],
-  [/MAX_POSITION/, 'rejected.position'],
-  [/insufficient balance/, 'rejected.balance'],
-  [/immediately match/, 'rejected.postOnly'],
-  [/trigger immediately/, 'rejected.trigger'],
-  [/Duplicate order/, 'rejected.duplicate'],
-  [/relationship of the prices/, 'rejected.pair'],
-  [/Market is closed/, 'rejected.halted'],
-  [/liquidity is less/, 'rejected.liquidity'],
-  [/Unknown order/, 'rejected.closed'],
-  [/quantity increase/, 'rejected.increase'],
-  [-1003, 'rejected.requestRate'],
-  [-1015, 'rejected.orderRate'],
-  [-1008, 'rejected.busy'],
-  [-1001, 'rejected.busy'],
-  [-1021, 'rejected.expired'],
-  [-1022, 'rejected.secret'],
-  [-2013, 'rejected.lost'],
-  [-2014, 'rejected.key'],
-  [-2015, 'rejected.permission'],
-];
-
-/** @param {import('../net/cluster.js').Refused} error */
-export function rejection({ message, code, retryAfter }) {
+export function rejection({ key, values, message, retryAfter }) {
+  if (!has(key)) return message;
   const time = span(retryAfter || 60);
-  const known = REJECTIONS.find(([part]) => (part instanceof RegExp ? part.test(message) : part === code));
-  if (known) return t(known[1], { time });
-  // The customer API's errors are recognised by their English text, which the node adds for each translated one.
-  for (const [name, english] of Object.entries(messages)) {
-    if (!/^english\./.test(name)) continue;
-    const pattern = english.replace(/[.?()]/g, '\\$&').replace(/\{(\w+)\}/g, '(?<$1>.+)');
-    const match = new RegExp(`^${pattern}$`).exec(message);
-    if (!match) continue;
-    const values = Object.entries(match.groups ?? {}).map(([key, one]) => [
-      key,
-      /^[\d.]+$/.test(one) ? local(one) : one,
-    ]);
-    return t(name.slice(8), { ...Object.fromEntries(values), duration: time });
-  }
-  return message;
+  const shown = Object.entries(values).map(([name, one]) => [name, /^\d+(\.\d+)?$/.test(one) ? local(one) : one]);
+  return t(key, { time, ...Object.fromEntries(shown), duration: time });
 }
 
 /**

@@ -19,15 +19,10 @@ const { state } = store;
 /** One basis point of a trailing distance that is typed in percent. */
 const POINT = ONE / 100n;
 /**
- * The field that a rejection is about, by a part of its message.
- * @type {[RegExp, Name][]}
+ * The dialog's field for each parameter that a rejection can name.
+ * @type {Record<string, Name | undefined>}
  */
-const PLACES = [
-  [/trigger immediately/, 'stop'],
-  [/TRAILING_DELTA/, 'trail'],
-  [/PRICE|immediately match/, 'price'],
-  [/balance|LOT_SIZE|NOTIONAL|ICEBERG_PARTS|POSITION|quantity/, 'amount'],
-];
+const PLACES = { stopPrice: 'stop', trailingDelta: 'trail', price: 'price', quantity: 'amount', newQty: 'amount' };
 
 /** @typedef {import('../market/orders.js').Order} Order */
 /** @typedef {import('../market/state.js').Market} Market */
@@ -58,9 +53,9 @@ function tellChange(order, market, outcome) {
   if (isCancelled) {
     clearResult();
     note('bad', t('amend.notReplaced'), t('amend.notReplacedText', { reason: rejection(error) }), LONG, about);
-  } else if (/Unknown order/.test(error.message) || (state.session && !state.orders.has(order.id))) {
+  } else if (error.key === 'rejected.closed' || (state.session && !state.orders.has(order.id))) {
     note('bad', t('amend.notOpen'), t('amend.notOpenText'), 10_000);
-  } else if (/cancel restrictions/.test(error.message)) {
+  } else if (error.key === 'rejected.restricted') {
     note('bad', t('form.failed'), t('amend.triggered'), 10_000);
   } else {
     return error;
@@ -178,7 +173,7 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
       return error && note('bad', t('form.failed'), rejection(error), 10_000);
     },
     place(error) {
-      const name = PLACES.find(([part]) => part.test(error.message))?.[1];
+      const name = PLACES[error.field];
       return name && offered[name] ? fields[name] : undefined;
     },
   });

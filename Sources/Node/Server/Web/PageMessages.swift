@@ -24,14 +24,8 @@ enum PageMessages {
   private static func section(_ key: String) -> Substring { key.prefix { $0 != "." } }
 
   /// Returns both modules by name. Unless `isSplit`, the first one has every message.
-  static func modules(
-    _ messages: Translations.Messages, english: Translations.Messages, isSplit: Bool
-  ) -> [String: [UInt8]] {
-    var all = messages.filter { section($0.key) != "mail" }
-    // The page recognises the API's errors by their English text.
-    for (key, text) in english where section(key) == "error" && all[key] != text {
-      all["english." + key] = text
-    }
+  static func modules(_ messages: Translations.Messages, isSplit: Bool) -> [String: [UInt8]] {
+    let all = messages.filter { section($0.key) != "mail" }
     let isFirst = { (key: String) in !isSplit || firstSections.contains(section(key)) }
     let (early, late) = (
       json(all.filter { isFirst($0.key) }), json(all.filter { !isFirst($0.key) })

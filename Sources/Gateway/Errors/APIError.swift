@@ -16,6 +16,9 @@ public struct APIError: Error, Equatable, Sendable {
   /// The parameter at fault, so that FIX can name its own field instead.
   package var parameter: Parameter?
 
+  /// The identity of an error whose code does not determine it.
+  var cause: ErrorIdentity?
+
   /// A parameter that caused an error.
   package struct Parameter: Equatable, Sendable {
     package let name: String
@@ -35,6 +38,48 @@ public struct APIError: Error, Equatable, Sendable {
   init(_ code: Int, about name: StaticString, isMissing: Bool = false, _ message: String) {
     self.init(400, code, message)
     parameter = Parameter(name: name.description, isMissing: isMissing)
+  }
+}
+
+// MARK: Identity
+
+extension APIError {
+  /// Identifies the error for the page. It is `nil` if only a program can cause the error.
+  package var identity: ErrorIdentity? {
+    cause ?? key(for: code).map { ErrorIdentity(trading: $0, field: parameter?.name) }
+  }
+
+  /// Returns this error with an identity of its own.
+  func because(_ identity: ErrorIdentity?) -> APIError {
+    var error = self
+    error.cause = identity
+    return error
+  }
+
+  func because(_ key: TradingMessage) -> APIError { because(ErrorIdentity(trading: key)) }
+
+  /// Returns the message for a code. `ErrorIdentityTests` lists the codes that have none.
+  private func key(for code: Int) -> TradingMessage? {
+    switch code {
+    case -1000: status >= 500 ? .failure : nil
+    case -1001, -1008: .busy
+    case -1003: .requestRate
+    case -1014, -1106, -1128, -1158, -1160, -1168: .combination
+    case -1015: .orderRate
+    case -1016, -1020: .unsupported
+    case -1021: .expired
+    case -1022: .secret
+    case -1100, -1102, -1105, -1108, -1115, -1116, -1117, -1120, -1130: .value
+    case -1111: .precision
+    case -1121: .market
+    case -1127: .period
+    case -1165, -1166, -1196, -1197, -1198, -1199: .pair
+    case -2013: .noOrder
+    case -2014: .key
+    case -2015: .permission
+    case -2039: .ids
+    default: nil
+    }
   }
 }
 
@@ -130,7 +175,7 @@ extension APIError {
 
   package static let tooManyOpenOrders = APIError(
     400, -1101, "Too many open orders for one response; send 'symbol' to list one symbol at a time."
-  )
+  ).because(.orders)
 
   package static func lookupTooWide(hours: Int) -> APIError {
     APIError(400, -1127, "More than \(hours) hours between startTime and endTime.")

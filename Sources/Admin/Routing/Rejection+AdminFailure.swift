@@ -1,0 +1,117 @@
+// Rejection+AdminFailure: the admin API's status and message for each engine rejection.
+//
+// Invariant: the switch has no default, so a new rejection does not compile without a message.
+// Not here: errors that depend on the caller or the route (AdminContext+Commands).
+
+import Schema
+
+extension Rejection {
+  /// The error that an operator or a service gets for this rejection.
+  var adminFailure: AdminFailure {
+    switch self {
+    case .accountUnknown: AdminFailure(404, "no such account")
+    case .assetUnknown: AdminFailure(404, "no such asset")
+    case .symbolUnknown: AdminFailure(404, "no such symbol")
+    case .keyUnknown: AdminFailure(404, "no such key")
+    case .accountExists: AdminFailure(409, "an account with this name already exists")
+    case .apiKeyExists: AdminFailure(409, "this API key already exists")
+    case .assetExists: AdminFailure(409, "the asset already exists with a different scale")
+    case .symbolExists: AdminFailure(409, "the symbol already exists")
+    case .fundsIDReused:
+      AdminFailure(409, "the id was already used for a different request; use a new id")
+    case .insufficientBalance: AdminFailure(409, "the account's free balance is insufficient")
+    case .limitReached:
+      AdminFailure(409, "the exchange already has the maximum number of records of this kind")
+    case .invalidDefinition:
+      AdminFailure(400, "a value in the request is outside its allowed range")
+    case .amountInvalid:
+      AdminFailure(400, "the amount exceeds the maximum total of one asset (2^61 units)")
+    case .permissionsExceedAccount:
+      AdminFailure(400, "a key cannot have permissions that its account lacks")
+    case .withdrawalUnknown: AdminFailure(404, "no such withdrawal")
+    case .withdrawalStateRefused:
+      AdminFailure(409, "the withdrawal's current state does not allow this change")
+    case .levelRefused:
+      AdminFailure(
+        409, "the behaviour version can only be raised, up to the newest that this binary supports")
+    case .featureRefused: AdminFailure(409, "this feature is disabled")
+    case .personUnknown: AdminFailure(404, "no such user")
+    case .personExists:
+      AdminFailure(409, "this name is already in use, or the account already has an owner")
+    case .personStateRefused: AdminFailure(409, "the user's current state does not allow this")
+    case .personKept:
+      AdminFailure(
+        409, "the user's retention period has not ended; see keepDays in 'exctl people policy'")
+    case .secretOutdated:
+      AdminFailure(409, "the cluster secret changed during this request; retry it")
+    case .proofMissing: AdminFailure(401, "enter your authenticator code", code: "code")
+    case .proofOutdated: AdminFailure(409, "your login details have changed: log in again")
+    case .proofUsed:
+      AdminFailure(409, "this code was already used: wait for the next one", code: "used")
+    case .roleMissing: AdminFailure(403, "your roles do not allow this", code: "role")
+    case .proposalUnknown:
+      AdminFailure(404, "no such proposal: it was already decided or has expired")
+    case .proposalOutdated:
+      AdminFailure(
+        409,
+        "the affected settings or credentials changed after the proposal; reject it and propose again"
+      )
+    case .sessionUnknown:
+      AdminFailure(401, "your session has expired or was ended: log in again", code: "login")
+    case .networkClosed:
+      AdminFailure(409, "the network is closed, or the daily limit is 0 at this verification level")
+    case .addressesOut:
+      AdminFailure(
+        409, "the network has no unused deposit addresses; add some with 'exctl address add'")
+    case .addressUnknown: AdminFailure(404, "the address is not assigned to any account")
+    case .depositDiffers:
+      AdminFailure(409, "this deposit was already reported with different details")
+    case .depositCredited:
+      AdminFailure(
+        409, "this report contradicts a deposit that was credited before; review the deposit")
+    case .reversalUnknown:
+      AdminFailure(404, "no reversal has this id; 'exctl reversal list' shows the open ones")
+    case .claimedByOther: AdminFailure(409, "another connector has claimed the withdrawal")
+    case .deadlinePassed: AdminFailure(503, "not executed: the request timed out")
+    case .engineFault: AdminFailure(500, "internal engine error; the command was rolled back")
+    case .networkForbidden:
+      AdminFailure(
+        403, "this token is not valid on the network; see 'exctl connector list'", code: "network")
+    case .transactionUnknown:
+      AdminFailure(
+        409, "this transaction was not reported for the withdrawal", code: "transaction")
+    case .depositUnknown:
+      AdminFailure(404, "no pending deposit has this id; see 'exctl deposit list'")
+    case .reviewRefused:
+      AdminFailure(
+        409,
+        "the review state does not allow this: a withdrawal must have been screened, a deposit held, and a deposit to return must stay confirmed until it is paid; see 'exctl deposit list'",
+        code: "review")
+    case .depositReported:
+      AdminFailure(
+        409, "a connector has reported this transaction for the account; see 'exctl deposit list'")
+    case .walletUnknown: AdminFailure(404, "no such wallet; see 'exctl connector wallets'")
+    case .addressNotUnused:
+      AdminFailure(
+        409, "an address is assigned, shared or unknown; only unused ones can be retired")
+    // These concern customers' requests, or a handler words them itself.
+    case .timestampAhead, .keyRevoked, .permissionMissing, .tooManyOrders10Seconds,
+      .tooManyOrdersDay, .marketClosed, .orderTypeNotSupported, .filterPrice, .filterLotSize,
+      .filterMarketLotSize, .filterNotional, .filterMaxOpenOrders, .priceTimesQuantityZero,
+      .duplicateClientOrderID, .wouldTakeImmediately, .selfTradePreventionNotAllowed,
+      .liquidityBelowLotSize, .liquidityBelowMarketLotSize, .quantityTooLarge,
+      .wouldTriggerImmediately, .icebergExceedsQuantity, .combinationNotSupported, .pegNotAllowed,
+      .pegPriceNotAllowed, .liquidityTooLowForPeg, .pricesNotRelated, .duplicateListID,
+      .listUnknown, .amendIncreases, .amendChangesNothing, .amendPendingProceeds,
+      .filterMaxAmendments, .filterPercentPrice, .filterPercentPriceBySide, .filterIcebergParts,
+      .filterMaxAlgoOrders, .filterMaxIcebergOrders, .filterMaxOrderLists, .filterMaxPosition,
+      .filterTrailingDelta, .filterExchangeMaxOrders, .filterExchangeMaxAlgoOrders,
+      .filterExchangeMaxIcebergOrders, .filterExchangeMaxOrderLists, .filterMaxAsset, .orderUnknown,
+      .cancelIDsDisagree, .cancelRestricted, .noOpenOrders, .genesisRepeated, .invitationDelayed,
+      .notMainAccount, .factorMissing, .withdrawalsHeld, .payeeUnknown, .payeeTooNew,
+      .withdrawalSize, .withdrawalStep, .allowanceExceeded, .withdrawalsOpen, .payeesFull,
+      .payeeExists:
+      AdminFailure(400, "rejected: \(self)")
+    }
+  }
+}
