@@ -96,6 +96,19 @@ import Testing
     #expect(about.contains(#""networkNames":{"BTC":"Bitcoin","TRX":"Tron (TRC20)"}"#))
   }
 
+  @Test func `network codes may differ in case, with a warning`() throws {
+    let branding = try parseSettings("network-names = BTC=Bitcoin; trx=Tron").web.branding
+    #expect(branding.networkNames.byCode == ["BTC": "Bitcoin", "TRX": "Tron"])
+    #expect(branding.warnings.count == 1 && branding.warnings[0].contains("'trx=Tron'"))
+  }
+
+  @Test(arguments: [
+    "'Harbour'", "“Harbour”", "„Harbour“ # ours", "Harbour ; ours", "\"Harbour\" ; ours",
+  ])
+  func `quotes and comments are not part of a name`(value: String) throws {
+    #expect(try parseSettings("web-name = \(value)").web.branding.name == "Harbour")
+  }
+
   @Test(arguments: [
     "web-terms-url = javascript:alert(1)", "web-terms-url = data:text/html,https://example.com",
     "web-terms-url = example.com/terms", "web-terms-url = https://", "web-terms-url = https:///a",
@@ -103,8 +116,8 @@ import Testing
     "web-privacy-url = https://example.com/" + String(repeating: "a", count: 2000),
     "network-names = Bitcoin", "network-names = BTC=", "network-names = B C=Bitcoin",
     "network-names = BTC=Bitcoin TRX=Tron", "network-names = BTC=One,btc=Two",
-    "network-names = BTC=Bitcoin; fee=low", "web = maybe", "web-dir = ~/web",
-    "web-logo = 'logo.svg'",
+    "network-names = BTC=Bitcoin; fast", "web = maybe", "web-dir = ~/web",
+    "web-logo = 'logo.svg'", "web-dir = “/srv/web”", "web-dir = /srv/web ; the pages",
     "network-names = BTC=" + String(repeating: "a", count: 41),
   ])
   func `an invalid link or network name is rejected`(line: String) {

@@ -4,10 +4,11 @@
 
 import Gateway
 import NIOHTTP1
+import Synchronization
 import Wire
 
-/// A file, ready to be sent.
-struct WebFile {
+/// A file that is compressed when it is first requested, which keeps that work out of a node's start.
+final class WebFile: Sendable {
   /// Allows only same-origin scripts and styles, forbids framing, and blocks HTML injection.
   private static let policy = """
     default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; \
@@ -22,13 +23,13 @@ struct WebFile {
 
   private let type: String
   private let bytes: [UInt8]
-  private let compressed: [UInt8]
+  /// Empty if compression does not make the file smaller.
+  private let compressed = Mutex<[UInt8]?>(nil)
   private let tag: String
 
   init(_ name: String, _ bytes: [UInt8]) {
     type = Self.types[String(name.split(separator: ".").last ?? "")] ?? "application/octet-stream"
     self.bytes = bytes
-    compressed = Compression.compress(bytes, effort: 9)
     tag =
       "\"" + SHA256.of(bytes).prefix(8).map { String($0, radix: 36) }.joined(separator: "-") + "\""
   }
@@ -58,10 +59,19 @@ struct WebFile {
     if known.contains(where: { $0 == tag || $0 == "W/" + tag || $0 == "*" }) {
       return HTTPResponse(status: 304, headers: headers, body: [])
     }
-    guard !compressed.isEmpty, Compression.acceptsGzip(request) else {
+    let compressed = Compression.acceptsGzip(request) ? gzip() : []
+    guard !compressed.isEmpty else {
       return HTTPResponse(status: 200, headers: headers, body: bytes)
     }
     headers.append(("Content-Encoding", "gzip"))
     return HTTPResponse(status: 200, headers: headers, body: compressed)
+  }
+
+  private func gzip() -> [UInt8] {
+    if let known = compressed.withLock({ $0 }) { return known }
+    // Without the lock, so that no other event loop waits. Two of them may then do the same work once.
+    let made = Compression.compress(bytes, effort: 9)
+    compressed.withLock { $0 = made }
+    return made
   }
 }

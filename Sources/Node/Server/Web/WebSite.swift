@@ -58,9 +58,8 @@ final class WebSite: Sendable {
     guard settings.isOn else { return nil }
     let (branding, contents) = (settings.branding, Self.contents(settings))
     let translations = audience == .customers ? branding.translations : Translations()
-    let english = MessageFiles.builtIn[Translations.english] ?? [:]
     let modules = translations.languages.map {
-      PageMessages.modules(translations.messages(in: $0), english: english, isSplit: true)
+      PageMessages.modules(translations.messages(in: $0), isSplit: true)
     }
     var hash = SHA256()
     for (name, bytes) in ([contents] + modules).flatMap({ $0.sorted { $0.key < $1.key } }) {
@@ -131,9 +130,7 @@ final class WebSite: Sendable {
       let own = MessageFiles.all(
         in: Dictionary(uniqueKeysWithValues: paths.map { ($0, read($0) ?? []) }))
       let messages = Translations(own, offering: [language]).messages(in: language)
-      let modules = PageMessages.modules(
-        messages, english: own[Translations.english] ?? [:], isSplit: false)
-      return modules[name].map { WebFile(name, $0) }
+      return PageMessages.modules(messages, isSplit: false)[name].map { WebFile(name, $0) }
     default: return WebFile(name, bytes)
     }
   }
