@@ -1,7 +1,7 @@
 // Exchange+Commands: the handler, audit subject and audit text of each top-level command.
 //
-// Invariant: the switches for the admin handler and the audit text have no default case, so a new command does not
-// compile until it has both.
+// Invariant: the switches for the admin handler, the audit subject and the audit text have no default case, so a new
+// command does not compile until it has all three.
 // Not here: privileges (Schema's AdminCommand), user and funds commands (UserState+Commands, FundsState+Commands),
 // orders (Exchange).
 
@@ -99,7 +99,11 @@ extension Exchange {
     case .cancelOrderList(let cancel): users.owner(of: cancel.account, shared)
     case .people(let command): users.subject(of: command)
     case .money(let command): funds.subject(of: command, users, shared)
-    default: .nobody
+    case .placeOrder, .cancelReplace, .amendOrder, .placeOrderList, .setCountdown, .endListening,
+      .batchOrders, .createAccount, .addAsset, .addSymbol, .setSymbolStatus, .setSelfTradeRules,
+      .setSymbolFilters, .setAssetLimit, .setExchangeLimits, .setFeeSchedule, .setDiscount,
+      .setSymbolDiscount, .setBehaviour, .setFeatures, .genesis, .proven:
+      .nobody
     }
   }
 

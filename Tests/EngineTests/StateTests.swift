@@ -89,6 +89,18 @@ import Wire
       "a kind of row is missing from this test")
   }
 
+  @Test func `the recounted state hash covers both of the engine's ranges, and no other rows`()
+    throws
+  {
+    let empty = try Exchange.stateHash(of: RowTable())
+    for prefix in UInt8.min...UInt8.max {
+      let rows = RowTable()
+      rows.replace(RowKeys.of(prefix, UInt32(1)), [1])
+      let isOwn = (0x10...0x3F).contains(prefix) || (0x80...0xBF).contains(prefix)
+      #expect((try Exchange.stateHash(of: rows) != empty) == isOwn, "prefix \(prefix)")
+    }
+  }
+
   @Test func `changing any field by one unit through a command changes the state hash`() throws {
     var hashes: Set<UInt128> = []
     var expected = 0

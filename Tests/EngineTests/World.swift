@@ -1,9 +1,10 @@
-// World: shared helpers for the engine tests: random numbers, a sorted row store, and an exchange
+// World: shared helpers for the engine tests: random numbers, and an exchange
 // with two symbols and funded accounts.
 // Not here: the reference implementation (NaiveExchange).
 
 import Engine
 import Schema
+import TestSupport
 import Testing
 import Wire
 
@@ -16,36 +17,6 @@ extension SeededRandom {
 
   mutating func pick(_ range: ClosedRange<Int64>) -> Int64 { Int64.random(in: range, using: &self) }
   mutating func chance(_ percent: Int64) -> Bool { pick(1...100) <= percent }
-}
-
-/// Rows in a dictionary, sorted when they are scanned.
-final class RowTable: RowReader {
-  private(set) var rows: [[UInt8]: [UInt8]]
-
-  init(_ rows: [[UInt8]: [UInt8]] = [:]) { self.rows = rows }
-
-  func write(_ batch: RowBatch) {
-    for change in batch.changes { rows[change.key] = change.value }
-  }
-
-  func replace(_ key: [UInt8], _ value: [UInt8]) { rows[key] = value }
-
-  func row(_ key: [UInt8]) -> [UInt8]? { rows[key] }
-
-  func scan(
-    from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: ([UInt8], [UInt8]) -> Bool
-  ) {
-    let keys = rows.keys.filter { !Self.less($0, from) && Self.less($0, upTo) }.sorted(
-      by: Self.less)
-    for key in reverse ? keys.reversed() : keys where !body(key, rows[key] ?? []) { return }
-  }
-
-  static func less(_ a: [UInt8], _ b: [UInt8]) -> Bool { a.lexicographicallyPrecedes(b) }
-
-  /// The state hash, computed directly from the rows.
-  var hash: UInt128 {
-    rows.reduce(0) { $0 &+ RowHash.of(key: $1.key, value: $1.value) }
-  }
 }
 
 /// An exchange, its rows and the timestamp of the next command.

@@ -39,6 +39,33 @@ import Wire
     #expect(try rows(store) == rows(model))
   }
 
+  @Test(arguments: [0, 1, 2] as [UInt8])
+  func `rows of the engine's second range survive a restart beside every version of segment files`(
+    version: UInt8
+  ) throws {
+    let folder = TemporaryDirectory()
+    let keys: [[UInt8]] = [[0x45, 0, 0, 1], [0x80, 0, 0, 1], [0xBF, 0, 0, 1]]
+    var batch = RowBatch()
+    for key in keys { batch.put(key, [key[0]]) }
+    let first = try StateStore.open(path: folder.path + "/rows", options: StateStoreOptions())
+    let buffer = StoreBuffer(first, writtenUpTo: 0)
+    buffer.segmentVersion = version
+    try buffer.write(batch, upTo: 1)
+    #expect(try keys.map(buffer.row) == keys.map { [$0[0]] })
+    try buffer.writeOut()
+    try first.flush()
+    first.close()
+
+    let second = try StateStore.open(path: folder.path + "/rows", options: StateStoreOptions())
+    defer { second.close() }
+    var found: [[UInt8]] = []
+    try second.scan(from: [0x40], upTo: [0xC0], reverse: false) { key, _ in
+      found.append(key)
+      return true
+    }
+    #expect(found == keys)
+  }
+
   @Test func `the buffer is written out automatically at its limit`() throws {
     let folder = TemporaryDirectory()
     var options = StateStoreOptions()

@@ -7,11 +7,6 @@
 import Schema
 import Wire
 
-extension Behaviour {
-  /// The version from which Market stores fees per symbol and the account of each order id.
-  static var marketReports: UInt32 { 8 }
-}
-
 /// The commission that one symbol earned in one asset on one day.
 public struct MarketFee: Hashable, Sendable {
   /// The day, counted from the start of 1970.

@@ -5,7 +5,7 @@
 
 import Wire
 
-/// The first byte of each kind of engine row.
+/// The first byte of each kind of engine row. A new kind takes the next prefix of `RowPrefix.engineExtension`.
 @usableFromInline
 package enum RowKind {
   package static let genesis: UInt8 = 0x10
@@ -39,7 +39,7 @@ package enum RowKind {
   package static let holding: UInt8 = 0x2C
   package static let feeSchedule: UInt8 = 0x2D
   package static let pastVolumes: UInt8 = 0x2E
-  /// A second byte selects the kind of note, because this is the last free prefix.
+  /// A second byte selects the kind of note.
   package static let custodyNote: UInt8 = 0x2F
   package static let orderList: UInt8 = 0x30
   package static let user: UInt8 = 0x31
@@ -58,16 +58,8 @@ package enum RowKind {
   package static let secret: UInt8 = 0x3E
   package static let trailDay: UInt8 = 0x3F
 
-  /// All row kinds. Every row contributes to the state hash.
-  package static let all = [
-    genesis, asset, symbol, account, key, balance, openOrder, orderCounts, symbolCounters,
-    averagePrice, closedID, funds, engineCounters, settings, withdrawal, commission, countdown,
-    feeSchedule, pastVolumes,
-    orderList, user, session, attempt, policy, trail, userSecrets,
-    profile, proposal, network, allowance, payee, deposit, address, withdrawn, holding, reversal,
-    notice, secret, trailDay, identityDetails, identityOwner,
-    wallet, networkFee, binding, credited, arrears, screening, custodyNote,
-  ]
+  /// Every prefix that Engine owns, whether or not it is in use, so that the state hash cannot miss a new kind.
+  package static let all = Array(RowPrefix.engine) + RowPrefix.engineExtension
 }
 
 /// Builds row keys. Each key starts with the kind byte and the shard.

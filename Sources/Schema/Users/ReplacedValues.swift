@@ -1,6 +1,7 @@
 // ReplacedValues: finds the values that a command replaces, for proposals and the audit log.
 //
-// Invariant: the result is hashed into the audit log, so changing it requires a new behaviour version.
+// Invariant: the result is hashed into the audit log, so changing it requires a new behaviour version. The
+// switches have no default case, so a new command does not compile until it states what it replaces.
 // Not here: the fields of each command (CommandFields).
 
 /// The stored values that commands can replace. The engine and the read model both provide them.
@@ -22,14 +23,8 @@ extension CurrentValues where Self: ~Copyable {
   /// Returns a command that would restore the values that `command` replaces, or `nil` if it replaces none.
   package func restoring(_ command: Command) throws -> Command? {
     switch command {
-    case .people(.setPolicy): return .people(.setPolicy(currentPolicy()))
-    case .people(.setPerson(let set)): return restoring(set).map { .people(.setPerson($0)) }
-    case .money(.setNetwork(let new)): return restoring(new).map { .money(.setNetwork($0)) }
-    case .money(.setAllowances(var all)):
-      for index in all.indices {
-        all[index].amount = try currentAllowance(all[index].asset, level: all[index].level)
-      }
-      return .money(.setAllowances(all))
+    case .people(let command): return restoring(command).map { .people($0) }
+    case .money(let command): return try restoring(command).map { .money($0) }
     case .setFeeSchedule: return .setFeeSchedule(try currentFeeSchedule())
     case .setExchangeLimits: return .setExchangeLimits(try currentSettings().limits)
     case .setFeatures: return .setFeatures(try currentSettings().disabledFeatures)
@@ -54,7 +49,40 @@ extension CurrentValues where Self: ~Copyable {
       guard let old = currentAccount(set.account) else { return nil }
       set.limits = old.limits
       return .setOrderLimits(set)
-    default: return nil
+    case .placeOrder, .cancelOrder, .cancelAllOrders, .cancelReplace, .amendOrder, .placeOrderList,
+      .cancelOrderList, .setCountdown, .endListening, .batchOrders, .createAccount, .createKey,
+      .revokeKey, .deposit, .withdraw, .transfer, .requestWithdrawal, .moveWithdrawal, .addAsset,
+      .addSymbol, .setTradeGroup, .setDiscount, .setSymbolDiscount, .setAccountDiscount,
+      .setBehaviour, .genesis, .proven:
+      return nil
+    }
+  }
+
+  private func restoring(_ command: UserCommand) -> UserCommand? {
+    switch command {
+    case .setPolicy: .setPolicy(currentPolicy())
+    case .setPerson(let set): restoring(set).map { .setPerson($0) }
+    case .bookAttempt, .addPerson, .addService, .setCredentials, .openSession, .useSession,
+      .endSessions, .setProfile, .erasePerson, .note, .decide, .bookMail, .noteMailed, .setNotice,
+      .setSecret, .reseal, .identity:
+      nil
+    }
+  }
+
+  private func restoring(_ command: FundsCommand) throws -> FundsCommand? {
+    switch command {
+    case .setNetwork(let new): return restoring(new).map { .setNetwork($0) }
+    case .setAllowances(var all):
+      for index in all.indices {
+        all[index].amount = try currentAllowance(all[index].asset, level: all[index].level)
+      }
+      return .setAllowances(all)
+    case .addAddresses, .takeAddress, .reportDeposit, .clearReversal, .reportHolding, .addPayee,
+      .removePayee, .payOut, .claim, .release, .custody(.reportPayment), .custody(.bookFee),
+      .custody(.takeFeeAddress), .custody(.reportWallet), .custody(.removeWallet),
+      .custody(.retireAddresses), .custody(.bind), .custody(.reviewDeposit), .custody(.screen),
+      .custody(.reportFinding), .custody(.removeFinding), .custody(.dismissFinding):
+      return nil
     }
   }
 

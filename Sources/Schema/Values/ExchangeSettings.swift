@@ -122,6 +122,9 @@ public enum Behaviour {
   /// Connectors report fee bumps, network fees and holdings per wallet, and operators review deposits.
   @inlinable public static var chainCustody: UInt32 { 8 }
 
+  /// Market stores fees per symbol, and the account of each order id.
+  package static var marketReports: UInt32 { 8 }
+
   /// Commission depends on an account's 30-day volume, and makers can earn a rebate.
   @inlinable public static var feeTiers: UInt32 { 9 }
 

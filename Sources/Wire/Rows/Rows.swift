@@ -4,15 +4,19 @@
 // assigns the prefixes to modules.
 // Not here: storing rows (Storage), and their contents (Engine, Replica, Market).
 
-/// Assigns the first byte of row keys to modules. A prefix is never reused for another purpose.
+/// Assigns the first byte of row keys to modules. A prefix is never reused for another purpose. Storage's own
+/// keys start with 0xFF.
 public enum RowPrefix {
   /// Rows owned by Replica: 0x01 applied marker, 0x02 request outcomes, 0x03 hash agreement, 0x04
   /// local hash samples.
   public static let replica: ClosedRange<UInt8> = 0x01...0x0F
   /// Rows owned by Engine.
   public static let engine: ClosedRange<UInt8> = 0x10...0x3F
-  /// Rows owned by Market.
+  /// Rows owned by Market. `HistoryDigest` hashes this whole range.
   public static let market: ClosedRange<UInt8> = 0x40...0x7F
+  /// Further rows owned by Engine, whose first range is full. A node may store one only from the behaviour version
+  /// that introduces it. Segment files cannot hold them.
+  public static let engineExtension: ClosedRange<UInt8> = 0x80...0xBF
 }
 
 /// A change to one row. A `nil` value deletes the row.

@@ -23,6 +23,31 @@ import Testing
       .joined(separator: "/")
   }
 
+  /// Returns the routes that one list item of the reference names, as `METHOD path` with `*` for each argument. A path
+  /// without a method has that of the one before it, and `ACTION` stands for each word that the item quotes.
+  private func routes(namedIn item: Substring) -> [String] {
+    let quoted = item.matches(of: #/`([^`]+)`/#).map(\.output.1)
+    var method: Substring = ""
+    return quoted.flatMap { span -> [String] in
+      let words = span.prefix { $0 != "?" }.split(separator: " ")
+      if words.count == 2, ["GET", "POST"].contains(words[0]) { method = words[0] }
+      guard let path = words.last else { return [] }
+      return (path.contains("ACTION") ? quoted : [""]).map {
+        "\(method) " + path.replacing("ACTION", with: $0).replacing(#/[A-Z]+/#, with: "*")
+      }
+    }
+  }
+
+  @Test func `the admin API reference names every route`() throws {
+    let page = Self.manual.deletingLastPathComponent().appending(path: "admin-api.md")
+    let items = try String(contentsOf: page, encoding: .utf8).split(separator: "\n* ")
+    let named = Set(items.flatMap(routes))
+    let missing = AdminRoute.all.map { "\($0.method) \(path($0, "*"))" }.filter {
+      !named.contains($0)
+    }
+    #expect(missing == [])
+  }
+
   @Test func `every route is reachable, and only login and accept need no privilege`() {
     #expect(AdminRoute.all.filter { $0.privileges == nil }.map(\.path) == ["login", "accept"])
     #expect(Set(AdminRoute.all.map { "\($0.method) \($0.path)" }).count == AdminRoute.all.count)

@@ -1,9 +1,10 @@
 // trail: audit records and proposals read as sentences.
 
 import assert from 'node:assert/strict';
+import { readFileSync, readdirSync } from 'node:fs';
 import test from 'node:test';
 
-import { describe } from '../../../web/js/text/operator-trail.js';
+import { SENTENCES, describe } from '../../../web/js/text/operator-trail.js';
 
 const sentence = (...given) => describe(...given).sentence;
 
@@ -52,4 +53,40 @@ test('records of older and newer releases are shown whole', () => {
   assert.equal(sentence('deposit.hold', 'note=ticket-12'), 'Held a deposit. Note: “ticket-12”');
   const { sentence: unknown, rest } = describe('of.later', 'someField=<b>=1');
   assert.deepEqual([unknown, rest[0].label, rest[0].value], ['of.later.', 'Some field', '<b>=1']);
+});
+
+const SOURCES = new URL('../../../Sources/', import.meta.url);
+const read = (name) => readFileSync(new URL(name, SOURCES), 'utf8');
+const found = (text, pattern) => [...text.matchAll(pattern)].map((match) => match[1]);
+
+/** Returns the cases of a Swift enum, except those that no record names. */
+function cases(file, name, ...unrecorded) {
+  const [body] = found(read(file), new RegExp(`enum ${name}\\b.*?\\{(.*?)\\n *\\}`, 'gs'));
+  return found(body, /^ *case `?(\w+)/gm).filter((one) => !unrecorded.includes(one));
+}
+
+test('every audit action has a sentence', () => {
+  // The values of the expressions that Swift inserts into an action.
+  const inserted = {
+    'deposit.state': ['credited', 'gone'],
+    'review.action': cases('Schema/Funds/CustodyCommand.swift', 'Action'),
+    'move.state': cases('Schema/Values/Withdrawal.swift', 'WithdrawalState', 'requested', 'sending'),
+    'item.kind': ['deposit', 'withdrawal'],
+  };
+  const literals = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.swift'))
+    .flatMap((name) =>
+      // In the engine, only actions have this form.
+      name.startsWith('Engine/')
+        ? found(read(name), /"((?:[a-z]+|\\\([\w.]+\))\.(?:[a-zA-Z]+|\\\([\w.]+\)))"/g)
+        : found(read(name), /[aA]ction(?::| =) "([a-z]+\.[^"]+)"/g),
+    );
+  const actions = literals.flatMap((literal) => {
+    const [whole, expression] = /\\\(([\w.]+)\)/.exec(literal) ?? [];
+    assert.ok(!whole || inserted[expression]?.length, `list the values of ${whole} in this test`);
+    return whole ? inserted[expression].map((value) => literal.replace(whole, value)) : [literal];
+  });
+  // `describe` words a new proposal itself, and `transfer` has no dot.
+  const described = [...Object.keys(SENTENCES).map((key) => key.split('/')[0]), 'proposal.make'];
+  assert.deepEqual(new Set([...actions, 'transfer']), new Set(described));
 });

@@ -8,7 +8,7 @@ import { labelOf, unescaped, valueOf } from './operator-fields.js';
  * A part in brackets is left out if its field is missing, as it can be in records of older releases.
  * @type {Record<string, string>}
  */
-const SENTENCES = {
+export const SENTENCES = {
   'account.create': 'Create|Created the account {name}',
   'account.discount': 'Set|Set the fee discount of {account}',
   'account.group': 'Set|Set the trade group of {account}',
@@ -102,6 +102,7 @@ const SENTENCES = {
   'symbol.filters': 'Set|Set the filters of {symbol}',
   'symbol.selfTrade': 'Set|Set the self-trade prevention of {symbol}',
   'symbol.status': 'Set|Set {symbol} to {status}',
+  'trail.cut': 'Delete|Deleted the audit records up to number {number}',
   transfer: 'Transfer|Transferred {amount} from {account} to {to}',
   'withdrawal.agree': 'Add|Added approval {agreed} of {needed} to a withdrawal[ of {amount} (after the fee)]',
   'withdrawal.approved': 'Approve|Approved a withdrawal[ of {amount} (after the fee)][ from {account}]',
