@@ -27,6 +27,7 @@ struct AccountCommand: ParsableCommand {
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "create",
       abstract: "Create an account and print its first API key. The secret is shown only once.")
     @Argument(
       help: "The account name: 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-', and not only digits.")
@@ -57,7 +58,7 @@ struct AccountCommand: ParsableCommand {
   }
 
   struct List: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "List accounts.")
+    static let configuration = CommandConfiguration(commandName: "list", abstract: "List accounts.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -85,7 +86,7 @@ struct AccountCommand: ParsableCommand {
 
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show an account's balances and API keys.")
+      commandName: "show", abstract: "Show an account's balances and API keys.")
     @Argument(help: "The account name or id.") var account: String
     @OptionGroup var cluster: ClusterOptions
 
@@ -116,6 +117,7 @@ struct AccountCommand: ParsableCommand {
 extension AccountCommand {
   struct Movements: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "movements",
       abstract: "List an account's latest deposits (+) and withdrawals (-).")
     @Argument(help: "The account name or id.") var account: String
     @OptionGroup var cluster: ClusterOptions

@@ -5,7 +5,7 @@ import ArgumentParser
 extension AccountCommand {
   struct Limits: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show or set an account's order rate limits.",
+      commandName: "limits", abstract: "Show or set an account's order rate limits.",
       discussion: "Omitted limits are unchanged.")
     @Argument(help: "The account name or id.") var account: String
     @Option(name: .customLong("per-10-seconds"), help: "The maximum orders per 10 seconds.")
@@ -27,6 +27,7 @@ extension AccountCommand {
 
   struct Discount: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "discount",
       abstract:
         "Show or set whether an account pays commission in the discount asset.",
       discussion: "Customers can change the same setting with POST /sapi/v1/bnbBurn."
@@ -48,6 +49,7 @@ extension AccountCommand {
 
   struct Group: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "group",
       abstract:
         "Show or set an account's trade group.",
       discussion: "Self-trade prevention treats the accounts in a trade group as one account.")

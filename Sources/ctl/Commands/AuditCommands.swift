@@ -13,7 +13,8 @@ struct AuditCommand: ParsableCommand {
     subcommands: [Tail.self, Export.self, Verify.self])
 
   struct Tail: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Show the latest audit records.")
+    static let configuration = CommandConfiguration(
+      commandName: "tail", abstract: "Show the latest audit records.")
     @Option(help: "The number of records to show.") var count = 20
     @Flag(help: "Keep printing new records until interrupted.") var follow = false
     @OptionGroup var cluster: ClusterOptions
@@ -52,7 +53,7 @@ struct AuditCommand: ParsableCommand {
 
   struct Export: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print the audit log as JSON Lines.")
+      commandName: "export", abstract: "Print the audit log as JSON Lines.")
     @Option(help: "The number of the first record.") var from: Int64 = 1
     @OptionGroup var cluster: ClusterOptions
 
@@ -71,7 +72,7 @@ struct AuditCommand: ParsableCommand {
 
   struct Verify: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Verify an exported audit log offline.",
+      commandName: "verify", abstract: "Verify an exported audit log offline.",
       discussion: """
         Each record's hash covers the previous record, so changed, inserted and removed lines \
         are detected. To detect missing lines at the end, pass --head with the latest hash \

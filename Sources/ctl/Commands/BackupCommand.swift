@@ -24,7 +24,8 @@ struct BackupCommand: ParsableCommand {
 
   struct Run: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Save snapshots and archive the log until interrupted.", discussion: discussion)
+      commandName: "run", abstract: "Save snapshots and archive the log until interrupted.",
+      discussion: discussion)
     @OptionGroup var plan: BackupPlan
     @Option(help: "The interval at which new log entries are archived, such as 2s or 1m.")
     var logEvery = Period(seconds: 2)
@@ -59,6 +60,7 @@ struct BackupCommand: ParsableCommand {
 
   struct Once: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "once",
       abstract: "Archive the log, save a snapshot if one is due, and exit. For use with cron.",
       discussion: discussion + """
 

@@ -6,7 +6,7 @@ import Support
 extension SymbolCommand {
   struct Commission: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show or set the commission rates of a symbol.",
+      commandName: "commission", abstract: "Show or set the commission rates of a symbol.",
       discussion: """
         Write rates as MAKER:TAKER or MAKER:TAKER:BUYER:SELLER, each a fraction (0.001) or a \
         percentage (0.1%). Omitted rates are unchanged, and resting orders keep their rates. \

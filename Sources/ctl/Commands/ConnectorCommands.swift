@@ -17,7 +17,7 @@ struct ConnectorCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List the connectors that are bound to networks.")
+      commandName: "list", abstract: "List the connectors that are bound to networks.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -34,7 +34,7 @@ struct ConnectorCommand: ParsableCommand {
 
   struct Bind: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Make a connector's token valid only on the given networks.",
+      commandName: "bind", abstract: "Make a connector's token valid only on the given networks.",
       discussion: "Connectors that are not bound can no longer act on these networks.")
     @Argument(help: "The service's name or user id.") var service: String
     @Argument(help: "The networks, for example BTC. They replace any earlier ones.")
@@ -46,7 +46,7 @@ struct ConnectorCommand: ParsableCommand {
 
   struct Unbind: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Remove a connector's binding.",
+      commandName: "unbind", abstract: "Remove a connector's binding.",
       discussion: "Its token is then valid on every network that has no bound connector.")
     @Argument(help: "The service's name or user id.") var service: String
     @OptionGroup var cluster: ClusterOptions
@@ -66,6 +66,7 @@ struct ConnectorCommand: ParsableCommand {
 
   struct Wallets: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "wallets",
       abstract: "Show the latest report of each wallet, and unpaid network fees.")
     @OptionGroup var cluster: ClusterOptions
 
@@ -95,6 +96,7 @@ struct ConnectorCommand: ParsableCommand {
 
   struct ForgetWallet: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "forget-wallet",
       abstract: "Remove the last report of a wallet that is no longer used.")
     @Argument(help: "The asset, for example BTC.") var asset: String
     @Argument(help: "The network, for example BTC.") var network: String
@@ -113,6 +115,7 @@ struct ConnectorCommand: ParsableCommand {
 
   struct Findings: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "findings",
       abstract: "List the problems that connectors have found, oldest first.")
     @Option(help: "Show only this network.") var network: String?
     @OptionGroup var cluster: ClusterOptions
@@ -130,6 +133,7 @@ struct ConnectorCommand: ParsableCommand {
 
   struct Dismiss: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "dismiss",
       abstract: "Dismiss a connector's finding that you have settled by hand.")
     @Argument(help: "The network, for example BTC.") var network: String
     @Argument(help: "The id in 'exctl connector findings'.") var id: String
@@ -148,7 +152,8 @@ struct ConnectorCommand: ParsableCommand {
 
   struct BookFee: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Book a network fee that exceeds the limit for connectors.")
+      commandName: "book-fee", abstract: "Book a network fee that exceeds the limit for connectors."
+    )
     @Argument(help: "The asset, for example BTC.") var asset: String
     @Argument(help: "The network, for example BTC.") var network: String
     @Argument(help: "The id of the transaction that paid the fee.") var transaction: String
@@ -168,6 +173,7 @@ struct ConnectorCommand: ParsableCommand {
 
   struct Fees: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "fees",
       abstract: "List the network fees that connectors have booked, oldest first.")
     @Option(help: "Show only this network.") var network: String?
     @OptionGroup var cluster: ClusterOptions

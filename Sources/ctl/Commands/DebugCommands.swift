@@ -17,6 +17,7 @@ struct DebugCommand: ParsableCommand {
 
   struct Bundle: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "bundle",
       abstract:
         "Save the status, metrics, settings and recent log lines of all nodes in one archive.",
       discussion: """

@@ -25,13 +25,14 @@ extension DepositCommand {
 
   struct Hold: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Keep a pending deposit from being credited.")
+      commandName: "hold", abstract: "Keep a pending deposit from being credited.")
     @OptionGroup var decision: Decision
     func run() throws { try decision.send("hold") }
   }
 
   struct Release: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "release",
       abstract: "Credit a held deposit, as soon as it has enough confirmations.")
     @OptionGroup var decision: Decision
     func run() throws { try decision.send("release") }
@@ -39,7 +40,7 @@ extension DepositCommand {
 
   struct Return: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Pay a held deposit back instead of crediting it.",
+      commandName: "return", abstract: "Pay a held deposit back instead of crediting it.",
       discussion: "A connector pays the whole amount, and the fee account pays the network fee.")
     @OptionGroup var decision: Decision
     @Option(help: "The destination address.") var address: String
@@ -49,6 +50,7 @@ extension DepositCommand {
 
   struct Merge: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "merge",
       abstract: "Mark a held deposit as credited because it was booked by hand. No funds move.")
     @OptionGroup var decision: Decision
     func run() throws { try decision.send("merge") }
@@ -56,7 +58,7 @@ extension DepositCommand {
 
   struct Discard: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Forget a held deposit that is not on the chain.",
+      commandName: "discard", abstract: "Forget a held deposit that is not on the chain.",
       discussion: "If a connector reports it again, it is held again (from behaviour version 12).")
     @OptionGroup var decision: Decision
     func run() throws { try decision.send("discard") }

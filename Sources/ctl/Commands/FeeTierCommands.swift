@@ -7,6 +7,7 @@ import Support
 extension SettingsCommand {
   struct FeeTiers: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "fee-tiers",
       abstract: "Show or set the commission rates by 30-day volume, and maker rebates.",
       discussion: """
         Write each tier as VOLUME:MAKER:TAKER, in order of volume, for example \
@@ -117,7 +118,7 @@ extension SettingsCommand {
 extension AccountCommand {
   struct FeeTier: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show an account's fee tier and 30-day volume.",
+      commandName: "fee-tier", abstract: "Show an account's fee tier and 30-day volume.",
       discussion: "A sub-account shares the tier and the volume of its main account.")
     @Argument(help: "The account name or id.") var account: String
     @OptionGroup var cluster: ClusterOptions

@@ -33,7 +33,7 @@ struct DepositCommand: ParsableCommand {
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Credit an account manually. The word 'create' is optional.")
+      commandName: "create", abstract: "Credit an account manually. The word 'create' is optional.")
     @OptionGroup var funds: FundsArguments
     @OptionGroup var cluster: ClusterOptions
 
@@ -44,7 +44,7 @@ struct DepositCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List pending deposits, or all deposits of an account.")
+      commandName: "list", abstract: "List pending deposits, or all deposits of an account.")
     @Option(help: "Show only this account (name or id).") var account: String?
     @Option(
       help: """
@@ -94,6 +94,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "create",
       abstract: "Debit an account immediately, without the withdrawal workflow.")
     @OptionGroup var funds: FundsArguments
     @OptionGroup var cluster: ClusterOptions
@@ -105,6 +106,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Request: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "request",
       abstract: "Request a withdrawal for an account, and hold the amount and fee.")
     @OptionGroup var funds: FundsArguments
     @Option(help: "The destination address.") var address: String
@@ -125,7 +127,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List withdrawal requests, ordered by id.")
+      commandName: "list", abstract: "List withdrawal requests, ordered by id.")
     @Option(
       help: """
         Show only this state: requested, approved, sending, sent, confirmed, cancelled, \
@@ -192,7 +194,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Approve: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Approve a requested withdrawal.",
+      commandName: "approve", abstract: "Approve a requested withdrawal.",
       discussion: "It stays in the state requested until it has all required approvals.")
     @OptionGroup var step: Step
     func run() throws { try step.send("approve") }
@@ -200,6 +202,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Reject: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "reject",
       abstract: "Reject a withdrawal that no connector has claimed, and release its funds.",
       discussion: "Rejecting an approved withdrawal requires behaviour version 7.")
     @OptionGroup var step: Step
@@ -208,7 +211,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Sent: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Mark an approved withdrawal as sent.",
+      commandName: "sent", abstract: "Mark an approved withdrawal as sent.",
       discussion: "The customer sees --note as the txId once the withdrawal is confirmed.")
     @OptionGroup var step: Step
     @Option(help: "The earlier transaction hash that --note replaces, after a fee bump.")
@@ -218,6 +221,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Confirm: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "confirm",
       abstract: "Mark a sent withdrawal as confirmed, and debit the held funds.")
     @OptionGroup var step: Step
     @Option(help: "The hash of the mined transaction, if the withdrawal has several.")
@@ -227,6 +231,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Fail: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "fail",
       abstract: "Mark an approved or sent withdrawal as failed, and release its funds.")
     @OptionGroup var step: Step
     func run() throws { try step.send("fail") }
@@ -234,6 +239,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Release: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "release",
       abstract: "Release a connector's claim so that another connector can send the withdrawal.",
       discussion:
         "Check the chain first. If the withdrawal was already sent, it would be paid twice.")
@@ -243,7 +249,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Cancel: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Cancel an unclaimed withdrawal and release its funds.")
+      commandName: "cancel", abstract: "Cancel an unclaimed withdrawal and release its funds.")
     @OptionGroup var step: Step
     func run() throws { try step.send("cancel") }
   }

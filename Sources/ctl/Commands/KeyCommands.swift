@@ -14,6 +14,7 @@ struct KeyCommand: ParsableCommand {
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "create",
       abstract: "Create an API key for an account. The secret is shown only once.",
       discussion: """
         With --public-key, the client signs with a private key that the exchange never sees. \
@@ -79,7 +80,8 @@ struct KeyCommand: ParsableCommand {
   }
 
   struct Revoke: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Revoke an API key permanently.")
+    static let configuration = CommandConfiguration(
+      commandName: "revoke", abstract: "Revoke an API key permanently.")
     @Argument(help: "The API key.") var apiKey: String
     @OptionGroup var cluster: ClusterOptions
 
@@ -90,6 +92,7 @@ struct KeyCommand: ParsableCommand {
 
   struct Reseal: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "reseal",
       abstract: "Re-encrypt all API keys and logins with a new cluster secret.",
       discussion: """
         First start every node with --next-secret-file. Afterwards, make that file the \

@@ -13,7 +13,7 @@ struct LogCommand: ParsableCommand {
 
   struct Inspect: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List the entries of a node's log.",
+      commandName: "inspect", abstract: "List the entries of a node's log.",
       discussion: """
         Shows the index, term, kind and size of each entry, then the log's range, term, vote \
         and commit index.
@@ -100,7 +100,7 @@ struct LogCommand: ParsableCommand {
 
   struct Verify: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Check every block of a node's log.",
+      commandName: "verify", abstract: "Check every block of a node's log.",
       discussion:
         "Prints the file, offset and cause of each corruption. Exits with 1 if it finds any.")
     @Argument(help: "The node's data directory.") var directory: String

@@ -9,6 +9,7 @@ struct MailCommand: ParsableCommand {
 
   struct Test: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "test",
       abstract: "Send a test email and report whether the mail server accepted it.")
     @Argument(help: "The recipient's email address.") var address: String
     @OptionGroup var cluster: ClusterOptions

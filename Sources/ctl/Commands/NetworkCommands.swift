@@ -14,7 +14,7 @@ struct NetworkCommand: ParsableCommand {
 
   struct Set: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a network to an asset, or change its settings.",
+      commandName: "set", abstract: "Add a network to an asset, or change its settings.",
       discussion: """
         Omitted settings are unchanged.
 
@@ -53,7 +53,8 @@ struct NetworkCommand: ParsableCommand {
   }
 
   struct List: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "List networks and their settings.")
+    static let configuration = CommandConfiguration(
+      commandName: "list", abstract: "List networks and their settings.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -150,7 +151,7 @@ struct AddressCommand: ParsableCommand {
 
   struct Retire: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Remove unused addresses from the pool permanently.",
+      commandName: "retire", abstract: "Remove unused addresses from the pool permanently.",
       discussion: """
         After restoring a backup, retire all of them: some may have been assigned after the \
         backup was taken. A deposit to a retired address is not credited.
@@ -177,6 +178,7 @@ struct AddressCommand: ParsableCommand {
 
   struct Fees: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "fees",
       abstract: "Show the address that funds the fee account. The first call assigns one.")
     @Argument(help: "The network, for example BTC.") var network: String
     @OptionGroup var cluster: ClusterOptions
@@ -188,6 +190,7 @@ struct AddressCommand: ParsableCommand {
 
   struct Add: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "add",
       abstract: "Add unused wallet addresses to the pool. Known addresses are skipped.")
     @Argument(help: "The network, for example BTC.") var network: String
     @Argument(help: "The addresses: up to 7 with an operator login, or 1,000 with the admin token.")
@@ -206,7 +209,7 @@ struct AddressCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show the number of unused addresses on each network.")
+      commandName: "list", abstract: "Show the number of unused addresses on each network.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {

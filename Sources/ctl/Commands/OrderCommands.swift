@@ -40,7 +40,7 @@ struct OrderCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List the open orders of an account or a symbol.")
+      commandName: "list", abstract: "List the open orders of an account or a symbol.")
     @OptionGroup var filter: Filter
 
     func run() throws {
@@ -63,7 +63,7 @@ struct OrderCommand: ParsableCommand {
 
   struct Cancel: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Cancel all open orders of an account or a symbol.")
+      commandName: "cancel", abstract: "Cancel all open orders of an account or a symbol.")
     @OptionGroup var filter: Filter
 
     func run() throws {

@@ -13,7 +13,7 @@ struct PolicyCommand: ParsableCommand {
 
   struct Require: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Set whether operators must log in.",
+      commandName: "require", abstract: "Set whether operators must log in.",
       discussion: """
         When this is on, the admin token can still manage nodes and halt symbols. Everything \
         else requires an operator with the right role. An admin must have logged in before you \
@@ -39,7 +39,7 @@ struct PolicyCommand: ParsableCommand {
 
   struct Policy: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show or change the customer and retention policies.",
+      commandName: "policy", abstract: "Show or change the customer and retention policies.",
       discussion: """
         Omitted settings are unchanged.
 
@@ -70,6 +70,7 @@ struct ServiceCommand: ParsableCommand {
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "create",
       abstract: "Create a service login and print its token. The token is shown only once.",
       discussion: """
         List services with 'exctl person list --operators', and revoke one with 'exctl \

@@ -10,7 +10,7 @@ struct ProposalCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List the pending proposals with all their fields.")
+      commandName: "list", abstract: "List the pending proposals with all their fields.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -38,6 +38,7 @@ struct ProposalCommand: ParsableCommand {
 
   struct Approve: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "approve",
       abstract: "Approve a proposal. It runs once it has all required approvals.")
     @Argument(help: "The proposal number.") var proposal: UInt64
     @OptionGroup var cluster: ClusterOptions
@@ -45,7 +46,8 @@ struct ProposalCommand: ParsableCommand {
   }
 
   struct Refuse: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Reject a proposal.")
+    static let configuration = CommandConfiguration(
+      commandName: "refuse", abstract: "Reject a proposal.")
     @Argument(help: "The proposal number.") var proposal: UInt64
     @OptionGroup var cluster: ClusterOptions
     func run() throws { try cluster.show(.post("proposals/\(proposal)/refuse") { _ in }) }

@@ -12,6 +12,7 @@ struct ReportCommand: ParsableCommand {
 
   struct Fees: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "fees",
       abstract: "Show trading and withdrawal fee income by day (UTC) and asset.")
     @Option(help: "The number of days, including today.") var days = 31
     @OptionGroup var cluster: ClusterOptions
@@ -30,7 +31,7 @@ struct ReportCommand: ParsableCommand {
 
   struct Statement: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print every balance change of an account as CSV.")
+      commandName: "statement", abstract: "Print every balance change of an account as CSV.")
     @Argument(help: "The account name or id.") var account: String
     @Option(help: "The number of days to cover, ending now.") var days = 31
     @OptionGroup var cluster: ClusterOptions
@@ -56,6 +57,7 @@ struct ReportCommand: ParsableCommand {
 
   struct Totals: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "totals",
       abstract:
         "Reconcile the reserves: compare all balances with wallet holdings and payments in flight.")
     @OptionGroup var cluster: ClusterOptions
@@ -80,6 +82,7 @@ struct ReportCommand: ParsableCommand {
 extension ReportCommand {
   struct Balances: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "balances",
       abstract: "Write the balances of all accounts at a cut-off time as CSV.",
       discussion: LedgerOptions.discussion)
     @Option(
@@ -102,7 +105,7 @@ extension ReportCommand {
 
   struct Journal: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Write the double-entry journal of a period as CSV.",
+      commandName: "journal", abstract: "Write the double-entry journal of a period as CSV.",
       discussion: LedgerOptions.discussion)
     @Option(
       help: ArgumentHelp(

@@ -11,6 +11,7 @@ struct ReservesCommand: ParsableCommand {
 
   struct Build: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "build",
       abstract: "Build a Merkle sum tree of all customer balances for each asset.",
       discussion: """
         Reads a snapshot and writes one file. To publish the proof, copy that file to the \

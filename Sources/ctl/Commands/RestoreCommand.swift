@@ -13,6 +13,7 @@ import Wire
 extension SnapshotCommand {
   struct Restore: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "restore",
       abstract: "Restore a backup as a new single-node exchange, after the loss of all nodes.",
       discussion: """
         By default, restores the latest backed-up state. For point-in-time recovery, pass \
@@ -78,7 +79,7 @@ extension SnapshotCommand {
     }
 
     func run() throws {
-      let erased = try erased.map(Restoration.users)
+      let erased = try erased.map(ErasedUsers.init)
       var restoration = Restoration(path: dataDir, node: NodeID(id), erased: erased)
       let hasManifest: Bool
       do throws(StorageError) {

@@ -11,7 +11,8 @@ struct ReversalCommand: ParsableCommand {
     subcommands: [List.self, Clear.self])
 
   struct List: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "List the open reversals.")
+    static let configuration = CommandConfiguration(
+      commandName: "list", abstract: "List the open reversals.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -30,6 +31,7 @@ struct ReversalCommand: ParsableCommand {
 
   struct Clear: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "clear",
       abstract: "Clear a reversal, so that the account's withdrawals follow the usual rules again.",
       discussion: """
         This moves no funds. To take the credit back, run 'exctl withdrawal create' first. It \

@@ -19,6 +19,7 @@ struct SettingsCommand: ParsableCommand {
 
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "show",
       abstract: "Show the behaviour version, disabled features, limits and discount.")
     @OptionGroup var cluster: ClusterOptions
 
@@ -29,7 +30,7 @@ struct SettingsCommand: ParsableCommand {
 
   struct Refuse: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Disable features, or list the disabled ones.",
+      commandName: "refuse", abstract: "Disable features, or list the disabled ones.",
       discussion: """
         The features are limitOrders, marketOrders, stopOrders, trailingStops, icebergs, \
         peggedOrders, orderLists, cancelReplace, amendments, deposits, withdrawals and \
@@ -55,7 +56,7 @@ struct SettingsCommand: ParsableCommand {
 
   struct Serve: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Enable features again, or list the enabled ones.",
+      commandName: "serve", abstract: "Enable features again, or list the enabled ones.",
       discussion: "See 'exctl settings refuse' for the feature names.")
     @Argument(help: "The feature names.") var features: [String] = []
     @OptionGroup var cluster: ClusterOptions
@@ -74,6 +75,7 @@ struct SettingsCommand: ParsableCommand {
 
   struct Limits: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "limits",
       abstract: "Show or set the open order limits per account, across all symbols.",
       discussion: "Omitted limits are unchanged. 0 means no limit.")
     @Option(help: "The maximum open orders.") var maxOrders: UInt32?
@@ -98,6 +100,7 @@ struct SettingsCommand: ParsableCommand {
 
   struct Discount: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "discount",
       abstract:
         "Show or set the asset in which commission can be paid at a discount.",
       discussion:

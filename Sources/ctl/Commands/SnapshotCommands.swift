@@ -15,6 +15,7 @@ struct SnapshotCommand: ParsableCommand {
 
   struct Save: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "save",
       abstract:
         "Take a snapshot on a running node, and optionally copy it to a backup destination.",
       discussion: """
@@ -50,6 +51,7 @@ struct SnapshotCommand: ParsableCommand {
 
   struct Status: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "status",
       abstract: "List the snapshots in a data directory or backup destination.",
       discussion:
         "Reads only the manifests, so it is safe to use on a running node's data directory.")
@@ -72,6 +74,7 @@ struct SnapshotCommand: ParsableCommand {
 
   struct Verify: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "verify",
       abstract: "Check that a backup can be restored, and up to which index and time.",
       discussion: """
         Checks every file of every snapshot, recomputes each state hash, audits the funds, and prints the amounts \

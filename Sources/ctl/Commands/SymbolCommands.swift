@@ -8,7 +8,7 @@ struct AssetCommand: ParsableCommand {
     subcommands: [Add.self, List.self, Limit.self])
 
   struct Add: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Add an asset.")
+    static let configuration = CommandConfiguration(commandName: "add", abstract: "Add an asset.")
     @Argument(help: "The asset name: 1 to 20 of A-Z and 0-9.") var name: String
     @Option(help: "The number of decimal places, 0 to 8.") var scale: UInt8 = 8
     @OptionGroup var cluster: ClusterOptions
@@ -23,7 +23,7 @@ struct AssetCommand: ParsableCommand {
   }
 
   struct List: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "List assets.")
+    static let configuration = CommandConfiguration(commandName: "list", abstract: "List assets.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -41,6 +41,7 @@ struct AssetCommand: ParsableCommand {
 extension AssetCommand {
   struct Limit: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "limit",
       abstract: "Show or set the maximum amount of an asset in one order (the MAX_ASSET filter).")
     @Argument(help: "The asset, for example BTC.") var name: String
     @Argument(help: "The maximum amount, or 0 for no limit. Omit it to show the current limit.")
@@ -76,6 +77,7 @@ struct SymbolCommand: ParsableCommand {
 
   struct Add: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "add",
       abstract: "Add a symbol. Trading starts immediately unless you pass --halted.",
       discussion: """
         Amounts are decimal numbers, and 0 disables a limit. 'exctl symbol filters' can \
@@ -128,7 +130,7 @@ struct SymbolCommand: ParsableCommand {
   }
 
   struct List: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "List symbols.")
+    static let configuration = CommandConfiguration(commandName: "list", abstract: "List symbols.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -158,20 +160,22 @@ struct SymbolCommand: ParsableCommand {
   }
 
   struct Halt: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Halt trading on a symbol.")
+    static let configuration = CommandConfiguration(
+      commandName: "halt", abstract: "Halt trading on a symbol.")
     @OptionGroup var change: Change
     func run() throws { try change.send("HALT") }
   }
 
   struct Resume: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Resume trading on a symbol.")
+    static let configuration = CommandConfiguration(
+      commandName: "resume", abstract: "Resume trading on a symbol.")
     @OptionGroup var change: Change
     func run() throws { try change.send("TRADING") }
   }
 
   struct CancelOnly: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Accept only cancellations on a symbol.")
+      commandName: "cancel-only", abstract: "Accept only cancellations on a symbol.")
     @OptionGroup var change: Change
     func run() throws { try change.send("CANCEL_ONLY") }
   }

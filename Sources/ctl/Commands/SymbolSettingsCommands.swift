@@ -6,6 +6,7 @@ import Support
 extension SymbolCommand {
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "show",
       abstract: "Show a symbol's filters, rules, self-trade prevention and commission rates.")
     @Argument(help: "The symbol, for example BTCUSDT.") var name: String
     @OptionGroup var cluster: ClusterOptions
@@ -17,6 +18,7 @@ extension SymbolCommand {
 
   struct Status: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "status",
       abstract:
         "Show or set a symbol's trading status."
     )
@@ -35,6 +37,7 @@ extension SymbolCommand {
 
   struct Filters: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "filters",
       abstract:
         "Show or change a symbol's filters.",
       discussion: """
@@ -103,6 +106,7 @@ extension SymbolCommand {
 
   struct Discount: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "discount",
       abstract:
         "Show or set whether commission on a symbol can be paid in the discount asset.")
     @Argument(help: "The symbol, for example BTCUSDT.") var name: String

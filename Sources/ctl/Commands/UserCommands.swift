@@ -17,6 +17,7 @@ struct UserCommandGroup: ParsableCommand {
 
   struct Invite: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "invite",
       abstract: "Invite an operator (--role) or a customer (--account), and print the link.")
     @Argument(help: "The login name: a short name or an email address.") var name: String
     @Option(help: "Comma-separated operator roles: support, risk, treasury, admin, auditor.")
@@ -88,7 +89,7 @@ struct UserCommandGroup: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List users. Customers' names are masked.")
+      commandName: "list", abstract: "List users. Customers' names are masked.")
     @Flag(help: "List only operators and services.") var operators = false
     @OptionGroup var cluster: ClusterOptions
 
@@ -115,7 +116,7 @@ struct UserCommandGroup: ParsableCommand {
 
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show a user and their sessions.",
+      commandName: "show", abstract: "Show a user and their sessions.",
       discussion: "Viewing the profile is recorded in the audit log.")
     @Flag(help: "Include the unmasked name and the login addresses.") var profile = false
     @OptionGroup var user: Selector
@@ -159,7 +160,7 @@ struct UserCommandGroup: ParsableCommand {
 
   struct Lock: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Block a user's logins and new orders.",
+      commandName: "lock", abstract: "Block a user's logins and new orders.",
       discussion: "Open orders remain. Cancel them with 'exctl order cancel'.")
     @OptionGroup var change: Change
     func run() throws { try change.send("lock") }
@@ -167,19 +168,21 @@ struct UserCommandGroup: ParsableCommand {
 
   struct Unlock: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Unlock a user, or approve a sign-up.")
+      commandName: "unlock", abstract: "Unlock a user, or approve a sign-up.")
     @OptionGroup var change: Change
     func run() throws { try change.send("unlock") }
   }
 
   struct Close: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "End a user's access permanently.")
+    static let configuration = CommandConfiguration(
+      commandName: "close", abstract: "End a user's access permanently.")
     @OptionGroup var change: Change
     func run() throws { try change.send("close") }
   }
 
   struct Erase: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "erase",
       abstract: "Erase a closed user's personal data. Orders and funds movements are kept.",
       discussion: """
         The account must be empty, and the retention period (keepDays in 'exctl people \
@@ -233,7 +236,7 @@ struct UserCommandGroup: ParsableCommand {
 
   struct Level: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Set a customer's verification level.")
+      commandName: "level", abstract: "Set a customer's verification level.")
     @OptionGroup var change: Change
     @Argument(help: "The verification level, 0 to 3.") var level: Int
     @Option(help: "The last valid day, such as 2030-12-31. Afterwards the level drops by one.")
@@ -249,7 +252,7 @@ struct UserCommandGroup: ParsableCommand {
 
   struct Watch: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Require manual approval for every withdrawal of a customer.")
+      commandName: "watch", abstract: "Require manual approval for every withdrawal of a customer.")
     @OptionGroup var change: Change
     @Argument(help: "Whether the customer is watched.") var state: Switch = .on
     func run() throws { try change.send("watch") { $0.field("watched", state == .on) } }

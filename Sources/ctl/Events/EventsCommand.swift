@@ -16,7 +16,7 @@ struct EventsCommand: ParsableCommand {
 
   struct Tail: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print events as they occur, until interrupted.")
+      commandName: "tail", abstract: "Print events as they occur, until interrupted.")
     @Option(help: "The first sequence number, or 'oldest'. Default: new events only.")
     var from: String?
     @Flag(help: "Exit after the latest event.") var once = false
@@ -48,6 +48,7 @@ struct EventsCommand: ParsableCommand {
 
   struct Export: ParsableCommand {
     static let configuration = CommandConfiguration(
+      commandName: "export",
       abstract: "Export events to a file, S3 or Kafka, resuming after the last exported event.",
       discussion: """
         The first run starts at the oldest retained event. Each page is stored before the next \
