@@ -195,7 +195,9 @@ struct LeaderKiller {
       if now - down.since > 1.5 {
         try spawned.nodes[down.node].start()
         self.down = nil
-        next = now + every
+        // On a slow machine, the restart could otherwise take the whole interval, and the replay would hardly advance.
+        try cluster.waitUntilCaughtUp(seconds: 60)
+        next = monotonicSeconds() + every
       }
     } else if now >= next, let leader = cluster.leader() {
       spawned.nodes[leader].kill(SIGKILL)
