@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # install.sh: puts programs, their Swift library, manual pages, completions, the demonstration, the FIX data
-# dictionaries and the systemd units below PREFIX (/usr/local); DESTDIR goes in front of it (make install). CASTLE_BUILD
-# names a folder with programs that were built before.
+# dictionaries, the licence notices and the systemd units below PREFIX (/usr/local); DESTDIR goes in front of it (make
+# install). CASTLE_BUILD names a folder with programs that were built before.
 #
 # What is there afterwards needs no Swift, and may be moved as a whole: programs look for their libraries beside them.
 # CASTLE_ALONE=yes adds all other libraries but the C library, so that no package is needed, either.
@@ -77,6 +77,7 @@ umask 022
 install_programs
 install_help
 install_demo
+put 644 "$root/share/doc/castle" deploy/deb/copyright
 put 644 "$root/share/castle/fix" deploy/fix/*.xml
 install -d "$root/lib/systemd/system"
 for unit in castle.service castle-backup.service castle-custody@.service; do

@@ -20,13 +20,15 @@ render() { # render FILE TEMPLATES [FLAG ...]
   local templates
   read -ra templates <<<"$2"
   helm template castle "$chart" --values deploy/kubernetes/values.yaml "${templates[@]/#/--show-only=templates/}" "${@:3}" |
-    sed -E '/^# Source: /d; /^$/d; s/image: "castle:.*"/image: castle/; s/castle-restore-[0-9a-f]{8}/castle-restore/' |
+    sed -E '/^# Source: /d; /^kind: ConfigMap$/,$!{/^$/d}; s/image: "castle:.*"/image: castle/; s/castle-restore-[0-9a-f]{8}/castle-restore/' |
     generate "kubernetes/$1" "$chart"
 }
 
 # The chart rejects the placeholder of the certificate, which users of the overlay replace by hand.
 eks=(--values "$chart/values-eks.yaml" --skip-schema-validation)
 render base/nodes.yaml nodes.yaml
+# A copy of the pods' scripts, so that deploy/kubernetes builds without the chart.
+render base/scripts.yaml settings.yaml
 render base/services.yaml "service.yaml network.yaml"
 render readers/readers.yaml readers.yaml
 render backup/backup.yaml backup.yaml

@@ -19,6 +19,8 @@ architecture=$(dpkg --print-architecture)
 write_licences() {
   local library package
   cat deploy/deb/copyright
+  printf '\n\n======== Apache-2.0 ========\n\n'
+  cat LICENSE
   for library in "$1"/*.so*; do
     package=$(dpkg -S "*/$(basename "$library")" 2>/dev/null | head -n 1 | cut -d: -f1) || continue
     [[ -z $package ]] || echo "$package"
@@ -32,7 +34,6 @@ write_licences() {
 write_documents() {
   local folder=$1/usr/share/doc/castle
   install -d "$folder/examples"
-  install -m 644 deploy/deb/copyright "$folder/copyright"
   install -m 644 -t "$folder/examples" deploy/deb/{castle,backup,custody}.conf
   gzip -9nc CHANGELOG.md >"$folder/CHANGELOG.md.gz"
   gzip -9n >"$folder/changelog.gz" <<END

@@ -37,22 +37,21 @@ try_image() {
   system ldconfig -p | grep librdkafka.so.1 >/dev/null || die "the image lacks librdkafka, which Kafka export needs"
 }
 
-# Somebody's package takes the present commit as a version, and is built in debug and release.
+# Somebody's package depends on a clone beside it, as in the README, and is built in debug and release.
 try_library() {
   local swift mode
   swift=$(realpath "$(dirname "$(realpath "$(command -v swiftc)")")/..")
   add git libssl-dev pkg-config g++ binutils-gold libcurl4 libxml2 libedit2 libncurses6 \
     libsqlite3-0 tzdata ca-certificates
-  git clone -q --bare . "$root/check/castle.git"
-  git -C "$root/check/castle.git" tag -f 0.1.0 >/dev/null
+  git clone -q . "$root/castle"
+  git -C "$root/castle" checkout -q -B main
   install -D -t "$root/try" Tests/Packages/Match/Package.swift
   mkdir -p "$root/try/Sources/match"
   readme_lines >"$root/try/Sources/match/main.swift"
   mkdir -p "$root$swift"
   for mode in debug release; do
     inside bash -c 'mount --bind "$1" "$0$1" && shift && exec chroot "$0" "$@"' "$root" "$swift" \
-      env -C /try HOME=/root GIT_CONFIG_COUNT=1 GIT_CONFIG_VALUE_0=https://castle.invalid/ \
-      GIT_CONFIG_KEY_0=url.file:///check/.insteadOf "$swift/bin/swift" run -c "$mode" --quiet >"$root/$mode.txt" ||
+      env -C /try HOME=/root "$swift/bin/swift" run -c "$mode" --quiet >"$root/$mode.txt" ||
       die "the library example failed in $mode mode: $(tail "$root/$mode.txt")"
     grep -qx "3 at 20001 from order 1" "$root/$mode.txt" || die "the library example printed unexpected output in $mode mode: $(cat "$root/$mode.txt")"
   done

@@ -3,6 +3,7 @@
 import filecmp
 import os
 import re
+import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -24,8 +25,44 @@ def overlay(folder: Path, *lines: str) -> list[dict[str, Any]]:
 def test_the_generated_files_are_current(tmp_path: Path) -> None:
     subprocess.run([ROOT / "scripts" / "manifests.sh", tmp_path], check=True)
     files = [file.relative_to(tmp_path) for file in tmp_path.rglob("*.yaml")]
-    assert len(files) == 8
+    assert len(files) == 9
     assert filecmp.cmpfiles(tmp_path, ROOT / "deploy", files, shallow=False)[0] == files, "run make manifests"
+
+
+def test_a_copy_of_the_directory_builds_without_the_chart(tmp_path: Path) -> None:
+    shutil.copytree(FOLDER, tmp_path / "copy")
+    assert manifests(tmp_path / "copy" / "base") == manifests("base")
+    # The comments and empty lines of a script must survive being generated.
+    scripts = one(manifests("base"), "ConfigMap")["data"]
+    for script in (ROOT / "deploy" / "helm" / "castle" / "files").glob("*.py"):
+        assert scripts[script.name] == script.read_text(), script.name
+
+
+def test_the_kustomization_of_release_0_4_still_finds_the_scripts(tmp_path: Path) -> None:
+    shutil.copytree(ROOT / "deploy", tmp_path / "deploy")
+    base = tmp_path / "deploy" / "kubernetes" / "base"
+    file = base / "kustomization.yaml"
+    file.write_text(file.read_text().replace("scripts.yaml", "../../helm/castle/files"))
+    found, current = (one(manifests(folder), "ConfigMap")["data"] for folder in (base, "base"))
+    # Only the chart's hook runs the preflight.
+    assert {**found, "preflight.py": current["preflight.py"]} == current
+
+
+def test_the_documented_patches_give_every_pod_another_secret(tmp_path: Path) -> None:
+    guide = (ROOT / "docs" / "operating" / "kubernetes.md").read_text()
+    patches = re.search(r"```yaml\n(patches:.*?)```", guide, re.S)[1]
+    shutil.copytree(FOLDER, tmp_path / "castle")
+    (tmp_path / "kustomization.yaml").write_text(
+        f"resources: [castle/base, castle/backup, castle/restore]\ncomponents: [castle/readers]\n{patches}")
+    pods = [item["spec"]["template"]["spec"] for item in manifests(tmp_path) if "template" in item.get("spec", {})]
+    assert len(pods) == 4
+    for pod in pods:
+        # The schemas allow a volume with two sources, but Kubernetes does not.
+        assert all(len(volume) == 2 for volume in pod["volumes"]), pod["volumes"]
+        source, = next(volume for volume in pod["volumes"] if volume["name"] == "secrets")["projected"]["sources"]
+        assert source["secret"]["name"] == "castle-prod"
+    only_token = [pod for pod in pods if "{'key': 'admin.token', 'path': 'admin.token'}" in str(pod["volumes"])]
+    assert len(only_token) == 2, "the backup and the restore must not get the cluster secret"
 
 
 @pytest.mark.parametrize("name, storage_class", [("base", {}), ("aws", {"storageClassName": "castle"})])

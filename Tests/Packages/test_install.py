@@ -3,6 +3,7 @@
 Not here: the same in a system where nothing else is (scripts/test-packages.sh).
 """
 
+import fnmatch
 import gzip
 import json
 import pathlib
@@ -12,6 +13,7 @@ import subprocess
 
 import pytest
 from castle import BUILD, ROOT
+from contract import assert_still_offered
 from test_demo import Demo, demo_ports
 
 PROGRAMS = ("exnode", "exctl", "exbench", "excustody")
@@ -50,6 +52,34 @@ def test_manual_and_completions_know_every_verb(prefix):
     assert len(verbs) > 20
     for verb in verbs:
         assert f".SS exctl {verb}" in manual and verb in completions.read_text()
+
+
+def words(text):
+    """Returns the words of a text, without the marks of comments and of the copyright file's empty lines."""
+    return " ".join(word for word in text.split() if word not in (".", "*"))
+
+
+def test_the_licence_notices_cover_every_package_and_library(prefix):
+    notices = (prefix / "share/doc/castle/copyright").read_text()
+    patterns = " ".join(re.findall(r"^Files: (.*)", notices, re.M)).split()
+    resolved = {pin["identity"] for pin in json.loads((ROOT / "Package.resolved").read_text())["pins"]}
+    assert {pattern.split("/")[1] for pattern in patterns if pattern.startswith("packages/")} == resolved
+    for library in (path.relative_to(prefix) for path in prefix.glob("lib/castle/*.so*")):
+        assert any(library.match(pattern) for pattern in patterns if pattern != "*"), library
+
+    for folder in (ROOT / ".build" / "checkouts" / package for package in resolved):
+        licence, = folder.glob("LICENSE*")
+        assert "Apache License Version 2.0" in words(licence.read_text()), folder.name
+        for notice in folder.glob("NOTICE*"):
+            assert words(notice.read_text()) in words(notices), f"copy {notice} into deploy/deb/copyright"
+        # Code under a licence that requires its text to be reproduced.
+        for path in (path for path in (folder / "Sources").rglob("*") if path.is_file()):
+            terms = re.search(rb"(Permission is hereby|Permission to use|Redistribution and use).{600}",
+                              path.read_bytes(), re.S)
+            if terms:
+                name = f"packages/{path.relative_to(folder.parent)}"
+                assert any(fnmatch.fnmatch(name, one) for one in patterns if "/Sources/" in one), name
+                assert words(terms[0].decode()) in words(notices), name
 
 
 def test_the_unit_starts_the_program_that_was_installed(prefix):
@@ -91,6 +121,24 @@ def test_a_package_that_depends_on_this_one_gets_the_engine_alone(tmp_path):
     assert sorted(product["name"] for product in manifest["products"]) == ["CastleEngine", "castle-match"]
     assert manifest["dependencies"] == []
     assert "unsafeFlags" not in json.dumps(manifest)
+
+
+def test_the_dependency_in_the_readme_resolves(tmp_path):
+    """`make test-packages` also builds this package."""
+    manifest = (ROOT / "Tests/Packages/Match/Package.swift").read_text()
+    shown = re.findall(r"\.(?:package|product)\(.*?\)", (ROOT / "README.md").read_text())
+    assert len(shown) == 2 and all(line in manifest for line in shown), shown
+    said("git", "clone", "--quiet", "--depth=1", f"file://{ROOT}", tmp_path / "castle")
+    said("git", "checkout", "--quiet", "-B", "main", cwd=tmp_path / "castle")
+    (tmp_path / "match/Sources/match").mkdir(parents=True)
+    (tmp_path / "match/Sources/match/main.swift").touch()
+    (tmp_path / "match/Package.swift").write_text(manifest)
+    found = said("swift", "package", "show-dependencies", "--format", "flatlist", cwd=tmp_path / "match")
+    assert found.split() == ["castle"]
+
+
+def test_the_released_declarations_of_the_library_remain():
+    assert_still_offered("library")
 
 
 def test_the_lines_of_the_readme_match_two_orders(tmp_path):

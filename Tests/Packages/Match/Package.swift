@@ -1,12 +1,12 @@
 // swift-tools-version: 6.2
-// A third-party package that depends on Castle. The URL is never contacted, because
-// scripts/test-packages.sh redirects git to the local sources.
+// A third-party package that depends on Castle. scripts/test-packages.sh clones Castle beside it, and
+// test_install.py checks that the README shows the same dependency.
 
 import PackageDescription
 
 let package = Package(
   name: "match",
-  dependencies: [.package(url: "https://castle.invalid/castle.git", from: "0.1.0")],
+  dependencies: [.package(url: "../castle", branch: "main")],
   targets: [
     .executableTarget(
       name: "match",

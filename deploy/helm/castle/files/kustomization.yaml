@@ -1,4 +1,4 @@
-# Shares the pods' scripts with deploy/kubernetes.
+# The pods' scripts, for a copy of release 0.4's deploy/kubernetes/base/kustomization.yaml, which names this directory.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 generatorOptions: {disableNameSuffixHash: true}
