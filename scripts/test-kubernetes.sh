@@ -12,6 +12,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/python.sh
 . scripts/tools.sh
 
+# Release 0.3 is the last one whose manifests differ from the chart's, so the upgrades start from it.
+release=12c14f2
 work=$PWD/.build/kubernetes
 cluster=scripts/kubernetes.sh
 
@@ -54,7 +56,7 @@ image() { # image NAME:TAG CONFIG LAYER ...
   printf '{"Config":"%s.json","RepoTags":["%s"],"Layers":[%s]}' "${1/:/-}" "$1" "${files#,}"
 }
 
-# Builds Castle's image with the steps of the Dockerfile. The last release is that image with the old programs.
+# Builds Castle's image with the steps of the Dockerfile. The old release is that image with the old programs.
 build_images() {
   local config current old=$work/old pause=$work/pause program
   rm -rf "$work"/{image,old,pause}

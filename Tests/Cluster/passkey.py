@@ -26,13 +26,14 @@ FLAG = AuthenticatorData.FLAG
 
 
 class Passkey:
-    """One credential. Its counter stays 0, as that of a passkey which is synchronised between devices."""
+    """One credential. Unless a test sets `counter`, it stays 0, as for a passkey that devices share."""
 
-    def __init__(self, algorithm="ES256", origin="http://localhost:8081"):
+    def __init__(self, algorithm="ES256", origin="http://localhost:8081", key=None, credential_id=None):
         generate, self.arguments = ALGORITHMS[algorithm]
-        self.key, self.origin = generate(), origin
+        self.key, self.origin = key or generate(), origin
+        self.counter = 0
         public = getattr(cose, algorithm).from_cryptography_key(self.key.public_key())
-        self.credential = AttestedCredentialData.create(Aaguid.NONE, os.urandom(32), public)
+        self.credential = AttestedCredentialData.create(Aaguid.NONE, credential_id or os.urandom(32), public)
         self.id = websafe_encode(self.credential.credential_id)
         self.server = Fido2Server({"id": "localhost", "name": "reference"}, verify_top_origin=reject_cross_origin)
 
@@ -53,7 +54,7 @@ class Passkey:
         parsed = PublicKeyCredentialRequestOptions.from_dict(options)
         assert self.credential.credential_id in [one.id for one in parsed.allow_credentials]
         client = CollectedClientData.create(kind, parsed.challenge, origin or self.origin)
-        data = AuthenticatorData.create(sha256((party or parsed.rp_id).encode()), flags, 0)
+        data = AuthenticatorData.create(sha256((party or parsed.rp_id).encode()), flags, self.counter)
         signature = self.key.sign(data + client.hash + (b"!" if is_damaged else b""), *self.arguments)
         response = {name: websafe_encode(value) for name, value in (
             ("authenticatorData", data), ("clientDataJSON", client), ("signature", signature))}

@@ -1,4 +1,4 @@
-"""A cluster that was installed from the last release's kustomize manifests keeps its ids, and can move to Helm."""
+"""A cluster that was installed from the kustomize manifests of release 0.3 keeps its ids, and can move to Helm."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""The life of an installation under load, from the last release to a restore."""
+"""The life of an installation under load, from release 0.3 to a restore."""
 
 import datetime
 import re

@@ -20,8 +20,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Cluster"))
 from castle import BUILD, Cluster, Unanswered, ended, exchange, free_ports, until  # noqa: E402
 from contract_bench import benchmark_results  # noqa: E402
 from contract_deploy import deployment_files, installation  # noqa: E402
+from contract_library import library  # noqa: E402
 from contract_lines import LIST, fields, keys, metrics  # noqa: E402
-from contract_settings import NAMES, PATHS, connector_settings, environment_variables  # noqa: E402
+from contract_settings import (  # noqa: E402
+    NAMES, PATHS, connector_settings, environment_variables, error_keys, spellings)
 from contract_stored import stored_cluster  # noqa: E402
 from contract_trading import trading_interfaces  # noqa: E402
 from contract_users import user_routes  # noqa: E402
@@ -195,12 +197,15 @@ PROBES = {
     programs: PROGRAMS,
     environment_variables: ("exnode", "variable", "metric"),
     connector_settings: ("setting",),
+    spellings: ("setting",),
+    error_keys: ("error",),
+    library: ("library",),
     new_cluster: ("admin", "metric"),
     user_routes: ("admin", "page", "screening"),
     stored_cluster: ("admin", "page", "metric", "event", "output"),
     trading_interfaces: ("fix", "message", "response"),
     benchmark_results: ("bench",),
-    deployment_files: ("alert", "terraform", "make", "path", "variable"),
+    deployment_files: ("alert", "terraform", "kustomize", "make", "path", "variable"),
     installation: ("installed",)}
 KINDS = sorted({kind for kinds in PROBES.values() for kind in kinds})
 

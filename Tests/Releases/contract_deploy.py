@@ -1,4 +1,4 @@
-"""Probes the files with which operators deploy Castle: alerts, Terraform modules, the Makefile and installed paths."""
+"""Probes the files with which operators deploy Castle: alerts, Terraform, kustomize, the Makefile, installed paths."""
 
 import os
 import pathlib
@@ -28,13 +28,17 @@ def without_comments(path):
 
 
 def terraform():
-    """Yields the outputs and variables of each module, and the attributes of variables that are objects."""
+    """Yields the outputs and variables of each module, and the attributes of variables that are objects.
+
+    A default is part of the contract, because another one changes every deployment that does not set the variable.
+    """
     for path in (DEPLOY / "aws").rglob("*.tf"):
         if ".terraform" in path.parts:
             continue
         for block, name, body in re.findall(r'^(variable|output) "(\w+)" \{(.*?)^\}', path.read_text(), re.M | re.S):
             item = f"terraform {path.parent.relative_to(ROOT)} {block} {name}"
             yield item
+            yield from (f"{item} = {value}" for value in re.findall(r"^  default += (.*)$", body, re.M))
             for attributes in re.findall(r"^  type += object\(\{(.*?)\}\)", body, re.M | re.S):
                 yield from (f"{item}.{attribute}" for attribute in re.findall(r"(\w+) +=", attributes))
 
@@ -85,8 +89,28 @@ def chart_values():
     return keys(yaml.safe_load((DEPLOY / "helm" / "castle" / "values.yaml").read_text()), "")
 
 
+def kustomize():
+    """Yields the parts of the manifests that an overlay patches or refers to by name.
+
+    A patch of a volume names its type of source, and is invalid beside another one.
+    """
+    for path in (DEPLOY / "kubernetes").glob("*/*.yaml"):
+        for item in yaml.safe_load_all(path.read_text()):
+            if not item or "metadata" not in item:
+                continue
+            name = f"kustomize {path.parent.name} {item['kind']} {item['metadata']['name']}"
+            pod = item.get("spec", {}).get("template", {}).get("spec", {})
+            yield name
+            for volume in pod.get("volumes", []):
+                yield from (f"{name} volume {volume['name']} {source}" for source in volume if source != "name")
+            for container in pod.get("containers", []) + pod.get("initContainers", []):
+                yield f"{name} container {container['name']}"
+                for mount in container["volumeMounts"]:
+                    yield f"{name} container {container['name']} mounts {mount['name']} {mount['mountPath']}"
+
+
 def deployment_files():
-    for probe in (alerts, terraform, make, paths, demo_variables, chart_values):
+    for probe in (alerts, terraform, kustomize, make, paths, demo_variables, chart_values):
         yield from probe()
 
 

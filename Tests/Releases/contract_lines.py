@@ -32,6 +32,11 @@ def fields(route, body):
     return {f"{route} <- {key}" for key in keys(body)}
 
 
+def only_fields(route, body):
+    """Returns the line for an accepted request that omits optional fields, which must stay optional."""
+    return f"{route} <- only {', '.join(sorted(body))}"
+
+
 def metrics(names):
     """Returns a line for each sample. Labels whose values depend on the cluster keep only their names."""
     varying = r'\b(le|peer|role|state|version|asset|network|wallet)="[^"]*"'

@@ -1,4 +1,4 @@
-"""Probes the environment variables of the programs, the TLS metrics and the settings of excustody."""
+"""Probes the environment variables of the programs, the TLS metrics, and the settings of excustody and the branding."""
 
 import json
 import os
@@ -7,7 +7,7 @@ import re
 import subprocess
 import tempfile
 
-from castle import BUILD, Cluster
+from castle import BUILD, ROOT, Cluster
 from contract_lines import metrics, recorded
 from test_tls import Issuer
 
@@ -78,3 +78,33 @@ def connector_settings():
         # A renamed setting may leave the help, so the recorded names are tried as well.
         names = {*re.findall(r"^  ([a-z-]+): ", described, re.M), *recorded("setting excustody")}
         return [f"setting excustody {name}" for name in names if is_known(name)]
+
+
+# Lines of the node's file and of branding.conf, each with a part of what `exnode config check` prints for it.
+SPELLINGS = {
+    "exnode": {"network-names = BTC=Bitcoin; trx=Tron": "network-TRX = Tron"},
+    "branding": {
+        "name = Harbour": "name = Harbour", "accent = #0b6e4f": "accent = #0b6e4f",
+        "accent-dark = #7fd6e6": "accent-dark = #7fd6e6", "languages = de, en": "languages = de, en",
+        "asset-BTC = Coin": "asset-BTC = Coin", "network-BTC = Chain": "network-BTC = Chain",
+        **{f"{page}-url = https://castle.example/": f"{page}-url = https://castle.example/"
+           for page in ("support", "terms", "privacy")}}}
+
+
+def spellings():
+    """Yields the lines of settings files that are accepted with their released meaning."""
+    with tempfile.TemporaryDirectory() as folder:
+        branding, file = pathlib.Path(folder, "branding"), pathlib.Path(folder, "castle.conf")
+        branding.mkdir()
+        for kind, lines in SPELLINGS.items():
+            texts = {**dict.fromkeys(SPELLINGS, ""), kind: "\n".join(lines)}
+            file.write_text(f"branding-dir = {branding}\n{texts['exnode']}")
+            (branding / "branding.conf").write_text(texts["branding"])
+            done = subprocess.run([BUILD / "exnode", "config", "check", file], capture_output=True, text=True)
+            yield from (f"setting {kind} {line}" for line, printed in lines.items() if printed in done.stdout)
+
+
+def error_keys():
+    """Yields the keys of the errors, which responses and operators' message files name."""
+    messages = json.loads((ROOT / "web" / "messages" / "en.json").read_text())
+    return [f"error {key}" for key in messages if key.startswith(("error.", "rejected."))]

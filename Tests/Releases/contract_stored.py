@@ -1,6 +1,6 @@
 """Probes the interfaces that need varied data: lists, events, the JSON output of exctl and the connector's metrics.
 
-The cluster runs on the stored data of release 0.3, which has rows of every kind.
+The cluster runs on the stored data of release 0.4, which has rows of every kind.
 """
 
 import json
@@ -8,7 +8,7 @@ import urllib.parse
 
 from castle import exchange, until
 from contract_lines import metrics, with_keys
-from release import unpacked
+from release import ARCHIVE, unpacked
 from stored_chain import stored_chain
 
 # Admin routes that list rows, each with a query that finds some, and with the query parameters to probe.
@@ -29,6 +29,7 @@ ADMIN = {
     "custody/connectors": "",
     "custody/deposits": "network state after limit",
     "custody/fees": "network after limit",
+    "custody/findings?network=LTC": "network offset limit dismissed=true",
     "custody/holdings": "",
     "custody/reversals?limit=10": "offset limit",
     "custody/withdrawals?limit=100": "network after limit",
@@ -36,6 +37,7 @@ ADMIN = {
     "customers/{account}": "",
     "customers/{account}/deposits": "before limit",
     "customers/{account}/orders?symbol=BTCUSDT": "symbol before limit",
+    "customers/{account}/trades?symbol=BTCUSDT": "symbol before limit",
     "customers/{account}/withdrawals": "before limit",
     "deposits": "account state review limit",
     "deposits/queue?review=held": "review offset limit",
@@ -48,6 +50,7 @@ ADMIN = {
     "people": "after limit roles=yes",
     "proposals": "",
     "reports/fees?days=10": "days",
+    "reports/finance?days=10": "days asset",
     "reports/market-fees?days=10": "days before limit",
     "search?q=secure@example.com": "q",
     "symbols?limit=10": "offset limit q sort=status",
@@ -60,11 +63,12 @@ PAGE = {
 
 # Subcommands whose JSON is not simply a response of the admin API.
 EXCTL = {
-    "leader show": (), "verify": (),
+    "leader show": (), "verify": (), "verify --history": (),
     "snapshot status": ("node1",), "snapshot verify": ("backups",), "log verify": ("node9",),
     "snapshot save": (), "backup once": ("--to", "new-backups"), "audit verify": ("audit.jsonl",),
     "reserves build": ("--file", "new.proof", "--block-height", "BTC=1", "--wallet-address", "BTC=bc1cold"),
-    "report balances": ("--file", "balances.csv"), "report journal": ("--file", "journal.csv", "--from", "2020-01-01")}
+    "report balances": ("--file", "balances.csv"),
+    "report journal": ("--file", "journal.csv", "--from", "2020-01-01", *ARCHIVE)}
 
 
 def routes(kind, table, get):
@@ -127,7 +131,7 @@ def funds_metrics(cluster):
 
 
 def stored_cluster():
-    with unpacked("12c14f2") as release:
+    with unpacked("f5d4145") as release:
         release.start()
         for who in (release.names.admin, release.names.auditor, "secure"):
             release.log_in(who)

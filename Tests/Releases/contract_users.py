@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from browser import PASSWORD, Browser
 from castle import Cluster, exchange, until
 from contract_custody import custody, screening_endpoint
-from contract_lines import fields, with_keys
+from contract_lines import fields, only_fields, with_keys
 from mail_server import Mailbox
 from passkey import Passkey
 from people import App, Clock
@@ -89,7 +89,7 @@ def configuration(r):
 def funds(r):
     """One customer adds a second factor, deposits, trades and withdraws."""
     ada = r.customer("ada@example.com")
-    r.page(ada, "PUT", "profile", {"name": "Ada", "phishingWord": "heron", "quote": "USDT"})
+    r.page(ada, "PUT", "profile", {"name": "Ada", "phishingWord": "heron", "quote": "USDT", "language": "en"})
     setup = r.page(ada, "POST", "factor", {"password": PASSWORD})
     app = App(setup["secret"], r.clock)
     codes = r.page(ada, "POST", "factor/confirm", {"setup": setup["setup"], "code": app.code()})["recoveryCodes"]
@@ -104,6 +104,11 @@ def funds(r):
     r.admin("POST", "custody/deposits", {
         "network": "BTC", "txId": "in", "address": address, "asset": "BTC", "amount": "5", "confirmations": 2}, wallet)
     r.admin("POST", "custody/holdings", {"asset": "BTC", "amount": "5"}, wallet)
+    r.admin("POST", "custody/holdings", {"asset": "BTC", "amount": "5", "network": "BTC", "wallet": "hot"}, wallet)
+    by_hand = {"account": login["account"], "asset": "BTC", "amount": "0.1", "address": "there", "id": "by-hand"}
+    r.admin("POST", "withdrawals/request", by_hand)
+    r.lines.add(only_fields("admin POST withdrawals/request", by_hand))
+    r.admin("POST", "withdrawals/cancel", {"id": "by-hand"})
     made = r.page(ada, "POST", "withdrawals", {"payee": payee["number"], "amount": "0.1", "code": app.code()})
     r.admin("POST", "withdrawals/approve", {"id": made["id"]})
     r.admin("GET", "custody/withdrawals", token=wallet)
@@ -165,6 +170,15 @@ def logins(r):
     link = re.search(r"/#freeze=(\S+)", r.mailbox.to(name, "/#freeze=")[-1])[1]
     r.page(Browser(r.cluster), "POST", "freeze", {"token": link})
     r.page(r.customer("eve@example.com"), "DELETE", "me", {"password": PASSWORD})
+
+
+def errors(r):
+    """The keys of the customer API's errors, and the header of the Binance API's."""
+    status, _, text = Browser(r.cluster).raw("POST", "/castle/v1/signup", {"name": "no address"})
+    assert status == 400, text
+    r.lines |= with_keys("page error", json.loads(text))
+    headers = exchange(r.cluster.client_ports[0], "GET", "/api/v3/depth?symbol=NONE")[1]
+    r.lines |= {f"page error header {name}" for name in headers if name.startswith("X-Castle-")}
 
 
 def openid(r):
@@ -270,6 +284,14 @@ def operations(r):
         r.admin("GET", path)
     until(30, "the node has no figures", lambda: r.admin("GET", "figures")["figures"])
     r.admin("GET", "nodes")
+    status = r.admin("GET", "status")
+    r.admin("POST", "log/archived", {"exchangeId": status["exchangeId"], "index": 1, "time": 1})
+    r.admin("POST", "verify/history")
+    request = {"index": r.admin("POST", "verify")["index"]}
+    for state in ("ready", "done"):
+        progress = until(60, f"the history is not {state}", lambda state=state: (
+            found := r.admin("POST", "verify/history", request))["state"] == state and found)
+        request["eventsFrom"] = progress.get("oldestEvent")
     snapshot = r.admin("POST", "snapshots")["snapshot"]
     for method, path in (("GET", "manifest"), ("GET", "files/0"), ("POST", "copied")):
         r.admin(method, "snapshots/{id}/" + path, id=snapshot)
@@ -292,7 +314,7 @@ def user_routes():
         with cluster.environment(lambda node: clock.variables(node) | demo), cluster:
             recorder = Recorder(cluster, clock, mailbox, provider, endpoint)
             for scenario in (
-                    configuration, funds, custody, logins, openid, optional_fields, console, administration,
+                    configuration, funds, custody, logins, errors, openid, optional_fields, console, administration,
                     operations):
                 scenario(recorder)
             return recorder.lines

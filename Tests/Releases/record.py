@@ -116,6 +116,22 @@ def answers(cluster: StoredCluster, filler: Filler, began: int) -> dict:
             for who, path, parameters in asked]}
 
 
+def compact(value: object, indent: str = "") -> str:
+    """Returns JSON with one line for each element of a long list, so that a recording is short but searchable."""
+    def is_table(one: object) -> bool:
+        if isinstance(one, dict):
+            return any(map(is_table, one.values()))
+        return isinstance(one, list) and len(one) > 1 and len(json.dumps(one)) > 2000
+
+    inner = indent + " "
+    if isinstance(value, list) and is_table(value):
+        return "[\n" + ",\n".join(inner + compact(element, inner) for element in value) + f"\n{indent}]"
+    if isinstance(value, dict) and (not indent or is_table(value)):
+        lines = (f"{inner}{json.dumps(key, ensure_ascii=False)}: {compact(one, inner)}" for key, one in value.items())
+        return "{\n" + ",\n".join(lines) + f"\n{indent}}}"
+    return json.dumps(value, ensure_ascii=False)
+
+
 def record(target: pathlib.Path) -> None:
     """Fills a cluster, writes down its answers, and packs it."""
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="castle-"))
@@ -131,7 +147,7 @@ def record(target: pathlib.Path) -> None:
         cluster.stop()
         expected["snapshot"] = cluster.ctl("snapshot", "status", "node1")[0]
     target.mkdir(parents=True, exist_ok=True)
-    (target / "expected.json").write_text(json.dumps(expected, indent=1, ensure_ascii=False) + "\n")
+    (target / "expected.json").write_text(compact(expected) + "\n", encoding="utf-8")
     for path in (*folder.glob("*.log"), folder / "node3.conf"):
         path.unlink()
     shutil.rmtree(folder / "node3")

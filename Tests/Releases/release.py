@@ -5,6 +5,7 @@ Not here: running the nodes (stored), comparing responses (comparison).
 
 import collections
 import contextlib
+import hashlib
 import json
 import pathlib
 import shutil
@@ -12,20 +13,28 @@ import tarfile
 import tempfile
 
 from browser import Browser
-from castle import ROOT, exchange
+from castle import ROOT, exchange, stored
+from object_store import ObjectStore
+from passkey import Passkey
 from people import App
-from stored import StoredCluster
+from stored import StoredCluster, private_key
 
 HOUR, DAY = 3600, 86_400
 RELEASES = sorted(path.parent.name for path in pathlib.Path(__file__).parent.glob("*/expected.json"))
 RELEASES_WITH_USERS = [name for name in RELEASES if name != "e1fb382"]
 RELEASES_SINCE_0_3 = [name for name in RELEASES_WITH_USERS if name != "fe94dda"]
+RELEASES_SINCE_0_4 = [name for name in RELEASES_SINCE_0_3 if name != "12c14f2"]
+# The nodes' setting, in the data that has history in a bucket.
+ARCHIVE = ("--history-archive", "s3://venue/history")
+# The only node of a second cluster, which was created at the newest behaviour version of its release.
+FRESH_NODE = 7
 
 # The users of each data set by their purpose, as keys of "people" in expected.json.
 Names = collections.namedtuple("Names", "admin auditor with_factor without_factor erased locked")
 NAMES = {
     "fe94dda": Names("ann", "cleo", "ada", "bob", "eve", ["lou"]),
-    "12c14f2": Names("admin-1", "auditor-1", "secure", "plain", "erased", ["locked", "reversed"])}
+    **dict.fromkeys(
+        RELEASES_SINCE_0_3, Names("admin-1", "auditor-1", "secure", "plain", "erased", ["locked", "reversed"]))}
 
 
 def read_expected(source):
@@ -57,7 +66,7 @@ def unpacked(name):
         with tarfile.open(source / "data.tar.xz") as archive:
             archive.extractall(scratch, filter="data")
         release = Release(name, read_expected(source), scratch / "data")
-        with release.cluster:
+        with release.servers, release.cluster:
             yield release
     finally:
         shutil.rmtree(scratch)
@@ -70,7 +79,8 @@ class Release:
         self.name, self.expected, self.folder = name, expected, folder
         self.users = expected.get("people", {})
         self.names = NAMES[name] if self.users else None
-        self.nodes = sorted(int(path.stem.removeprefix("node")) for path in folder.glob("node*.conf"))
+        self.nodes = sorted(int(path.stem.removeprefix("node")) for path in folder.glob("node[1-4].conf"))
+        self.servers = contextlib.ExitStack()
         self.cluster = StoredCluster(folder, self.nodes)
         self.cluster.know(expected["keys"])
         self.tokens, self.browsers = dict(expected.get("tokens", {})), {}
@@ -81,10 +91,21 @@ class Release:
 
     def start(self, *nodes, seconds_later=HOUR, **settings):
         """Starts these nodes, or all stored ones. Their clocks show `seconds_later` after the recording on any date."""
+        self.serve_bucket()
         if "ended" in self.expected:
             self.cluster.set_time(self.expected["ended"] // 1000 + seconds_later)
         self.cluster.start(*nodes or self.nodes, **settings)
         self.cluster.wait()
+
+    def serve_bucket(self):
+        """Starts an object store with the archived history, if the data has any."""
+        bucket = self.folder / "bucket" / "venue"
+        if self.cluster.variables or not bucket.exists():
+            return
+        store = self.servers.enter_context(ObjectStore())
+        for path, data in stored(bucket):
+            store.client.put_object(Bucket="venue", Key=str(path.relative_to(bucket)), Body=data)
+        self.cluster.variables = store.variables()
 
     def restore(self, source, *options):
         """Restores into a new cluster whose only member is node 9, and returns the output of exctl."""
@@ -121,6 +142,23 @@ class Release:
         else:
             self.browsers[who] = Browser(self.cluster)
             assert self.browsers[who].send("POST", "login", self.credentials(who))["account"]
+
+    def signed(self, name, options, port, uses=1):
+        """Returns the headers with a stored passkey's response, after `uses` more uses than were recorded."""
+        recorded = self.expected["passkeys"][name]
+        seed = hashlib.sha256(f"castle passkey {name}".encode()).digest()
+        key = private_key(recorded["algorithm"], seed)
+        passkey = Passkey(recorded["algorithm"], f"http://localhost:{port}", key, hashlib.sha256(seed).digest())
+        passkey.counter = recorded["counter"] and recorded["counter"] + uses
+        return passkey.sign({**options, "allowCredentials": [{"type": "public-key", "id": passkey.id}]})[0]
+
+    def log_in_with(self, name, node=0, uses=1):
+        """Logs the owner of a stored passkey in, in a new browser. Returns the error code, or None."""
+        who = self.expected["passkeys"][name]["of"]
+        browser = self.browsers[who] = Browser(self.cluster)
+        challenge = json.loads(browser.raw("POST", "/castle/v1/login", self.credentials(who), node)[2])["passkey"]
+        headers = self.signed(name, challenge, self.expected["ports"][0], uses)
+        return json.loads(browser.raw("POST", "/castle/v1/login", self.credentials(who), node, headers)[2]).get("code")
 
     def use_exctl_as(self, who):
         path = self.folder / f"{who}.login"

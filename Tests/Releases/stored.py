@@ -4,6 +4,7 @@ Not here: the recorded data of a release (release), comparing (comparison), maki
 """
 
 import base64
+import functools
 import json
 import os
 import pathlib
@@ -11,18 +12,34 @@ import subprocess
 import time
 import urllib.parse
 
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 
-from castle import BUILD, Customer, exchange, free_ports
+from castle import BUILD, Customer, exchange, free_ports, launch
+from passkey import ALGORITHMS
 from people import Clock
 
 
-class Ed25519Customer(Customer):
-    """Signs with an Ed25519 key; `secret` is the seed in hexadecimal."""
+@functools.cache
+def private_key(algorithm, seed):
+    """Returns the private key of a stored API key or passkey. All RSA keys of the stored data are the same."""
+    if algorithm == "EdDSA":
+        return ed25519.Ed25519PrivateKey.from_private_bytes(seed)
+    if algorithm == "ES256":
+        return ec.derive_private_key(int.from_bytes(seed, "big"), ec.SECP256R1())
+    p, q = 2**1024 - 105, 2**1024 - 179
+    d = pow(65537, -1, (p - 1) * (q - 1))
+    public = rsa.RSAPublicNumbers(65537, p * q)
+    return rsa.RSAPrivateNumbers(p, q, d, d % (p - 1), d % (q - 1), pow(q, -1, p), public).private_key()
+
+
+class SigningCustomer(Customer):
+    """Signs with an Ed25519 or RSA key; `secret` is the key's entry in expected.json."""
 
     def sign(self, params, timestamp=None, recv_window=5000):
         query = urllib.parse.urlencode({**params, "recvWindow": recv_window, "timestamp": timestamp})
-        signature = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(self.secret)).sign(query.encode())
+        algorithm = "RS256" if self.secret.get("algorithm") == "RSA" else "EdDSA"
+        key = private_key(algorithm, bytes.fromhex(self.secret["seed"]))
+        signature = key.sign(query.encode(), *ALGORITHMS[algorithm][1])
         return f"{query}&signature={urllib.parse.quote(base64.b64encode(signature), safe='')}"
 
 
@@ -40,6 +57,8 @@ class StoredCluster:
         # The file lies outside the folder, so that it does not become part of a recording.
         self.clock.file = folder.parent / "clock"
         self.tls = None
+        # Added to the environment of the nodes and of exctl.
+        self.variables: dict[str, str] = {}
         self.token_file = "admin.token"
         self.join(*nodes)
 
@@ -77,8 +96,9 @@ class StoredCluster:
             for name, value in {**self.addresses(node, members or list(nodes)), **settings}.items():
                 command += [f"--{name.replace('_', '-')}", value]
             with open(self.folder / f"node{node}.log", "ab") as log:
-                self.processes[node] = subprocess.Popen(
-                    command, cwd=self.folder, stdout=log, stderr=log, env={**os.environ, **self.clock.variables(node)})
+                self.processes[node] = launch(
+                    command, cwd=self.folder, stdout=log, stderr=log,
+                    env={**os.environ, **self.variables, **self.clock.variables(node)})
 
     def set_time(self, seconds: int) -> None:
         """Sets the clocks to this Unix time. Call it before the nodes start."""
@@ -115,7 +135,7 @@ class StoredCluster:
         urls = ",".join(f"http://127.0.0.1:{self.ports[n][2]}" for n in asked)
         return subprocess.run(
             [str(self.build / "exctl"), *words], cwd=self.folder, capture_output=True, text=True, timeout=120,
-            env={**os.environ, "CASTLE_ADMIN_URLS": urls, "CASTLE_ADMIN_TOKEN_FILE": self.token_file})
+            env={**os.environ, **self.variables, "CASTLE_ADMIN_URLS": urls, "CASTLE_ADMIN_TOKEN_FILE": self.token_file})
 
     def run(self, *words: str, node: int | None = None) -> str:
         """What exctl prints for people."""
@@ -132,7 +152,7 @@ class StoredCluster:
     def know(self, keys: dict[str, dict[str, object]]) -> None:
         """Takes the keys of accounts, as `exctl account create` printed them."""
         for name, key in keys.items():
-            kind, secret = (Ed25519Customer, key["seed"]) if "seed" in key else (Customer, key["secretKey"])
+            kind, secret = (SigningCustomer, key) if "seed" in key else (Customer, key["secretKey"])
             self.customers[name] = kind(self, name, key["apiKey"], secret, key.get("accountId"))
 
     def call(self, method: str, path: str, who: str | None = None, place: int = 0, **parameters: object) -> object:

@@ -13,8 +13,11 @@ REPLACEMENTS = "-mempoolreplacement=1"
 
 
 @contextlib.contextmanager
-def stored_chain(release):
-    """Starts the stored chain node and connector, and yields both. Only their ports differ from the recording."""
+def stored_chain(release, is_running=True):
+    """Starts the stored chain node and connector, and yields both. Only their ports differ from the recording.
+
+    Unless `is_running`, the connector is only configured.
+    """
     assert shutil.which("litecoind"), "litecoind is missing; run: apt-get install litecoind"
     node = ChainNode(release.folder)
     node.folder = release.folder / "chain"
@@ -28,8 +31,11 @@ def stored_chain(release):
     try:
         node.start(CHAIN_TIME, REPLACEMENTS, catch_up=False)
         assert node.call("getnetworkinfo")["networkactive"] is False
-        connector.start()
-        connector.wait_health()
+        if is_running:
+            connector.start()
+            # The health check names the transaction of an open finding.
+            finding = release.expected["payment"].get("finding")
+            connector.wait_health(finding.partition(":")[2] if finding else "ok\n")
         yield node, connector
     finally:
         connector.kill()

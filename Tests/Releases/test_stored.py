@@ -1,14 +1,15 @@
 """The current binaries must open the data of every release, return the recorded responses, and continue from there.
 
 Each folder beside this file holds the data directories of one release and the responses that the release gave.
-Not here: short-lived state (test_stored_recent), custody (test_stored_custody), OpenID (test_stored_openid).
+Not here: short-lived state (test_stored_recent), custody (test_stored_custody), OpenID (test_stored_openid),
+the features of later releases (test_stored_features).
 """
 
 import pytest
 
 from browser import Browser
 from comparison import api_differences, assert_none, differences, prefix_differences, response_differences
-from release import DAY, HOUR, RELEASES, RELEASES_SINCE_0_3, RELEASES_WITH_USERS
+from release import ARCHIVE, DAY, HOUR, RELEASES, RELEASES_SINCE_0_3, RELEASES_WITH_USERS
 
 # The symbol, price and quantity of buy orders that rest in the stored books.
 BIDS = [("BTCUSDT", "50000", "0.001"), ("SOLUSDT", "140", "1")]
@@ -29,6 +30,8 @@ def check_logins(release):
     operators = [who for who, user in release.users.items() if "roles" in user]
     for who in (*operators, names.with_factor, names.without_factor):
         release.log_in(who)
+    if "passkeys" in release.expected:
+        assert release.log_in_with("phone", node=1) is None
     assert cluster.exctl("account", "list").returncode == 1, "the admin token has regained its rights"
     wrong_password = {**release.credentials(names.without_factor), "password": "not the password at all"}
     for body in (wrong_password, *map(release.credentials, (names.erased, *names.locked))):
@@ -43,7 +46,7 @@ def log_differences(release):
     (cluster.folder / "audit.jsonl").write_text(audit, encoding="utf-8")
     cluster.run("audit", "verify", "audit.jsonl")
     wrong = prefix_differences(audit, expected["trail"], "audit log")
-    # In the data of release 0.3, node 4 keeps events for only one day.
+    # In the data since release 0.3, node 4 keeps events for only one day.
     for node in (1, 2):
         events = cluster.run("events", "tail", "--from", "oldest", "--once", node=node)
         wrong += prefix_differences(events, expected["events"], f"node {node}: events")
@@ -125,10 +128,12 @@ def test_a_stored_snapshot_begins_a_cluster_that_trades(release):
 @pytest.mark.parametrize("release", RELEASES_SINCE_0_3, indirect=True)
 def test_a_stored_snapshot_yields_the_recorded_accounting_reports(release):
     expected = release.expected
+    release.serve_bucket()
     for report, options in (("balances", ()), ("journal", ("--from", "2020-01-01"))):
         file = release.folder / f"{report}.csv"
         release.cluster.run(
-            "report", report, *options, "--snapshot", expected["snapshot"]["directory"], "--file", file.name)
+            "report", report, *options, *(ARCHIVE if release.cluster.variables else ()),
+            "--snapshot", expected["snapshot"]["directory"], "--file", file.name)
         assert file.read_text(encoding="utf-8").splitlines() == expected["accounting"][report]
 
 

@@ -17,9 +17,10 @@ def check_retries(release):
     """A request that is repeated byte for byte gets its stored response, on every node."""
     cluster, wrong = release.cluster, []
     for request in release.expected["outcomes"]:
+        method, target = request.get("method", "POST"), f"{request['path']}?{request['query']}"
         headers = {"X-MBX-APIKEY": cluster.customers[request["as"]].key}
         for node, port in zip(release.nodes, cluster.client_ports, strict=True):
-            found = exchange(port, "POST", f"{request['path']}?{request['query']}", headers=headers)[2]
+            found = exchange(port, method, target, headers=headers)[2]
             wrong += differences(found, request["answer"], f"node {node}: retry of {request['path']}")
     assert_none(wrong)
 

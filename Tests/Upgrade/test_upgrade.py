@@ -23,6 +23,8 @@ from test_exctl import ok
 from test_handover import Crowd
 
 RELEASE = pathlib.Path(os.environ["CASTLE_RELEASE"])
+# The behaviour version that introduced passkeys.
+PASSKEYS = 14
 # How each withdrawal of the operator's day goes on after the request.
 ENDS = [["approve", "sent", "confirm"], ["approve", "fail"], ["reject"], ["cancel"]]
 
@@ -61,7 +63,7 @@ class Fleet:
             crowd.goes_on(300)
         assert self.today == ({0, 1, 2} if forward else set())
         # Under load the nodes are hardly ever seen at one index by chance; this has all of them tell their hash of one.
-        ok(self.cluster, "verify", *(["--history"] if forward else []))
+        ok(self.cluster, "verify", "--history")
 
 
 class Operator(threading.Thread):
@@ -147,7 +149,8 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
         assert all("by TLS" in cluster.log(node) for node in range(3))
         newest = {node["newestLevel"] for node in ok(cluster, "status")}
         assert len(newest) == 1 and ok(cluster, "settings")["level"] == level
-        assert connector.owner.refusal("POST", "passkeys/start", {"password": PASSWORD}) == "unavailable"
+        if level < PASSKEYS:
+            assert connector.owner.refusal("POST", "passkeys/start", {"password": PASSWORD}) == "unavailable"
         if level < max(newest):
             ok(cluster, "settings", "level", str(max(newest)))
         assert ok(cluster, "settings")["level"] == max(newest)
