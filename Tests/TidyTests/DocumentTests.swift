@@ -1,25 +1,76 @@
-// DocumentTests: links and source paths in the documentation resolve, and public types have doc
-// comments.
+// DocumentTests: links, anchors and source paths in the documentation resolve, its lists match the code, and public
+// types have doc comments.
 
 import Foundation
 import Testing
 
 @Suite struct DocumentTests {
-  @Test func `relative links in Markdown files exist`() throws {
-    var violations: [String] = []
-    let link = try Regex(#"\]\(([^)#\s]+)[^)]*\)"#)
-    for file in Source.files([".md"]) {
-      let folder = (file.path as NSString).deletingLastPathComponent
-      for match in file.lines.joined(separator: "\n").matches(of: link) {
-        let target = String(match.output[1].substring ?? "")
-        if target.hasPrefix("http") { continue }
-        let path = Source.root + "/" + (folder as NSString).appendingPathComponent(target)
-        if !FileManager.default.fileExists(atPath: path) {
-          violations.append("\(file): broken link to \(target)")
+  /// Returns the lines of a Markdown file that are outside code blocks.
+  private func prose(_ lines: [String]) -> [String] {
+    var isCode = false
+    return lines.filter { line in
+      let isFence = line.drop { $0 == " " }.hasPrefix("```")
+      if isFence { isCode.toggle() }
+      return !isFence && !isCode
+    }
+  }
+
+  /// Returns the anchors of a file's headings, as GitHub and `make site` form them.
+  private func anchors(_ lines: [String]) -> Set<String> {
+    var anchors: Set<String> = []
+    for line in prose(lines) where line.hasPrefix("#") {
+      let title = line.drop { $0 == "#" }.dropFirst().replacing(#/\]\([^)]*\)/#, with: "")
+      let plain = title.lowercased().filter { $0.isLetter || $0.isNumber || "-_ ".contains($0) }
+      let anchor = plain.replacing(" ", with: "-")
+      // A repeated heading gets a number.
+      var (unique, repeats) = (anchor, 0)
+      while !anchors.insert(unique).inserted {
+        repeats += 1
+        unique = "\(anchor)-\(repeats)"
+      }
+    }
+    return anchors
+  }
+
+  @Test func `relative links in Markdown files lead to a file and a heading`() throws {
+    let pages = Source.files([".md"])
+    let headings = Dictionary(uniqueKeysWithValues: pages.map { ($0.path, anchors($0.lines)) })
+    var (violations, checked): ([String], Int) = ([], 0)
+    for file in pages {
+      let own = URL(fileURLWithPath: "/" + file.path)
+      for line in prose(file.lines) where line.contains("](") {
+        for match in line.matches(of: #/\]\(([^)#\s]*)(?:#([^)\s]*))?\)/#) {
+          let (target, anchor) = (String(match.output.1), match.output.2.map(String.init))
+          if target.hasPrefix("http") { continue }
+          let url = target.isEmpty ? own : own.deletingLastPathComponent().appending(path: target)
+          let path = String(url.standardized.path.dropFirst())
+          if !FileManager.default.fileExists(atPath: Source.root + "/" + path) {
+            violations.append("\(file): broken link to \(target)")
+          } else if let anchor {
+            checked += 1
+            if headings[path]?.contains(anchor) != true {
+              violations.append("\(file): \(path) has no heading for #\(anchor)")
+            }
+          }
         }
       }
     }
+    #expect(checked > 100)
     #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
+  }
+
+  @Test func `the table of behaviour versions ends at the newest one`() throws {
+    let source = try text("Sources/Schema/Values/ExchangeSettings.swift")
+    let newest = try #require(source.firstMatch(of: #/var newest: UInt32 \{ (\d+) \}/#)?.output.1)
+    let page = try text("docs/reference/trading-rules.md")
+    let table = try #require(
+      page.split(separator: "\n## ").first { $0.hasPrefix("Behaviour versions") })
+    let listed = table.matches(of: #/\n\| (\d+) \|/#).compactMap { Int($0.output.1) }
+    #expect(listed == Array(1...(try #require(Int(newest)))))
+  }
+
+  private func text(_ path: String) throws -> String {
+    try String(contentsOfFile: Source.root + "/" + path, encoding: .utf8)
   }
 
   /// A quoted path is relative to the root, `Sources` or `Tests`, and may omit `.swift`. It is
@@ -70,9 +121,6 @@ import Testing
   }
 
   @Test func `the changelog and deployment files name the current version`() throws {
-    func text(_ path: String) throws -> String {
-      try String(contentsOfFile: Source.root + "/" + path, encoding: .utf8)
-    }
     let source = try text("Sources/Support/ProductVersion.swift")
     let version = try #require(source.split(separator: "\"").dropFirst().first)
     let expected = [

@@ -1,0 +1,22 @@
+# The settings of `make site`. The navigation comes from docs/README.md (site_hooks.py).
+site_name: Castle
+docs_dir: ../docs
+site_dir: ../.build/site
+# OPERATOR.md only forwards the links of old alert rules.
+exclude_docs: /OPERATOR.md
+hooks: [site_hooks.py]
+theme:
+  name: readthedocs
+  # The highlighter would be loaded from another host.
+  highlightjs: false
+# These give lists, code blocks and anchors the meaning that they have on GitHub.
+markdown_extensions:
+  - mdx_truly_sane_lists
+  - pymdownx.superfences
+  - pymdownx.highlight: {use_pygments: false}
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+validation:
+  nav: {omitted_files: warn}
+  links: {anchors: warn, unrecognized_links: warn}
