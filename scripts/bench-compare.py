@@ -21,7 +21,6 @@ from castle import BUILD, ROOT
 # The title, the run and the path of each figure.
 ROWS = [
     ("Sustained: requests per second", "long", "perSecond"),
-    ("Sustained: the last interval relative to the first", "long", "lastToFirst"),
     ("Sustained: seconds without an executed request", "long", "emptySeconds"),
     ("Sustained: the quiet customer's rejected cancels", "long", "quiet.rejectedCancels"),
     ("Sustained: the quiet customer's longest wait (ms)", "long", "quiet.longestWaitMs"),

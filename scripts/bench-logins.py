@@ -50,7 +50,7 @@ def logins(cluster: Cluster, names: list[str], stop: threading.Event, done: list
 
 
 if __name__ == "__main__":
-    with Cluster(extra=["--request-weight-per-minute", "1000000000"]) as cluster:
+    with Cluster(extra=["--request-weight-per-minute", "1000000000"], own_session=False) as cluster:
         names = [f"customer{n}@example.com" for n in range(200)]
         for name in names:
             customer(cluster, name)

@@ -34,7 +34,7 @@ class Bench:
     def load(self, *options: object, fix: bool = False) -> Iterator[tuple[Load, QuietCustomer]]:
         """Starts a cluster, a quiet customer and a load. The files are kept if the body fails."""
         folder = pathlib.Path(tempfile.mkdtemp(prefix="sustained-", dir=self.settings.data_dir))
-        cluster = Cluster(folder=folder, extra=LIFTED_LIMITS)
+        cluster = Cluster(folder=folder, extra=LIFTED_LIMITS, own_session=False)
         cluster.build = lambda node: self.nodes
         if fix:
             options += ("--fix", enable_fix(cluster))

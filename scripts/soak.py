@@ -158,7 +158,7 @@ class Soak:
     def make_cluster(self, name: str, nodes: int) -> Cluster:
         (self.folder / name).mkdir()
         flags = [*LIFTED_LIMITS, "--history-days", "1", "--history-archive", HISTORY, "--history-archive-mib", "0"]
-        cluster: Cluster = secure(self.issuer, nodes=nodes, folder=self.folder / name, extra=flags)
+        cluster: Cluster = secure(self.issuer, nodes=nodes, folder=self.folder / name, extra=flags, own_session=False)
         return cluster
 
     def start(self) -> None:

@@ -3,6 +3,7 @@
 Not here: the promises themselves (the test_ files).
 """
 
+import concurrent.futures
 import contextlib
 import hashlib
 import hmac
@@ -11,6 +12,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import secrets
 import signal
 import socket
@@ -288,12 +290,25 @@ class KeptConnection:
 ended = set()
 
 
+# The parent-death signal is sent when the starting thread ends, so one lasting thread starts all nodes.
+launcher = concurrent.futures.ThreadPoolExecutor(1)
+
+
+def launch(command, **options):
+    """Starts a node in its own session, to which Linux gives its own share of the CPUs.
+
+    Otherwise other tests would starve its threads of low priority, which hash passwords and send snapshots. A signal to
+    the tests' process group does not reach that session, so the node is killed when this process ends.
+    """
+    guarded = ["setpriv", "--pdeathsig", "KILL", *command]
+    return launcher.submit(subprocess.Popen, guarded, start_new_session=True, **options).result()
+
+
 class Cluster:
     """Real exnode processes on loopback, in a folder of their own."""
 
-    def __init__(self, nodes=3, folder=None, extra=(), genesis=None, own_session=False):
-        """With `own_session`, Linux gives each node its own share of the CPUs. Other tests then cannot starve its
-        threads of low priority."""
+    def __init__(self, nodes=3, folder=None, extra=(), genesis=None, own_session=True):
+        """`own_session` starts the nodes with `launch`. Benchmarks turn it off, so that all threads compete alike."""
         self.own_session = own_session
         self.count = nodes
         self.extra = list(extra)
@@ -368,11 +383,9 @@ class Cluster:
 
     def start(self, node, **changes):
         log = open(self.folder / f"node{node + 1}.log", "ab")
-        # A signal to the tests' process group does not reach another session.
-        guard = ["setpriv", "--pdeathsig", "KILL"] if self.own_session else []
-        self.processes[node] = subprocess.Popen(
-            guard + self.arguments(node, **changes), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-            env={**os.environ, **self.variables(node)}, start_new_session=self.own_session)
+        self.processes[node] = (launch if self.own_session else subprocess.Popen)(
+            self.arguments(node, **changes), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+            env={**os.environ, **self.variables(node)})
         log.close()
 
     def serve(self, *nodes, seconds=30, **changes):
@@ -471,6 +484,12 @@ class Cluster:
     def wait_answers(self, *nodes):
         """Until these nodes, which were just started, say how they are; they need not be ready."""
         until(30, "a node does not answer", lambda: all(self.status(node) for node in nodes))
+
+    def wait_introduced(self, *nodes):
+        """Waits until the leader has heard from these new nodes. Until then, it rejects a request to add them."""
+        for node in nodes:
+            until(30, lambda: f"the leader has not heard from node {node + 1}: {self.log(node)[-3000:]}",
+                  lambda: re.search(rf"node {self.leader() + 1} at .* is not a member", self.log(node)))
 
     def check_hashes(self):
         states = self.wait_level()

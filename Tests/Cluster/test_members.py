@@ -173,6 +173,7 @@ def test_a_node_that_says_it_listens_where_another_one_does_is_refused(growing):
     peers = [f"{n + 1}=127.0.0.1:{cluster.peer_ports[n]}" for n in range(3) if n != victim]
     peers.append(f"4=127.0.0.1:{cluster.peer_ports[victim]}")
     cluster.start(new, **{"--peers": ",".join(peers)})
+    cluster.wait_introduced(new)
     for request in (["add", "4"], ["replace", str(leader + 1), "--with", "4"]):
         said = refused(cluster, "member", *request, "--wait", "10")
         assert f"node {victim + 1} already has the address" in said, said
@@ -190,6 +191,7 @@ def test_one_change_at_a_time_and_no_vote_for_a_node_that_lags(growing):
     switch.touch()
     cluster.start(new)
     cluster.start(other)
+    cluster.wait_introduced(new, other)
     # Its log takes nothing, so it never catches up.
     ok(cluster, "member", "add", "4", "--learner", "--wait", "10")
     cluster.customer("someone", USDT=1)
@@ -206,7 +208,7 @@ def test_one_change_at_a_time_and_no_vote_for_a_node_that_lags(growing):
     hanging = {"EXNODE_DRILL_DISK_HANG": str(switch)}
     with cluster.environment(lambda _: hanging):
         cluster.start(sixth)
-    cluster.wait_answers(sixth)
+    cluster.wait_introduced(sixth)
     assert "not finished" in refused(cluster, "member", "add", "6", "--wait", "3")
     before = members(cluster)
     assert (6, "learner") in before

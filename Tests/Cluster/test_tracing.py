@@ -172,7 +172,9 @@ def test_a_malformed_traceparent_starts_a_new_trace_and_an_unsampled_one_none(co
 
 
 def test_a_slow_order_is_exported_although_it_is_not_sampled(collector):
-    with traced(Cluster(nodes=1), collector, "0", "--added-sync-delay-us", "300000", "--slow-ms", "50") as single:
+    # With the default timeout, a leader steps down if its disk is only a little slower than this.
+    slow = ("--added-sync-delay-us", "300000", "--leader-timeout-ms", "2000", "--slow-ms", "50")
+    with traced(Cluster(nodes=1), collector, "0", *slow) as single:
         trace = secrets.token_hex(16)
         place(single.customer("anna", USDT=1000), 0, f"00-{trace}-{PARENT}-00")
         _, (_, *children) = collector.wait(trace)
