@@ -9,7 +9,7 @@ import re
 from axe_playwright_python.base import AXE_SCRIPT
 from castle import ROOT, Cluster, Customer, until
 from people import Clock
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Locator, Page, expect
 
 PICTURES = ROOT / ".build" / "web-pictures"
 # Only `make test-web` takes the time to picture every view in both themes at three widths.
@@ -39,9 +39,14 @@ def resize(page: Page, width: int, height: int = 900) -> None:
     page.evaluate(PAINTED)
 
 
+def picture(view: Page | Locator, name: str, **options: object) -> None:
+    """Saves a screenshot for people to look at. No test reads it, so only `make test-web` takes the time."""
+    if ALL_PICTURES:
+        view.screenshot(path=PICTURES / f"{name}.png", **options)
+
+
 def review(page: Page, name: str, part: str = "") -> None:
     """Saves pictures of the view and checks it. `part` is scrolled into view, and must not scroll sideways either."""
-    PICTURES.mkdir(parents=True, exist_ok=True)
     if not page.evaluate("'axe' in window"):
         page.evaluate(AXE_SCRIPT)
     findings = []
@@ -54,7 +59,7 @@ def review(page: Page, name: str, part: str = "") -> None:
                     findings.append(f"{width} {theme}: {selector} scrolls sideways")
             if part:
                 page.locator(part).evaluate("(one) => one.scrollIntoView({ block: 'center' })")
-            page.screenshot(path=PICTURES / f"site-{name}-{width}-{theme}.png")
+            picture(page, f"site-{name}-{width}-{theme}")
             findings += [f"{width} {theme}: {one}" for one in page.evaluate(FINDINGS)]
     assert not findings, "\n".join([name, *findings])
 

@@ -11,7 +11,7 @@ from browser import PASSWORD as CUSTOMER_PASSWORD
 from browser import Browser as CustomerBrowser
 from castle import BUILD, Cluster, Refused, exchange, until
 from console import Console
-from desk import ALL_PICTURES, PAINTED, PICTURES, resize
+from desk import ALL_PICTURES, PAINTED, picture, resize
 from money import COLD, open_money
 from people import App, Clock, Operator
 from playwright.sync_api import Browser, expect
@@ -398,9 +398,8 @@ def test_every_view_fits_and_is_accessible(browser: Browser, cluster: Cluster) -
                 page.evaluate(PAINTED)
                 found = Axe().run(page).response["violations"]
                 findings.extend(f"{name} {width} {one['id']}: {at['html']}" for one in found for at in one["nodes"])
-            if ALL_PICTURES:
-                page.screenshot(path=PICTURES / f"console-{width}-{name}-{theme}.png", animations="disabled",
-                                full_page=not console.dialog.count())
+            is_whole = not console.dialog.count()
+            picture(page, f"console-{width}-{name}-{theme}", animations="disabled", full_page=is_whole)
 
     for name in ("overview", "customers", f"customers/{account}", "orders", "money", "people", "audit", "settings",
                  "markets", "reviews"):

@@ -4,7 +4,7 @@ import time
 
 from axe_playwright_python.sync_playwright import Axe
 from castle import ROOT, Cluster
-from desk import PICTURES, Desk, Venue, resize
+from desk import Desk, Venue, picture, resize
 from playwright.sync_api import Browser, expect
 from test_console import Console
 
@@ -19,7 +19,7 @@ def set_tiers(console: Console, cluster: Cluster) -> None:
     expect(console.dialog.locator(".effect")).to_contain_text("Tier 2 needs a minimum volume and a taker fee.")
     console.press("Back")
     console.fill(Tier_2_taker_fee="0.08")
-    console.page.screenshot(path=PICTURES / "fee-tiers-form.png")
+    picture(console.page, "fee-tiers-form")
     console.page.keyboard.press("Enter")
     expect(console.dialog.locator(".effect")).to_contain_text("keeps at least 7 USDT of a trade of 10,000 USDT")
     assert cluster.admin("GET", "/admin/v1/fee-tiers")["tiers"] == []
@@ -48,7 +48,6 @@ def follow_new_tiers(desk: Desk, cluster: Cluster) -> None:
 
 
 def test_an_operator_sets_tiers_and_a_customer_sees_the_next_one(browser: Browser) -> None:
-    PICTURES.mkdir(parents=True, exist_ok=True)
     with Cluster(nodes=1, extra=["--web-vendor-dir", str(ROOT / ".build" / "web-vendor")]) as cluster:
         venue = Venue(cluster, cluster.client_ports[0])
         console = Console(browser, cluster).with_token(cluster.token)
@@ -71,7 +70,7 @@ def test_an_operator_sets_tiers_and_a_customer_sees_the_next_one(browser: Browse
         for width in (390, 1440):
             resize(desk.page, width)
             assert desk.page.evaluate("document.documentElement.scrollWidth") <= width
-            panel.screenshot(path=PICTURES / f"fee-tiers-{width}.png")
+            picture(panel, f"fee-tiers-{width}")
         assert not Axe().run(desk.page).response["violations"]
         assert not desk.complaints, desk.complaints
         context.close()

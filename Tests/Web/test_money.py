@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 from castle import until
-from desk import PICTURES, WIDTHS, Desk, Venue, resize
+from desk import WIDTHS, Desk, Venue, picture, resize
 from money import COLD, Owner, open_money
 from playwright.sync_api import Browser, Page, StorageState, expect
 
@@ -179,7 +179,6 @@ def test_nobody_is_shut_out_of_wallet_and_settings(
 ) -> None:
     from axe_playwright_python.sync_playwright import Axe
 
-    PICTURES.mkdir(parents=True, exist_ok=True)
     context = browser.new_context(color_scheme=theme, bypass_csp=True, storage_state=cookie)
     page = Desk(context.new_page(), venue.url).open().page
     findings = []
@@ -196,7 +195,7 @@ def test_nobody_is_shut_out_of_wallet_and_settings(
             resize(page, width)
             assert page.evaluate("document.documentElement.scrollWidth") <= width, f"{name} {width} scrolls sideways"
             assert page.locator(".movements").evaluate("(one) => one.scrollWidth <= one.clientWidth"), f"{name} {width}"
-            page.screenshot(path=PICTURES / f"person-{name}-{width}-{theme}.png", full_page=True)
+            picture(page, f"person-{name}-{width}-{theme}", full_page=True)
             found = Axe().run(page).response["violations"]
             findings += [f"{name} {width}: {one['id']}: {node['html'][:150]}" for one in found for node in one["nodes"]]
     context.close()

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import pytest
 from castle import BUILD, Cluster, until
 from console import Console
-from desk import PICTURES, resize
+from desk import picture, resize
 from people import Operator
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
@@ -227,7 +227,7 @@ def test_killed_node_costs_no_order(console: Page, demo: tuple[Cluster, Plug], t
     for width in (1440, 768):
         resize(console, width)
         assert console.evaluate("document.documentElement.scrollWidth") <= width
-        console.screenshot(path=PICTURES / f"operator-{theme}-{width}.png", full_page=True)
+        picture(console, f"operator-{theme}-{width}", full_page=True)
     assert count(console, "Lost") == 0
     cluster.start(victim - 1)
     expect(health).to_contain_text("All nodes healthy", timeout=60_000)

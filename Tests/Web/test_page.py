@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 from castle import ROOT, Cluster, exchange, free_ports
-from desk import ALL_PICTURES, PICTURES, Desk, Venue, resize
+from desk import ALL_PICTURES, Desk, Venue, picture, resize
 from playwright.sync_api import Browser, BrowserContext, expect
 
 SITE = ROOT / "web"
@@ -121,7 +121,6 @@ def test_every_width_shows_what_matters_and_nobody_is_shut_out(browser: Browser,
     from axe_playwright_python.sync_playwright import Axe
 
     customer = venue.customer()
-    PICTURES.mkdir(parents=True, exist_ok=True)
     findings = []
     context = browser.new_context(color_scheme=theme, bypass_csp=True)
     desk = Desk(context.new_page(), venue.url).open().log_in(customer)
@@ -139,7 +138,7 @@ def test_every_width_shows_what_matters_and_nobody_is_shut_out(browser: Browser,
             if page == "trade" and width >= 390:
                 box = desk.page.locator(".ticket-go").bounding_box()
                 assert box["y"] + box["height"] <= height - (50 if width < 760 else 0), f"{place}: no button in sight"
-            desk.page.screenshot(path=PICTURES / f"{page}-{width}-{theme}.png")
+            picture(desk.page, f"{page}-{width}-{theme}")
             if width in (1440, 390):
                 found = Axe().run(desk.page).response["violations"]
                 findings += [f"{place}: {one['id']}: {node['html'][:150]}" for one in found for node in one["nodes"]]

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 from axe_playwright_python.sync_playwright import Axe
 from castle import Cluster
-from desk import PAINTED, PICTURES, WIDTHS, Desk, Venue, resize
+from desk import PAINTED, WIDTHS, Desk, Venue, picture, resize
 from money import COLD, Owner, open_money
 from playwright.sync_api import Browser, Route, expect
 from test_exctl import ok
@@ -51,14 +51,13 @@ def test_a_customer_verifies_both_accounts_and_a_forged_path_fails(browser: Brow
         return download.value.suggested_filename
 
     def inspect(name: str) -> None:
-        PICTURES.mkdir(parents=True, exist_ok=True)
         for width in reversed(WIDTHS):
             resize(page, width)
             assert page.evaluate("document.documentElement.scrollWidth") <= width
             for theme in ("light", "dark"):
                 page.emulate_media(color_scheme=theme)
                 page.evaluate(PAINTED)
-                page.screenshot(path=PICTURES / f"{name}-{width}-{theme}.png", full_page=True)
+                picture(page, f"{name}-{width}-{theme}", full_page=True)
         assert not Axe().run(page).response["violations"]
 
     files = [save("Download the script"), save("Download the summary")]
