@@ -1,12 +1,12 @@
 # Entry points for building, testing and packaging. Most targets run a script in scripts/.
 
-.PHONY: help run test test-all unit test-chain test-web test-upgrade test-packages test-kubernetes deploy-check drill soak check build docs manifests install deb bench compat sim mutants rules fuzz clean
+.PHONY: help run test test-all unit test-chain test-web test-upgrade test-packages test-kubernetes deploy-check drill soak check build docs site manifests install deb bench compat sim mutants rules fuzz clean
 
 help:
 	@echo "make run            start a local three-node demo with funded accounts and a market maker"
 	@echo "                    CHAIN=regtest adds a Litecoin node, for deposits and withdrawals of real coins"
 	@echo "make test           install missing dependencies, and run the Swift tests and a sample of the others"
-	@echo "make test-all       run make test and the remaining cluster, browser, client and deployment tests"
+	@echo "make test-all       add the remaining cluster, browser, client and deployment tests (make test FULL=1)"
 	@echo "make unit           build and run the Swift tests of one module (MODULE=Raft, optionally FILTER=regex)"
 	@echo "make test-chain     run all tests of the connector on litecoind, and on bitcoind if it is installed"
 	@echo "make test-web       test the web pages in a browser, killing or freezing a node twenty times"
@@ -19,6 +19,7 @@ help:
 	@echo "make check          check formatting, lint and project rules, without building the product"
 	@echo "make build          build exnode, exctl, excustody and exbench in release mode (.build/release)"
 	@echo "make docs           regenerate docs/reference from the help output of the binaries"
+	@echo "make site           build the manual as a website with search, in .build/site"
 	@echo "make manifests      regenerate deploy/kubernetes from the Helm chart"
 	@echo "make install        install binaries, man pages and systemd unit (PREFIX=/usr/local, DESTDIR)"
 	@echo "make deb            build a Debian package, a standalone archive and checksums in dist/"
@@ -34,7 +35,7 @@ run:
 	@$(if $(CHAIN),CASTLE_CHAIN="$(CHAIN)") exec demo/demo.sh
 
 test:
-	@exec scripts/test.sh --quick
+	@exec scripts/test.sh $(if $(FULL),,--quick)
 
 test-all:
 	@exec scripts/test.sh
@@ -74,6 +75,9 @@ build:
 
 docs: $(if $(CASTLE_BUILD),,build)
 	@exec python3 -B scripts/reference.py
+
+site:
+	@SOURCE_URL="$(SOURCE_URL)" exec scripts/site.sh
 
 manifests:
 	@exec scripts/manifests.sh

@@ -32,6 +32,8 @@ log=$folder/build.log
 flags=(--configuration "$configuration" --scratch-path "$folder" --disable-build-manifest-caching
   -debug-info-format "${DEBUG_INFO:-none}")
 [[ $targets != all && $targets != *Tests* ]] || flags+=(--build-tests)
+# Only XCTest needs an index, to find its tests.
+[[ $configuration != release ]] || flags+=(--disable-index-store --disable-xctest)
 [[ $configuration == release ]] || flags+=(-Xswiftc -index-ignore-system-modules)
 
 # Precompiles the C++ standard headers, which otherwise take 40 % of the time to compile BoringSSL. The flags must
@@ -44,7 +46,7 @@ precompile_headers() {
     -fpch-instantiate-templates scripts/precompiled.h -o "$header"
 }
 
-build() { with_progress build "$log" env CASTLE_TARGETS="${targets#all}" swift build "${flags[@]}" "$@"; }
+build() { with_progress build "$log" env "$fast_malloc" CASTLE_TARGETS="${targets#all}" swift build "${flags[@]}" "$@"; }
 
 need_build_packages
 if [[ -d $folder/$configuration || $configuration == debug ]]; then

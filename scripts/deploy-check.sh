@@ -66,8 +66,8 @@ need_deb() {
   export CASTLE_DEB
 }
 
-# Terraform mostly computes, on one core.
-check_aws() { alone "${test[@]}" -n 2 Tests/Deploy/test_aws.py; }
+# Terraform mostly computes, on one core. Collecting garbage less often saves it a fifth of the time.
+check_aws() { GOGC=400 alone "${test[@]}" -n 2 Tests/Deploy/test_aws.py; }
 
 check_moto() { alone "${test[@]}" Tests/Deploy/test_moto.py; }
 

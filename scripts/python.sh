@@ -2,12 +2,12 @@
 
 # One line for each test, with a count that progress.sh can show.
 # shellcheck disable=SC2034 # used by the scripts that source this one
-pytest_options=(-v -x --tb=short -o console_output_style=count -p no:cacheprovider)
+pytest_options=(-v -x --tb=short --durations=15 -o console_output_style=count -p no:cacheprovider)
 
 # Creates or completes .venv with the packages pinned in Tests/requirements.txt and in the named files.
 need_python() { need_venv .venv Tests/requirements.txt "$@"; }
 
-# Creates the linters' environment. It is separate so that make check need not wait for the tests' packages.
+# Creates the environment of the linters and MkDocs. It is separate so that make check needs no test packages.
 need_linters() { need_venv .build/python/lint scripts/requirements.txt; }
 
 need_venv() { # need_venv FOLDER REQUIREMENTS ...
@@ -17,7 +17,9 @@ need_venv() { # need_venv FOLDER REQUIREMENTS ...
   [[ -f $folder/requirements.done && $(cat "$folder/requirements.done") == "$wanted" ]] && return
   echo "Preparing $folder"
   [[ -x $folder/bin/python3 ]] || python3 -m venv "$folder" || die "python3 -m venv failed"
-  "$folder/bin/pip" install --quiet --disable-pip-version-check "${@/#/--requirement=}" || die "pip install failed"
+  # Compiling every module takes longer than installing it, and the tests import few of them.
+  "$folder/bin/pip" install --quiet --disable-pip-version-check --no-compile "${@/#/--requirement=}" ||
+    die "pip install failed"
   echo "$wanted" >"$folder/requirements.done"
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # sim.sh: the simulator: run (make sim), mutants (make mutants), or ci: a fixed set of seeds
-# and some that differ from commit to commit. "ci quick" runs the first 100 of them, and "ci rest" the others.
+# and some that differ from commit to commit. "ci quick" runs the first 100 of them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -23,12 +23,8 @@ case $part in
     ((${failed:-0} == 0)) || { grep -aE '✘|survived|no transcript' "$log" || true; die "an injected bug was not detected, or a test failed; see above and $log"; }
     ;;
   ci)
-    case ${2:-all} in
-      quick) exec "$exsim" run --seeds 0..99 --jobs "${JOBS:-2}" --commit "$commit" ;;
-      rest) fixed=100..299 ;;
-      *) fixed=0..299 ;;
-    esac
-    "$exsim" run --seeds "$fixed" --jobs "${JOBS:-2}" --commit "$commit"
+    [[ ${2:-all} != quick ]] || exec "$exsim" run --seeds 0..99 --jobs "${JOBS:-2}" --commit "$commit"
+    "$exsim" run --seeds 0..299 --jobs "${JOBS:-2}" --commit "$commit"
     # Others with every commit.
     first=$((16#$(printf '%s' "$commit" | tr -cd '0-9a-f' | head -c 7)0 + 1000000))
     exec "$exsim" run --seeds "$first..$((first + 99))" --jobs "${JOBS:-2}" --commit "$commit"

@@ -3,20 +3,39 @@
 suite_logs=.build/test-logs
 # The failed suites are listed in a file, because those that run side by side are in other processes.
 suite_failures=$suite_logs/failed.$$
+clock_ticks=$(getconf CLK_TCK)
 mkdir -p "$suite_logs"
 rm -f "$suite_failures"
 
 # Runs a command as a suite. Its output goes to a log, which `finish_suites` prints if it fails.
 suite() { # suite NAME COMMAND ...
-  local name=$1 log=$suite_logs/$1.log start=$SECONDS
+  local name=$1 log=$suite_logs/$1.log start=$SECONDS result
   shift
+  measure_cpu
+  local cpu_start=$cpu_seconds
   if with_progress "$name" "$log" "$@"; then
-    printf '%-16s %5s  ok      %s\n' "$name" "$(minutes $((SECONDS - start)))" "$(summary "$log")"
+    result="ok      $(summary "$log")"
   else
-    printf '%-16s %5s  FAILED\n' "$name" "$(minutes $((SECONDS - start)))"
+    result=FAILED
     echo "$name" >>"$suite_failures"
   fi
+  print_times "$name" "$start" "$cpu_start" "$result"
 }
+
+# Sets cpu_seconds to the CPU time of the processes that this shell has waited for, including their descendants.
+measure_cpu() {
+  local fields
+  read -ra fields <"/proc/$BASHPID/stat"
+  cpu_seconds=$(((fields[15] + fields[16]) / clock_ticks))
+}
+
+print_times() { # print_times NAME START CPU_START RESULT
+  measure_cpu
+  printf '%-16s %5s wall %5s CPU  %s\n' "$1" "$(minutes $((SECONDS - $2)))" "$(minutes $((cpu_seconds - $3)))" "$4"
+}
+
+# Prints the seconds for which the machine's cores have been idle, summed over the cores.
+idle_seconds() { awk -v ticks="$clock_ticks" '$1 == "cpu" { print int(($5 + $6) / ticks) }' /proc/stat; }
 
 # Prints the number of tests in a log, or the reason why they were skipped.
 summary() {

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# test.sh [--quick | --rest] [PART ...]: builds and runs the tests, from a clean clone on (make test-all).
+# test.sh [--quick] [PART ...]: builds and runs the tests, from a clean clone on (make test-all).
 #
 # The parts are lint, swift, sim, cluster, web, releases, packages, compat and deploy; the default is all of them.
-# --quick (make test) runs lint, swift, some of sim and the files in Tests/quick.txt. --rest runs everything else.
+# --quick (make test) runs lint, swift, some of sim and the files in Tests/quick.txt.
 # ALL=1 adds the trading bots to compat, which take minutes to install.
 # If CASTLE_BUILD names a directory of prebuilt binaries, only the parts swift, sim and packages need a build.
 set -euo pipefail
@@ -17,7 +17,7 @@ all_parts=(lint swift sim cluster web releases packages compat deploy)
 selection=all
 case ${1:-} in
   --quick) selection=quick all_parts=(lint swift sim cluster web releases compat) && shift ;;
-  --rest) selection=rest all_parts=(sim cluster web releases packages compat deploy) && shift ;;
+  --rest) shift ;; # Accepted for existing pipelines; it selects everything.
 esac
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=("${all_parts[@]}")
@@ -42,29 +42,28 @@ install_tools() {
   done
 }
 
-# Runs pytest on the selected files of a directory of Tests.
-python_tests() { # python_tests DIRECTORY [OPTION ...]
-  local quick files=("Tests/$1")
-  mapfile -t quick < <(sed -n "s|^$1/|Tests/&|p" Tests/quick.txt)
-  [[ $selection != quick ]] || files=("${quick[@]}")
-  [[ $selection != rest ]] || files+=("${quick[@]/#/--ignore=}")
-  .venv/bin/python3 -m pytest "${pytest_options[@]}" "${@:2}" "${files[@]}"
+# Runs pytest on the selected files of a directory of Tests. Each worker takes whole modules, which share a cluster.
+python_tests() { # python_tests DIRECTORY WORKERS
+  local files=("Tests/$1") workers=()
+  [[ $selection != quick ]] || mapfile -t files < <(sed -n "s|^$1/|Tests/&|p" Tests/quick.txt)
+  (($2 == 1)) || workers=(-n "$2" --dist loadscope)
+  .venv/bin/python3 -m pytest "${pytest_options[@]}" "${workers[@]}" "${files[@]}"
 }
 
 run_suite() {
   local pair
   case $1 in
     *Tests) suite "$1" swift_tests .build/release "^$1\\." ;;
-    allocations | lint) suite "$1" "scripts/$1.sh" ;;
+    allocations | lint | site) suite "$1" "scripts/$1.sh" ;;
+    javascript) suite javascript scripts/web.sh modules ;;
     sim) suite sim scripts/sim.sh ci "$selection" ;;
-    cluster) suite cluster python_tests Cluster -n "$cluster_workers" --dist loadscope ;;
-    web)
-      [[ $selection == rest ]] || suite javascript scripts/web.sh modules
-      suite web python_tests Web
-      ;;
-    releases | packages) suite "$1" python_tests "${1^}" ;;
+    # These tests mostly wait, so there are more workers than cores.
+    cluster) suite cluster python_tests Cluster "${CASTLE_TEST_WORKERS:-3}" ;;
+    web) suite web python_tests Web 2 ;;
+    releases) suite releases python_tests Releases 1 ;;
+    packages) CASTLE_BUILD=$PWD/.build/release suite packages python_tests Packages 1 ;;
     compat)
-      suite compat python_tests Compat
+      suite compat python_tests Compat 2
       # Each trading bot's test runs in the Python environment that contains the bot.
       for pair in ${ALL:+freqtrade:bots hummingbot:bots nautilus1:nautilus1 nautilus2:nautilus2}; do
         suite "${pair%:*}" ".build/python/${pair#*:}/bin/python3" -m pytest "${pytest_options[@]}" \
@@ -87,38 +86,75 @@ side_by_side() {
   wait
 }
 
-# The cluster tests mostly wait, so there are more workers than cores.
-cluster_workers=${CASTLE_TEST_WORKERS:-3}
+# Prints those of the named parts that are selected.
+selected() { for part; do ! has "$part" || echo "$part"; done; }
 
+# Runs a command at a lower priority, so that it uses the time in which the other suites wait. At the lowest priority,
+# it would hardly advance on a busy machine.
+at_low_priority() (
+  renice --priority "$(($(nice) + 5))" "$BASHPID" >/dev/null
+  "$@"
+)
+
+# The suites that need no build.
+check_sources() {
+  ! has lint || run_suite lint
+  ! has lint || [[ $selection == quick ]] || run_suite site
+  ! has web || run_suite javascript
+}
+
+build_programs() {
+  local start=$SECONDS
+  scripts/build.sh "${products[@]}" CastleEngine exsim
+  print_times build "$start" 0 ok
+}
+
+# The suites that need the build directory. Each keeps the cores busy, so they run one after another.
+test_modules() {
+  local name
+  if has swift; then
+    suite build-tests scripts/build.sh all
+    ! grep -qsx build-tests "$suite_failures" || return 0
+    for name in $(swift_targets) allocations; do run_suite "$name"; done
+  fi
+  for name in $(selected packages sim); do run_suite "$name"; done
+}
+
+# The suites that start the programs. The cluster suite has enough workers to run alone.
+test_programs() {
+  local others
+  mapfile -t others < <(selected web deploy releases compat)
+  ! has cluster || run_suite cluster
+  side_by_side 2 "${others[@]}"
+}
+
+idle_at_start=$(idle_seconds)
 need_build_packages librdkafka1 python3 python3-venv
 stop_jobs_on_exit
 suite tools install_tools &
-if has swift; then
-  scripts/build.sh all
-elif [[ -z ${CASTLE_BUILD:-} ]] || has sim || has packages; then
-  scripts/build.sh "${products[@]}" CastleEngine exsim
+installer=$!
+if [[ -z ${CASTLE_BUILD:-} || -n $(selected swift sim packages) ]]; then
+  (build_programs) &
+  builder=$!
 fi
-wait
+wait "$installer"
 ! grep -qsx tools "$suite_failures" || finish_suites
-export CASTLE_BUILD=${CASTLE_BUILD:-$PWD/.build/release}
-
-# The long suites that only compute have the lowest priority, so they use the time in which the others wait.
-background=() foreground=()
-for part in lint sim; do ! has "$part" || background+=("$part"); done
-if has swift; then
-  background+=(EngineTests)
-  mapfile -t foreground < <(swift_targets | grep -vx EngineTests && echo allocations)
-fi
-# The longest come first.
-for part in cluster web deploy releases compat packages; do ! has "$part" || foreground+=("$part"); done
-(
-  renice 19 "$BASHPID" >/dev/null
-  side_by_side 2 "${background[@]}"
-) &
+at_low_priority check_sources &
 runners=("$!")
-side_by_side 2 "${foreground[@]}" &
+[[ -z ${builder:-} ]] || wait "$builder"
+if [[ -z ${CASTLE_BUILD:-} ]]; then
+  # The Python suites use a copy, because building the Swift tests may link the programs again.
+  export CASTLE_BUILD=$PWD/.build/programs
+  rm -rf "$CASTLE_BUILD"
+  install -D -t "$CASTLE_BUILD" "${products[@]/#/.build/release/}"
+fi
+
+at_low_priority test_modules &
+runners+=("$!")
+test_programs &
 runners+=("$!")
 # A plain wait would report success for a runner that failed before it started its suites.
 for runner in "${runners[@]}"; do wait "$runner" || die "some suites could not be started; see above"; done
+print_times total 0 0 "cores idle for $(minutes $(($(idle_seconds) - idle_at_start)))"
 finish_suites
 echo "All tests passed in $(minutes "$SECONDS")"

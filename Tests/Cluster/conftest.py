@@ -9,8 +9,9 @@ from object_store import ObjectStore
 
 # The slowest modules start first, so that no worker is left with one of them at the end.
 SLOWEST = (
-    "bench", "disk", "chain", "repair", "recover", "history_archive", "exctl", "handover", "partition", "abuse", "demo",
-    "event_export", "custody", "restore", "s3_backups", "fix", "failover", "history", "members", "login")
+    "bench", "chain", "repair", "disk", "chain_faults", "backups", "history_archive", "recover", "exctl", "handover",
+    "chain_payments", "demo", "partition", "custody", "history_repair", "restore", "fix", "failover",
+    "members", "login")
 
 
 def pytest_configure(config):

@@ -132,7 +132,8 @@ import Testing
     let reported = try closed(
       MarketScene(history, pause: 3_600_000_000).rendered(["btcusdt@kline_1s"]))
     let end = (RESTFixture.start + 3 * 3_600_000_000) / 1_000_000 * 1_000_000
-    #expect(reported.map(\.openTime).suffix(10) == (1...10).reversed().map { end - $0 * 1_000_000 })
+    let latest = stride(from: end - 10_000_000, to: end, by: 1_000_000)
+    #expect(reported.map(\.openTime).suffix(10) == ArraySlice(latest))
     #expect(reported.count <= 20)
   }
 
