@@ -32,8 +32,6 @@ log=$folder/build.log
 flags=(--configuration "$configuration" --scratch-path "$folder" --disable-build-manifest-caching
   -debug-info-format "${DEBUG_INFO:-none}")
 [[ $targets != all && $targets != *Tests* ]] || flags+=(--build-tests)
-# Only XCTest needs an index, to find its tests.
-[[ $configuration != release ]] || flags+=(--disable-index-store --disable-xctest)
 [[ $configuration == release ]] || flags+=(-Xswiftc -index-ignore-system-modules)
 
 # Precompiles the C++ standard headers, which otherwise take 40 % of the time to compile BoringSSL. The flags must
