@@ -20,10 +20,11 @@ SCHEDULE = ("--every", "3650d", "--keep", "7300d")
 def test_stored_passkeys_log_in_and_approve(release):
     release.start(seconds_later=1)
     assert release.log_in_with("Schlüssel", uses=-1) == "passkey", "a copy whose counter is behind logged in"
-    assert release.log_in_with("removed") == "passkey"
-    # Each node admits ten attempts per minute from one address.
-    for node, name in enumerate(("Schlüssel", "phone", "laptop")):
-        assert release.log_in_with(name, node) is None, name
+    # A login between the two failures prevents a lockout.
+    assert release.log_in_with("Schlüssel") is None
+    assert release.log_in_with("removed", node=1) == "wrong"
+    for name in ("phone", "laptop"):
+        assert release.log_in_with(name, node=2) is None, name
 
     key, port = release.expected["keys"]["proposed"], release.cluster.admin_ports[0]
     path, auditor = f"proposals/{key['proposal']}/approve", release.names.auditor
