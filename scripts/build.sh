@@ -13,7 +13,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 folder=.build
 configuration=release
 optimised=.build/release-is-optimised
-first_build="10 to 20 minutes"
+first_build="10 to 25 minutes"
 case ${1:-} in
   --debug)
     folder=.build/unit configuration=debug
@@ -21,7 +21,7 @@ case ${1:-} in
     ;;
   --demo)
     [[ -f $optimised ]] || export CASTLE_UNOPTIMISED_TOOLS=1
-    first_build="7 to 11 minutes"
+    first_build="7 to 20 minutes"
     shift
     ;;
   *) mkdir -p .build && touch "$optimised" ;;

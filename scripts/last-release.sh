@@ -11,7 +11,7 @@ need_last_release() {
   for product in exnode "$@"; do
     [[ ! -f $folder/$product.built ]] || continue
     if [[ $product == exnode ]]; then
-      echo "Building the last release, $release (about ten minutes on two cores)"
+      echo "Building the last release, $release (10 to 25 minutes on two cores)"
       rm -rf "$folder/source"
       mkdir -p "$folder/source"
       git archive "$release" | tar -x -C "$folder/source" ||
