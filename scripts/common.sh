@@ -32,11 +32,6 @@ need_build_packages() {
   need_packages librocksdb-dev liblz4-dev libssl-dev libargon2-dev libqrencode-dev libcurl4-openssl-dev "$@"
 }
 
-# Makes glibc use huge pages and larger caches, which saves the compiler an eighth of its time. Nodes never get it.
-# shellcheck disable=SC2034 # used by the scripts that source this one
-fast_malloc=GLIBC_TUNABLES=$(printf 'glibc.malloc.%s:' hugetlb=1 tcache_count=4000 top_pad=67108864)
-fast_malloc+=glibc.malloc.mmap_threshold=33554432
-
 # The programs that are built and installed.
 # shellcheck disable=SC2034 # used by the scripts that source this one
 products=(exnode exctl exbench excustody)
