@@ -318,6 +318,7 @@ def test_a_withdrawal_is_held_and_then_posted_or_given_back(cluster):
     listed = ok(cluster, "withdrawal", "list", "--account", "wanda")["withdrawals"]
     assert [(w["id"], w["state"], w["note"]) for w in listed] == [
         ("w/1", "approved", "seen"), ("w/2", "requested", "")]
+    assert exctl(cluster, "withdrawal", "list", "--account", "wanda")[1].count("PAY BY HAND") == 2
     ok(cluster, "withdrawal", "sent", "w/1")
     ok(cluster, "withdrawal", "confirm", "w/1", "--note", "0xabc")
     ok(cluster, "withdrawal", "reject", "w/2")

@@ -23,10 +23,9 @@ struct PaymentHandlers: AdminHandlers {
     return .reading { model in
       let bindings = isConnector ? try model.connectorBindings() : []
       let isWanted = { (payment: Withdrawal) -> Bool in
-        guard query.includes(payment.network) else { return false }
+        guard query.includes(payment.network), !payment.isPaidByHand else { return false }
         return payment.state == .approved
-          ? !payment.isPaidByHand && bindings.allow(connector, on: payment.network)
-          : payment.connector == connector
+          ? bindings.allow(connector, on: payment.network) : payment.connector == connector
       }
       var page = try model.payments(
         in: query.isEmpty ? [.approved] : [.approved, .sending, .sent], after: query.after,
@@ -44,12 +43,19 @@ struct PaymentHandlers: AdminHandlers {
   /// Claims the withdrawal `{id}`. Returns the payment as `listPayments` does, plus `repeated`.
   func claim() throws(AdminRequestError) -> Action {
     let id = try context.readBody { fields throws(AdminFailure) in try fields.movementID() }
-    return .withState { model in
-      guard try model.withdrawal(id)?.isPaidByHand == true else { return claim(id) }
-      let problem =
-        "withdrawal \(id) has no network, so an operator pays it by hand; a connector cannot claim it"
-      return .respond(AdminResponse.error(AdminFailure(409, problem)))
-    }
+    let unread = AdminResponse.error(
+      AdminFailure(503, "the withdrawal could not be read; repeat the claim"))
+    let byHand =
+      "withdrawal \(id) has no network, so an operator pays it by hand; a connector cannot claim it"
+    return .readState(
+      then: { model in
+        do {
+          guard try model.withdrawal(id)?.isPaidByHand == true else { return claim(id) }
+          return .respond(AdminResponse.error(AdminFailure(409, byHand)))
+        } catch {
+          return .respond(unread)
+        }
+      }, failure: unread)
   }
 
   private func claim(_ id: String) -> Action {
@@ -174,6 +180,8 @@ struct PaymentHandlers: AdminHandlers {
 
 extension Withdrawal {
   /// Whether an operator pays it, so that no connector may. A connector that claimed it under an earlier release still
-  /// completes it.
-  fileprivate var isPaidByHand: Bool { network.isEmpty && state != .sending && state != .sent }
+  /// completes it. Once it is sent, a claim with the admin token cannot be told from a payment by hand.
+  fileprivate var isPaidByHand: Bool {
+    network.isEmpty && state != .sending && connector == .nobody
+  }
 }

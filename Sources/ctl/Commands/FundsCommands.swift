@@ -111,7 +111,8 @@ struct WithdrawalCommand: ParsableCommand {
     @OptionGroup var funds: FundsArguments
     @Option(help: "The destination address.") var address: String
     @Option(help: "The fee, charged when the withdrawal is confirmed. Default: 0.") var fee: String?
-    @Option(help: "The network, for example BTC.") var network: String?
+    @Option(help: "The network, for example BTC. Without it, an operator must pay by hand.")
+    var network: String?
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -151,6 +152,8 @@ struct WithdrawalCommand: ParsableCommand {
         for item in all {
           var marks = item["depositReversed"] == .bool(true) ? ["DEPOSIT REVERSED"] : []
           if ["screening", "held"].contains(item.cell("review")) { marks.append(item.review) }
+          let isUnpaid = ["requested", "approved"].contains(item.cell("state"))
+          if isUnpaid, item["network"]?.text == "" { marks.append("PAY BY HAND") }
           table.add(
             item.cell("id"), item.cell("state"), "\(item.cell("agreed"))/\(item.cell("needed"))",
             item.cell("account"), item.cell("asset"), item.cell("amount"), item.cell("fee"),

@@ -73,6 +73,14 @@ import Wire
       #expect(response.status == 409 && response.text.contains("pays it by hand"))
     }
     #expect(step("sent", "'txId':'aa'").status == 409)
+
+    // The operator marks it as sent before paying it, so that nobody can cancel it meanwhile.
+    #expect(post("withdrawals/sent", "'id':'w1'").status == 200)
+    #expect(post("withdrawals/cancel", "'id':'w1'").status == 409)
+    #expect(!admin.get("custody/withdrawals").text.contains("w1"))
+    for response in [step("claim"), post("withdrawals/claim", "'id':'w1'")] {
+      #expect(response.status == 409 && response.text.contains("pays it by hand"))
+    }
     #expect(post("withdrawals/sent", "'id':'w1','note':'aa'").status == 200)
     #expect(field(post("withdrawals/confirm", "'id':'w1'"), "state") == "confirmed")
   }
