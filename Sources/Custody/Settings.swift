@@ -195,7 +195,7 @@ private struct SettingLines {
   }
 
   private static func syntax(of key: String) -> SettingLine.Syntax {
-    key == "journal" || key.hasSuffix("-file") ? .literal : .text
+    key == "journal" || key.hasSuffix("-file") ? .literal : key == "admin-urls" ? .list : .text
   }
 
   mutating func check(_ holds: Bool, _ message: String) {

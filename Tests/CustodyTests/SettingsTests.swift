@@ -22,6 +22,11 @@ import Testing
     #expect(try settings(minimalSettings + "hot-wallet = \(value)").hotWallet == "hot")
   }
 
+  @Test func `a semicolon does not hide the rest of a list`() {
+    let message = failure { try settings("admin-urls = http://a:7081 ; http://b:7081") }
+    #expect(message.contains("admin-urls must be URLs separated by commas"))
+  }
+
   @Test func `the printed settings have every value in effect`() throws {
     let lines = try settings(
       minimalSettings + "cold-wallet = c\ncold-address = a\nhot-max = 2\nadmin-ca-file = ca.pem\n"

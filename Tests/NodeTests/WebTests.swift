@@ -110,6 +110,14 @@ import Testing
   }
 
   @Test(arguments: [
+    "trusted-proxies = 10.0.0.1 ; 10.0.0.2", "node-urls = http://a:8081 ; http://b:8081",
+  ])
+  func `a semicolon does not hide the rest of a list`(line: String) throws {
+    _ = try parseSettings(line.replacing(" ;", with: ","))
+    #expect(throws: SettingError.self) { try parseSettings(line) }
+  }
+
+  @Test(arguments: [
     "web-terms-url = javascript:alert(1)", "web-terms-url = data:text/html,https://example.com",
     "web-terms-url = example.com/terms", "web-terms-url = https://", "web-terms-url = https:///a",
     "web-support-url = mailto:help", "web-privacy-url = https://example.com/a b",

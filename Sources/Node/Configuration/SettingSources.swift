@@ -108,6 +108,12 @@ enum SettingName: String, CaseIterable {
       || [.genesis, .config, .webLogo, .tlsCertificate, .tlsKey, .accessLog].contains(self)
   }
 
+  /// The quotes and comments of the value. In a list, a comment after `;` could hide further items.
+  var syntax: SettingLine.Syntax {
+    let lists: [Self] = [.peers, .trustedProxies, .networkNames, .nodeURLs, .tlsPorts]
+    return isPath ? .literal : lists.contains(self) ? .list : .text
+  }
+
   /// The environment variable, such as `EXNODE_DATA_DIR`.
   var variable: String {
     "EXNODE_"
@@ -194,9 +200,8 @@ struct SettingSources {
   ) -> [SettingName: SettingValue] {
     var found: [SettingName: SettingValue] = [:]
     var wrong: [PlainText.Failure] = []
-    let lines = SettingLine.all(in: text, wrong: &wrong) { key in
-      let name = SettingName(rawValue: key)
-      return name?.isPath == true ? .literal : name == .networkNames ? .list : .text
+    let lines = SettingLine.all(in: text, wrong: &wrong) {
+      SettingName(rawValue: $0)?.syntax ?? .text
     }
     errors += wrong.map { SettingError("\(file) \($0)", line: $0.line) }
     for line in lines {
