@@ -66,7 +66,6 @@ extension APIError {
     case -1003: .requestRate
     case -1014, -1106, -1128, -1158, -1160, -1168: .combination
     case -1015: .orderRate
-    case -1016, -1020: .unsupported
     case -1021: .expired
     case -1022: .secret
     case -1100, -1102, -1105, -1108, -1115, -1116, -1117, -1120, -1130: .value

@@ -26,7 +26,7 @@ struct RejectedRequest {
     case .levelRefused: .notSupported.because(.version)
     case .accountExists, .apiKeyExists, .assetExists, .symbolExists, .fundsIDReused,
       .genesisRepeated:
-      .notSupported
+      .notSupported.because(.unsupported)
     case .tooManyOrders10Seconds:
       tooManyOrders(limits.per10Seconds, "10 SECOND", window: 10_000_000)
     case .tooManyOrdersDay: tooManyOrders(limits.perDay, "1 DAY", window: 86_400_000_000)
@@ -140,7 +140,8 @@ struct RejectedRequest {
       return failure(code, "Order cancel-replace is not supported for this symbol.", .unsupported)
     case .amendment:
       return failure(-2038, "Order amend is not supported for this symbol.", .unsupported)
-    case .cancel, .setting, .withdrawal, .address: return .notSupported
+    case .cancel, .setting, .withdrawal, .address:
+      return .notSupported.because(ErrorIdentity(.disabled))
     }
   }
 

@@ -85,7 +85,8 @@ extension APIError {
   fileprivate static let batchesUnavailable = APIError(
     400, -1020,
     "Batch orders require behaviour version \(Behaviour.batchOrders). "
-      + "Send single orders until the exchange has been upgraded.")
+      + "Send single orders until the exchange has been upgraded."
+  ).because(.version)
 
   fileprivate static func notAnArray(_ name: StaticString) -> APIError {
     APIError(400, -1130, "Parameter '\(name)' must be a JSON array of objects.")

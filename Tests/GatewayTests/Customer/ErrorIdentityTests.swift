@@ -126,11 +126,11 @@ import Testing
     throws
   {
     let forPrograms: Set = [
-      -1101, -1103, -1104, -1122, -1125, -1131, -1134, -1135, -1139, -1145, -1151, -1194, -1210,
-      -1211, -1220, -1222, -1223, -1225, -2035, -2036, -2042, -2043,
+      -1016, -1101, -1103, -1104, -1122, -1125, -1131, -1134, -1135, -1139, -1145, -1151, -1194,
+      -1210, -1211, -1220, -1222, -1223, -1225, -2035, -2036, -2042, -2043,
     ]
     // -1007 is an unknown outcome. The others take their identity from a rejection.
-    let others: Set = [-1007, -1013, -2010, -2011, -2021, -2022, -2038]
+    let others: Set = [-1007, -1013, -1020, -2010, -2011, -2021, -2022, -2038]
     var codes: Set<Int> = []
     for module in ["Gateway", "BinanceAPI", "Node"] {
       let folder = URL(fileURLWithPath: #filePath + "/../../../../Sources/\(module)").standardized
