@@ -385,6 +385,18 @@ def test_verify_leaves_nothing_in_its_scratch_folder(venue, tmp_path):
     assert not list(scratch.iterdir())
 
 
+def stop_while_files_exist(process, pattern):
+    """Stops the process at a moment when files match the pattern. Returns False if it ends first."""
+    while process.poll() is None:
+        if glob.glob(pattern):
+            os.kill(process.pid, signal.SIGSTOP)
+            os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+            if glob.glob(pattern):
+                return True
+            os.kill(process.pid, signal.SIGCONT)
+    return False
+
+
 @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGTERM])
 def test_an_interrupted_verify_leaves_nothing_in_its_scratch_folder(tmp_path, how):
     backup, scratch = tmp_path / "backup", tmp_path / "scratch"
@@ -393,12 +405,18 @@ def test_an_interrupted_verify_leaves_nothing_in_its_scratch_folder(tmp_path, ho
         ok(cluster, "backup", "once", "--to", str(backup))
         fill(cluster, 10_000)
         ok(cluster, "backup", "once", "--to", str(backup))
-    for _ in range(5):
+    interrupted = 0
+    # A run that ends before this process is scheduled again cannot be interrupted.
+    for _ in range(50):
         with subprocess.Popen([BUILD / "exctl", "snapshot", "verify", backup, "--scratch", scratch]) as run:
-            while run.poll() is None and not glob.glob(f"{scratch}/*/*"):
-                pass
+            is_stopped = stop_while_files_exist(run, f"{scratch}/*/*")
             run.send_signal(how)
-        assert run.returncode in (128 + how, -how) and not list(scratch.iterdir())
+            run.send_signal(signal.SIGCONT)
+        assert run.returncode == (128 + how if is_stopped else 0) and not list(scratch.iterdir())
+        interrupted += is_stopped
+        if interrupted == 5:
+            break
+    assert interrupted == 5
 
 
 def test_a_list_of_erased_users_adds_to_the_erasures_in_the_log(tmp_path):
