@@ -42,9 +42,9 @@ struct ErasedUsers {
     let more = unknown.count > shown.count ? " and \(unknown.count - shown.count) more" : ""
     throw CtlFailure(
       """
-      \(file): no user has the number \(shown.joined(separator: ", "))\(more) at the restore point; \
-      list the numbers that 'exctl person list' shows instead of account ids, and remove users who \
-      were added after that point
+      \(file): no user has the number \(shown.joined(separator: ", "))\(more) at the restore point, \
+      so nothing was restored; list the numbers that 'exctl person list' shows instead of account \
+      ids, remove users who were added after that point, and run the command again
       """)
   }
 }
