@@ -9,6 +9,8 @@ theme:
   name: readthedocs
   # The highlighter would be loaded from another host.
   highlightjs: false
+# site_hooks.py copies this file.
+extra_css: [site.css]
 # These give lists, code blocks and anchors the meaning that they have on GitHub.
 markdown_extensions:
   - mdx_truly_sane_lists

@@ -1,4 +1,4 @@
-"""Hooks for MkDocs: the navigation, and the links to files outside docs.
+"""Hooks for MkDocs: the navigation, the style sheet, and the links to files outside docs.
 
 With SOURCE_URL, such a link leads to the repository at that address. Without it, the site gets a copy of the file.
 """
@@ -47,6 +47,7 @@ def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
 
 
 def on_post_build(config: MkDocsConfig) -> None:
+    shutil.copy(ROOT / "scripts" / "site.css", config.site_dir)
     for path in linked:
         # With this extension, a browser shows the file instead of downloading it.
         copy = pathlib.Path(config.site_dir, "source", f"{path}.txt")
