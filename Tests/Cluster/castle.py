@@ -24,6 +24,9 @@ import urllib.parse
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("CASTLE_BUILD", ROOT / ".build" / "release"))
+# The timeout of a script or benchmark with many steps. It only ends one that hangs: they take about a minute on an idle
+# machine, and five times as long on an overloaded one.
+SCENARIO_SECONDS = 900
 
 
 def isolate_from_aws():

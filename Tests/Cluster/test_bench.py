@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from castle import BUILD, ROOT, Cluster
+from castle import BUILD, ROOT, SCENARIO_SECONDS, Cluster
 from test_exctl import exctl
 
 sys.path.insert(0, str(ROOT / "scripts"))
@@ -21,11 +21,11 @@ from sustained import LIFTED_LIMITS, Call, Load, enable_fix, summarise, url
 DATA = ROOT.parent / "shared" / "data"
 
 
-def exbench(*arguments, seconds=400):
+def exbench(*arguments):
     data = ROOT / ".build" / "bench"
     done = subprocess.run(
         [str(BUILD / "exbench"), *arguments, "--spawn", "--data-dir", str(data)],
-        stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds)
+        stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=SCENARIO_SECONDS)
     if done.returncode == 0:
         shutil.rmtree(data)
     return done.returncode, done.stdout, done.stderr

@@ -16,7 +16,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from castle import ROOT, Cluster, Customer, free_ports, until
+from castle import ROOT, SCENARIO_SECONDS, Cluster, Customer, free_ports, until
 from chain import ASSET, CONFIRMATIONS, IS_FULL, Custody, full_only, litecoin_only
 from test_demo import Demo, demo_ports
 from test_exctl import ok
@@ -432,7 +432,8 @@ def test_the_alert_rules_name_existing_metrics(custody):
 def test_the_guide_connects_a_chain(tmp_path):
     script = "trap 'kill $(jobs -p); wait' EXIT\n" + commands(tmp_path, ("tutorial", "chains"))
     done = subprocess.run(
-        ["timeout", "240", "bash", "-eu", "-o", "pipefail", "-c", script], cwd=ROOT, capture_output=True, text=True)
+        ["timeout", str(SCENARIO_SECONDS), "bash", "-eu", "-o", "pipefail", "-c", script], cwd=ROOT,
+        capture_output=True, text=True)
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-3000:]
     assert "\n0.25000000\n" in done.stdout, done.stdout
     assert re.search(r"^LTC: held (\S+), inFlight 0.00000000, owed \1, missing 0.00000000$", done.stdout, re.M)
