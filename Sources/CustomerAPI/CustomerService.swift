@@ -127,7 +127,13 @@ struct CustomerCall: Sendable {
         return explainEnd(of: token.session)
       }
       try api.site.check(request.method, headers, token)
-      let action = try handler(self, caller, arguments)
+      // Credentials are checked against the user's version, which this node's catalog may not have yet.
+      let action =
+        try route.isAttempt
+        ? readState(caller) { _, user in
+          let current = AuthenticatedUser(session: caller.session, user: user, token: token)
+          return try handler(self, current, arguments)
+        } : handler(self, caller, arguments)
       guard !route.isPolled, caller.session.isStale(at: time) else { return action }
       return .submit(caller.use(at: time)) { _ in action }
     }

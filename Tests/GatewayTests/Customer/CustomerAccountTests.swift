@@ -36,6 +36,19 @@ import Wire
     #expect(customers.send("GET", "me", by: browser).json["state"]?.text == "active")
   }
 
+  @Test func `a node that lags behind one change of credentials accepts the next`() throws {
+    let browser = try customers.customer("ada@example.com")
+    let lagging = customers.venue.model.catalog
+    let passwords = [
+      CustomerFixture.password, "a quiet harbour at dusk", "seven lanterns in a row",
+    ]
+    for (current, new) in zip(passwords, passwords.dropFirst()) {
+      let body = #"{"current":"\#(current)","new":"\#(new)"}"#
+      let response = customers.send("POST", "password", body, by: browser, catalog: lagging)
+      #expect(response.status == 200, "\(response.text)")
+    }
+  }
+
   @Test func `an invitation works only once`() throws {
     let token = try customers.invite("ada@example.com")
     let body = #"{"token":"\#(token)","password":"\#(CustomerFixture.password)"}"#

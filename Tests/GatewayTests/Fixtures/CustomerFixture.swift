@@ -73,7 +73,7 @@ final class CustomerFixture {
   @discardableResult
   func send(
     _ method: String, _ path: String, _ body: String = "", query: String = "",
-    by browser: TestBrowser, passkey: String? = nil, isRetry: Bool = true
+    by browser: TestBrowser, passkey: String? = nil, isRetry: Bool = true, catalog: Catalog? = nil
   ) -> Response {
     var request = HTTPRequest(
       method: method, path: "/castle/v1/" + path, query: Array(query.utf8), body: Array(body.utf8),
@@ -83,7 +83,7 @@ final class CustomerFixture {
     request.browser?.languages = browser.languages
     let response = venue.finish(
       api.handle(
-        request, catalog: venue.model.catalog, secrets: venue.secrets, time: venue.time,
+        request, catalog: catalog ?? venue.model.catalog, secrets: venue.secrets, time: venue.time,
         limiter: limiter, loginAttempts: loginAttempts, isRetry: isRetry))
     #expect(HTTPResponse(response).header("Cache-Control") == "no-store")
     browser.take(response)
