@@ -24,8 +24,8 @@ import urllib.parse
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("CASTLE_BUILD", ROOT / ".build" / "release"))
-# The timeout of a script or benchmark with many steps. It only ends one that hangs: they take about a minute on an idle
-# machine, and five times as long on an overloaded one.
+# The timeout that ends a hung script or benchmark. These take about a minute on an idle machine, and five times as long
+# on an overloaded one.
 SCENARIO_SECONDS = 900
 
 

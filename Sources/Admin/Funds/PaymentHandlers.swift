@@ -179,8 +179,10 @@ struct PaymentHandlers: AdminHandlers {
 }
 
 extension Withdrawal {
-  /// Whether an operator pays it, so that no connector may. A connector that claimed it under an earlier release still
-  /// completes it. Once it is sent, a claim with the admin token cannot be told from a payment by hand.
+  /// Whether the withdrawal is reserved for payment by an operator, because it has no network.
+  ///
+  /// A connector still completes a claim that it made under an earlier release. The admin token records no connector,
+  /// so a withdrawal that it has marked as sent counts as paid by hand.
   fileprivate var isPaidByHand: Bool {
     network.isEmpty && state != .sending && connector == .nobody
   }

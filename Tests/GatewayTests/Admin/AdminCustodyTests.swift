@@ -74,7 +74,7 @@ import Wire
     }
     #expect(step("sent", "'txId':'aa'").status == 409)
 
-    // The operator marks it as sent before paying it, so that nobody can cancel it meanwhile.
+    // The operator marks the withdrawal as sent first, so that the customer cannot cancel it during the payment.
     #expect(post("withdrawals/sent", "'id':'w1'").status == 200)
     #expect(post("withdrawals/cancel", "'id':'w1'").status == 409)
     #expect(!admin.get("custody/withdrawals").text.contains("w1"))
