@@ -47,15 +47,14 @@ struct PaymentHandlers: AdminHandlers {
       AdminFailure(503, "the withdrawal could not be read; repeat the claim"))
     let byHand =
       "withdrawal \(id) has no network, so an operator pays it by hand; a connector cannot claim it"
-    return .readState(
-      then: { model in
-        do {
-          guard try model.withdrawal(id)?.isPaidByHand == true else { return claim(id) }
-          return .respond(AdminResponse.error(AdminFailure(409, byHand)))
-        } catch {
-          return .respond(unread)
-        }
-      }, failure: unread)
+    return .withState(failure: unread) { model in
+      // A withdrawal that is requested after this read must not be claimed unchecked.
+      guard let withdrawal = try model.withdrawal(id) else {
+        return .respond(AdminResponse.rejected(.withdrawalUnknown))
+      }
+      guard withdrawal.isPaidByHand else { return claim(id) }
+      return .respond(AdminResponse.error(AdminFailure(409, byHand)))
+    }
   }
 
   private func claim(_ id: String) -> Action {

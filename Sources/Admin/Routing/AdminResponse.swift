@@ -84,8 +84,13 @@ enum AdminResponse {
 extension Action {
   /// Continues with the current state, and responds with 500 if it cannot be read.
   static func withState(_ then: @escaping @Sendable (ReadModel) throws -> Action) -> Action {
-    .readState(
-      then: { (try? then($0)) ?? .respond(AdminResponse.unreadable) },
-      failure: AdminResponse.unreadable)
+    withState(failure: AdminResponse.unreadable, then)
+  }
+
+  /// Continues with the current state, and responds with `failure` if it cannot be read.
+  static func withState(
+    failure: Response, _ then: @escaping @Sendable (ReadModel) throws -> Action
+  ) -> Action {
+    .readState(then: { (try? then($0)) ?? .respond(failure) }, failure: failure)
   }
 }

@@ -73,6 +73,7 @@ import Wire
       #expect(response.status == 409 && response.text.contains("pays it by hand"))
     }
     #expect(step("sent", "'txId':'aa'").status == 409)
+    #expect(post("withdrawals/claim", "'id':'w9'").status == 404)
 
     // The operator marks the withdrawal as sent first, so that the customer cannot cancel it during the payment.
     #expect(post("withdrawals/sent", "'id':'w1'").status == 200)
