@@ -319,7 +319,8 @@ def test_a_withdrawal_is_held_and_then_posted_or_given_back(cluster):
     assert [(w["id"], w["state"], w["note"]) for w in listed] == [
         ("w/1", "approved", "seen"), ("w/2", "requested", "")]
     assert exctl(cluster, "withdrawal", "list", "--account", "wanda")[1].count("PAY BY HAND") == 2
-    ok(cluster, "withdrawal", "sent", "w/1")
+    assert [exctl(cluster, "withdrawal", "sent", "w/1")[:2] for _ in range(2)] == [
+        (0, "w/1 is sent\n"), (0, "w/1 was already sent\n")]
     ok(cluster, "withdrawal", "confirm", "w/1", "--note", "0xabc")
     ok(cluster, "withdrawal", "reject", "w/2")
     assert balance() == [("69.00000000", "0.00000000")]

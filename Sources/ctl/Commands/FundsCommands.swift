@@ -186,7 +186,8 @@ struct WithdrawalCommand: ParsableCommand {
 
     private static func text(_ response: JSONValue) -> String {
       let state = response.cell("state")
-      guard state == "requested" else { return "\(response.cell("id")) is \(state)" }
+      let verb = response["repeated"] == .bool(true) ? "was already" : "is"
+      guard state == "requested" else { return "\(response.cell("id")) \(verb) \(state)" }
       return
         """
         \(response.cell("agreed")) of \(response.cell("needed")) approvals: another operator \
