@@ -38,7 +38,7 @@ import Wire
 
   @Test func `a node that lags behind one change of credentials accepts the next`() throws {
     let browser = try customers.customer("ada@example.com")
-    let lagging = customers.venue.model.catalog
+    let lagging = try customers.venue.frozenCatalog()
     let passwords = [
       CustomerFixture.password, "a quiet harbour at dusk", "seven lanterns in a row",
     ]

@@ -73,6 +73,9 @@ final class Venue {
     var reply: Reply
   }
 
+  /// Returns a catalog that later commands do not change. Copies of `model.catalog` share its directory.
+  func frozenCatalog() throws -> Catalog { try Catalog(rows: rows) }
+
   func administer(_ command: Command) throws {
     let reply = apply(command)
     if case .rejected = reply { throw Unexpected(reply: reply) }
