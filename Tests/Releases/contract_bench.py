@@ -8,7 +8,7 @@ import json
 import os
 import subprocess
 
-from castle import BUILD, Cluster, until
+from castle import BUILD, SCENARIO_SECONDS, Cluster, until
 from contract_lines import with_keys
 from contract_settings import LIFTED_LIMITS
 
@@ -47,7 +47,7 @@ class Bench:
         name, *options = command.format(url=self.url).split()
         done = subprocess.run(
             [BUILD.resolve() / "exbench", name, *options], cwd=self.folder, env=self.variables,
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=400)
+            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=SCENARIO_SECONDS)
         assert done.returncode == 0, f"exbench {command}: {done.stderr}"
         *samples, result = map(json.loads, done.stdout.splitlines())
         lines = with_keys(f"bench {name}", result)
