@@ -39,21 +39,15 @@ struct ReversalHandlers: AdminHandlers {
     let (id, note) = try context.readBody { fields throws(AdminFailure) in
       (try fields.movementID(), try fields.note(at: context.catalog.behaviour))
     }
-    return .readState(
-      then: { model in
-        // No reversal exists below `Behaviour.custodyChecks`, so older nodes never receive the
-        // command.
-        do {
-          guard try model.reversal(id) != nil else {
-            return .respond(AdminResponse.rejected(.reversalUnknown))
-          }
-        } catch {
-          return .respond(AdminResponse.unreadable)
-        }
-        return context.write(.money(.clearReversal(id: id, note: note))) { _, w in
-          w.field("id", id)
-          w.field("cleared", true)
-        }
-      }, failure: AdminResponse.unreadable)
+    return .withState { model in
+      // No reversal exists below `Behaviour.custodyChecks`, so older nodes never receive the command.
+      guard try model.reversal(id) != nil else {
+        return .respond(AdminResponse.rejected(.reversalUnknown))
+      }
+      return context.write(.money(.clearReversal(id: id, note: note))) { _, w in
+        w.field("id", id)
+        w.field("cleared", true)
+      }
+    }
   }
 }
