@@ -63,6 +63,7 @@ private struct InsiderCommands {
       .setCredentials(credentials), .setProfile(target, profile: [9]), .erasePerson(target),
       .endSessions(EndSessions(user: target, which: .all)), .setPolicy(.standard),
       UserTests.login(target.value, World.start),
+      .issueLink(IssueLink(user: target, version: 1, details: "")),
     ]
     // The insider locks themselves rarely, because that ends their part of the run.
     let locked = UserID(UInt64(random.pick(1...(random.chance(10) ? 7 : 6))))
@@ -130,6 +131,7 @@ private struct BreachChecker {
     RowKind.asset, RowKind.symbol, RowKind.settings, RowKind.notice, RowKind.symbolCounters,
     RowKind.averagePrice, RowKind.engineCounters, RowKind.orderCounts, RowKind.countdown,
     RowKind.trail, RowKind.trailDay, RowKind.attempt, RowKind.proposal, RowKind.withdrawn,
+    RowKind.issuedLink,
   ]
 
   /// Returns the kind of breach, or `nil` if the change is allowed.
@@ -182,6 +184,8 @@ private struct BreachChecker {
     if old.state == .invited, user.state == .closed { return nil }
     var allowed = old
     (allowed.level, allowed.isWatched) = (user.level, user.isWatched)
+    // Issuing a link raises the version. A change of credentials would also change their row.
+    allowed.version = user.version
     if user.state == .locked { allowed.state = .locked }
     return user == allowed ? nil : user.state == .closed ? "closed" : "user"
   }

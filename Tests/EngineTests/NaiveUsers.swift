@@ -341,7 +341,8 @@ struct NaiveUsers {
       if sent.count == 3 { return .wait(until: sent.last + Self.hour) }
       tries[subject] = Attempts(count: sent.count + 1, last: stamp)
       return .wait(until: 0)
-    case .addService, .setProfile, .note, .decide, .noteMailed, .setNotice: throw Rejected()
+    case .addService, .setProfile, .note, .decide, .noteMailed, .setNotice, .issueLink:
+      throw Rejected()
     }
     return .done
   }

@@ -137,6 +137,31 @@ struct PasskeyTests {
     _ = try customer.reloaded()
   }
 
+  @Test func `a passkey records user verification from behaviour version 15, and keeps it`() throws
+  {
+    var customer = Customer()
+    try customer.addPasskey()
+    try customer.addPasskey()
+    func logIn(isVerified: Bool) throws -> Rejection? {
+      var signed = PasskeyProof(number: customer.passkeys[1], uses: customer.uses, signCount: 0)
+      signed.isUserVerified = isVerified
+      let proof = Proof(version: try customer.reloaded().version, factor: .passkey(signed))
+      let rejection = customer.logIn(proof)
+      if rejection == nil { customer.uses += 1 }
+      return rejection
+    }
+    let early = try logIn(isVerified: true)
+    #expect(early == .levelRefused)
+    customer.world.run(.setBehaviour(SetBehaviour(version: Behaviour.verifiedPasskeys)))
+    for (isVerified, isRecorded) in [(false, false), (true, true), (false, true)] {
+      let rejection = try logIn(isVerified: isVerified)
+      _ = try customer.reloaded()
+      let row = customer.world.rows.row(EngineRows.passkeyListKey(Self.id)) ?? []
+      let flags = try EngineRows.decodePasskeyList(value: row).entries.map(\.verifiesUser)
+      #expect(rejection == nil && flags == [false, isRecorded])
+    }
+  }
+
   @Test func `a proof works once, and not with a removed passkey`() throws {
     var customer = Customer()
     try customer.addPasskey()

@@ -85,7 +85,7 @@ import Wire
       #expect(throws: WireError.self) { try Self.load(versioned) }
     }
     #expect(
-      kinds == Set(0x10...0x1E).union([0x24]).union(0x28...0x2E).union(0x31...0x3F),
+      kinds == Set(0x10...0x1E).union([0x24]).union(0x28...0x2E).union(0x31...0x3F).union([0x80]),
       "a kind of row is missing from this test")
   }
 
@@ -210,6 +210,8 @@ import Wire
       .withdraw(ManualMovement(account: World.account(0), asset: World.quote, amount: 5, id: "w")))
     UserTests.createRows(&world)
     FundsTests.createRows(&world)
+    world.run(.people(.issueLink(IssueLink(user: UserID(1), version: 1, details: ""))))
+    precondition(world.lastReply == .done)
     world.run(.people(.setSecret(SecretName(5))))
     world.collect()
     return world

@@ -198,6 +198,7 @@ extension Sample {
       user("note", .note(V.note)), user("decide", .decide(Decide(proposal: 9, agrees: true))),
       user("bookMail", .bookMail(V.hash)), user("noteMailed", .noteMailed(9)),
       user("setNotice", .setNotice(V.notice)), user("setNotice.none", .setNotice(nil)),
+      user("issueLink", .issueLink(IssueLink(user: V.user, version: 2, details: "for=password"))),
     ]
   }
 
@@ -217,7 +218,11 @@ extension Sample {
       device: V.bytes("device"), subject: V.otherHash, replaced: V.key)
     let passkey = NewPasskey(isFirstFactor: true, signCount: 5, sealed: V.bytes("passkey"))
     var byPasskey = open
-    byPasskey.proof.factor = .passkey(PasskeyProof(number: 3, uses: 4, signCount: 5))
+    var signed = PasskeyProof(number: 3, uses: 4, signCount: 5)
+    byPasskey.proof.factor = .passkey(signed)
+    var (verified, byVerified) = (passkey, open)
+    (verified.isUserVerified, signed.isUserVerified) = (true, true)
+    byVerified.proof.factor = .passkey(signed)
     let login = Reseal.Login(user: V.user, version: 2, name: V.hash, secrets: V.secrets)
     return [
       user("bookAttempt.login", .bookAttempt(BookAttempt(subject: V.hash))),
@@ -232,6 +237,8 @@ extension Sample {
       set("addPasskey", .addPasskey(V.secrets, passkey)),
       set("removePasskey", .removePasskey(V.secrets, number: 3)),
       user("openSession.passkey", .openSession(byPasskey)),
+      set("addPasskey.verified", .addPasskey(V.secrets, verified)),
+      user("openSession.passkey.verified", .openSession(byVerified)),
     ] + identityCommands(open)
   }
 

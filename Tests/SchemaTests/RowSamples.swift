@@ -142,6 +142,15 @@ extension Sample {
         PasskeyList(uses: 4, entries: [.init(number: 3, addedAt: 9, usedAt: 10, signCount: 5)]),
         encode: { EngineRows.row($0) }, decode: { try EngineRows.decodePasskeyList(value: $0) }),
       Sample(
+        "row.passkeyList.verifying", verifyingPasskeys, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodePasskeyList(value: $0) }),
+      Sample(
+        "row.issuedLink", IssuedLink(user: V.user, issuer: UserID(3), issuedAt: 9, revoked: 4..<6),
+        encode: { EngineRows.row($0) },
+        decode: {
+          try EngineRows.decodeIssuedLink(key: EngineRows.issuedLinkKey(V.user), value: $0)
+        }),
+      Sample(
         "row.identityDetails", IdentityDetails(linkedAt: 9, sealed: V.bytes("identity")),
         encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeIdentityDetails(value: $0) }),
       Sample(
@@ -157,6 +166,13 @@ extension Sample {
         "row.secret", SecretName(11), encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeSecret(value: $0) }),
     ]
+  }
+
+  private static var verifyingPasskeys: PasskeyList {
+    var list = PasskeyList(
+      uses: 4, entries: [3, 6].map { .init(number: $0, addedAt: 9, usedAt: 10, signCount: 5) })
+    list.entries[1].verifiesUser = true
+    return list
   }
 
   private static var auditRows: [Sample] {

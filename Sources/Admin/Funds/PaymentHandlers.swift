@@ -104,10 +104,13 @@ struct PaymentHandlers: AdminHandlers {
     return context.submit(
       command,
       rejected: { rejection in
-        if rejection == .fundsIDReused {
-          return .respond(AdminResponse.error(Self.conflict(payment)))
+        switch rejection {
+        case .fundsIDReused: .respond(AdminResponse.error(Self.conflict(payment)))
+        case .claimedByOther where !context.isConnector:
+          .respond(AdminResponse.error(Self.claimed(payment)))
+        case .withdrawalUnknown: respondClosed(payment)
+        default: nil
         }
-        return rejection == .withdrawalUnknown ? respondClosed(payment) : nil
       },
       then: { reply, index in
         .respond(
@@ -124,6 +127,13 @@ struct PaymentHandlers: AdminHandlers {
       "withdrawal \(payment.id) was already sent in another transaction than \(payment.transaction); "
         + "do not pay it again. Check both transactions on the chain, and report a fee bump with 'replaces'"
     )
+  }
+
+  private static func claimed(_ payment: ReportPayment) -> AdminFailure {
+    AdminFailure(
+      409,
+      "a connector has claimed withdrawal \(payment.id); do not pay it by hand. If the connector is lost, check the "
+        + "chain, and then give the transaction hash or run 'exctl withdrawal release'")
   }
 
   /// Reads a report. One without the fields of `Behaviour.chainCustody` becomes a command that every version knows.
@@ -174,15 +184,5 @@ struct PaymentHandlers: AdminHandlers {
         w.field("repeated", true)
       }
     }
-  }
-}
-
-extension Withdrawal {
-  /// Whether the withdrawal is reserved for payment by an operator, because it has no network.
-  ///
-  /// A connector still completes a claim that it made under an earlier release. The admin token records no connector,
-  /// so a withdrawal that it has marked as sent counts as paid by hand.
-  fileprivate var isPaidByHand: Bool {
-    network.isEmpty && state != .sending && connector == .nobody
   }
 }

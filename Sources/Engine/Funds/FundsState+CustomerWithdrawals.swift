@@ -119,7 +119,14 @@ extension FundsState {
   ) throws(Rejection) -> Reply {
     let index = try openIndex(id)
     var withdrawal = withdrawals.all[index]
-    let connector = actor.user >= 0 ? users.table[actor.user].id : .nobody
+    let connector = actor.userID
+    if shared.isAt(Behaviour.exclusiveClaims) {
+      // The admin token records no connector, so it would take an operator's mark for its own claim.
+      let isMarked =
+        withdrawal.state == .sent && withdrawal.connector == .nobody
+        && withdrawal.transaction.isEmpty
+      guard !withdrawal.isPaidByHand, !isMarked else { throw .withdrawalStateRefused }
+    }
     if withdrawal.state == .sending || withdrawal.state == .sent {
       guard withdrawal.connector == connector else { throw .claimedByOther }
       return statusReply(id, nil, isRepeated: true)

@@ -102,6 +102,12 @@ extension FundsState {
       return .done
     }
     try check(move.state, withdrawal, actor, users, shared)
+    // Without a transaction, the connector's own report would still be accepted, and it would pay too.
+    if shared.isAt(Behaviour.exclusiveClaims), withdrawal.state == .sending, move.state == .sent,
+      move.note.isEmpty
+    {
+      guard try checkConnector(withdrawal, actor, users) else { throw .claimedByOther }
+    }
     if move.state == .approved, actor.user >= 0 {
       let user = users.table[actor.user].id
       guard !withdrawal.approvers.contains(user) || shared.injector.has(.approvalTwice) else {

@@ -18,9 +18,11 @@ struct PasskeyTable {
     let key = EngineRows.passkeyKey(user.id, user.version)
     hashes[user.id, default: []].append(
       writer.write(key, EngineRows.row(profile: new.sealed), replacing: 0))
+    var entry = PasskeyList.Entry(
+      number: user.version, addedAt: stamp, usedAt: 0, signCount: new.signCount)
+    entry.verifiesUser = new.isUserVerified
     var list = self[user.id]
-    list.entries.append(
-      PasskeyList.Entry(number: user.version, addedAt: stamp, usedAt: 0, signCount: new.signCount))
+    list.entries.append(entry)
     store(list, user.id, &writer)
   }
 
@@ -45,6 +47,7 @@ struct PasskeyTable {
     if let index = list.entries.firstIndex(where: { $0.number == proof.number }) {
       list.entries[index].usedAt = stamp
       list.entries[index].signCount = proof.signCount
+      if proof.isUserVerified { list.entries[index].verifiesUser = true }
     }
     store(list, user, &writer)
   }
@@ -64,6 +67,7 @@ struct PasskeyTable {
       lists[user] = try EngineRows.decodePasskeyList(value: value)
       return
     }
+    guard value.first == 1 else { throw .invalid("row version") }
     let next = self[user].entries.dropFirst(hashes[user]?.count ?? 0).first
     guard next?.number == number else { throw .invalid("passkey row") }
     hashes[user, default: []].append(hash)

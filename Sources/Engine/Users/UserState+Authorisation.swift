@@ -94,6 +94,9 @@ extension UserState {
     case .recovery(let number):
       guard number < 8, user.codesLeft >> number & 1 == 1 else { throw .proofUsed }
     case .passkey(let signed):
+      guard !signed.isUserVerified || shared.isAt(Behaviour.verifiedPasskeys) else {
+        throw .levelRefused
+      }
       let list = passkeys[user.id]
       guard list.entries.contains(where: { $0.number == signed.number }) else {
         throw .proofOutdated

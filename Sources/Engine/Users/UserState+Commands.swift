@@ -38,6 +38,7 @@ extension UserState {
     case .reseal(let reseal): return try self.reseal(reseal, &shared, &events)
     case .identity(let command):
       return try apply(identity: command, actor, stamp, &funds, &shared, &events)
+    case .issueLink(let issue): return try issueLink(issue, actor, stamp, &shared, &events)
     }
   }
 
@@ -58,6 +59,7 @@ extension UserState {
     case .setNotice: .setNotice
     case .setSecret, .reseal: .operateCluster
     case .identity(let command): privilege(forIdentity: command)
+    case .issueLink(let issue): privilege(forLinkTo: issue.user, shared)
     }
   }
 
@@ -76,6 +78,7 @@ extension UserState {
     case .setPerson(let set): set.user
     case .setProfile(let user, _), .erasePerson(let user): user
     case .note(let note): note.subject
+    case .issueLink(let issue): issue.user
     case .identity(let command): subject(ofIdentity: command)
     case .useSession, .setPolicy, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
       .nobody
@@ -118,10 +121,9 @@ extension UserState {
         "session.open", "scope=\(open.scope) proof=\(open.proof.factor.auditName)",
         sealed: open.device)
     case .setSecret(let name): return note("secret.change", "secret=\(name)")
-    // One secret rotation sends many of these, and their records would be identical.
-    case .reseal: return nil
     case .identity(let command): return auditNote(ofIdentity: command, reply, subject)
-    case .useSession, .bookMail, .noteMailed: return nil
+    // One secret rotation sends `reseal` many times, and the records would be identical.
+    case .useSession, .bookMail, .noteMailed, .reseal: return nil
     case .endSessions(let end):
       return switch end.which {
       case .one(let id): note("session.end", "session=\(id.openingRecord)")
@@ -149,6 +151,7 @@ extension UserState {
           + " keepDays=\(policy.retentionDays) auditDays=\(policy.auditDays)"
           + " movementsMax=\(policy.movementsMax)")
     case .note(let note): return note
+    case .issueLink(let issue): return issue.note
     case .decide(let decide):
       return note(
         decide.agrees ? "proposal.agree" : "proposal.refuse", "proposal=\(decide.proposal)")

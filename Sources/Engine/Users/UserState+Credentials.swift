@@ -50,6 +50,9 @@ extension UserState {
       hold(&user, for: 72, stamp)
     case .addPasskey(let secrets, let passkey):
       try checkPasskeyChange(of: index, actor, shared)
+      guard !passkey.isUserVerified || shared.isAt(Behaviour.verifiedPasskeys) else {
+        throw .levelRefused
+      }
       guard kept.count < PasskeyList.countMax else { throw .limitReached }
       try add(passkey, secrets, &user, stamp)
     case .removePasskey(let secrets, let number):

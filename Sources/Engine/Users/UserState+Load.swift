@@ -24,8 +24,8 @@ extension UserState {
       shared.accounts.own(account, by: index, isLocked: user.state.isLocked)
     }
     try shared.each(rows, RowKind.userSecrets) { _, key, value, hash throws(WireError) in
-      guard value.first == 1 else { throw .invalid("row version") }
       guard let (user, number) = try EngineRows.decodePasskeyKey(key) else {
+        guard value.first == 1 else { throw .invalid("row version") }
         table.secretsHashes[try rowOwner(of: key, RowKind.userSecrets)] = hash
         return
       }
@@ -48,6 +48,7 @@ extension UserState {
       table.add(session)
     }
     try identities.load(rows, userCount: table.count, &shared)
+    try links.load(rows, userCount: table.count, &shared)
     try loadAttempts(rows, &shared)
     try loadProposals(rows, &shared)
     if let value = try rows.row(EngineRows.policyKey) {

@@ -39,7 +39,7 @@ extension UserState {
       shared.rewrite(key, &events)
     }
     for new in reseal.logins {
-      guard let index = table.index(of: new.user), table[index].version == new.version,
+      guard let index = table.index(of: new.user), hasSameCredentials(index, as: new.version),
         table[index].state != .erased, table.find(new.name).map({ $0 == index }) ?? true
       else { continue }
       put(new.secrets, of: index, &shared)

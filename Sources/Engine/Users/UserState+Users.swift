@@ -49,6 +49,7 @@ extension UserState {
     if let account = shared.accounts.index(of: user.account), user.account != .operator {
       shared.accounts.own(account, by: index, isLocked: user.state.isLocked)
     }
+    recordInvitation(of: user, actor, &shared)
     events.append(.people(.personChanged(user)))
     return .person(user.id, user.account)
   }
@@ -158,6 +159,7 @@ extension UserState {
     if let cause = RecoveryCause(from: old, to: user) {
       secureAccount(of: index, after: cause, stamp, &funds, &shared, &events)
     }
+    revokeOrphanedLinks(issuedBy: index, stamp, &shared, &events)
     return .done
   }
 
@@ -203,6 +205,7 @@ extension UserState {
     erase(index, &funds, &shared, &events)
     endSessions(of: index, but: .edge, &shared, &events)
     funds.cancelWithdrawals(of: index, audit: nil, stamp, &shared, &events)
+    revokeOrphanedLinks(issuedBy: index, stamp, &shared, &events)
     return true
   }
 

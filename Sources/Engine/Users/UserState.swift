@@ -1,5 +1,5 @@
-// UserState: users, linked identities, passkeys, sessions, login attempts, proposals, the user policy, the public
-// notice and the current cluster secret.
+// UserState: users, linked identities, passkeys, issued links, sessions, login attempts, proposals, the user policy,
+// the public notice and the current cluster secret.
 //
 // Its methods receive everything else as parameters: `SharedState` for accounts and rows, and
 // `FundsState` where a lock, recovery or erasure affects withdrawals and payees.
@@ -13,6 +13,7 @@ struct UserState: ~Copyable {
   var table = UserTable()
   var identities = IdentityTable()
   var passkeys = PasskeyTable()
+  var links = LinkTable()
   var attempts = AttemptTable()
   var proposals = ProposalTable()
   var policy = UserPolicy.standard

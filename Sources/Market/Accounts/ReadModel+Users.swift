@@ -28,6 +28,13 @@ extension ReadModel {
     return try EngineRows.decodeAttempts(value: value)
   }
 
+  /// Returns whether the user's links for this `User.version` were revoked rather than used.
+  package func areLinksRevoked(of user: UserID, version: UInt32) throws -> Bool {
+    let key = EngineRows.issuedLinkKey(user)
+    guard let value = try rows.row(key) else { return false }
+    return try EngineRows.decodeIssuedLink(key: key, value: value).revoked.contains(version)
+  }
+
   /// Returns the commands that await approval, oldest first. Some may have expired.
   public func proposals() throws -> [Proposal] {
     try rows.collect(prefix: EngineRows.proposalPrefix, EngineRows.decodeProposal)

@@ -208,7 +208,7 @@ package struct CommandFields {
       add("text", notice.text)
     // These commands hold only secrets, or fields that their audit record already has.
     case .bookAttempt, .setCredentials, .openSession, .useSession, .endSessions, .setProfile, .note,
-      .decide, .bookMail, .noteMailed, .setSecret, .reseal, .identity:
+      .decide, .bookMail, .noteMailed, .setSecret, .reseal, .identity, .issueLink:
       break
     }
   }

@@ -17,6 +17,8 @@ public struct PasskeyList: Hashable, Sendable {
     public var usedAt: Int64
     /// The authenticator's signature counter. It stays 0 for passkeys that are synchronised between devices.
     public var signCount: UInt32
+    /// Whether the passkey has ever verified its user, from `Behaviour.verifiedPasskeys` on. It is never cleared.
+    public var verifiesUser = false
 
     public init(number: UInt32, addedAt: Int64, usedAt: Int64, signCount: UInt32) {
       self.number = number
@@ -47,6 +49,8 @@ public struct NewPasskey: Hashable, Sendable {
   public var signCount: UInt32
   /// The credential id, public key, relying party and name, encrypted with the user's key.
   public var sealed: [UInt8]
+  /// Whether the authenticator verified its user, with a PIN or a fingerprint. Needs `Behaviour.verifiedPasskeys`.
+  public var isUserVerified = false
 
   /// The maximum size of `sealed`, in bytes.
   public static let sealedMax = 2_048
@@ -65,6 +69,8 @@ public struct PasskeyProof: Hashable, Sendable {
   /// The value of `PasskeyList.uses` when the challenge was issued.
   public var uses: UInt64
   public var signCount: UInt32
+  /// Whether the authenticator verified its user, with a PIN or a fingerprint. Needs `Behaviour.verifiedPasskeys`.
+  public var isUserVerified = false
 
   public init(number: UInt32, uses: UInt64, signCount: UInt32) {
     self.number = number
@@ -75,9 +81,19 @@ public struct PasskeyProof: Hashable, Sendable {
 
 // MARK: Layouts
 
-extension PasskeyList: Record {
-  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(uses: c.field(v?.uses), entries: c.list(v?.entries, countMax: countMax))
+extension PasskeyList: RowRecord {
+  var rowID: Void { () }
+  var rowVersion: UInt8 { entries.contains(where: \.verifiesUser) ? 2 : 1 }
+  static var newestRowVersion: UInt8 { 2 }
+
+  static func rowLayout(_ v: Self?, id: Void, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var list = try Self(uses: c.field(v?.uses), entries: c.list(v?.entries, countMax: countMax))
+    guard c.version >= 2 else { return list }
+    for index in list.entries.indices {
+      list.entries[index].verifiesUser = try c.field(v?.entries[index].verifiesUser)
+    }
+    try c.check(list.rowVersion == 2, "verifying passkeys")
+    return list
   }
 }
 
@@ -89,18 +105,24 @@ extension PasskeyList.Entry: Record {
   }
 }
 
+// The next two layouts have no field for `isUserVerified`: version 2 means that it is set.
+
 extension NewPasskey: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(
+    var new = try Self(
       isFirstFactor: c.field(v?.isFirstFactor), signCount: c.field(v?.signCount),
       sealed: c.bytes(v?.sealed, limit: sealedMax))
+    new.isUserVerified = c.version >= 2
+    return new
   }
 }
 
 extension PasskeyProof: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(
+    var proof = try Self(
       number: c.field(v?.number), uses: c.field(v?.uses), signCount: c.field(v?.signCount))
+    proof.isUserVerified = c.version >= 2
+    return proof
   }
 }
 
@@ -122,9 +144,9 @@ extension EngineRows {
     return (user, number)
   }
 
-  package static func row(_ list: PasskeyList) -> [UInt8] { value(of: list) }
+  package static func row(_ list: PasskeyList) -> [UInt8] { list.rowValue }
 
   package static func decodePasskeyList(value: [UInt8]) throws(WireError) -> PasskeyList {
-    try read(value)
+    try .decode(rowValue: value, id: ())
   }
 }

@@ -64,7 +64,7 @@ extension CurrentValues where Self: ~Copyable {
     case .setPerson(let set): restoring(set).map { .setPerson($0) }
     case .bookAttempt, .addPerson, .addService, .setCredentials, .openSession, .useSession,
       .endSessions, .setProfile, .erasePerson, .note, .decide, .bookMail, .noteMailed, .setNotice,
-      .setSecret, .reseal, .identity:
+      .setSecret, .reseal, .identity, .issueLink:
       nil
     }
   }

@@ -79,8 +79,8 @@ public struct User: Hashable, Sendable {
   /// the removal.
   public var factorEnds: Int64 = 0
   public var createdAt: Int64
-  /// Incremented on each change of name, password or second factor, which invalidates earlier links
-  /// and proofs.
+  /// Incremented on each change of name, password or second factor, and when an operator's link is issued or revoked.
+  /// This invalidates earlier links and proofs.
   public var version: UInt32 = 1
   /// The roles of an operator or service. Empty for customers.
   public var roles: Roles

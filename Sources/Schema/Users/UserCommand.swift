@@ -41,6 +41,8 @@ public enum UserCommand: Hashable, Sendable {
   case setSecret(SecretName)
   case reseal(Reseal)
   case identity(IdentityCommand)
+  /// Needs `Behaviour.revokedLinks`.
+  case issueLink(IssueLink)
 }
 
 extension UserCommand {
@@ -52,6 +54,7 @@ extension UserCommand {
     case .addService: Behaviour.strictApprovals
     case .identity(.logIn(let open, _)): max(Behaviour.openID, open.proof.behaviour)
     case .identity: Behaviour.openID
+    case .issueLink: Behaviour.revokedLinks
     case .bookAttempt, .addPerson, .useSession, .endSessions, .setPerson, .setProfile, .erasePerson,
       .setPolicy, .note, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
       Behaviour.users
@@ -82,6 +85,7 @@ extension UserCommand: BinaryCodable {
     /// `setCredentials` in layout version 2.
     case setConfirmedCredentials = 21
     case identity = 22
+    case issueLink = 23
   }
 
   func encode(into w: inout ByteWriter) {
@@ -110,6 +114,7 @@ extension UserCommand: BinaryCodable {
     case .reseal(let body): w.tagged(Tag.reseal, body)
     case .addService(let body): w.tagged(Tag.addService, body)
     case .identity(let command): w.tagged(Tag.identity, command)
+    case .issueLink(let body): w.tagged(Tag.issueLink, body)
     }
   }
 
@@ -135,6 +140,7 @@ extension UserCommand: BinaryCodable {
     case .addService: try .addService(r.read())
     case .setConfirmedCredentials: try .setCredentials(.decode(&r, version: 2))
     case .identity: try .identity(r.read())
+    case .issueLink: try .issueLink(r.read())
     }
   }
 }

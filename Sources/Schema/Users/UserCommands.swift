@@ -33,7 +33,8 @@ public struct Proof: Hashable, Sendable {
 
   /// The lowest behaviour version at which the proof may enter the log.
   var behaviour: UInt32 {
-    if case .passkey = factor { Behaviour.passkeys } else { Behaviour.users }
+    guard case .passkey(let signed) = factor else { return Behaviour.users }
+    return signed.isUserVerified ? Behaviour.verifiedPasskeys : Behaviour.passkeys
   }
 }
 
@@ -49,6 +50,8 @@ extension Proof.Factor: BinaryCodable {
     case step = 1
     case recovery = 2
     case passkey = 3
+    /// `passkey` in layout version 2.
+    case verifiedPasskey = 4
   }
 
   func encode(into w: inout ByteWriter) {
@@ -56,7 +59,8 @@ extension Proof.Factor: BinaryCodable {
     case .password: w.tagged(Tag.password)
     case .step(let step): w.tagged(Tag.step, step)
     case .recovery(let index): w.tagged(Tag.recovery, index)
-    case .passkey(let proof): w.tagged(Tag.passkey, proof)
+    case .passkey(let proof):
+      w.tagged(proof.isUserVerified ? Tag.verifiedPasskey : .passkey, proof)
     }
   }
 
@@ -66,6 +70,7 @@ extension Proof.Factor: BinaryCodable {
     case .step: try .step(r.read())
     case .recovery: try .recovery(r.read())
     case .passkey: try .passkey(r.read())
+    case .verifiedPasskey: try .passkey(.decode(&r, version: 2))
     }
   }
 }
@@ -281,6 +286,7 @@ public struct SetCredentials: Hashable, Sendable {
   /// The lowest behaviour version at which the command may enter the log.
   var behaviour: UInt32 {
     switch change {
+    case .addPasskey(_, let new) where new.isUserVerified: Behaviour.verifiedPasskeys
     case .addPasskey, .removePasskey: Behaviour.passkeys
     case .password, .factor, .codes, .name:
       confirmedStep == 0 ? Behaviour.users : Behaviour.accountRecovery
@@ -311,6 +317,8 @@ extension SetCredentials.Change: BinaryCodable {
     case name = 4
     case addPasskey = 5
     case removePasskey = 6
+    /// `addPasskey` with the passkey in layout version 2.
+    case addVerifiedPasskey = 7
   }
 
   func encode(into w: inout ByteWriter) {
@@ -322,7 +330,8 @@ extension SetCredentials.Change: BinaryCodable {
       w.tagged(Tag.name, name)
       w.blob16(profile)
       w.blob16(before)
-    case .addPasskey(let secrets, let new): w.tagged(Tag.addPasskey, secrets, new)
+    case .addPasskey(let secrets, let new):
+      w.tagged(new.isUserVerified ? Tag.addVerifiedPasskey : .addPasskey, secrets, new)
     case .removePasskey(let secrets, let number): w.tagged(Tag.removePasskey, secrets, number)
     }
   }
@@ -337,6 +346,7 @@ extension SetCredentials.Change: BinaryCodable {
         r.read(), profile: r.blob16(limit: UserSecrets.profileMax),
         before: r.blob16(limit: AuditNote.sealedMax))
     case .addPasskey: try .addPasskey(r.read(), r.read())
+    case .addVerifiedPasskey: try .addPasskey(r.read(), .decode(&r, version: 2))
     case .removePasskey: try .removePasskey(r.read(), number: r.read())
     }
   }

@@ -160,8 +160,17 @@ public enum Behaviour {
   /// deposit review is recorded under its customer.
   @inlinable public static var readableAudit: UInt32 { 14 }
 
+  /// An operator's link is revoked by the next one, and when the operator could no longer issue it.
+  @inlinable public static var revokedLinks: UInt32 { 15 }
+
+  /// A passkey records that it has verified its user.
+  @inlinable public static var verifiedPasskeys: UInt32 { 15 }
+
+  /// A withdrawal is paid either by the connector that claimed it or by hand, never by both.
+  @inlinable public static var exclusiveClaims: UInt32 { 15 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 14 }
+  @inlinable public static var newest: UInt32 { 15 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {

@@ -130,6 +130,12 @@ extension Withdrawal {
     let id = TransactionID.normalised(id)
     return (replaced + [transaction]).contains { TransactionID.normalised($0) == id }
   }
+
+  /// Whether the withdrawal is reserved for payment by an operator, because it has no network.
+  ///
+  /// A connector still completes a claim that it made under an earlier release. The admin token records no connector,
+  /// so a withdrawal that it has marked as sent counts as paid by hand.
+  package var isPaidByHand: Bool { network.isEmpty && state != .sending && connector == .nobody }
 }
 
 extension Withdrawal: RowRecord {

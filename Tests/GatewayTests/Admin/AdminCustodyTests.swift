@@ -88,11 +88,24 @@ import Wire
 
   @Test func `a connector completes a withdrawal without a network that it claimed earlier`() throws
   {
-    approve("w1", network: "")
+    let admin = try AdminFixture(version: Behaviour.exclusiveClaims - 1)
+    let terms = #""account":"alice","asset":"BTC","amount":"1","address":"there""#
+    #expect(admin.post("withdrawals/request", #"{\#(terms),"id":"w1"}"#).status == 200)
+    #expect(admin.post("withdrawals/approve", #"{"id":"w1"}"#).status == 200)
     // Earlier releases let this command reach the log.
     try admin.venue.administer(.money(.claim(id: "w1")))
-    #expect(field(post("withdrawals/claim", "'id':'w1'"), "repeated") == "true")
-    #expect(post("withdrawals/sent", "'id':'w1','txId':'aa'").status == 200)
+    try admin.venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
+    #expect(field(admin.post("withdrawals/claim", #"{"id":"w1"}"#), "repeated") == "true")
+    #expect(admin.post("withdrawals/sent", #"{"id":"w1","txId":"aa"}"#).status == 200)
+  }
+
+  @Test func `an operator must name the transaction of a claimed withdrawal`() {
+    approve("w1")
+    #expect(step("claim").status == 200)
+    let marked = post("withdrawals/sent", "'id':'w1'")
+    #expect(marked.status == 409 && marked.text.contains("do not pay it by hand"))
+    #expect(post("withdrawals/sent", "'id':'w1','note':'bb'").status == 200)
+    #expect(step("sent", "'txId':'aa'").status == 409)
   }
 
   @Test func `any version of a bumped payment can be confirmed, and every report can be repeated`()
