@@ -32,6 +32,24 @@ import Testing
       message { try pair(first: .lost).client.send(unrepeatable) }.contains("outcome is unknown"))
   }
 
+  @Test func `the attempts of one change share an idempotency key, and two changes do not`() throws
+  {
+    let cluster = pair(first: .lost)
+    for _ in 0..<2 { _ = try cluster.client.send(repeatable) }
+    let keys = cluster.requests.compactMap { $0.headers.first { $0.0 == "Idempotency-Key" }?.1 }
+    try #require(keys.count == 4)
+    #expect(keys[0] == keys[1] && keys[1] != keys[2] && keys[2] == keys[3])
+  }
+
+  @Test func `an unknown outcome stays unknown if the next node does not execute the change`() {
+    for first in [Outcome.lost, .status(504)] {
+      let cluster = FakeCluster(nodes: 2) { node, path in
+        path == "status" ? .status(200) : node == 1 ? first : .status(503)
+      }
+      #expect(message { try cluster.client.send(repeatable) }.contains("outcome is unknown"))
+    }
+  }
+
   @Test func `a change that was not executed goes to the next node`() throws {
     for outcome in [Outcome.down, Outcome.status(503)] {
       let cluster = pair(first: outcome)

@@ -2,6 +2,7 @@
 //
 // Invariants:
 //   * a call that may have been executed is retried only if it is idempotent
+//   * all retries of a change carry the same idempotency key, so they get the first attempt's response
 //   * no change is sent if the URLs belong to different exchanges
 //   * admin traffic never uses a proxy, regardless of the environment
 // Not here: the transport (HTTPClientRequest), interpreting responses (Commands).
@@ -31,6 +32,8 @@ struct AdminClient {
     var body: [UInt8] = []
     /// Whether the call may be retried on another node after an unknown outcome.
     var isIdempotent = true
+    /// The `Idempotency-Key`, which `rawResponse` sets for each change.
+    fileprivate(set) var key: String?
 
     static func get(_ path: String) -> Call { Call(method: "GET", path: "/admin/v1/" + path) }
 
@@ -74,7 +77,8 @@ struct AdminClient {
   /// Returns the raw response and the node that sent it. Prompts for an authenticator code if one
   /// is required.
   func rawResponse(_ call: Call) throws(CtlFailure) -> (HTTPClientResponse, NodeURL) {
-    var client = self
+    var (client, call) = (self, call)
+    if call.method == "POST" { call.key = Random.alphanumeric(22) }
     while true {
       do throws(CtlFailure) {
         return try client.sendOnce(call)
@@ -93,6 +97,7 @@ struct AdminClient {
   private func sendOnce(_ call: Call) throws(CtlFailure) -> (HTTPClientResponse, NodeURL) {
     var unreachable: [String] = []
     var rejected: CtlFailure?
+    var mayHaveRun = false
     for url in call.method == "GET" ? urls : try urlsForChange() {
       switch attempt(call, at: url) {
       case .success(let response) where (200..<300).contains(response.status):
@@ -103,18 +108,28 @@ struct AdminClient {
         let isElsewhere = response.status == 503 || rejection.errorCode == "cut"
         guard isElsewhere || (response.status == 504 && call.isIdempotent) else { throw rejection }
         rejected = rejection
+        mayHaveRun = mayHaveRun || response.status == 504
       case .failure(let error):
         guard !error.wasSent || call.isIdempotent else {
-          throw CtlFailure("\(error): the outcome is unknown; check the result before retrying")
+          throw CtlFailure("\(error): \(Self.unknownOutcome)")
         }
         unreachable.append(error.description)
+        mayHaveRun = mayHaveRun || error.wasSent
       }
     }
-    if let rejected { throw rejected }
+    let last =
+      rejected
+      ?? CtlFailure(
+        "no node could be reached (\(unreachable.joined(separator: "; ")))",
+        code: ExitStatus.unreachable)
+    // The last node's error says nothing about an earlier attempt.
+    guard mayHaveRun, call.method == "POST" else { throw last }
     throw CtlFailure(
-      "no node could be reached (\(unreachable.joined(separator: "; ")))",
-      code: ExitStatus.unreachable)
+      "\(Self.unknownOutcome) (last error: \(last))", code: last.code, errorCode: last.errorCode,
+      isTransient: last.isTransient)
   }
+
+  private static let unknownOutcome = "the outcome is unknown; check the result before retrying"
 
   /// Returns the JSON response of one node, or the error.
   func query(
@@ -156,6 +171,7 @@ struct AdminClient {
     if !token.isEmpty { request.headers.append(("Authorization", "Bearer \(token)")) }
     if call.method == "POST" {
       if let code { request.headers.append(("X-Castle-Code", Self.plain(code))) }
+      if let key = call.key { request.headers.append(("Idempotency-Key", key)) }
       request.headers.append(("Content-Type", "application/json"))
       request.body = call.body
     }
