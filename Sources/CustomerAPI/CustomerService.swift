@@ -108,8 +108,9 @@ struct CustomerCall: Sendable {
   var language: String { api.translations.language(for: headers) }
 
   /// Returns this request as one that a passkey may authorise. A login has the session `.edge`.
-  func passkeyRequest(in session: KeyID) -> PasskeyRequest {
-    PasskeyRequest(request, session: session, party: api.relyingParty)
+  func passkeyRequest(in session: KeyID, needsVerification: Bool = false) -> PasskeyRequest {
+    PasskeyRequest(
+      request, session: session, party: api.relyingParty, needsVerification: needsVerification)
   }
 
   /// Enforces the route's access rule and runs its handler.

@@ -93,7 +93,8 @@ struct ClusterOptions: ParsableArguments {
         response[name]?.text.map { "\(name)  \($0)" }
       }
       let advice = secrets.isEmpty ? [] : ["Save these now. They work once it is approved:"]
-      return printing.show(response) { ([waiting] + advice + secrets).joined(separator: "\n") }
+      let lines = [waiting] + advice + secrets + UserCommandGroup.created(response)
+      return printing.show(response) { lines.joined(separator: "\n") }
     }
     guard let table else { return printing.show(response) }
     printing.show(response) { table(response) }

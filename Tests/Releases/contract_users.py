@@ -269,6 +269,10 @@ def administration(r):
     r.admin("POST", "people/{name}/roles", {"roles": ["support", "auditor"]}, name="cleo")
     for action in ("end-factors", "keep-factors"):
         r.admin("POST", "people/{name}/" + action, name="cleo")
+    dan, dan_codes = r.operator("dan", "admin")
+    r.admin("POST", "accounts", {"name": "dans-desk"}, dan, dan_codes.pop())
+    r.admin("POST", "services", {"name": "dans-wallet", "role": "custody"}, dan, dan_codes.pop())
+    r.admin("POST", "people/{name}/close", name="dan")
     r.admin("POST", "policy", {"others": 1})
     for action in ("approve", "refuse"):
         number = r.admin("POST", "policy", {"keepDays": len(action)}, ann, ann_codes.pop())["proposal"]

@@ -1,12 +1,13 @@
 // AdminContext+Commands: submits admin commands under the caller's identity.
 //
-// Invariant: if the operator sent an authenticator code or a passkey's response, the command carries its proof,
-// which `apply` consumes.
+// Invariants: if the operator sent an authenticator code or a passkey's response, the command carries its proof,
+// which `apply` consumes. Identical requests with the same `Idempotency-Key` execute an identical command once.
 // Not here: building commands (the handlers), authorising them (Engine).
 
 import Gateway
 import Schema
 import Support
+import Wire
 
 /// The authenticated sender of an admin request.
 enum AdminCaller: Sendable {
@@ -32,15 +33,11 @@ extension AdminContext {
     _ command: Command, fields: @escaping @Sendable (Reply, inout JSONWriter) -> Void,
     proposed: @escaping ProposalFields = { _, _ in }
   ) -> Action {
-    proving(command) { command in
-      guard let request = self.request(command) else { return Self.tooLong }
-      guard case .user = caller else {
-        return .write(request) { self.response($0, fields, proposed) }
-      }
-      return .submit(request) {
-        challenge(after: $0) ?? .respond(self.response($0, fields, proposed))
-      }
+    guard case .user = caller else {
+      guard let request = request(command, id: retryID(of: command)) else { return Self.tooLong }
+      return .write(request) { response($0, fields, proposed) }
     }
+    return send(command) { .respond(response($0, fields, proposed)) }
   }
 
   /// Submits a command and passes its reply and log index to `then`. A rejection becomes an error
@@ -50,26 +47,25 @@ extension AdminContext {
     then: @escaping @Sendable (Reply, UInt64) -> Action,
     proposed: @escaping ProposalFields = { _, _ in }
   ) -> Action {
-    proving(command) { command in
-      guard let request = self.request(command) else { return Self.tooLong }
-      return .submit(request) { outcome in
-        if case .reply(let reply, let index, _) = outcome {
-          switch reply {
-          case .rejected(let rejection):
-            if let action = rejected(rejection) { return action }
-          // The command awaits approval, so the follow-up must not run.
-          case .proposed: break
-          default: return then(reply, index)
-          }
+    send(command) { outcome in
+      if case .reply(let reply, let index, _) = outcome {
+        switch reply {
+        case .rejected(let rejection):
+          if let action = rejected(rejection) { return action }
+        // The command awaits approval, so the follow-up must not run.
+        case .proposed: break
+        default: return then(reply, index)
         }
-        return challenge(after: outcome) ?? .respond(self.response(outcome, { _, _ in }, proposed))
       }
+      return .respond(response(outcome, { _, _ in }, proposed))
     }
   }
 
-  /// This request as one that the caller's passkey may authorise.
-  var passkeyRequest: PasskeyRequest {
-    PasskeyRequest(request, session: caller.key, party: authenticator?.relyingParty)
+  /// Returns this request as one that the caller's passkey may authorise.
+  func passkeyRequest(needsVerification: Bool = false) -> PasskeyRequest {
+    PasskeyRequest(
+      request, session: caller.key, party: authenticator?.relyingParty,
+      needsVerification: needsVerification)
   }
 
   /// Returns the code in `X-Castle-Code`, or `nil` if there is none.
@@ -81,41 +77,70 @@ extension AdminContext {
     return code
   }
 
-  /// Wraps the command in a second-factor proof if the request carries a code or a passkey's response.
-  private func proving(
-    _ command: Command, _ submit: @escaping @Sendable (Command) -> Action
-  ) -> Action {
-    guard case .user(let login) = caller, let authenticator, !command.skipsProof else {
-      return submit(command)
+  /// Submits a command, with a second-factor proof if the request carries a code or a passkey's response, and continues
+  /// with its outcome.
+  func send(_ command: Command, then: @escaping @Sendable (WriteOutcome) -> Action) -> Action {
+    let id = retryID(of: command)
+    @Sendable func submit(_ proof: Proof?, then: @escaping @Sendable (WriteOutcome) -> Action)
+      -> Action
+    {
+      let proven = proof.map { Command.proven(ProvenCommand(proof: $0, command: command)) }
+      return request(proven ?? command, id: id).map { .submit($0, then: then) } ?? Self.tooLong
     }
-    do throws(AdminFailure) {
-      let code = try code()
-      guard code != nil || passkeyRequest.isSigned else { return submit(command) }
-      return authenticator.prove(code, or: passkeyRequest, login, at: time) { proof in
-        submit(.proven(ProvenCommand(proof: proof, command: command)))
-      }
-    } catch {
+    guard case .user(let login) = caller, let authenticator, !command.skipsProof else {
+      return submit(nil, then: then)
+    }
+    let passkey = passkeyRequest(needsVerification: command.needsVerification)
+    let code: LoginCode?
+    do throws(AdminFailure) { code = try self.code() } catch {
       return .respond(AdminResponse.error(error))
     }
+    guard code != nil || passkey.isSigned else {
+      return submit(nil) { outcome in
+        guard case .reply(.rejected(.proofMissing), _, _) = outcome else { return then(outcome) }
+        return challenge(passkey, login, authenticator.vault, otherwise: then(outcome))
+      }
+    }
+    return authenticator.prove(
+      code, or: passkey, login, at: time,
+      failed: { failure in
+        guard id != nil else { return failure }
+        // An earlier copy of this request may have consumed the second factor. No user has version 0, so this copy
+        // either gets the first one's reply or is rejected.
+        return submit(Proof(version: 0, factor: .password)) { outcome in
+          if case .reply(.rejected, _, _) = outcome { failure } else { then(outcome) }
+        }
+      }, then: { submit($0, then: then) })
   }
 
-  /// Offers the operator's passkeys if the command was rejected because it lacks a second factor.
-  private func challenge(after outcome: WriteOutcome) -> Action? {
-    guard case .reply(.rejected(.proofMissing), _, _) = outcome, case .user(let login) = caller,
-      let vault = authenticator?.vault
-    else { return nil }
-    return .withState { model in
+  /// Offers the operator's passkeys, if there are any, for a command that lacks a second factor.
+  private func challenge(
+    _ passkey: PasskeyRequest, _ login: OperatorLogin, _ vault: Vault, otherwise: Action
+  ) -> Action {
+    .withState { model in
       let user = model.catalog.directory.user(login.user.id) ?? login.user
-      let error = try PasskeyCheck(passkeyRequest, of: user, model, vault, at: time).missingFactor
-      return .respond(error == .code ? response(outcome, { _, _ in }, { _, _ in }) : error.response)
+      let error = try PasskeyCheck(passkey, of: user, model, vault, at: time).missingFactor
+      return error == .code ? otherwise : .respond(error.response)
     }
   }
 
-  /// Builds the request with a random id. Commands that must not run twice are themselves
-  /// idempotent.
-  func request(_ command: Command, as key: KeyID? = nil) -> Request? {
+  /// Returns the request id that retries of this request share, or `nil` without an `Idempotency-Key`.
+  ///
+  /// The id covers the second factor, because a rejection for a missing one is stored too. It covers the command,
+  /// because a request may submit several, and a reply must not be shown with a secret that was generated later.
+  private func retryID(of command: Command) -> [UInt8]? {
+    guard let headers = request.browser, let key = headers.idempotencyKey else { return nil }
+    var w = ByteWriter(capacity: 256)
+    w.u64(caller.key.value)
+    for part in [key, headers.code ?? "", headers.passkey ?? ""] { w.raw(SHA256.of(part.utf8)) }
+    CommandCodec.encode(inner: command, into: &w)
+    return SHA256.of(w.bytes)
+  }
+
+  /// Builds the request, by default with a random id.
+  func request(_ command: Command, as key: KeyID? = nil, id: [UInt8]? = nil) -> Request? {
     let header = CommandHeader(
-      requestID: RequestID(bytes: Random.bytes(32)), key: key ?? caller.key, timestamp: 0,
+      requestID: RequestID(bytes: id ?? Random.bytes(32)), key: key ?? caller.key, timestamp: 0,
       deadline: time + AdminAPI.timeout)
     let request = Request(header: header, command: command)
     // The handlers already limit field lengths. Check again, because an undecodable command in the
@@ -127,7 +152,8 @@ extension AdminContext {
     .respond(AdminResponse.error(AdminFailure(400, "a field of the command is too long")))
   }
 
-  private func response(
+  /// Returns the response for an outcome, as `AdminResponse.of` does, with errors that suit this caller and route.
+  func response(
     _ outcome: WriteOutcome, _ fields: (Reply, inout JSONWriter) -> Void,
     _ proposed: ProposalFields
   ) -> Response {
@@ -165,8 +191,18 @@ extension Command {
   fileprivate var skipsProof: Bool {
     switch self {
     case .cancelAllOrders, .setBehaviour, .people(.note), .people(.setSecret), .people(.reseal),
-      .people(.identity(.reseal)):
+      .people(.identity(.reseal)), .people(.issueLink):
       true
+    default: false
+    }
+  }
+
+  /// Whether the command makes or approves a withdrawal, or approves a proposal (`PasskeyRequest.needsVerification`).
+  fileprivate var needsVerification: Bool {
+    switch self {
+    case .withdraw, .requestWithdrawal: true
+    case .moveWithdrawal(let move): move.state == .approved
+    case .people(.decide(let decide)): decide.agrees
     default: false
     }
   }

@@ -58,7 +58,7 @@ struct PasskeyHandlers: AdminHandlers {
     }
     let authenticator = try context.requireAuthenticator()
     let enrolment = PasskeyEnrolment(
-      login.session, context.passkeyRequest, device: Device(of: context.request),
+      login.session, context.passkeyRequest(), device: Device(of: context.request),
       authenticator.vault, UserSteps(time: context.time))
     return (login, authenticator, enrolment)
   }
@@ -71,7 +71,7 @@ struct PasskeyHandlers: AdminHandlers {
     let (password, code) = try context.readBody { fields throws(AdminFailure) in
       (try fields.text("password"), try context.code())
     }
-    let (request, time) = (context.passkeyRequest, context.time)
+    let (request, time) = (context.passkeyRequest(), context.time)
     return { then in
       guard code != nil || request.isSigned else {
         return authenticator.flow.requireFactor(of: login.user.id, request, UserSteps(time: time))

@@ -58,7 +58,7 @@ struct UserChangeHandlers: AdminHandlers {
     }
     return context.submit(.people(.addPerson(add))) { reply, _ in
       guard case .person(let id, _) = reply else { return .respond(AdminResponse.unreadable) }
-      return link(.invitation, for: id, authenticator, byMail: byMail)
+      return link(.invitation, for: id, version: 1, authenticator, byMail: byMail)
     }
   }
 
@@ -74,15 +74,18 @@ struct UserChangeHandlers: AdminHandlers {
     }
   }
 
-  /// Creates a link from the user's current state, and returns or emails it.
+  /// Creates a link, and returns or emails it. `version` is the `User.version` that the command left; a later one
+  /// would revive a link that has been revoked since.
   private func link(
-    _ purpose: Link.Purpose, for id: UserID, _ authenticator: OperatorAuthenticator, byMail: Bool
+    _ purpose: Link.Purpose, for id: UserID, version: UInt32,
+    _ authenticator: OperatorAuthenticator, byMail: Bool
   ) -> Action {
     .readState(
       then: { model in
-        guard let user = model.catalog.directory.user(id),
+        guard var user = model.catalog.directory.user(id),
           let profile = try? UserHandlers.profile(of: user, model, authenticator)
         else { return .respond(AdminResponse.unreadable) }
+        user.version = version
         let name = profile.login
         let link = Link(purpose, for: user, at: context.time)
         let token = link.token(authenticator.vault)
@@ -133,8 +136,26 @@ struct UserChangeHandlers: AdminHandlers {
     try change(name, .state(.active))
   }
 
+  /// `{note?}`: closes a user. For an operator, the response adds `created`, also if the change awaits approval.
   func close(_ name: String) throws(AdminRequestError) -> Action {
-    try change(name, .state(.closed))
+    let (note, user) = (try note(), try context.user(name))
+    guard user.isOperator else { return try set(name, .state(.closed), note) }
+    let close = SetUser(user: user.id, change: .state(.closed), note: note)
+    return context.send(.people(.setPerson(close))) { outcome in
+      @Sendable func response(_ created: CreatedCredentials?) -> Response {
+        context.response(
+          outcome,
+          { _, w in
+            w.field("person", user.id.value)
+            w.field(created: created)
+          }, { _, w in w.field(created: created) })
+      }
+      return switch outcome {
+      case .reply(.done, _, _), .reply(.proposed, _, _):
+        CreatedCredentials.find(of: user.id, context.authenticator, respond: response)
+      default: .respond(response(nil))
+      }
+    }
   }
 
   func endFactors(_ name: String) throws(AdminRequestError) -> Action {
@@ -153,11 +174,13 @@ struct UserChangeHandlers: AdminHandlers {
   private func change(_ name: String, _ change: SetUser.Change) throws(AdminRequestError)
     -> Action
   {
-    try set(
-      name, change,
-      try context.readBody { fields throws(AdminFailure) in
-        try fields.note(at: context.catalog.behaviour)
-      })
+    try set(name, change, try note())
+  }
+
+  private func note() throws(AdminRequestError) -> String {
+    try context.readBody { fields throws(AdminFailure) in
+      try fields.note(at: context.catalog.behaviour)
+    }
   }
 
   /// Sets a user's roles from `{roles, note?}`.
@@ -224,20 +247,17 @@ struct UserChangeHandlers: AdminHandlers {
 
   // MARK: Links
 
-  /// `{mail?}`: issues a new invitation to an invited user, and a password link to anybody else.
+  /// `{mail?}`: issues a new invitation to an invited user, and a password link to anybody else. It revokes the user's
+  /// earlier links.
   func sendLink(_ name: String) throws(AdminRequestError) -> Action {
     let byMail = try context.readBody { fields throws(AdminFailure) in
       try fields.optionalFlag("mail") ?? false
     }
+    try context.requireFreshCatalog()
     let user = try context.user(name)
     let authenticator = try context.requireAuthenticator()
-    // These links need a stronger privilege. Only the second factor stops the sender of an
-    // operator's link from taking over the login, and an invitation to an existing account grants
-    // its funds.
     let account = context.catalog.directory.account(user.account)
-    let hasExistingAccount =
-      user.state == .invited && account.map { $0.createdAt < user.createdAt } ?? false
-    if user.isOperator || hasExistingAccount { try context.require(anyOf: [.sendAdminLink]) }
+    try context.require(anyOf: [.forLink(to: user, owning: account)])
     guard [.invited, .active, .pending].contains(user.state) else {
       throw .failure(AdminFailure(409, "cannot create a link: the user is \(user.state.text)"))
     }
@@ -253,11 +273,17 @@ struct UserChangeHandlers: AdminHandlers {
     let purpose: Link.Purpose =
       user.state == .invited ? .invitation : isGuarded ? .password : .laterPassword
     let from = purpose.wait > 0 ? " from=\(context.time + purpose.wait)" : ""
-    let note = AuditNote(
-      subject: user.id, action: "person.link", details: "for=\(purpose.word)\(from)")
-    let issue = context.submit(.people(.note(note))) { _, _ in
-      link(purpose, for: user.id, authenticator, byMail: byMail)
-    }
+    let command = IssueLink(
+      user: user.id, version: user.version, details: "for=\(purpose.word)\(from)")
+    let revokes = context.catalog.behaviour >= Behaviour.revokedLinks
+    let changed = AdminFailure(409, "the user's links or credentials have just changed; try again")
+    let issue = context.submit(
+      .people(revokes ? .issueLink(command) : .note(command.note)),
+      rejected: { $0 == .proofOutdated ? .respond(AdminResponse.error(changed)) : nil },
+      then: { _, _ in
+        let version = revokes ? user.version + 1 : user.version
+        return link(purpose, for: user.id, version: version, authenticator, byMail: byMail)
+      })
     guard !byMail, !needsCode, purpose.wait == 0 else { return issue }
     return restrictToRequester(issue, of: user)
   }

@@ -92,10 +92,11 @@ extension CustomerCall {
     guard let link = Link(token, vault, at: time) else { throw .link }
     if link.purpose == .signUp { return try openAccount(link, password) }
     guard [.invitation, .password, .laterPassword].contains(link.purpose) else { throw .link }
-    guard link.start <= time else { throw .input(.earlyLink(link.start)) }
+    guard link.start <= time else { return link.reject(.input(.earlyLink(link.start)), steps) }
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     let choose: @Sendable () -> Action = { [self] in
       steps.readState { model in
+        try link.checkNotRevoked(model)
         guard let user = model.catalog.directory.user(link.user), link.isValid(for: user),
           !user.isOperator, let secrets = try model.secrets(of: user.id),
           let seal = PersonalDataCipher(secrets, vault),
@@ -115,7 +116,8 @@ extension CustomerCall {
             user: user.id, version: user.version,
             change: .password(secrets.with(verifier, of: user, at: time)), vault)
           let command = proven(.people(.setCredentials(change)), proof, secrets)
-          return steps.submit(command, as: .edge) { _, _ in
+          let refused: @Sendable (Rejection) -> Action? = { link.reject(.init($0), steps) }
+          return steps.submit(command, as: .edge, refused: refused) { _, _ in
             guard proof.factor == .password else { return .respond(Self.done) }
             return enter(user.id, entry(name, "", nil), link.subject)
           }

@@ -236,6 +236,7 @@ extension CustomerCall {
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     return steps.book(BookAttempt(subject: link.subject)) { [steps, vault] in
       steps.readState { model in
+        try link.checkNotRevoked(model)
         guard let user = model.catalog.directory.user(link.user), link.isValid(for: user),
           let verifier = PasswordVerifier(stored: try model.secrets(of: user.id)?.verifier ?? [])
         else { throw UserError.link }
@@ -252,6 +253,7 @@ extension CustomerCall {
     then: @escaping @Sendable (Command) -> Action
   ) -> Action {
     steps.readState { [vault, device] model in
+      if try model.areLinksRevoked(of: id, version: version) { throw UserError.linkRevoked }
       guard let user = model.catalog.directory.user(id), user.version == version,
         let seal = PersonalDataCipher(try model.secrets(of: id), vault),
         let sealed = try model.profile(of: id)

@@ -31,9 +31,12 @@ extension CustomerCall {
   ///
   /// For a customer without a password, a recent login through the provider replaces it.
   ///
-  /// - Parameter needsPassword: require the password even if the user has a second factor.
+  /// - Parameters:
+  ///   - needsPassword: require the password even if the user has a second factor.
+  ///   - needsVerification: see `PasskeyRequest.needsVerification`.
   func prove(
     _ sent: ProofFields, _ caller: AuthenticatedUser, needsPassword: Bool = false,
+    needsVerification: Bool = false,
     then: @escaping @Sendable (Proof, User, UserSecrets) throws(UserError) -> Action
   ) throws(UserError) -> Action {
     // A missing field does not count as an attempt.
@@ -43,7 +46,7 @@ extension CustomerCall {
     {
       throw .openID(.staleLogin)
     }
-    let request = passkeyRequest(in: caller.session.id)
+    let request = passkeyRequest(in: caller.session.id, needsVerification: needsVerification)
     if needsCode, sent.code == nil, !request.isSigned {
       return api.flow.requireFactor(of: caller.user.id, request, steps)
     }

@@ -55,7 +55,9 @@ extension CustomerCall {
     guard caller.user.hasFactor || !catalog.directory.policy.requiresFactor else {
       throw .factor
     }
-    return try prove(sent, caller) { [self] proof, user, own throws(UserError) in
+    // The key would withdraw without any second factor.
+    return try prove(sent, caller, needsVerification: permissions.contains(.withdraw)) {
+      [self] proof, user, own throws(UserError) in
       let key = Random.alphanumeric(Self.keyLength)
       let secret = terms.kind == .hmac ? Random.alphanumeric(Self.keyLength) : nil
       let create = CreateKey(

@@ -163,7 +163,8 @@ extension CustomerCall {
       if let refusal = try WithdrawalPrecheck(pay, to: payee, model, at: time).refusal() {
         throw UserError.funds(refusal)
       }
-      return try prove(sent, caller) { [self] proof, _, secrets throws(UserError) in
+      return try prove(sent, caller, needsVerification: true) {
+        [self] proof, _, secrets throws(UserError) in
         submit(proven(.money(.payOut(pay)), proof, secrets), pay, asset, caller)
       }
     }

@@ -1,9 +1,10 @@
 // Link: stateless tokens for invitations and other links. A token holds the purpose, user,
 // credentials version, expiry, an optional login name and a MAC.
 //
-// Changing the credentials invalidates earlier links.
+// Changing the credentials invalidates earlier links, as does issuing or revoking an operator's link (`IssuedLink`).
 // Not here: delivering links (Admin, Mail).
 
+import Market
 import Schema
 import Support
 import Wire
@@ -26,7 +27,7 @@ public struct Link: Hashable, Sendable {
     /// has no second factor. The user is notified immediately.
     case laterPassword = 6
 
-    /// The link's lifetime in microseconds.
+    /// The link's lifetime in microseconds. That of an operator's link must be below `IssuedLink.lifeMax`.
     public var life: Int64 {
       switch self {
       case .invitation: 72 * 3_600_000_000
@@ -124,5 +125,18 @@ public struct Link: Hashable, Sendable {
   /// Returns whether the link is still valid for the user.
   public func isValid(for user: User) -> Bool {
     user.id == self.user && user.version == version
+  }
+
+  /// Throws `UserError.linkRevoked` if the link is invalid because it was revoked. Call it before `isValid(for:)`.
+  package func checkNotRevoked(_ model: ReadModel) throws {
+    if try model.areLinksRevoked(of: user, version: version) { throw UserError.linkRevoked }
+  }
+
+  /// Responds with `error`, unless the link was revoked.
+  package func reject(_ error: UserError, _ steps: UserSteps) -> Action {
+    steps.readState { model in
+      try checkNotRevoked(model)
+      throw error
+    }
   }
 }

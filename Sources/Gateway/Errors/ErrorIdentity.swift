@@ -59,7 +59,7 @@ public struct ErrorIdentity: Hashable, Sendable {
 public enum AccountMessage: String, CaseIterable, Sendable {
   // Logins and sessions
   case wrong, code, codeOrPasskey, password, login, locked, reload, address, forbidden, factor
-  case lastFactor, used, outdated, link, earlyLink, wait
+  case lastFactor, used, outdated, link, linkRevoked, earlyLink, wait
   // The state of the account or the exchange
   case taken, full, state, shown, busy, unclear, version, disabled, capacity, accountState
   case closeBalance, noApp, keyPending, keyRate
@@ -74,7 +74,7 @@ public enum AccountMessage: String, CaseIterable, Sendable {
   case keyPermissions, keyPublic, keyAddresses, keyAddressCount, keyUnrestricted
   // Passkeys
   case passkeyName, passkeyMalformed, passkeySite, passkeyExpired, passkeyUsed, passkeyCopied
-  case passkeyKnown, passkeyType
+  case passkeyKnown, passkeyType, passkeyUnverified
   // Withdrawals
   case withdrawalCode, withdrawalsClosed, withdrawalsLevel, withdrawalsDisabled, withdrawalsHeld
   case withdrawalsOpen, withdrawalID, withdrawalAccount, withdrawalRules, withdrawalState

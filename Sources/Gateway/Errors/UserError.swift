@@ -28,6 +28,8 @@ public enum UserError: Error, Hashable, Sendable {
   /// The object does not exist or belongs to another user.
   case unknown(Object)
   case used, outdated, taken, shown, link
+  /// Like `link`, for a link that a newer one replaced or whose issuer lost the right to issue it.
+  case linkRevoked
   /// A limit is reached. The message names it.
   case full(AccountMessage = .full)
   /// The present state does not allow the request. The message names the cause.
@@ -178,6 +180,11 @@ extension UserError {
     case .funds(let funds): (funds.status, funds.name, funds.message, funds.identity)
     case .openID(let error): error.details
     case .link: (410, "link", "This link was used or has expired. Request a new one.", .init(.link))
+    case .linkRevoked:
+      (
+        410, "link", "This link was revoked. Use a newer one, or request one.",
+        .init(.linkRevoked)
+      )
     case .wait(let seconds):
       (
         429, "wait", "Too many attempts. Try again in \(Self.duration(seconds)).",

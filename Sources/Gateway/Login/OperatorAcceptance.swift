@@ -39,6 +39,7 @@ extension OperatorAuthenticator {
     }
     guard let slot = flow.slots.take(isKnown: true) else { return UserSteps.fail(.busy) }
     return steps.readState { [self] model in
+      try link.checkNotRevoked(model)
       guard let user = model.catalog.directory.user(link.user), link.isValid(for: user),
         let secrets = try model.secrets(of: user.id),
         let seal = PersonalDataCipher(secrets, vault),
@@ -57,7 +58,7 @@ extension OperatorAuthenticator {
         throw UserError.input(.password(violation))
       }
       let applicant = Applicant(
-        user: user, secrets: secrets, name: name, slot: slot,
+        link: link, user: user, secrets: secrets, name: name, slot: slot,
         behaviour: try model.settings().behaviour)
       if user.needsCode(at: time) {
         let passkeys = try sent.passkey.map {
@@ -82,6 +83,7 @@ extension OperatorAuthenticator {
 
   /// The operator who is accepting a link.
   private struct Applicant: Sendable {
+    var link: Link
     var user: User
     var secrets: UserSecrets
     var name: LoginName
@@ -139,7 +141,8 @@ extension OperatorAuthenticator {
         vault)
       if applicant.behaviour >= Behaviour.accountRecovery { set.confirmedStep = confirmedStep }
       let command = ProvenCommand(proof: proof, command: .people(.setCredentials(set)))
-      return steps.submit(.proven(command), as: .edge) { _, _ in
+      let refused: @Sendable (Rejection) -> Action? = { applicant.link.reject(.init($0), steps) }
+      return steps.submit(.proven(command), as: .edge, refused: refused) { _, _ in
         .respond(
           .json {
             $0.object {

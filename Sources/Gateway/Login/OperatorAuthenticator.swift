@@ -49,10 +49,13 @@ public struct OperatorAuthenticator: Sendable {
 
   /// Records an attempt, verifies the code or else the request's passkey, and continues with a single-use proof.
   ///
-  /// - Parameter password: the password to verify as well, for a change of credentials.
+  /// - Parameters:
+  ///   - password: the password to verify as well, for a change of credentials.
+  ///   - failed: can replace the action that rejects the code or the passkey.
   public func prove(
     _ code: LoginCode?, or request: PasskeyRequest, password: String? = nil, _ login: OperatorLogin,
-    at time: Int64, then: @escaping @Sendable (Proof) -> Action
+    at time: Int64, failed: @escaping @Sendable (Action) -> Action = { $0 },
+    then: @escaping @Sendable (Proof) -> Action
   ) -> Action {
     let (steps, session) = (UserSteps(time: time), login.session.id)
     return steps.book(BookAttempt(session: session)) { [flow] in
@@ -65,7 +68,8 @@ public struct OperatorAuthenticator: Sendable {
           do throws(UserError) {
             return then(try flow.proof(code, or: passkeys, of: user, secrets, at: time))
           } catch {
-            return steps.fail(error == .wrong && code != nil ? .wrongCode : error, in: session)
+            return failed(
+              steps.fail(error == .wrong && code != nil ? .wrongCode : error, in: session))
           }
         }
         guard let password else { return proceed() }

@@ -15,6 +15,8 @@ struct AuthenticatorData {
   /// The SHA-256 of the relying party's id.
   let partyHash: [UInt8]
   let isUserPresent: Bool
+  /// Whether the authenticator checked a PIN, a fingerprint or the like.
+  let isUserVerified: Bool
   let signCount: UInt32
   /// The new credential's id, and its public key as a SubjectPublicKeyInfo. Only a registration has them.
   private(set) var credential: (id: [UInt8], key: [UInt8])?
@@ -24,6 +26,7 @@ struct AuthenticatorData {
     partyHash = try r.raw(32)
     let flags = try r.u8()
     isUserPresent = flags & 0x01 != 0
+    isUserVerified = flags & 0x04 != 0
     signCount = try r.raw(4).reduce(0) { $0 << 8 | UInt32($1) }
     // A credential cannot be backed up unless it is eligible for backup.
     guard flags & 0x18 != 0x10 else { throw .invalid("backup flags") }

@@ -17,11 +17,17 @@ public struct PasskeyRequest: Sendable {
   let session: KeyID
   /// The port's relying party; `nil` if passkeys cannot be used there.
   let party: RelyingParty?
+  /// Whether a passkey that has ever verified its user must do so for this request. Set it where a touch would
+  /// otherwise suffice to release funds.
+  let needsVerification: Bool
 
-  public init(_ request: HTTPRequest, session: KeyID, party: RelyingParty?) {
+  public init(
+    _ request: HTTPRequest, session: KeyID, party: RelyingParty?, needsVerification: Bool = false
+  ) {
     self.request = request
     self.session = session
     self.party = party
+    self.needsVerification = needsVerification
   }
 
   /// Whether the request carries a passkey's response.
@@ -38,6 +44,7 @@ public struct PasskeyOptions: Hashable, Sendable {
   let challenge: [UInt8]
   let party: String
   let credentialIDs: [[UInt8]]
+  let requiresVerification: Bool
 
   /// Writes WebAuthn's `PublicKeyCredentialRequestOptionsJSON`.
   func write(to w: inout JSONWriter) {
@@ -45,7 +52,7 @@ public struct PasskeyOptions: Hashable, Sendable {
       $0.field("challenge", Base64URL.encode(challenge))
       $0.field("rpId", party)
       $0.field("timeout", PasskeyChallenge.life / 1000)
-      $0.field("userVerification", "preferred")
+      $0.field("userVerification", requiresVerification ? "required" : "preferred")
       $0.field("allowCredentials", credentials: credentialIDs)
     }
   }
@@ -57,24 +64,30 @@ public struct PasskeyCheck: Sendable {
   private let user: User
   private let vault: Vault
   private let time: Int64
+  private let behaviour: UInt32
   package let stored: StoredPasskeys
 
   public init(
     _ request: PasskeyRequest, of user: User, _ model: ReadModel, _ vault: Vault, at time: Int64
   ) throws {
     (self.request, self.user, self.vault, self.time) = (request, user, vault, time)
+    behaviour = model.catalog.behaviour
     stored = try StoredPasskeys(of: user, model, vault, at: time)
   }
 
   /// The error for a request without a second factor. It includes a challenge if the user has a usable passkey.
   public var missingFactor: UserError {
     guard let party = request.party else { return .code }
-    let ids = stored.credentialIDs(for: party)
-    guard !ids.isEmpty else { return .code }
+    let usable = stored.usable(for: party)
+    guard !usable.isEmpty else { return .code }
     let challenge = PasskeyChallenge(
       for: request.action, of: user, uses: stored.uses, at: time, vault)
+    // "required" would make the browser exclude a passkey that cannot verify its user.
+    let isRequired = request.needsVerification && usable.allSatisfy(\.entry.verifiesUser)
     return .challenge(
-      PasskeyOptions(challenge: challenge.bytes, party: party.id, credentialIDs: ids))
+      PasskeyOptions(
+        challenge: challenge.bytes, party: party.id,
+        credentialIDs: usable.map(\.details.credentialID), requiresVerification: isRequired))
   }
 
   /// Verifies the request's passkey response (WebAuthn, section 7.2).
@@ -90,13 +103,18 @@ public struct PasskeyCheck: Sendable {
     let (id, clientData, signature) = (parts[0], parts[2], parts[3])
     let returned = try party.challenge(type: "webauthn.get", clientData: clientData, data)
     let challenge = try PasskeyChallenge(returned, for: request.action, of: user, at: time, vault)
-    let found = stored.all.first { $0.details.credentialID == id && $0.details.party == party.id }
+    let found = stored.usable(for: party).first { $0.details.credentialID == id }
     guard let (entry, details) = found,
       ParsedKey(details.key)?.verifies(signature, over: parts[1] + SHA256.of(clientData)) == true
     else { throw .wrong }
     guard challenge.uses == stored.uses else { throw .passkey(.used) }
     guard data.signCount > entry.signCount || entry.signCount == 0 else { throw .passkey(.cloned) }
-    let proof = PasskeyProof(number: entry.number, uses: challenge.uses, signCount: data.signCount)
+    // `verifiesUser` changes only together with `uses`, which the engine checks again.
+    if request.needsVerification, entry.verifiesUser, !data.isUserVerified {
+      throw .passkey(.unverified)
+    }
+    var proof = PasskeyProof(number: entry.number, uses: challenge.uses, signCount: data.signCount)
+    proof.isUserVerified = data.isUserVerified && behaviour >= Behaviour.verifiedPasskeys
     return Proof(version: user.version, factor: .passkey(proof))
   }
 }

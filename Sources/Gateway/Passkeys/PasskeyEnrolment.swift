@@ -63,15 +63,17 @@ package struct PasskeyEnrolment: Sendable {
   package func finish(_ sent: Registration) -> Action {
     withUser { user, old, cipher, stored, model in
       let party = try checkAvailable(behaviour: model.catalog.behaviour)
-      let (details, signCount) = try verify(sent, party, user)
+      let (details, data) = try verify(sent, party, user)
       guard !stored.all.contains(where: { $0.details.credentialID == details.credentialID }) else {
         throw UserError.passkey(.registered)
       }
       var secrets = old
       let codes = user.needsCode(at: steps.time) ? nil : RecoveryCodes.generate()
       if let codes { (secrets.factor, secrets.codes) = ([], codes.hashes) }
-      let new = NewPasskey(
-        isFirstFactor: codes != nil, signCount: signCount, sealed: cipher.seal(details))
+      var new = NewPasskey(
+        isFirstFactor: codes != nil, signCount: data.signCount, sealed: cipher.seal(details))
+      new.isUserVerified =
+        data.isUserVerified && model.catalog.behaviour >= Behaviour.verifiedPasskeys
       let set = SetCredentials(
         user: user.id, version: user.version, change: .addPasskey(secrets, new), vault)
       let response = Response.json {
@@ -143,7 +145,7 @@ package struct PasskeyEnrolment: Sendable {
 
   private func verify(
     _ sent: Registration, _ party: RelyingParty, _ user: User
-  ) throws(UserError) -> (PasskeyDetails, signCount: UInt32) {
+  ) throws(UserError) -> (PasskeyDetails, AuthenticatorData) {
     let name = PlainText.trimmed(sent.name)
     guard (1...PasskeyDetails.nameMax).contains(name.utf8.count),
       name.unicodeScalars.allSatisfy({ $0.properties.generalCategory != .control })
@@ -158,7 +160,7 @@ package struct PasskeyEnrolment: Sendable {
     let returned = try party.challenge(type: "webauthn.create", clientData: clientData, data)
     _ = try PasskeyChallenge(returned, for: action, of: user, at: steps.time, vault)
     guard let (id, key) = data.credential else { throw .passkey(.malformed) }
-    return (PasskeyDetails(name: name, party: party.id, credentialID: id, key: key), data.signCount)
+    return (PasskeyDetails(name: name, party: party.id, credentialID: id, key: key), data)
   }
 
   private func options(
@@ -191,10 +193,12 @@ package struct PasskeyEnrolment: Sendable {
           }
         }
         w.field("timeout", PasskeyChallenge.life / 1000)
-        w.field("excludeCredentials", credentials: stored.credentialIDs(for: party))
+        w.field(
+          "excludeCredentials", credentials: stored.usable(for: party).map(\.details.credentialID))
         w.key("authenticatorSelection")
         w.object {
-          $0.field("residentKey", "preferred")
+          // Every login names its user first, so a security key need not spend a slot.
+          $0.field("residentKey", "discouraged")
           $0.field("userVerification", "preferred")
         }
         w.field("attestation", "none")

@@ -55,7 +55,7 @@ public struct RelyingParty: Hashable, Sendable {
 
 /// The reason why a passkey's response was rejected.
 public enum PasskeyError: Hashable, Sendable, CaseIterable {
-  case malformed, otherSite, expired, used, cloned, registered, unsupported
+  case malformed, otherSite, expired, used, cloned, registered, unsupported, unverified
 
   var details: (text: String, key: AccountMessage) {
     switch self {
@@ -79,6 +79,11 @@ public enum PasskeyError: Hashable, Sendable, CaseIterable {
       (
         "This passkey has an unsupported key type. Use another device or security key.",
         .passkeyType
+      )
+    case .unverified:
+      (
+        "This action needs the passkey's PIN, fingerprint or face check. Try again, or use another second factor.",
+        .passkeyUnverified
       )
     }
   }

@@ -63,9 +63,9 @@ package struct StoredPasskeys: Sendable {
     }
   }
 
-  /// Returns the ids of the passkeys that browsers can use for this party.
-  func credentialIDs(for party: RelyingParty) -> [[UInt8]] {
-    all.filter { $0.details.party == party.id }.map(\.details.credentialID)
+  /// Returns the passkeys that browsers can use for this party.
+  func usable(for party: RelyingParty) -> [(entry: PasskeyList.Entry, details: PasskeyDetails)] {
+    all.filter { $0.details.party == party.id }
   }
 
   /// Writes `passkeys: [{number, name, site, added, used}]`, oldest first. `used` is 0 before the first use.

@@ -55,7 +55,8 @@ struct UserCommandGroup: ParsableCommand {
       abstract: "Print a password reset link, or renew a pending invitation.",
       discussion: """
         For a customer without a second factor, a printed link becomes valid after one day, \
-        and the customer is notified immediately. An emailed link is valid immediately.
+        and the customer is notified immediately. An emailed link is valid immediately. The \
+        new link revokes the user's earlier ones.
         """)
     @Flag(help: "Email the link to the customer instead of printing it.") var mail = false
     @OptionGroup var user: Selector
@@ -76,6 +77,29 @@ struct UserCommandGroup: ParsableCommand {
     let validity =
       "The link is valid from \(response.time("starts")) until \(response.time("ends"))."
     return "\(validity) Ask \(name) to \(step)\(link)"
+  }
+
+  /// Returns the lines that list the credentials that a closed operator created; none for any other response.
+  static func created(_ response: JSONValue) -> [String] {
+    guard let created = response["created"] else { return [] }
+    guard created != .null else {
+      return ["The operator's service tokens and API keys could not be listed. Repeat the command."]
+    }
+    var table = Table("CREDENTIAL", "NAME", "RIGHTS", "REVOKE WITH")
+    let (services, keys) = (created["services"]?.elements ?? [], created["keys"]?.elements ?? [])
+    for item in services {
+      table.add(
+        "service token", item.cell("name"), item.cell("roles"),
+        "exctl person close \(item.cell("person"))")
+    }
+    for item in keys {
+      table.add(
+        "API key", item.cell("account"), item.cell("permissions"),
+        "exctl key revoke \(item.cell("apiKey"))")
+    }
+    return services.isEmpty && keys.isEmpty
+      ? ["The audit log shows no working service token or API key that the operator created."]
+      : ["The operator created these credentials, which still work. Replace them:", table.text]
   }
 
   static func write(_ roles: [String], to w: inout JSONWriter) {
@@ -149,12 +173,15 @@ struct UserCommandGroup: ParsableCommand {
     @OptionGroup var user: Selector
     @Option(help: "The reason, for the audit log.") var note: String?
 
-    func send(_ action: String, _ write: (inout JSONWriter) -> Void = { _ in }) throws {
+    func send(
+      _ action: String, _ write: (inout JSONWriter) -> Void = { _ in },
+      table: ((JSONValue) -> String)? = nil
+    ) throws {
       try user.cluster.show(
         .post(try user.path(action)) { w in
           write(&w)
           if let note { w.field("note", note) }
-        })
+        }, table: table)
     }
   }
 
@@ -175,9 +202,17 @@ struct UserCommandGroup: ParsableCommand {
 
   struct Close: ParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "close", abstract: "End a user's access permanently.")
+      commandName: "close", abstract: "End a user's access permanently.",
+      discussion: """
+        Closing an operator revokes the unused links that they issued, and lists the service \
+        tokens and API keys that they created.
+        """)
     @OptionGroup var change: Change
-    func run() throws { try change.send("close") }
+    func run() throws { try change.send("close", table: Self.text) }
+
+    private static func text(_ response: JSONValue) -> String {
+      (["person  \(response.cell("person"))"] + created(response)).joined(separator: "\n")
+    }
   }
 
   struct Erase: ParsableCommand {

@@ -50,9 +50,11 @@ import Testing
     var all: [UserError] = [
       .wrong, .code, .password, .login, .locked, .lockedOut, .csrf, .forbidden, .factor,
       .lastFactor,
-      .used, .outdated, .taken, .shown, .link, .busy, .unclear, .wait(600),
+      .used, .outdated, .taken, .shown, .link, .linkRevoked, .busy, .unclear, .wait(600),
       .otherAddress("https://castle.example"),
-      .challenge(PasskeyOptions(challenge: [1], party: "castle.example", credentialIDs: [])),
+      .challenge(
+        PasskeyOptions(
+          challenge: [1], party: "castle.example", credentialIDs: [], requiresVerification: false)),
       .state(.closeBalance), .state(.noApp), .state(.keyPending), .full(.keyRate),
     ]
     all += UserError.Object.allCases.map(UserError.unknown)

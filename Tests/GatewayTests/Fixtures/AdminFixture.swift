@@ -22,8 +22,9 @@ final class AdminFixture {
   /// The second factors of the operators who have accepted an invitation.
   private var factors: [String: TOTP] = [:]
 
-  init(version: UInt32 = Behaviour.newest) throws {
-    venue = try Venue()
+  /// - Parameter shared: the venue of another fixture, to use instead of a new one.
+  init(version: UInt32 = Behaviour.newest, venue shared: Venue? = nil) throws {
+    venue = try shared ?? Venue()
     api = try #require(AdminAPI(token: Array(Self.token.utf8)))
     secrets = LoginSecretsTests.secrets
     start(with: secrets)
@@ -37,6 +38,13 @@ final class AdminFixture {
       LoginFlow(vault: vault), venue: "Test", site: "http://exchange")
     api.authenticator?.relyingParty = RelyingParty(id: "localhost", name: "Test")
     api.vault = vault
+  }
+
+  /// Lets the node email links.
+  func startMail() {
+    let composer = MailComposer(
+      venue: "Castle", site: CustomerFixture.site, vault: vault, translations: .builtIn)
+    api.authenticator?.composer = composer
   }
 
   /// Handles a request as a node does, repeating it after a read barrier.

@@ -33,6 +33,9 @@ final class Venue {
   var time = RESTFixture.start
 
   /// Two assets, BTCUSDT, and two accounts with 10 BTC and 1,000,000 USDT each.
+  /// Runs once, between a request's next command and the step that follows it.
+  var afterNextSubmit: ((Venue) -> Void)?
+
   init() throws {
     model = try ReadModel(rows: rows, appliedIndex: 0, stamp: 0)
     for asset in [RESTFixture.btc, RESTFixture.usdt] {
@@ -143,7 +146,9 @@ final class Venue {
     case .write(let request, let render):
       return render(.reply(apply(request), index: index, stamp: time))
     case .submit(let request, let then):
-      return finish(then(.reply(apply(request), index: index, stamp: time)))
+      let outcome = WriteOutcome.reply(apply(request), index: index, stamp: time)
+      afterNextSubmit.take()?(self)
+      return finish(then(outcome))
     case .readState(let then, _): return finish(then(model))
     case .offload(_, let then, _): return finish(then())
     case .mail(let mail, _, let then):
