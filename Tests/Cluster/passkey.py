@@ -66,7 +66,7 @@ class Passkey:
         return headers, True
 
     def state(self, options):
-        return {"challenge": options["challenge"], "user_verification": "preferred"}
+        return {"challenge": options["challenge"], "user_verification": options.get("userVerification", "preferred")}
 
     def wrapped(self, response):
         return {"id": self.id, "rawId": self.id, "type": "public-key", "response": response}

@@ -1,11 +1,14 @@
 """Passkeys on three nodes: Castle agrees with Yubico's server, and a response works once in the whole cluster."""
 
+import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from browser import PASSWORD, Browser, customer
 from castle import Cluster, Refused
-from passkey import ALGORITHMS, Passkey
+from money import Owner, open_money
+from passkey import ALGORITHMS, FLAG, Passkey
+from people import Clock
 
 
 @pytest.fixture(scope="module")
@@ -68,3 +71,30 @@ def test_a_used_response_stays_used_after_a_restart(cluster):
     assert thief.refusal("POST", "login", body, 2, headers=used) == "passkey"
     thief.send("POST", "login", body, headers=passkey.sign(challenge(thief, "login", body, 2))[0])
     cluster.check_hashes()
+
+
+def test_a_withdrawal_needs_verification_once_the_passkey_has_shown_it():
+    cluster = Cluster()
+    clock = Clock(cluster)
+    with cluster.environment(clock.variables), cluster:
+        open_money(cluster)
+        owner, passkey = Owner(cluster, "pin", clock), Passkey()
+        options = owner.send("POST", "passkeys/start", {"password": PASSWORD, "code": owner.app.code()})
+        owner.send("POST", "passkeys", passkey.create(options))
+        cluster.admin("POST", f"/admin/v1/people/{owner.name}/lift-hold", {})
+
+        def withdraw(flags, node):
+            browser, body = owner.copy(), {"payee": owner.payee, "amount": "0.1"}
+            options = challenge(browser, "withdrawals", body, node)
+            headers, is_valid = passkey.sign(options, flags=flags)
+            refusal = browser.refusal("POST", "withdrawals", body, (node + 1) % 3, headers=headers)
+            assert is_valid == (refusal is None)
+            return options["userVerification"], refusal
+
+        assert [withdraw(FLAG.UP, 0), withdraw(FLAG.UP | FLAG.UV, 1)] == [("preferred", None)] * 2
+        for node in range(3):
+            cluster.kill(node, signal.SIGTERM)
+        cluster.serve(0, 1, 2)
+        assert [withdraw(FLAG.UP, 2), withdraw(FLAG.UP | FLAG.UV, 0)] == [("required", "passkey"), ("required", None)]
+        assert len(cluster.admin("GET", "/admin/v1/withdrawals")["withdrawals"]) == 3
+        cluster.check_hashes()

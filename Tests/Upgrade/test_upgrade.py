@@ -15,16 +15,17 @@ import time
 
 import pytest
 
-from browser import PASSWORD, customer
+from browser import PASSWORD, Browser, customer, invite
 from castle import BUILD, Cluster, Unanswered, Worker, exchange
 from money import COLD, open_money
-from passkey import Passkey
+from passkey import FLAG, Passkey
 from test_exctl import ok
 from test_handover import Crowd
+from test_passkeys import challenge
 
 RELEASE = pathlib.Path(os.environ["CASTLE_RELEASE"])
-# The behaviour version that introduced passkeys.
-PASSKEYS = 14
+# The behaviour versions that introduced passkeys, and revoked links and user verification.
+PASSKEYS, REVOKED_ACCESS = 14, 15
 # How each withdrawal of the operator's day goes on after the request.
 ENDS = [["approve", "sent", "confirm"], ["approve", "fail"], ["reject"], ["cancel"]]
 
@@ -125,6 +126,34 @@ class Connector(Worker):
         return next(float(one["free"]) for one in balances if one["asset"] == "BTC")
 
 
+def reissue(cluster, name):
+    return cluster.admin("POST", f"/admin/v1/people/{name}/link", {})["link"]
+
+
+def is_accepted(cluster, link):
+    refusal = Browser(cluster).refusal("POST", "signup/confirm", {"token": link, "password": PASSWORD})
+    assert refusal in (None, "link")
+    return refusal is None
+
+
+def add_passkey(owner):
+    passkey = Passkey()
+    owner.send("POST", "passkeys", passkey.create(owner.send("POST", "passkeys/start", {"password": PASSWORD})))
+    owner.cluster.wait_shown()
+    return passkey
+
+
+def takes_a_touch(owner, passkey):
+    """Has the passkey verify its user, and returns whether a touch then suffices for a key that can withdraw."""
+    body, refusals = {"permissions": ["withdraw"], "addresses": ["127.0.0.0/8"]}, []
+    for flags in (FLAG.UP, FLAG.UP | FLAG.UV, FLAG.UP):
+        browser = owner.copy()
+        headers, _ = passkey.sign(challenge(browser, "keys", body), flags=flags)
+        refusals.append(browser.refusal("POST", "keys", body, headers=headers))
+    assert refusals in ([None, None, None], [None, None, "passkey"])
+    return refusals[-1] is None
+
+
 @pytest.fixture(params=[{}, {"EXNODE_DRILL_NEWEST_LEVEL": "6"}], ids=["newest behaviour version", "never raised"])
 def fleet(request):
     """Three nodes of the last release, at its newest behaviour version or at that of release 0.2."""
@@ -143,20 +172,26 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
     level = ok(cluster, "settings")["level"]
     with Crowd(cluster) as crowd, Connector(cluster) as connector:
         operator.start()
-        for forward in (True, False, True):
+        links = {name: invite(cluster, f"{name}@example.com") for name in ("early", "kept", "replaced")}
+        passkey = add_passkey(connector.owner) if level >= PASSKEYS else None
+        fleet.move(True, crowd)
+        # The old binary must be able to read whatever these requests store.
+        reissue(cluster, "early@example.com")
+        assert is_accepted(cluster, links["early"]) == (level < REVOKED_ACCESS)
+        if passkey and level < REVOKED_ACCESS:
+            assert takes_a_touch(connector.owner, passkey)
+        for forward in (False, True):
             fleet.move(forward, crowd)
         assert not any("in plain" in cluster.log(node) for node in range(3))
         assert all("by TLS" in cluster.log(node) for node in range(3))
         newest = {node["newestLevel"] for node in ok(cluster, "status")}
         assert len(newest) == 1 and ok(cluster, "settings")["level"] == level
-        if level < PASSKEYS:
-            assert connector.owner.refusal("POST", "passkeys/start", {"password": PASSWORD}) == "unavailable"
         if level < max(newest):
             ok(cluster, "settings", "level", str(max(newest)))
         assert ok(cluster, "settings")["level"] == max(newest)
         cluster.wait_shown()
-        options = connector.owner.send("POST", "passkeys/start", {"password": PASSWORD})
-        connector.owner.send("POST", "passkeys", Passkey().create(options))
+        assert not takes_a_touch(connector.owner, passkey or add_passkey(connector.owner))
+        links["new"] = reissue(cluster, "replaced@example.com")
         crowd.goes_on(1000)
         operator.stop = True
         operator.join(timeout=20)
@@ -171,4 +206,5 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
         connector.report(transaction.lower().removeprefix("0x"))
     assert connector.credited() == len(connector.reported)
     assert connector.owner.send("GET", "me")["passkeys"] == 1
+    assert [is_accepted(cluster, links[name]) for name in ("kept", "replaced", "new")] == [True, False, True]
     cluster.check_hashes()
