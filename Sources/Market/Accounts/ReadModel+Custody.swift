@@ -17,7 +17,7 @@ public struct Reserve: Hashable, Sendable {
   public var fees: Int64
   /// The sent withdrawals that `holding` no longer includes.
   public var inFlight: Int64
-  /// The confirmed deposits that are screened, held or being returned. The wallets hold them for their senders.
+  /// The confirmed deposits that wait for a review, a return or their credit. The wallets hold them for customers.
   public var uncredited: Int64 = 0
   /// The network fees that the fee account could not pay yet.
   public var arrears: Int64 = 0
@@ -64,16 +64,14 @@ extension ReadModel {
     let holdings = try rows.collect(prefix: EngineRows.holdingPrefix, EngineRows.decodeHolding)
     let wallets = try rows.collect(prefix: EngineRows.walletPrefix, EngineRows.decodeWallet)
     let sent = try openWithdrawals(.sent, limit: .max)
-    let reviewed = pending.filter {
-      $0.isConfirmed && ($0.review.isHeld || $0.review.state == .screening)
-    }
+    let confirmed = pending.filter(\.isConfirmed)
     return try catalog.assets.map(\.id).map { asset in
       var reserve = Reserve(
         asset: asset, owed: 0 - (custody[asset] ?? 0), fees: fees[asset] ?? 0, inFlight: 0)
       reserve.wallets = wallets.filter { $0.asset == asset }
       reserve.unnamed = holdings.first { $0.asset == asset }
       reserve.addUp(sent: sent.filter { $0.asset == asset })
-      reserve.uncredited = sum(reviewed.filter { $0.asset == asset }.map(\.amount))
+      reserve.uncredited = sum(confirmed.filter { $0.asset == asset }.map(\.amount))
       let key = EngineRows.arrearsKey(asset)
       if let row = try rows.row(key) {
         reserve.arrears = try EngineRows.decodeArrears(key: key, value: row).amount
