@@ -21,6 +21,10 @@ struct ChainTip: Equatable {
 struct Transfer: Hashable {
   var address: String
   var amount: Int64
+
+  /// An output that pays nobody. A wallet omits a transaction that has only change from its activity, but lists one
+  /// with this output, also after a restore.
+  static let marker = Transfer(address: "", amount: 0)
 }
 
 /// A signed transaction that makes one or more payments.
@@ -130,11 +134,18 @@ protocol Chain {
 
   func newDepositAddress() throws -> String
   func newChangeAddress() throws -> String
+  /// Returns the number of deposit addresses that the hot wallet has prepared, but not returned yet.
+  func keyPoolSize() throws -> Int64
+  /// Returns whether an address of the hot wallet is for change, so that no customer can have it.
+  func isChange(_ address: String) throws -> Bool
   func owns(_ address: String, _ wallet: Wallet) throws -> Bool
-  /// Returns the output script of an address, or `nil` if it is invalid. Several spellings can have one script.
+  /// Returns the output script of an address or of `Transfer.marker`, or `nil` if the address is invalid. Several
+  /// spellings can have one script.
   func script(of address: String) throws -> String?
   /// Returns whether the hot wallet lists its own payments to this address, instead of taking them for change.
   func listsPayments(to address: String) throws -> Bool
+  /// Returns the deposit addresses that have been paid, but that a restored hot wallet takes for change.
+  func unlistedAddresses() throws -> [String]
   /// Makes the hot wallet list all payments to these addresses, in this order. Returns those that it does not own.
   func listPayments(to addresses: [String]) throws -> [String]
 

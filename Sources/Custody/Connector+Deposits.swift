@@ -1,17 +1,21 @@
 // Connector+Deposits: supplies deposit addresses, and reports the payments that they receive.
 //
-// Invariants: an address is given to Castle at most once, even by a restored wallet; a deposit is
-// reported again whenever it loses confirmations or disappears.
+// Invariants: an address is given to Castle at most once, even by a restored wallet; every receipt outside the change
+// addresses is reported to its owner, belongs to a payment, or has a finding; a deposit is reported again whenever it
+// loses confirmations or disappears.
 // Not here: crediting once, and reversals (Castle).
 
-/// The last report of a deposit that Castle has processed.
+/// The last report of a deposit to Castle.
 struct ReportedDeposit: Equatable {
   enum Status: Equatable {
     /// The deposit with this id is not credited yet.
     case pending(id: String)
+    /// Castle has finished with the deposit, or it is the exchange's own payment to a change address.
     case settled
     /// The address belongs to no account.
     case unassigned
+    /// Castle has accepted no report yet.
+    case rejected
   }
 
   /// The reported confirmations, or `nil` if the transaction was gone.
@@ -20,6 +24,7 @@ struct ReportedDeposit: Equatable {
 
   /// Returns whether Castle must hear that the transaction now has `current` confirmations.
   func isOutdated(by current: Int64?, needed: Int64) -> Bool {
+    if outcome == .rejected { return true }
     guard current != confirmations, outcome != .unassigned else { return false }
     guard outcome == .settled, let current, let confirmations else { return true }
     return min(current, confirmations) < needed
@@ -28,7 +33,7 @@ struct ReportedDeposit: Equatable {
 
 extension Connector {
   /// A restored wallet repeats its old addresses. This many are skipped in one round.
-  private static let addressAttemptsMax = 2_000
+  private static let addressAttemptsMax: Int64 = 2_000
 
   /// Refills the stock once half of it is used.
   func fillAddressStock() throws {
@@ -47,7 +52,7 @@ extension Connector {
   func newAddresses(_ count: Int64) throws -> [String] {
     var fresh: [String] = []
     do {
-      for _ in 0..<Self.addressAttemptsMax where fresh.count < count {
+      for _ in 0..<count + Self.addressAttemptsMax where fresh.count < count {
         let address = try chain.newDepositAddress()
         if !journal.state.addresses.contains(address) { fresh.append(address) }
       }
@@ -59,10 +64,9 @@ extension Connector {
   }
 
   /// Reports the receipts that have changed. Returns whether the cursor may move past them.
-  func reportDeposits(_ receipts: [Receipt]) throws -> Bool {
+  func reportDeposits(in hot: Activity) throws -> Bool {
     var (isSettled, leaving): (Bool, [String: Receipt]) = (true, [:])
-    // Castle rejects an amount of 0, which anyone can send.
-    let receipts = receipts.filter { $0.transfer.amount > 0 }
+    let receipts = try deposits(in: hot)
     let listed = Set(receipts.map(\.key))
     // Castle must hear that a held deposit is gone before it hears of the replacement, in order to hold that too.
     for (key, receipt) in journal.state.watched where !listed.contains(key) {
@@ -80,6 +84,7 @@ extension Connector {
         let isReported = try attempt("deposit \(key)", .deposit, subject: receipt.transaction) {
           reported[key] = try report(reportable(receipt), key)
         }
+        if reported[key] == nil { reported[key] = ReportedDeposit(outcome: .rejected) }
         if !isReported, !journal.state.isAccepted(.deposit, receipt.transaction) {
           isSettled = false
         }
@@ -92,6 +97,30 @@ extension Connector {
     }
     reported = reported.filter { listed.contains($0.key) }
     return try findUncredited(leaving).isEmpty && isSettled
+  }
+
+  /// Returns the receipts that may be deposits. An output of the hot wallet's own transaction is one only if it pays a
+  /// withdrawal, because a restored wallet can give a customer an address to which it has sent its own coins.
+  private func deposits(in hot: Activity) throws -> [Receipt] {
+    let own = Set(hot.spends.map(\.transaction))
+    return try hot.receipts.filter { receipt in
+      let (id, part) = (receipt.transaction, String(receipt.output))
+      // Castle rejects an amount of 0, which anyone can send.
+      guard receipt.transfer.amount > 0 else { return false }
+      if let payment = journal.state.payment(of: receipt) {
+        try resolve(.ownPayment, id, part: part)
+        return !payment.order.isInternal
+      }
+      guard own.contains(id) else { return true }
+      if receipt.confirmations ?? 0 >= needed {
+        try keep(
+          .ownPayment, id, part: part,
+          "output \(receipt.key) moved \(Amount.text(receipt.transfer.amount)) from the hot wallet to its deposit "
+            + "address \(receipt.transfer.address), and is not reported as a deposit; these are the exchange's own "
+            + "coins, unless they paid a withdrawal")
+      }
+      return false
+    }
   }
 
   /// Notes and returns the deep pending deposits that only a later report can credit. A held one needs none.
@@ -134,7 +163,7 @@ extension Connector {
         Log.info("\(name): its state in Castle is \(state)")
       }
     } catch let error as CustodyError where error.kind == .rejected(status: 404) {
-      result.outcome = .unassigned
+      if try !chain.isChange(receipt.transfer.address) { result.outcome = .unassigned }
     } catch let error as CustodyError
       where error.kind == .rejected(status: 409) && receipt.confirmations == nil
     {
@@ -145,18 +174,17 @@ extension Connector {
     return result
   }
 
-  /// Keeps a finding while a deposit address belongs to no account. Payments to the wallet's other addresses are the
-  /// exchange's own funds, such as refills.
+  /// Keeps a finding while a deposit's address belongs to no account.
   private func checkOwner(of receipt: Receipt, _ outcome: ReportedDeposit.Status) throws {
     let (id, part, address) = (
       receipt.transaction, String(receipt.output), receipt.transfer.address
     )
-    guard outcome == .unassigned, receipt.confirmations != nil,
-      journal.state.addresses.contains(address),
-      !journal.state.payments(of: id).contains(where: \.order.isInternal)
-    else { return try resolve(.noOwner, id, part: part) }
+    guard outcome != .rejected else { return }
+    guard outcome == .unassigned, let depth = receipt.confirmations else {
+      return try resolve(.noOwner, id, part: part)
+    }
     try keep(
-      .noOwner, id, part: part,
+      .noOwner, id, part: part, unowed: depth > 0 ? receipt.transfer.amount : 0,
       "deposit \(receipt.key) paid \(Amount.text(receipt.transfer.amount)) to \(address), which belongs to no "
         + "account; find its owner, and once it is confirmed, credit it with 'exctl deposit'")
   }

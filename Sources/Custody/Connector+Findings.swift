@@ -29,8 +29,10 @@ extension Connector {
   }
 
   /// Adds a finding to the journal.
-  func keep(_ kind: Finding.Kind, _ subject: String, part: String = "", _ text: String) throws {
-    let finding = Finding(kind: kind, subject: subject, part: part, text: text)
+  func keep(
+    _ kind: Finding.Kind, _ subject: String, part: String = "", unowed: Int64 = 0, _ text: String
+  ) throws {
+    let finding = Finding(kind: kind, subject: subject, part: part, text: text, unowed: unowed)
     if journal.state.findings[finding.id] != finding, !isAccepted(finding) {
       try journal.append(.found(finding))
     }
@@ -88,8 +90,9 @@ extension Connector {
         continue
       }
       let outputs =
-        unknown.prefix(3).map { "\(Amount.text($0.amount)) to \($0.address)" }.joined(
-          separator: ", ")
+        unknown.prefix(3).map {
+          $0 == .marker ? "only its fee" : "\(Amount.text($0.amount)) to \($0.address)"
+        }.joined(separator: ", ")
         + (unknown.count > 3 ? " and \(unknown.count - 3) more" : "")
       let isEvicted = snapshot.hot.evicted.contains(spend)
       try keep(

@@ -1,7 +1,8 @@
 // Connector+Holdings: books network fees, and reports the wallets' holdings.
 //
-// Invariant: a coin is counted exactly once. Until a network fee is booked, or a transfer between
-// the exchange's wallets is mined, it counts towards the wallet that pays it.
+// Invariants: a coin is counted at most once; a customer's coin counts only while Castle counts it as owed; a coin that a
+// final transaction has spent never counts. Until then, the fee of the exchange's own transaction counts towards the
+// wallet that pays it, as does an unmined transfer between the wallets.
 
 import Remote
 
@@ -17,7 +18,7 @@ extension Connector {
   /// Castle raises an alert if holdings are not reported regularly.
   private static let holdingsSeconds = 60.0
 
-  /// Returns the cold wallet's spends that pay the hot wallet, without any foreign outputs.
+  /// Returns `Snapshot.refills`.
   func refills(in cold: Activity) throws -> [Spend] {
     try cold.spends.compactMap { spend in
       var refill = spend
@@ -48,10 +49,10 @@ extension Connector {
     return isComplete
   }
 
-  func reportHoldings(_ snapshot: Snapshot, refills: [Spend]) throws {
+  func reportHoldings(_ snapshot: Snapshot) throws {
     gauges.balances = snapshot.balances
     gauges.height = snapshot.tip.height
-    let holdings = Self.holdings(snapshot, refills: refills, journal.state, bookedFees: bookedFees)
+    let holdings = holdings(snapshot)
     let now = HTTPClientRequest.now()
     if let last = reportedHoldings, last.holdings == holdings, last.height == snapshot.tip.height,
       now - last.time < Self.holdingsSeconds
@@ -64,24 +65,51 @@ extension Connector {
     reportedHoldings = (holdings, snapshot.tip.height, now)
   }
 
-  static func holdings(
-    _ snapshot: Snapshot, refills: [Spend], _ state: JournalState, bookedFees: Set<String>
-  ) -> [Holding] {
-    var hot = Holding(wallet: .hot, amount: snapshot.balances[.hot] ?? 0)
+  func holdings(_ snapshot: Snapshot) -> [Holding] {
+    func pendingFee(_ spend: Spend) -> Int64 {
+      spend.confirmations < needed && !bookedFees.contains(spend.transaction) ? spend.fee : 0
+    }
+    var hot = Holding(
+      wallet: .hot, amount: (snapshot.balances[.hot] ?? 0) - unowed(in: snapshot.hot))
     for spend in snapshot.hot.spends {
-      if !bookedFees.contains(spend.transaction) { hot.amount += spend.fee }
-      for order in state.payments(of: spend.transaction).map(\.order) {
+      let orders = journal.state.payments(of: spend.transaction).map(\.order)
+      if !orders.isEmpty { hot.amount += pendingFee(spend) }
+      for order in orders {
         if order.isSweep, spend.confirmations == 0 { hot.amount += spend.total }
-        if !order.isInternal, state.openIDs.contains(order.id) {
+        if !order.isInternal, journal.state.openIDs.contains(order.id) {
           hot.inFlight += order.transfer.amount
         }
       }
     }
+    // A sweep may have taken the coins that do not count.
+    let swept = max(0, -hot.amount)
+    hot.amount += swept
     guard var cold = snapshot.balances[.cold] else { return [hot] }
-    for refill in refills {
-      if !bookedFees.contains(refill.transaction) { cold += refill.fee }
-      if refill.confirmations == 0 { cold += refill.total }
+    for refill in snapshot.refills {
+      cold += pendingFee(refill) + (refill.confirmations == 0 ? refill.total : 0)
     }
-    return [hot, Holding(wallet: .cold, amount: cold)]
+    return [hot, Holding(wallet: .cold, amount: max(0, cold - swept))]
+  }
+
+  /// Returns the sum of the deposits that the wallets' balances include, but that Castle does not count: those that lack
+  /// confirmations or an owner, and those whose report it rejects.
+  private func unowed(in hot: Activity) -> Int64 {
+    // The balance includes the unmined outputs of the wallet's own transactions.
+    let own = Set(hot.spends.map(\.transaction))
+    let waiting = hot.receipts.filter { receipt in
+      guard receipt.confirmations ?? 0 > 0 || own.contains(receipt.transaction),
+        let report = reported[receipt.key]
+      else { return false }
+      switch report.outcome {
+      case .pending: return report.confirmations ?? 0 < needed
+      case .rejected: return !journal.state.isAccepted(.deposit, receipt.transaction)
+      case .unassigned:
+        // Once it is mined, its finding has the amount.
+        return receipt.confirmations == 0
+      case .settled: return false
+      }
+    }
+    return (waiting.map(\.transfer.amount) + journal.state.findings.values.map(\.unowed))
+      .reduce(0, +)
   }
 }

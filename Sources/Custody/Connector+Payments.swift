@@ -6,6 +6,8 @@
 // (Connector+Holdings).
 
 extension Connector {
+  static let refundRemedy = "see 'Refund a withdrawal' in the manual"
+
   /// Closes the payments that are final, and publishes those that are not mined.
   func advanceSigned() throws {
     let ids = journal.state.openIDs.union(
@@ -25,9 +27,12 @@ extension Connector {
     if payment.order.isInternal { return try advance(internal: payment) }
     guard let withdrawal = current.work[payment.id] else { return try advance(orphan: payment) }
     if payment.versions.isEmpty { return false }
-    if case .hold(let reason) = WithdrawalStep(withdrawal, payment) { throw CustodyError(reason) }
+    let status = try status(of: payment)
+    if case .hold(let reason) = WithdrawalStep(withdrawal, payment, isMined: status.isMined) {
+      throw CustodyError(reason)
+    }
     guard try claim(withdrawal) else { return false }
-    guard case .mined(let version, let depth) = try status(of: payment) else { return true }
+    guard case .mined(let version, let depth) = status else { return true }
     try report(version, for: payment.id)
     guard depth >= needed else { return false }
     try castle.confirm(payment.id, version)
@@ -42,9 +47,7 @@ extension Connector {
     }
     // If a coin is gone, a later sweep or consolidation takes the others.
     let versions = journal.state.versions(of: payment)
-    let isPossible =
-      try isInMempool(payment)
-      || versions.latest?.inputs.allSatisfy { try survivor($0) != nil } == true
+    let isPossible = try isInMempool(payment) || versions.latest.map(isIntact) == true
     // The transaction may have been mined in the meantime.
     if !isPossible, try !isMined(versions) { try close(payment.id, paidBy: nil) }
     return isPossible
@@ -105,8 +108,6 @@ extension Connector {
     guard let payment = journal.state.payments[id] else { return }
     let order = payment.order
     let problem = "\(order.name) is confirmed in Castle, but its transaction is not on the chain"
-    let refund =
-      "credit \(Amount.text(order.transfer.amount + order.fee)) to account \(order.account)"
     if try isInMempool(payment) {
       return note(.payment, id, "\(problem); it waits in the mempool")
     }
@@ -115,9 +116,7 @@ extension Connector {
     case .mined: break
     case .conflicted:
       note(
-        .unpaid, id,
-        "\(problem), because another one has spent its coins; once that is final, dismiss this finding and "
-          + "\(refund) with 'exctl deposit'")
+        .unpaid, id, "\(problem), because another one has spent its coins; \(order.unpaidRemedy)")
     case .waiting:
       note(
         .unpaid, id,
@@ -138,7 +137,8 @@ extension Connector {
       $0.id != id && !Set($0.versions).isDisjoint(with: payment.versions)
     }
     if others.isEmpty {
-      if transaction == nil { for version in versions { try chain.abandon(version.id) } }
+      // After a reorganisation, the wallet can take a replaced version for a waiting one, and hold back its coins.
+      for version in versions where version.id != transaction { try chain.abandon(version.id) }
       try chain.release(Set(versions.flatMap(\.inputs)))
     }
     try journal.append(.closed(id: id, transaction: transaction, height: tip.height))
@@ -177,5 +177,13 @@ extension Connector {
 
   private func isInMempool(_ payment: Payment) throws -> Bool {
     try payment.versions.contains { try chain.mempoolFees(of: $0) != nil }
+  }
+}
+
+extension PaymentOrder {
+  /// The remedy for a confirmed withdrawal whose transaction is gone.
+  var unpaidRemedy: String {
+    "\(Connector.refundRemedy), which ends with this booking: credit \(Amount.text(transfer.amount + fee)) to "
+      + "account \(account)"
   }
 }

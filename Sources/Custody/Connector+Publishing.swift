@@ -25,9 +25,9 @@ extension Connector {
 
   /// Gets one transaction for these payments into the mempool, and raises its fee if it has waited too long.
   func publish(_ group: [Payment]) throws {
-    guard try group.allSatisfy(\.order.isSweep) || !stop.isSet else { return }
+    guard try group.allSatisfy(\.order.isSweep) || !stop.isSet else { return try checkCoins(group) }
     let payments = try reported(group)
-    let versions = Set(payments.flatMap(\.versions)).compactMap { journal.state.transactions[$0] }
+    let versions = versions(of: payments)
     guard let latest = versions.latest else { return }
     // A transaction that also pays a withdrawal which must no longer be paid is never broadcast.
     let isExact = Set(latest.outputs.keys) == Set(payments.map(\.id))
@@ -51,6 +51,19 @@ extension Connector {
     if let failure, isIntact, bumped == nil { throw failure }
     guard current.canSign else { return }
     try replace(versions, for: payments, keeping: kept, feeRate: bumped)
+  }
+
+  /// Throws if the coins of these withdrawals are gone, and no others can pay them safely.
+  func checkCoins(_ group: [Payment]) throws {
+    let versions = versions(of: group)
+    guard let latest = versions.latest, !group[0].order.isInternal else { return }
+    let kept = try latest.inputs.compactMap(survivor)
+    guard kept.count < latest.inputs.count, try !isMined(versions) else { return }
+    _ = try anchored(kept, among: spendableCoins().coins, excluding: versions)
+  }
+
+  private func versions(of payments: [Payment]) -> [SignedTransaction] {
+    Set(payments.flatMap(\.versions)).compactMap { journal.state.transactions[$0] }
   }
 
   /// Reports the latest version of each payment, and returns the payments for which Castle has accepted it.
@@ -122,13 +135,18 @@ extension Connector {
       return inputs
     }
     throw CustodyError(
-      "the coins of its transaction are spent or gone, and no other coin can pay it safely yet; if this lasts, see "
-        + "'Findings' in the manual")
+      "the coins of its transaction are spent or gone, and no other coin can pay it safely yet; if this lasts, "
+        + Self.refundRemedy)
   }
 
   /// Returns a coin unless a mined transaction has spent it, or the transaction that created it is gone.
   func survivor(_ name: String) throws -> Coin? {
     try chain.coin(name, withMempool: false) ?? chain.coin(name, withMempool: true)
+  }
+
+  /// Returns whether all coins of an unmined transaction survive, so that it can still be mined.
+  func isIntact(_ version: SignedTransaction) throws -> Bool {
+    try version.inputs.allSatisfy { try survivor($0) != nil }
   }
 
   private func hasChildren(_ versions: [SignedTransaction]) -> Bool {

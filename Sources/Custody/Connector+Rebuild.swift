@@ -7,7 +7,8 @@ extension Connector {
   /// Adds Castle's deposit addresses to the journal, and makes a restored wallet list the payments to them.
   func rebuildAddresses() throws {
     let new = try castle.allAddresses().filter { !journal.state.addresses.contains($0) }
-    let foreign = Set(try chain.listPayments(to: journal.state.addressesInOrder + new))
+    let all = try chain.unlistedAddresses() + journal.state.addressesInOrder + new
+    let foreign = Set(try chain.listPayments(to: all))
     let owned = new.filter { !foreign.contains($0) }
     if !owned.isEmpty { try journal.append(.addresses(owned)) }
     guard let example = foreign.min() else { return }
@@ -24,7 +25,9 @@ extension Connector {
     for _ in 0..<2 {
       findings = earlier
       for withdrawal in withdrawals {
-        try attempt(withdrawal.order) { try adoptReported(withdrawal) }
+        try attempt(withdrawal.order) {
+          for id in withdrawal.transactions { try adopt(id, for: withdrawal.order) }
+        }
       }
       let unpaid = try withdrawals.compactMap { withdrawal -> Payment? in
         guard withdrawal.state == .confirmed, let payment = journal.state.payments[withdrawal.id],
@@ -40,14 +43,28 @@ extension Connector {
     }
   }
 
-  private func adoptReported(_ withdrawal: Withdrawal) throws {
-    for transaction in withdrawal.transactions { try adopt(transaction, for: withdrawal.order) }
-    if withdrawal.state == .sent,
-      case .hold = WithdrawalStep(withdrawal, journal.state.payments[withdrawal.id])
-    {
-      throw CustodyError(
-        "it was reported as sent, but neither the journal nor the hot wallet has its current "
-          + "transaction; see 'Restore the journal' in the manual")
+  /// Adds the mined versions of known payments, which can appear long after a restore. A higher fee than the connector
+  /// pays is left to `findUnexplained`.
+  func adoptMinedVersions(_ spends: [Spend]) throws {
+    for spend in spends where spend.confirmations > 0 && spend.fee <= settings.fees.feeMax {
+      guard !journal.state.unknownTransfers(of: spend).isEmpty,
+        let record = try chain.recorded(spend.transaction)
+      else { continue }
+      try attempt("transaction \(spend.transaction)", .payment, subject: spend.transaction) {
+        try adoptVersion(record.transaction)
+      }
+    }
+  }
+
+  /// Adds a transaction to the payments whose outputs it has, if it shares an input with one of their versions. The rest
+  /// of a batch is not implied, because Castle may have lost some of its withdrawals and gained equal ones.
+  private func adoptVersion(_ transaction: SignedTransaction) throws {
+    let inputs = Set(transaction.inputs)
+    let rivals = journal.state.transactions.values.filter {
+      $0.id != transaction.id && !inputs.isDisjoint(with: $0.inputs)
+    }
+    for payment in rivals.flatMap({ journal.state.payments(of: $0.id) }) {
+      try adopt(transaction.id, for: payment.order)
     }
   }
 
@@ -55,19 +72,10 @@ extension Connector {
   /// - Parameter unpaid: the debited payments that a reorganisation has undone. Castle lacks their replacements.
   private func adopt(_ spend: Spend, unpaid: [Payment]) throws {
     guard let record = try chain.recorded(spend.transaction) else { return }
-    let (id, inputs) = (spend.transaction, Set(record.transaction.inputs))
-    // Another version of a payment shares an input with it. The rest of a batch is not implied, because Castle may have
-    // lost some of its withdrawals and gained equal ones.
-    let rivals = journal.state.transactions.values.filter {
-      $0.id != id && !inputs.isDisjoint(with: $0.inputs)
-    }
-    for payment in rivals.flatMap({ journal.state.payments(of: $0.id) }) {
-      try adopt(id, for: payment.order)
-    }
+    let (id, inputs) = (spend.transaction, record.transaction.inputs)
+    try adoptVersion(record.transaction)
     for payment in unpaid
-    where journal.state.versions(of: payment).allSatisfy({
-      journal.state.excludes(Array(inputs), $0)
-    }) {
+    where journal.state.versions(of: payment).allSatisfy({ journal.state.excludes(inputs, $0) }) {
       try adopt(id, for: payment.order)
     }
     guard journal.state.transactions[id] == nil, spend.transfers.count == 1,
@@ -78,12 +86,16 @@ extension Connector {
       try chain.script(of: transfer.address) == chain.script(of: cold.address)
     {
       try adopt(id, for: PaymentOrder(id: PaymentOrder.sweepPrefix + id, transfer: transfer))
-    } else if transfer.amount == 0, !journal.state.addresses.contains(transfer.address),
-      try chain.owns(transfer.address, .hot)
-    {
+    } else if try transfer == .marker || isOldConsolidation(transfer) {
       try adopt(
         id, for: PaymentOrder(id: PaymentOrder.consolidationPrefix + id, transfer: transfer))
     }
+  }
+
+  /// Release 0.4 merged coins into a single output, at a deposit address that Castle never got.
+  private func isOldConsolidation(_ transfer: Transfer) throws -> Bool {
+    try transfer.amount == 0 && !journal.state.addresses.contains(transfer.address)
+      && chain.owns(transfer.address, .hot)
   }
 
   /// Records that an unassigned output of a transaction in the wallet pays `order`.
@@ -111,14 +123,23 @@ extension Connector {
     return true
   }
 
+  /// Returns whether a withdrawal was sent, but the journal has neither its current transaction nor a mined one.
+  func isLost(_ withdrawal: Withdrawal) throws -> Bool {
+    guard withdrawal.state == .sent else { return false }
+    let payment = journal.state.payments[withdrawal.id]
+    let isMined = try payment.map(status(of:))?.isMined == true
+    return WithdrawalStep(withdrawal, payment, isMined: isMined) != .deliver
+  }
+
   /// Names the open withdrawals that the unknown outputs of a transaction may have paid.
   func suggestAssignments(_ spends: [Spend], _ withdrawals: [Withdrawal]) throws {
     func scripted(_ transfer: Transfer) throws -> Transfer? {
       try chain.script(of: transfer.address).map { Transfer(address: $0, amount: transfer.amount) }
     }
     var unpaid: [Transfer: [String]] = [:]
-    for withdrawal in withdrawals
-    where withdrawal.isOpen && journal.state.payments[withdrawal.id]?.versions.isEmpty ?? true {
+    for withdrawal in withdrawals where withdrawal.isOpen {
+      let isUnsigned = journal.state.payments[withdrawal.id]?.versions.isEmpty ?? true
+      guard try isUnsigned || isLost(withdrawal) else { continue }
       if let transfer = try scripted(withdrawal.order.transfer) {
         unpaid[transfer, default: []].append(withdrawal.id)
       }

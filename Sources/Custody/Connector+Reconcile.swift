@@ -19,13 +19,9 @@ extension Connector {
   func reconcile(_ resolutions: Resolutions) throws {
     try checkChain()
     let exchange = try connectToCastle(preferring: nil)
-    try takeDismissals()
     try rebuildAddresses()
-    if journal.state.exchange != exchange {
-      // Castle may have forgotten that it gave some of these addresses to customers.
-      try castle.retireUnusedAddresses()
-      Log.info("retired the unused deposit addresses")
-    }
+    if journal.state.exchange != exchange { try distrustBackup(of: exchange) }
+    try takeDismissals()
     cursors = (resolutions.sinceBlock, resolutions.sinceBlock)
     let snapshot = try snapshot()
     // Skipping history must not move the journal's cursors past deposits that were never reported.
@@ -51,15 +47,38 @@ extension Connector {
     if resolutions.sinceBlock.isEmpty { try findStaleFees(snapshot) }
     try suggestAssignments(snapshot.hot.possibleSpends, withdrawals)
     var unused = try accept(resolutions.accepted)
-    // Any other finding may explain a shortfall.
-    if openFindings.isEmpty { try findShortfall() }
-    unused = try accept(unused)
+    // A dismissal can change the holdings.
+    try reportHoldings(snapshot)
+    // Any other finding may explain a shortfall, or lead to the payment of a withdrawal that seems lost.
+    for find in [findShortfall, { try self.findUnpayable(withdrawals) }] where openFindings.isEmpty
+    {
+      try find()
+      unused = try accept(unused)
+    }
     if let unknown = unused.first {
       throw CustodyError("there is no finding about '\(unknown)' to accept")
     }
     if openFindings.isEmpty, journal.state.exchange != exchange {
       try journal.append(.exchange(exchange))
     }
+  }
+
+  /// Handles what a restored cluster may have forgotten: the owners of addresses, and bookings by hand.
+  private func distrustBackup(of exchange: String) throws {
+    try castle.retireUnusedAddresses()
+    Log.info("retired the unused deposit addresses")
+    // The finding, or its dismissal, records that the rest was done for this cluster.
+    let id = Finding.id(.restore, exchange)
+    guard journal.state.findings[id] == nil, !journal.state.accepted.contains(id) else { return }
+    // If the wallet and the journal were restored too, nothing shows which keys of the pool customers have.
+    let skipped = try newAddresses(chain.keyPoolSize())
+    Log.info("skipped \(skipped.count) addresses of the key pool; back up the wallet again")
+    let settled = journal.state.accepted.filter { !$0.hasPrefix(Finding.id(.restore, "")) }
+    guard !settled.isEmpty else { return try journal.append(.accepted(id)) }
+    try keep(
+      .restore, exchange,
+      "Castle has lost the bookings that were made by hand after its backup; repeat those for the dismissed findings "
+        + settled.sorted().joined(separator: ", "))
   }
 
   /// Dismisses the findings with these ids or subjects. Returns the names that never had a finding.
@@ -91,7 +110,9 @@ extension Connector {
     let possible = Set(
       (snapshot.hot.possibleSpends + snapshot.cold.possibleSpends).map(\.transaction))
     for (id, fee) in try castle.allFees() where !possible.contains(id) {
-      guard try chain.confirmations(of: id) ?? -needed <= -needed else { continue }
+      guard try chain.confirmations(of: id) ?? -needed <= -needed,
+        try journal.state.transactions[id].map(isIntact) != true
+      else { continue }
       note(.staleFee, id, Self.staleFeeText(id, fee) + ", unless rescanblockchain finds it")
     }
   }
@@ -112,10 +133,36 @@ extension Connector {
         + settings.asset)
   }
 
+  /// Notes the withdrawals that the connector has signed, but that it can neither find on the chain nor publish.
+  private func findUnpayable(_ withdrawals: [Withdrawal]) throws {
+    let problem = "but neither the journal nor the hot wallet has its current transaction"
+    for withdrawal in withdrawals {
+      let (id, order, payment) = (
+        withdrawal.id, withdrawal.order, journal.state.payments[withdrawal.id]
+      )
+      let versions = payment.map(journal.state.versions) ?? []
+      if try isLost(withdrawal) {
+        let remedy =
+          try versions.contains(where: isIntact)
+          ? "an earlier version can still be mined, so do not refund it" : Self.refundRemedy
+        note(.payment, id, "\(order.name): it was reported as sent, \(problem); \(remedy)")
+      } else if let payment, [.sending, .sent].contains(withdrawal.state) {
+        try attempt(order) { try checkCoins([payment]) }
+      } else if withdrawal.state == .confirmed, versions.isEmpty,
+        // Without a booked fee, an operator has paid it from another wallet.
+        try withdrawal.transactions.contains(where: castle.isFeeBooked)
+      {
+        note(
+          .unpaid, id, "\(order.name): it is confirmed in Castle, \(problem); \(order.unpaidRemedy)"
+        )
+      }
+    }
+  }
+
   /// Notes a finding if the payment's coins have left the wallet without a matching debit, or the reverse. Reopens such
   /// a payment, so that the running connector keeps reporting it.
   private func compare(_ payment: Payment, with withdrawal: Withdrawal?) throws {
-    let (id, status) = (payment.id, try status(of: payment))
+    let (id, status) = (payment.id, try status(of: payment, withdrawal))
     let matching = withdrawal?.order.transfer == payment.order.transfer ? withdrawal : nil
     let (isDebited, isOpen) = (
       matching?.isSettled(by: payment) == true, journal.state.openIDs.contains(id)
@@ -124,10 +171,16 @@ extension Connector {
     switch status {
     case .unseen where payment.paidBy != nil || isDebited:
       finding = (
-        .unpaid, "it was paid, but the hot wallet lacks the transaction; run rescanblockchain"
+        .unpaid,
+        "it was paid, but the hot wallet lacks the transaction; run rescanblockchain"
+          + (isDebited ? "; if that does not help, \(payment.order.unpaidRemedy)" : "")
       )
     case .conflicted where isDebited:
-      finding = (.unpaid, "it is confirmed in Castle, but another transaction has spent its coins")
+      finding = (
+        .unpaid,
+        "it is confirmed in Castle, but another transaction has spent its coins; "
+          + payment.order.unpaidRemedy
+      )
     case .unseen, .conflicted: return
     case .mined(let version, let depth) where isDebited && depth >= needed:
       // The running connector closes a payment that a reorganisation may have affected.
@@ -150,6 +203,17 @@ extension Connector {
       note(finding.kind, id, "\(payment.order.name): \(finding.text)")
     }
     if !isOpen { try journal.append(.opened(payment.order)) }
+  }
+
+  /// Like `status(of:)`, but allows for a restored wallet, which has forgotten the unmined transactions that it has
+  /// broadcast. Nothing was broadcast for a withdrawal that Castle has refunded.
+  private func status(of payment: Payment, _ withdrawal: Withdrawal?) throws -> PaymentStatus {
+    let status = try status(of: payment)
+    guard status == .unseen, payment.paidBy != nil || journal.state.openIDs.contains(payment.id),
+      withdrawal.map({ $0.isOpen || $0.state == .confirmed }) ?? true,
+      try journal.state.versions(of: payment).contains(where: isIntact)
+    else { return status }
+    return .waiting
   }
 
   /// Returns the remedy for a payment that Castle has not debited, or `nil` if the connector can still confirm it.

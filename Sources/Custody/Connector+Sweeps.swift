@@ -1,6 +1,6 @@
 // Connector+Sweeps: moves the exchange's own coins: sweeps, consolidations and the emergency evacuation.
 //
-// Invariant: these transactions pay only `cold-address` or the hot wallet.
+// Invariant: these transactions pay only `cold-address` or the hot wallet's change addresses.
 // Not here: following them until they are final (Connector+Payments).
 
 import Disk
@@ -66,15 +66,9 @@ extension Connector {
     let coins = try spendableCoins()
     let count = min(coins.coins.count - Int(settings.coinsMax) / 2, coins.inputsMax(outputs: 1))
     if coins.coins.count > settings.coinsMax, count > 1 {
-      let inputs = Array(coins.coins.suffix(count))
-      // The wallet would not list a transaction that has only change, so the coins go to a deposit address that Castle
-      // never gets. The trial avoids using one up for a transaction that the node rejects.
-      _ = try signRest(
-        PaymentOrder.consolidationPrefix, of: inputs, to: changeAddress(), feeRate: coins.feeRate)
-      guard let address = try newAddresses(1).first else { return }
-      let (order, transaction) = try signRest(
-        PaymentOrder.consolidationPrefix, of: inputs, to: address, feeRate: coins.feeRate)
-      try start(order, transaction)
+      try start(
+        PaymentOrder(id: PaymentOrder.consolidationPrefix, transfer: .marker),
+        spending: Array(coins.coins.suffix(count)), change: changeAddress(), feeRate: coins.feeRate)
     }
     consolidationBlock = tip.hash
   }
@@ -83,11 +77,7 @@ extension Connector {
   func evacuate() throws {
     guard let cold = settings.cold else { return }
     try beginPayments(blocks: Self.evacuationBlocks)
-    try publishAll(
-      journal.state.open.filter {
-        guard $0.order.isSweep else { return false }
-        if case .mined = try status(of: $0) { return false } else { return true }
-      })
+    try publishAll(journal.state.open.filter { try $0.order.isSweep && !status(of: $0).isMined })
     guard current.canSign else { return }
     let reserved = journal.state.reservedInputs
     let all =
@@ -97,22 +87,21 @@ extension Connector {
     let selection = settings.fees.evacuation(of: all, estimate: current.estimate)
     for inputs in selection.batches {
       try attempt("the evacuation") {
-        let (order, transaction) = try signRest(
-          PaymentOrder.sweepPrefix, of: inputs, to: cold.address, feeRate: selection.feeRate)
-        try start(order, transaction)
+        let rest = Transfer(address: cold.address, amount: 0)
+        try start(
+          PaymentOrder(id: PaymentOrder.sweepPrefix, transfer: rest), spending: inputs,
+          change: cold.address, feeRate: selection.feeRate)
       }
     }
   }
 
-  private func signRest(_ prefix: String, of inputs: [Coin], to address: String, feeRate: Int64)
+  private func start(_ order: PaymentOrder, spending inputs: [Coin], change: String, feeRate: Int64)
     throws
-    -> (PaymentOrder, SignedTransaction)
   {
-    let order = PaymentOrder(id: prefix, transfer: Transfer(address: address, amount: 0))
     let draft = Draft(
-      orders: [order], inputs: inputs, change: address, feeRate: feeRate,
+      orders: [order], inputs: inputs, change: change, feeRate: feeRate,
       feeMax: settings.fees.feeMax)
-    return (order, try chain.sign(draft))
+    try start(order, chain.sign(draft))
   }
 
   /// Completes the order's id with that of its first transaction, records both, and publishes the transaction.

@@ -207,10 +207,11 @@ extension Connector {
     try journal.append(.signed(transaction))
     for order in journal.state.payments(of: transaction.id).map(\.order) {
       let amount =
-        order.takesRest
+        order.transfer.amount == 0
         ? "all of \(transaction.inputs.count) input(s)" : Amount.text(order.transfer.amount)
+      let address = order.transfer == .marker ? transaction.change : order.transfer.address
       Log.info(
-        "\(order.name): signed \(transaction.id), which pays \(amount) to \(order.transfer.address) with a fee of "
+        "\(order.name): signed \(transaction.id), which pays \(amount) to \(address) with a fee of "
           + Amount.text(transaction.fee))
     }
     try chain.reserve(Set(transaction.inputs))

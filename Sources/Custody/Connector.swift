@@ -11,6 +11,8 @@ struct Snapshot {
   var hot: Activity
   var cold: Activity
   var balances: [Wallet: Int64]
+  /// The cold wallet's spends that pay the hot wallet, without any foreign outputs.
+  var refills: [Spend] = []
 }
 
 /// The figures that one round of payments reads only once.
@@ -78,15 +80,18 @@ final class Connector {
     }
     try checkExchange(connectToCastle(preferring: journal.state.exchange))
     // Deposits come first, because a reversal switches withdrawals off.
-    var isCaughtUp = false
-    try attempt("the wallets") { isCaughtUp = try report(snapshot()) }
+    var listed: [String]?
+    try attempt("the wallets") {
+      let snapshot = try snapshot()
+      if try report(snapshot) { listed = snapshot.hot.possibleSpends.map(\.transaction) }
+    }
     try attempt("the address stock") { try fillAddressStock() }
     try attempt("the payments") { try makePayments() }
-    // While the cursors lag, the wallet still lists old payments, which would be unknown once they are archived.
-    if isCaughtUp, journal.needsCompaction {
+    // While the cursors lag, too few payments could be archived.
+    if let listed, journal.needsCompaction {
       try attempt("the journal") {
         try recordPosition()
-        try journal.compact(closedBefore: tip.height - 2 * watchedDepth)
+        try journal.compact(closedBefore: tip.height - 2 * watchedDepth, keeping: listed)
       }
     }
     try attempt("the findings") { try publishFindings() }
@@ -180,6 +185,7 @@ final class Connector {
       if settings.cold != nil {
         snapshot.cold = try chain.activity(.cold, since: cursors.cold, depth: watchedDepth)
         snapshot.balances[.cold] = try chain.balance(.cold, evicted: snapshot.cold.evicted)
+        snapshot.refills = try refills(in: snapshot.cold)
       }
       tip = try chain.tip()
       try checkNotBehind()
@@ -194,11 +200,11 @@ final class Connector {
   func report(_ snapshot: Snapshot) throws -> Bool {
     try reopenReorganised(snapshot.hot)
     if journal.state.position?.tip != tip { try recordPosition() }
+    try adoptMinedVersions(snapshot.hot.spends)
     try findUnexplained(in: snapshot)
-    let areDepositsSettled = try reportDeposits(snapshot.hot.receipts)
-    let refills = try refills(in: snapshot.cold)
-    let areFeesBooked = try bookFees(snapshot.hot.spends + refills)
-    try reportHoldings(snapshot, refills: refills)
+    let areDepositsSettled = try reportDeposits(in: snapshot.hot)
+    let areFeesBooked = try bookFees(snapshot.hot.spends + snapshot.refills)
+    try reportHoldings(snapshot)
     guard areDepositsSettled, areFeesBooked else { return false }
     cursors = (snapshot.hot.cursor, snapshot.cold.cursor)
     return true

@@ -10,6 +10,10 @@ struct Finding: Hashable {
     case unknownPayment = "unknown-payment"
     /// A deposit paid an address that belongs to no account.
     case noOwner = "no-owner"
+    /// The hot wallet paid one of its deposit addresses, but not for a withdrawal in the journal.
+    case ownPayment = "own-payment"
+    /// Castle was restored, and may have lost the bookings for dismissed findings.
+    case restore
     /// A wallet has an entry that the connector cannot read.
     case unreadable
     /// A reorganisation removed a transaction whose fee is booked.
@@ -38,6 +42,8 @@ struct Finding: Hashable {
   /// Distinguishes findings of one kind about one subject.
   var part = ""
   var text: String
+  /// The coins in the wallets that belong to a customer, but that Castle does not count until this is settled.
+  var unowed: Int64 = 0
 
   /// The name under which an operator dismisses it.
   var id: String { Self.id(kind, subject, part) }

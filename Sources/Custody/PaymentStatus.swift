@@ -26,6 +26,8 @@ enum PaymentStatus: Equatable {
       self = depth == 0 ? .waiting : .conflicted(confirmations: -depth)
     }
   }
+
+  var isMined: Bool { if case .mined = self { true } else { false } }
 }
 
 /// The next step for a withdrawal on the work list.
@@ -40,7 +42,8 @@ enum WithdrawalStep: Equatable {
   /// Do nothing, for this reason.
   case hold(String)
 
-  init(_ withdrawal: Withdrawal, _ payment: Payment?) {
+  /// - Parameter isMined: whether a version in the journal is mined. It excludes the others, even those that are lost.
+  init(_ withdrawal: Withdrawal, _ payment: Payment?, isMined: Bool = false) {
     let signed = payment?.versions ?? []
     if let payment, !signed.isEmpty, payment.order.transfer != withdrawal.order.transfer {
       self = .hold(
@@ -54,7 +57,7 @@ enum WithdrawalStep: Equatable {
           + "payment, run 'exctl withdrawal release'")
     } else if withdrawal.state == .sending {
       self = signed.isEmpty ? .sign : .deliver
-    } else if let current = withdrawal.transactions.last, signed.contains(current) {
+    } else if isMined || withdrawal.transactions.last.map(signed.contains) == true {
       self = .deliver
     } else {
       self = .hold("its transaction is not in the journal; run 'excustody reconcile'")

@@ -139,6 +139,15 @@ class Connector:
         self.configure(**settings)
         self.start()
 
+    def compact(self):
+        """Restarts the connector with a journal that has grown enough, and waits for the compaction."""
+        self.kill()
+        position = [line for line in self.journal.read_text().splitlines(True) if '"position"' in line][-1]
+        with self.journal.open("a") as journal:
+            journal.write(position * 20_000)
+        self.start()
+        until(60, self.log, lambda: self.journal.stat().st_size < 10_000)
+
     def interrupt(self, when, request, action):
         """Runs `action` "before" or "after" the next such request, and drops its connection. Returns an event."""
         self.trap = (when, request, action, threading.Event())
@@ -223,7 +232,8 @@ class Custody:
     def reserve(self):
         """Returns Castle's comparison of holdings and liabilities."""
         found = next(one for one in self.admin("GET", "custody/holdings")["holdings"] if one["asset"] == ASSET)
-        return {name: Decimal(found[name]) for name in ("held", "inFlight", "owed", "arrears", "missing")}
+        return {name: Decimal(found[name]) for name in (
+            "held", "inFlight", "owed", "uncredited", "arrears", "missing")}
 
     def balance(self, account):
         balances = self.admin("GET", f"accounts/{account}")["balances"]
@@ -281,6 +291,28 @@ class Custody:
         ok(cluster, "snapshot", "restore", str(backup), "--data-dir", str(cluster.folder / "node1"), "--id", "1")
         cluster.serve(0, seconds=60, **{"--peers": f"1=127.0.0.1:{cluster.peer_ports[0]}"})
 
+    def back_up_all(self, folder):
+        """Backs up Castle, the hot wallet and the journal, and returns the folder."""
+        folder.mkdir()
+        self.node.call("backupwallet", str(folder / "wallet"), wallet="hot")
+        shutil.copy(self.connector.journal, folder / "journal")
+        self.back_up(folder / "castle")
+        return folder
+
+    def restore_parts(self, **folders):
+        """Stops the connector, and restores castle, wallet or journal, each from a folder of `back_up_all`.
+
+        The wallet is restored on a new machine, whose node lacks the unmined transactions.
+        """
+        self.connector.kill()
+        if "castle" in folders:
+            self.restore(folders["castle"] / "castle")
+        if "wallet" in folders:
+            self.node.evict()
+            self.node.restore_wallet(folders["wallet"] / "wallet")
+        if "journal" in folders:
+            shutil.copy(folders["journal"] / "journal", self.connector.journal)
+
     def wait_stock(self):
         until(60, "the address stock stays empty", lambda: any(
             one["network"] == ASSET for one in self.admin("GET", "custody/addresses")["stock"]))
@@ -310,9 +342,9 @@ class Custody:
         self.settle()
         return name
 
-    def withdraw(self, account, amount, address=None):
+    def withdraw(self, account, amount, address=None, name=None):
         """Requests and approves a withdrawal to a new address, and returns its id."""
-        name, address = f"{account}-{next(self.numbers)}", address or self.node.address()
+        name, address = name or f"{account}-{next(self.numbers)}", address or self.node.address()
         self.post(
             "withdrawals/request", account=account, asset=ASSET, amount=str(amount), fee=str(WITHDRAWAL_FEE),
             network=ASSET, address=address, id=name)

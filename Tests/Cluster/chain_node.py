@@ -228,9 +228,9 @@ class ChainNode:
         del self.blocks[height:]
         self.mine(depth + 1, list(only))
 
-    def mined_transactions(self):
+    def mined_transactions(self, last=None):
         """Yields the decoded transactions since the set-up, from the blocks rather than from a wallet."""
-        for height in range(self.first_height, self.call("getblockcount") + 1):
+        for height in range(self.first_height, (last or self.call("getblockcount")) + 1):
             yield from self.call("getblock", self.call("getblockhash", height), 2)["tx"]
 
     def mined_outputs(self):

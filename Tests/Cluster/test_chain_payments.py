@@ -218,8 +218,8 @@ def test_an_evacuation_does_not_broadcast_a_signed_withdrawal(custody):
     assert stopped.wait(60) and connector.run("evacuate")[0] == 0
     connector.start()
     node.mine(CONFIRMATIONS)
-    assert connector.run("resume")[0] == 0
     assert "spent or gone" in custody.wait_finding(f"payment:{name}")
+    assert connector.run("resume")[0] == 0
     custody.post("withdrawals/fail", id=name)
     address, _ = custody.withdrawals.pop((anna, name))
     custody.check()
@@ -236,11 +236,7 @@ def test_a_compacted_journal_still_prevents_a_second_payment_after_a_restore(cus
     custody.settle()
     connector.kill()
     custody.node.mine(250)
-    position = [line for line in connector.journal.read_text().splitlines(True) if '"position"' in line][-1]
-    with connector.journal.open("a") as journal:
-        journal.write(position * 20_000)
-    connector.start()
-    until(60, connector.log, lambda: connector.journal.stat().st_size < 10_000)
+    connector.compact()
     records = [json.loads(line[9:]) for line in connector.journal.read_text().splitlines()]
     assert [one["type"] for one in records[1:5]] == ["archive", "opened", "batch", "closed"]
     connector.restart()

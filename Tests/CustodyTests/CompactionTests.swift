@@ -71,6 +71,12 @@ import Testing
     #expect(journal.state.payments.keys.sorted() == ["a0", "a2", "b0", "b2", id])
   }
 
+  @Test func `a batch stays current while the wallet lists one of its versions`() throws {
+    let journal = try filled(FaultDisk())
+    try journal.compact(closedBefore: 100, keeping: ["t0"])
+    #expect(journal.state.payments.keys.sorted() == ["a0", "a2", "b0", "b2"])
+  }
+
   @Test func `a power loss during a compaction keeps every payment`() throws {
     for stop in 0..<12 {
       let disk = FaultDisk()

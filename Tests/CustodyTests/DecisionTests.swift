@@ -1,6 +1,5 @@
-// DecisionTests: the connector's decisions about payments, fees, coins, deposits and holdings.
+// DecisionTests: the connector's decisions about payments, fees, coins and deposits.
 
-import DiskSupport
 import Support
 import TestSupport
 import Testing
@@ -44,6 +43,7 @@ import Wire
     #expect(isHeld(withdrawal(.sent, "aa", "zz"), payment))
     #expect(isHeld(withdrawal(.sent), payment))
     #expect(isHeld(withdrawal(.approved), other))
+    #expect(WithdrawalStep(withdrawal(.sent, "aa", "zz"), payment, isMined: true) == .deliver)
   }
 
   @Test func `a payment is never broadcast for a withdrawal that was refunded`() {
@@ -135,16 +135,10 @@ import Wire
     let orders = (1...2).map {
       PaymentOrder(id: "return-\(String(repeating: "a", count: 32))-\($0)", transfer: transfer)
     }
-    let (settings, journal) = (try settings(), try Journal("/custody/journal", on: FaultDisk()))
-    let connector = Connector(
-      settings, chain: BitcoinChain(settings), castle: CastleClient(settings, token: ""),
-      journal: journal)
-    for record in [header, .opened(orders[1]), .signed(first.paying(orders[1].id))] {
-      try journal.append(record)
-    }
+    let connector = try connector([.opened(orders[1]), .signed(first.paying(orders[1].id))])
     #expect(failure { try connector.checkOnlyReturn(orders[0]) }.contains("paid this deposit back"))
     try connector.checkOnlyReturn(orders[1])
-    try journal.append(.closed(id: orders[1].id, transaction: nil))
+    try connector.journal.append(.closed(id: orders[1].id, transaction: nil))
     try connector.checkOnlyReturn(orders[0])
   }
 
@@ -172,28 +166,5 @@ import Wire
     #expect(activity.unreadable.map(\.transaction) == ["pegIn", "new"])
     #expect(activity.receipts.map(\.key) == ["mature:1", "young:1", "gone:1"])
     #expect(activity.receipts.map(\.confirmations) == [6, 0, nil])
-  }
-
-  @Test func `holdings count unbooked fees and coins between the wallets`() {
-    var state = JournalState()
-    let sweep = PaymentOrder(id: "sweep ss", transfer: Transfer(address: "cold", amount: 7_000))
-    let records: [JournalRecord] = [
-      .opened(order), .signed(first), .opened(sweep),
-      .signed(transaction("ss", "d:0").paying(sweep.id)),
-    ]
-    for record in records { state.apply(record) }
-    let spends = [
-      Spend(transaction: "aa", confirmations: 2, fee: 1, transfers: [1: transfer]),
-      Spend(transaction: "ss", confirmations: 0, fee: 20, transfers: [1: sweep.transfer]),
-    ]
-    let refill = Spend(transaction: "rr", confirmations: 0, fee: 300, transfers: [1: transfer])
-    let snapshot = Snapshot(
-      tip: ChainTip(hash: "", height: 1, work: ""), hot: Activity(spends: spends), cold: Activity(),
-      balances: [.hot: 1_000_000, .cold: 2_000_000])
-    #expect(
-      Connector.holdings(snapshot, refills: [refill], state, bookedFees: ["aa"]) == [
-        Holding(wallet: .hot, amount: 1_007_020, inFlight: 50_000),
-        Holding(wallet: .cold, amount: 2_050_300),
-      ])
   }
 }

@@ -1,5 +1,6 @@
 // Fixtures: sample transactions, payments and settings for the connector's tests.
 
+import DiskSupport
 import Support
 
 @testable import excustody
@@ -36,6 +37,15 @@ let minimalSettings = """
 
 func settings(_ text: String = minimalSettings) throws -> Settings {
   try Settings(PlainText(Array(text.utf8)), file: "/etc/custody.conf")
+}
+
+/// Returns a connector whose journal has these records. It reaches neither a node nor Castle.
+func connector(_ records: [JournalRecord]) throws -> Connector {
+  let (settings, journal) = (try settings(), try Journal("/custody/journal", on: FaultDisk()))
+  for record in [header] + records { try journal.append(record) }
+  return Connector(
+    settings, chain: BitcoinChain(settings), castle: CastleClient(settings, token: ""),
+    journal: journal)
 }
 
 /// Returns the message of the error that `body` throws, or an empty string.

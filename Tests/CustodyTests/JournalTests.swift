@@ -16,7 +16,9 @@ import Wire
     .opened(order), .signed(transaction("aa", "c:0")), .signed(transaction("bb", "c:0", "d:1")),
     .closed(id: "w1", transaction: "aa"), .accepted("cc"), .change("e"),
     .found(Finding(kind: .noOwner, subject: "dd", part: "2", text: "why")),
-    .resolved("no-owner:dd:2"),
+    .resolved("no-owner:dd:2"), .found(Finding(kind: .restore, subject: "7", text: "why")),
+    .found(Finding(kind: .ownPayment, subject: "dd", part: "3", text: "why")),
+    .found(Finding(kind: .noOwner, subject: "dd", part: "4", text: "why", unowed: 5)),
   ]
 
   private func written() throws -> FaultDisk {
@@ -56,6 +58,9 @@ import Wire
       {"type":"change","address":"e"}
       {"type":"found","kind":"no-owner","subject":"dd","part":"2","text":"why"}
       {"type":"resolved","id":"no-owner:dd:2"}
+      {"type":"found","kind":"restore","subject":"7","part":"","text":"why","unowed":"0.00000000"}
+      {"type":"found","kind":"own-payment","subject":"dd","part":"3","text":"why","unowed":"0.00000000"}
+      {"type":"found","kind":"no-owner","subject":"dd","part":"4","text":"why","unowed":"0.00000005"}
       """
     let disk = try written()
     #expect(try read(disk) == Self.records)

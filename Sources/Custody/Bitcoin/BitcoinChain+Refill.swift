@@ -60,15 +60,11 @@ extension BitcoinChain {
   }
 
   private func checkIsChange(_ address: String) throws {
-    let info = try info(address, .hot)
-    guard info.isTrue("ismine") else {
+    guard try owns(address, .hot) else {
       throw CustodyError(
         "the PSBT pays '\(address)', which is in neither the hot nor the cold wallet")
     }
-    // A restored wallet takes deposit addresses for change, but the key's path still shows its branch.
-    let branch = info["hdkeypath"]?.text?.split(separator: "/").dropLast().last?.prefix(
-      while: \.isNumber)
-    guard info.isTrue("ischange"), branch ?? "1" == "1" else {
+    guard try isChange(address) else {
       throw CustodyError(
         "the PSBT pays '\(address)', which may be a customer's deposit address; use 'excustody refill prepare'"
       )

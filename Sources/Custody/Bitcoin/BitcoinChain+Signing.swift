@@ -19,8 +19,8 @@ extension BitcoinChain {
 
   func sign(_ draft: Draft) throws -> SignedTransaction {
     let fixed = draft.orders.filter { !$0.takesRest }
-    var outputs = try fixed.map {
-      (script: try payable($0.transfer.address), amount: $0.transfer.amount)
+    var outputs = try fixed.map(\.transfer).map {
+      (script: $0 == .marker ? Self.markerScript : try payable($0.address), amount: $0.amount)
     }
     let rest = outputs.reduce(draft.inputs.reduce(0) { $0 + $1.amount }) { $0 - $1.amount }
     let change = draft.orders.first(where: \.takesRest)?.transfer.address ?? draft.change
@@ -30,7 +30,7 @@ extension BitcoinChain {
     let size = try sign(draft.inputs, outputs).size + Int64(draft.inputs.count)
     var fee = try Self.fee(draft, size: size)
     let hasChange = rest - fee >= Coin.amountMin
-    guard hasChange || (rest >= fee && !fixed.isEmpty) else {
+    guard hasChange || (rest >= fee && fixed.total > 0) else {
       throw CustodyError("the hot wallet has too few confirmed coins")
     }
     if hasChange {

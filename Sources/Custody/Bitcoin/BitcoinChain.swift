@@ -7,6 +7,9 @@ import Support
 
 /// A node that is derived from Bitcoin Core. Its wallet holds the keys and signs.
 final class BitcoinChain: Chain {
+  /// The script of `Transfer.marker`: OP_RETURN without data.
+  static let markerScript = "6a"
+
   let rpc: BitcoinRPC
   let hot: String
   private let cold: String?
@@ -62,6 +65,18 @@ final class BitcoinChain: Chain {
     try text(rpc.call("getrawchangeaddress", wallet: hot))
   }
 
+  func keyPoolSize() throws -> Int64 {
+    try rpc.call("getwalletinfo", wallet: hot).int(at: "keypoolsize")
+  }
+
+  func isChange(_ address: String) throws -> Bool {
+    let info = try info(address, .hot)
+    // A restored wallet takes deposit addresses for change, but the key's path still shows its branch.
+    let branch = info["hdkeypath"]?.text?.split(separator: "/").dropLast().last?.prefix(
+      while: \.isNumber)
+    return info.isTrue("ischange") && branch ?? "1" == "1"
+  }
+
   func owns(_ address: String, _ wallet: Wallet) throws -> Bool {
     let info = try info(address, wallet)
     // Descriptor wallets report watched addresses as `ismine`, and older wallets as `iswatchonly`.
@@ -69,6 +84,7 @@ final class BitcoinChain: Chain {
   }
 
   func script(of address: String) throws -> String? {
+    if address == Transfer.marker.address { return Self.markerScript }
     let info = try rpc.call("validateaddress", .string(address))
     // Litecoin's MWEB addresses are valid, but have no script.
     guard info.isTrue("isvalid"), let script = info["scriptPubKey"]?.text else { return nil }
@@ -78,6 +94,15 @@ final class BitcoinChain: Chain {
   /// A wallet takes an address without a label for change, and its backup lacks the labels of newer addresses.
   func listsPayments(to address: String) throws -> Bool {
     try !info(address, .hot).isTrue("ischange")
+  }
+
+  func unlistedAddresses() throws -> [String] {
+    let groups = try rpc.call("listaddressgroupings", wallet: hot).elements ?? []
+    // An entry has the address, its balance and, if there is one, its label.
+    let entries = groups.flatMap { $0.elements ?? [] }.compactMap(\.elements)
+    return try entries.filter { $0.count == 2 }.compactMap { $0[0].text }.filter {
+      try !isChange($0)
+    }
   }
 
   func listPayments(to addresses: [String]) throws -> [String] {

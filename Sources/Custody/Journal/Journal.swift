@@ -53,7 +53,8 @@ final class Journal {
   var needsCompaction: Bool { file.size - compactedSize > Self.growthMax }
 
   /// Rewrites the file without outdated records, and archives the payments that were closed below this height.
-  func compact(closedBefore height: Int64) throws {
+  /// - Parameter listed: the transactions that the wallet still lists. They would be unknown without their payments.
+  func compact(closedBefore height: Int64, keeping listed: [String] = []) throws {
     guard let header = state.header else { return }
     // An operator can order a return or an undebited withdrawal again without any restore.
     func isCurrent(_ payment: Payment) -> Bool {
@@ -61,7 +62,7 @@ final class Journal {
         || payment.order.returnedDeposit != nil || state.isAccepted(.undebited, payment.id)
     }
     // A batch without one of its payments would look as if it did not pay that one.
-    let batches = Set(state.payments.values.filter(isCurrent).flatMap(\.versions))
+    let batches = Set(state.payments.values.filter(isCurrent).flatMap(\.versions) + listed)
     var (old, current): ([Payment], [Payment]) = ([], [])
     for payment in state.payments.values.sorted(by: { $0.id < $1.id }) {
       let stays = isCurrent(payment) || !batches.isDisjoint(with: payment.versions)

@@ -21,7 +21,7 @@ struct PaymentOrder: Equatable {
   /// Whether the coins stay in the exchange's wallets.
   var isInternal: Bool { isSweep || isConsolidation }
   /// Whether it receives all inputs less the fee, instead of a fixed amount.
-  var takesRest: Bool { isInternal && transfer.amount == 0 }
+  var takesRest: Bool { isInternal && transfer.amount == 0 && transfer != .marker }
   /// The payment's name in messages.
   var name: String { isInternal ? id : "withdrawal \(id)" }
 }
@@ -113,6 +113,7 @@ enum JournalRecord: Equatable {
         "type": .string("found"), "kind": .string(finding.kind.rawValue),
         "subject": .string(finding.subject),
         "part": .string(finding.part), "text": .string(finding.text),
+        "unowed": .amount(finding.unowed),
       ])
     case .resolved(let id): .fields(["type": .string("resolved"), "id": .string(id)])
     case .accepted(let id): .fields(["type": .string("accepted"), "id": .string(id)])
@@ -154,7 +155,9 @@ enum JournalRecord: Equatable {
         throw CustodyError("unknown kind of finding; upgrade excustody")
       }
       self = try .found(
-        Finding(kind: kind, subject: text("subject"), part: text("part"), text: text("text")))
+        Finding(
+          kind: kind, subject: text("subject"), part: text("part"), text: text("text"),
+          unowed: json["unowed"]?.units ?? 0))
     case "resolved": self = try .resolved(text("id"))
     case "accepted": self = try .accepted(text("id"))
     case let type: throw CustodyError("unknown record type '\(type)'; upgrade excustody")

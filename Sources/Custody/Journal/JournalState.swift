@@ -53,6 +53,12 @@ struct JournalState {
     transactions[transaction]?.outputs.keys.compactMap { payments[$0] } ?? []
   }
 
+  /// Returns the payment whose output this is.
+  func payment(of receipt: Receipt) -> Payment? {
+    transactions[receipt.transaction]?.outputs.first { $0.value == receipt.output }
+      .flatMap { payments[$0.key] }
+  }
+
   /// Returns the outputs of a spend that belong to no payment, in order.
   func unknownTransfers(of spend: Spend) -> [Transfer] {
     let known = transactions[spend.transaction].map { Set($0.outputs.values) } ?? []

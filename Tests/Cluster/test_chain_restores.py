@@ -1,0 +1,259 @@
+"""After a restore or a theft, the connector's books agree with the chain, and no remedy loses money.
+
+Each test has its own exchange with one node. CI runs a selection, and make test-chain runs all.
+Not here: every combination of restores (test_chain_model).
+"""
+
+import re
+import shlex
+from decimal import Decimal
+
+import pytest
+from castle import Cluster, until
+from chain import ASSET, CONFIRMATIONS, Custody, full_only
+from test_chain_faults import reconciled
+from test_exctl import exctl, ok
+
+
+@pytest.fixture
+def custody():
+    with Cluster(nodes=1) as cluster, Custody(cluster, poll_milliseconds=100, address_stock=2) as running:
+        yield running
+
+
+def findings(custody, *words):
+    """Runs reconcile, and returns the texts of its findings by id."""
+    output = custody.connector.run("reconcile", *words)[1]
+    return {name: text for text, name in re.findall(r"^finding: (.*)\n  id: (.*)$", output, re.M)}
+
+
+def bump(custody, name):
+    """Lets the connector replace a withdrawal's transaction. Returns the bytes of both versions."""
+    first = custody.in_mempool(name)
+    custody.node.mine(3, only=[])
+    return [custody.node.bytes_of(txid, "hot") for txid in (first, custody.in_mempool(name, other_than=first))]
+
+
+def new_customer(custody, backup):
+    """Returns an account whose address the connector has created after the backup."""
+    while True:
+        name = custody.account(f"customer{next(custody.numbers)}")
+        if custody.addresses[name] not in (backup / "journal").read_text():
+            return name
+
+
+def wait_missing(custody, amount):
+    until(30, lambda: f"{amount} should be missing: {custody.reserve()}", lambda: (
+        custody.connector.metrics().get("chain_height") == len(custody.node.blocks)
+        and custody.reserve()["missing"] == amount))
+
+
+# -- Any mined version settles a withdrawal.
+
+
+def test_an_earlier_version_settles_a_batch_after_the_machine_is_lost(custody, tmp_path):
+    custody.node.allow_replacements()
+    anna, backup = custody.fund("anna", 10), custody.back_up_all(tmp_path / "backup")
+    custody.connector.kill()
+    names = [custody.withdraw(anna, 1) for _ in range(3)]
+    custody.connector.start()
+    first, _ = bump(custody, names[0])
+    custody.restore_parts(wallet=backup, journal=backup)
+    custody.node.mine(CONFIRMATIONS, only=[first])
+    reconciled(custody)
+    custody.connector.start()
+    custody.check()
+
+
+@full_only
+def test_no_refund_is_advised_while_an_unreported_version_matches(custody, tmp_path):
+    custody.node.allow_replacements()
+    anna, before = custody.fund("anna", 10), custody.back_up_all(tmp_path / "before")
+    name = custody.withdraw(anna, 1)
+    custody.in_mempool(name)
+    sent = custody.back_up_all(tmp_path / "sent")
+    _, second = bump(custody, name)
+    custody.restore_parts(castle=sent, wallet=before, journal=before)
+    custody.node.mine(CONFIRMATIONS, only=[second])
+    found = findings(custody)
+    assert {one.partition(":")[0] for one in found} == {"unknown-payment", "match"}, found
+    reconciled(custody, *shlex.split(re.search(r"pass (--assign .*)", "\n".join(found.values()))[1]))
+    custody.connector.start()
+    custody.check()
+
+
+@full_only
+def test_a_lost_version_that_is_mined_after_reconciling_settles_its_withdrawal(custody, tmp_path):
+    custody.node.allow_replacements()
+    name = custody.withdraw(custody.fund("anna", 10), 1)
+    custody.in_mempool(name)
+    backup = custody.back_up_all(tmp_path / "backup")
+    _, second = bump(custody, name)
+    custody.restore_parts(castle=backup, wallet=backup, journal=backup)
+    reconciled(custody)
+    custody.node.mine(CONFIRMATIONS, only=[second])
+    custody.connector.start()
+    custody.check(30)
+
+
+# -- Every receipt is credited to its owner, belongs to a payment, or has a finding.
+
+
+def test_a_deposit_to_a_forgotten_address_has_a_finding_and_covers_nothing(custody, tmp_path):
+    custody.fund("anna", 1)
+    backup = custody.back_up_all(tmp_path / "backup")
+    address = custody.addresses[new_customer(custody, backup)]
+    before = custody.node.pay(address, 5)
+    custody.node.mine(CONFIRMATIONS)
+    custody.restore_parts(castle=backup, journal=backup)
+    assert [name.rpartition(":")[0] for name in findings(custody)] == [f"no-owner:{before}"]
+    assert custody.reserve()["held"] == 1
+    ok(custody.cluster, "deposit", "anna", ASSET, "5", "--id", before)
+    reconciled(custody, "--accept", before)
+    custody.connector.start()
+    later = custody.node.pay(address, 7)
+    # The finding outlasts the wallet's listing.
+    for blocks in (130, 1):
+        custody.node.mine(blocks)
+        custody.connector.wait_rounds()
+    custody.connector.restart()
+    custody.connector.wait_health(later)
+    assert custody.reserve()["held"] == 6
+
+
+@full_only
+def test_a_forgotten_address_is_not_given_to_another_customer(custody, tmp_path):
+    backup = custody.back_up_all(tmp_path / "backup")
+    forgotten = custody.addresses[new_customer(custody, backup)]
+    custody.restore_parts(castle=backup, wallet=backup, journal=backup)
+    reconciled(custody)
+    custody.connector.restart(address_stock=10)
+    custody.wait_stock()
+    assert forgotten not in {one["address"] for one in custody.listed("custody/addresses/list")}
+
+
+@full_only
+def test_a_lost_withdrawal_to_a_forgotten_address_has_findings_for_both_customers(custody, tmp_path):
+    anna, backup = custody.fund("anna", 10), custody.back_up_all(tmp_path / "backup")
+    txid = custody.in_mempool(custody.withdraw(anna, 2, custody.addresses[new_customer(custody, backup)]))
+    custody.node.mine(CONFIRMATIONS)
+    custody.restore_parts(castle=backup, wallet=backup, journal=backup)
+    found = findings(custody)
+    assert sorted(name.split(":")[:2] for name in found) == [["own-payment", txid], ["unknown-payment", txid]]
+
+
+@full_only
+def test_reconcile_names_the_dismissals_whose_bookings_a_restore_may_have_undone(custody, tmp_path):
+    custody.fund("anna", 10)
+    backup = custody.back_up_all(tmp_path / "backup")
+    txid = custody.node.call("sendtoaddress", custody.node.address(), 1, wallet="hot")
+    ok(custody.cluster, "withdrawal", "create", "anna", ASSET, "1", "--id", txid)
+    custody.dismiss(f"unknown-payment:{txid}")
+    custody.connector.wait_health()
+    custody.restore_parts(castle=backup)
+    for _ in range(2):
+        (name, text), = findings(custody).items()
+        assert name.startswith("restore:") and text.endswith(f"unknown-payment:{txid}")
+
+
+def test_a_lost_consolidation_is_not_credited_to_a_customer(custody, tmp_path):
+    node, connector = custody.node, custody.connector
+    custody.fund("anna", *[5] * 6)
+    backup = custody.back_up_all(tmp_path / "backup")
+    connector.restart(coins_max=4)
+    txid, = until(60, connector.log, lambda: node.call("getrawmempool"))
+    node.call("syncwithvalidationinterfacequeue")
+    consolidation = node.bytes_of(txid, "hot")
+    custody.restore_parts(wallet=backup, journal=backup)
+    reconciled(custody)
+    connector.restart(coins_max=0)
+    newcomers = [custody.account(f"customer{number}") for number in range(4)]
+    node.mine(CONFIRMATIONS, only=[consolidation])
+    custody.wait_finding(f"unknown-payment:{txid}")
+    connector.wait_rounds()
+    assert [custody.balance(name) for name in newcomers] == [0] * 4
+    connector.kill()
+    reconciled(custody)
+    connector.start()
+    custody.check()
+
+
+@full_only
+def test_the_hot_wallets_own_payment_to_a_customer_is_not_a_deposit(custody):
+    anna = custody.fund("anna", 10)
+    txid = custody.node.call("sendtoaddress", custody.addresses[anna], 3, wallet="hot")
+    custody.node.mine(CONFIRMATIONS)
+    custody.connector.wait_rounds()
+    assert custody.balance(anna) == 10
+    assert "the exchange's own coins" in custody.wait_finding(f"own-payment:{txid}")
+
+
+# -- Nothing covers a theft.
+
+
+def test_waiting_deposits_do_not_cover_a_theft(custody):
+    node, anna = custody.node, custody.fund("anna", 10)
+    txid = node.call("sendtoaddress", node.address(), 4, wallet="hot")
+    stolen = 4 - node.call("gettransaction", txid, wallet="hot")["fee"]
+    node.mine(CONFIRMATIONS)
+    wait_missing(custody, stolen)
+    custody.post("networks", asset=ASSET, network=ASSET, deposits=False)
+    deposit = custody.deposit(anna, 5)
+    for confirmations in range(1, CONFIRMATIONS + 1):
+        node.mine()
+        custody.wait_deposit(deposit, confirmations=confirmations)
+        custody.connector.wait_rounds()
+        wait_missing(custody, stolen)
+    assert custody.reserve()["uncredited"] == 5
+    assert "LESS THAN OWED" in exctl(custody.cluster, "report", "totals")[1]
+
+
+@full_only
+def test_a_withdrawal_to_another_customer_is_counted_once(custody):
+    anna, ben = custody.fund("anna", 10), custody.account("ben")
+    txid = custody.in_mempool(custody.withdraw(anna, 4, custody.addresses[ben]))
+    for confirmations in range(CONFIRMATIONS):
+        custody.wait_deposit(txid, confirmations=confirmations)
+        custody.connector.wait_rounds()
+        assert (custody.reserve()["held"], custody.reserve()["inFlight"]) == (6, 4)
+        custody.node.mine()
+
+
+def test_a_rejected_fee_is_not_held(custody):
+    node = custody.node
+    custody.fund("anna", 10)
+    custody.post("networks", asset=ASSET, network=ASSET, networkFeeMax="0.05")
+    raw = node.call("createrawtransaction", node.call("listunspent", wallet="hot"), [{node.address(): Decimal(1)}, {
+        node.call("getrawchangeaddress", wallet="hot"): Decimal(3)}])
+    txid = node.call("sendrawtransaction", node.call("signrawtransactionwithwallet", raw, wallet="hot")["hex"], 0)
+    node.mine(CONFIRMATIONS)
+    custody.wait_finding(f"fee:{txid}")
+    wait_missing(custody, 7)
+
+
+# -- Compaction changes no finding.
+
+
+@pytest.mark.parametrize("is_closed", [False, pytest.param(True, marks=full_only)])
+def test_a_replaced_version_raises_no_finding_after_a_compaction(custody, is_closed):
+    node, connector = custody.node, custody.connector
+    node.allow_replacements()
+    first, second = bump(custody, custody.withdraw(custody.fund("anna", 10), 1))
+    fork = len(node.blocks)
+    if is_closed:
+        custody.settle()
+    connector.kill()
+    node.mine()
+    # The wallet forgets the conflict with a block that is removed.
+    node.reorganise(len(node.blocks) - fork, [second])
+    node.restart()
+    replaced = node.call("decoderawtransaction", first)["txid"]
+    assert node.call("gettransaction", replaced, wallet="hot")["confirmations"] == 0
+    connector.start()
+    custody.settle()
+    connector.kill()
+    node.mine(250)
+    connector.compact()
+    connector.wait_rounds()
+    assert not custody.findings()
+    custody.check()
