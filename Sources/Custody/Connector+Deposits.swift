@@ -137,20 +137,28 @@ extension Connector {
     return found.filter { !isAccepted($0) }
   }
 
-  /// Handles a watched deposit that the wallet no longer lists. It is either deep or double-spent.
+  /// Handles a watched deposit that the wallet no longer lists. It is deep, double-spent, or lost with a wallet.
   private func reportUnlisted(_ receipt: Receipt) throws {
-    if let depth = try chain.confirmations(of: receipt.transaction) {
-      if depth == 0 { return }
+    let depth = try chain.confirmations(of: receipt.transaction)
+    if depth == 0 { return }
+    if try depth.map({ $0 < 0 }) ?? isHarmlessLoss(receipt) {
       var gone = receipt
       gone.confirmations = nil
-      if depth < 0 { try checkOwner(of: gone, report(gone, gone.key).outcome) }
-    } else if !journal.state.isAccepted(.deposit, receipt.transaction) {
+      try checkOwner(of: gone, report(gone, gone.key).outcome)
+    } else if depth == nil, !journal.state.isAccepted(.deposit, receipt.transaction) {
       // Reporting it as gone would lock a customer because of a restored wallet.
       throw CustodyError(
         "the hot wallet no longer has the transaction; "
           + Self.rescanRemedy(keys: journal.state.addresses.count))
     }
     try journal.append(.unwatched(receipt.key))
+  }
+
+  /// Returns whether neither the node nor an account has the coins of a deposit that the wallet lacks.
+  private func isHarmlessLoss(_ receipt: Receipt) throws -> Bool {
+    try survivor(receipt.key) == nil
+      && [.undecided, .held].contains(
+        castle.standing(ofDeposit: receipt.depositID(network: settings.network)))
   }
 
   private func report(_ receipt: Receipt, _ key: String) throws -> ReportedDeposit {

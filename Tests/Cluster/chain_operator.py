@@ -46,13 +46,14 @@ class Operator:
     def attend(self):
         """Settles the findings of the running connector."""
         for name, text in self.custody.findings().items():
-            if "excustody reconcile" in text or REFUND in text:
+            if any(words in text for words in ("excustody reconcile", REFUND, "left the mempool")):
                 self.connector.kill()
+                self.is_emptied = False
                 self.reconcile()
                 if "exctl withdrawal release" in text:
                     exctl(self.custody.cluster, "withdrawal", "release", name.split(":")[1])
-                self.connector.start()
-            elif self.settle(name, text):
+                return self.connector.start()
+            if self.settle(name, text):
                 exctl(self.custody.cluster, "connector", "dismiss", ASSET, name)
 
     def reconcile(self):
@@ -61,7 +62,7 @@ class Operator:
             code, output = self.connector.run("reconcile", *words)
             if code == 0:
                 return self.resume()
-            print(output)
+            print(*re.findall(r"^(?:finding|LTC): .*", output, re.M), sep="\n")
             # A finding can end between two runs.
             if words and "there is no finding about" in output:
                 words = []
@@ -89,7 +90,7 @@ class Operator:
         if command := re.search(r"run: exctl (.*)", text):
             if not exctl(self.custody.cluster, *shlex.split(command[1]))[0]:
                 return False
-        elif "run rescanblockchain" in text and name not in tried:
+        elif "rescanblockchain" in text and name not in tried:
             tried.add(name)
             self.node.call("rescanblockchain", wallet="hot")
             return False
@@ -129,10 +130,13 @@ class Operator:
             owner = self.records.owners.get(address_of(output))
             if not owner or (kind == "own-payment" and output["value"] not in self.records.payers):
                 return self.book(name, [], loss=subject)
-            self.custody.post("accounts", name=owner)
+            # A restore may have lost the account.
+            exctl(self.custody.cluster, "account", "create", owner)
             is_first = all(one.id != subject for bookings in self.notes.values() for one in bookings)
             key = subject if is_first else f"{subject[:32]}:{part[0]}"
             return self.book(name, [Booking(key, owner, output["value"], (subject, output["n"]))])
+        if "no longer has the transaction" in text:
+            return self.book(name, [], loss=subject)
         if kind == "unknown-payment":
             return self.debit_unknown(name, subject)
         if kind == "stale-fee":
@@ -150,7 +154,7 @@ class Operator:
         if self.is_displaced(txid):
             return self.book(name, [], loss=txid)
         if self.depth(txid) < CONFIRMATIONS:
-            if self.depth(txid) <= 0 and txid not in self.node.call("getrawmempool"):
+            if self.connector.process.poll() and self.depth(txid) <= 0 and txid not in self.node.call("getrawmempool"):
                 self.empty_hot_wallet()
             return False
         known = {one["output"] for one in self.journal_payments(txid)}

@@ -300,6 +300,9 @@ class Outcome:
                 margin, max(0, -margin)):
             self.problems.append(f"the wallets have {coins}, of which {self.waiting} wait, but Castle says {reserve}")
 
+    def is_named(self, txid):
+        return txid in self.named or txid in self.losses
+
     def is_own(self, address):
         node = self.model.node
         return address == node.cold_address or address and node.call("getaddressinfo", address, wallet="hot")["ismine"]
@@ -349,7 +352,7 @@ class Outcome:
         for key, deposit in known.items():
             assert key not in self.outputs, f"{deposit} is no deposit"
             surplus -= Decimal(deposit["amount"]) * (deposit["state"] == "credited")
-            if deposit["state"] == "credited" and deposit["id"] not in reversed_ids and key[0] not in self.named:
+            if deposit["state"] == "credited" and deposit["id"] not in reversed_ids and not self.is_named(key[0]):
                 self.problems.append(f"the deposit {key} is credited, but not on the chain")
         return surplus
 
@@ -367,7 +370,7 @@ class Outcome:
             if unbooked := sum(own[coin] for coin in inputs) - sum(amounts) - booked.pop(txid, 0):
                 self.problems += [] if f"the fee of {txid}" in self.named else [f"the fee of {txid} is not booked"]
             if stolen := sum(amount for amount in amounts if amount in self.model.stolen):
-                self.problems += [] if txid in self.named or txid in self.losses else [f"the theft {txid} is unnamed"]
+                self.problems += [] if self.is_named(txid) else [f"the theft {txid} is unnamed"]
             surplus -= unbooked + stolen
         self.problems += [
             f"the fee of the unmined {txid} is booked" for txid in booked

@@ -129,7 +129,7 @@ def test_a_forgotten_address_is_not_given_to_another_customer(custody, tmp_path)
     reconciled(custody)
     custody.connector.restart(address_stock=10)
     custody.wait_stock()
-    assert forgotten not in {one["address"] for one in custody.listed("custody/addresses/list")}
+    assert forgotten not in {one["address"] for one in custody.admin("GET", "custody/addresses/list")["addresses"]}
 
 
 @full_only
