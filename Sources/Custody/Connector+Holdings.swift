@@ -18,7 +18,7 @@ extension Connector {
   /// Castle raises an alert if holdings are not reported regularly.
   private static let holdingsSeconds = 60.0
 
-  /// Returns `Snapshot.refills`.
+  /// Returns the cold wallet's spends that pay the hot wallet, without any foreign outputs.
   func refills(in cold: Activity) throws -> [Spend] {
     try cold.spends.compactMap { spend in
       var refill = spend

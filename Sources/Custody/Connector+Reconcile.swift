@@ -71,13 +71,18 @@ extension Connector {
     let id = Finding.id(.restore, exchange)
     guard journal.state.findings[id] == nil, !journal.state.accepted.contains(id) else { return }
     // If the wallet and the journal were restored too, nothing shows which keys of the pool customers have.
-    let skipped = try newAddresses(chain.keyPoolSize())
-    Log.info("skipped \(skipped.count) addresses of the key pool; back up the wallet again")
+    let size = try chain.keyPoolSize()
+    // The pool of a locked wallet runs out.
+    guard try newAddresses(size).count == size || chain.keyPoolSize() == 0 else {
+      throw CustodyError("the hot wallet returned fewer than \(size) addresses; reconcile again")
+    }
+    Log.info("skipped the \(size) addresses of the key pool; back up the wallet again")
     let settled = journal.state.accepted.filter { !$0.hasPrefix(Finding.id(.restore, "")) }
     guard !settled.isEmpty else { return try journal.append(.accepted(id)) }
     try keep(
       .restore, exchange,
-      "Castle has lost the bookings that were made by hand after its backup; repeat those for the dismissed findings "
+      "Castle has lost the bookings that were made by hand after its backup; see 'Repeat bookings' in the "
+        + "manual for the dismissed findings "
         + settled.sorted().joined(separator: ", "))
   }
 

@@ -11,7 +11,6 @@ struct Snapshot {
   var hot: Activity
   var cold: Activity
   var balances: [Wallet: Int64]
-  /// The cold wallet's spends that pay the hot wallet, without any foreign outputs.
   var refills: [Spend] = []
 }
 

@@ -83,10 +83,10 @@ class Operator:
         kind, subject = name.split(":")[:2]
         if kind == "restore":
             for dismissed in text.partition("dismissed findings ")[2].split(", "):
-                self.book(dismissed, self.notes.get(dismissed, []))
+                self.repeat(dismissed)
             return True
         if name in self.notes:
-            return self.book(name, self.notes[name])
+            return self.repeat(name)
         if command := re.search(r"run: exctl (.*)", text):
             if not exctl(self.custody.cluster, *shlex.split(command[1]))[0]:
                 return False
@@ -122,7 +122,7 @@ class Operator:
         """Follows the table of findings. Returns whether to dismiss the finding."""
         kind, subject, *part = name.split(":")
         if name in self.notes:
-            return self.book(name, self.notes[name])
+            return self.repeat(name)
         if kind in ("no-owner", "own-payment"):
             if self.depth(subject) < CONFIRMATIONS:
                 return False
@@ -163,6 +163,19 @@ class Operator:
             Booking(f"{txid[:32]}:{one['n']}", self.records.payers[one["value"]][0], -one["value"], one["value"])
             for one in paid if one["value"] in self.records.payers]
         return self.book(name, bookings, loss=None if bookings else txid)
+
+    def repeat(self, name):
+        """Follows "Repeat bookings"."""
+        states = {Decimal(one["amount"]): one["state"] for one in self.custody.listed("withdrawals")}
+        fees = {one["txId"] for one in self.custody.listed("custody/fees")}
+
+        def is_needed(booking):
+            state = states.get(booking.subject, "lost")
+            if booking.amount < 0:
+                return state in ("lost", "failed")
+            return isinstance(booking.subject, tuple) or state == "confirmed" or booking.subject in fees
+
+        return self.book(name, list(filter(is_needed, self.notes.get(name, []))))
 
     def book(self, name, bookings, loss=None):
         """Makes the bookings for a finding. Their ids make a repetition harmless."""

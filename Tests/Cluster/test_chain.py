@@ -69,6 +69,11 @@ def reversals(custody):
     return custody.admin("GET", "custody/reversals")["reversals"]
 
 
+def accept_restore(custody):
+    """Returns the option that dismisses the list of an earlier test's dismissals."""
+    return "--accept", f"restore:{custody.admin('GET', 'status')['exchangeId']}"
+
+
 def prepare(custody, step):
     """Brings a deposit or withdrawal to the moment before the step. Returns the function that lets it happen."""
     if step == "addresses-added":
@@ -337,7 +342,7 @@ def test_an_evicted_payment_is_not_repeated_after_a_restore(custody, tmp_path):
     for pair, words in [(name, "must have the form ID=TXID"), (f"{name}={'0' * 64}", "has no transaction")]:
         code, text = connector.run("reconcile", "--assign", pair)
         assert code != 0 and words in text, text
-    code, text = connector.run("reconcile", "--assign", f"{name}={txid.upper()}")
+    code, text = connector.run("reconcile", "--assign", f"{name}={txid.upper()}", *accept_restore(custody))
     assert code == 0, text
     connector.start()
     assert custody.in_mempool(name) == txid
@@ -395,7 +400,7 @@ def test_a_returned_deposit_is_not_credited_after_a_restore(custody, tmp_path):
     assert code == 1 and f"return-{deposit}-1 would pay it again" in text, text
     ok(cluster, "withdrawal", "reject", f"return-{deposit}-1")
     follow("return")
-    code, text = connector.run("reconcile")
+    code, text = connector.run("reconcile", *accept_restore(custody))
     assert code == 0, text
     connector.start()
     custody.wait_deposit(txid, state="returned")
