@@ -177,8 +177,8 @@ extension Connector {
     case .unseen where payment.paidBy != nil || isDebited:
       finding = (
         .unpaid,
-        "it was paid, but the hot wallet lacks the transaction; run rescanblockchain"
-          + (isDebited ? "; if that does not help, \(payment.order.unpaidRemedy)" : "")
+        "it was paid, but the hot wallet lacks the transaction; run rescanblockchain; if that does not help, "
+          + (isDebited ? payment.order.unpaidRemedy : "dismiss this finding")
       )
     case .conflicted where isDebited:
       finding = (

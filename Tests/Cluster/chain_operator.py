@@ -19,9 +19,10 @@ Booking = collections.namedtuple("Booking", "id account amount subject")
 
 
 class Operator:
-    """Settles findings. `records` has what Castle does not know: `owners` by address and `payers` by amount.
+    """Settles findings. `wait` mines one block.
 
-    `wait` mines one block.
+    `records` has what an operator can find out elsewhere: `owners` by address, `payers` by amount, and the `broadcast`
+    transactions.
     """
 
     def __init__(self, custody, records, wait):
@@ -100,17 +101,17 @@ class Operator:
             if not set(self.custody.withdrawal(subject)["replaced"]) & set(self.node.call("getrawmempool")):
                 self.empty_hot_wallet()
             return False
-        # The operator knows why the wallets are short, and that a payment which Castle has lost was never final.
-        return kind == "shortfall" or (kind == "unpaid" and name in tried) or self.settle(name, text)
+        # The outcome is checked against the blocks, so a shortfall with an unknown cause does not go unnoticed.
+        return kind == "shortfall" or "dismiss this finding" in text or self.settle(name, text)
 
     def refund(self, name, text):
         """Follows "Refund a withdrawal", while the connector is stopped."""
         withdrawal = self.custody.withdrawal(name.split(":")[1])
-        if "has its current transaction" in text:
+        is_unknown = "has its current transaction" in text
+        if not (self.is_emptied if is_unknown else all(map(self.is_displaced, self.versions(withdrawal["id"])))):
             if not self.is_emptied:
-                return self.empty_hot_wallet()
-        elif not all(self.is_displaced(txid) for txid in self.versions(withdrawal["id"])):
-            return self.empty_hot_wallet() if not self.is_emptied else False
+                self.empty_hot_wallet()
+            return False
         if withdrawal["state"] != "confirmed":
             ok(self.custody.cluster, "withdrawal", "fail", withdrawal["id"])
             return False
@@ -141,7 +142,8 @@ class Operator:
             return self.debit_unknown(name, subject)
         if kind == "stale-fee":
             amount = Decimal(re.search(r"credit (\S+) to account 2", text)[1])
-            return self.is_displaced(subject) and self.book(name, [Booking(f"fee-{subject[:32]}", "2", amount, subject)])
+            booking = Booking(f"fee-{subject[:32]}", "2", amount, subject)
+            return self.is_displaced(subject) and self.book(name, [booking])
         if kind in ("undebited", "late-payment", "never-paid"):
             payer, amount = next((one[0], key) for key, one in self.records.payers.items() if one[1] == subject)
             sign = 1 if kind == "never-paid" else -1
@@ -182,11 +184,16 @@ class Operator:
         self.notes[name] = bookings
         self.losses.add(loss)
         for one in bookings:
-            verb = ["deposit"] if one.amount > 0 else ["withdrawal", "create"]
-            code, _, error = exctl(self.custody.cluster, *verb, one.account, ASSET, f"{abs(one.amount):f}", "--id", one.id)
+            code, _, error = exctl(
+                self.custody.cluster, "deposit" if one.amount > 0 else "withdrawal", "create", one.account, ASSET,
+                f"{abs(one.amount):f}", "--id", one.id)
             print("   ", one, error)
-            assert code == 0 or one.amount < 0, error
-            (self.losses if code else self.booked).add(one.subject if code else one)
+            if code == 0:
+                self.booked.add(one)
+            else:
+                # Only a debit can fail, if the account lacks the funds.
+                assert one.amount < 0, error
+                self.losses.add(one.subject)
         return True
 
     # -- the wallets

@@ -29,7 +29,7 @@ COMBINATIONS = [
     [part for part in parts if part]
     for parts in itertools.product(["castle", ""], ["wallet", ""], ["journal", "no journal", ""]) if any(parts)]
 CHOSEN = os.environ.get("CASTLE_CHAIN_SEEDS")
-SEEDS = [int(seed) for seed in CHOSEN.split(",")] if CHOSEN else range(len(COMBINATIONS)) if IS_FULL else [0]
+SEEDS = [int(seed) for seed in CHOSEN.split(",")] if CHOSEN else range(len(COMBINATIONS)) if IS_FULL else [0, 4]
 STEPS = 50
 PASSPHRASE = "passphrase"
 
@@ -220,7 +220,7 @@ class Model:
         for entry in self.node.call("listsinceblock", wallet="hot")["transactions"]:
             if entry["category"] == "send":
                 self.broadcast[entry["txid"]] = self.node.bytes_of(entry["txid"], "hot")
-        # The oldest backups lose the most, and are often all that a set of backups has in common.
+        # The oldest backup is chosen more often, because it loses the most.
         moments = {part: self.random.choice([0, self.random.randrange(len(self.backups))]) for part in parts}
         print("   ", moments, "of", len(self.backups))
         self.custody.restore_parts(**{part: self.backups[moment][0] for part, moment in moments.items()})
@@ -310,31 +310,27 @@ class Outcome:
     def check_withdrawals(self):
         """Returns the amount that Castle has confirmed but that is not paid."""
         known = {Decimal(one["amount"]): one["state"] for one in self.custody.listed("withdrawals")}
-        surplus = 0
+        surplus, lacks_coins = 0, self.custody.connector.metrics().get("withdrawals_unfunded")
         for amount, (_, name) in self.model.payers.items():
             state, bookings = known.get(amount, "lost"), self.bookings[amount]
             paid = [txid for (txid, _), (_, value) in self.outputs.items() if value == amount]
             debits = (state == "confirmed") + sum(1 if one.amount < 0 else -1 for one in bookings)
             facts = f"{name} of {amount} is {state} with {bookings}, and paid by {paid}"
-            is_refunded = state == "failed" or any(one.id.startswith("refund") for one in bookings)
+            is_refunded = state == "failed" or any(one.amount > 0 for one in bookings)
             assert len(paid) <= 1 and debits <= 1 and not (paid and is_refunded and not debits), facts
             surplus += amount * ((state == "confirmed") - len(paid))
             self.in_flight += amount * (state == "sent" and bool(paid))
-            is_named = amount in self.losses or any(f"{one}" in self.named for one in (f"{name}:", f"{name} ", *paid))
-            if not is_named and (debits != len(paid) or state in ("sending", "sent") or (state == "approved" and paid)):
-                self.problems.append(facts)
-            elif not is_named and state == "approved" and not self.is_waiting():
+            is_named = amount in self.losses or any(one in self.named for one in (f"{name}:", f"{name} ", *paid))
+            is_stuck = state in ("sending", "sent") or (state == "approved" and not lacks_coins)
+            if not is_named and (debits != len(paid) or is_stuck):
                 self.problems.append(facts)
         return surplus
-
-    def is_waiting(self):
-        return self.custody.connector.metrics().get("withdrawals_unfunded")
 
     def check_deposits(self):
         """Returns the amount that is on the chain but that Castle has not credited."""
         known = {(one["txId"], one["output"]): one for one in self.custody.listed("custody/deposits")}
         reversed_ids = {one["id"] for one in self.custody.admin("GET", "custody/reversals")["reversals"]}
-        surplus = 0
+        surplus, takes_deposits = 0, self.custody.admin("GET", "networks")["networks"][0]["deposits"]
         for key, (address, amount) in self.outputs.items():
             if address not in (*self.model.owners, self.model.unused):
                 continue
@@ -345,8 +341,9 @@ class Outcome:
             surplus += amount * (deposit["state"] != "credited")
             if credited or key[0] in self.losses:
                 continue
+            # The coins of an own-payment finding are still in their payer's balance.
             self.waiting += amount * (f"output {key[0]}:{key[1]} " not in self.named)
-            is_due = deposit["state"] != "pending" or (deposit["review"] != "held" and self.takes_deposits())
+            is_due = deposit["state"] != "pending" or (deposit["review"] != "held" and takes_deposits)
             if is_due and f"{key[0]}:{key[1]} " not in self.named:
                 self.problems.append(f"the deposit {key} of {amount} is {deposit}")
         for key, deposit in known.items():
@@ -355,9 +352,6 @@ class Outcome:
             if deposit["state"] == "credited" and deposit["id"] not in reversed_ids and not self.is_named(key[0]):
                 self.problems.append(f"the deposit {key} is credited, but not on the chain")
         return surplus
-
-    def takes_deposits(self):
-        return self.custody.admin("GET", "networks")["networks"][0]["deposits"]
 
     def check_spends(self, own):
         """Returns the booked fees that were not paid, less the thefts and the fees that are not booked."""
