@@ -1,7 +1,7 @@
 // Connector+Holdings: books network fees, and reports the wallets' holdings.
 //
-// Invariants: a coin is counted at most once; a customer's coin counts only while Castle counts it as owed; a coin that a
-// final transaction has spent never counts. Until then, the fee of the exchange's own transaction counts towards the
+// Invariants: a coin is counted at most once; a customer's coin counts only while Castle counts it as owed; a coin that
+// a final transaction has spent never counts. Until then, the fee of the exchange's own transaction counts towards the
 // wallet that pays it, as does an unmined transfer between the wallets.
 
 import Remote
@@ -91,8 +91,8 @@ extension Connector {
     return [hot, Holding(wallet: .cold, amount: max(0, cold - swept))]
   }
 
-  /// Returns the sum of the deposits that the wallets' balances include, but that Castle does not count: those that lack
-  /// confirmations or an owner, and those whose report it rejects.
+  /// Returns the sum of the deposits that the wallets' balances include, but that Castle does not count: those that
+  /// lack confirmations or an owner, and those whose report it rejects.
   private func unowed(in hot: Activity) -> Int64 {
     // The balance includes the unmined outputs of the wallet's own transactions.
     let own = Set(hot.spends.map(\.transaction))

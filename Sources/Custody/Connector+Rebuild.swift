@@ -56,8 +56,8 @@ extension Connector {
     }
   }
 
-  /// Adds a transaction to the payments whose outputs it has, if it shares an input with one of their versions. The rest
-  /// of a batch is not implied, because Castle may have lost some of its withdrawals and gained equal ones.
+  /// Adds a transaction to the payments whose outputs it has, if it shares an input with one of their versions. The
+  /// rest of a batch is not implied, because Castle may have lost some of its withdrawals and gained equal ones.
   private func adoptVersion(_ transaction: SignedTransaction) throws {
     let inputs = Set(transaction.inputs)
     let rivals = journal.state.transactions.values.filter {

@@ -86,7 +86,7 @@ final class Connector {
     }
     try attempt("the address stock") { try fillAddressStock() }
     try attempt("the payments") { try makePayments() }
-    // While the cursors lag, too few payments could be archived.
+    // While the cursors lag, the wallet still lists old payments, so a compaction could not archive them.
     if let listed, journal.needsCompaction {
       try attempt("the journal") {
         try recordPosition()
