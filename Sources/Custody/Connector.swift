@@ -79,18 +79,19 @@ final class Connector {
     }
     try checkExchange(connectToCastle(preferring: journal.state.exchange))
     // Deposits come first, because a reversal switches withdrawals off.
-    var listed: [String]?
+    var listed: [Spend]?
     try attempt("the wallets") {
       let snapshot = try snapshot()
-      if try report(snapshot) { listed = snapshot.hot.possibleSpends.map(\.transaction) }
+      if try report(snapshot) { listed = snapshot.hot.possibleSpends }
     }
     try attempt("the address stock") { try fillAddressStock() }
     try attempt("the payments") { try makePayments() }
-    // While the cursors lag, the wallet still lists old payments, so a compaction could not archive them.
+    // While the cursors lag, the wallet still lists old payments, which would be unknown once they are archived.
     if let listed, journal.needsCompaction {
       try attempt("the journal") {
         try recordPosition()
-        try journal.compact(closedBefore: tip.height - 2 * watchedDepth, keeping: listed)
+        let recent = listed.filter { $0.confirmations <= watchedDepth }.map(\.transaction)
+        try journal.compact(closedBefore: tip.height - 2 * watchedDepth, keeping: recent)
       }
     }
     try attempt("the findings") { try publishFindings() }

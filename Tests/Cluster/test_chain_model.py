@@ -381,6 +381,8 @@ def test_the_books_agree_with_the_chain_after_any_restore(seed, tmp_path):
         model.run(STEPS)
         model.settle()
         model.check()
-        assert [one["state"] for one in custody.listed("withdrawals")].count("confirmed") > STEPS // 25
+        # Castle may have lost every withdrawal, so the blocks show whether the events have paid any.
+        paid = {amount for amounts in custody.node.mined_outputs().values() for amount in amounts}
+        assert len(paid & model.payers.keys()) > STEPS // 25
         model.hide_theft()
         model.check()
