@@ -96,6 +96,31 @@ def test_a_lost_version_that_is_mined_after_reconciling_settles_its_withdrawal(c
     custody.check(30)
 
 
+@full_only
+def test_a_lost_withdrawal_is_refunded_only_once_no_version_can_be_mined(custody, tmp_path):
+    node, connector = custody.node, custody.connector
+    node.allow_replacements()
+    anna, before = custody.fund("anna", 10), custody.back_up_all(tmp_path / "before")
+    name = custody.withdraw(anna, 1)
+    custody.in_mempool(name)
+    sent = custody.back_up_all(tmp_path / "sent")
+    versions = bump(custody, name)
+    custody.restore_parts(wallet=before, journal=sent)
+    text, = findings(custody).values()
+    assert "an earlier version can still be mined, so do not refund it" in text
+    assert connector.run("evacuate")[0] == 0
+    node.mine(CONFIRMATIONS)
+    text, = findings(custody).values()
+    assert "reported as sent" in text and "see 'Refund a withdrawal'" in text
+    assert not any(node.call("testmempoolaccept", [one])[0]["allowed"] for one in versions)
+    ok(custody.cluster, "withdrawal", "fail", name)
+    del custody.withdrawals[anna, name]
+    reconciled(custody)
+    assert connector.run("resume")[0] == 0
+    connector.start()
+    custody.check()
+
+
 # -- Every receipt is credited to its owner, belongs to a payment, or has a finding.
 
 
