@@ -5,6 +5,7 @@
 // Not here: enforcement (CustomerService), the handlers (CustomerCall).
 
 import Gateway
+import Schema
 
 /// A row of the customer API's route table.
 struct CustomerRoute: RouteRow {
@@ -22,6 +23,18 @@ struct CustomerRoute: RouteRow {
     case authenticated(UserHandler)
   }
 
+  /// How a retry is answered if its checks fail although its first copy succeeded.
+  enum Replay: Sendable {
+    /// Renders the first copy's reply.
+    case response(@Sendable (Reply) -> Response)
+    /// Runs the handler again, which now finds the first copy's result.
+    case handler
+
+    static let done = response { _ in CustomerCall.done }
+    /// For a response with a secret, which only the first copy knew.
+    static let secret = response { _ in UserError.shown.response }
+  }
+
   /// The weight of most routes, and of unknown paths.
   static let defaultWeight = 5
 
@@ -33,6 +46,7 @@ struct CustomerRoute: RouteRow {
   let isAttempt: Bool
   /// Whether an unattended page polls the route, which therefore must not extend the session.
   var isPolled = false
+  var replay = Replay.done
 
   static let router = Router(all)
 
@@ -87,10 +101,10 @@ struct CustomerRoute: RouteRow {
     authenticated("POST", "factor", isAttempt: true) { call, caller, _ in
       try call.beginFactor(caller)
     },
-    authenticated("POST", "factor/confirm", isAttempt: true) { call, caller, _ in
+    authenticated("POST", "factor/confirm", isAttempt: true, replay: .secret) { call, caller, _ in
       try call.confirmFactor(caller)
     },
-    authenticated("POST", "factor/codes", isAttempt: true) { call, caller, _ in
+    authenticated("POST", "factor/codes", isAttempt: true, replay: .secret) { call, caller, _ in
       try call.regenerateRecoveryCodes(caller)
     },
     authenticated("DELETE", "factor", isAttempt: true) { call, caller, _ in
@@ -114,7 +128,8 @@ struct CustomerRoute: RouteRow {
       try call.endSession(path[0], caller)
     },
     authenticated("GET", "keys") { call, caller, _ in call.listKeys(caller) },
-    authenticated("POST", "keys", isAttempt: true) { call, caller, _ in try call.createKey(caller)
+    authenticated("POST", "keys", isAttempt: true, replay: .secret) { call, caller, _ in
+      try call.createKey(caller)
     },
     authenticated("DELETE", "keys/{key}") { call, caller, path in call.revokeKey(path[0], caller) },
   ]
@@ -126,7 +141,8 @@ struct CustomerRoute: RouteRow {
     },
     authenticated("GET", "networks") { call, caller, _ in call.listNetworks(caller) },
     authenticated("GET", "payees") { call, caller, _ in call.listPayees(caller) },
-    authenticated("POST", "payees", isAttempt: true) { call, caller, _ in try call.addPayee(caller)
+    authenticated("POST", "payees", isAttempt: true, replay: .response(CustomerCall.addedPayee)) {
+      call, caller, _ in try call.addPayee(caller)
     },
     authenticated("DELETE", "payees/{id}") { call, caller, path in
       try call.removePayee(path[0], caller)
@@ -138,7 +154,7 @@ struct CustomerRoute: RouteRow {
     authenticated("GET", "withdrawals", isPolled: true) { call, caller, _ in
       try call.listWithdrawals(caller)
     },
-    authenticated("POST", "withdrawals", isAttempt: true) { call, caller, _ in
+    authenticated("POST", "withdrawals", isAttempt: true, replay: .handler) { call, caller, _ in
       try call.withdraw(caller)
     },
     authenticated("DELETE", "withdrawals/{id}") { call, caller, path in
@@ -156,10 +172,10 @@ struct CustomerRoute: RouteRow {
 
   private static func authenticated(
     _ method: String, _ path: String, weight: Int = defaultWeight, isAttempt: Bool = false,
-    isPolled: Bool = false, _ handler: @escaping UserHandler
+    isPolled: Bool = false, replay: Replay = .done, _ handler: @escaping UserHandler
   ) -> CustomerRoute {
     CustomerRoute(
       method: method, path: path, access: .authenticated(handler), weight: weight,
-      isAttempt: isAttempt, isPolled: isPolled)
+      isAttempt: isAttempt, isPolled: isPolled, replay: replay)
   }
 }

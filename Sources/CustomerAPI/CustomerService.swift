@@ -68,11 +68,12 @@ public struct CustomerService: Sendable {
     if !isRetry, let error = limiter.rejection(weight, address, at: time) {
       return UserSteps.fail(.wait(error.retryAfter ?? 60))
     }
-    do {
-      let call = CustomerCall(
-        api: self, request: request, headers: request.browser ?? BrowserHeaders(),
-        catalog: catalog, secrets: secrets, steps: UserSteps(time: time))
+    do throws(UserError) {
       guard case .found(let route, let arguments) = match else { throw UserError.unknown(.path) }
+      let headers = request.browser ?? BrowserHeaders()
+      let call = CustomerCall(
+        api: self, request: request, headers: headers, catalog: catalog, secrets: secrets,
+        steps: UserSteps(time: time, requestID: requestID(request, headers, route)))
       if route.isAttempt, !isRetry {
         do throws(APIError) { try loginAttempts.use(1, address, at: time) } catch {
           throw UserError.wait(error.retryAfter ?? 60)
@@ -80,9 +81,26 @@ public struct CustomerService: Sendable {
       }
       return try call.action(route, arguments, isRetry: isRetry)
     } catch {
-      // Closures do not infer typed throws, so the table's handlers are declared untyped.
-      return UserSteps.fail(error as? UserError ?? .busy)
+      return UserSteps.fail(error)
     }
+  }
+
+  /// Returns the id that identifies the copies of a request with an `Idempotency-Key`.
+  private func requestID(_ request: HTTPRequest, _ headers: BrowserHeaders, _ route: CustomerRoute)
+    -> RequestID?
+  {
+    guard var key = headers.idempotencyKey else { return nil }
+    var session = KeyID.edge
+    if case .authenticated = route.access {
+      guard let token = cookies.token(headers) else { return nil }
+      session = token.session
+    } else {
+      // Visitors are told apart by the link in the body, or else by their sign-in at the provider.
+      key += cookies.openID(headers) ?? ""
+    }
+    return RequestID(
+      bytes: SignedBytes(request, under: key).requestID(
+        key: session.value, method: request.method, path: request.path))
   }
 }
 
@@ -114,12 +132,14 @@ struct CustomerCall: Sendable {
   }
 
   /// Enforces the route's access rule and runs its handler.
-  func action(_ route: CustomerRoute, _ arguments: [String], isRetry: Bool) throws -> Action {
+  func action(_ route: CustomerRoute, _ arguments: [String], isRetry: Bool) throws(UserError)
+    -> Action
+  {
     switch route.access {
     case .open(let handler):
       try api.site.check(request.method, headers, nil)
-      return try handler(self)
-    case .crossSite(let handler): return try handler(self)
+      return replaying(route) { try handler(self) }
+    case .crossSite(let handler): return replaying(route) { try handler(self) }
     case .authenticated(let handler):
       guard let token = api.cookies.token(headers) else { throw UserError.login }
       guard let caller = authenticate(token) else {
@@ -129,14 +149,32 @@ struct CustomerCall: Sendable {
       }
       try api.site.check(request.method, headers, token)
       // Credentials are checked against the user's version, which this node's catalog may not have yet.
-      let action =
+      let action = replaying(route) {
         try route.isAttempt
-        ? readState(caller) { _, user in
-          let current = AuthenticatedUser(session: caller.session, user: user, token: token)
-          return try handler(self, current, arguments)
-        } : handler(self, caller, arguments)
+          ? readState(caller) { _, user in
+            let current = AuthenticatedUser(session: caller.session, user: user, token: token)
+            return try handler(self, current, arguments)
+          } : handler(self, caller, arguments)
+      }
       guard !route.isPolled, caller.session.isStale(at: time) else { return action }
       return .submit(caller.use(at: time)) { _ in action }
+    }
+  }
+
+  /// Runs a handler. If it rejects a retry whose first copy succeeded, reports that success instead.
+  private func replaying(_ route: CustomerRoute, _ handler: @escaping @Sendable () throws -> Action)
+    -> Action
+  {
+    let run: @Sendable () -> Action = {
+      // Closures do not infer typed throws, so the table's handlers are declared untyped.
+      do { return try handler() } catch { return UserSteps.fail(error as? UserError ?? .busy) }
+    }
+    guard let id = steps.requestID else { return run() }
+    return run().replaying(id) { reply, _ in
+      switch route.replay {
+      case .response(let render): .respond(render(reply))
+      case .handler: UserSteps.afterChange(run())
+      }
     }
   }
 
@@ -204,16 +242,8 @@ struct CustomerCall: Sendable {
     _ command: Command, _ caller: AuthenticatedUser, _ errors: [Rejection: UserError],
     then: @escaping @Sendable (Reply) -> Action
   ) -> Action {
-    steps.submit(
-      command, as: caller.session.id, id: idempotentRequestID(caller.session.id),
-      refused: { errors[$0].map(UserSteps.fail) }, then: { reply, _ in then(reply) })
-  }
-
-  func idempotentRequestID(_ session: KeyID) -> [UInt8]? {
-    headers.idempotencyKey.map {
-      SignedBytes(request, under: $0).requestID(
-        key: session.value, method: request.method, path: request.path)
-    }
+    steps.commit(
+      command, as: caller.session.id, refused: { errors[$0].map(UserSteps.fail) }, then: then)
   }
 
   static let done = Response(body: Array("{}".utf8))

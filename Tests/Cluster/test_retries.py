@@ -2,7 +2,9 @@
 
 import pytest
 
+from browser import PASSWORD, Browser, customer, invite
 from castle import Cluster, Refused, until
+from money import COLD, Owner, open_money
 
 ORDER = {"symbol": "BTCUSDT", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.001", "price": "20000",
          "newOrderRespType": "FULL"}
@@ -59,3 +61,28 @@ def test_a_node_under_repair_does_not_report_an_executed_request_as_failed():
         assert code("POST", "/api/v3/order", query) == -1007
         assert code("POST", "/api/v3/order", anna.sign({**ORDER, "side": "BUY"})) == -1001
         assert code("GET", "/api/v3/account", anna.sign({})) == -1001
+
+
+def test_a_retry_succeeds_although_its_first_copy_used_up_its_link_password_or_code():
+    key = {"Idempotency-Key": "0123456789abcdef"}
+    with Cluster() as cluster:
+        open_money(cluster)
+
+        def twice(browser, path, body, copy=None):
+            first = browser.send("POST", path, body, headers=key)
+            return first, (copy or browser).send("POST", path, body, node=1, headers=key)
+
+        ada, link = Browser(cluster), {"token": invite(cluster, "ada@example.com"), "password": PASSWORD}
+        first, second = twice(ada, "signup/confirm", link, Browser(cluster))
+        assert "csrf" in first and second == {}, "the copy reports the success, but opens no session"
+        assert Browser(cluster).refusal("POST", "signup/confirm", link, headers={"Idempotency-Key": "new"}) == "link"
+        change = {"current": PASSWORD, "new": "another horse, 9 batteries"}
+        assert twice(ada, "password", change) == ({}, {})
+        assert ada.refusal("POST", "password", change, headers={"Idempotency-Key": "new"}) == "wrong"
+        assert customer(cluster, "bob@example.com").refusal("POST", "password", {**change, "current": "x"},
+                                                            headers=key) == "wrong"
+
+        owner = Owner(cluster, "eve")
+        first, second = twice(owner, "payees", {"asset": "BTC", "address": COLD + "q", "code": owner.app.code()})
+        assert first == second and len(owner.send("GET", "payees")["payees"]) == 2
+        assert not any(cluster.metrics(node)['castle_write_outcomes_total{outcome="unknown"}'] for node in range(3))

@@ -126,7 +126,7 @@ struct OrderHandlers: AdminHandlers {
         AdminFailure(409, "\(symbol.name) was reopened during the delisting; delist it again"))
     }
     let close = SetSymbolStatus(symbol: symbol.id, status: .break)
-    return context.submit(.setSymbolStatus(close)) { _, _ in sweep }
+    return context.submit(.setSymbolStatus(close)) { _, _ in Self.unfinished(sweep) }
   }
 
   // MARK: Cancelling
@@ -167,9 +167,13 @@ struct OrderHandlers: AdminHandlers {
 
   /// Cancels one order. The engine also cancels the other orders of its list.
   private func cancel(_ order: OrderID, _ symbol: SymbolID, of account: AccountInfo) -> Action {
+    // A retry is recognised only if it makes the same command.
+    let name = context.request.browser?.idempotencyKey.map {
+      Hex.encode(SHA256.of($0.utf8).prefix(11))
+    }
     let cancel = CancelOrder(
       account: account.id, symbol: symbol, orderID: order, originalClientOrderID: .empty,
-      cancelClientOrderID: ShortText(Random.alphanumeric(22)) ?? .empty, restriction: .none)
+      cancelClientOrderID: ShortText(name ?? Random.alphanumeric(22)) ?? .empty, restriction: .none)
     let closed = AdminFailure(
       404, "\(account.name) has no open order \(order.value) on this symbol")
     return context.submit(
@@ -205,7 +209,15 @@ struct OrderHandlers: AdminHandlers {
         guard case .cancelledAll(let orders, _) = reply else {
           return .respond(AdminResponse.unreadable)
         }
-        return self.cancel(targets.dropFirst(), count: count + orders.count, then: then)
+        return Self.unfinished(
+          self.cancel(targets.dropFirst(), count: count + orders.count, then: then))
       })
+  }
+
+  /// Returns steps that follow a change. They cannot end as "not executed".
+  private static func unfinished(_ rest: Action) -> Action {
+    let failure = AdminFailure(
+      504, "partly executed: some orders may still be open; repeat the request")
+    return rest.mapResponse { $0.status == 503 ? AdminResponse.error(failure) : $0 }
   }
 }

@@ -104,12 +104,8 @@ extension AdminContext {
     return authenticator.prove(
       code, or: passkey, login, at: time,
       failed: { failure in
-        guard id != nil else { return failure }
-        // An earlier copy of this request may have consumed the second factor. No user has version 0, so this copy
-        // either gets the first one's reply or is rejected.
-        return submit(Proof(version: 0, factor: .password)) { outcome in
-          if case .reply(.rejected, _, _) = outcome { failure } else { then(outcome) }
-        }
+        guard let id else { return failure }
+        return failure.replaying(RequestID(bytes: id)) { then(.reply($0, index: $1, stamp: time)) }
       }, then: { submit($0, then: then) })
   }
 
@@ -142,7 +138,8 @@ extension AdminContext {
     let header = CommandHeader(
       requestID: RequestID(bytes: id ?? Random.bytes(32)), key: key ?? caller.key, timestamp: 0,
       deadline: time + AdminAPI.timeout)
-    let request = Request(header: header, command: command)
+    var request = Request(header: header, command: command)
+    request.mayBeRetry = id != nil
     // The handlers already limit field lengths. Check again, because an undecodable command in the
     // log would permanently stop `apply` on every node.
     return CommandCodec.roundTrips(request) ? request : nil
@@ -197,10 +194,12 @@ extension Command {
     }
   }
 
-  /// Whether the command makes or approves a withdrawal, or approves a proposal (`PasskeyRequest.needsVerification`).
+  /// Whether the command makes, permits or approves a withdrawal, or approves a proposal (`PasskeyRequest`).
   fileprivate var needsVerification: Bool {
     switch self {
     case .withdraw, .requestWithdrawal: true
+    case .createKey(let create): create.permissions.contains(.withdraw)
+    case .money(.custody(.reviewDeposit(let review))): review.action == .return
     case .moveWithdrawal(let move): move.state == .approved
     case .people(.decide(let decide)): decide.agrees
     default: false

@@ -29,7 +29,7 @@ struct PasskeyHandlers: AdminHandlers {
   func begin() throws(AdminRequestError) -> Action {
     let (_, _, enrolment) = try caller()
     try context.require(behaviour: Behaviour.passkeys, "passkeys cannot be added")
-    return try prove()(enrolment.begin)
+    return try prove(needsVerification: true)(enrolment.begin)
   }
 
   /// `{name, clientDataJSON, attestationObject}` -> `{number}`.
@@ -64,14 +64,16 @@ struct PasskeyHandlers: AdminHandlers {
   }
 
   /// Reads the credentials, and returns the step that verifies them and continues with their proof.
-  private func prove() throws(AdminRequestError)
+  private func prove(needsVerification: Bool = false) throws(AdminRequestError)
     -> @Sendable (@escaping @Sendable (Proof) -> Action) -> Action
   {
     let (login, authenticator, _) = try caller()
     let (password, code) = try context.readBody { fields throws(AdminFailure) in
       (try fields.text("password"), try context.code())
     }
-    let (request, time) = (context.passkeyRequest(), context.time)
+    let (request, time) = (
+      context.passkeyRequest(needsVerification: needsVerification), context.time
+    )
     return { then in
       guard code != nil || request.isSigned else {
         return authenticator.flow.requireFactor(of: login.user.id, request, UserSteps(time: time))

@@ -56,10 +56,14 @@ struct UserChangeHandlers: AdminHandlers {
       // the permission before the name.
       add.name = holder.name
     }
-    return context.submit(.people(.addPerson(add))) { reply, _ in
-      guard case .person(let id, _) = reply else { return .respond(AdminResponse.unreadable) }
-      return link(.invitation, for: id, version: 1, authenticator, byMail: byMail)
-    }
+    return context.submit(
+      .people(.addPerson(add)),
+      // Another copy of this request may have taken the name. A log index would claim that all copies were rejected.
+      rejected: { $0 == .personExists ? .respond(AdminResponse.rejected($0)) : nil },
+      then: { reply, _ in
+        guard case .person(let id, _) = reply else { return .respond(AdminResponse.unreadable) }
+        return link(.invitation, for: id, version: 1, authenticator, byMail: byMail)
+      })
   }
 
   private func checkMail(

@@ -117,7 +117,7 @@ extension CustomerCall {
             change: .password(secrets.with(verifier, of: user, at: time)), vault)
           let command = proven(.people(.setCredentials(change)), proof, secrets)
           let refused: @Sendable (Rejection) -> Action? = { link.reject(.init($0), steps) }
-          return steps.submit(command, as: .edge, refused: refused) { _, _ in
+          return steps.commit(command, as: .edge, refused: refused) { _ in
             guard proof.factor == .password else { return .respond(Self.done) }
             return enter(user.id, entry(name, "", nil), link.subject)
           }
@@ -127,9 +127,14 @@ extension CustomerCall {
     return steps.book(BookAttempt(subject: link.subject), then: choose)
   }
 
+  /// Returns a login that follows a change. If it fails, the response is `{}`, because the change itself was made.
+  static func optionalLogin(_ login: Action) -> Action {
+    login.mapResponse { $0.status < 400 ? $0 : done }
+  }
+
   /// Opens a session for a user who has just set a password and has no second factor.
   func enter(_ id: UserID, _ entry: LoginFlow.Entry, _ subject: ShortHash) -> Action {
-    steps.readState { [flow = api.flow, steps, loginResponse] model in
+    let login = steps.readState { [flow = api.flow, steps, loginResponse] model in
       guard let user = model.catalog.directory.user(id),
         let secrets = try model.secrets(of: id)
       else { throw UserError.link }
@@ -137,6 +142,7 @@ extension CustomerCall {
         user, secrets, Proof(version: user.version, factor: .password), entry,
         subject: subject, replaced: .edge, steps, loginResponse)
     }
+    return Self.optionalLogin(login)
   }
 
   /// `{token}` from a notification: locks the account immediately, without a login.

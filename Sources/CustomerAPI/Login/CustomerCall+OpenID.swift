@@ -149,7 +149,7 @@ extension CustomerCall {
     return response
   }
 
-  /// `{}`: opens an account for the identity's verified email address, and logs in.
+  /// `{}`: opens an account for the identity's verified email address, and logs in if it can.
   func signUpWithOpenID() throws(UserError) -> Action {
     try CustomerFields.read(request.body) { _ throws(UserError) in }
     let (identity, startedAt) = try verified(for: .edge)
@@ -162,9 +162,10 @@ extension CustomerCall {
       let (add, seal) = AddUser.generate(
         name, .newAccount, state, [], level: 1, language: language, vault)
       let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
-      return steps.submit(
+      return steps.commit(
         .people(.identity(.signUp(add, new))), as: .edge,
-        refused: { $0 == .personExists ? enter() : nil }, then: { _, _ in enter() })
+        refused: { $0 == .personExists ? enter() : nil }, then: { _ in Self.optionalLogin(enter()) }
+      )
     }
   }
 
@@ -204,10 +205,12 @@ extension CustomerCall {
         [self] proof, user, secrets throws(UserError) in
         guard let seal = PersonalDataCipher(secrets, vault) else { throw .outdated }
         let new = NewIdentity(identity, startedAt: startedAt, seal, vault)
-        return steps.submit(
-          proven(.people(.identity(.link(user.id, new))), proof, secrets), as: caller.session.id,
-          refused: { $0 == .personExists ? UserSteps.fail(.openID(.identityTaken)) : nil },
-          then: { _, _ in .respond(withoutAttempt(Self.done)) })
+        return write(
+          proven(.people(.identity(.link(user.id, new))), proof, secrets), caller,
+          errors: [
+            .personExists: .openID(.identityTaken), .personStateRefused: .openID(.alreadyLinked),
+          ]
+        ) { _ in withoutAttempt(Self.done) }
       }
     }
   }
@@ -223,7 +226,9 @@ extension CustomerCall {
       return try prove(sent, caller, needsPassword: true) {
         [self] proof, user, secrets throws(UserError) in
         let unlink = Command.people(.identity(.unlink(user.id)))
-        return write(proven(unlink, proof, secrets), caller) { _ in Self.done }
+        return write(
+          proven(unlink, proof, secrets), caller, errors: [.personStateRefused: .openID(.notLinked)]
+        ) { _ in Self.done }
       }
     }
   }

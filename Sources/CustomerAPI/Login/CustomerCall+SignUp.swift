@@ -90,7 +90,10 @@ extension CustomerCall {
     // Counted in the log, so that the limit applies across all nodes.
     let subject = ShortHash(SHA256.of("castle signup \(request.address.group)".utf8))
     return steps.book(BookAttempt(subject: subject)) { [self] in
-      add(name, password, slot, .pending, level: 0) { _ in .respond(Self.accepted) }
+      // An id derived from this body would let a reader of the log test guesses at the password.
+      add(name, password, slot, .pending, level: 0, UserSteps(time: time)) { _ in
+        .respond(Self.accepted)
+      }
     }
   }
 
@@ -106,7 +109,7 @@ extension CustomerCall {
     let state = catalog.directory.policy.signUp == .open ? User.State.active : .pending
     return steps.readState { [self] model in
       guard try !wasReleased(name, since: link.start, model) else { throw UserError.link }
-      return add(name, password, slot, state, level: 1) { [self] user in
+      return add(name, password, slot, state, level: 1, steps) { [self] user in
         guard let user else { return UserSteps.fail(.link) }
         return enter(user, entry(name, "", nil), .none)
       }
@@ -122,18 +125,18 @@ extension CustomerCall {
   /// Adds a customer and an account. `then` receives `nil` if the name is taken.
   private func add(
     _ name: LoginName, _ password: String, _ slot: LoginSlot, _ state: User.State,
-    level: UInt8, then: @escaping @Sendable (UserID?) -> Action
+    level: UInt8, _ steps: UserSteps, then: @escaping @Sendable (UserID?) -> Action
   ) -> Action {
     let job = PasswordJob.fresh(password, slot)
-    return steps.hash(job) { [steps, vault, catalog, language] hash in
+    return steps.hash(job) { [vault, catalog, language] hash in
       // During secret rotation, the name may be stored under a hash that `apply` does not check.
       guard vault.user(named: name, in: catalog.directory) == nil else { return then(nil) }
       let verifier = PasswordVerifier(job, hash: hash, vault)
       let (add, _) = AddUser.generate(
         name, .newAccount, state, [], level: level, password: verifier, language: language, vault)
-      return steps.submit(
+      return steps.commit(
         .people(.addPerson(add)), as: .edge, refused: { $0 == .personExists ? then(nil) : nil }
-      ) { reply, _ in
+      ) { reply in
         guard case .person(let id, _) = reply else { return UserSteps.fail(.unclear) }
         return then(id)
       }
@@ -194,10 +197,8 @@ extension CustomerCall {
       guard case .wait(let until) = reply, until <= stamp else {
         return UserSteps.fail(.wait(3_600))
       }
-      return change(caller.user.id, at: proof.version, to: name) { [steps] change in
-        steps.submit(
-          .proven(ProvenCommand(proof: proof, command: change)), as: caller.session.id
-        ) { _, _ in .respond(Self.done) }
+      return change(caller.user.id, at: proof.version, to: name) { change in
+        write(.proven(ProvenCommand(proof: proof, command: change)), caller) { _ in Self.done }
       }
     }
   }
@@ -214,9 +215,9 @@ extension CustomerCall {
     else { throw .link }
     let confirm: @Sendable () -> Action = { [self] in
       change(link.user, at: link.version, to: name) { [steps] change in
-        steps.submit(
+        steps.commit(
           change, as: .edge, refused: { $0 == .proofOutdated ? UserSteps.fail(.link) : nil }
-        ) { _, _ in .respond(Self.done) }
+        ) { _ in .respond(Self.done) }
       }
     }
     if let token = api.cookies.token(headers), authenticate(token)?.user.id == link.user {

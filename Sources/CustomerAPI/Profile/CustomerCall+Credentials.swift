@@ -126,7 +126,7 @@ extension CustomerCall {
   /// is stored yet: `setup` holds the encrypted secret until the client confirms it with a code.
   func beginFactor(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    return try prove(sent, caller, needsPassword: true) {
+    return try prove(sent, caller, needsPassword: true, needsVerification: true) {
       [self] proof, user, secrets throws(UserError) in
       steps.readState { [self] model in
         guard try model.settings().behaviour >= Behaviour.accountRecovery else {
@@ -209,7 +209,7 @@ extension CustomerCall {
   func regenerateRecoveryCodes(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
     guard caller.user.needsCode(at: time) else { throw .state(.factor) }
-    return try prove(sent, caller, needsPassword: true) {
+    return try prove(sent, caller, needsPassword: true, needsVerification: true) {
       [self] proof, _, _ throws(UserError) in
       replace(caller, proof) { secrets, codes in
         secrets.codes = codes.hashes

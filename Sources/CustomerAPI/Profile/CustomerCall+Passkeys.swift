@@ -25,7 +25,8 @@ extension CustomerCall {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
     let enrolment = enrolment(caller)
     try enrolment.checkAvailable(behaviour: catalog.behaviour)
-    return try prove(sent, caller, needsPassword: true) { proof, _, _ throws(UserError) in
+    return try prove(sent, caller, needsPassword: true, needsVerification: true) {
+      proof, _, _ throws(UserError) in
       enrolment.begin(proof)
     }
   }

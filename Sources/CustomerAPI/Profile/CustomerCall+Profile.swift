@@ -154,12 +154,9 @@ extension CustomerCall {
   func endSession(_ number: String, _ caller: AuthenticatedUser) throws(UserError) -> Action {
     guard let record = UInt64(number), record < 1 << 63 else { throw .unknown(.session) }
     let end = EndSessions(user: caller.user.id, which: .one(KeyID(openedIn: record)))
-    return steps.submit(
-      .people(.endSessions(end)), as: caller.session.id,
-      refused: { rejection in
-        // The unknown session is either the caller's or the one to be ended.
-        rejection == .sessionUnknown ? UserSteps.fail(.unknown(.session)) : nil
-      }, then: { _, _ in .respond(Self.done) })
+    // The unknown session is either the caller's or the one to be ended.
+    let errors: [Rejection: UserError] = [.sessionUnknown: .unknown(.session)]
+    return write(.people(.endSessions(end)), caller, errors: errors) { _ in Self.done }
   }
 
   // MARK: Activity

@@ -173,15 +173,15 @@ extension CustomerCall {
   private func submit(
     _ command: Command, _ pay: PayOut, _ asset: AssetInfo, _ caller: AuthenticatedUser
   ) -> Action {
-    steps.submit(
-      command, as: caller.session.id, id: idempotentRequestID(caller.session.id),
+    steps.commit(
+      command, as: caller.session.id,
       refused: { [steps, time] rejection in
         steps.readState { model in
           let refusal = try FundsRejection(rejection, of: pay, model, at: time)
           return UserSteps.fail(refusal.map { .funds($0) } ?? UserError(rejection))
         }
       },
-      then: { [steps] _, _ in
+      then: { [steps] _ in
         steps.readState { model in
           guard let made = try model.withdrawal(pay.id) else { return UserSteps.fail(.unclear) }
           return .respond(Self.response(made, asset))

@@ -113,16 +113,16 @@ extension CustomerCall {
       let add = AddPayee(
         account: user.account, asset: network.asset, network: network.name, address: address,
         tag: tag, label: seal.seal(text: label))
-      return write(proven(.money(.addPayee(add)), proof, secrets), caller) { reply in
-        guard case .payee(let number, let usableFrom) = reply else {
-          return UserError.unclear.response
-        }
-        return .json {
-          $0.object {
-            $0.field("number", number)
-            $0.field("usableFrom", usableFrom)
-          }
-        }
+      return write(proven(.money(.addPayee(add)), proof, secrets), caller, Self.addedPayee)
+    }
+  }
+
+  static func addedPayee(_ reply: Reply) -> Response {
+    guard case .payee(let number, let usableFrom) = reply else { return UserError.unclear.response }
+    return .json {
+      $0.object {
+        $0.field("number", number)
+        $0.field("usableFrom", usableFrom)
       }
     }
   }

@@ -62,6 +62,44 @@ extension Action {
       .offload(queue, then: { then().mapResponse(change) }, failure: change(failure))
     }
   }
+
+  /// Returns this action, continued with `next` instead of a rejection (4xx or 503) that a step responds with.
+  func onRejection(_ next: @escaping @Sendable (Response) -> Action) -> Action {
+    switch self {
+    case .respond(let response):
+      (400..<500).contains(response.status) || response.status == 503 ? next(response) : self
+    case .write, .read, .barrier: self
+    case .submit(let request, let then): .submit(request) { then($0).onRejection(next) }
+    case .readState(let then, let failure):
+      .readState(then: { then($0).onRejection(next) }, failure: failure)
+    case .mail(let mail, let isAwaited, let then):
+      .mail(mail, isAwaited: isAwaited) { then($0).onRejection(next) }
+    case .offload(let queue, let then, let failure):
+      .offload(queue, then: { then().onRejection(next) }, failure: failure)
+    }
+  }
+
+  /// Returns this action, except that a rejection gives way to `replay` if an earlier copy of the request succeeded.
+  ///
+  /// The earlier copy may have consumed the code or the link that this one carries. The check that fails has then seen
+  /// the copy's effect, so this node also has its reply.
+  package func replaying(_ id: RequestID, _ replay: @escaping @Sendable (Reply, UInt64) -> Action)
+    -> Action
+  {
+    onRejection { rejection in
+      var lookup = Request(
+        header: CommandHeader(requestID: id, key: .edge, timestamp: 0, deadline: 0),
+        command: .people(.bookMail(.none)))
+      lookup.isLookup = true
+      return .submit(lookup) { outcome in
+        switch outcome {
+        case .reply(.rejected, _, _), .refused: .respond(rejection)
+        case .reply(let reply, let index, _): replay(reply, index)
+        case .expired, .unknown, .overloaded, .noLeader: UserSteps.fail(.unclear)
+        }
+      }
+    }
+  }
 }
 
 /// The outcome of a submitted command.

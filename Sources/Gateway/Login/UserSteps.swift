@@ -14,19 +14,49 @@ public struct UserSteps: Sendable {
   /// The cluster time at which the request arrived, in microseconds.
   public let time: Int64
 
-  public init(time: Int64) { self.time = time }
+  /// The id that all copies of the request share, or `nil` if it has no `Idempotency-Key`.
+  package let requestID: RequestID?
+
+  public init(time: Int64, requestID: RequestID? = nil) {
+    self.time = time
+    self.requestID = requestID
+  }
 
   public static func fail(_ error: UserError) -> Action { .respond(error.response) }
 
-  /// Submits a command as `actor`, and continues with its reply and execution time. `id` identifies
-  /// retries and defaults to a random value. `refused` can override how a rejection is handled.
+  /// Submits a command as `actor`, and continues with its reply and execution time. `refused` can override how a
+  /// rejection is handled.
   public func submit(
-    _ command: Command, as actor: KeyID, id: [UInt8]? = nil,
+    _ command: Command, as actor: KeyID,
     refused: @escaping @Sendable (Rejection) -> Action? = { _ in nil },
     then: @escaping @Sendable (Reply, Int64) -> Action
   ) -> Action {
+    submit(command, as: actor, id: nil, refused: refused, then: then)
+  }
+
+  /// Submits the one command that makes the change that the user asked for. It runs once for all copies of the request.
+  package func commit(
+    _ command: Command, as actor: KeyID,
+    refused: @escaping @Sendable (Rejection) -> Action? = { _ in nil },
+    then: @escaping @Sendable (Reply) -> Action
+  ) -> Action {
+    submit(command, as: actor, id: requestID, refused: refused) { reply, _ in
+      Self.afterChange(then(reply))
+    }
+  }
+
+  /// Returns steps that follow a change. They cannot end as `busy`, which tells the user that nothing happened.
+  package static func afterChange(_ rest: Action) -> Action {
+    rest.mapResponse { $0.status == 503 ? UserError.unclear.response : $0 }
+  }
+
+  private func submit(
+    _ command: Command, as actor: KeyID, id: RequestID?,
+    refused: @escaping @Sendable (Rejection) -> Action?,
+    then: @escaping @Sendable (Reply, Int64) -> Action
+  ) -> Action {
     let header = CommandHeader(
-      requestID: RequestID(bytes: id ?? Random.bytes(32)), key: actor, timestamp: 0,
+      requestID: id ?? RequestID(bytes: Random.bytes(32)), key: actor, timestamp: 0,
       deadline: time + Self.timeout)
     var request = Request(header: header, command: command)
     request.mayBeRetry = id != nil
@@ -34,8 +64,13 @@ public struct UserSteps: Sendable {
     guard CommandCodec.roundTrips(request) else { return Self.fail(.input(.tooLong)) }
     return .submit(request) { outcome in
       switch outcome {
-      case .reply(.rejected(let rejection), _, _):
-        refused(rejection) ?? Self.fail(UserError(rejection))
+      case .reply(.rejected(let rejection), let index, _):
+        (refused(rejection) ?? Self.fail(UserError(rejection))).mapResponse {
+          var response = $0
+          // The index tells the client that the rejection holds for every copy of the request.
+          if id != nil { response.index = index }
+          return response
+        }
       case .reply(let reply, _, let stamp): then(reply, stamp)
       case .unknown: Self.fail(.unclear)
       case .refused: Self.fail(.unavailable(.newerVersion))
@@ -55,7 +90,9 @@ public struct UserSteps: Sendable {
         } catch {
           return Self.fail(.busy)
         }
-      }, failure: UserError.busy.response)
+      },
+      // Without the current state, this node cannot tell whether an earlier copy of the request was executed.
+      failure: (requestID == nil ? UserError.busy : .unclear).response)
   }
 
   /// Hashes a password.

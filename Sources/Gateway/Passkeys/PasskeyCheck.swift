@@ -18,7 +18,7 @@ public struct PasskeyRequest: Sendable {
   /// The port's relying party; `nil` if passkeys cannot be used there.
   let party: RelyingParty?
   /// Whether a passkey that has ever verified its user must do so for this request. Set it where a touch would
-  /// otherwise suffice to release funds.
+  /// otherwise suffice to release funds, or to obtain another second factor.
   let needsVerification: Bool
 
   public init(

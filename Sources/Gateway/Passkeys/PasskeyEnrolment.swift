@@ -112,7 +112,9 @@ package struct PasskeyEnrolment: Sendable {
       let set = SetCredentials(
         user: user.id, version: proof.version, change: .removePasskey(secrets, number: number),
         vault)
-      return submit(.setCredentials(set), proof, cipher) { .respond(.json { $0.object { _ in } }) }
+      return steps.commit(proven(.setCredentials(set), proof, cipher), as: session.id) { _ in
+        .respond(.json { $0.object { _ in } })
+      }
     }
   }
 
@@ -139,8 +141,13 @@ package struct PasskeyEnrolment: Sendable {
     _ command: UserCommand, _ proof: Proof, _ cipher: PersonalDataCipher,
     then: @escaping @Sendable () -> Action
   ) -> Action {
-    let proven = ProvenCommand(proof: proof, command: .people(command), device: cipher.seal(device))
-    return steps.submit(.proven(proven), as: session.id) { _, _ in then() }
+    steps.submit(proven(command, proof, cipher), as: session.id) { _, _ in then() }
+  }
+
+  private func proven(_ command: UserCommand, _ proof: Proof, _ cipher: PersonalDataCipher)
+    -> Command
+  {
+    .proven(ProvenCommand(proof: proof, command: .people(command), device: cipher.seal(device)))
   }
 
   private func verify(
@@ -197,8 +204,8 @@ package struct PasskeyEnrolment: Sendable {
           "excludeCredentials", credentials: stored.usable(for: party).map(\.details.credentialID))
         w.key("authenticatorSelection")
         w.object {
-          // Every login names its user first, so a security key need not spend a slot.
-          $0.field("residentKey", "discouraged")
+          // No login needs a discoverable credential, but Android syncs only those. Others are lost with the phone.
+          $0.field("residentKey", "preferred")
           $0.field("userVerification", "preferred")
         }
         w.field("attestation", "none")

@@ -51,6 +51,7 @@ extension Coordinator {
       let read = OutcomeRead(ticket: submission.ticket, request: id, row: row)
       return pending.retries.add(read, of: account, since: now.monotonic) ? nil : .unknown
     }
+    guard !request.isLookup else { return .refused("no reply is stored for this request") }
     let isPending = pending.contains(id)
     // If the deadline is older than the outcome retention, an earlier copy may have been executed.
     // Reporting the request as expired would wrongly imply that it was not.

@@ -36,6 +36,8 @@ public struct Request: Hashable, Sendable {
   /// Whether a client can send this request id again, so that an earlier copy may have been executed. It is neither
   /// stored in the log nor compared.
   package var mayBeRetry = false
+  /// Whether the request only asks for the reply that this node has stored for its id. Such a request is never logged.
+  package var isLookup = false
 
   public init(header: CommandHeader, command: Command) {
     self.header = header

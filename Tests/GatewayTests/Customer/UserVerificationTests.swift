@@ -23,7 +23,6 @@ import Wire
     passkey.flags = flags
     let body = #"{"password":"\#(CustomerFixture.password)","code":"\#(funds.code())"}"#
     let options = funds.send("POST", "passkeys/start", body)
-    #expect(field(options, "authenticatorSelection", "residentKey") == "discouraged")
     try #require(funds.send("POST", "passkeys", passkey.registration(options)).status == 200)
     return passkey
   }
@@ -71,6 +70,10 @@ import Wire
     #expect(sign(passkey, Self.pin, withdraw)[1] == nil)
     #expect(sign(passkey, Self.touch, withdraw) == ["required", Self.unverified])
     #expect(sign(passkey, Self.touch, sender(funds, "keys", "{}")) == ["preferred", nil])
+    for path in ["passkeys/start", "factor", "factor/codes"] {
+      let send = sender(funds, path, #"{"password":"\#(CustomerFixture.password)"}"#)
+      #expect(sign(passkey, Self.touch, send) == ["required", Self.unverified], "\(path)")
+    }
   }
 
   @Test func `a passkey that cannot verify keeps working beside one that must`() throws {
@@ -106,6 +109,8 @@ import Wire
     for (path, body) in [
       ("withdrawals/approve", #"{"id":"w"}"#), ("proposals/\(numbers[0])/approve", "{}"),
       ("withdrawals", #"{\#(terms),"id":"x"}"#),
+      ("keys", #"{"account":"alice","permissions":["withdraw"],"addresses":["203.0.113.7"]}"#),
+      ("passkeys/start", #"{"password":"\#(AdminFixture.password)"}"#),
       ("withdrawals/request", #"{\#(terms),"address":"a","id":"y"}"#),
     ] {
       let send = { admin.send("POST", path, body, as: ann, passkey: $0) }

@@ -145,6 +145,8 @@ final class Venue {
     case .read(_, let result): return result(model)
     case .write(let request, let render):
       return render(.reply(apply(request), index: index, stamp: time))
+    case .submit(let request, let then) where request.isLookup:
+      return finish(then(.refused("this fixture stores no replies")))
     case .submit(let request, let then):
       let outcome = WriteOutcome.reply(apply(request), index: index, stamp: time)
       afterNextSubmit.take()?(self)
