@@ -237,3 +237,19 @@ def test_orders_over_a_socket_survive_the_leader():
             s.ask("openOrders.cancelAll", "all", **signed(customer, symbol="BTCUSDT"))
             assert len(s.answer()["result"]) == 180
         until(30, "something is still open", lambda: customer.get("/api/v3/openOrders", other) == [])
+
+
+def test_only_a_connection_that_requires_a_leader_ends_without_one():
+    paths = ["/stream?streams=btcusdt@depth&requireLeader=true", "/ws-api/v3?requireLeader=true"]
+    with Cluster() as cluster:
+        cluster.wait_answers(0)
+        port = cluster.client_ports[0]
+        with RawSocket(port, "/ws") as plain, RawSocket(port, paths[0]) as market, RawSocket(port, paths[1]) as api:
+            assert (market.status, api.status) == (101, 101)
+            for node in (1, 2):
+                cluster.kill(node)
+            assert (market.end(), api.end()) == (1013, 1013)
+            assert plain.market("LIST_SUBSCRIPTIONS")["result"] == []
+        for path, status in ((paths[0], 503), (paths[1], 503), ("/ws?requireLeader=maybe", 400), ("/ws", 101)):
+            with RawSocket(port, path) as late:
+                assert late.status == status, path

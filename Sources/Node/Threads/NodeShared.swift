@@ -76,6 +76,9 @@ final class NodeShared: Sendable {
     clusterOffset = Atomic(SystemClock.wall() - SystemClock.monotonic())
   }
 
+  /// The microseconds since this node last knew a leader.
+  var leaderlessTime: Int64 { SystemClock.monotonic() - leaderKnownAt.load(ordering: .relaxed) }
+
   /// Whether the node has stalled because its disk is full.
   var lacksSpace: Bool {
     logWaits.load(ordering: .relaxed) || storeWaits.load(ordering: .relaxed)

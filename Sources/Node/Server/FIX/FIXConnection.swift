@@ -105,7 +105,7 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
       session.isDrained = Restart.isDrained.load(ordering: .relaxed)
       session.tick()
       // Without a leader, this node can neither trade nor learn of revocations.
-      guard now - shared.leaderKnownAt.load(ordering: .relaxed) >= 10_000_000 else { return }
+      guard shared.leaderlessTime >= 10_000_000 else { return }
       session.end(reason: "This server lost contact with its cluster. Use another server.")
     }
   }

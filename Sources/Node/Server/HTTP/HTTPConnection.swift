@@ -233,9 +233,9 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       switch upgradeContext.upgrade.evaluate(
         head, path: path, query: query, from: sender, permit, on: loop)
       {
-      case .accepted(let session, let accept):
+      case .accepted(let accepted):
         if let record = accessRecord(head, path, sender) { loop.requests.record(record, 101) }
-        return becomeWebSocket(session, accept, upgradeContext, of: permit.address)
+        return becomeWebSocket(accepted, upgradeContext, of: permit.address)
       case .rejected(let response): rejection = response
       case nil: break
       }
@@ -287,18 +287,18 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   /// Responds with 101 and switches the pipeline to WebSocket, passing on any undecoded bytes.
   private func becomeWebSocket(
-    _ session: any WebSocketSession, _ accept: String, _ upgradeContext: HTTPServer.UpgradeContext,
+    _ accepted: WebSocketUpgrade.Accepted, _ upgradeContext: HTTPServer.UpgradeContext,
     of address: String
   ) {
     guard let context, let gate else { return }
     var head = HTTPResponseHead(version: .http1_1, status: .switchingProtocols)
     head.headers.add(name: "Upgrade", value: "websocket")
     head.headers.add(name: "Connection", value: "Upgrade")
-    head.headers.add(name: "Sec-WebSocket-Accept", value: accept)
+    head.headers.add(name: "Sec-WebSocket-Accept", value: accepted.accept)
     context.writeAndFlush(Self.wrapOutboundOut(.head(head)), promise: nil)
     let pipeline = context.pipeline.syncOperations
     _ = pipeline.removeHandler(upgradeContext.encoder)
-    let socket = WebSocketConnection(session, loop: loop, address: address)
+    let socket = WebSocketConnection(accepted, loop: loop, address: address)
     do {
       try pipeline.addHandler(socket, position: .after(self))
     } catch {

@@ -128,9 +128,8 @@ final class UserDataStreams {
   func sweep(on connection: WebSocketConnection) {
     if listeners.isEmpty { return }
     // Without a leader this node cannot learn of revocations.
-    let leaderless = SystemClock.monotonic() - shared.leaderKnownAt.load(ordering: .relaxed)
-    guard leaderless < Self.leaderlessTimeout else {
-      return connection.close(CloseCode.tryAgainLater, "This server lost contact with its cluster")
+    guard shared.leaderlessTime < Self.leaderlessTimeout else {
+      return connection.closeForLostLeader()
     }
     revokeEnded(numbers, on: connection)
     for number in numbers { requestPage(number, on: connection) }

@@ -51,6 +51,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   unowned let loop: LoopState
   /// The address group used for the client's limits.
   let address: String
+  private let isStale: () -> Bool
   private var context: ChannelHandlerContext?
   private var state = State.open
   private var reader = FrameReader()
@@ -66,8 +67,9 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   private var lastWriteBytes = 0
   private var needsFlush = false
 
-  init(_ session: any WebSocketSession, loop: LoopState, address: String) {
-    self.session = session
+  init(_ accepted: WebSocketUpgrade.Accepted, loop: LoopState, address: String) {
+    session = accepted.session
+    isStale = accepted.isStale
     self.loop = loop
     self.address = address
     lastPing = opened
@@ -123,9 +125,10 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     loop.streams.remove(self, keys: session.keys)
   }
 
-  /// Sends pings, and closes the connection after a pong timeout or 24 hours.
+  /// Sends pings, and closes the connection after a pong timeout or 24 hours, or if it is stale.
   func sweep(now: Int64) {
     guard !isClosing else { return }
+    guard !isStale() else { return closeForLostLeader() }
     if now - opened > WebSocketLimits.lifetime {
       return closeWhenIdle(reason: "Connection reached the 24-hour limit")
     }
@@ -308,6 +311,11 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   func disconnectForOverload() {
     loop.metrics.streams.cutSlow.add()
     close(CloseCode.tryAgainLater, "This server is overloaded")
+  }
+
+  /// Closes the connection because the node has no leader, and therefore receives no changes.
+  func closeForLostLeader() {
+    close(CloseCode.tryAgainLater, "This server lost contact with its cluster")
   }
 
   /// Stops accepting requests and closes the connection once the pending ones complete.

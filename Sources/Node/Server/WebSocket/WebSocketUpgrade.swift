@@ -10,10 +10,21 @@ import NIOHTTP1
 struct WebSocketUpgrade: Sendable {
   /// The result of an upgrade request.
   enum Verdict {
-    /// `accept`: the value of `Sec-WebSocket-Accept`.
-    case accepted(any WebSocketSession, accept: String)
+    case accepted(Accepted)
     case rejected(Response)
   }
+
+  struct Accepted {
+    var session: any WebSocketSession
+    /// The value of `Sec-WebSocket-Accept`.
+    var accept: String
+    /// Returns whether the connection must close because its data may be out of date.
+    var isStale: () -> Bool
+  }
+
+  /// How long a node without a leader still serves connections with `requireLeader`, in microseconds. An election takes
+  /// less.
+  private static let leaderlessMax: Int64 = 1_500_000
 
   let client: ClientService
   let shared: NodeShared
@@ -26,6 +37,7 @@ struct WebSocketUpgrade: Sendable {
     let protocols = head.headers[canonicalForm: "upgrade"]
     guard protocols.contains(where: { $0.lowercased() == "websocket" }) else { return nil }
     let session: any WebSocketSession
+    let requiresLeader: Bool
     do throws(APIError) {
       let browser = BrowserHeaders(head.headers, path: path)
       guard
@@ -34,6 +46,7 @@ struct WebSocketUpgrade: Sendable {
           traceParent: loop.tracer == nil ? nil : TraceParent(head.headers))
       else { return nil }
       session = found
+      requiresLeader = try Self.requiresLeader(query)
     } catch {
       return .rejected(.error(error))
     }
@@ -47,6 +60,8 @@ struct WebSocketUpgrade: Sendable {
     guard shared.servesMarketData.load(ordering: .relaxed) else {
       return .rejected(ServiceResponse.catchingUp)
     }
+    let isStale = { [shared] in requiresLeader && shared.leaderlessTime >= Self.leaderlessMax }
+    guard !isStale() else { return .rejected(ServiceResponse.readFailed) }
     // A WebSocket belongs to a single client even if a proxy opened the connection.
     guard loop.streams.count < WebSocketLimits.connectionsPerLoop, permit.attribute(to: address),
       client.admitSocket(of: permit.address), permit.becomeStream()
@@ -54,7 +69,15 @@ struct WebSocketUpgrade: Sendable {
       loop.metrics.streams.cutPolicy.add()
       return .rejected(ServiceResponse.tooManyConnections)
     }
-    return .accepted(session, accept: accept)
+    return .accepted(Accepted(session: session, accept: accept, isStale: isStale))
+  }
+
+  /// Reads only this parameter, because a list of streams may exceed the limits of `Parameters`.
+  private static func requiresLeader(_ query: [UInt8]) throws(APIError) -> Bool {
+    let pair = query.split(separator: UInt8(ascii: "&")).first {
+      $0.starts(with: "requireLeader=".utf8)
+    }
+    return try Parameters(query: Array(pair ?? [])).flag("requireLeader") ?? false
   }
 
   private func session(
