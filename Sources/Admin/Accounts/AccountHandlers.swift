@@ -149,13 +149,19 @@ struct AccountHandlers: AdminHandlers {
   func listTransfers(_ name: String) throws(AdminRequestError) -> Action {
     let account = try context.fundsAccount(name)
     let limit = try context.queryInteger("limit", in: 1...Self.transfersMax) ?? Self.transfersMax
+    let cursor = context.queryText("before")
+    let before = cursor.flatMap { HistoryPosition(text: $0) }
+    guard cursor == nil || before != nil else {
+      throw .failure(AdminFailure(400, "before must be the 'next' of an earlier page"))
+    }
     return .read(linearizable: true) { model in
-      guard let transfers = try? model.transfers(account.id, limit: Int(limit)) else {
+      guard let page = try? model.movements(account.id, before: before, limit: Int(limit)) else {
         return AdminResponse.unreadable
       }
-      return AdminResponse.list("transfers", transfers, at: model.appliedIndex) {
-        Self.write($0, model.catalog, to: &$1)
-      }
+      return AdminResponse.list(
+        "transfers", page.entries.reversed(), at: model.appliedIndex,
+        rest: { $0.field("next", optional: page.next?.text) }
+      ) { Self.write($0.transfer, $0.origin, model.catalog, to: &$1) }
     }
   }
 
@@ -216,12 +222,22 @@ struct AccountHandlers: AdminHandlers {
     }
   }
 
-  private static func write(_ transfer: Transfer, _ catalog: Catalog, to w: inout JSONWriter) {
+  private static func write(
+    _ transfer: Transfer, _ origin: TransferOrigin, _ catalog: Catalog, to w: inout JSONWriter
+  ) {
     let asset = catalog.asset(transfer.asset)
     w.field("id", transfer.id)
     w.field("asset", asset?.name ?? String(transfer.asset.value))
     w.field("amount", decimal: transfer.amount, scale: asset.map { Int($0.scale) } ?? 0)
     w.field("time", transfer.time)
     w.field("index", transfer.index)
+    switch origin {
+    case .manual: w.field("cause", "booking")
+    case .deposit: w.field("cause", "deposit")
+    case .withdrawal: w.field("cause", "withdrawal")
+    case .account(let other):
+      w.field("cause", "transfer")
+      w.field("otherAccount", catalog.accountName(other))
+    }
   }
 }

@@ -20,7 +20,7 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   // Account
   case queryOrder, openOrders, allOrders, myTrades, account, accountCommission, rateLimitOrder
   case queryOrderList, openOrderLists, allOrderLists, preventedMatches, amendments, myFilters
-  case pastOrders, pastTrades
+  case pastOrders, pastTrades, pastTransfers
   // Proof of liabilities
   case reserves, reservesProof
   // Fee tiers

@@ -1,5 +1,5 @@
-// HistoryQueries: pages through an account's closed orders and trades across all markets. Binance
-// offers these only per market.
+// HistoryQueries: pages through an account's closed orders and trades across all markets, which Binance
+// offers only per market, and through its transfers.
 //
 // Not here: Binance's queries (OrderQueries), merging markets (Market's HistoryPages).
 
@@ -9,7 +9,7 @@ import Schema
 import Support
 import Wire
 
-/// Handlers for `GET /castle/v1/orders` and `GET /castle/v1/trades`.
+/// Handlers for `GET /castle/v1/orders`, `trades` and `transfers`.
 enum HistoryQueries {
   /// Returns `{orders, next}` with orders in Binance's format, most recently placed first. Pass
   /// `before=next` for the next page.
@@ -40,6 +40,29 @@ enum HistoryQueries {
         guard let symbol = model.catalog.symbol(trade.symbol) else { return }
         let asset = model.catalog.asset(trade.commissionAsset)
         OrderJSON(symbol, model.catalog, unit).trade(trade, commissionAsset: asset, into: &json)
+      }
+    }
+  }
+
+  /// Returns `{transfers: [{id, asset, amount, time}], next}`, paged like `orders`: the transfers between this account
+  /// and others. The amount is negative if the account paid.
+  static func transfers(
+    _ parameters: Parameters, _: Catalog, _ caller: Caller
+  ) throws(APIError) -> HandlerResult {
+    let before = try word("before", parameters) { HistoryPosition(text: $0) }
+    let (account, limit, unit) = (caller.account.id, try parameters.limit(), parameters.timeUnit)
+    return .read(linearizable: true) { model in
+      let page = try model.movements(account, before: before, limit: limit) {
+        if case .account = $0 { true } else { false }
+      }
+      return respond("transfers", page, size: 160) { entry, json in
+        guard let asset = model.catalog.asset(entry.transfer.asset) else { return }
+        json.object {
+          $0.field("id", entry.transfer.id)
+          $0.field("asset", asset.name)
+          $0.field("amount", decimal: entry.transfer.amount, scale: Int(asset.scale))
+          $0.time("time", entry.transfer.time, unit)
+        }
       }
     }
   }
@@ -83,21 +106,5 @@ enum HistoryQueries {
     guard let text = try parameters.word(name) else { return nil }
     guard let value = read(PlainText.trimmed(text)) else { throw .invalid(name) }
     return value
-  }
-}
-
-extension HistoryPosition {
-  /// The size of a row key after the account id, for an order or for a trade with its side.
-  private static let rowSizes = 12...13
-
-  /// The opaque cursor that clients send back.
-  var text: String { Hex.encode(UInt64(bitPattern: time)) + Hex.encode(row) }
-
-  init?(text: String) {
-    guard let bytes = Hex.decode(text.utf8), Self.rowSizes.contains(bytes.count - 8) else {
-      return nil
-    }
-    let time = bytes.prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
-    self.init(time: Int64(bitPattern: time), row: Array(bytes.dropFirst(8)))
   }
 }

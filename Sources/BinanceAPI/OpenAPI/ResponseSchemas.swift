@@ -140,6 +140,12 @@ extension Endpoint {
     case .myTrades: .list(.shared("AccountTrade"))
     case .pastTrades:
       .object(["trades": .list(.shared("AccountTrade")), "next": .nullable(.text)])
+    case .pastTransfers:
+      .object([
+        "transfers": .list(
+          .object(["id": .text, "asset": .text, "amount": .decimal, "time": .integer()])),
+        "next": .nullable(.text),
+      ])
     case .rateLimitOrder: .list(.shared("RateLimit"))
     case .preventedMatches: .list(.shared("PreventedMatch"))
     case .amendments: .list(.shared("Amendment"))

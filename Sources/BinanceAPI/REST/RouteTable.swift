@@ -262,6 +262,9 @@ private let extensions: [Route] = [
   Route(
     "GET", "/castle/v1/trades", .pastTrades, .userData(HistoryQueries.trades), weight: 20,
     pastParameters),
+  Route(
+    "GET", "/castle/v1/transfers", .pastTransfers, .userData(HistoryQueries.transfers), weight: 20,
+    ["before", "limit"]),
   Route("GET", "/castle/v1/feeTiers", .feeTiers, .open(FeeTiers.schedule)),
   Route(
     "GET", "/castle/v1/account/feeTier", .accountFeeTier, .userData(FeeTiers.standing), weight: 20),

@@ -36,6 +36,35 @@ extension ReadModel {
     return newest.reversed()
   }
 
+  /// Returns a page of the account's funds movements whose cause `isWanted`, newest first. The page may be short.
+  public func movements(
+    _ account: AccountID, before: HistoryPosition?, limit: Int,
+    where isWanted: (TransferOrigin) -> Bool = { _ in true }
+  ) throws -> HistoryPage<(transfer: Transfer, origin: TransferOrigin)> {
+    let prefix = MarketRows.transferPrefix(account).bytes
+    var page = HistoryPage<(transfer: Transfer, origin: TransferOrigin)>()
+    let scanned = max(limit, Self.movementScanMin)
+    // One more row shows whether there is another page.
+    let found = try rows.collect(
+      from: prefix, upTo: before.map { prefix + $0.row } ?? RowKey.after(prefix), reverse: true,
+      limit: scanned + 1
+    ) { key, value throws(WireError) in (key, try Transfer(key: key, value: value)) }
+    for (count, (key, transfer)) in found.enumerated() {
+      guard count < scanned else { return page }
+      let origin = try origin(of: transfer, account)
+      if isWanted(origin) {
+        guard page.entries.count < limit else { return page }
+        page.entries.append((transfer, origin))
+      }
+      page.next = HistoryPosition(time: transfer.time, row: Array(key.dropFirst(prefix.count)))
+    }
+    page.next = nil
+    return page
+  }
+
+  /// The number of rows that a page of movements examines, unless its limit is higher.
+  private static let movementScanMin = 1_000
+
   /// Returns the cause of one of the account's transfers.
   ///
   /// - Complexity: reads two or three rows.
