@@ -9,6 +9,7 @@ import pytest
 from browser import PASSWORD, Browser, customer, totp
 from castle import BUILD, Cluster, Refused, free_ports, until
 from mail_server import Mailbox
+from money import Owner, open_money
 from people import Clock, Operator
 
 SITE = "https://castle.example"
@@ -217,6 +218,27 @@ def test_a_customer_learns_what_happened_and_locks_the_account_by_a_link(cluster
     assert thief.refusal("GET", "me") == "login"
     assert Browser(cluster).refusal("POST", "login", {"name": "told@example.com", "password": NEW}) == "locked"
     mailbox.to("told@example.com", "Your account was locked")
+
+
+def test_an_email_names_its_sender_the_browser_and_the_amount(cluster, mailbox):
+    open_money(cluster)
+    owner = Owner(cluster, "named")
+    agent = "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36"
+    made = owner.withdraw("0.25", headers={"User-Agent": agent})
+    assert 'using "Chrome on Linux"' in mailbox.to(owner.name, "A withdrawal of 0.25 BTC was requested")[0]
+    cluster.admin("POST", "/admin/v1/withdrawals/reject", {"id": made["id"]})
+    assert "Amount: 0.25 BTC" in mailbox.to(owner.name, "A withdrawal was rejected")[0]
+    assert mailbox.mails[-1][1]["From"] == "Castle <venue@castle.example>"
+
+
+@pytest.mark.parametrize("name", ['Acme "Desk"', "Börse, Hafen"])
+def test_the_sender_may_have_a_name(mailbox, name):
+    extra = flags(mailbox.port)
+    extra[3] = f"{name} <venue@castle.example>"
+    with Cluster(nodes=1, extra=extra) as cluster:
+        cluster.admin("POST", "/admin/v1/mail/test", {"address": "sender@example.com"})
+    [sender] = [mail for to, mail in mailbox.mails if to == ["sender@example.com"]][-1]["From"].addresses
+    assert (sender.display_name, sender.addr_spec) == (name, "venue@castle.example")
 
 
 def test_another_address_is_told_to_both(cluster, mailbox):

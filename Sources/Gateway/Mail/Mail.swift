@@ -11,6 +11,8 @@ import Wire
 /// An email.
 public struct Mail: Hashable, Sendable {
   public var to: String
+  /// The sender's display name; empty for none.
+  public var senderName = ""
   public var subject: String
   public var text: String
   /// The HTML version of `text`, if there is one.
@@ -36,7 +38,7 @@ public struct Mail: Hashable, Sendable {
   public func message(from sender: String, name: String, at time: Int64) -> [UInt8] {
     let domain = sender.split(separator: "@").last ?? "castle"
     var lines = [
-      "From: \(sender)", "To: \(to)", "Subject: \(Self.header(subject))",
+      "From: \(mailbox(sender))", "To: \(to)", "Subject: \(Self.header(subject))",
       "Date: \(CivilTime.header(time).replacing("GMT", with: "+0000"))",
       "Message-ID: <\(name)@\(domain)>", "Auto-Submitted: auto-generated", "MIME-Version: 1.0",
     ]
@@ -52,6 +54,16 @@ public struct Mail: Hashable, Sendable {
       lines += Self.part(text, type: "plain")
     }
     return Array((lines.joined(separator: "\r\n") + "\r\n").utf8)
+  }
+
+  /// Returns the sender's address with its display name (RFC 5322, 3.4).
+  private func mailbox(_ address: String) -> String {
+    guard !senderName.isEmpty else { return address }
+    let encoded = Self.header(senderName)
+    // Encoded words must not be quoted.
+    guard encoded == senderName else { return "\(encoded)\r\n <\(address)>" }
+    let escaped = senderName.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
+    return "\"\(escaped)\" <\(address)>"
   }
 
   /// Returns the content headers and the lines of one body.

@@ -3,7 +3,7 @@
 //
 // A user's notification includes the anti-phishing word, time, device and a link that locks the
 // account.
-// Invariant: the contents come from the audit log alone, so every node writes the same email.
+// Invariant: the contents come from the audit log and the replicated state, so every node writes the same email.
 // Not here: tracking sent records (MailThread), requested links (MailComposer).
 
 import Market
@@ -28,9 +28,10 @@ extension MailComposer {
     var details = Self.details(of: record.note)
     details["amount"] = details["amount"]?.replacing(".", with: messages.text("mail.decimalMark"))
     let event = messages.text(key, details)
-    var facts = destination(record.note, messages) + [Self.when(record.stamp, messages)]
+    var facts = try Self.amount(record.note, messages, model) + destination(record.note, messages)
+    facts.append(Self.when(record.stamp, messages))
     if !device.address.isEmpty {
-      let values = ["address": device.address, "browser": Self.unlinked(device.program)]
+      let values = ["address": device.address, "browser": Self.browser(device.program, messages)]
       facts.append(messages.text("mail.from", values))
     }
     var body: [MailParagraph] = [.text("\(event)."), .text(facts.joined(separator: "\n"))]
@@ -56,6 +57,37 @@ extension MailComposer {
     let parts = CivilTime.text(stamp).split { $0 == "-" || $0 == " " }.map(String.init)
     let names = ["year", "month", "day", "time"]
     return messages.text("mail.when", Dictionary(uniqueKeysWithValues: zip(names, parts)))
+  }
+
+  /// Returns the line with the amount of a withdrawal that has ended, including its fee, which the record lacks.
+  private static func amount(
+    _ note: AuditNote, _ messages: Translations.Messages, _ model: ReadModel
+  ) throws -> [String] {
+    guard ["withdrawal.sent", "withdrawal.failed", "withdrawal.rejected"].contains(note.action),
+      let id = details(of: note)["id"], let withdrawal = try model.withdrawal(id),
+      let asset = model.catalog.asset(withdrawal.asset)
+    else { return [] }
+    let amount = CommandFields.decimal(withdrawal.amount + withdrawal.fee, scale: Int(asset.scale))
+      .replacing(".", with: messages.text("mail.decimalMark"))
+    return [messages.text("mail.amount", ["amount": amount, "asset": asset.name])]
+  }
+
+  /// Returns the usual name of a browser and its system, as the site shows it. Other programs keep their user agent.
+  static func browser(_ agent: String, _ messages: Translations.Messages) -> String {
+    // The agent is cut off, sometimes in the middle of "Chrome".
+    let browsers = [
+      ("Firefox", "Firefox"), ("FxiOS", "Firefox"), ("Edg", "Edge"), ("Chrome", "Chrome"),
+      ("CriOS", "Chrome"), ("HeadlessC", "Chrome"), ("like Gecko) C", "Chrome"),
+      ("Safari", "Safari"), ("iPhone", "Safari"), ("iPad", "Safari"), ("Macintosh", "Safari"),
+    ]
+    let systems = [
+      ("iPhone", "iPhone"), ("iPad", "iPad"), ("Android", "Android"), ("Windows", "Windows"),
+      ("Macintosh", "Mac"), ("Linux", "Linux"), ("X11", "Linux"),
+    ]
+    guard agent.hasPrefix("Mozilla/"), let browser = browsers.first(where: { agent.contains($0.0) })
+    else { return unlinked(agent) }
+    guard let system = systems.first(where: { agent.contains($0.0) }) else { return browser.1 }
+    return messages.text("security.browser", ["browser": browser.1, "system": system.1])
   }
 
   /// Returns the lines that show where a new payee or a withdrawal sends money, so that the owner can recognise it.
@@ -93,7 +125,7 @@ extension MailComposer {
 
   /// Returns the notifications for operators whose roles require them to act.
   private func operatorNotifications(_ record: AuditRecord, _ model: ReadModel) throws -> [Mail] {
-    guard let (roles, event, verb) = try Self.duty(record, model) else { return [] }
+    guard let (roles, event, page, verb) = try Self.duty(record, model) else { return [] }
     // The holder of the admin token may have locked the operators who would object to a delayed invitation.
     let isDelayed = Self.details(of: record.note)["delayedUntil"] != nil
     let states: [User.State] = isDelayed ? [.active, .locked] : [.active]
@@ -107,24 +139,28 @@ extension MailComposer {
         else { return nil }
         let profile = seal.profile(sealed)
         guard let name = LoginName(profile.login), name.isMailAddress else { return nil }
-        let facts = "When: \(CivilTime.text(record.stamp)) UTC\nCommand: \(verb)"
+        let facts =
+          "When: \(CivilTime.text(record.stamp)) UTC\nConsole: the \(page) page\nCommand: \(verb)"
         return notification(
           record, to: name, user, profile, event, [.text("\(event)."), .text(facts)])
       }
   }
 
-  /// Returns the roles to notify, the subject and the command to run, or `nil`.
+  /// Returns the roles to notify, the subject, the console's page and the command to run, or `nil`.
   private static func duty(
     _ record: AuditRecord, _ model: ReadModel
-  ) throws -> (Roles, event: String, verb: String)? {
+  ) throws -> (Roles, event: String, page: String, verb: String)? {
     let details = details(of: record.note)
     switch record.note.action {
     case "proposal.make":
       return (
-        [.risk, .treasury, .admin], "A proposal needs your approval", "exctl proposal list"
+        [.risk, .treasury, .admin], "A proposal needs your approval", "Reviews",
+        "exctl proposal list"
       )
     case "deposit.hold":
-      return ([.risk, .treasury], "A deposit needs review", "exctl deposit list --review held")
+      return (
+        [.risk, .treasury], "A deposit needs review", "Reviews", "exctl deposit list --review held"
+      )
     case "withdrawal.request", "withdrawal.hold", "screening.pass":
       guard let id = details["id"], let withdrawal = try model.withdrawal(id),
         withdrawal.state == .requested,
@@ -132,21 +168,22 @@ extension MailComposer {
         record.note.action != "withdrawal.request" || withdrawal.review == .unreviewed
       else { return nil }
       return (
-        [.risk, .treasury], "A withdrawal needs review",
+        [.risk, .treasury], "A withdrawal needs review", "Reviews",
         "exctl withdrawal list --state requested"
       )
     case "deposit.vanished":
       return (
-        [.risk, .treasury], "A credited deposit is no longer confirmed", "exctl reversal list"
+        [.risk, .treasury], "A credited deposit is no longer confirmed", "Reviews",
+        "exctl reversal list"
       )
     case "person.add" where details["delayedUntil"] != nil:
       return (
-        .staff, "The admin token has invited an admin, who can log in after 24 hours",
+        .staff, "The admin token has invited an admin, who can log in after 24 hours", "Operators",
         "exctl person list --operators; an admin cancels it with exctl person close"
       )
     case "person.add" where record.actor == .admin && details["roles"] != nil:
       return (
-        .admin, "A holder of the admin token has invited an operator",
+        .admin, "A holder of the admin token has invited an operator", "Operators",
         "exctl person list --operators"
       )
     default: return nil

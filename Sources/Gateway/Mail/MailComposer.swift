@@ -98,6 +98,7 @@ public struct MailComposer: Sendable {
     var mail = Mail(
       to: profile.login, subject: "\(venue): \(subject)",
       text: all.map(\.plain).joined(separator: "\n\n"), end: end)
+    mail.senderName = venue
     mail.html = style.html(
       all, venue: venue, site: site, language: translations.offered(profile.language))
     return mail

@@ -13,6 +13,8 @@ struct MailSettings {
   var server: SMTPServer
   /// The sender's email address.
   var sender: String
+  /// The display name that replaces the exchange's name, if `--mail-from` has one.
+  var senderName: String?
 
   /// Parses the mail settings. Returns `nil` if `--mail-url` is not set.
   init?(_ sources: SettingSources, _ publicURL: PublicURL?) throws(SettingError) {
@@ -34,7 +36,7 @@ struct MailSettings {
     guard let from = sources[.mailFrom] else {
       throw value.needs(.mailFrom, ", the sender address")
     }
-    sender = PlainText.trimmed(from.text)
+    (senderName, sender) = Self.mailbox(from.text)
     guard SMTPClient.isAddress(sender) else {
       throw from.invalid("'\(from.text)' is not an email address")
     }
@@ -49,6 +51,17 @@ struct MailSettings {
       heloName: try Self.heloName(sources, publicURL, sender: sender))
     server.trustedCertificates = certificates
     server.login = try Self.login(sources)
+  }
+
+  /// Splits `Name <address>` or a plain address.
+  private static func mailbox(_ typed: String) -> (name: String?, address: String) {
+    let text = PlainText.trimmed(typed)
+    guard let parts = text.wholeMatch(of: #/(?:"([^"\r\n]*)"|([^<>\r\n]*?))\s*<([^<>]*)>/#)?.output
+    else {
+      return (nil, text)
+    }
+    let name = String(parts.1 ?? parts.2 ?? "")
+    return (name.isEmpty ? nil : name, PlainText.trimmed(parts.3))
   }
 
   /// Servers commonly require a fully qualified name that resolves, which the machine's own name often is not.

@@ -356,7 +356,10 @@ struct MailFlags: ParsableArguments {
       """)
   var mailURL: String?
   @Option(
-    help: "The sender address of emails. Required with --mail-url.")
+    help: """
+      The sender of emails, as ADDRESS or NAME <ADDRESS>. Without a name, emails show the exchange's. \
+      Required with --mail-url.
+      """)
   var mailFrom: String?
   @Option(
     help: "The user name for SMTP authentication (default: no authentication).")

@@ -14,7 +14,7 @@ import Synchronization
 final class MailThread: Sendable {
   private static let second: Int64 = 1_000_000
 
-  private let smtp: (client: SMTPClient, sender: String)?
+  private let smtp: (client: SMTPClient, sender: String, senderName: String?)?
   /// Whether the previous accepted mail had a warning. Repeated warnings are not logged.
   private let hasWarned = Atomic(false)
   /// Composes the emails; `nil` if email or user logins are disabled.
@@ -27,7 +27,7 @@ final class MailThread: Sendable {
     _ settings: MailSettings?, composer: MailComposer?, queues: NodeQueues, shared: NodeShared,
     loops: [LoopState]
   ) {
-    smtp = settings.map { (SMTPClient($0.server), $0.sender) }
+    smtp = settings.map { (SMTPClient($0.server), $0.sender, $0.senderName) }
     self.composer = composer
     self.queues = queues
     self.shared = shared
@@ -104,6 +104,8 @@ final class MailThread: Sendable {
       return (.unavailable, MailReceipt(failure: "this node has no --mail-url"))
     }
     let name = mail.record.map { "record-\($0)" } ?? Random.alphanumeric(24)
+    var mail = mail
+    mail.senderName = smtp.senderName ?? mail.senderName
     let message = mail.message(from: smtp.sender, name: name, at: SystemClock.wall())
     switch smtp.client.send(message, from: smtp.sender, to: mail.to) {
     case .accepted(let warning):
