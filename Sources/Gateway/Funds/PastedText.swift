@@ -101,9 +101,10 @@ public enum PastedText {
       return text.isEmpty ? "0" : String(text)
     }
     let groups = text.split(separator: mark, omittingEmptySubsequences: false)
-    guard (1...3).contains(groups[0].count), groups.dropFirst().allSatisfy({ $0.count == 3 }) else {
-      throw .malformed
-    }
+    // In `0 500`, the space is more likely a mistyped decimal mark.
+    guard (1...3).contains(groups[0].count), groups[0].first != "0",
+      groups.dropFirst().allSatisfy({ $0.count == 3 })
+    else { throw .malformed }
     return groups.joined()
   }
 }

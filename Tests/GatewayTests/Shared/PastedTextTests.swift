@@ -22,6 +22,7 @@ import Testing
     ("1,500", "amount 1,500 can mean two things: write 1500 or 1.500."),
     ("1.5.2", "amount must be a number such as 0.5."),
     ("1 5", "amount must be a number such as 0.5."),
+    ("0 500", "amount must be a number such as 0.5."),
     ("", "amount must be a number such as 0.5."), ("-1", "amount must be a number such as 0.5."),
     ("e5", "amount must be a number such as 0.5."), ("1e", "amount must be a number such as 0.5."),
     ("1e2e3", "amount must be a number such as 0.5."),
