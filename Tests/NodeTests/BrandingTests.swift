@@ -62,6 +62,11 @@ import Testing
       ])
   }
 
+  @Test func `a right-to-left language is reported`() throws {
+    let warnings = try settings(["messages-ar.json": "{}"]).branding.warnings
+    #expect(warnings.contains { $0.hasSuffix("although ar is written from right to left") })
+  }
+
   @Test func `low contrast is reported with a colour that passes`() throws {
     let warnings = try settings(["branding.conf": "accent = f0b90b\naccent-dark = #123"]).branding
       .warnings

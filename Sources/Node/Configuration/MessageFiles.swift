@@ -39,6 +39,10 @@ struct MessageFiles {
     return parts.1 + (script ?? "") + (parts.3?.uppercased() ?? "")
   }
 
+  private static let rightToLeft: Set<Substring> = [
+    "ar", "dv", "fa", "he", "ps", "sd", "ug", "ur", "yi",
+  ]
+
   /// Adds an operator's file, whose messages replace built-in ones.
   mutating func add(_ path: String, language: String) throws(SettingError) {
     let strict = RelaxedJSON.removed(from: try SmallFile.readText(path, what: "message file"))
@@ -54,6 +58,11 @@ struct MessageFiles {
       } else {
         messages[key] = text
       }
+    }
+    if Self.rightToLeft.contains(language.prefix { $0 != "-" }) {
+      warnings.append(
+        "\(path): the pages are laid out from left to right, although \(language) is written from right to left"
+      )
     }
     byLanguage[language] = messages
     added.append(language)
