@@ -83,7 +83,7 @@ struct ConnectorCommand: ParsableCommand {
           }
           let sums = [
             ("arrears", "of network fees wait for funds in the fee account"),
-            ("uncredited", "of deposits are under review"),
+            ("uncredited", "of confirmed deposits are not credited"),
           ]
           for (key, text) in sums where Double(item.cell(key)) ?? 0 > 0 {
             notes.append("\(item.cell(key)) \(asset) \(text)")

@@ -78,7 +78,7 @@ struct ReservesCommand: ParsableCommand {
       }
       let summary = try JSONValue.parse(bytes, bytesMax: bytes.count)
       source.cluster.printing.show(summary) {
-        var table = Table("ASSET", "LIABILITIES", "HELD", "IN FLIGHT", "ROOT", "UNDER REVIEW")
+        var table = Table("ASSET", "LIABILITIES", "HELD", "IN FLIGHT", "ROOT", "NOT CREDITED")
         for item in summary["assets"]?.elements ?? [] {
           table.add(
             item.cell("asset"), item.cell("liabilities"), item["held"]?.text ?? "-",
