@@ -15,10 +15,12 @@ named() { echo "${1//[^a-z0-9]/_}"; }
 #pragma clang diagnostic ignored "-Wc23-extensions"
 
 END
+  start='static const unsigned char'
   for file in $files; do
-    printf 'static const unsigned char %s[] = {\n#embed "../../web/%s"\n};\n' "$(named "$file")" "$file"
+    printf '%s %s[] = {\n#embed "../../web/%s"\n' "$start" "$(named "$file")" "$file"
+    start='},'
   done
-  printf '\nstatic const cweb_file files[] = {\n'
+  printf '};\n\nstatic const cweb_file files[] = {\n'
   for file in $files; do
     printf '  {"%s", %s, sizeof %s},\n' "$file" "$(named "$file")" "$(named "$file")"
   done

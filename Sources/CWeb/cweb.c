@@ -6,440 +6,297 @@
 
 static const unsigned char boot_js[] = {
 #embed "../../web/boot.js"
-};
-static const unsigned char castle_webmanifest[] = {
+}, castle_webmanifest[] = {
 #embed "../../web/castle.webmanifest"
-};
-static const unsigned char css_app_css[] = {
+}, css_app_css[] = {
 #embed "../../web/css/app.css"
-};
-static const unsigned char css_operator_css[] = {
+}, css_operator_css[] = {
 #embed "../../web/css/operator.css"
-};
-static const unsigned char css_pages_css[] = {
+}, css_pages_css[] = {
 #embed "../../web/css/pages.css"
-};
-static const unsigned char css_reserves_css[] = {
+}, css_reserves_css[] = {
 #embed "../../web/css/reserves.css"
-};
-static const unsigned char css_tiers_css[] = {
+}, css_tiers_css[] = {
 #embed "../../web/css/tiers.css"
-};
-static const unsigned char css_tokens_css[] = {
+}, css_tokens_css[] = {
 #embed "../../web/css/tokens.css"
-};
-static const unsigned char icon_svg[] = {
+}, icon_svg[] = {
 #embed "../../web/icon.svg"
-};
-static const unsigned char index_html[] = {
+}, index_html[] = {
 #embed "../../web/index.html"
-};
-static const unsigned char js_core_csv_js[] = {
+}, js_core_csv_js[] = {
 #embed "../../web/js/core/csv.js"
-};
-static const unsigned char js_core_decimal_js[] = {
+}, js_core_decimal_js[] = {
 #embed "../../web/js/core/decimal.js"
-};
-static const unsigned char js_core_dom_js[] = {
+}, js_core_dom_js[] = {
 #embed "../../web/js/core/dom.js"
-};
-static const unsigned char js_core_passkey_js[] = {
+}, js_core_passkey_js[] = {
 #embed "../../web/js/core/passkey.js"
-};
-static const unsigned char js_core_shape_js[] = {
+}, js_core_shape_js[] = {
 #embed "../../web/js/core/shape.js"
-};
-static const unsigned char js_core_store_js[] = {
+}, js_core_store_js[] = {
 #embed "../../web/js/core/store.js"
-};
-static const unsigned char js_core_sumtree_js[] = {
+}, js_core_sumtree_js[] = {
 #embed "../../web/js/core/sumtree.js"
-};
-static const unsigned char js_core_time_js[] = {
+}, js_core_time_js[] = {
 #embed "../../web/js/core/time.js"
-};
-static const unsigned char js_core_typed_js[] = {
+}, js_core_typed_js[] = {
 #embed "../../web/js/core/typed.js"
-};
-static const unsigned char js_main_js[] = {
+}, js_main_js[] = {
 #embed "../../web/js/main.js"
-};
-static const unsigned char js_market_account_js[] = {
+}, js_market_account_js[] = {
 #embed "../../web/js/market/account.js"
-};
-static const unsigned char js_market_alerts_js[] = {
+}, js_market_alerts_js[] = {
 #embed "../../web/js/market/alerts.js"
-};
-static const unsigned char js_market_amend_js[] = {
+}, js_market_amend_js[] = {
 #embed "../../web/js/market/amend.js"
-};
-static const unsigned char js_market_book_js[] = {
+}, js_market_book_js[] = {
 #embed "../../web/js/market/book.js"
-};
-static const unsigned char js_market_candles_js[] = {
+}, js_market_candles_js[] = {
 #embed "../../web/js/market/candles.js"
-};
-static const unsigned char js_market_draft_js[] = {
+}, js_market_draft_js[] = {
 #embed "../../web/js/market/draft.js"
-};
-static const unsigned char js_market_feed_js[] = {
+}, js_market_feed_js[] = {
 #embed "../../web/js/market/feed.js"
-};
-static const unsigned char js_market_fees_js[] = {
+}, js_market_fees_js[] = {
 #embed "../../web/js/market/fees.js"
-};
-static const unsigned char js_market_history_js[] = {
+}, js_market_history_js[] = {
 #embed "../../web/js/market/history.js"
-};
-static const unsigned char js_market_money_js[] = {
+}, js_market_money_js[] = {
 #embed "../../web/js/market/money.js"
-};
-static const unsigned char js_market_orders_js[] = {
+}, js_market_orders_js[] = {
 #embed "../../web/js/market/orders.js"
-};
-static const unsigned char js_market_past_js[] = {
+}, js_market_past_js[] = {
 #embed "../../web/js/market/past.js"
-};
-static const unsigned char js_market_rules_js[] = {
+}, js_market_rules_js[] = {
 #embed "../../web/js/market/rules.js"
-};
-static const unsigned char js_market_state_js[] = {
+}, js_market_state_js[] = {
 #embed "../../web/js/market/state.js"
-};
-static const unsigned char js_market_trade_js[] = {
+}, js_market_trade_js[] = {
 #embed "../../web/js/market/trade.js"
-};
-static const unsigned char js_market_uri_js[] = {
+}, js_market_uri_js[] = {
 #embed "../../web/js/market/uri.js"
-};
-static const unsigned char js_market_venue_js[] = {
+}, js_market_venue_js[] = {
 #embed "../../web/js/market/venue.js"
-};
-static const unsigned char js_market_worth_js[] = {
+}, js_market_worth_js[] = {
 #embed "../../web/js/market/worth.js"
-};
-static const unsigned char js_net_cluster_js[] = {
+}, js_net_cluster_js[] = {
 #embed "../../web/js/net/cluster.js"
-};
-static const unsigned char js_net_outcome_js[] = {
+}, js_net_outcome_js[] = {
 #embed "../../web/js/net/outcome.js"
-};
-static const unsigned char js_net_person_js[] = {
+}, js_net_person_js[] = {
 #embed "../../web/js/net/person.js"
-};
-static const unsigned char js_net_signer_js[] = {
+}, js_net_request_js[] = {
+#embed "../../web/js/net/request.js"
+}, js_net_signer_js[] = {
 #embed "../../web/js/net/signer.js"
-};
-static const unsigned char js_net_socket_js[] = {
+}, js_net_socket_js[] = {
 #embed "../../web/js/net/socket.js"
-};
-static const unsigned char js_operator_accept_js[] = {
+}, js_operator_accept_js[] = {
 #embed "../../web/js/operator/accept.js"
-};
-static const unsigned char js_operator_access_js[] = {
+}, js_operator_access_js[] = {
 #embed "../../web/js/operator/access.js"
-};
-static const unsigned char js_operator_api_js[] = {
+}, js_operator_api_js[] = {
 #embed "../../web/js/operator/api.js"
-};
-static const unsigned char js_operator_customer_actions_js[] = {
+}, js_operator_customer_actions_js[] = {
 #embed "../../web/js/operator/customer-actions.js"
-};
-static const unsigned char js_operator_customer_js[] = {
+}, js_operator_customer_js[] = {
 #embed "../../web/js/operator/customer.js"
-};
-static const unsigned char js_operator_customers_js[] = {
+}, js_operator_customers_js[] = {
 #embed "../../web/js/operator/customers.js"
-};
-static const unsigned char js_operator_deposits_js[] = {
+}, js_operator_deposits_js[] = {
 #embed "../../web/js/operator/deposits.js"
-};
-static const unsigned char js_operator_finance_js[] = {
+}, js_operator_finance_js[] = {
 #embed "../../web/js/operator/finance.js"
-};
-static const unsigned char js_operator_forms_js[] = {
+}, js_operator_forms_js[] = {
 #embed "../../web/js/operator/forms.js"
-};
-static const unsigned char js_operator_health_js[] = {
+}, js_operator_health_js[] = {
 #embed "../../web/js/operator/health.js"
-};
-static const unsigned char js_operator_links_js[] = {
+}, js_operator_links_js[] = {
 #embed "../../web/js/operator/links.js"
-};
-static const unsigned char js_operator_list_js[] = {
+}, js_operator_list_js[] = {
 #embed "../../web/js/operator/list.js"
-};
-static const unsigned char js_operator_main_js[] = {
+}, js_operator_main_js[] = {
 #embed "../../web/js/operator/main.js"
-};
-static const unsigned char js_operator_markets_js[] = {
+}, js_operator_markets_js[] = {
 #embed "../../web/js/operator/markets.js"
-};
-static const unsigned char js_operator_notice_js[] = {
+}, js_operator_notice_js[] = {
 #embed "../../web/js/operator/notice.js"
-};
-static const unsigned char js_operator_operators_js[] = {
+}, js_operator_operators_js[] = {
 #embed "../../web/js/operator/operators.js"
-};
-static const unsigned char js_operator_orders_js[] = {
+}, js_operator_orders_js[] = {
 #embed "../../web/js/operator/orders.js"
-};
-static const unsigned char js_operator_overview_js[] = {
+}, js_operator_overview_js[] = {
 #embed "../../web/js/operator/overview.js"
-};
-static const unsigned char js_operator_parts_js[] = {
+}, js_operator_parts_js[] = {
 #embed "../../web/js/operator/parts.js"
-};
-static const unsigned char js_operator_passkeys_js[] = {
+}, js_operator_passkeys_js[] = {
 #embed "../../web/js/operator/passkeys.js"
-};
-static const unsigned char js_operator_proposals_js[] = {
+}, js_operator_proposals_js[] = {
 #embed "../../web/js/operator/proposals.js"
-};
-static const unsigned char js_operator_settings_js[] = {
+}, js_operator_settings_js[] = {
 #embed "../../web/js/operator/settings.js"
-};
-static const unsigned char js_operator_signin_js[] = {
+}, js_operator_signin_js[] = {
 #embed "../../web/js/operator/signin.js"
-};
-static const unsigned char js_operator_stale_js[] = {
+}, js_operator_stale_js[] = {
 #embed "../../web/js/operator/stale.js"
-};
-static const unsigned char js_operator_state_js[] = {
+}, js_operator_state_js[] = {
 #embed "../../web/js/operator/state.js"
-};
-static const unsigned char js_operator_tiers_js[] = {
+}, js_operator_tiers_js[] = {
 #embed "../../web/js/operator/tiers.js"
-};
-static const unsigned char js_operator_totals_js[] = {
+}, js_operator_totals_js[] = {
 #embed "../../web/js/operator/totals.js"
-};
-static const unsigned char js_operator_trail_js[] = {
+}, js_operator_trail_js[] = {
 #embed "../../web/js/operator/trail.js"
-};
-static const unsigned char js_operator_values_js[] = {
+}, js_operator_values_js[] = {
 #embed "../../web/js/operator/values.js"
-};
-static const unsigned char js_operator_watch_js[] = {
+}, js_operator_watch_js[] = {
 #embed "../../web/js/operator/watch.js"
-};
-static const unsigned char js_operator_withdrawals_js[] = {
+}, js_operator_withdrawals_js[] = {
 #embed "../../web/js/operator/withdrawals.js"
-};
-static const unsigned char js_pages_activity_js[] = {
+}, js_pages_activity_js[] = {
 #embed "../../web/js/pages/activity.js"
-};
-static const unsigned char js_pages_allocation_js[] = {
+}, js_pages_allocation_js[] = {
 #embed "../../web/js/pages/allocation.js"
-};
-static const unsigned char js_pages_asset_js[] = {
+}, js_pages_asset_js[] = {
 #embed "../../web/js/pages/asset.js"
-};
-static const unsigned char js_pages_balances_js[] = {
+}, js_pages_balances_js[] = {
 #embed "../../web/js/pages/balances.js"
-};
-static const unsigned char js_pages_consent_js[] = {
+}, js_pages_consent_js[] = {
 #embed "../../web/js/pages/consent.js"
-};
-static const unsigned char js_pages_copy_js[] = {
+}, js_pages_copy_js[] = {
 #embed "../../web/js/pages/copy.js"
-};
-static const unsigned char js_pages_credentials_js[] = {
+}, js_pages_credentials_js[] = {
 #embed "../../web/js/pages/credentials.js"
-};
-static const unsigned char js_pages_deposit_js[] = {
+}, js_pages_deposit_js[] = {
 #embed "../../web/js/pages/deposit.js"
-};
-static const unsigned char js_pages_display_js[] = {
+}, js_pages_display_js[] = {
 #embed "../../web/js/pages/display.js"
-};
-static const unsigned char js_pages_door_js[] = {
+}, js_pages_door_js[] = {
 #embed "../../web/js/pages/door.js"
-};
-static const unsigned char js_pages_factors_js[] = {
+}, js_pages_factors_js[] = {
 #embed "../../web/js/pages/factors.js"
-};
-static const unsigned char js_pages_fees_js[] = {
+}, js_pages_fees_js[] = {
 #embed "../../web/js/pages/fees.js"
-};
-static const unsigned char js_pages_files_js[] = {
+}, js_pages_files_js[] = {
 #embed "../../web/js/pages/files.js"
-};
-static const unsigned char js_pages_history_js[] = {
+}, js_pages_history_js[] = {
 #embed "../../web/js/pages/history.js"
-};
-static const unsigned char js_pages_inclusion_js[] = {
+}, js_pages_inclusion_js[] = {
 #embed "../../web/js/pages/inclusion.js"
-};
-static const unsigned char js_pages_keys_js[] = {
+}, js_pages_keys_js[] = {
 #embed "../../web/js/pages/keys.js"
-};
-static const unsigned char js_pages_markets_js[] = {
+}, js_pages_markets_js[] = {
 #embed "../../web/js/pages/markets.js"
-};
-static const unsigned char js_pages_movements_js[] = {
+}, js_pages_movements_js[] = {
 #embed "../../web/js/pages/movements.js"
-};
-static const unsigned char js_pages_openid_js[] = {
+}, js_pages_openid_js[] = {
 #embed "../../web/js/pages/openid.js"
-};
-static const unsigned char js_pages_panels_js[] = {
+}, js_pages_panels_js[] = {
 #embed "../../web/js/pages/panels.js"
-};
-static const unsigned char js_pages_payees_js[] = {
+}, js_pages_payees_js[] = {
 #embed "../../web/js/pages/payees.js"
-};
-static const unsigned char js_pages_proof_js[] = {
+}, js_pages_proof_js[] = {
 #embed "../../web/js/pages/proof.js"
-};
-static const unsigned char js_pages_reserves_js[] = {
+}, js_pages_reserves_js[] = {
 #embed "../../web/js/pages/reserves.js"
-};
-static const unsigned char js_pages_security_js[] = {
+}, js_pages_security_js[] = {
 #embed "../../web/js/pages/security.js"
-};
-static const unsigned char js_pages_settings_js[] = {
+}, js_pages_settings_js[] = {
 #embed "../../web/js/pages/settings.js"
-};
-static const unsigned char js_pages_statement_js[] = {
+}, js_pages_statement_js[] = {
 #embed "../../web/js/pages/statement.js"
-};
-static const unsigned char js_pages_tiers_js[] = {
+}, js_pages_tiers_js[] = {
 #embed "../../web/js/pages/tiers.js"
-};
-static const unsigned char js_pages_transfer_js[] = {
+}, js_pages_transfer_js[] = {
 #embed "../../web/js/pages/transfer.js"
-};
-static const unsigned char js_pages_trend_js[] = {
+}, js_pages_trend_js[] = {
 #embed "../../web/js/pages/trend.js"
-};
-static const unsigned char js_pages_wallet_js[] = {
+}, js_pages_wallet_js[] = {
 #embed "../../web/js/pages/wallet.js"
-};
-static const unsigned char js_pages_withdraw_js[] = {
+}, js_pages_withdraw_js[] = {
 #embed "../../web/js/pages/withdraw.js"
-};
-static const unsigned char js_text_messages_js[] = {
+}, js_text_messages_js[] = {
 #embed "../../web/js/text/messages.js"
-};
-static const unsigned char js_text_more_js[] = {
+}, js_text_more_js[] = {
 #embed "../../web/js/text/more.js"
-};
-static const unsigned char js_text_operator_desk_js[] = {
+}, js_text_operator_desk_js[] = {
 #embed "../../web/js/text/operator-desk.js"
-};
-static const unsigned char js_text_operator_fields_js[] = {
+}, js_text_operator_fields_js[] = {
 #embed "../../web/js/text/operator-fields.js"
-};
-static const unsigned char js_text_operator_tiers_js[] = {
+}, js_text_operator_tiers_js[] = {
 #embed "../../web/js/text/operator-tiers.js"
-};
-static const unsigned char js_text_operator_trail_js[] = {
+}, js_text_operator_trail_js[] = {
 #embed "../../web/js/text/operator-trail.js"
-};
-static const unsigned char js_text_operator_js[] = {
+}, js_text_operator_js[] = {
 #embed "../../web/js/text/operator.js"
-};
-static const unsigned char js_text_problems_js[] = {
+}, js_text_problems_js[] = {
 #embed "../../web/js/text/problems.js"
-};
-static const unsigned char js_text_text_js[] = {
+}, js_text_text_js[] = {
 #embed "../../web/js/text/text.js"
-};
-static const unsigned char js_views_alerts_js[] = {
+}, js_views_alerts_js[] = {
 #embed "../../web/js/views/alerts.js"
-};
-static const unsigned char js_views_averages_js[] = {
+}, js_views_averages_js[] = {
 #embed "../../web/js/views/averages.js"
-};
-static const unsigned char js_views_banner_js[] = {
+}, js_views_banner_js[] = {
 #embed "../../web/js/views/banner.js"
-};
-static const unsigned char js_views_candles_js[] = {
+}, js_views_candles_js[] = {
 #embed "../../web/js/views/candles.js"
-};
-static const unsigned char js_views_change_js[] = {
+}, js_views_change_js[] = {
 #embed "../../web/js/views/change.js"
-};
-static const unsigned char js_views_chart_js[] = {
+}, js_views_chart_js[] = {
 #embed "../../web/js/views/chart.js"
-};
-static const unsigned char js_views_confirm_js[] = {
+}, js_views_confirm_js[] = {
 #embed "../../web/js/views/confirm.js"
-};
-static const unsigned char js_views_depth_js[] = {
+}, js_views_depth_js[] = {
 #embed "../../web/js/views/depth.js"
-};
-static const unsigned char js_views_facts_js[] = {
+}, js_views_facts_js[] = {
 #embed "../../web/js/views/facts.js"
-};
-static const unsigned char js_views_field_js[] = {
+}, js_views_field_js[] = {
 #embed "../../web/js/views/field.js"
-};
-static const unsigned char js_views_form_js[] = {
+}, js_views_form_js[] = {
 #embed "../../web/js/views/form.js"
-};
-static const unsigned char js_views_header_js[] = {
+}, js_views_header_js[] = {
 #embed "../../web/js/views/header.js"
-};
-static const unsigned char js_views_ladder_js[] = {
+}, js_views_ladder_js[] = {
 #embed "../../web/js/views/ladder.js"
-};
-static const unsigned char js_views_lines_js[] = {
+}, js_views_lines_js[] = {
 #embed "../../web/js/views/lines.js"
-};
-static const unsigned char js_views_lists_js[] = {
+}, js_views_lists_js[] = {
 #embed "../../web/js/views/lists.js"
-};
-static const unsigned char js_views_market_js[] = {
+}, js_views_market_js[] = {
 #embed "../../web/js/views/market.js"
-};
-static const unsigned char js_views_messages_js[] = {
+}, js_views_messages_js[] = {
 #embed "../../web/js/views/messages.js"
-};
-static const unsigned char js_views_notice_js[] = {
+}, js_views_notice_js[] = {
 #embed "../../web/js/views/notice.js"
-};
-static const unsigned char js_views_orders_js[] = {
+}, js_views_orders_js[] = {
 #embed "../../web/js/views/orders.js"
-};
-static const unsigned char js_views_past_js[] = {
+}, js_views_past_js[] = {
 #embed "../../web/js/views/past.js"
-};
-static const unsigned char js_views_proof_js[] = {
+}, js_views_proof_js[] = {
 #embed "../../web/js/views/proof.js"
-};
-static const unsigned char js_views_session_js[] = {
+}, js_views_session_js[] = {
 #embed "../../web/js/views/session.js"
-};
-static const unsigned char js_views_signin_js[] = {
+}, js_views_signin_js[] = {
 #embed "../../web/js/views/signin.js"
-};
-static const unsigned char js_views_slider_js[] = {
+}, js_views_slider_js[] = {
 #embed "../../web/js/views/slider.js"
-};
-static const unsigned char js_views_submit_js[] = {
+}, js_views_submit_js[] = {
 #embed "../../web/js/views/submit.js"
-};
-static const unsigned char js_views_tape_js[] = {
+}, js_views_tape_js[] = {
 #embed "../../web/js/views/tape.js"
-};
-static const unsigned char js_views_ticket_js[] = {
+}, js_views_ticket_js[] = {
 #embed "../../web/js/views/ticket.js"
-};
-static const unsigned char messages_de_json[] = {
+}, messages_de_json[] = {
 #embed "../../web/messages/de.json"
-};
-static const unsigned char messages_en_json[] = {
+}, messages_en_json[] = {
 #embed "../../web/messages/en.json"
-};
-static const unsigned char messages_es_json[] = {
+}, messages_es_json[] = {
 #embed "../../web/messages/es.json"
-};
-static const unsigned char operator_html[] = {
+}, operator_html[] = {
 #embed "../../web/operator.html"
-};
-static const unsigned char verify_reserves_py[] = {
+}, verify_reserves_py[] = {
 #embed "../../web/verify_reserves.py"
 };
 
@@ -485,6 +342,7 @@ static const cweb_file files[] = {
   {"js/net/cluster.js", js_net_cluster_js, sizeof js_net_cluster_js},
   {"js/net/outcome.js", js_net_outcome_js, sizeof js_net_outcome_js},
   {"js/net/person.js", js_net_person_js, sizeof js_net_person_js},
+  {"js/net/request.js", js_net_request_js, sizeof js_net_request_js},
   {"js/net/signer.js", js_net_signer_js, sizeof js_net_signer_js},
   {"js/net/socket.js", js_net_socket_js, sizeof js_net_socket_js},
   {"js/operator/accept.js", js_operator_accept_js, sizeof js_operator_accept_js},

@@ -1,6 +1,7 @@
 """console: the operator console as an operator uses it."""
 
 from castle import Cluster, until
+from desk import plug_in_authenticator
 from people import PASSWORD, Operator
 from playwright.sync_api import Browser, Locator, Page, expect
 
@@ -8,12 +9,12 @@ from playwright.sync_api import Browser, Locator, Page, expect
 class Console:
     """A tab with the console of one node."""
 
-    def __init__(self, browser: Browser, cluster: Cluster, node: int = 0, **options) -> None:
+    def __init__(self, browser: Browser, cluster: Cluster, node: int = 0, port: int = 0, **options) -> None:
         self.context = browser.new_context(viewport={"width": 1440, "height": 900}, **options)
         self.page, self.complaints, self.codes = self.context.new_page(), [], []
         self.page.on("pageerror", lambda error: self.complaints.append(str(error)))
         self.page.on("console", lambda line: "Content Security" in line.text and self.complaints.append(line.text))
-        self.page.goto(f"http://localhost:{cluster.admin_ports[node]}/")
+        self.page.goto(f"http://localhost:{port or cluster.admin_ports[node]}/")
         self.dialog = self.page.get_by_role("dialog").first
 
     def with_token(self, token: str) -> "Console":
@@ -56,6 +57,14 @@ class Console:
             self.press("Continue", prompt)
         dialogs = self.page.locator("dialog")
         until(30, dialogs.all_inner_texts, lambda: not dialogs.count())
+
+    def add_passkey(self) -> None:
+        plug_in_authenticator(self.page)
+        self.go("Operators")
+        self.press("Add passkey", self.page)
+        self.fill(Name_of_the_passkey="Laptop", Your_password=PASSWORD)
+        self.confirm("Add passkey", code=True)
+        expect(self.row("passkeys", "Laptop")).to_be_visible()
 
     def search(self, text: str) -> None:
         self.go("Customers")

@@ -12,8 +12,8 @@ from people import Clock
 from playwright.sync_api import Locator, Page, expect
 
 PICTURES = ROOT / ".build" / "web-pictures"
-# Only `make test-web` takes the time to picture every view in both themes at three widths.
-ALL_PICTURES = "CASTLE_WEB_ROUNDS" in os.environ
+# Whether this is `make test-web`. Only it takes the time to picture every view in both themes at three widths.
+IS_FULL = ALL_PICTURES = "CASTLE_WEB_ROUNDS" in os.environ
 WIDTHS = (1440, 768, 390) if ALL_PICTURES else (1440, 390)
 MODULES = "import(`/web/${document.documentElement.dataset.build}/js/market/state.js`)"
 # Notes go away by themselves, perhaps before a test looks: each is written down as it comes.
@@ -62,6 +62,14 @@ def review(page: Page, name: str, part: str = "") -> None:
             picture(page, f"site-{name}-{width}-{theme}")
             findings += [f"{width} {theme}: {one}" for one in page.evaluate(FINDINGS)]
     assert not findings, "\n".join([name, *findings])
+
+
+def plug_in_authenticator(page: Page) -> None:
+    tools = page.context.new_cdp_session(page)
+    tools.send("WebAuthn.enable")
+    tools.send("WebAuthn.addVirtualAuthenticator", {"options": {
+        "protocol": "ctap2", "transport": "internal", "hasResidentKey": True, "hasUserVerification": True,
+        "isUserVerified": True}})
 
 
 class Venue:

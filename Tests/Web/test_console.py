@@ -117,7 +117,7 @@ def test_two_operators_run_the_venue_while_a_node_dies(browser: Browser, cluster
     maria.confirm("Save", code=True)
     expect(maria.page.locator(".toast")).to_contain_text("Proposal")
     assert admin("symbols/DOTUSDT")["commissions"] == []
-    jonas.go("Operators")
+    jonas.go("Reviews")
     jonas.press("Approve", jonas.row("proposals", "maria"))
     jonas.confirm("Approve", code=True)
     jonas.go("Markets")
@@ -252,9 +252,10 @@ def test_an_unattended_console_logs_out(browser: Browser) -> None:
 
 def test_a_failed_logout_can_be_retried(console: Console) -> None:
     page = console.page
-    page.route("**/tickets/end", lambda route: route.fulfill(status=503, json={"error": "no leader"}), times=1)
+    failure = {"error": "not executed: the cluster has no leader"}
+    page.route("**/tickets/end", lambda route: route.fulfill(status=503, json=failure), times=1)
     console.press("Log out", page)
-    expect(console.dialog).to_contain_text("No leader.")
+    expect(console.dialog).to_contain_text("Not executed: the cluster has no leader.")
     console.press("Try again")
     expect(page.get_by_label("Admin token")).to_be_visible()
     expect(page.get_by_text("this browser only")).to_have_count(0)
@@ -273,6 +274,20 @@ def test_the_console_opens_and_logs_out_without_a_quorum(browser: Browser) -> No
         console.press("Log out here only")
         expect(page.get_by_role("alert")).to_contain_text("logged out of this browser only", timeout=30_000)
         assert page.evaluate("sessionStorage.length") == 0
+        console.close()
+
+
+def test_removing_an_operator_lists_the_credentials_that_they_created(browser: Browser) -> None:
+    with Cluster() as cluster:
+        link = cluster.admin("POST", "/admin/v1/people", {"name": "leaver", "roles": ["admin"]})["link"]
+        key = Operator(cluster, "leaver", link).login().proven("accounts", {"name": "desk"})["apiKey"]
+        cluster.admin("POST", "/admin/v1/people/leaver/lock", {})
+        console = Console(browser, cluster).with_token(cluster.token)
+        console.go("Operators")
+        console.press("Remove", console.page.locator("main tr", has_text="leaver"))
+        console.press("Remove")
+        listed = console.page.get_by_role("dialog", name="Credentials that still work")
+        expect(listed.get_by_role("listitem")).to_have_text([f"The API key {key[:8]}… of desk"])
         console.close()
 
 

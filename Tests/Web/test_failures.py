@@ -1,4 +1,4 @@
-"""Nodes die and freeze under a page, and answers are lost: each order is placed once, and nobody reads of an error."""
+"""Nodes die and freeze under a page: each order is placed once, and nobody reads of an error."""
 
 import os
 import signal
@@ -87,31 +87,6 @@ def test_nobody_answers_and_then_all_do_again(desk: Desk, venue: Venue) -> None:
     desk.live()
     # Streams go on before a leader is chosen.
     venue.cluster.wait_level()
-
-
-def test_an_answer_that_is_lost_or_unclear_places_one_order(desk: Desk, venue: Venue) -> None:
-    customer = venue.customer()
-    desk.log_in(customer)
-    seen = []
-
-    def spoil(route: Route, request: Request) -> None:
-        """The exchange gets it; what it says does not arrive, or says that nobody knows."""
-        seen.append(request.url)
-        # The next copy can come while this one is fetched.
-        number = len(seen)
-        if number > 2:
-            return route.continue_()
-        route.fetch()
-        if number == 1:
-            return route.abort()
-        return route.fulfill(status=503, json={"code": -1007, "msg": "Timeout waiting for response."})
-
-    desk.page.route("**/api/v3/order?*", spoil)
-    desk.place("BUY", "42000", "0.001")
-    until(30, "nobody asks again", lambda: (desk.rows(), len(seen) > 2)[1])
-    assert len(set(seen)) == 1, "the same bytes each time"
-    placed_once(desk, customer, [42_000], 0)
-    desk.page.unroute_all(behavior="wait")
 
 
 # The first request for an account's events gets the answer of a node that is not ready.

@@ -10,12 +10,12 @@ import pytest
 from browser import PASSWORD, customer
 from castle import ROOT, Cluster, ended, free_ports, until
 from console import Console
-from desk import ALL_PICTURES, Desk, Venue, review
+from desk import ALL_PICTURES, Desk, Venue, plug_in_authenticator, review
 from mail_server import Mailbox
 from money import COLD, Owner, open_money
 from people import PASSWORD as OPERATOR_PASSWORD
 from people import App, Clock, Operator
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import Browser, expect
 
 NAME = "Hafenbörse <&>"
 LOGO = """<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24"><circle cx="12" cy="12" r="12" fill="#0b6e4f"/>
@@ -51,14 +51,6 @@ def venue(tmp_path_factory: pytest.TempPathFactory, mailbox: Mailbox) -> Iterato
         yield made
     while ended:
         shutil.rmtree(ended.pop())
-
-
-def plug_in_authenticator(page: Page) -> None:
-    tools = page.context.new_cdp_session(page)
-    tools.send("WebAuthn.enable")
-    tools.send("WebAuthn.addVirtualAuthenticator", {"options": {
-        "protocol": "ctap2", "transport": "internal", "hasResidentKey": True, "hasUserVerification": True,
-        "isUserVerified": True}})
 
 
 def test_an_added_language_falls_back_to_english_and_can_be_left(browser: Browser, venue: Venue) -> None:
@@ -203,15 +195,6 @@ def test_a_german_customer_reads_the_cause_of_a_rejection(browser: Browser, venu
     context.close()
 
 
-def add_passkey(console: Console) -> None:
-    plug_in_authenticator(console.page)
-    console.go("Operators")
-    console.press("Add passkey", console.page)
-    console.fill(Name_of_the_passkey="Laptop", Your_password=OPERATOR_PASSWORD)
-    console.confirm("Add passkey", code=True)
-    expect(console.row("passkeys", "Laptop")).to_be_visible()
-
-
 def accept(console: Console, link: str, name: str, clock: Clock) -> None:
     """Uses an invitation, and logs in."""
     page = console.page
@@ -240,7 +223,7 @@ def test_two_operators_invite_a_third_and_approve_ten_withdrawals_in_a_minute(br
         link = venue.change("people", {"name": name, "roles": roles})["link"]
         operator = Operator(cluster, name, link, clock=venue.clock)
         consoles.append(Console(browser, cluster, node).as_operator(operator))
-        add_passkey(consoles[-1])
+        consoles[-1].add_passkey()
     maria, jonas = consoles
     assert maria.page.title() == f"Operators · {NAME} operator console"
     maria.go("Settings")
@@ -255,12 +238,15 @@ def test_two_operators_invite_a_third_and_approve_ten_withdrawals_in_a_minute(br
     maria.fill(Username="sam")
     maria.dialog.get_by_role("checkbox", name=re.compile("^support")).check()
     maria.confirm("Invite operator")
+    for console in consoles:
+        console.go("Reviews")
     proposal = maria.row("proposals", "Invite a user named sam with the role support.")
     expect(proposal).to_contain_text("Waiting for another operator")
     expect(proposal.get_by_role("button", name="Approve")).to_have_count(0)
     review(maria.page, "console-proposal")
     jonas.press("Approve", jonas.row("proposals", "sam"))
     jonas.confirm("Approve")
+    maria.go("Operators")
     maria.press("Invitation link", maria.row("people", "sam"))
     maria.press("Issue link")
     link = maria.dialog.locator("code").inner_text()
@@ -303,7 +289,7 @@ def test_two_operators_invite_a_third_and_approve_ten_withdrawals_in_a_minute(br
     jonas.fill(Amount="1 250,5", Reference="SEPA-7")
     jonas.press("Review")
     jonas.confirm("Book funds")
-    maria.go("Operators")
+    maria.go("Reviews")
     maria.press("Approve", maria.row("proposals", f"Credit 1,250.5 USDT to {owner.account} manually."))
     maria.confirm("Approve")
     jonas.press("Password link", jonas.page)

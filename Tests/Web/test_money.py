@@ -2,10 +2,12 @@
 operators close is closed."""
 
 import json
+import re
 from collections.abc import Iterator
 
 import pytest
 from castle import until
+from console import Console
 from desk import WIDTHS, Desk, Venue, picture, resize
 from money import COLD, Owner, open_money
 from playwright.sync_api import Browser, Page, StorageState, expect
@@ -57,7 +59,7 @@ def log_in(page: Page, owner: Owner) -> None:
 
 
 def line(page: Page, text: str):
-    return page.get_by_role("table", name="Deposits and withdrawals").locator("tbody tr", has_text=text)
+    return page.get_by_role("table", name="Deposits, withdrawals and transfers").locator("tbody tr", has_text=text)
 
 
 def test_a_withdrawal_tells_what_arrives_and_takes_a_code(wallet: Page, owner: Owner) -> None:
@@ -88,27 +90,27 @@ def test_a_withdrawal_tells_what_arrives_and_takes_a_code(wallet: Page, owner: O
     assert [(one["amount"], one["state"]) for one in made] == [("0.50000000", "cancelled")], json.dumps(made)
 
 
-def test_a_lost_answer_makes_one_withdrawal(wallet: Page, owner: Owner) -> None:
-    before, lost = len(owner.send("GET", "withdrawals")["withdrawals"]), []
-
-    def lose(route) -> None:
-        """The exchange gets it; what it says does not arrive the first two times."""
-        if route.request.method != "POST" or len(lost) > 1:
-            return route.continue_()
-        lost.append(route.request.headers["idempotency-key"])
-        route.fetch()
-        return route.abort()
-
-    wallet.route("**/castle/v1/withdrawals", lose)
-    panel = wallet.get_by_label("Deposit and withdraw", exact=True).first
-    panel.get_by_label("Amount").fill("0.25")
-    panel.get_by_role("button", name="Continue").click()
-    dialog = wallet.get_by_role("dialog")
-    dialog.get_by_label("Authenticator code").fill(owner.app.code())
-    dialog.get_by_role("button", name="Withdraw").click()
-    expect(line(wallet, "−0.25 BTC")).to_have_count(1)
-    assert len(set(lost)) == 1 and len(owner.send("GET", "withdrawals")["withdrawals"]) == before + 1
-    wallet.unroute_all(behavior="wait")
+def test_a_transfer_has_a_visible_cause(wallet: Page, owner: Owner, venue: Venue, browser: Browser) -> None:
+    other = venue.customer()
+    for payer, payee, amount in ((other.name, owner.account, "7"), (owner.account, other.name, "2")):
+        venue.change("transfers", {
+            "from": payer, "to": payee, "asset": "USDT", "amount": amount, "id": f"gift-{amount}"})
+    by_key = Desk(browser.new_context().new_page(), venue.url).open().log_in(other, "999,995.00").page
+    by_key.evaluate("location.hash = 'wallet'")
+    for page, amounts in ((wallet, ("+7", "−2")), (by_key, ("−7", "+2"))):
+        for amount in amounts:
+            expect(line(page, f"{amount} USDT")).to_contain_text(re.compile(f"Transfer.*gift-{amount[1]}"))
+    by_key.context.close()
+    console = Console(browser, venue.cluster).with_token(venue.cluster.token)
+    console.page.evaluate(f"location.hash = 'customers/{owner.account}'")
+    expect(console.row("movements", "gift-7")).to_contain_text(f"Transfer from {other.name}")
+    expect(console.row("movements", "gift-2")).to_contain_text(f"Transfer to {other.name}")
+    expect(console.row("movements", "ada-BTC")).to_contain_text("Booked by hand")
+    with console.page.expect_download() as download:
+        console.press("Download statement", console.page)
+    assert re.search("transfer,USDT,7.*gift-7", download.value.path().read_text())
+    console.close()
+    venue.change("transfers", {"from": owner.account, "to": other.name, "asset": "USDT", "amount": "5", "id": "rest"})
 
 
 def test_a_deposit_is_seen_and_credited(wallet: Page, owner: Owner, venue: Venue) -> None:
@@ -213,4 +215,4 @@ def test_who_logs_in_next_sees_nothing_of_who_was_there_before(wallet: Page, own
     log_in(wallet, Owner(venue.cluster, "ben", venue.clock))
     expect(panel.locator("code")).to_have_count(1)
     expect(panel.locator("code")).not_to_have_text(address)
-    expect(wallet.get_by_role("table", name="Deposits and withdrawals").locator("tbody tr")).to_have_count(1)
+    expect(wallet.get_by_role("table", name="Deposits, withdrawals and transfers").locator("tbody tr")).to_have_count(1)

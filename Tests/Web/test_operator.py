@@ -151,13 +151,13 @@ def test_a_proposal_shows_its_fields_and_what_they_replace(
     cluster.admin("POST", "/admin/v1/policy", {"others": 1})
     proposed = maker.ask("POST", "networks", {**network, "sharedAddress": "<b>theirs</b>"}, code=maker.recovery[0])
     cluster.admin("POST", "/admin/v1/policy", {"others": 0})
-    console.get_by_role("link", name="Operators").click()
+    console.get_by_role("link", name="Reviews").click()
     expect(row(console, "proposals", "<b>theirs</b> (was ours)")).to_be_visible()
     # The admin token is no person, so it cannot decide.
     expect(row(console, "proposals", "theirs").get_by_role("button")).to_have_count(0)
     link = cluster.admin("POST", "/admin/v1/people", {"name": "checker", "roles": ["risk"]})["link"]
     checker = Console(browser, cluster).as_operator(Operator(cluster, "checker", link))
-    checker.go("Operators")
+    checker.go("Reviews")
     checker.press("Approve", checker.row("proposals", "theirs"))
     expect(checker.dialog).to_contain_text("<b>theirs</b> (currently ours)")
     checker.close()

@@ -44,7 +44,7 @@ def test_every_kind_of_order_is_placed(desk: Desk, venue: Venue) -> None:
         "stopLimit": {"Trigger price": "58000", "Price": "57990"}, "stopMarket": {"Trigger price": "57000"},
         "takeLimit": {"Trigger price": "70000", "Price": "69990"}, "takeMarket": {"Trigger price": "71000"},
         "trail": {"Trailing distance": "1.5"},
-        "pair": {"Price": "72000", "Trigger price": "56000", "Stop-limit price": "55990"},
+        "pair": {"Limit order: price": "72000", "Stop order: trigger price": "56000", "Stop order: price": "55990"},
         "iceberg": {"Price": "73000", "Visible amount": "0.01"},
     }.items():
         desk.page.locator(".ticket-more").select_option(kind)
@@ -53,6 +53,7 @@ def test_every_kind_of_order_is_placed(desk: Desk, venue: Venue) -> None:
         desk.page.locator(".ticket-go").click()
     desk.placed(8)
     desk.told("Sell 0.05 BTC/USDT · Trail 1.5 %")
+    desk.told("Sell 0.05 BTC/USDT at 72,000.00, or at 55,990.00 when the price reaches 56,000.00")
     types = sorted(order["type"] for order in customer.get("/api/v3/openOrders"))
     assert types == ["LIMIT", "LIMIT_MAKER", "STOP_LOSS", "STOP_LOSS", "STOP_LOSS_LIMIT", "STOP_LOSS_LIMIT",
                      "TAKE_PROFIT", "TAKE_PROFIT_LIMIT"]
@@ -258,7 +259,8 @@ def test_what_is_wrong_stands_beside_the_field_and_nothing_typed_is_lost(desk: D
         ("59000", "0.000015", "The amount must be a multiple of 0.00001."),
         ("59000", "0.00001", "The minimum order is 5 USDT."), ("59000", "1,234", "Did you mean 1234 or 1.234?"),
         ("59000", "lots", "Enter an amount such as 1234.5."), ("59000", "100", "Insufficient balance"),
-        ("", "0.1", "Enter a price."),
+        ("", "0.1", "Enter a price."), ("59000", "$1", "Enter the value in BTC, without another unit."),
+        ("59000", "0 5", "Enter an amount such as 1234.5."),
     ]:
         desk.field("Price", price)
         desk.field("Amount", amount)
@@ -274,16 +276,26 @@ def test_what_is_wrong_stands_beside_the_field_and_nothing_typed_is_lost(desk: D
     assert desk.page.locator(".ticket").get_by_label("Price", exact=True).input_value() == "60015"
 
 
-def test_an_implausible_trigger_is_questioned(desk: Desk, venue: Venue) -> None:
+def test_every_implausible_price_is_questioned(desk: Desk, venue: Venue) -> None:
     customer = venue.customer()
     desk.log_in(customer)
     desk.page.locator(".ticket-side.SELL").click()
-    desk.page.locator(".ticket select:has([value=stopMarket])").select_option("stopMarket")
-    desk.field("Trigger price", "55")
-    desk.field("Amount", "1")
-    desk.page.locator(".ticket-go").click()
-    expect(desk.page.get_by_role("dialog")).to_contain_text("This trigger price is 99.9 % below the market.")
-    desk.answer(".button.quiet")
+    pair = {"Limit order: price": "70000", "Stop order: trigger price": "50000", "Stop order: price": "5000"}
+    for kind, fields, words in (
+        ("stopMarket", {"Trigger price": "55"}, "This trigger price is 99.9 % below the market."),
+        ("iceberg", {"Price": "30000", "Visible amount": "0.1"}, "% below the market."),
+        ("stopLimit", {"Trigger price": "59000", "Price": "5900"}, "This price is 90.0 % below the trigger price."),
+        ("pair", pair, "This price is 90.0 % below the trigger price."),
+    ):
+        desk.page.locator(".ticket-more").select_option(kind)
+        assert desk.page.locator(".ticket-form .field label:visible").all_inner_texts()[0] == next(iter(fields))
+        for name, value in {**fields, "Amount": "1"}.items():
+            desk.field(name, value)
+        desk.page.locator(".ticket-go").click()
+        expect(desk.page.get_by_role("dialog")).to_contain_text(words)
+        asked = desk.page.locator("dialog dt:visible").all_inner_texts()
+        desk.answer(".button.quiet")
+    assert asked[2:] == desk.page.locator(".ticket-form .field label:visible").all_inner_texts()[:3] == list(pair)
     assert customer.get("/api/v3/openOrders") == []
 
 

@@ -5,6 +5,7 @@ import { el, mood } from './core/dom.js';
 import { findMarket, show, start } from './market/feed.js';
 import { store } from './market/state.js';
 import { followVenue } from './market/venue.js';
+import { reloader } from './net/cluster.js';
 import { t } from './text/text.js';
 import { chart } from './views/chart.js';
 import { footer, header } from './views/header.js';
@@ -82,7 +83,7 @@ function followAddress() {
   if (wanted() !== 'trade' || !state.market) return;
   const name = sought();
   const found = findMarket(name);
-  if (found) void show(found.symbol);
+  if (found) show(found.symbol);
   else if (name) note('bad', t('market.unknown', { name: name.slice(0, 40) }), '', 20_000);
   const { symbol } = state.market;
   history.replaceState(symbol, '', isMarketURL() ? marketURL(symbol) : undefined);
@@ -180,21 +181,19 @@ addEventListener('keydown', (event) => {
   act();
 });
 
-/** Until somebody answers. */
 async function begin() {
-  try {
-    await start(sought);
-    followAddress();
-    const { isPerson } = state.choices;
-    await comeBack();
-    if (!isPerson || state.choices.isPerson) return;
-    state.ended = 'person';
-    store.mark('account');
-  } catch (error) {
-    console.warn(error);
-    state.link = 'lost';
-    store.mark('link');
-    setTimeout(begin, 1000);
-  }
+  await reloader(() =>
+    start(sought).catch((error) => {
+      state.link = 'lost';
+      store.mark('link');
+      throw error;
+    }),
+  )();
+  followAddress();
+  const { isPerson } = state.choices;
+  await reloader(comeBack)();
+  if (!isPerson || state.choices.isPerson) return;
+  state.ended = 'person';
+  store.mark('account');
 }
 void begin();

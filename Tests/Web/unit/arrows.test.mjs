@@ -16,7 +16,7 @@ const ALLOWED = {
   market: ['core', 'net'],
   views: ['core', 'net', 'market', 'text'],
   pages: ['core', 'net', 'market', 'text', 'views'],
-  operator: ['core', 'text'],
+  operator: ['core', 'net', 'text'],
 };
 
 test('imports go one way', () => {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import { units } from '../../../web/js/core/decimal.js';
-import { affordable, faultsOf, kindsOf, requestOf } from '../../../web/js/market/draft.js';
+import { FIELDS, affordable, farPrices, faultsOf, kindsOf, requestOf } from '../../../web/js/market/draft.js';
 import { marketOf } from '../../../web/js/market/rules.js';
 
 const market = marketOf({
@@ -122,4 +122,31 @@ test('all of a balance buys what it can, and no more', () => {
     kindsOf({ ...market, hasPairs: false, hasTrails: false, hasIcebergs: false, types: new Set(['LIMIT']) }),
     ['limit'],
   );
+});
+
+test('every price that a request carries is checked', () => {
+  const last = units('100');
+  for (const kind of kindsOf(market)) {
+    for (const side of ['BUY', 'SELL']) {
+      const fields = ['price', 'stop', 'below'].filter((name) => FIELDS[kind].includes(name));
+      const near = draft({ kind, side, price: 0n, ...Object.fromEntries(fields.map((name) => [name, last])) });
+      const sent = Object.keys(requestOf(near, market, 'id').params).filter((name) => /price$/i.test(name));
+      assert.equal(sent.length, fields.length, kind);
+      assert.deepEqual(farPrices(near, last), [], kind);
+      for (const name of fields) {
+        const slipped = { ...near, [name]: side === 'BUY' ? last * 10n : last / 10n };
+        assert.ok(farPrices(slipped, last).some(({ field }) => field === name), `${side} ${kind} ${name}`);
+      }
+    }
+  }
+});
+
+test('the price of a stop order is compared with its trigger', () => {
+  const stop = draft({ kind: 'stopLimit', side: 'SELL', stop: units('80'), price: units('79') });
+  assert.deepEqual(farPrices(stop, units('100')), []);
+  assert.deepEqual(farPrices({ ...stop, price: units('8') }, 0n), [
+    { field: 'price', from: 'trigger', off: units('-0.9') },
+  ]);
+  const pair = draft({ kind: 'pair', side: 'SELL', price: units('120'), stop: units('80'), below: units('79') });
+  assert.deepEqual(farPrices(pair, units('100')), []);
 });

@@ -25,7 +25,9 @@ test('one meaning, however it is written', () => {
     '１２．５': '12.5',
     '٣٫٥': '3.5',
     '0.05 BTC': '0.05',
-    '$67,722.95': '67722.95',
+    'BTC 67,722.95': '67722.95',
+    '₿0.5': '0.5',
+    '0.000 001': '0.000001',
     '2btc': '2',
     '\u200e0。5': '0.5',
     '+3': '3',
@@ -58,10 +60,28 @@ test('two meanings are not guessed', () => {
 });
 
 test('a unit counts only in its own field', () => {
-  for (const written of ['100 USDT', '5 mBTC', '2 million', '50 %']) {
+  const signs = { BTC: '₿', USD: '$', EUR: '€', GBP: '£', USDT: 'usdt', '1INCH': '1inch' };
+  for (const unit of Object.keys(signs)) {
+    for (const [owner, sign] of Object.entries({ ...signs, mBTC: 'mBTC', million: 'million', percent: '%' })) {
+      for (const written of [`25 ${sign}`, `${sign} 25`, `25 ${owner}`]) {
+        const found = typed(written, unit);
+        if (owner === unit) assert.deepEqual(found, { value: '25' }, `${written} as ${unit}`);
+        else assert.ok(found.problem, `${written} as ${unit}`);
+      }
+    }
+  }
+  for (const written of ['$1', '1$', '＄１', '5 €', '5 mBTC']) {
+    assert.deepEqual(typed(written, 'BTC'), { problem: 'unit' }, written);
+  }
+  assert.deepEqual(typed('$1', 'USDT'), { problem: 'unit' });
+  assert.ok(typed('21INCH', '1INCH').problem, 'it could mean 2 or 21');
+  assert.deepEqual(typed('1,5 %', '%'), { value: '1.5' });
+});
+
+test('a space only separates groups of three digits', () => {
+  for (const written of ['0 5', '1 5', '0 500', '1 2345', '1234 567', '1_5', '1.5 5', '1 234 5', '0,500,000']) {
     assert.deepEqual(typed(written, 'BTC'), { problem: 'number' }, written);
   }
-  assert.deepEqual(typed('1,5 %', '%'), { value: '1.5' });
 });
 
 test('anything else is no amount', () => {

@@ -41,3 +41,7 @@ test('nothing that affects the payment is ignored', () => {
   }
   assert.ok(!isPaymentURI('bc1qxyz') && !isPaymentURI('https://example.com'));
 });
+
+test('a label cannot reverse the address beside it', () => {
+  assert.equal(payment('bitcoin:bc1qxyz?label=Shop%E2%80%AE%0A1')?.label, 'Shop1');
+});

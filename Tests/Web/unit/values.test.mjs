@@ -24,7 +24,9 @@ test('no digit is dropped or guessed', () => {
   assert.match(parse('amount', '1,234').problem, /1234 or 1\.234/);
   assert.match(parse('amount', '0.000000001').problem, /8 decimals/);
   assert.match(parse('percent', '0.0000001').problem, /6 decimals/);
-  assert.match(parse('amount', '5 mBTC', 'BTC').problem, /Enter a number/);
+  assert.match(parse('amount', '5 mBTC', 'BTC').problem, /in BTC, without another unit/);
+  assert.match(parse('amount', '$5', 'BTC').problem, /in BTC, without another unit/);
+  assert.match(parse('amount', '0 5', 'BTC').problem, /Enter a number/);
   assert.match(parse('integer', '1.5').problem, /whole number/);
 });
 

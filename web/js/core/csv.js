@@ -31,6 +31,21 @@ export function parsed(text) {
 }
 
 /**
+ * Reads all pages of a table, and keeps the first one's header.
+ * @param {string} first the query of the first page
+ * @param {(query: string) => Promise<{ body: string, headers: Headers }>} read
+ */
+export async function joinedPages(first, read) {
+  let table = '';
+  for (let query = first; query; ) {
+    const { body, headers } = await read(query);
+    table += table ? body.slice(body.indexOf('\n') + 1) : body;
+    query = headers.get('X-Castle-Next') ?? '';
+  }
+  return table;
+}
+
+/**
  * Hands a table to the browser as a file.
  * @param {string} name @param {string[][]} rows
  */
@@ -40,9 +55,15 @@ export const download = (name, rows) => save(name, csv(rows));
  * Hands a text to the browser as a file that spreadsheets open.
  * @param {string} name @param {string} text
  */
-export function save(name, text) {
+export const save = (name, text) => saveFile(name, `\ufeff${text}`, 'text/csv');
+
+/**
+ * Hands a text to the browser as a file.
+ * @param {string} name @param {string} text
+ */
+export function saveFile(name, text, type = 'text/plain') {
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob(['\ufeff', text], { type: 'text/csv' }));
+  link.href = URL.createObjectURL(new Blob([text], { type }));
   link.download = name;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 10_000);

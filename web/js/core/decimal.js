@@ -8,10 +8,14 @@ const DECIMALS = 8;
 export const ONE = 10n ** BigInt(DECIMALS);
 
 const language = globalThis.document?.documentElement.lang ?? 'en';
-/** The page's language. Outside English it has the browser's region: Mexico and Spain write numbers differently. */
+const regional = language !== 'en' && navigator.languages.find((one) => one.startsWith(`${language}-`));
+/**
+ * The page's language. Outside English it has the browser's region, because Mexico and Spain write numbers differently,
+ * and Latin digits, as all amounts have.
+ */
 export const LOCALE =
-  (language !== 'en' && navigator.languages.find((one) => one.startsWith(`${language}-`))) || language;
-const sample = (12_345.6).toLocaleString(new Intl.Locale(LOCALE, { numberingSystem: 'latn' }).toString());
+  language === 'en' ? language : String(new Intl.Locale(regional || language, { numberingSystem: 'latn' }));
+const sample = (12_345.6).toLocaleString(LOCALE);
 /** The decimal mark, and the separator of thousands. */
 export const POINT = sample.at(-2) === ',' ? ',' : '.';
 const GROUP = sample.slice(2, -5);

@@ -21,41 +21,58 @@ const decoded = (credentials) => credentials.map((one) => ({ ...one, id: bytes(o
  */
 export const worksHere = (site) => 'PublicKeyCredential' in globalThis && `.${location.hostname}`.endsWith(`.${site}`);
 
+/** @typedef {'cancelled' | 'timeout' | 'site' | 'known' | 'unsupported'} Problem why the browser gave no credential */
+
+/** @type {Record<string, Problem>} */
+const PROBLEMS = { SecurityError: 'site', InvalidStateError: 'known', NotSupportedError: 'unsupported' };
+
+/**
+ * @param {'get' | 'create'} method @param {any} publicKey
+ * @returns {Promise<{ made?: any, problem?: Problem }>}
+ */
+async function askBrowser(method, publicKey) {
+  if (!('PublicKeyCredential' in globalThis)) return { problem: 'unsupported' };
+  if (!worksHere(publicKey.rpId ?? publicKey.rp.id)) return { problem: 'site' };
+  const start = Date.now();
+  try {
+    const made = await navigator.credentials[method]({ publicKey });
+    return made ? { made } : { problem: 'cancelled' };
+  } catch (error) {
+    // Browsers report a timeout like a cancel, so that a page cannot tell which passkeys exist.
+    const isLate = Date.now() - start >= publicKey.timeout;
+    return { problem: PROBLEMS[/** @type {Error} */ (error).name] ?? (isLate ? 'timeout' : 'cancelled') };
+  }
+}
+
 /**
  * Has a passkey sign the challenge of a rejected request.
  * @param {any} options the rejection's `passkey`
- * @returns {Promise<string | undefined>} the `X-Castle-Passkey` header; `undefined` if no passkey was used
+ * @returns {Promise<{ header?: string, problem?: Problem }>} the value of `X-Castle-Passkey`
  */
 export async function sign(options) {
-  const publicKey = {
+  const { made, problem } = await askBrowser('get', {
     ...options,
     challenge: bytes(options.challenge),
     allowCredentials: decoded(options.allowCredentials),
-  };
-  /** @type {any} */
-  const made = worksHere(options.rpId) && (await navigator.credentials.get({ publicKey }).catch(() => undefined));
-  if (!made) return undefined;
+  });
+  if (!made) return { problem };
   const { authenticatorData, clientDataJSON, signature } = made.response;
-  return [made.rawId, authenticatorData, clientDataJSON, signature].map(encoded).join('.');
+  return { header: [made.rawId, authenticatorData, clientDataJSON, signature].map(encoded).join('.') };
 }
 
 /**
  * Creates a passkey.
  * @param {any} options the response to `passkeys/start`
- * @returns {Promise<object | undefined>} the fields that register it; `undefined` if none was created
+ * @returns {Promise<{ fields?: object, problem?: Problem }>} the fields that register it
  */
 export async function create(options) {
-  const publicKey = {
+  const { made, problem } = await askBrowser('create', {
     ...options,
     challenge: bytes(options.challenge),
     user: { ...options.user, id: bytes(options.user.id) },
     excludeCredentials: decoded(options.excludeCredentials),
-  };
-  /** @type {any} */
-  const made = await navigator.credentials.create({ publicKey }).catch(() => undefined);
-  if (!made) return undefined;
-  return {
-    clientDataJSON: encoded(made.response.clientDataJSON),
-    attestationObject: encoded(made.response.attestationObject),
-  };
+  });
+  if (!made) return { problem };
+  const { clientDataJSON, attestationObject } = made.response;
+  return { fields: { clientDataJSON: encoded(clientDataJSON), attestationObject: encoded(attestationObject) } };
 }

@@ -6,9 +6,9 @@
 // Not here: placing and changing orders (market/trade), logging in (net/signer, net/person).
 
 import { units } from '../core/decimal.js';
-import { calmly } from '../core/time.js';
-import { Refused, onDenied, read, setClock } from '../net/cluster.js';
-import { keepSocket, socketURL } from '../net/socket.js';
+import { read, reloader, setClock } from '../net/cluster.js';
+import { Refused, backoff, onAnswer } from '../net/request.js';
+import { keepSocket } from '../net/socket.js';
 import { isOpen, orderOf, reportedOrder } from './orders.js';
 import { feesOf } from './rules.js';
 import { store } from './state.js';
@@ -21,6 +21,11 @@ const SUBSCRIBED = -2035;
 
 /** @type {ReturnType<typeof keepSocket> | undefined} */
 let socket;
+/** Whether the present socket delivers the account's events. */
+let isSubscribed = false;
+let refusals = 0;
+/** @type {ReturnType<typeof setTimeout> | undefined} */
+let resubscription;
 /** The last event that was taken. */
 let last = '';
 /** Up to here the balances and orders reflect everything; events are held while it is not known. */
@@ -53,12 +58,18 @@ export async function query(path, params) {
 export function enter(session) {
   leave();
   state.session = session;
+  state.accountLink = 'connecting';
   last = '';
+  known = -1;
   socket = keepSocket({
-    path: () => socketURL('/ws-api/v3?returnRateLimits=false'),
+    path: () => '/ws-api/v3?returnRateLimits=false',
     question: (id) => JSON.stringify({ id, method: 'ping' }),
     greet: () => void subscribe(),
     receive: take,
+    tell(link, isOld) {
+      [state.accountLink, state.isAccountOld] = [link, isOld];
+      mark('link', 'balances', 'orders');
+    },
   });
   mark('account', 'balances', 'orders', 'history');
 }
@@ -72,17 +83,21 @@ export function leave() {
   state.isPending = false;
   state.ownFees = new Map();
   state.balances = new Map();
-  state.hasBalances = false;
+  state.hasBalances = state.isAccountOld = false;
+  state.accountLink = 'live';
   state.orders = new Map();
   state.sent = new Map();
   mark('account', 'balances', 'orders', 'history');
 }
 
 // A missing permission has the same error code as an ended session. Reading the account tells them apart.
-onDenied(calmly(() => query('/api/v3/account').catch((error) => error.status === 401 && load()), 1000));
+onAnswer(({ body }) => [-2015, 'login'].includes(body?.code) && void load());
 
 async function subscribe() {
   const { session } = state;
+  clearTimeout(resubscription);
+  isSubscribed = false;
+  socket?.loading();
   const request = await session?.subscribe(last || undefined);
   if (request && session === state.session) socket?.send({ id: 'events', ...request });
 }
@@ -91,26 +106,31 @@ async function subscribe() {
 function take(message) {
   if (message.event) return takeEvent(message.event);
   if (message.id !== 'events') return;
-  if (message.status === 200) {
-    // Behind the last event nothing is missing.
-    if (!last) void load();
-  } else if (message.error?.code === -1130) {
-    last = '';
-    void subscribe();
-  } else if (message.status === 401) {
-    void load();
-  } else if (message.error?.code !== SUBSCRIBED) {
-    // A node without a leader, or a clock that was set: the socket lives, so no other one would ask again.
-    if (message.error?.code === -1021) void setClock().catch(() => {});
-    const refused = socket;
-    setTimeout(() => refused === socket && void subscribe(), 1000);
+  const { code, data } = message.error ?? {};
+  if (message.status === 200 || code === SUBSCRIBED) {
+    [isSubscribed, refusals] = [true, 0];
+    // The exchange replays the events behind the last one, so nothing is missing.
+    if (last && known >= 0) socket?.loading()?.();
+    else void load();
+    return;
   }
+  if (code === -1130 && last) return ((last = ''), void subscribe());
+  if (message.status === 401) void load();
+  if (code === -1021) void setClock();
+  // The socket lives, so no other one would subscribe again.
+  const retryAfter = data?.retryAfter ? Math.max(0, (data.retryAfter - data.serverTime) / 1000) : 0;
+  resubscription = setTimeout(subscribe, backoff(1000, (refusals += 1), retryAfter));
 }
 
-/** Takes everything anew. */
-export async function load() {
+/** Loads the whole account again. */
+export const load = reloader(async () => {
   const { session } = state;
+  const onloaded = socket?.loading();
   known = -1;
+  // The subscription of the next socket loads the account.
+  if (!onloaded) return;
+  // Without a subscription, the data is out of date as soon as it is read.
+  const isFollowed = isSubscribed;
   held = [];
   try {
     const [account, orders, fees] = await Promise.all(
@@ -130,14 +150,15 @@ export async function load() {
     known = Math.min(...[account, orders].map(({ headers }) => Number(headers.get('X-Castle-Index') ?? 0)));
     for (const event of held) takeEvent(event);
     held = [];
+    if (isFollowed) onloaded();
     mark('account', 'balances', 'orders');
   } catch (error) {
     if (!session || session !== state.session) return;
-    if (!(error instanceof Refused && error.status === 401)) return void setTimeout(load, 1000);
+    if (!(error instanceof Refused && error.status === 401)) throw error;
     leave();
     state.ended = session.kind;
   }
-}
+});
 
 /** @param {any} event */
 function takeEvent(event) {

@@ -6,8 +6,9 @@
 // Not here: accounts (market/account).
 
 import { units } from '../core/decimal.js';
-import { read, setClock } from '../net/cluster.js';
-import { keepSocket, socketURL } from '../net/socket.js';
+import { read, reloader, setClock } from '../net/cluster.js';
+import { Unanswered } from '../net/request.js';
+import { keepSocket } from '../net/socket.js';
 import { candleOf, carry, put, toldCandle } from './candles.js';
 import { marketOf } from './rules.js';
 import { choose, store } from './state.js';
@@ -21,8 +22,6 @@ const { state, mark, markStreamed } = store;
  */
 const FINER = { '15m': '1m', '1m': '1s' };
 const FEW = 40;
-/** After so many milliseconds without a node prices are shown as old. */
-const OLD = 2500;
 const TAPE = 60;
 
 /** @typedef {[bigint, bigint]} Pair */
@@ -37,9 +36,6 @@ const pairs = (levels) => levels.map(([price, amount]) => [units(price), units(a
 let held;
 /** @type {ReturnType<typeof keepSocket> | undefined} */
 let socket;
-let requests = 0;
-/** @type {ReturnType<typeof setTimeout> | undefined} */
-let aging;
 
 function streams() {
   const name = state.market?.symbol.toLowerCase();
@@ -52,18 +48,18 @@ function streams() {
  */
 export async function start(sought) {
   const [about, info] = await Promise.all([
-    read('/castle/v1/web').catch(() => undefined),
+    read('/castle/v1/web'),
     read('/api/v3/exchangeInfo?showPermissionSets=false'),
     setClock(),
   ]);
-  if (about) Object.assign(state.about, about.body);
+  Object.assign(state.about, about.body);
   state.markets = new Map(info.body.symbols.map((/** @type {any} */ one) => [one.symbol, marketOf(one)]));
   mark('markets');
   const wanted = findMarket(sought()) ?? findMarket(state.choices.symbol) ?? state.markets.values().next().value;
-  if (wanted) await show(wanted.symbol);
-  await fetchTickers();
+  if (wanted) show(wanted.symbol);
+  void fetchTickers();
   followMarkets();
-  setInterval(() => void setClock().catch(() => {}), 600_000);
+  setInterval(setClock, 600_000);
 }
 
 /**
@@ -80,7 +76,7 @@ export const findMarket = (name) =>
  * Follows another market.
  * @param {string} symbol
  */
-export async function show(symbol) {
+export function show(symbol) {
   const market = state.markets.get(symbol);
   if (!market || market === state.market) return;
   const old = state.market ? streams() : [];
@@ -96,45 +92,39 @@ export async function show(symbol) {
   if (!socket) return connect();
   socket.send({ method: 'UNSUBSCRIBE', params: old, id: -1 });
   socket.send({ method: 'SUBSCRIBE', params: streams(), id: -2 });
-  await refresh();
+  void refresh();
 }
 
 /** @param {Interval} interval */
 export function showInterval(interval) {
   choose({ interval });
-  return interval === state.interval ? undefined : follow(interval);
+  if (interval === state.interval) return;
+  follow(interval);
+  void refresh();
 }
 
 /** @param {Interval} interval */
-async function follow(interval) {
+function follow(interval) {
   const old = streams()[2];
   state.interval = interval;
   state.candles = [];
   socket?.send({ method: 'UNSUBSCRIBE', params: [old], id: -1 });
   socket?.send({ method: 'SUBSCRIBE', params: [streams()[2]], id: -2 });
-  await fetchCandles();
 }
 
 // MARK: The socket
 
 function connect() {
   socket = keepSocket({
-    path: () => socketURL(`/stream?streams=${[...streams(), '!miniTicker@arr'].join('/')}`),
+    path: () => `/stream?streams=${[...streams(), '!miniTicker@arr'].join('/')}`,
     question: (id) => JSON.stringify({ method: 'LIST_SUBSCRIPTIONS', id }),
     greet: () => void refresh(),
     receive: ({ stream, data }) => stream && take(stream, data),
-    tell(link) {
-      state.link = link;
-      mark('link');
-      if (link === 'live') {
-        clearTimeout(aging);
-        aging = undefined;
-        return;
-      }
-      aging ??= setTimeout(() => {
-        state.isOld = true;
-        mark('link', 'book');
-      }, OLD);
+    tell(link, isOld) {
+      // The stream reports only the markets that trade from now on.
+      if (state.isOld && link === 'live') void fetchTickers();
+      [state.link, state.isOld] = [link, isOld];
+      mark('link', 'book');
     },
   });
 }
@@ -153,18 +143,12 @@ function take(stream, data) {
 }
 
 /** Compares everything with what a node has now. */
-async function refresh() {
-  const number = ++requests;
-  try {
-    await Promise.all([fetchBook(), fetchTape(), fetchCandles()]);
-  } catch {
-    if (number === requests) setTimeout(() => number === requests && void refresh(), 1000);
-    return;
-  }
-  if (number !== requests) return;
-  state.isOld = false;
-  mark('link', 'book');
-}
+const refresh = reloader(async () => {
+  const onloaded = socket?.loading();
+  if (!onloaded) return;
+  await Promise.all([fetchBook(), fetchTape(), fetchCandles()]);
+  onloaded();
+});
 
 // MARK: Book
 
@@ -173,7 +157,7 @@ function takeDepth(change) {
   if (held) return void held.push(change);
   if (state.book.change(change.U, change.u, pairs(change.b), pairs(change.a))) return markStreamed('book');
   held = [change];
-  void fetchBook();
+  void refresh();
 }
 
 async function fetchBook() {
@@ -184,7 +168,7 @@ async function fetchBook() {
     const next = held?.[0]?.U ?? 0;
     // A snapshot that is older than what is known comes from a node that lags.
     if (body.lastUpdateId < state.book.id || body.lastUpdateId + 1 < next) {
-      if (tries > 20) return;
+      if (tries > 5) throw new Unanswered();
       await new Promise((resolve) => setTimeout(resolve, 150));
       continue;
     }
@@ -223,7 +207,7 @@ async function fetchTape() {
   mark('tape', 'tickers');
 }
 
-/** @param {number} [before] older ones than this */
+/** @param {number} [before] older ones than this @returns {Promise<number>} how many were found */
 async function fetchCandles(before) {
   const { market, interval } = state;
   const end = before ? `&endTime=${before - 1}` : '';
@@ -232,8 +216,8 @@ async function fetchCandles(before) {
   const found = body.map(candleOf);
   const finer = !before && !state.choices.interval && found.length < FEW ? FINER[interval] : undefined;
   if (finer) {
-    await follow(finer);
-    return 0;
+    follow(finer);
+    return fetchCandles();
   }
   if (before) {
     state.candles = [...found, ...state.candles];
@@ -258,16 +242,14 @@ export async function showOlder() {
   const first = state.candles[0]?.time ?? 0;
   if (isFetching || !first || first === oldest) return;
   isFetching = true;
-  try {
-    if ((await fetchCandles(first)) === 0) oldest = first;
-  } finally {
-    isFetching = false;
-  }
+  // After a failure, the next movement of the chart asks again.
+  if ((await fetchCandles(first).catch(() => 1)) === 0) oldest = first;
+  isFetching = false;
 }
 
 // MARK: All markets
 
-async function fetchTickers() {
+const fetchTickers = reloader(async () => {
   const { body } = await read('/api/v3/ticker/24hr');
   for (const one of body) {
     state.tickers.set(one.symbol, {
@@ -280,7 +262,7 @@ async function fetchTickers() {
     });
   }
   mark('tickers');
-}
+});
 
 /** @param {any[]} events */
 function takeTickers(events) {

@@ -4,10 +4,10 @@
 // Not here: the standard fees (market/venue), the first load (market/account).
 
 import { calmly } from '../core/time.js';
-import { now, read } from '../net/cluster.js';
+import { now, read, reloader } from '../net/cluster.js';
 import { query } from './account.js';
 import { feesOf } from './rules.js';
-import { store } from './state.js';
+import { isLive, store } from './state.js';
 import { fetchRates } from './venue.js';
 
 const { state, mark } = store;
@@ -15,20 +15,20 @@ const { state, mark } = store;
 const [POLL, REST] = [15_000, 3000];
 const DAY = 86_400_000;
 
-async function refresh() {
+const refresh = reloader(async () => {
   const { session } = state;
-  if (!session) return;
+  if (!session || !isLive()) return;
   const { body } = await query('/sapi/v1/asset/tradeFee');
   if (session !== state.session) return;
   state.ownFees = feesOf(body);
   mark('fees');
-}
+});
 
 /** The public facts on which the account's fees depend. A tier can change at midnight. */
 let known = '';
 
 async function poll() {
-  if (!state.session || document.hidden) return;
+  if (!state.session || document.hidden || !isLive()) return;
   const [{ markets }, { body }] = await Promise.all([fetchRates(), read('/castle/v1/feeTiers')]);
   const facts = JSON.stringify([markets, body, Math.floor(now() / DAY)]);
   if (facts !== known) await refresh();
@@ -36,5 +36,5 @@ async function poll() {
 }
 
 setInterval(() => void poll().catch(() => {}), POLL);
-const onInput = calmly(() => void refresh().catch(() => {}), REST);
+const onInput = calmly(refresh, REST);
 for (const type of ['pointerdown', 'input']) addEventListener(type, onInput, true);

@@ -1,13 +1,14 @@
 // money: what came into an account and left it, the addresses that it may leave to, and on which terms.
 //
-// A withdrawal has its key before it is asked for, and keeps it: however often it is sent, it is made once.
 // Not here: balances (market/account), elements.
 
 import { createStore } from '../core/store.js';
 import { floor, units } from '../core/decimal.js';
+import { reloader } from '../net/cluster.js';
 import { call } from '../net/person.js';
 import { query } from './account.js';
 import { store } from './state.js';
+import { plainLabel } from './uri.js';
 
 /**
  * @typedef {{ asset: string, network: string, isDefault: boolean, takesDeposits: boolean, takesWithdrawals: boolean,
@@ -15,9 +16,10 @@ import { store } from './state.js';
  *   takesTag: boolean, allowance: bigint, left: bigint }} Network `max` 0: none; `left`: of the `allowance` of 24 hours
  * @typedef {{ number: number, asset: string, network: string, address: string, tag: string, label: string,
  *   usableFrom: number }} Payee times are microseconds
+ * @typedef {'deposits' | 'withdrawals' | 'transfers'} Kind
  * @typedef {{ id: string, isOut: boolean, time: number, asset: string, amount: bigint, network: string,
- *   address: string, txId: string, state: string, confirmations: number, needed: number }} Movement `time` is
- *   milliseconds
+ *   address: string, txId: string, state: string, confirmations: number, needed: number,
+ *   isTransfer?: boolean }} Movement `time` is milliseconds. A transfer is to or from another account.
  */
 
 const nothing = () => ({
@@ -33,10 +35,10 @@ const nothing = () => ({
   /** Newest first. */
   movements: /** @type {Movement[]} */ ([]),
   /**
-   * Older movements begin before these moments.
-   * @type {{ deposits: number | null, withdrawals: number | null }}
+   * The cursor of each kind's older movements, if it has any.
+   * @type {Record<Kind, number | string | null>}
    */
-  next: { deposits: null, withdrawals: null },
+  next: { deposits: null, withdrawals: null, transfers: null },
 });
 
 /** Topics: terms, movements. */
@@ -61,18 +63,14 @@ export const networks = () => money.state.networks ?? [];
 export const networkName = (code) => store.state.about.networkNames[code] ?? code;
 const isPerson = () => store.state.session?.kind === 'person';
 
-/** Counts the questions: an answer that was overtaken is left out. */
-const asked = { terms: 0, movements: 0 };
-
 /** Asks for networks, addresses, and what holds withdrawals back. */
-export async function fetchTerms() {
+export const fetchTerms = reloader(async () => {
   const { session } = store.state;
   if (!isPerson()) return;
-  const number = ++asked.terms;
   const [me, answer, { payees }] = await Promise.all(['me', 'networks', 'payees'].map((path) => call('GET', path)));
-  if (session !== store.state.session || number !== asked.terms) return;
+  if (session !== store.state.session) return;
   money.state.me = me;
-  money.state.payees = payees;
+  money.state.payees = payees.map((/** @type {Payee} */ one) => ({ ...one, label: plainLabel(one.label) }));
   money.state.networks = answer.networks.map((/** @type {any} */ one) => ({
     asset: one.asset,
     network: one.network,
@@ -91,7 +89,7 @@ export async function fetchTerms() {
     left: units(one.left),
   }));
   money.mark('terms');
-}
+});
 
 // MARK: Movements
 
@@ -112,65 +110,79 @@ const movementOf = (one, isOut) => ({
   asset: one.asset,
   amount: units(one.amount),
   network: one.network,
-  address: one.address,
-  txId: one.txId,
+  address: one.address ?? '',
+  txId: one.txId ?? '',
   state: one.state,
   confirmations: one.confirmations ?? 0,
   needed: one.needed ?? 0,
 });
 
-/** As an API key sees them: Binance's forms. @returns {Promise<Movement[]>} */
-async function movementsOfKey() {
-  const [deposits, withdrawals] = await Promise.all([
-    query('/sapi/v1/capital/deposit/hisrec'),
-    query('/sapi/v1/capital/withdraw/history'),
-  ]);
-  /** @param {any} one @param {boolean} isOut */
-  const read = (one, isOut) => {
+/**
+ * Returns the deposits or withdrawals that an API key sees, in Binance's form.
+ * @param {'deposits' | 'withdrawals'} kind
+ */
+async function pageOfKey(kind) {
+  const isOut = kind === 'withdrawals';
+  const { body } = await query(isOut ? '/sapi/v1/capital/withdraw/history' : '/sapi/v1/capital/deposit/hisrec');
+  const found = body.map((/** @type {any} */ one) => {
     const time = isOut ? Date.parse(`${String(one.applyTime).replace(' ', 'T')}Z`) : one.insertTime;
-    const state = STATES[isOut ? 'withdrawals' : 'deposits'][one.status] ?? '';
-    const amount = String(one.amount);
-    return movementOf({ ...one, time: time * 1000, asset: one.coin, amount, state, txId: one.txId ?? '' }, isOut);
-  };
-  return [
-    ...deposits.body.map((/** @type {any} */ one) => read(one, false)),
-    ...withdrawals.body.map((/** @type {any} */ one) => read(one, true)),
-  ];
+    const [state, amount] = [STATES[kind][one.status] ?? '', String(one.amount)];
+    return movementOf({ ...one, time: time * 1000, asset: one.coin, amount, state }, isOut);
+  });
+  return { found, next: null };
 }
 
 /**
- * Asks for what came and went, the newest first.
- * @param {boolean} [isMore] older ones, behind those that are there
+ * @param {Kind} kind @param {number | string | null} before
+ * @returns {Promise<{ found: Movement[], next: number | string | null }>}
  */
-export async function fetchMovements(isMore = false) {
-  const { session } = store.state;
-  if (!session) return;
-  const number = ++asked.movements;
-  const { movements } = money.state;
-  const next = { ...money.state.next };
-  let found;
-  if (isPerson()) {
-    const pages = await Promise.all(
-      /** @type {const} */ (['deposits', 'withdrawals']).map(async (kind) => {
-        if (isMore && next[kind] === null) return [];
-        const page = await call('GET', isMore ? `${kind}?before=${next[kind]}` : kind);
-        next[kind] = page.next;
-        return page[kind].map((/** @type {any} */ one) => movementOf(one, kind === 'withdrawals'));
-      }),
-    );
-    found = pages.flat();
-  } else {
-    found = await movementsOfKey();
+async function page(kind, before) {
+  if (kind === 'transfers') {
+    const { body } = await query('/castle/v1/transfers', { limit: '50', ...(before ? { before: `${before}` } : {}) });
+    const found = body.transfers.map((/** @type {any} */ { id, asset, amount, time }) => {
+      const one = { id, asset, amount: amount.replace('-', ''), time: time * 1000, network: '', state: 'confirmed' };
+      return { ...movementOf(one, amount.startsWith('-')), isTransfer: true };
+    });
+    return { found, next: body.next };
   }
-  if (session !== store.state.session || number !== asked.movements) return;
-  // A refresh reads only the first pages, so it keeps the older ones.
-  const key = (/** @type {Movement} */ one) => `${one.isOut} ${one.id}`;
-  const all = new Map([...movements, ...found].map((one) => [key(one), one]));
-  if (isMore || all.size === found.length) money.state.next = next;
-  money.state.movements = [...all.values()].sort((a, b) => b.time - a.time);
-  money.state.isKnown = true;
-  money.mark('movements');
+  if (!isPerson()) return pageOfKey(kind);
+  const body = await call('GET', before ? `${kind}?before=${before}` : kind);
+  const isOut = kind === 'withdrawals';
+  return { found: body[kind].map((/** @type {any} */ one) => movementOf(one, isOut)), next: body.next };
 }
+
+/**
+ * Deposits, withdrawals and transfers have separate ids.
+ * @param {Movement} one
+ */
+export const keyOf = (one) => `${one.isTransfer ? 'transfer' : one.isOut} ${one.id}`;
+
+/**
+ * Returns a function that loads a page of each kind, and adds it to the movements.
+ * @param {Kind[]} kinds @param {boolean} isOlder whether to load the pages behind those that are there
+ */
+const loader = (kinds, isOlder) =>
+  reloader(async () => {
+    const { session } = store.state;
+    const { next } = money.state;
+    const wanted = kinds.filter((kind) => session && (!isOlder || next[kind]));
+    const pages = await Promise.all(wanted.map((kind) => page(kind, isOlder ? next[kind] : null)));
+    if (!session || session !== store.state.session) return;
+    const all = new Map(money.state.movements.map((one) => [keyOf(one), one]));
+    pages.forEach(({ found, next: cursor }, at) => {
+      // A first page that overlaps the known movements leaves the cursor behind the older pages.
+      if (isOlder || !found.some((one) => all.has(keyOf(one)))) next[wanted[at]] = cursor;
+      for (const one of found) all.set(keyOf(one), one);
+    });
+    money.state.movements = [...all.values()].sort((a, b) => b.time - a.time);
+    money.state.isKnown ||= kinds.includes('transfers');
+    money.mark('movements');
+  });
+
+export const fetchMovements = loader(['deposits', 'withdrawals', 'transfers'], false);
+export const fetchOlderMovements = loader(['deposits', 'withdrawals', 'transfers'], true);
+/** For polling. Transfers have no progress, and reading them would extend the session. */
+export const fetchProgress = loader(['deposits', 'withdrawals'], false);
 
 /** @param {Movement} one */
 export const canCancel = (one) => isPerson() && one.isOut && ['requested', 'approved'].includes(one.state);

@@ -1,7 +1,7 @@
 // past: what an account held day by day, from its statement, and what that was worth at the prices of those days.
 // Not here: today's balances (market/account), elements.
 
-import { parsed } from '../core/csv.js';
+import { joinedPages, parsed } from '../core/csv.js';
 import { times, units } from '../core/decimal.js';
 import { now, read } from '../net/cluster.js';
 import { store } from './state.js';
@@ -14,18 +14,10 @@ const DAY = 86_400_000;
  * @param {number} from milliseconds @param {number} to milliseconds
  * @returns {Promise<string>} rejected with `Refused` or `Unanswered`
  */
-export async function lines(from, to) {
-  let table = '';
-  /** @type {string | null} */
-  let next = `from=${Math.max(0, from) * 1000}&to=${Math.min(to, now()) * 1000}`;
-  while (next) {
-    /** @type {import('../net/cluster.js').Answer} */
-    const { body, headers } = await read(`/castle/v1/statement?${next}`, { cache: 'no-store' });
-    table += table ? body.slice(body.indexOf('\n') + 1) : body;
-    next = headers.get('X-Castle-Next');
-  }
-  return table;
-}
+export const lines = (from, to) =>
+  joinedPages(`from=${Math.max(0, from) * 1000}&to=${Math.min(to, now()) * 1000}`, (query) =>
+    read(`/castle/v1/statement?${query}`, { cache: 'no-store' }),
+  );
 
 /**
  * What a statement comes to at the end of each day.

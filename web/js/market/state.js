@@ -94,8 +94,12 @@ export const store = createStore({
   ended: '',
   /** The customer awaits approval. */
   isPending: false,
-  /** Whether `balances` has been loaded for this session. */
+  /** Whether `balances` and `orders` have been loaded for this session. */
   hasBalances: false,
+  /** @type {import('../net/socket.js').Link} the connection that reports the account's changes */
+  accountLink: 'live',
+  /** The balances and orders may have changed since. */
+  isAccountOld: false,
   /** @type {Map<string, Balance>} */
   balances: new Map(),
   /** @type {Map<number, Order>} those that are open */
@@ -110,6 +114,9 @@ export const store = createStore({
   notes: [],
   choices: { ...choices, ...storedChoices() },
 });
+
+/** Whether the exchange is in reach. Polling would otherwise only burden a cluster that is trying to recover. */
+export const isLive = () => store.state.link === 'live' && store.state.accountLink === 'live';
 
 /**
  * Returns the rates that the visitor pays on a market, if they are known.

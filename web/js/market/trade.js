@@ -6,13 +6,17 @@
 // Not here: the request (market/draft), changes (market/amend), repeating it (net/outcome), texts (views/).
 
 import { plain, units } from '../core/decimal.js';
-import { Refused, Unanswered, settle } from '../net/outcome.js';
+import { reloader } from '../net/cluster.js';
+import { Unknown, randomHex, sendChange } from '../net/outcome.js';
+import { Refused } from '../net/request.js';
 import { load, query } from './account.js';
 import { requestOf } from './draft.js';
 import { store } from './state.js';
 
 const { state, mark } = store;
 const MEMORY = 'castle.sent';
+/** The milliseconds for which an expired request is still repeated. The exchange keeps its outcome longer. */
+const AFTERWARDS = 30_000;
 
 /**
  * @typedef {import('./state.js').Sent} Sent
@@ -22,10 +26,7 @@ const MEMORY = 'castle.sent';
  */
 
 /** Returns a new client order id. */
-export function newID() {
-  const bytes = crypto.getRandomValues(new Uint8Array(10));
-  return `web-${[...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('')}`;
-}
+export const newID = () => `web-${randomHex(10)}`;
 
 /** Keeps the orders whose outcome is not known for a page that is loaded anew. */
 function remember() {
@@ -42,16 +43,19 @@ function remember() {
 
 /** @param {Sent} sent @param {Sent['state']} now */
 function turn(sent, now) {
+  // Its own event or a logout may have removed it.
+  if (!state.sent.has(sent.id)) return;
   sent.state = now;
   remember();
 }
 
 /**
- * Places an order.
+ * Places an order. If the outcome is unknown, the search goes on, and `onfound` receives its result.
  * @param {import('./draft.js').Draft} draft @param {import('./rules.js').Market} market
+ * @param {(sent: Sent, outcome: Outcome) => void} onfound
  * @returns {Promise<Outcome>}
  */
-export async function place(draft, market) {
+export async function place(draft, market, onfound) {
   const { session } = state;
   if (!session) throw new Error('not logged in');
   const id = newID();
@@ -72,18 +76,22 @@ export async function place(draft, market) {
   };
   state.sent.set(id, sent);
   remember();
-  const outcome = await send(prepared, () => state.sent.has(id) && turn(sent, 'checking'));
-  if (outcome.result !== 'unknown') {
-    // Its own event takes the row away; should that be late, everything is read anew.
-    if (outcome.result === 'done' && state.sent.has(id) && session === state.session) {
-      turn(sent, 'placed');
-      setTimeout(() => state.sent.has(id) && void load().then(() => forget(id)), 3000);
-    } else {
-      forget(id);
-    }
-    return outcome;
+  const silence = setTimeout(turn, 1500, sent, 'checking');
+  const outcome = await send(prepared);
+  clearTimeout(silence);
+  if (outcome.result === 'unknown') {
+    turn(sent, 'unknown');
+    find(sent, onfound);
+    return { result: 'unknown', id };
   }
-  return find(sent);
+  // Its own event takes the row away; should that be late, everything is read anew.
+  if (outcome.result === 'done' && state.sent.has(id)) {
+    turn(sent, 'placed');
+    setTimeout(() => state.sent.has(id) && void load().then(() => forget(id)), 3000);
+  } else {
+    forget(id);
+  }
+  return outcome;
 }
 
 /** @param {string} id */
@@ -92,45 +100,42 @@ function forget(id) {
   remember();
 }
 
-/**
- * @param {import('../net/signer.js').Prepared} prepared @param {() => void} [onSilence]
- * @returns {Promise<Outcome>}
- */
-async function send(prepared, onSilence) {
+/** @param {import('../net/signer.js').Prepared} prepared @returns {Promise<Outcome>} */
+async function send({ url, init, ends }) {
   try {
-    return { result: 'done', body: await settle(prepared, onSilence) };
+    return { result: 'done', body: await sendChange(url, init, { patience: ends + AFTERWARDS - Date.now(), pace: 1 }) };
   } catch (error) {
     if (error instanceof Refused) return { result: 'refused', error };
-    if (error instanceof Unanswered) return { result: 'unknown', id: '' };
+    if (error instanceof Unknown) return { result: 'unknown', id: '' };
     throw error;
   }
 }
 
 /**
- * Looks an order up whose answer is lost. Once its window is over, "there is none" is final.
- * @param {Sent} sent @returns {Promise<Outcome>}
+ * Looks up an order whose outcome is unknown, until the exchange responds or the session ends.
+ * @param {Sent} sent @param {(sent: Sent, outcome: Outcome) => void} onfound
  */
-async function find(sent) {
+function find(sent, onfound) {
+  const { session } = state;
   const isPair = sent.type === 'OCO';
   const params = { ...(isPair ? {} : { symbol: sent.symbol }), origClientOrderId: sent.id };
-  for (let tries = 0; tries < 20; tries += 1) {
+  void reloader(async () => {
+    if (!session || session !== state.session) return;
+    // Until its window is over, the order can still arrive.
     const isOver = Date.now() > sent.ends + 2000;
-    try {
-      const { body } = await query(isPair ? '/api/v3/orderList' : '/api/v3/order', params);
-      forget(sent.id);
-      void load();
-      return { result: 'done', body };
-    } catch (error) {
-      if (error instanceof Refused && error.code === -2013 && isOver) {
-        forget(sent.id);
-        error.key = 'rejected.lost';
-        return { result: 'refused', error };
-      }
-    }
-    await new Promise((resolve) => setTimeout(resolve, 1500));
-  }
-  if (state.sent.has(sent.id)) turn(sent, 'unknown');
-  return { result: 'unknown', id: sent.id };
+    /** @type {Outcome} */
+    const outcome = await query(isPair ? '/api/v3/orderList' : '/api/v3/order', params).then(
+      ({ body }) => ({ result: 'done', body }),
+      (error) => {
+        if (error.code === -2013 && isOver) return { result: 'refused', error };
+        if (error.code !== -2013) turn(sent, 'unknown');
+        throw error;
+      },
+    );
+    if (outcome.result === 'done') void load();
+    forget(sent.id);
+    onfound(sent, outcome);
+  })();
 }
 
 /**
@@ -150,7 +155,7 @@ export function resume(tell) {
     /** @type {Sent} */
     const sent = { ...one, price: units(one.price), amount: units(one.amount), state: 'checking' };
     state.sent.set(sent.id, sent);
-    void find(sent).then((outcome) => tell(sent, outcome));
+    find(sent, tell);
   }
   mark('orders');
 }

@@ -47,6 +47,12 @@ const compact = (raw) =>
     .trim();
 
 /**
+ * Removes the characters with which a label could reverse or hide the address beside it.
+ * @param {string} label
+ */
+export const plainLabel = (label) => label.replace(/[\p{Cc}\p{Bidi_Control}]/gu, '');
+
+/**
  * Returns whether the text starts with the scheme of a payment URI.
  * @param {string} raw
  */
@@ -75,6 +81,6 @@ export function payment(raw) {
     address: asset === 'BCH' ? `bitcoincash:${address.toLowerCase()}` : address,
     amount,
     tag: values.dt ?? values.memo ?? '',
-    label: values.label ?? '',
+    label: plainLabel(values.label ?? ''),
   };
 }

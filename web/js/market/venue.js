@@ -1,7 +1,8 @@
 // venue: polls what no stream reports: sign-up options, announcements, fees, and the status and rules of markets.
 // Not here: market data (market/feed).
 
-import { Refused, now, read } from '../net/cluster.js';
+import { now, read } from '../net/cluster.js';
+import { Refused } from '../net/request.js';
 import { feesOf, marketOf } from './rules.js';
 import { store } from './state.js';
 

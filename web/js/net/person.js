@@ -3,45 +3,46 @@
 //
 // Not here: API keys (net/signer); both are a `Session`.
 
-import { Refused, now, read, repeat } from './cluster.js';
+import { now, read } from './cluster.js';
+import { rejectionIn, sendChange, withoutDoubt } from './outcome.js';
 
 const WINDOW = 10_000;
 const BASE = '/castle/v1/';
 
 /** @typedef {import('./signer.js').Session} Session */
 
-/** Names one change, however often it is sent. `randomUUID` is missing where a page is not safe. */
-export const newKey = () =>
-  [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, '0')).join('');
-
 /** What proves that a request comes from this page. */
 let proof = 'none';
 
 /**
- * Asks something of the exchange's own interface for people. A change keeps its key however often it is sent, so that
- * it happens once. If the exchange asks for a second factor and the customer has a passkey, the passkey is tried.
+ * Sends a request to the customer API. If the exchange asks for a second factor and the customer has a passkey, the
+ * passkey is tried.
  * @param {string} method @param {string} path @param {object} [body]
- * @param {string} [key] the same for what is meant once, and is sent again with another code
- * @returns {Promise<any>} rejected with `Refused` or `Unanswered`
+ * @param {import('./outcome.js').Intent} [intent] shared by the attempts of one dialog
+ * @returns {Promise<any>} rejected with `Refused`, or with `Unanswered` for a read and `Unknown` for a change
  */
-export async function call(method, path, body, key = newKey()) {
+export async function call(method, path, body, intent = {}) {
   if (method === 'GET') return (await read(BASE + path, { cache: 'no-store' })).body;
-  const headers = { 'X-Castle-CSRF': proof, 'Idempotency-Key': key, 'Content-Type': 'application/json' };
+  const headers = { 'X-Castle-CSRF': proof, 'Content-Type': 'application/json' };
   /** @param {Record<string, string>} [more] */
   const send = (more) =>
-    repeat(
-      BASE + path,
-      { method, headers: { ...headers, ...more }, body: body ? JSON.stringify(body) : undefined },
-      30_000,
-      ({ status }) => status < 500 || status === 503 || status === 504,
-      // Comparing a password takes a while, and is not to be done twice.
-      6,
-    );
-  let answer = await send();
-  const signed = answer.body?.passkey && (await (await import('../core/passkey.js')).sign(answer.body.passkey));
-  if (signed) answer = await send({ 'X-Castle-Passkey': signed });
-  if (answer.status >= 400) throw new Refused(answer);
-  return answer.body;
+    sendChange(BASE + path, { method, headers: { ...headers, ...more }, body: JSON.stringify(body) }, { intent });
+  try {
+    return await send();
+  } catch (error) {
+    const challenge = rejectionIn(error)?.body?.passkey;
+    if (!challenge) throw error;
+    const { header, problem } = await (await import('../core/passkey.js')).sign(challenge);
+    if (header) return send({ 'X-Castle-Passkey': header });
+    // The dialog explains it.
+    challenge.problem = problem;
+    throw error;
+  }
+}
+
+/** @param {unknown} error */
+function unlessLoggedOut(error) {
+  if (rejectionIn(error)?.status !== 401) throw error;
 }
 
 /**
@@ -66,7 +67,7 @@ function sessionOf(opened) {
       return { method: 'userDataStream.subscribe', params: after ? { after } : {} };
     },
     async leave() {
-      await call('POST', 'logout').catch(() => {});
+      await call('POST', 'logout').catch(unlessLoggedOut);
       proof = 'none';
     },
   };
@@ -78,22 +79,23 @@ function sessionOf(opened) {
  */
 export async function logIn(name, password, code) {
   proof = 'none';
-  return sessionOf(await call('POST', 'login', { name, password, ...(code ? { code } : {}) }));
+  return sessionOf(await call('POST', 'login', { name, password, code: code || undefined }).catch(withoutDoubt));
 }
 
 /**
- * Takes a link of the exchange: an invitation, or one for a new password. Where that took a code there is no session
- * yet: a login takes the next code.
- * @param {'signup' | 'recover'} kind @param {string} token @param {string} password @param {string} [code]
+ * Sets the password with an invitation, a sign-up link or a reset link.
+ * @param {'signup' | 'recover'} kind @param {{ token: string, password: string, code?: string }} fields
+ * @param {import('./outcome.js').Intent} intent
+ * @returns {Promise<Session | undefined>} `undefined` if the password is set, but the customer still has to log in
  */
-export async function takeLink(kind, token, password, code) {
+export async function takeLink(kind, fields, intent) {
   proof = 'none';
-  const opened = await call('POST', `${kind}/confirm`, { token, password, ...(code ? { code } : {}) });
+  const opened = await call('POST', `${kind}/confirm`, fields, intent);
   return opened.csrf ? sessionOf(opened) : undefined;
 }
 
-/** The session that the browser still has, if any. */
+/** Returns the session that the browser still has, if any. It fails if the exchange cannot tell. */
 export async function present() {
-  const me = await call('GET', 'me').catch(() => undefined);
+  const me = await call('GET', 'me').catch(unlessLoggedOut);
   return me ? sessionOf(me) : undefined;
 }

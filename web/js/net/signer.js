@@ -20,7 +20,7 @@ const WINDOW = 10_000;
  * @property {string} name tells accounts apart; no secret
  * @property {(method: string, path: string, params?: Record<string, string>) => Promise<Prepared>} prepare
  * @property {(after?: string) => Promise<object>} subscribe the request for the user's own events
- * @property {() => Promise<void>} leave
+ * @property {() => Promise<void>} leave fails if the session may still be valid
  */
 
 /** WebCrypto is there on HTTPS and on this machine only. */

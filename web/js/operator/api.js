@@ -5,6 +5,8 @@
 // Not here: which requests are sent.
 
 import { sign } from '../core/passkey.js';
+import { Unknown, rejectionIn, sendChange, withoutDoubt } from '../net/outcome.js';
+import { fetchAnswer } from '../net/request.js';
 import { words } from '../text/operator.js';
 
 const STORED = 'castle.console';
@@ -29,16 +31,12 @@ for (const type of ['pointerdown', 'keydown', 'input', 'wheel']) {
   addEventListener(type, noteInput, { capture: true, passive: true });
 }
 
-/** A request that failed, with the reason in one sentence. */
+/** A request that failed or whose outcome is unknown, with the reason in one sentence. */
 export class Refused extends Error {
-  /** @param {number} status 0 if there was no response @param {string} message @param {any} [body] */
-  constructor(status, message, body) {
+  /** @param {number} status 0 if no response settled it @param {string} message */
+  constructor(status, message) {
     super(message);
     this.status = status;
-    /** @type {string | undefined} */
-    this.code = body?.code;
-    /** The challenge for a passkey, if the operator can use one instead of a code. */
-    this.passkey = body?.passkey;
   }
 }
 
@@ -51,7 +49,7 @@ export function dropTicket() {
 
 /** @param {string} token the admin token or a session token */
 export async function takeTicket(token) {
-  key = JSON.parse(await request('POST', 'tickets', {}, { Authorization: `Bearer ${token}` })).key;
+  key = (await post('tickets', {}, { Authorization: `Bearer ${token}` }).catch(withoutDoubt).catch(fail)).key;
   sessionStorage.setItem(STORED, key);
   inputAt = Date.now();
   noteInput();
@@ -60,78 +58,92 @@ export async function takeTicket(token) {
 /** @param {() => Promise<string | undefined>} ask prompts the operator for a new authenticator code */
 export const onCode = (ask) => void (askCode = ask);
 
-/**
- * @param {string} method @param {string} path @param {unknown} [body] @param {Record<string, string>} [headers]
- * @returns {Promise<string>}
- */
-async function request(method, path, body, headers) {
-  const patience = new AbortController();
-  const timer = setTimeout(() => patience.abort(), 12_000);
-  // Only a request that follows an input extends the session.
-  if (Date.now() - inputAt < 2000) headers = { ...headers, 'X-Castle-Active': '1' };
-  let response, text;
-  try {
-    response = await fetch(`/admin/v1/${path}`, {
-      method,
-      headers: { Authorization: `Ticket ${key}`, ...headers },
-      body: body === undefined ? undefined : JSON.stringify(body),
-      cache: 'no-store',
-      signal: patience.signal,
-    });
-    text = await response.text();
-  } catch {
-    throw new Refused(0, words.noAnswer);
-  } finally {
-    clearTimeout(timer);
-  }
-  if (response.ok) return text;
-  let failure;
-  try {
-    failure = JSON.parse(text);
-  } catch {
-    failure = { error: text.slice(0, 200) };
-  }
-  throw new Refused(response.status, failure.error ?? words.noAnswer, failure);
-}
-
-/** The node's figures as text, for Prometheus. */
-export const metrics = () => request('GET', '../../metrics');
+/** The headers of every request. Only a request that follows an input extends the session. */
+const credentials = () => ({
+  Authorization: `Ticket ${key}`,
+  ...(Date.now() - inputAt < 2000 ? { 'X-Castle-Active': '1' } : {}),
+});
 
 /** @typedef {Record<string, string | number | null | undefined>} Query */
 
 /**
- * Returns a response's text. Empty parameters are left out.
- * @param {string} path @param {Query} [query]
+ * Reads once, because the pages poll. Empty parameters are left out.
+ * @param {string} path @param {Query} [query] @returns {Promise<import('../net/request.js').Answer>}
  */
-export function readText(path, query = {}) {
+export async function readAnswer(path, query = {}) {
   const given = Object.entries(query).filter(([, value]) => (value ?? '') !== '');
   // URLSearchParams would write a space as "+", which the admin API takes literally.
   const text = given.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&');
-  return request('GET', text ? `${path}?${text}` : path);
+  const patience = new AbortController();
+  const timer = setTimeout(() => patience.abort(), 12_000);
+  const request = /** @type {const} */ ({ headers: credentials(), cache: 'no-store', signal: patience.signal });
+  const answer = await fetchAnswer(`/admin/v1/${path}${text && `?${text}`}`, request)
+    .catch(fail)
+    .finally(() => clearTimeout(timer));
+  if (answer.status < 300) return answer;
+  throw new Refused(answer.status, answer.body?.error ?? (answer.text.slice(0, 200) || words.noAnswer));
 }
 
-/** @param {string} path @param {Query} [query] @returns {Promise<any>} */
-export const read = async (path, query) => JSON.parse(await readText(path, query));
+/**
+ * Returns a response's JSON value, or else its text.
+ * @param {string} path @param {Query} [query] @returns {Promise<any>}
+ */
+export const read = async (path, query) => (await readAnswer(path, query)).body;
+
+/** The node's figures as text, for Prometheus. */
+export const metrics = () => read('../../metrics');
 
 /**
- * Makes a change. If it needs a second factor, tries a passkey, and otherwise asks for an authenticator code.
- * @param {string} path @param {object} [body] @returns {Promise<any>}
+ * Throws an error of the network layer in the console's words.
+ * @param {unknown} error @returns {never}
  */
-export async function write(path, body = {}) {
-  /** @param {object} sent @param {Record<string, string>} [headers] */
-  const send = async (sent, headers) => JSON.parse((await request('POST', path, sent, headers)) || '{}');
+function fail(error) {
+  if (error instanceof Unknown) throw new Refused(0, words.form.unknown);
+  const rejection = rejectionIn(error);
+  throw new Refused(rejection?.status ?? 0, rejection?.message ?? words.noAnswer);
+}
+
+/** @param {string} path @param {object} body @param {Record<string, string>} [headers] @param {number} [patience] */
+function post(path, body, headers, patience) {
+  const request = { method: 'POST', headers: { ...credentials(), ...headers }, body: JSON.stringify(body) };
+  // Each copy of these issues a link and revokes the previous one, so none may leave while another is on its way.
+  const pace = /^people(\/\d+\/link)?$/.test(path) ? 50 : undefined;
+  return sendChange(`/admin/v1/${path}`, request, { patience, pace });
+}
+
+/**
+ * Sends a change. If it needs a second factor, tries a passkey, and otherwise asks for an authenticator code.
+ * @param {string} path @param {object} body
+ */
+async function postProven(path, body) {
   try {
-    return await send(body);
+    return await post(path, body);
   } catch (error) {
-    if (!(error instanceof Refused) || error.status !== 401 || error.code !== 'code') throw error;
-    const signed = error.passkey && (await sign(error.passkey));
-    if (signed) return send(body, { 'X-Castle-Passkey': signed });
+    const rejection = error instanceof Unknown ? undefined : rejectionIn(error);
+    if (rejection?.code !== 'code') throw error;
+    const { header } = rejection.body.passkey ? await sign(rejection.body.passkey) : { header: '' };
+    if (header) return post(path, body, { 'X-Castle-Passkey': header });
     // A form with its own field for the code shows the error instead.
     const code = 'code' in body ? undefined : await askCode();
     if (!code) throw error;
-    return path === 'accept' ? send({ ...body, code }) : send(body, { 'X-Castle-Code': code });
+    return path === 'accept' ? post(path, { ...body, code }) : post(path, body, { 'X-Castle-Code': code });
   }
 }
+
+/**
+ * Makes a change.
+ * @param {string} path @param {object} [body] @returns {Promise<any>} rejected with `Refused`
+ */
+export const write = (path, body = {}) => postProven(path, body).catch(fail);
+
+/** @param {{ name: string, password: string, code: string }} fields @returns {Promise<{ token: string }>} */
+export const logIn = (fields) => postProven('login', fields).catch(withoutDoubt).catch(fail);
+
+/**
+ * Ends a personal session or the admin token's ticket. It gives up early, because the operator wants to leave.
+ * @param {boolean} isPersonal @returns {Promise<{ revoked?: boolean }>}
+ */
+export const endLogin = (isPersonal) => post(isPersonal ? 'logout' : 'tickets/end', {}, {}, 12_000).catch(fail);
 
 /**
  * Turns the admin API's lower-case reason into a sentence.

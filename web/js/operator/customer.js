@@ -1,16 +1,17 @@
 // customer: one customer's page: status, balances, orders, funds, keys, sessions and audit records.
 // Not here: finding a customer (customers), the actions (customer-actions).
 
+import { joinedPages, save } from '../core/csv.js';
 import { text, units } from '../core/decimal.js';
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { needs } from './access.js';
-import { read, write } from './api.js';
+import { read, readAnswer, write } from './api.js';
 import { endSessions, revoke, tools } from './customer-actions.js';
 import { stateOf } from './customers.js';
 import { depositState } from './deposits.js';
-import { confirm } from './forms.js';
+import { confirm, prepare } from './forms.js';
 import { byOffset, card, group, list } from './list.js';
 import { openOrders, orderHistory, trades } from './orders.js';
 import { action, badge, brief, customer, facts, number, sum, untrusted, when, whole } from './parts.js';
@@ -48,6 +49,15 @@ function status(one, person, profile) {
   ]);
 }
 
+/**
+ * Downloads every change of the account's balances, including trades and fees.
+ * @param {string} name the account, as it is written in a URL
+ */
+async function saveStatement(name) {
+  const table = await joinedPages('from=0', (query) => readAnswer(`accounts/${name}/statement?${query}`));
+  save(`statement-${decodeURIComponent(name)}.csv`, table);
+}
+
 /** @param {string} name the account, as it is written in a URL */
 function fundsHistory(name) {
   /** @param {'deposits' | 'withdrawals'} kind @returns {(before: any) => Promise<{ items: any[], next: unknown }>} */
@@ -77,9 +87,13 @@ function fundsHistory(name) {
   const movements = list({
     ...w.movementList,
     name: 'movements',
-    /** @returns {Promise<{ items: any[] }>} */
-    load: async () => ({ items: (await read(`accounts/${name}/transfers`, { limit: ROWS })).transfers.reverse() }),
-    cells: (one) => [when(one.time), sum(one), brief(one.id)],
+    tools: action(w.statement, () => prepare(() => saveStatement(name))),
+    /** @returns {Promise<{ items: any[], next: unknown }>} */
+    async load(before) {
+      const { transfers, next } = await read(`accounts/${name}/transfers`, { before, limit: ROWS });
+      return { items: transfers.reverse(), next };
+    },
+    cells: (one) => [when(one.time), sum(one), w.cause(one), brief(one.id)],
   });
   const payees = list({
     ...w.payeeList,

@@ -121,13 +121,15 @@ export function confirm(question) {
     step(true);
   }
 
-  /** @param {Refused} error @param {boolean} wasSent */
-  function report({ message, status }, wasSent) {
+  /** @param {Refused} error */
+  function report({ message }) {
+    // The operator may have closed the dialog while it waited.
+    if (!dialog.open) return tell(`${title.replace(/\?$/, '')}: ${sentence(message)}`, 60_000);
     // The admin API starts a message with the name of the field that it rejects.
     const named = controls.find(({ spec }) => message.startsWith(`${spec.name} `));
     const unknown = controls.find(({ spec }) => message.startsWith(`no such ${spec.name}`));
     const one = named ?? unknown;
-    if (!one) return say(wrong, wasSent && [0, 504].includes(status) ? words.form.unknown : sentence(message));
+    if (!one) return say(wrong, sentence(message));
     step(false);
     one.blame(sentence(named ? one.spec.label + message.slice(one.spec.name.length) : message));
     one.focus();
@@ -149,6 +151,7 @@ export function confirm(question) {
     const changed = fields.filter((spec) => shown(spec, values[spec.name]) !== shown(spec, spec.value));
     const isPreview = review && !form.hidden;
     go.disabled = !isPreview;
+    const silence = setTimeout(() => isPreview || say(go, words.form.waiting), 1500);
     say(wrong, '');
     try {
       if (isPreview) return await summarise(values, changed);
@@ -157,8 +160,10 @@ export function confirm(question) {
       tell(result?.told ?? (result?.proposal ? words.form.proposed(result.proposal) : words.form.done(title)));
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
-      report(error, !isPreview);
+      report(error);
     } finally {
+      clearTimeout(silence);
+      if (go.textContent === words.form.waiting) say(go, yes);
       go.disabled = false;
       if (!isPreview) store.mark('changed');
     }
@@ -195,13 +200,13 @@ export const toast = el('p', { class: 'toast', 'aria-live': 'polite' });
 let timer = 0;
 
 /**
- * Reports the result of a change for a few seconds.
- * @param {string} text
+ * Reports the result of a change.
+ * @param {string} text @param {number} [life] milliseconds
  */
-export function tell(text) {
+export function tell(text, life = 8000) {
   toast.textContent = text;
   clearTimeout(timer);
-  timer = setTimeout(() => toast.replaceChildren(), 8000);
+  timer = setTimeout(() => toast.replaceChildren(), life);
 }
 
 /**

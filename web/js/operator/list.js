@@ -7,7 +7,7 @@
 import { el, rows, say } from '../core/dom.js';
 import { words } from '../text/operator.js';
 import { Refused, read, sentence } from './api.js';
-import { fitTables, frame, tableRow } from './parts.js';
+import { alignDecimals, fitTables, frame, tableRow } from './parts.js';
 
 /** The number of rows per page. */
 export const PAGE = 25;
@@ -77,6 +77,7 @@ export function list({ title, name, columns, none, tools, load, cells }) {
     say(note, remark || (items.length ? '' : none));
     note.hidden = !note.textContent;
     element.classList.toggle('empty', items.length === 0);
+    alignDecimals(body);
     fitTables();
   }
 

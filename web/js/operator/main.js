@@ -11,6 +11,7 @@ import * as customers from './customers.js';
 import * as deposits from './deposits.js';
 import * as finance from './finance.js';
 import { askCode, toast } from './forms.js';
+import { answers } from './health.js';
 import { group } from './list.js';
 import * as markets from './markets.js';
 import { notice } from './notice.js';
@@ -54,6 +55,7 @@ const pages = {
   customers: page('customers', customers.signUps(), customers.directory()),
   reviews: page(
     'reviews',
+    { element: proposals(), refresh: watch.people },
     withdrawals.queue(),
     deposits.held(),
     deposits.untagged(),
@@ -65,12 +67,7 @@ const pages = {
   orders: page('orders', openOrders()),
   money: page('money', totals(), finance.findings(), finance.holdings(), finance.wallets(), finance.fees()),
   settings: page('settings', settings.networks(), settings.allowances(), settings.rules()),
-  people: page(
-    'people',
-    proposals(),
-    { element: people(), refresh: watch.people },
-    needs(passkeys(), 'manageOwnPasskeys'),
-  ),
+  people: page('people', { element: people(), refresh: watch.people }, needs(passkeys(), 'manageOwnPasskeys')),
   audit: page('audit', trail.auditLog()),
 };
 const names = /** @type {(keyof typeof pages)[]} */ (Object.keys(pages));
@@ -177,13 +174,14 @@ store.on(['nodes'], () => {
   wasSilent = state.silentSince > 0;
 });
 store.on(['nodes', 'queues', 'proposals'], () => {
-  say(live, state.silentSince ? words.gone : words.live);
-  mood(live, { sell: state.silentSince > 0 });
+  const { nodes, time = 0 } = state.nodes ?? {};
+  const hasLeader = nodes?.some((node) => node.leader && answers(node, time));
+  say(live, state.silentSince ? words.gone : !nodes ? words.loading : hasLeader ? words.live : words.leaderless);
+  mood(live, { sell: state.silentSince > 0 || hasLeader === false });
   /** @type {Record<string, number>} */
   const waiting = {
     customers: state.signUps,
-    reviews: state.withdrawals + state.held + state.untagged,
-    people: state.proposals.length,
+    reviews: state.withdrawals + state.held + state.untagged + state.proposals.length,
   };
   names.forEach((name, at) => {
     say(counts[at], waiting[name] ? String(waiting[name]) : '');

@@ -5,7 +5,7 @@ import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { needs } from './access.js';
-import { read, write } from './api.js';
+import { Refused, read, write } from './api.js';
 import { confirm, prepare } from './forms.js';
 import { PAGE, byOffset, list } from './list.js';
 import { readOrders } from './orders.js';
@@ -55,7 +55,10 @@ async function delist(market) {
     async change() {
       let [after, cancelled] = [null, 0];
       do {
-        const step = await write(`symbols/${market.name}/delist`, { after });
+        /** @type {any} */
+        const step = await write(`symbols/${market.name}/delist`, { after }).catch((error) => {
+          throw after === null ? error : new Refused(0, w.partlyDelisted(pair(market), cancelled));
+        });
         [after, cancelled] = [step.next, cancelled + step.cancelled];
       } while (after !== null);
       return { told: w.delisted(pair(market), cancelled) };

@@ -62,6 +62,23 @@ function invite() {
 }
 
 /**
+ * Lists the credentials that a closed operator created. They still work, and the operator has seen their secrets.
+ * @param {any} result of a change
+ */
+function showCreated(result) {
+  const { created } = result;
+  if (created === undefined) return result;
+  const lines = [
+    ...(created?.services ?? []).map(w.createdService),
+    ...(created?.keys ?? []).map(w.createdKey),
+  ].map((line) => el('li', {}, untrusted(line)));
+  if (!created || lines.length) {
+    confirm({ title: w.created, text: created ? w.createdText : w.createdUnknown, body: [el('ul', {}, ...lines)] });
+  }
+  return result;
+}
+
+/**
  * Returns the button for a change that needs only a reason.
  * @param {Person} person @param {string} path @param {string} label @param {string} text @param {boolean} isBad
  */
@@ -75,7 +92,7 @@ const offer = (person, path, label, text, isBad) =>
         yes: label,
         isBad,
         fields: [NOTE],
-        change: (values) => write(`people/${person.person}/${path}`, values),
+        change: (values) => write(`people/${person.person}/${path}`, values).then(showCreated),
       }),
     isBad,
   );

@@ -9,7 +9,7 @@ import { read, write } from './api.js';
 import { identify } from './customers.js';
 import { confirm } from './forms.js';
 import { PAGE, list } from './list.js';
-import { action, customer, facts, field, filters, marketChoice, number, sum, when } from './parts.js';
+import { action, customer, facts, field, filters, marketChoice, marketName, number, sum, when } from './parts.js';
 import { store } from './state.js';
 import * as watch from './watch.js';
 
@@ -29,7 +29,7 @@ function cellsOf(order) {
   const [amount, filled] = [units(order.origQty), units(order.executedQty)];
   return [
     String(order.orderId),
-    order.symbol,
+    marketName(order.symbol),
     el('span', { class: order.side === 'BUY' ? 'buy' : 'sell' }, spoken(order.side)),
     spoken(order.type),
     units(order.stopPrice ?? '0') ? number(order.stopPrice) : words.none,
@@ -164,7 +164,7 @@ export const trades = (account) =>
     cells: (one) => [
       when(one.time),
       String(one.orderId),
-      one.symbol,
+      marketName(one.symbol),
       el('span', { class: one.isBuyer ? 'buy' : 'sell' }, one.isBuyer ? 'Buy' : 'Sell'),
       one.isMaker ? 'Maker' : 'Taker',
       ...[one.price, one.qty, one.quoteQty].map(number),

@@ -59,6 +59,26 @@ export const tableRow = (columns, cells) =>
  */
 const needed = new WeakMap();
 
+/**
+ * Pads the plain numbers of each column, so that their decimal points line up.
+ * @param {Element} body
+ */
+export function alignDecimals(body) {
+  /** @type {Map<number, { cell: HTMLElement, tail: number }[]>} */
+  const columns = new Map();
+  for (const cell of body.querySelectorAll('td')) {
+    const [match, tail = ''] = /^−?[\d,]+(\.\d+)?$/.exec(cell.textContent ?? '') ?? [];
+    if (!match || !cell.classList.contains('number')) continue;
+    // A point is about half as wide as a digit.
+    const entry = { cell, tail: Math.max(0, tail.length - 0.5) };
+    columns.set(cell.cellIndex, [...(columns.get(cell.cellIndex) ?? []), entry]);
+  }
+  for (const cells of columns.values()) {
+    const longest = Math.max(...cells.map(({ tail }) => tail));
+    for (const { cell, tail } of cells) cell.style.setProperty('--pad', `${longest - tail}ch`);
+  }
+}
+
 /** Stacks the cells of every table that is too wide, because a number cut off at the edge reads as another number. */
 export function fitTables() {
   for (const box of document.querySelectorAll('.list-scroll')) {
@@ -87,7 +107,7 @@ export function panel({ title, name, columns, topics, none = '', key, items, mak
       return Object.assign(tableRow(columns, row.cells), { update: row.update });
     });
     const reason = store.state.reasons[name];
-    say(note, reason ?? none);
+    say(note, reason ?? (store.state.loaded.has(name) ? none : words.loading));
     note.hidden = list.length > 0 && !reason;
     element.classList.toggle('empty', list.length === 0);
     fitTables();
@@ -131,7 +151,7 @@ export function marketChoice(onchange, all) {
   made.select.addEventListener('change', onchange);
   const fill = () => {
     const names = [...(all ? [''] : []), ...store.state.markets.map((market) => market.name)];
-    rows(made.select, names, String, (value) => el('option', { value }, value || all));
+    rows(made.select, names, String, (value) => el('option', { value }, value ? marketName(value) : all));
   };
   return { ...made, fill };
 }
@@ -181,6 +201,15 @@ export const badge = (label, needsAttention = true) => el('span', { class: needs
  */
 export const customer = (account, id = Infinity) =>
   id < 1000 ? account || words.none : el('a', { href: `#customers/${encodeURIComponent(account)}` }, account);
+
+/**
+ * Returns a market's name as people write it, such as "BTC/USDT".
+ * @param {string} symbol
+ */
+export function marketName(symbol) {
+  const market = store.state.markets.find(({ name }) => name === symbol);
+  return market ? `${market.base}/${market.quote}` : symbol;
+}
 
 /** @param {string} amount as the exchange writes it */
 export const number = (amount) => text(units(amount));

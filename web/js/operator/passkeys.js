@@ -26,10 +26,10 @@ function add() {
     async change({ name, password }) {
       // Starting consumes the code, so a second try reuses the challenge.
       options ??= await write('passkeys/start', { password });
-      const made = await create(options);
-      if (!made) throw new Refused(400, w.notCreated);
+      const { fields, problem } = await create(options);
+      if (problem) throw new Refused(400, w.problems[problem]);
       options = undefined;
-      return write('passkeys', { name, ...made });
+      return write('passkeys', { name, ...fields });
     },
   });
 }

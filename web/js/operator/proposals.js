@@ -102,7 +102,7 @@ function paintMark(mark) {
  * @param {'id' | 'person'} name the proposal's field that names the item @param {string | number | null} value
  */
 export function proposalMark(name, value) {
-  const mark = el('a', { class: 'badge', href: '#people', 'data-about': `${name}=${value}` });
+  const mark = el('a', { class: 'badge', href: '#reviews', 'data-about': `${name}=${value}` });
   paintMark(mark);
   return mark;
 }

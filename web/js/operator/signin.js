@@ -3,7 +3,7 @@
 
 import { el, mood, say } from '../core/dom.js';
 import { words } from '../text/operator.js';
-import { Refused, sentence, takeTicket, write } from './api.js';
+import { Refused, endLogin, logIn, sentence, takeTicket } from './api.js';
 import { confirm, tell } from './forms.js';
 import { field, logo } from './parts.js';
 import { store } from './state.js';
@@ -12,6 +12,8 @@ import { enter, leave } from './watch.js';
 
 /** Set across the reload that follows a logout which the cluster did not record. */
 const UNREVOKED = 'castle.unrevoked';
+/** Set once an operator has used a personal login in this browser. The form then opens on that. */
+const PERSONAL = 'castle.personal';
 
 function leaveUnrevoked() {
   sessionStorage.setItem(UNREVOKED, 'yes');
@@ -21,7 +23,7 @@ function leaveUnrevoked() {
 /** Ends the session, which also invalidates its ticket, or revokes the admin token's ticket. */
 async function revoke() {
   try {
-    const { revoked } = await write(store.state.who ? 'logout' : 'tickets/end');
+    const { revoked } = await endLogin(!!store.state.who);
     if (revoked === false) return leaveUnrevoked();
   } catch (error) {
     // Status 401 means that the login has already ended.
@@ -89,8 +91,9 @@ export function signIn() {
     }
     const [name, password, code] = person.map((one) => one.input.value);
     if (!name.trim() || !password) return say(wrong, say_.missing);
-    const opened = await write('login', { name: name.trim(), password, code: word(code) });
+    const opened = await logIn({ name: name.trim(), password, code: word(code) });
     await takeTicket(opened.token);
+    localStorage.setItem(PERSONAL, 'yes');
     await enter(name.trim().toLowerCase());
   }
 
@@ -123,7 +126,7 @@ export function signIn() {
     el('a', { href: '#invitation' }, say_.invited),
   );
   const { isExpired, who } = store.state;
-  turn(!who);
+  turn(!who && (isExpired || !localStorage.getItem(PERSONAL)));
   person[0].input.value = who;
   if (isExpired) say(wrong, say_.expired);
   if (sessionStorage.getItem(UNREVOKED)) say(wrong, words.loggingOut.unrevoked);

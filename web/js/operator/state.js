@@ -55,4 +55,6 @@ export const store = createStore({
    * @type {Record<string, string>}
    */
   reasons: {},
+  /** The names of the lists that have been read at least once. */
+  loaded: new Set(['nodes']),
 });

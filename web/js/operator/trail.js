@@ -6,7 +6,7 @@ import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { actionsNamed, describe } from '../text/operator-trail.js';
 import { words } from '../text/operator.js';
-import { read, readText } from './api.js';
+import { read, readAnswer } from './api.js';
 import { prepare, tell } from './forms.js';
 import { list } from './list.js';
 import { button, choice, customer, field, filters, harmless, untrusted, when } from './parts.js';
@@ -108,7 +108,7 @@ async function exportChain() {
   const pages = [];
   let count = 0;
   for (let after = 0; ; ) {
-    const page = await readText('audit', { after, limit: 1000 });
+    const { text: page } = await readAnswer('audit', { after, limit: 1000 });
     const lines = page.split('\n').filter(Boolean);
     if (!lines.length) break;
     pages.push(new Blob([page]));

@@ -28,9 +28,12 @@ export function parse(kind, raw, unit) {
   }
   if (kind === 'password') return { value: raw || undefined };
   if (kind !== 'amount' && kind !== 'percent' && kind !== 'integer') return { value: raw.trim() || undefined };
-  const found = typed(raw, kind === 'percent' ? '%' : unit);
+  const own = kind === 'percent' ? '%' : unit;
+  const found = typed(raw, own);
   if ('problem' in found) {
-    if (found.problem === 'number') return { problem: words.form.number };
+    if (found.problem !== 'twofold') {
+      return { problem: found.problem === 'unit' ? words.form.unit(own ?? '') : words.form.number };
+    }
     // An integer has no decimals, so its comma can only group thousands.
     return kind === 'integer' ? { value: Number(found.one) } : { problem: words.form.twofold(found.one, found.other) };
   }

@@ -5,7 +5,7 @@
 
 import { words } from '../text/operator.js';
 import { can } from './access.js';
-import { Refused, dropTicket, hasTicket, isIdle, metrics, read, sentence, write } from './api.js';
+import { Refused, dropTicket, endLogin, hasTicket, isIdle, metrics, read, sentence } from './api.js';
 import { store } from './state.js';
 
 const { state, mark } = store;
@@ -18,6 +18,7 @@ const WHO = 'castle.operator';
 async function keep(name, ask) {
   try {
     await ask();
+    state.loaded.add(name);
     if (state.reasons[name]) {
       delete state.reasons[name];
       mark('reasons');
@@ -118,7 +119,7 @@ function expire() {
 function endIfIdle() {
   if (!isIdle()) return;
   // The request takes the ticket before it is dropped. The admin token has no session that would expire by itself.
-  write(state.who ? 'logout' : 'tickets/end').catch(() => {});
+  endLogin(!!state.who).catch(() => {});
   expire();
 }
 setInterval(endIfIdle, 1000);

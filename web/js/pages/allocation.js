@@ -4,6 +4,7 @@
 import { over, share, text } from '../core/decimal.js';
 import { el, rows, say } from '../core/dom.js';
 import { t } from '../text/more.js';
+import { tinted } from './asset.js';
 
 /** The number of parts. The last one stands for all remaining assets. */
 const PARTS = 5;
@@ -24,8 +25,10 @@ export function allocation() {
     const items = parts.map((one) => ({ ...one, total }));
     /** @typedef {typeof items[0]} Part */
     const key = (/** @type {Part} */ one) => one.asset;
-    rows(bar, items, key, () => {
-      const piece = el('i');
+    /** @param {HTMLElement} part @param {string} asset */
+    const coloured = (part, asset) => (asset === t('wallet.rest') ? part : tinted(part, asset));
+    rows(bar, items, key, ({ asset }) => {
+      const piece = coloured(el('i'), asset);
       const update = (/** @type {Part} */ one) => (piece.style.flexBasis = `${share(one.value, one.total) * 100}%`);
       return Object.assign(piece, { update });
     });
@@ -34,7 +37,7 @@ export function allocation() {
       // Adding half of the last digit rounds to the nearest tenth.
       const update = (/** @type {Part} */ one) =>
         say(percent, `${text(over(one.value * 100n, one.total) + 5_000_000n, 1)} %`);
-      return Object.assign(el('li', {}, asset, ' ', percent), { update });
+      return Object.assign(coloured(el('li', {}, asset, ' ', percent), asset), { update });
     });
   }
   return { element, paint };

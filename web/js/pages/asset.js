@@ -37,9 +37,18 @@ export function assetIcon(asset) {
   const file = state.about.assetIcons?.[asset];
   if (file) return el('img', { class: 'coin', alt: '', src: new URL(`../../${file}`, import.meta.url) });
   const disc = el('i', { class: 'coin', 'aria-hidden': 'true', 'data-initial': asset[0] });
+  return tinted(disc, asset);
+}
+
+/**
+ * Gives an element the asset's hue, as `--hue`.
+ * @template {HTMLElement} Target
+ * @param {Target} element @param {string} asset
+ */
+export function tinted(element, asset) {
   const hue = KNOWN[asset]?.[1] ?? [...asset].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 360, 0);
-  disc.style.setProperty('--hue', String(hue));
-  return disc;
+  element.style.setProperty('--hue', String(hue));
+  return element;
 }
 
 /**

@@ -4,9 +4,9 @@
 import { ONE, plain, text } from '../core/decimal.js';
 import { download } from '../core/csv.js';
 import { el, rows, say } from '../core/dom.js';
-import { store } from '../market/state.js';
 import { holdings, quote, usual } from '../market/worth.js';
 import { t } from '../text/more.js';
+import { ifCurrent } from '../views/lists.js';
 import { assetLabel } from './asset.js';
 
 const COLUMNS = [t('transfer.asset'), t('column.total'), t('ticket.available'), t('wallet.locked')];
@@ -78,7 +78,7 @@ export function balances(ontransfer) {
       line,
     );
     none.hidden = body.childElementCount > 0;
-    say(none, t(store.state.hasBalances ? 'wallet.noBalances' : 'common.loading'));
+    say(none, ifCurrent(t('wallet.noBalances')));
   }
 
   function save() {

@@ -5,9 +5,8 @@ import { el, say } from '../core/dom.js';
 import { choose, store } from '../market/state.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
-import { rejection } from '../text/problems.js';
 import { setOptions } from '../views/field.js';
-import { note } from '../views/messages.js';
+import { tellFailure } from '../views/form.js';
 import { panel } from './panels.js';
 
 const { state } = store;
@@ -72,7 +71,7 @@ export function display() {
   const blocked = el('p', { class: 'settings-line soft', role: 'status', hidden: true });
   const page = languageChoice(t('footer.language'), switchLanguage);
   const mail = languageChoice(t('display.mailLanguage'), (language) =>
-    call('PUT', 'profile', { language }).catch((error) => note('bad', t('form.failed'), rejection(error))),
+    call('PUT', 'profile', { language }).catch(tellFailure),
   );
   store.on(['markets'], () => page.set(document.documentElement.lang));
 

@@ -11,6 +11,7 @@ import { t } from '../text/more.js';
 import { ask } from '../views/confirm.js';
 import { textField } from '../views/field.js';
 import { openForm } from '../views/form.js';
+import { note } from '../views/messages.js';
 import { codeField, placeCode } from '../views/proof.js';
 import { begin } from '../views/session.js';
 import { providerButton, signin, wantsProvider } from '../views/signin.js';
@@ -39,10 +40,10 @@ function signUp() {
       await call('POST', 'signup', { name: typed, ...(mail ? {} : { password: password.input.value }) });
       if (mail) return void tell(t('signup.checkMail'), t('signup.checkMailText', { name: typed }));
       // The response is the same for an address that has an account, so only the login shows whether it worked.
-      await logIn(typed, password.input.value).then(
-        begin,
-        () => void tell(t('header.logIn'), t('signup.notLoggedIn')).then(signin),
-      );
+      await logIn(typed, password.input.value).then(begin, (error) => {
+        const text = error.code === 'wrong' ? t('signup.notLoggedIn') : t('signup.logInLater');
+        void tell(t('header.logIn'), text).then(signin);
+      });
     },
     place: (error) => ({ name, password: mail ? undefined : password })[error.field],
     extra: [providerButton(), ...consent()],
@@ -75,10 +76,12 @@ function choosePassword(kind, token) {
     extra: kind === 'signup' ? consent() : [],
     fields: [password, code],
     yes: t('header.logIn'),
-    async send() {
-      const session = await takeLink(kind, token, password.input.value, code.input.value.trim());
-      if (session) begin(session);
-      else signin();
+    async send(intent) {
+      const fields = { token, password: password.input.value, code: code.input.value.trim() || undefined };
+      const session = await takeLink(kind, fields, intent);
+      if (session) return begin(session);
+      note('good', t('signup.passwordSet'));
+      signin();
     },
     place: (error) => placeCode(error, code) ?? (error.code === 'input' ? password : undefined),
   });
@@ -96,9 +99,8 @@ function agree(path, token, [title, text], done) {
     text,
     fields: [password],
     yes: title,
-    async send() {
-      const typed = password.input.value;
-      await call('POST', path, { token, ...(typed ? { password: typed } : {}) });
+    async send(intent) {
+      await call('POST', path, { token, password: password.input.value || undefined }, intent);
       leave();
       done();
     },

@@ -6,8 +6,8 @@ import { create, worksHere } from '../core/passkey.js';
 import { qr } from '../core/shape.js';
 import { minute } from '../core/time.js';
 import { store } from '../market/state.js';
-import { Refused } from '../net/cluster.js';
 import { call } from '../net/person.js';
+import { Refused } from '../net/request.js';
 import { t } from '../text/more.js';
 import { textField } from '../views/field.js';
 import { FormError, openForm } from '../views/form.js';
@@ -69,10 +69,10 @@ export function factors(onchange) {
     confirm({ title, text: holdText(), fields: [name], yes: title }, async (proof) => {
       // Starting consumes the code, so a second try reuses the challenge.
       options ??= await call('POST', 'passkeys/start', proof);
-      const made = await create(options);
-      if (!made) throw new FormError(t('passkey.notCreated'));
+      const { fields, problem } = await create(options);
+      if (problem) throw new FormError(t(problem === 'cancelled' ? 'passkey.notCreated' : `passkeyProblem.${problem}`));
       options = undefined;
-      const { recoveryCodes } = await call('POST', 'passkeys', { name: name.input.value, ...made });
+      const { recoveryCodes } = await call('POST', 'passkeys', { name: name.input.value, ...fields });
       note('good', t('passkey.added'));
       if (recoveryCodes) void showCodes(recoveryCodes);
       onchange();

@@ -7,7 +7,7 @@ import { pastFills, pastOrders } from '../market/history.js';
 import { store } from '../market/state.js';
 import { t } from '../text/more.js';
 import { choiceField, setOptions, textField } from '../views/field.js';
-import { marketName } from '../views/lists.js';
+import { ifCurrent, marketName } from '../views/lists.js';
 import { note } from '../views/messages.js';
 import { openTable } from '../views/orders.js';
 import { fillRow, pastRow, tables } from '../views/past.js';
@@ -143,7 +143,8 @@ export function history() {
     older.hidden = !next;
     nothing.hidden = !views[shown].element.hidden;
     const isFiltered = filters.some((one) => !one.element.hidden && ('select' in one ? one.select : one.input).value);
-    say(nothing, instead ?? (isFiltered ? t('history.noMatch') : t(`empty.${shown}`)));
+    const none = isFiltered ? t('history.noMatch') : t(`empty.${shown}`);
+    say(nothing, instead ?? (shown === 'open' ? ifCurrent(none) : none));
   }
 
   async function save() {

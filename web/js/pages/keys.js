@@ -49,21 +49,25 @@ function createKey(me, ondone) {
     body: [el('fieldset', { class: 'rights' }, el('legend', { class: 'soft' }, t('keys.permissions')), ...choices)],
     fields: [label, addresses, ...proof.fields],
     yes: t('keys.create'),
-    async send() {
+    async send(intent) {
       const places = addresses.input.value
         .normalize('NFKC')
         .split(/[\s,;"'[\]\p{Cf}]+/u)
         .filter(Boolean);
-      const made = await call('POST', 'keys', {
+      const terms = {
         label: label.input.value.trim(),
         permissions: boxes.filter((box) => box.checked && !box.disabled).map((box) => box.value),
         ...(places.length ? { addresses: places } : {}),
         ...proof.values(),
-      });
-      void showOnce(t('keys.create'), t('keys.once'), [
+      };
+      // A key whose secret was lost with its response appears in the list, so that the customer can delete it.
+      const made = await call('POST', 'keys', terms, intent).finally(ondone);
+      /** @type {[string, string][]} */
+      const secrets = [
         [t('login.key'), made.apiKey],
         [t('login.secret'), made.secretKey],
-      ]).then(ondone);
+      ];
+      void showOnce(t('keys.create'), t('keys.once'), secrets, 'api-key.txt');
     },
     place(error) {
       if (error.code !== 'input') return proof.place(error);

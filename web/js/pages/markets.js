@@ -142,7 +142,7 @@ export function markets() {
     mood(body, { old: state.isOld });
     nothing.hidden = found.length > 0;
     const none = tab === FAVOURITES && !sought ? 'overview.noFavourites' : 'market.none';
-    say(nothing, t(state.link === 'connecting' && !state.markets.size ? 'common.loading' : none));
+    say(nothing, t(state.link !== 'live' && !state.markets.size ? 'common.loading' : none));
   }
 
   store.on(['markets', 'tickers', 'fees', 'account', 'link', 'choices', 'venue'], paint);

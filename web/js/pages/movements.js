@@ -5,12 +5,20 @@ import { plain, text } from '../core/decimal.js';
 import { download } from '../core/csv.js';
 import { el, mood, rows, say } from '../core/dom.js';
 import { isoMoment, minute } from '../core/time.js';
-import { canCancel, cancelWithdrawal, fetchMovements, money, networkName } from '../market/money.js';
+import {
+  canCancel,
+  cancelWithdrawal,
+  fetchMovements,
+  fetchOlderMovements,
+  keyOf,
+  money,
+  networkName,
+} from '../market/money.js';
 import { store } from '../market/state.js';
 import { t } from '../text/more.js';
-import { rejection } from '../text/problems.js';
 import { ask } from '../views/confirm.js';
-import { note } from '../views/messages.js';
+import { tellFailure } from '../views/form.js';
+import { ifCurrent } from '../views/lists.js';
 import { statement } from './statement.js';
 
 /** Columns with their classes: `wide` ones go on phones. */
@@ -28,6 +36,8 @@ const OVER = ['credited', 'confirmed', 'cancelled', 'rejected', 'failed', 'gone'
 /** @typedef {import('../market/money.js').Movement} Movement */
 
 /** @param {Movement} one */
+const typeOf = (one) => t(one.isTransfer ? 'wallet.transfer' : one.isOut ? 'wallet.withdrawal' : 'wallet.deposit');
+/** @param {Movement} one */
 const amountOf = (one) => `${text(one.amount)} ${one.asset}`;
 /** @param {Movement} one */
 const referenceOf = (one) =>
@@ -38,7 +48,7 @@ const referenceOf = (one) =>
 export function movements() {
   const body = el('tbody', {});
   const nothing = el('p', { class: 'orders-none soft' }, t('common.loading'));
-  const older = el('button', { class: 'button quiet', onclick: () => void fetchMovements(true) }, t('history.more'));
+  const older = el('button', { class: 'button quiet', onclick: fetchOlderMovements }, t('history.more'));
   const more = el('div', { class: 'history-older' }, older);
   const file = el('button', { class: 'link', onclick: statement }, t('statement.name'));
   const element = el(
@@ -70,7 +80,7 @@ export function movements() {
       tone: 'selling',
     });
     if (!isSure) return;
-    await cancelWithdrawal(one.id).catch((error) => note('bad', t('form.failed'), rejection(error)));
+    await cancelWithdrawal(one.id).catch(tellFailure);
     await fetchMovements();
   }
 
@@ -88,12 +98,13 @@ export function movements() {
       update(one) {
         shown = one;
         say(cells[0], minute(one.time * 1000));
-        say(cells[1], one.isOut ? t('wallet.withdrawal') : t('wallet.deposit'));
+        say(cells[1], typeOf(one));
         say(cells[2], `${one.isOut ? '−' : '+'}${amountOf(one)}`);
         say(cells[3], networkName(one.network));
         say(reference, referenceOf(one));
         reference.title = [one.address, one.txId].filter(Boolean).join('\n');
-        say(state, t(`movement.${one.state}`));
+        // Phones hide the column of the type.
+        say(state, one.isTransfer ? t('movement.transferred') : t(`movement.${one.state}`));
         mood(state, { badge: !OVER.includes(one.state) });
         button.hidden = !canCancel(one);
       },
@@ -105,22 +116,24 @@ export function movements() {
       COLUMNS.map(([name]) => name),
       ...money.state.movements.map((one) => [
         isoMoment(one.time),
-        one.isOut ? t('wallet.withdrawal') : t('wallet.deposit'),
+        typeOf(one),
         `${one.isOut ? '-' : ''}${plain(one.amount)} ${one.asset}`,
         networkName(one.network),
-        one.txId || one.address,
+        one.txId || one.address || one.id,
         t(`movement.${one.state}`),
       ]),
     ]);
   }
 
-  money.on(['movements'], () => {
+  function paint() {
     const { movements: all, next, isKnown } = money.state;
-    rows(body, all, (one) => `${one.isOut ? 'w' : 'd'}${one.id}`, line);
+    rows(body, all, keyOf, line);
     nothing.hidden = all.length > 0;
-    say(nothing, isKnown ? t('wallet.noMovements') : t('common.loading'));
-    more.hidden = next.deposits === null && next.withdrawals === null;
+    say(nothing, isKnown ? ifCurrent(t('wallet.noMovements')) : t('common.loading'));
+    more.hidden = !Object.values(next).some(Boolean);
     file.hidden = store.state.session?.kind !== 'person';
-  });
+  }
+  money.on(['movements'], paint);
+  store.on(['link'], paint);
   return { element };
 }

@@ -5,14 +5,16 @@
 
 import { el, say } from '../core/dom.js';
 import { choose, store } from '../market/state.js';
-import { Refused, repeat } from '../net/cluster.js';
+import { rejectionIn, withoutDoubt } from '../net/outcome.js';
 import { call, present } from '../net/person.js';
+import { Refused, repeat } from '../net/request.js';
 import { t } from '../text/more.js';
 import { rejection } from '../text/problems.js';
 import { ask } from '../views/confirm.js';
 import { openForm } from '../views/form.js';
 import { note } from '../views/messages.js';
 import { codeField, placeCode, proofOf } from '../views/proof.js';
+import { signin } from '../views/session.js';
 import { consent } from './consent.js';
 
 const { state } = store;
@@ -34,7 +36,7 @@ const showError = (error) => showFailure(error instanceof Refused ? rejection(er
 async function send(path, body, csrf = 'none') {
   const headers = { 'X-Castle-CSRF': csrf, 'Content-Type': 'application/json' };
   const request = { method: 'POST', headers, body: JSON.stringify(body) };
-  const answer = await repeat(`/castle/v1/openid/${path}`, request, 30_000, () => true, 50);
+  const answer = await repeat(`/castle/v1/openid/${path}`, request, 30_000, () => 'final', 50);
   if (answer.status >= 400) throw new Refused(answer);
   return answer.body;
 }
@@ -84,10 +86,14 @@ function enter() {
  */
 async function finish(step, body) {
   try {
-    await call('POST', `openid/${step}`, body);
+    const { csrf } = await call('POST', `openid/${step}`, body);
+    // The account exists, but the response with its session was lost.
+    if (!csrf) return (note('good', t('openid.created')), signin());
   } catch (error) {
     // A repeated request finds the attempt used, although the first one may have set the session cookie.
-    if (!(error instanceof Refused && error.code === 'expired' && (await present()))) throw error;
+    if (rejectionIn(error)?.code === 'expired' && (await present())) return enter();
+    if (step === 'login') withoutDoubt(error);
+    throw error;
   }
   enter();
 }

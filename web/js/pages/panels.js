@@ -1,12 +1,12 @@
 // panels: the parts that the settings pages are made of.
 // Not here: the pages (pages/security, pages/keys, pages/display).
 
+import { saveFile } from '../core/csv.js';
 import { el } from '../core/dom.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
-import { rejection } from '../text/problems.js';
 import { ask } from '../views/confirm.js';
-import { note } from '../views/messages.js';
+import { tellFailure } from '../views/form.js';
 import { copyButton } from './copy.js';
 
 /** @typedef {import('../core/dom.js').Child} Child */
@@ -31,20 +31,23 @@ export const line = (name, detail, ...actions) =>
 export async function remove(path, question) {
   const yes = t('form.delete');
   if (question && !(await ask({ title: yes, body: [el('p', {}, question)], yes, tone: 'selling' }))) return;
-  await call('DELETE', path).catch((error) => note('bad', t('form.failed'), rejection(error)));
+  await call('DELETE', path).catch(tellFailure);
 }
 
 /**
  * Shows secrets that cannot be shown again.
  * @param {string} title @param {string} text @param {[string, string][]} secrets
+ * @param {string} name of the file that can be downloaded
  */
-export function showOnce(title, text, secrets) {
+export async function showOnce(title, text, secrets, name) {
   const lines = secrets.map(([name, value]) =>
     el('p', { class: 'security-secret' }, name && el('span', { class: 'soft' }, name), el('code', {}, value)),
   );
   const all = secrets.map(([name, value]) => (name ? `${name}: ${value}` : value)).join('\n');
-  const body = [el('p', {}, text), ...lines, copyButton(() => all)];
-  return ask({ title, body, yes: t('security.saved'), isNotice: true });
+  const file = el('button', { class: 'link', onclick: () => saveFile(name, all) }, t('statement.download'));
+  const body = [el('p', {}, text), ...lines, el('p', { class: 'settings-actions' }, copyButton(() => all), file)];
+  // Escape must not discard them.
+  for (let isSaved = false; !isSaved; ) isSaved = await ask({ title, body, yes: t('security.saved'), isNotice: true });
 }
 
 /** @param {string[]} codes */
@@ -53,6 +56,7 @@ export const showCodes = (codes) =>
     t('security.codes'),
     t('security.codesText'),
     codes.map((one) => ['', one]),
+    'recovery-codes.txt',
   );
 
 /**

@@ -6,12 +6,11 @@ import { minute, span } from '../core/time.js';
 import { fetchTerms, money, networkName, networks } from '../market/money.js';
 import { isPaymentURI, payment } from '../market/uri.js';
 import { now } from '../net/cluster.js';
-import { call, newKey } from '../net/person.js';
+import { call } from '../net/person.js';
 import { t } from '../text/more.js';
-import { rejection } from '../text/problems.js';
 import { ask } from '../views/confirm.js';
 import { choiceField, setOptions, textField } from '../views/field.js';
-import { openForm } from '../views/form.js';
+import { openForm, tellFailure } from '../views/form.js';
 import { note } from '../views/messages.js';
 import { proofOf } from '../views/proof.js';
 
@@ -67,7 +66,7 @@ export function payees(onadded) {
       tone: 'selling',
     });
     if (!isSure) return;
-    await call('DELETE', `payees/${one.number}`).catch((error) => note('bad', t('form.failed'), rejection(error)));
+    await call('DELETE', `payees/${one.number}`).catch(tellFailure);
     await fetchTerms();
   }
 
@@ -125,7 +124,6 @@ export function addPayee(onadded, coin, given) {
   const proof = proofOf(money.state.me, false);
   /** @type {Payment | undefined} */
   let pasted;
-  const key = newKey();
 
   function turn() {
     const all = ways.filter((one) => one.asset === asset.select.value);
@@ -171,7 +169,7 @@ export function addPayee(onadded, coin, given) {
     body: [asset.element, network.element],
     fields: [address, tag, label, ...proof.fields],
     yes: t('payee.add'),
-    async send() {
+    async send(intent) {
       const body = {
         asset: asset.select.value,
         network: network.select.value,
@@ -180,18 +178,14 @@ export function addPayee(onadded, coin, given) {
         label: label.input.value.trim(),
         ...proof.values(),
       };
-      const { number, usableFrom } = await call('POST', 'payees', body, key);
+      const { number, usableFrom } = await call('POST', 'payees', body, intent);
       note(
         'good',
         t('payee.added'),
         waitFor({ usableFrom }) ? t('withdraw.early', { time: minute(usableFrom) }) : t('payee.usable'),
       );
-      await fetchTerms();
-      onadded(
-        number,
-        body.asset,
-        pasted?.address === body.address && pasted.asset === body.asset ? pasted.amount : undefined,
-      );
+      const amount = pasted?.address === body.address && pasted.asset === body.asset ? pasted.amount : undefined;
+      void fetchTerms().then(() => onadded(number, body.asset, amount));
     },
     place(error) {
       if (error.field === 'tag' && !tag.element.hidden) return tag;

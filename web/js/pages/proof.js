@@ -1,6 +1,7 @@
 // proof: code that the public proof page and the wallet's panel share.
 // Not here: the page (pages/reserves), the panel (pages/inclusion).
 
+import { saveFile } from '../core/csv.js';
 import { el } from '../core/dom.js';
 import { moment } from '../core/time.js';
 import { read } from '../net/cluster.js';
@@ -22,11 +23,7 @@ export const fetchSummary = async () => (await read('/castle/v1/reserves', { cac
  * Hands a JSON file to the browser.
  * @param {string} name @param {unknown} value
  */
-export function saveJSON(name, value) {
-  const href = URL.createObjectURL(new Blob([JSON.stringify(value, null, 1)], { type: 'application/json' }));
-  el('a', { href, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 10_000);
-}
+export const saveJSON = (name, value) => saveFile(name, JSON.stringify(value, null, 1), 'application/json');
 
 /**
  * Returns a table whose first column names an asset and whose other columns are right-aligned.

@@ -1,8 +1,9 @@
 // settings: the navigation between the settings pages, at `#settings/security`, `/keys` and `/display`.
 // Not here: the pages (pages/security, pages/keys, pages/display).
 
-import { el } from '../core/dom.js';
+import { el, say } from '../core/dom.js';
 import { store } from '../market/state.js';
+import { reloader } from '../net/cluster.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
 import { display } from './display.js';
@@ -18,7 +19,7 @@ export function settings() {
     { name: 'display', title: t('display.title'), ...display() },
   ];
   const links = parts.map(({ name, title }) => el('a', { href: `#settings/${name}` }, title));
-  const closed = el('p', { class: 'page-closed soft' }, t('display.logIn'));
+  const closed = el('p', { class: 'page-closed soft' });
   const element = el(
     'section',
     { class: 'page settings', hidden: true, 'aria-label': t('page.settings') },
@@ -27,19 +28,37 @@ export function settings() {
     el('div', {}, closed, ...parts.map((part) => part.element)),
   );
 
-  function show() {
-    const { session } = state;
-    const isPerson = session?.kind === 'person';
-    const name = location.hash.split('/')[1]?.toLowerCase();
-    const shown = parts.find((part) => part.name === name) ?? parts[isPerson ? 0 : 2];
-    closed.hidden = isPerson || shown === parts[2];
+  let shown = parts[2];
+  /** The part that shows the present customer's data. Any other would show defaults or somebody else's. */
+  let loaded = { part: shown, session: state.session };
+
+  function paint() {
+    const isPerson = state.session?.kind === 'person';
+    const isOpen = shown === parts[2] || (isPerson && loaded.part === shown && loaded.session === state.session);
+    closed.hidden = isOpen;
+    say(closed, isPerson ? t('common.loading') : t('display.logIn'));
     parts.forEach((part, i) => {
-      part.element.hidden = part !== shown || !closed.hidden;
+      part.element.hidden = part !== shown || !isOpen;
       links[i].setAttribute('aria-current', part === shown ? 'page' : 'false');
     });
-    if (element.hidden || !closed.hidden) return;
-    const me = isPerson ? call('GET', 'me') : Promise.resolve();
-    me.then((mine) => session === state.session && shown.load(mine)).catch(() => {});
+  }
+
+  const load = reloader(async () => {
+    const [{ session }, part] = [state, shown];
+    const isPerson = session?.kind === 'person';
+    if (element.hidden || (!isPerson && part !== parts[2])) return;
+    const me = isPerson ? await call('GET', 'me') : undefined;
+    if (session !== state.session) return;
+    await part.load(me);
+    loaded = { part, session };
+    paint();
+  });
+
+  function show() {
+    const name = location.hash.split('/')[1]?.toLowerCase();
+    shown = parts.find((part) => part.name === name) ?? parts[state.session?.kind === 'person' ? 0 : 2];
+    paint();
+    void load();
   }
 
   store.on(['account'], show);

@@ -4,9 +4,9 @@
 import { over, text } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
 import { line } from '../core/shape.js';
-import { fetchMovements, fetchTerms } from '../market/money.js';
+import { fetchMovements, fetchProgress, fetchTerms } from '../market/money.js';
 import { lately } from '../market/past.js';
-import { store } from '../market/state.js';
+import { isLive, store } from '../market/state.js';
 import { holdings, priceIn, quote, usual } from '../market/worth.js';
 import { t } from '../text/more.js';
 import { allocation } from './allocation.js';
@@ -75,6 +75,7 @@ export function wallet() {
     main.hidden = !state.session;
     closed.hidden = !!state.session;
     if (element.hidden || !state.session) return;
+    mood(main, { old: state.isAccountOld });
     const all = holdings();
     const total = all.reduce((sum, one) => sum + (one.value ?? 0n), 0n);
     const coin = 'BTC';
@@ -116,22 +117,23 @@ export function wallet() {
     curve.set(numbers, values.length, Math.min(...numbers) * 0.95);
   }
 
-  async function refresh() {
-    if (element.hidden || document.hidden || !state.session) return;
-    await Promise.all([fetchTerms(), fetchMovements(), lookBack()]).catch(() => {});
+  const isWatched = () => !element.hidden && !document.hidden && !!state.session && isLive();
+  function refresh() {
+    if (!isWatched()) return;
+    void fetchTerms();
+    void fetchMovements();
+    lookBack().catch(() => {});
   }
-  setInterval(() => {
-    // No stream reports a deposit that is still confirming, or a withdrawal's progress.
-    if (!element.hidden && !document.hidden) void fetchMovements().catch(() => {});
-  }, PAUSE);
+  // No stream reports a deposit that is still confirming, or a withdrawal's progress.
+  setInterval(() => isWatched() && fetchProgress(), PAUSE);
 
   store.on(['balances', 'account', 'tickers', 'markets'], paint);
-  store.on(['funds', 'account'], () => void refresh());
+  store.on(['funds', 'account', 'link'], refresh);
   return {
     element,
     show() {
       paint();
-      void refresh();
+      refresh();
       void tiers.show();
       proof.show().catch(() => {});
     },

@@ -6,12 +6,14 @@ import { el, say } from '../core/dom.js';
 import { minute } from '../core/time.js';
 import { fetchMovements, fetchTerms, money, most, networkName, networks, reckon } from '../market/money.js';
 import { store } from '../market/state.js';
-import { call, newKey } from '../net/person.js';
+import { holdings } from '../market/worth.js';
+import { call } from '../net/person.js';
 import { t } from '../text/more.js';
 import { factList } from '../views/facts.js';
 import { amountField, choiceField, setOptions, textField } from '../views/field.js';
 import { openForm } from '../views/form.js';
 import { pageLink } from '../views/header.js';
+import { ifCurrent } from '../views/lists.js';
 import { note } from '../views/messages.js';
 import { proofOf } from '../views/proof.js';
 import { addPayee, brief, readPayment, waitFor } from './payees.js';
@@ -81,6 +83,7 @@ export function withdraw() {
 
   /** @type {import('./payees.js').OnAdded} */
   function fill(number, coin, value) {
+    isChosen = true;
     asset.select.value = coin;
     turn();
     payee.select.value = String(number);
@@ -117,6 +120,7 @@ export function withdraw() {
     const [coin, terms, to] = [asset.select.value, termsOf(), chosen()];
     const support = !!store.state.about.links.support && pageLink('support', t('form.contact'));
     if (!coin) return undefined;
+    if (!store.state.hasBalances || store.state.isAccountOld) return [ifCurrent('')];
     if (me.state === 'pending') return [t('withdraw.pending'), support];
     if (!me.factor) return [t('withdraw.noFactor'), el('a', { href: '#settings/security' }, t('withdraw.addFactor'))];
     if (me.heldUntil) return [t('withdraw.held', { time: minute(me.heldUntil) })];
@@ -134,6 +138,7 @@ export function withdraw() {
     if (doubt.firstChild?.textContent !== reason) doubt.replaceChildren(reason, ...(remedy ? [' ', remedy] : []));
     doubt.hidden = !reason;
     go.disabled = !!reason || !coin;
+    all.hidden = !store.state.hasBalances;
     say(all, t('withdraw.max', { amount: text(terms ? most(terms, free(coin)) : 0n) }));
     const { arrives } = terms ? reckon(terms, amount.value(), free(coin)) : { arrives: 0n };
     facts.set([
@@ -164,7 +169,6 @@ export function withdraw() {
     const proof = proofOf(money.state.me, false);
     // A recovery code cannot authorise a withdrawal.
     const fields = proof.fields.filter((one) => !one.element.hidden);
-    const key = newKey();
     const list = factList(3);
     list.set([
       [t('withdraw.arrives'), `${text(arrives, Math.max(2, decimalsOf(arrives)))} ${coin}`],
@@ -180,33 +184,36 @@ export function withdraw() {
       ],
       fields,
       yes: t('transferTab.withdraw'),
-      async send() {
+      async send(intent) {
         const body = { payee: to.number, asset: coin, amount: plain(value), ...proof.values() };
-        const made = await call('POST', 'withdrawals', body, key);
+        const made = await call('POST', 'withdrawals', body, intent).finally(() => void fetchMovements());
         note('good', t('withdraw.done'), t(made.state === 'requested' ? 'withdraw.inReview' : 'withdraw.approved'));
         amount.set(undefined);
-        await Promise.all([fetchMovements(), fetchTerms()]).catch(() => {});
+        void fetchTerms();
       },
       place: (error) => (fields.length ? proof.place(error) : undefined),
     });
   }
 
-  store.on(['balances'], paint);
+  /** Whether the customer has chosen an asset. Until then, the form offers the most valuable one that they hold. */
+  let isChosen = false;
+  element.addEventListener('input', () => (isChosen = true));
+
+  /** @param {string} coin */
+  function show(coin) {
+    isChosen ||= !!coin;
+    const assets = [...new Set([...networks().map((one) => one.asset), ...(coin ? [coin] : [])])];
+    const held = isChosen ? undefined : holdings().find((one) => one.free && assets.includes(one.asset));
+    setOptions(
+      asset.select,
+      assets.map((one) => [one, one]),
+      coin || held?.asset || asset.select.value,
+    );
+    turn();
+  }
+
+  store.on(['balances'], () => (isChosen ? paint() : show('')));
   // An address becomes usable without any event.
   setInterval(paint, 10_000);
-  return {
-    element,
-    fill,
-    /** @param {string} coin */
-    show(coin) {
-      const known = networks().map((one) => one.asset);
-      const assets = [...new Set([...known, ...(coin ? [coin] : [])])];
-      setOptions(
-        asset.select,
-        assets.map((one) => [one, one]),
-        coin || asset.select.value,
-      );
-      turn();
-    },
-  };
+  return { element, fill, show };
 }

@@ -182,7 +182,13 @@ const customer = {
     none: 'No saved addresses.',
   },
   balanceList: { title: 'Balances', columns: ['Asset', 'Available>', 'Locked>', 'Total>'], none: 'No balances.' },
-  movementList: { title: 'Latest funds movements', columns: ['Time', 'Amount>', 'Id'], none: 'No movements.' },
+  movementList: { title: 'Funds movements', columns: ['Time', 'Amount>', 'Cause*', 'Id'], none: 'No movements.' },
+  statement: 'Download statement',
+  /** @param {{ cause: string, amount: string, otherAccount?: string }} movement */
+  cause: ({ cause, amount, otherAccount }) =>
+    cause === 'transfer'
+      ? `Transfer ${amount.startsWith('-') ? 'to' : 'from'} ${otherAccount}`
+      : ({ deposit: 'Deposit', withdrawal: 'Withdrawal' }[cause] ?? 'Booked by hand'),
   withdrawalList: {
     title: 'Withdrawals',
     columns: ['Requested', 'Amount>', 'Network', 'Address*', 'Transaction', 'Status'],
@@ -345,6 +351,8 @@ const markets = {
     'Balances and history stay. Resuming reopens the market, but does not restore the orders.',
   delisted: /** @param {string} name @param {number} count */ (name, count) =>
     `${name} is delisted. ${many(count, 'order')} cancelled.`,
+  partlyDelisted: /** @param {string} name @param {number} count */ (name, count) =>
+    `${name} is delisted and ${many(count, 'order')} cancelled, but some may still be open. Delist it again.`,
   assets: 'Assets',
   noAssets: 'No assets yet.',
   addAsset: 'List asset',

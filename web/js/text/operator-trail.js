@@ -64,6 +64,7 @@ export const SENTENCES = {
   'person.hold': 'Set|Set the withdrawal hold[ of {person}]',
   'person.hold/until=0': 'Lift|Lifted the withdrawal hold[ of {person}]',
   'person.level': 'Set|Set the verification level[ of {person}] to {level}',
+  'link.revoke': 'Revoke|Revoked a link, because its issuer may no longer issue it',
   'person.link': 'Issue|Issued a link',
   'person.link/for=invitation': 'Issue|Issued an invitation link',
   'person.link/for=password': 'Issue|Issued a password link',

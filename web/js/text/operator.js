@@ -32,12 +32,55 @@ export const size = (bytes) =>
 export const short = (microseconds) =>
   microseconds >= 1e6 ? `${(microseconds / 1e6).toFixed(1)} s` : `${(microseconds / 1000).toFixed(1)} ms`;
 
+/**
+ * The past tense of the verbs with which dialogs' titles start.
+ * @type {Record<string, string | undefined>}
+ */
+const PAST = {
+  Add: 'Added',
+  Approve: 'Approved',
+  Assign: 'Assigned',
+  Book: 'Booked',
+  Cancel: 'Cancelled',
+  Clear: 'Cleared',
+  Close: 'Closed',
+  Decline: 'Declined',
+  Dismiss: 'Dismissed',
+  Edit: 'Changed',
+  End: 'Ended',
+  Halt: 'Halted',
+  Hold: 'Held',
+  Kill: 'Killed',
+  Lift: 'Lifted',
+  Lock: 'Locked',
+  Open: 'Opened',
+  Reject: 'Rejected',
+  Release: 'Released',
+  Remove: 'Removed',
+  Resume: 'Resumed',
+  Return: 'Returned',
+  Revoke: 'Revoked',
+  Set: 'Set',
+  Unlock: 'Unlocked',
+  Withdraw: 'Withdrew',
+};
+
+/**
+ * Returns the result of a dialog, such as "Halted BTC/USDT." for the title "Halt BTC/USDT".
+ * @param {string} title
+ */
+function resultOf(title) {
+  const [, verb, rest] = /^(\w*)(.*?)\??$/s.exec(title) ?? [];
+  return `${PAST[verb] ? PAST[verb] + rest : `Saved. ${verb}${rest}`}.`;
+}
+
 export const words = {
   noAnswer: 'This node is not responding.',
   missing: 'Not available in this node’s version.',
   operator: 'operator',
   live: 'Live',
   gone: 'No connection',
+  leaderless: 'No leader',
   logIn: 'Log in',
   logOut: 'Log out',
   back: 'Back',
@@ -64,15 +107,17 @@ export const words = {
     review: 'Review',
     missing: 'Enter a value.',
     number: 'Enter a number, such as 1500.25.',
+    unit: /** @param {string} unit */ (unit) => `Enter the value in ${unit}, without another unit.`,
     integer: 'Enter a whole number.',
     twofold: /** @param {string} one @param {string} other */ (one, other) => `Write either ${one} or ${other}.`,
     decimals: /** @param {number} most */ (most) => `Use at most ${most} decimals.`,
     same: 'Nothing has changed.',
     note: 'Optional. Saved in the audit log, so leave out personal data.',
-    unknown: 'No response came, so the change may or may not have been made. Check before you repeat it.',
-    done: /** @param {string} title */ (title) => `Done. ${title.replace(/\?$/, '')}`,
+    unknown: 'The change may or may not have been made. Check before you repeat it.',
+    waiting: 'Waiting for the exchange…',
+    done: resultOf,
     proposed: /** @param {number} number */ (number) =>
-      `Proposal ${number} was created. It takes effect once other operators approve it under Operators.`,
+      `Proposal ${number} was created. It takes effect once other operators approve it under Reviews.`,
   },
 
   loggingOut: {
@@ -89,7 +134,7 @@ export const words = {
   signIn: {
     title: 'operator console',
     token: 'Admin token',
-    tokenHint: 'The first line of the --admin-token-file file. The demo uses data/demo/admin.token.',
+    tokenHint: 'The first line of the node’s --admin-token-file file.',
     byToken: 'Token',
     byName: 'Personal login',
     name: 'Username',
@@ -122,7 +167,13 @@ export const words = {
     password: 'Your password',
     text: 'Your other sessions are logged out. Codes from your authenticator app keep working.',
     remove: 'Remove',
-    notCreated: 'No passkey was created. The request was cancelled, or this device already has one for you.',
+    problems: {
+      cancelled: 'No passkey was created, because the request was cancelled.',
+      timeout: 'The passkey request timed out. Try again.',
+      site: 'The browser does not allow passkeys at this address.',
+      known: 'This device already has a passkey for you.',
+      unsupported: 'This browser or device does not support the passkeys that the exchange accepts.',
+    },
     unavailable: 'Passkeys need behaviour version 14.',
     otherSite: /** @param {string} site */ (site) =>
       `Passkeys work only if the console is opened at ${site}. The node’s admin-passkey-rp-id sets this name.`,
@@ -253,7 +304,7 @@ export const words = {
   },
   holdings: {
     title: 'Liabilities and holdings',
-    columns: ['Asset', 'Owed>', 'Of which fees>', 'Under review>', 'In wallets>', 'In flight>', 'Surplus>', 'As of>'],
+    columns: ['Asset', 'Owed>', 'Of which fees>', 'Not credited>', 'In wallets>', 'In flight>', 'Surplus>', 'As of>'],
     none: 'No balances and no wallet reports.',
   },
   reversals: {
@@ -315,7 +366,7 @@ export const words = {
   links: {
     invitation: 'Invitation link',
     password: 'Password link',
-    text: 'The link lets its holder choose a password. The audit log records that you issued it.',
+    text: 'The link lets its holder choose a password, and revokes earlier links. The audit log records it.',
     mail: 'Email the link instead of showing it',
     issue: 'Issue link',
     mailed: 'The link was sent by email.',
@@ -389,14 +440,21 @@ export const words = {
     afterApproval: /** @param {number} number */ (number) =>
       `Proposal ${number} was created. Once it is approved, select “Invitation link” beside the new user.`,
     close: 'Remove',
-    closeText: 'This login is closed permanently. Its audit records stay.',
+    closeText: 'This login is closed permanently, and its unused links are revoked. Its audit records stay.',
+    created: 'Credentials that still work',
+    createdText: 'This operator created them and has seen their secrets. Replace each one, then revoke it.',
+    createdUnknown: 'The audit log could not be read. Search it for the services and keys that this operator created.',
+    createdService: /** @param {{ name: string, roles: string[] }} service */ ({ name, roles }) =>
+      `The token of the service ${name} (${roles.join(', ')})`,
+    createdKey: /** @param {{ apiKey: string, account: string, label: string }} key */ ({ apiKey, account, label }) =>
+      `The API key ${apiKey.slice(0, 8)}… of ${account}${label && ` (${label})`}`,
     resetFactor: 'Reset 2FA',
     resetText:
       'The app and all passkeys are removed in 24 hours, unless the operator logs in first. ' +
       'Then issue a password link, with which the operator sets up a new app.',
     lock: 'Lock',
     unlock: 'Unlock',
-    lockText: 'This user will be logged out everywhere and cannot log in until unlocked. No data is deleted.',
+    lockText: 'This user is logged out everywhere and cannot log in until unlocked. Their unused links are revoked.',
     unlockText: 'This user will be able to log in again.',
     roles: 'Roles',
     rolesText: 'This user will have only the selected roles.',

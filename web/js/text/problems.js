@@ -8,7 +8,7 @@ import { has, t } from './text.js';
 /**
  * Returns the message for an error's key. An older node sends no key, and a newer one may send an unknown key; both
  * give the English text.
- * @param {import('../net/cluster.js').Refused} error
+ * @param {import('../net/request.js').Refused} error
  */
 export function rejection({ key, values, message, retryAfter }) {
   if (!has(key)) return message;

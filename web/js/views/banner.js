@@ -2,7 +2,7 @@
 // Not here: the operators' announcements (views/notice), detecting the end of a session (market/account).
 
 import { el } from '../core/dom.js';
-import { store } from '../market/state.js';
+import { isLive, store } from '../market/state.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
 import { pageLink } from './header.js';
@@ -69,7 +69,7 @@ async function checkLock() {
 async function followApproval(own) {
   if (own !== state.session) return;
   // A hidden tab does not poll, so that its session can expire.
-  const me = document.hidden ? undefined : await call('GET', 'me').catch(() => undefined);
+  const me = document.hidden || !isLive() ? undefined : await call('GET', 'me').catch(() => undefined);
   if (own !== state.session) return;
   if (me && state.isPending !== (me.state === 'pending')) {
     state.isPending = !state.isPending;

@@ -2,7 +2,7 @@
 //
 // Not here: the candles themselves (market/candles), their averages (views/averages), lines at a price (views/lines).
 
-import { LOCALE, fromFloat, local, text } from '../core/decimal.js';
+import { LOCALE, fromFloat, text, units } from '../core/decimal.js';
 import { colour, el, mood, say } from '../core/dom.js';
 import { INTERVALS } from '../core/time.js';
 import { showOlder } from '../market/feed.js';
@@ -84,7 +84,7 @@ export function candleChart(library, place, legend) {
       const grown = all.length - count;
       const isOther = interval !== state.interval + state.market?.symbol;
       const decimals = state.market?.priceDecimals ?? 2;
-      const formatter = (/** @type {number} */ price) => local(price.toFixed(decimals));
+      const formatter = (/** @type {number} */ price) => text(units(price.toFixed(decimals)), decimals);
       candles.applyOptions({ priceFormat: { type: 'custom', formatter, minMove: 10 ** -decimals } });
       drawing.timeScale().applyOptions({ secondsVisible: state.interval === '1s' });
       candles.setData(all.map(bar));

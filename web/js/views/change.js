@@ -28,7 +28,7 @@ const PLACES = { stopPrice: 'stop', trailingDelta: 'trail', price: 'price', quan
 /** @typedef {import('../market/state.js').Market} Market */
 /** @typedef {import('../market/amend.js').Terms} Terms */
 /** @typedef {keyof Terms} Name */
-/** @typedef {import('../net/cluster.js').Refused} Refused */
+/** @typedef {import('../net/request.js').Refused} Refused */
 
 /**
  * Returns the order with the fills that arrived while a dialog was open.
@@ -141,9 +141,10 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
 
   function tell() {
     say(effect, effectOf(order, terms()));
-    const last = isFree ? (state.tickers.get(order.symbol)?.last ?? 0n) : 0n;
-    const draft = /** @type {const} */ ({ ...terms(), side: order.side, kind: waits ? 'stopMarket' : 'limit' });
-    say(doubt, doubtsOf(draft, /** @type {Market} */ (market), last).join(' '));
+    const last = state.tickers.get(order.symbol)?.last ?? 0n;
+    // The trigger of an order that has triggered no longer counts.
+    const draft = { ...terms(), side: order.side, stop: waits ? terms().stop : 0n };
+    say(doubt, isFree ? doubtsOf(draft, /** @type {Market} */ (market), last).join(' ') : '');
     doubt.hidden = !doubt.textContent;
   }
   tell();

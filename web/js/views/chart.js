@@ -28,7 +28,7 @@ export function chart() {
   const empty = el('p', { class: 'chart-missing soft', hidden: true }, t('empty.fills'));
   const credit = el('a', { class: 'chart-credit', href: HOME, target: '_blank', rel: 'noopener' }, t('chart.credit'));
   const intervals = /** @type {(keyof typeof INTERVALS)[]} */ (Object.keys(INTERVALS)).map((interval) =>
-    el('button', { 'data-interval': interval, onclick: () => void showInterval(interval) }, interval),
+    el('button', { 'data-interval': interval, onclick: () => showInterval(interval) }, interval),
   );
   /** @param {string} name @param {string} shape @param {string} kind @param {() => void} onclick */
   const tool = (name, shape, kind, onclick) =>

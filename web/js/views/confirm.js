@@ -3,16 +3,20 @@
 
 import { ONE, over, text, times } from '../core/decimal.js';
 import { el } from '../core/dom.js';
-import { FIELDS, sizeOf } from '../market/draft.js';
+import { FIELDS, farPrices, sizeOf } from '../market/draft.js';
 import { choose, store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { t } from '../text/text.js';
-import { factList } from './facts.js';
+import { factList, fieldName } from './facts.js';
 
 const { state } = store;
-/** From here on a price is odd, as parts of one. */
-const FAR = ONE / 50n;
+/** The slippage that needs a warning, as a part of one. */
 const WORST = ONE / 100n;
+const FAR_TEXTS = {
+  market: ['confirm.priceAbove', 'confirm.priceBelow'],
+  trigger: ['confirm.limitAbove', 'confirm.limitBelow'],
+  stop: ['confirm.stopAbove', 'confirm.stopBelow'],
+};
 
 /** @typedef {import('../market/draft.js').Draft} Draft */
 /** @typedef {import('../market/state.js').Market} Market */
@@ -22,21 +26,14 @@ const percent = (part) => `${text((part < 0n ? -part : part) * 100n, 1)} %`;
 
 /**
  * What may be a mistake, in sentences.
- * @param {Pick<Draft, 'side' | 'kind' | 'price'> & Partial<Draft>} draft @param {Market} market @param {bigint} last
+ * @param {Parameters<typeof farPrices>[0]} draft @param {Market} market @param {bigint} last
  * @returns {string[]}
  */
 export function doubtsOf(draft, market, last) {
-  const isBuying = draft.side === 'BUY';
-  const doubts = [];
-  if (draft.kind === 'limit' && last > 0n) {
-    const off = over(draft.price - last, last);
-    if (isBuying ? off > FAR : off < -FAR)
-      doubts.push(t(isBuying ? 'confirm.priceAbove' : 'confirm.priceBelow', { part: percent(off) }));
-  }
-  const stop = FIELDS[draft.kind].includes('stop') && draft.stop;
-  if (stop && last > 0n && (stop > last * 2n || stop * 2n < last)) {
-    doubts.push(t(stop > last ? 'confirm.stopAbove' : 'confirm.stopBelow', { part: percent(over(stop - last, last)) }));
-  }
+  const doubts = farPrices(draft, last).map(({ field, from, off }) => {
+    const [above, below] = FAR_TEXTS[field === 'stop' ? field : from];
+    return t(off > 0n ? above : below, { part: percent(off) });
+  });
   if (draft.kind === 'market') {
     const met = state.book.meet(draft.side, sizeOf(draft, market), ONE);
     const off = last > 0n && met.worst > 0n ? over(met.worst - last, last) : 0n;
@@ -58,16 +55,19 @@ export function confirmOrder(draft, market, doubts) {
   const priced = (/** @type {bigint} */ value) => `${text(value, market.priceDecimals)} ${market.quote}`;
   const has = FIELDS[draft.kind];
   const atMarket = draft.kind === 'market' && about ? t('confirm.about', { price: about }) : t('kind.market');
-  const price = has.includes('price') ? priced(draft.price) : atMarket;
   const title = t(`submit.${draft.side}`, { asset: market.base });
   /** @type {[string, string][]} */
   const facts = [
     [t('column.side'), t(`side.${draft.side}`)],
     [t('column.amount'), amount],
-    [t('column.price'), price],
   ];
-  if (has.includes('stop')) facts.push([t('ticket.stop'), priced(draft.stop)]);
-  if (draft.kind === 'limit')
+  for (const name of has) {
+    if (name === 'price' || name === 'stop' || name === 'below') {
+      facts.push([fieldName(name, draft.kind), priced(draft[name])]);
+    }
+  }
+  if (!has.includes('price')) facts.push([t('column.price'), atMarket]);
+  if (has.includes('price') && has.includes('total'))
     facts.push([t('column.total'), `${text(times(draft.price, draft.amount), usual(market.quote))} ${market.quote}`]);
   const list = factList(facts.length);
   list.set(facts);

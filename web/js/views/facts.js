@@ -3,7 +3,7 @@
 // Not here: the form (views/ticket).
 
 import { ONE, over, text, times } from '../core/decimal.js';
-import { el, say } from '../core/dom.js';
+import { el, mood, say } from '../core/dom.js';
 import { sizeOf } from '../market/draft.js';
 import { feesOn, store } from '../market/state.js';
 import { usual } from '../market/worth.js';
@@ -33,6 +33,17 @@ export function factList(count) {
     },
   };
 }
+
+/**
+ * Returns the label of a field of the order form. Those of an OCO name their leg.
+ * @param {string} name @param {import('../market/draft.js').Kind} kind
+ */
+export const fieldName = (name, kind) =>
+  kind === 'pair' && name === 'price'
+    ? t('ticket.pairPrice')
+    : kind === 'pair' && name === 'stop'
+      ? t('ticket.pairStop')
+      : t(`ticket.${name}`);
 
 /** What an order would cost and bring. */
 export function estimate() {
@@ -98,11 +109,14 @@ export function marketFacts() {
     const free = (asset, decimals) => (state.hasBalances ? text(state.balances.get(asset)?.free ?? 0n, decimals) : '–');
     balances.set([
       [market.base, free(market.base)],
-      [market.quote, free(market.quote, Math.min(2, market.quoteDecimals))],
+      [market.quote, free(market.quote, Math.min(usual(market.quote), market.quoteDecimals))],
     ]);
+    mood(balances.element, { old: state.isAccountOld });
+    const { worth, least, step, base, quote } = market;
+    const minimum = worth ? `${text(worth)} ${quote}` : `${text(least || step)} ${base}`;
     rules.set([
       [t('ticket.rates'), ratesText(market.symbol)],
-      [t('ticket.minimum'), `${text(market.worth)} ${market.quote}`],
+      [t('ticket.minimum'), minimum],
       [t('ticket.tick'), text(market.tick)],
       [t('ticket.step'), text(market.step)],
     ]);

@@ -60,7 +60,7 @@ export function amountField({ name, step = () => 0n, onchange, extra }) {
     const found = read();
     if (!('problem' in found)) fault('');
     else if (found.problem === 'twofold') fault(t('invalid.ambiguous', { one: found.one, other: local(found.other) }));
-    else fault(t('invalid.number'));
+    else fault(found.problem === 'unit' ? t('invalid.unit', { unit: unit.textContent ?? '' }) : t('invalid.number'));
   }
 
   input.addEventListener('input', () => {

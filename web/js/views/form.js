@@ -2,19 +2,47 @@
 // Not here: what is asked (views/signin, pages/credentials).
 
 import { el, say } from '../core/dom.js';
-import { Refused } from '../net/cluster.js';
+import { Unknown, rejectionIn } from '../net/outcome.js';
 import { t } from '../text/more.js';
 import { rejection } from '../text/problems.js';
+import { WARNING, note } from './messages.js';
 
 /** @typedef {ReturnType<typeof import('./field.js').textField>} Field */
+/** @typedef {import('../net/request.js').Refused} Refused */
 
 /** An error that the page itself has found. Its message is shown as it is. */
 export class FormError extends Error {}
 
-/** @param {unknown} error @param {boolean} hasField whether the sentence appears beside a field */
-function explain(error, hasField) {
-  if (!(error instanceof Refused)) return error instanceof FormError ? error.message : t('connection.noResponse');
-  return error.body?.passkey ? t(hasField ? 'passkey.notUsed' : 'passkey.needed') : rejection(error);
+/** @param {Refused} error @param {boolean} hasField whether the sentence appears beside a field */
+function reason(error, hasField) {
+  const problem = error.body?.passkey?.problem;
+  if (!problem) return rejection(error);
+  if (problem === 'cancelled') return t(hasField ? 'passkey.notUsed' : 'passkey.needed');
+  return t(`passkeyProblem.${problem}`);
+}
+
+/**
+ * Explains why a request failed, or that its outcome is unknown.
+ * @param {unknown} error
+ */
+function explain(error) {
+  const refused = rejectionIn(error);
+  if (!(error instanceof Unknown)) {
+    return refused ? reason(refused, false) : error instanceof FormError ? error.message : t('connection.noResponse');
+  }
+  // A busy exchange would add "Try again".
+  const isTelling = refused && refused.status < 500 && !refused.retryAfter;
+  return isTelling ? `${t('error.unclear')} ${reason(refused, false)}` : t('error.unclear');
+}
+
+/**
+ * Reports a change that failed, or whose outcome is unknown, outside a dialog.
+ * @param {unknown} error
+ */
+export function tellFailure(error) {
+  if (error instanceof Unknown) note('bad', t('form.unknown'), explain(error), WARNING, 'unknown');
+  else if (rejectionIn(error)?.code === 'shown') note('bad', explain(error), '', WARNING);
+  else note('bad', t('form.failed'), explain(error));
 }
 
 /**
@@ -24,13 +52,14 @@ function explain(error, hasField) {
  * @param {Node[]} [plan.body] between the text and the fields
  * @param {Field[]} plan.fields
  * @param {string} plan.yes
- * @param {() => Promise<unknown>} plan.send rejected with `Refused`; `false` if the form has to stay
+ * @param {(intent: import('../net/outcome.js').Intent) => Promise<unknown>} plan.send `false` if the form has to stay
  * @param {(error: Refused) => Field | undefined} [plan.place] the field that a refusal is about
  * @param {(Node | undefined)[]} [plan.extra] below the button
  */
 export function openForm({ title, text = '', body = [], fields, yes, send, place, extra = [] }) {
   const fault = el('p', { class: 'doubt', role: 'alert', hidden: true });
   const button = el('button', { class: 'button' }, yes);
+  const intent = {};
   const form = el(
     'form',
     { novalidate: true, onsubmit: submit },
@@ -60,22 +89,29 @@ export function openForm({ title, text = '', body = [], fields, yes, send, place
       return empty.input.focus();
     }
     button.disabled = true;
+    const silence = setTimeout(say, 1500, button, t('form.waiting'));
     try {
-      if ((await send()) !== false) dialog.close();
+      if ((await send(intent)) !== false) dialog.close();
     } catch (error) {
-      const field = error instanceof Refused ? place?.(error) : undefined;
-      const sentence = explain(error, !!field);
-      if (field) {
-        field.element.hidden = false;
-        field.fault(sentence);
-        field.input.focus();
-      } else {
-        fault.hidden = false;
-        say(fault, sentence);
-      }
+      if (dialog.open) report(error);
+      else tellFailure(error);
     } finally {
+      clearTimeout(silence);
+      say(button, yes);
       button.disabled = false;
     }
+  }
+
+  /** @param {unknown} error */
+  function report(error) {
+    const refused = rejectionIn(error);
+    const field = refused && place?.(refused);
+    fault.hidden = !!field && !(error instanceof Unknown);
+    if (!fault.hidden) say(fault, field ? t('error.unclear') : explain(error));
+    if (!field) return;
+    field.element.hidden = false;
+    field.fault(reason(refused, true));
+    field.input.focus();
   }
 
   document.body.append(dialog);

@@ -74,9 +74,10 @@ export function header({ pages, onaccount }) {
     if (state.about.hasLogo && home.querySelector('svg')) {
       home.firstChild?.replaceWith(el('img', { src: LOGO, alt: '', height: 24 }));
     }
-    const isHalted = isTradePage && state.link === 'live' && state.market?.isOpen === false;
-    mood(dot, { 'header-live': state.link === 'live' && !isHalted, 'header-gone': state.link === 'lost' });
-    say(link, isHalted ? t('market.halted') : t(`connection.${state.link}`));
+    const worst = state.link === 'live' ? state.accountLink : state.link;
+    const isHalted = isTradePage && worst === 'live' && state.market?.isOpen === false;
+    mood(dot, { 'header-live': worst === 'live' && !isHalted, 'header-gone': worst === 'lost' });
+    say(link, isHalted ? t('market.halted') : t(`connection.${worst}`));
     say(account, state.session ? t('header.logOut') : t('header.logIn'));
   }
   store.on(['link', 'account', 'market', 'markets', 'venue'], paint);

@@ -26,9 +26,13 @@ function wanted() {
     all.set(`alert ${alert.price}`, { price: units(alert.price), token: '--accent-button', title: t('chart.alert') });
   }
   for (const order of state.orders.values()) {
-    if (order.symbol !== symbol || !order.price) continue;
+    if (order.symbol !== symbol) continue;
     const token = order.side === 'BUY' ? '--buy-button' : '--sell-button';
-    all.set(`${order.side} ${order.price}`, { price: order.price, token, title: '', order });
+    const title = t(`side.${order.side}`);
+    if (order.price) all.set(`${order.side} ${order.price}`, { price: order.price, token, title, order });
+    if (order.stop && !order.isWorking) {
+      all.set(`stop ${order.side} ${order.stop}`, { price: order.stop, token, title: t('ticket.stop') });
+    }
   }
   return all;
 }

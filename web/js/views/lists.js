@@ -9,6 +9,13 @@ import { t } from '../text/text.js';
 
 const { state } = store;
 
+/**
+ * Returns a statement about the account, such as "No open orders", only while the page knows that it is true.
+ * @param {string} fact
+ */
+export const ifCurrent = (fact) =>
+  !state.hasBalances ? t('common.loading') : state.isAccountOld ? t('connection.away') : fact;
+
 /** @param {string} symbol */
 export const marketName = (symbol) => {
   const market = state.markets.get(symbol);
@@ -74,10 +81,10 @@ export const joined = (...parts) => parts.filter(Boolean).join(' · ');
 export const trailText = ({ trail }) => (trail ? t('order.trail', { percent: local(String(trail / 100)) }) : '');
 
 /**
- * Describes an order, such as "Buy 0.5 BTC/USDT at 60,000.00".
- * @param {{ side: string, amount: bigint, price: bigint, stop: bigint }} order @param {string} symbol
+ * Describes an order, such as "Buy 0.5 BTC/USDT at 60,000.00". `below` makes it an OCO, and is its stop leg's price.
+ * @param {{ side: string, amount: bigint, price: bigint, stop: bigint, below?: bigint }} order @param {string} symbol
  */
-export function orderText({ side, amount, price, stop }, symbol) {
+export function orderText({ side, amount, price, stop, below }, symbol) {
   const at = (/** @type {bigint} */ value) => text(value, state.markets.get(symbol)?.priceDecimals);
   let order = t('order.terms', {
     side: t(`side.${side}`),
@@ -85,5 +92,6 @@ export function orderText({ side, amount, price, stop }, symbol) {
     market: marketName(symbol),
   });
   if (price) order = t('order.atPrice', { order, price: at(price) });
+  if (below) order = t('order.orAtPrice', { order, price: at(below) });
   return stop ? t('order.whenReached', { order, price: at(stop) }) : order;
 }

@@ -134,7 +134,7 @@ export function clearResult() {
 /**
  * Reports an order that the exchange accepted. Its fills have their own notes.
  * @param {string} title
- * @param {{ side: 'BUY' | 'SELL', amount: bigint, price: bigint, stop: bigint, trail: number }} order
+ * @param {{ side: 'BUY' | 'SELL', amount: bigint, price: bigint, stop: bigint, below?: bigint, trail: number }} order
  * @param {Market} market @param {any} response has no status for stop orders and lists
  */
 export function tellAccepted(title, order, market, response) {
@@ -154,6 +154,15 @@ export function tellOutcome(draft, market, outcome) {
   if (outcome.result === 'done') return tellAccepted(t('order.placed'), draft, market, outcome.body);
   if (outcome.result === 'refused') return note('bad', t('order.notPlaced'), rejection(outcome.error), 10_000);
   note('bad', t('order.unknown'), t('order.checkHistory', { id: outcome.id }), WARNING, outcome.id);
+}
+
+/**
+ * Reports what became of an order whose outcome was unknown, in place of the note that said so.
+ * @param {import('../market/state.js').Sent} sent @param {Outcome} outcome
+ */
+export function tellFound({ id, symbol }, { result }) {
+  if (result === 'done') note('good', t('order.wasPlaced'), marketName(symbol), WARNING, id);
+  else note('plain', t('order.neverArrived'), `${marketName(symbol)}. ${t('rejected.lost')}`, WARNING, id);
 }
 
 /**

@@ -4,14 +4,16 @@
 // Not here: rows of the past (views/past), the page with filters (pages/history), changing an order (views/change).
 
 import { text, times } from '../core/decimal.js';
-import { el, rows, say } from '../core/dom.js';
+import { el, mood, rows, say } from '../core/dom.js';
 import { calmly, recent } from '../core/time.js';
+import { reloader } from '../net/cluster.js';
 import { partText, percent } from '../market/orders.js';
 import { store } from '../market/state.js';
 import { canChange, cancel, cancelAll, dismiss, legsOf } from '../market/trade.js';
 import { t } from '../text/text.js';
 import { ask } from './confirm.js';
 import {
+  ifCurrent,
   joined,
   marketName,
   marketURL,
@@ -180,6 +182,7 @@ export function openTable(isWanted = () => true) {
   return {
     ...made,
     paint() {
+      mood(made.element, { old: state.isAccountOld });
       const present = [...state.orders.values()].sort((a, b) => b.time - a.time || b.id - a.id);
       rows(
         made.body,
@@ -198,8 +201,8 @@ export function orders() {
   /** @type {Tab} */
   let shown = 'open';
   /**
-   * The tables of the past that have arrived; `undefined` for an empty one.
-   * @type {Map<string, HTMLElement | undefined>}
+   * The tables of the past that have arrived; `null` for an empty one.
+   * @type {Map<string, HTMLElement | null>}
    */
   const known = new Map();
   const tabs = names.map((name) => el('button', { role: 'tab', onclick: () => turn(name) }, t(`tab.${name}`)));
@@ -235,21 +238,18 @@ export function orders() {
     fetchPast();
   }
 
-  const fetchPast = calmly(async () => {
+  const loadPast = reloader(async () => {
     const which = shown;
     const { session } = state;
     if (!session || which === 'open') return;
-    try {
-      const module = import('./past.js');
-      void later(module);
-      const found = await (await module).latestTable(which);
-      if (session !== state.session) return;
-      known.set(which, found);
-      paint();
-    } catch {
-      // What is there stays; the next event asks again.
-    }
-  }, 2000);
+    const module = import('./past.js');
+    void later(module);
+    const found = await (await module.catch(() => undefined))?.latestTable(which);
+    if (session !== state.session || found === undefined) return;
+    known.set(which, found);
+    paint();
+  });
+  const fetchPast = calmly(loadPast, 2000);
 
   function paint() {
     // Who logs in next sees nothing of who was there before.
@@ -263,7 +263,7 @@ export function orders() {
     everything.hidden =
       shown !== 'open' || ![...state.orders.values()].some((order) => order.symbol === state.market?.symbol);
     nothing.hidden = !!found || !open.element.hidden;
-    const none = shown !== 'open' && !known.has(shown) ? t('common.loading') : t(`empty.${shown}`);
+    const none = shown !== 'open' && !known.has(shown) ? t('common.loading') : ifCurrent(t(`empty.${shown}`));
     say(nothing, state.session ? none : t('empty.account'));
   }
   store.on(['orders', 'account', 'market', 'markets'], paint);

@@ -74,7 +74,7 @@ export function fillRow(fill) {
 export const tables = { past: () => table(PAST, t('tab.past')), fills: () => table(FILLS, t('tab.fills')) };
 
 /**
- * Returns a table of the latest entries, or `undefined` if there are none.
+ * Returns a table of the latest entries, or `null` if there are none.
  * @param {keyof typeof tables} kind
  */
 export async function latestTable(kind) {
@@ -84,5 +84,5 @@ export async function latestTable(kind) {
       : (await pastFills({}, LATEST)).entries.map(fillRow);
   const { element, body } = tables[kind]();
   body.append(...found);
-  return found.length ? element : undefined;
+  return found.length ? element : null;
 }

@@ -4,7 +4,7 @@
 import { t } from '../text/more.js';
 import { textField } from './field.js';
 
-/** @typedef {import('./form.js').Field} Field @typedef {import('../net/cluster.js').Refused} Refused */
+/** @typedef {import('./form.js').Field} Field @typedef {import('../net/request.js').Refused} Refused */
 
 /**
  * Returns a field for a code. It stays hidden until `placeCode` selects it.

@@ -6,7 +6,7 @@ import { choose, store } from '../market/state.js';
 import { resume } from '../market/trade.js';
 import { present } from '../net/person.js';
 import { t } from '../text/text.js';
-import { later, note } from './messages.js';
+import { LONG, later, note, tellFound } from './messages.js';
 
 const { state } = store;
 
@@ -17,13 +17,7 @@ const { state } = store;
 export function begin(session) {
   choose({ isPerson: session.kind === 'person' });
   enter(session);
-  resume((sent, outcome) => {
-    const market = state.markets.get(sent.symbol);
-    const name = market ? `${market.base}/${market.quote}` : sent.symbol;
-    if (outcome.result === 'done') note('good', t('order.wasPlaced'), name, undefined, sent.id);
-    else if (outcome.result === 'refused') note('plain', t('order.neverArrived'), name);
-    else note('bad', t('order.unknown'), t('order.checkHistory', { id: sent.id }), 60_000, sent.id);
-  });
+  resume(tellFound);
 }
 
 /** Goes on with the login that the browser remembers. */
@@ -37,9 +31,13 @@ export async function comeBack() {
 export async function signout() {
   const { session } = state;
   leave();
-  await session?.leave();
-  // A logout takes what the browser has stored; how the page looks is no secret.
-  choose({ isPerson: false });
+  try {
+    await session?.leave();
+    // A logout takes what the browser has stored; how the page looks is no secret.
+    if (!state.session) choose({ isPerson: false });
+  } catch {
+    note('bad', t('header.logOutFailed'), t('header.logOutFailedText'), LONG);
+  }
 }
 
 /** Opens the login dialog. */

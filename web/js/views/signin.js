@@ -8,6 +8,7 @@ import { canSign, keySession } from '../net/signer.js';
 import { t } from '../text/more.js';
 import { textField } from './field.js';
 import { openForm } from './form.js';
+import { pageLink } from './header.js';
 import { codeField, placeCode } from './proof.js';
 import { begin } from './session.js';
 
@@ -46,7 +47,9 @@ function byName() {
     name: 'password',
     required: true,
   });
-  const code = codeField();
+  const code = codeField(t('login.anyCode'));
+  const support = state.about.links.support ? pageLink('support', t('form.contact')) : undefined;
+  code.element.append(el('small', { class: 'soft' }, t('login.lostFactor'), ' ', support));
   const dialog = openForm({
     title: t('header.logIn'),
     fields: [name, password, code],

@@ -4,13 +4,16 @@ import { el, mood, say } from '../core/dom.js';
 import { store } from '../market/state.js';
 import { place } from '../market/trade.js';
 import { t } from '../text/text.js';
-import { tellOutcome } from './messages.js';
+import { tellFound, tellOutcome } from './messages.js';
 
 const { state } = store;
 /** For so many milliseconds after its response, submitting the same order again counts as a double click. */
 const REPEAT_WINDOW = 700;
 
 /** @typedef {import('../market/draft.js').Draft} Draft */
+
+/** Whether the prices that an order would be checked against are old or have not arrived. */
+export const lacksPrices = () => state.isOld || state.link === 'connecting';
 
 /** @param {() => Draft} draft returns the order in the form @param {() => boolean} followsMarket */
 export function submitButton(draft, followsMarket) {
@@ -26,7 +29,8 @@ export function submitButton(draft, followsMarket) {
   }
 
   function paint() {
-    const { market, session, isOld, isPending } = state;
+    const { market, session, isPending } = state;
+    const isOld = lacksPrices();
     const { side } = draft();
     const isHalted = market?.isOpen === false;
     mood(element, { buying: !isHalted && side === 'BUY', selling: !isHalted && side === 'SELL', quiet: isHalted });
@@ -50,7 +54,7 @@ export function submitButton(draft, followsMarket) {
       latest = attempt;
       paint();
       try {
-        tellOutcome(order, market, await place(order, market));
+        tellOutcome(order, market, await place(order, market, tellFound));
       } finally {
         attempt.until = performance.now() + REPEAT_WINDOW;
         paint();

@@ -10,10 +10,10 @@ import { usual } from '../market/worth.js';
 import { t } from '../text/text.js';
 import { brokenRule } from '../text/problems.js';
 import { confirmOrder, doubtsOf } from './confirm.js';
-import { estimate, freeText, marketFacts } from './facts.js';
+import { estimate, fieldName, freeText, marketFacts } from './facts.js';
 import { amountField, choiceField } from './field.js';
 import { slider } from './slider.js';
-import { submitButton } from './submit.js';
+import { lacksPrices, submitButton } from './submit.js';
 
 const { state } = store;
 const NAMES = /** @type {const} */ (['stop', 'price', 'below', 'trail', 'amount', 'shown', 'total']);
@@ -115,6 +115,9 @@ export function ticket({ onlogin }) {
   /** @param {Kind} one */
   function pick(one) {
     kind = one;
+    for (const name of NAMES) say(fields[name].label, fieldName(name, kind));
+    // An OCO shows its limit leg, then both fields of its stop leg.
+    fields.below.element.before(fields[kind === 'pair' ? 'stop' : 'price'].element);
     follow();
     reckon();
   }
@@ -138,7 +141,8 @@ export function ticket({ onlogin }) {
     if (!state.hasBalances || !market) return undefined;
     return state.balances.get(side === 'BUY' ? market.quote : market.base)?.free ?? 0n;
   };
-  const last = () => state.tape[0]?.price ?? state.book.middle ?? 0n;
+  const last = () =>
+    state.tape[0]?.price ?? state.book.middle ?? state.tickers.get(state.market?.symbol ?? '')?.last ?? 0n;
   /** The price that the order is reckoned with. */
   function price() {
     const typed = FIELDS[kind].includes('price')
@@ -233,7 +237,7 @@ export function ticket({ onlogin }) {
     event.preventDefault();
     const { market } = state;
     if (!state.session) return onlogin();
-    if (!market?.isOpen || state.isOld || button.isRepeat(event)) return;
+    if (!market?.isOpen || lacksPrices() || button.isRepeat(event)) return;
     const one = draft();
     const faults = faultsOf(one, market, balance(), last());
     const unread = NAMES.find((name) => FIELDS[kind].includes(name) && fields[name].value() === undefined);
@@ -262,9 +266,7 @@ export function ticket({ onlogin }) {
     followsMarket = true;
     basis = 'amount';
     for (const name of NAMES) fields[name].set(undefined);
-    if (state.market && !kindsOf(state.market).includes(kind)) kind = 'limit';
-    follow();
-    reckon();
+    pick(state.market && !kindsOf(state.market).includes(kind) ? 'limit' : kind);
   });
   store.on(['book', 'link', 'account', 'balances', 'fees'], () => {
     const before = fields.price.input.value;
