@@ -9,7 +9,7 @@ help:
 	@echo "make test-all       add the remaining cluster, browser, client and deployment tests (make test FULL=1)"
 	@echo "make unit           build and run the Swift tests of one module (MODULE=Raft, optionally FILTER=regex)"
 	@echo "make test-chain     run all tests of the connector on litecoind, and on bitcoind if it is installed"
-	@echo "make test-web       test the web pages in a browser, killing or freezing a node twenty times"
+	@echo "make test-web       test the web pages in Chromium and Firefox, with every login and fault"
 	@echo "make test-upgrade   test a rolling upgrade from the last release under load"
 	@echo "make test-packages  test the package, archive, image and library on a clean Debian system"
 	@echo "make test-kubernetes  follow the Kubernetes guide on a real cluster in namespaces; needs root"

@@ -2,7 +2,8 @@
 # web.sh [modules]: lints, unit-tests and type-checks the web pages, and tests them in a browser against three nodes.
 #
 # "modules" leaves the browser out. CASTLE_WEB_ROUNDS is the number of times that nodes are killed and frozen, and
-# CASTLE_WEB_SECONDS the duration of the test at 1,000 updates a second. Screenshots go to .build/web-pictures.
+# CASTLE_WEB_SECONDS the duration of the test at 1,000 updates a second. CASTLE_WEB_ROUNDS also adds Firefox, every
+# combination of change, login and fault, and the screenshots in .build/web-pictures.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -19,6 +20,7 @@ node --test Tests/Web/unit || die "the JavaScript unit tests failed"
 tsc -p Tests/Web/jsconfig.json || die "the JavaScript type check failed"
 [[ ${1:-} != modules ]] || exit 0
 need_python
+[[ -z ${CASTLE_WEB_ROUNDS:-} ]] || need_packages firefox-esr
 scripts/web-assets.sh
 suite web .venv/bin/python3 -m pytest "${pytest_options[@]}" Tests/Web
 finish_suites
