@@ -174,6 +174,8 @@ protocol Chain {
   /// Returns the confirmations of a transaction, or `nil` if the hot wallet has never seen it. A
   /// negative number is the depth of a conflicting transaction.
   func confirmations(of transaction: String) throws -> Int64?
+  /// Returns whether the cold wallet has a transaction that is mined or can still be mined.
+  func isInColdWallet(_ transaction: String) throws -> Bool
   /// Returns the fees of a transaction and its descendants in the mempool, or `nil` if it is not there.
   func mempoolFees(of transaction: String) throws -> Int64?
   /// Returns a transaction that spends the hot wallet's coins, or `nil` if the wallet has none with this id.
@@ -184,6 +186,7 @@ protocol Chain {
   /// Keeps other users of the hot wallet from spending these inputs.
   func reserve(_ inputs: Set<String>) throws
   func release(_ inputs: Set<String>) throws
+  func reserved() throws -> Set<String>
 
   /// Returns an unsigned transaction that pays `amounts` from the cold to the hot wallet.
   func prepareRefill(_ amounts: [Int64], feeRate: Int64, change: String) throws -> Refill

@@ -111,7 +111,7 @@ extension Connector {
         try resolve(.ownPayment, id, part: part)
         return !payment.order.isInternal
       }
-      guard own.contains(id) else { return true }
+      guard own.contains(id), try !ownDeposits(in: own).contains(receipt.key) else { return true }
       if receipt.confirmations ?? 0 >= needed {
         try keep(
           .ownPayment, id, part: part,
@@ -121,6 +121,15 @@ extension Connector {
       }
       return false
     }
+  }
+
+  /// Returns the outputs of these transactions that Castle already has as deposits, as release 0.4 reported them.
+  private func ownDeposits(in transactions: Set<String>) throws -> Set<String> {
+    let keys =
+      try earlierOwnDeposits
+      ?? Set(castle.allDeposits().filter { transactions.contains($0.transaction) }.map(\.key))
+    earlierOwnDeposits = keys
+    return keys
   }
 
   /// Notes and returns the deep pending deposits that only a later report can credit. A held one needs none.

@@ -60,15 +60,20 @@ extension Connector {
     if let withdrawal, noteForeignClaim(withdrawal) { return false }
     let isDebited = withdrawal?.isSettled(by: payment) == true
     let isAccepted = journal.state.isAccepted(isDebited ? .unpaid : .undebited, id)
-    switch OrphanStep(
-      try status(of: payment), isDebited: isDebited, needed: needed, isAccepted: isAccepted)
-    {
+    // The operator may have debited the account, and must not undo that while the payment can be mined.
+    let status =
+      try isAccepted && !isDebited ? status(of: payment, withdrawal) : status(of: payment)
+    switch OrphanStep(status, isDebited: isDebited, needed: needed, isAccepted: isAccepted) {
     case .close(let transaction):
-      if let transaction, isDebited, journal.state.accepted.contains(Finding.id(.unpaid, id)) {
+      let refund = Finding.id(isDebited ? .unpaid : .neverPaid, id)
+      if let transaction,
+        journal.state.accepted.contains(refund) || journal.state.findings[refund] != nil
+      {
         try keep(
           .latePayment, id,
-          "\(order.name) was paid by \(transaction) after its finding was dismissed; if you refunded it, debit "
+          "\(order.name) was paid by \(transaction) after it was reported as unpaid; if you refunded it, debit "
             + "account \(order.account) with 'exctl withdrawal create'")
+        try resolve(.neverPaid, id)
       }
       if transaction == nil, !isDebited, isAccepted, !payment.versions.isEmpty {
         try keep(
@@ -166,6 +171,17 @@ extension Connector {
 
   func status(of payment: Payment) throws -> PaymentStatus {
     PaymentStatus(journal.state.versions(of: payment), depths: try payment.versions.map(depth))
+  }
+
+  /// Like `status(of:)`, but allows for a restored wallet, which has forgotten the unmined transactions that it has
+  /// broadcast. Nothing was broadcast for a withdrawal that Castle has refunded.
+  func status(of payment: Payment, _ withdrawal: Withdrawal?) throws -> PaymentStatus {
+    let status = try status(of: payment)
+    guard status == .unseen, payment.paidBy != nil || journal.state.openIDs.contains(payment.id),
+      withdrawal.map({ $0.isOpen || $0.state == .confirmed }) ?? true,
+      try journal.state.versions(of: payment).contains(where: isIntact)
+    else { return status }
+    return .waiting
   }
 
   private func depth(of transaction: String) throws -> Int64? {

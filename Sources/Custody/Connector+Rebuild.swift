@@ -43,6 +43,11 @@ extension Connector {
     }
   }
 
+  /// Releases the coins that the node still reserves for payments that the journal has lost.
+  func releaseForgottenCoins() throws {
+    try chain.release(chain.reserved().subtracting(journal.state.reservedInputs))
+  }
+
   /// Adds the mined versions of known payments, which can appear long after a restore. A higher fee than the connector
   /// pays is left to `findUnexplained`.
   func adoptMinedVersions(_ spends: [Spend]) throws {
@@ -86,7 +91,9 @@ extension Connector {
       try chain.script(of: transfer.address) == chain.script(of: cold.address)
     {
       try adopt(id, for: PaymentOrder(id: PaymentOrder.sweepPrefix + id, transfer: transfer))
-    } else if try transfer == .marker || isOldConsolidation(transfer) {
+    } else if spend.fee <= settings.fees.feeMax,
+      try transfer == .marker || isOldConsolidation(transfer)
+    {
       try adopt(
         id, for: PaymentOrder(id: PaymentOrder.consolidationPrefix + id, transfer: transfer))
     }

@@ -12,6 +12,10 @@ struct Resolutions {
   var assigned: [(withdrawal: String, transaction: String)] = []
   /// The block after which the wallets' history is read. Empty means the whole chain.
   var sinceBlock = ""
+
+  func accepts(_ finding: Finding) -> Bool {
+    finding.isDismissible && (accepted.contains(finding.id) || accepted.contains(finding.subject))
+  }
 }
 
 extension Connector {
@@ -20,7 +24,7 @@ extension Connector {
     try checkChain()
     let exchange = try connectToCastle(preferring: nil)
     try rebuildAddresses()
-    if journal.state.exchange != exchange { try distrustBackup(of: exchange) }
+    if journal.state.exchange != exchange { try distrustBackup(of: exchange, resolutions) }
     try takeDismissals()
     cursors = (resolutions.sinceBlock, resolutions.sinceBlock)
     let snapshot = try snapshot()
@@ -34,6 +38,7 @@ extension Connector {
       }
     }
     try rebuildPayments(from: withdrawals, snapshot.hot.possibleSpends)
+    try releaseForgottenCoins()
     for id in journal.state.payments.keys.sorted() {
       guard let payment = journal.state.payments[id], !payment.order.isInternal else { continue }
       try attempt(payment.order) { try compare(payment, with: byID[id]) }
@@ -46,16 +51,16 @@ extension Connector {
     try report(snapshot)
     if resolutions.sinceBlock.isEmpty { try findStaleFees(snapshot) }
     try suggestAssignments(snapshot.hot.possibleSpends, withdrawals)
-    var unused = try accept(resolutions.accepted)
+    try accept(resolutions)
     // A dismissal can change the holdings.
     try reportHoldings(snapshot)
     // Any other finding may explain a shortfall, or lead to the payment of a withdrawal that seems lost.
     for find in [findShortfall, { try self.findUnpayable(withdrawals) }] where openFindings.isEmpty
     {
       try find()
-      unused = try accept(unused)
+      try accept(resolutions)
     }
-    if let unknown = unused.first {
+    if let unknown = resolutions.accepted.first(where: { !wasAccepted($0) }) {
       throw CustodyError("there is no finding about '\(unknown)' to accept")
     }
     if openFindings.isEmpty, journal.state.exchange != exchange {
@@ -64,12 +69,15 @@ extension Connector {
   }
 
   /// Handles what a restored cluster may have forgotten: the owners of addresses, and bookings by hand.
-  private func distrustBackup(of exchange: String) throws {
+  private func distrustBackup(of exchange: String, _ resolutions: Resolutions) throws {
     try castle.retireUnusedAddresses()
     Log.info("retired the unused deposit addresses")
     // The finding, or its dismissal, records that the rest was done for this cluster.
     let id = Finding.id(.restore, exchange)
     guard journal.state.findings[id] == nil, !journal.state.accepted.contains(id) else { return }
+    // A wallet that lacks addresses gets a larger key pool first, and a later run skips that one.
+    guard !openFindings.contains(where: { $0.kind == .addresses && !resolutions.accepts($0) })
+    else { return }
     // If the wallet and the journal were restored too, nothing shows which keys of the pool customers have.
     let size = try chain.keyPoolSize()
     // The pool of a locked wallet runs out.
@@ -86,15 +94,15 @@ extension Connector {
         + settled.sorted().joined(separator: ", "))
   }
 
-  /// Dismisses the findings with these ids or subjects. Returns the names that never had a finding.
-  private func accept(_ names: [String]) throws -> [String] {
-    try names.filter { name in
-      for finding in openFindings
-      where finding.isDismissible && (finding.id == name || finding.subject == name) {
-        try journal.append(.accepted(finding.id))
-      }
-      return !journal.state.accepted.contains { $0 == name || "\($0):".contains(":\(name):") }
+  private func accept(_ resolutions: Resolutions) throws {
+    for finding in openFindings where resolutions.accepts(finding) {
+      try journal.append(.accepted(finding.id))
     }
+  }
+
+  /// Returns whether a finding with this id or subject was ever dismissed.
+  private func wasAccepted(_ name: String) -> Bool {
+    journal.state.accepted.contains { $0 == name || "\($0):".contains(":\(name):") }
   }
 
   // MARK: Comparing
@@ -141,15 +149,23 @@ extension Connector {
   /// Notes the withdrawals that the connector has signed, but that it can neither find on the chain nor publish.
   private func findUnpayable(_ withdrawals: [Withdrawal]) throws {
     let problem = "but neither the journal nor the hot wallet has its current transaction"
+    let otherWallet = "if another wallet has paid it, dismiss this finding; otherwise "
     for withdrawal in withdrawals {
       let (id, order, payment) = (
         withdrawal.id, withdrawal.order, journal.state.payments[withdrawal.id]
       )
       let versions = payment.map(journal.state.versions) ?? []
+      // An operator has paid it by hand.
+      if versions.isEmpty, settings.cold != nil,
+        try withdrawal.transactions.contains(where: chain.isInColdWallet)
+      {
+        continue
+      }
       if try isLost(withdrawal) {
         let remedy =
           try versions.contains(where: isIntact)
-          ? "an earlier version can still be mined, so do not refund it" : Self.refundRemedy
+          ? "an earlier version can still be mined, so do not refund it"
+          : otherWallet + Self.refundRemedy
         note(.payment, id, "\(order.name): it was reported as sent, \(problem); \(remedy)")
       } else if let payment, [.sending, .sent].contains(withdrawal.state) {
         try attempt(order) { try checkCoins([payment]) }
@@ -158,7 +174,8 @@ extension Connector {
         try withdrawal.transactions.contains(where: castle.isFeeBooked)
       {
         note(
-          .unpaid, id, "\(order.name): it is confirmed in Castle, \(problem); \(order.unpaidRemedy)"
+          .unpaid, id,
+          "\(order.name): it is confirmed in Castle, \(problem); \(otherWallet)\(order.unpaidRemedy)"
         )
       }
     }
@@ -208,17 +225,6 @@ extension Connector {
       note(finding.kind, id, "\(payment.order.name): \(finding.text)")
     }
     if !isOpen { try journal.append(.opened(payment.order)) }
-  }
-
-  /// Like `status(of:)`, but allows for a restored wallet, which has forgotten the unmined transactions that it has
-  /// broadcast. Nothing was broadcast for a withdrawal that Castle has refunded.
-  private func status(of payment: Payment, _ withdrawal: Withdrawal?) throws -> PaymentStatus {
-    let status = try status(of: payment)
-    guard status == .unseen, payment.paidBy != nil || journal.state.openIDs.contains(payment.id),
-      withdrawal.map({ $0.isOpen || $0.state == .confirmed }) ?? true,
-      try journal.state.versions(of: payment).contains(where: isIntact)
-    else { return status }
-    return .waiting
   }
 
   /// Returns the remedy for a payment that Castle has not debited, or `nil` if the connector can still confirm it.

@@ -79,6 +79,7 @@ extension Connector {
     try beginPayments(blocks: Self.evacuationBlocks)
     try publishAll(journal.state.open.filter { try $0.order.isSweep && !status(of: $0).isMined })
     guard current.canSign else { return }
+    try releaseForgottenCoins()
     let reserved = journal.state.reservedInputs
     let all =
       try (chain.coins() + chain.inputs(of: chain.evicted(at: tip), .hot)).filter {

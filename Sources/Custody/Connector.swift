@@ -49,6 +49,7 @@ final class Connector {
   // The following properties only avoid repeated requests.
   var cursors: (hot: String, cold: String)
   var reported: [String: ReportedDeposit] = [:]
+  var earlierOwnDeposits: Set<String>?
   var bookedFees: Set<String> = []
   var reportedHoldings: (holdings: [Holding], height: Int64, time: Double)?
   var unsentAddresses: [String] = []

@@ -83,7 +83,8 @@ class Operator:
         """Acts on a finding of reconcile. Returns whether to dismiss it."""
         kind, subject = name.split(":")[:2]
         if kind == "restore":
-            for dismissed in text.partition("dismissed findings ")[2].split(", "):
+            listed = text.partition("dismissed findings ")[2].split(", ")
+            for dismissed in [one for one in self.notes if one in listed]:
                 self.repeat(dismissed)
             return True
         if name in self.notes:
@@ -147,10 +148,16 @@ class Operator:
         if kind in ("undebited", "late-payment", "never-paid"):
             payer, amount = next((one[0], key) for key, one in self.records.payers.items() if one[1] == subject)
             sign = 1 if kind == "never-paid" else -1
-            is_due = {"undebited": "reconcile" not in text, "late-payment": True}.get(
-                kind, f"undebited-{subject}" in {one.id for one in self.booked})
-            return is_due and self.book(name, [Booking(f"{kind}-{subject}", payer, sign * amount, amount)])
+            booking = Booking(f"{kind}-{subject}", payer, sign * amount, amount)
+            if kind == "undebited":
+                return "reconcile" not in text and self.book(name, [booking])
+            return self.book(name, [booking] if self.has_reversed_booking(booking) else [])
         return False
+
+    def has_reversed_booking(self, reversal):
+        """Returns whether Castle has the booking that one for late-payment or never-paid reverses."""
+        others = [one.amount for one in self.booked if one.subject == reversal.subject and one.id != reversal.id]
+        return sum(others) * reversal.amount < 0
 
     def debit_unknown(self, name, txid):
         if self.is_displaced(txid):
@@ -172,6 +179,8 @@ class Operator:
         fees = {one["txId"] for one in self.custody.listed("custody/fees")}
 
         def is_needed(booking):
+            if name.startswith(("late-payment", "never-paid")):
+                return self.has_reversed_booking(booking)
             state = states.get(booking.subject, "lost")
             if booking.amount < 0:
                 return state in ("lost", "failed")

@@ -16,8 +16,9 @@ from test_exctl import exctl, ok
 
 
 @pytest.fixture
-def custody():
-    with Cluster(nodes=1) as cluster, Custody(cluster, poll_milliseconds=100, address_stock=2) as running:
+def custody(request):
+    options = getattr(request, "param", {})
+    with Cluster(nodes=1) as cluster, Custody(cluster, poll_milliseconds=100, address_stock=2, **options) as running:
         yield running
 
 
@@ -121,6 +122,74 @@ def test_a_lost_withdrawal_is_refunded_only_once_no_version_can_be_mined(custody
     custody.check()
 
 
+@full_only
+@pytest.mark.parametrize("custody", [{"tapped": True}], indirect=True)
+def test_an_evacuation_takes_the_coins_of_a_payment_that_the_journal_has_lost(custody, tmp_path):
+    anna, backup = custody.fund("anna", 5, 5), custody.back_up_all(tmp_path / "backup")
+    killed = custody.connector.interrupt("before", "sendrawtransaction", custody.connector.kill)
+    custody.withdraw(anna, 2)
+    assert killed.wait(30)
+    custody.restore_parts(journal=backup)
+    assert custody.node.call("listlockunspent", wallet="hot")
+    code, output = custody.connector.run("evacuate")
+    assert code == 0, output
+    assert custody.node.call("getbalance", wallet="hot") == 0
+
+
+@full_only
+def test_no_refund_is_advised_for_a_payment_from_the_cold_wallet(custody):
+    node, anna = custody.node, custody.fund("anna", 10)
+    custody.connector.restart(hot_min=1, hot_target=2, hot_max=3)
+    custody.mine_until("no sweep", lambda: re.search("sweep .*: paid", custody.connector.log()))
+    custody.connector.kill()
+    address = node.address()
+    name = custody.withdraw(anna, 5, address)
+    draft = node.call(
+        "walletcreatefundedpsbt", [], [{address: Decimal(5)}], 0, {"changeAddress": node.cold_address}, wallet="vault")
+    signed = node.call("walletprocesspsbt", draft["psbt"], wallet="vault")["psbt"]
+    txid = node.call("sendrawtransaction", node.call("finalizepsbt", signed)["hex"])
+    node.mine(CONFIRMATIONS)
+    ok(custody.cluster, "withdrawal", "sent", name, "--note", txid)
+    ok(custody.cluster, "withdrawal", "confirm", name)
+    ok(custody.cluster, "connector", "book-fee", ASSET, ASSET, txid, f"{draft['fee']:f}")
+    reconciled(custody)
+
+
+@full_only
+@pytest.mark.parametrize("is_ruled_out", [False, True])
+def test_a_debit_by_hand_is_undone_only_while_its_payment_is_impossible(custody, tmp_path, is_ruled_out):
+    node, connector = custody.node, custody.connector
+    anna, backup = custody.fund("anna", 10), custody.back_up_all(tmp_path / "backup")
+    name = custody.withdraw(anna, 2)
+    lost = node.bytes_of(custody.in_mempool(name), "hot")
+    custody.restore_parts(castle=backup, wallet=backup)
+    node.call("keypoolrefill", 100, wallet="hot")
+    ok(custody.cluster, "withdrawal", "create", anna, ASSET, "2", "--id", "by-hand")
+    reconciled(custody, "--accept", name)
+    connector.start()
+    connector.wait_rounds()
+    assert not custody.findings()
+    if is_ruled_out:
+        assert connector.run("evacuate")[0] == 0
+        node.mine()
+        custody.wait_finding(f"never-paid:{name}")
+        node.reorganise(1, [lost])
+    node.mine(CONFIRMATIONS, only=[] if is_ruled_out else [lost])
+    until(30, connector.log, lambda: f"{name}: paid by" in connector.log())
+    connector.wait_rounds()
+    assert [one for one in custody.findings() if name in one] == [f"late-payment:{name}"] * is_ruled_out
+
+
+@full_only
+def test_each_shortfall_is_accepted_by_the_assets_name(custody):
+    custody.fund("anna", 1)
+    custody.connector.kill()
+    for number in range(2):
+        ok(custody.cluster, "deposit", "anna", ASSET, "1", "--id", f"unbacked{number}")
+        assert [name.partition(":")[0] for name in findings(custody)] == ["shortfall"]
+        reconciled(custody, "--accept", ASSET)
+
+
 # -- Every receipt is credited to its owner, belongs to a payment, or has a finding.
 
 
@@ -213,6 +282,21 @@ def test_the_hot_wallets_own_payment_to_a_customer_is_not_a_deposit(custody):
     assert "the exchange's own coins" in custody.wait_finding(f"own-payment:{txid}")
 
 
+@full_only
+def test_an_own_payment_that_an_earlier_release_has_reported_is_credited(custody):
+    anna = custody.fund("anna", 10)
+    custody.connector.kill()
+    txid = custody.node.call("sendtoaddress", custody.addresses[anna], 3, wallet="hot")
+    output = custody.node.call("gettransaction", txid, wallet="hot")["details"][0]["vout"]
+    custody.post("custody/deposits", network=ASSET, asset=ASSET, txId=txid, output=output, amount="3",
+                 address=custody.addresses[anna], confirmations=0)
+    custody.node.mine(CONFIRMATIONS)
+    custody.connector.start()
+    custody.wait_deposit(txid, state="credited")
+    custody.connector.wait_rounds()
+    assert list(custody.findings()) == [f"unknown-payment:{txid}"]
+
+
 # -- Nothing covers a theft.
 
 
@@ -254,6 +338,18 @@ def test_a_rejected_fee_is_not_held(custody):
     node.mine(CONFIRMATIONS)
     custody.wait_finding(f"fee:{txid}")
     wait_missing(custody, 7)
+
+
+@full_only
+def test_a_consolidation_above_the_fee_limit_is_not_adopted(custody):
+    node = custody.node
+    custody.fund("anna", 10)
+    custody.connector.kill()
+    raw = node.call("createrawtransaction", node.call("listunspent", wallet="hot"), [{"data": "00"}, {
+        node.call("getrawchangeaddress", wallet="hot"): Decimal(3)}])
+    txid = node.call("sendrawtransaction", node.call("signrawtransactionwithwallet", raw, wallet="hot")["hex"], 0)
+    node.mine(CONFIRMATIONS)
+    assert "only its fee" in findings(custody)[f"unknown-payment:{txid}"]
 
 
 # -- Compaction changes no finding.

@@ -15,6 +15,10 @@ extension BitcoinChain {
     try walletRecord(transaction, .hot)?.int(at: "confirmations")
   }
 
+  func isInColdWallet(_ transaction: String) throws -> Bool {
+    try walletRecord(transaction, .cold)?.int(at: "confirmations") ?? -1 >= 0
+  }
+
   func mempoolFees(of transaction: String) throws -> Int64? {
     try unless(BitcoinRPC.Code.notFound) { try rpc.call("getmempoolentry", .string(transaction)) }
       .map { $0["fees"]?["descendant"]?.units ?? 0 }
@@ -92,14 +96,19 @@ extension BitcoinChain {
 
   func release(_ inputs: Set<String>) throws {
     guard !inputs.isEmpty else { return }
-    let locked = try rpc.call("listlockunspent", wallet: hot).elements ?? []
     // The node refuses to unlock a spent coin, which needs no unlocking either.
-    for input in locked.compactMap({ try? coinName($0) }) where inputs.contains(input) {
+    for input in try reserved().intersection(inputs) {
       _ = try unless(BitcoinRPC.Code.invalidParameter) {
         try setLocks(unlock: true, [input])
         return .null
       }
     }
+  }
+
+  func reserved() throws -> Set<String> {
+    Set(
+      (try rpc.call("listlockunspent", wallet: hot).elements ?? []).compactMap { try? coinName($0) }
+    )
   }
 
   private func setLocks(unlock: Bool, _ coins: [String]) throws {
