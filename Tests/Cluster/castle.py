@@ -51,6 +51,8 @@ CLOSED_ENDPOINT = isolate_from_aws()
 # `exbench --spawn` draws from 12000 to 32767, and the demo's default ports lie between 7000 and 10000.
 PORT_BLOCK = 250
 PORT_BLOCKS = [*range(2_000, 7_000, PORT_BLOCK), *range(10_000, 12_000, PORT_BLOCK), *range(61_000, 65_500, PORT_BLOCK)]
+# Browsers and Node's fetch refuse to connect to these ports.
+BLOCKED_PORTS = {2049, 3659, 4045, 4190, 5060, 5061, 6000, 6566, *range(6665, 6670), 6679, 6697, 10080}
 
 
 def claim_ports():
@@ -65,7 +67,7 @@ def claim_ports():
             claim.close()
             continue
         claims.append(claim)
-        yield from range(first, first + PORT_BLOCK)
+        yield from (port for port in range(first, first + PORT_BLOCK) if port not in BLOCKED_PORTS)
     raise AssertionError("all ports for tests are in use; end other test runs")
 
 
