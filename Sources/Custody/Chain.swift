@@ -186,6 +186,7 @@ protocol Chain {
   /// Keeps other users of the hot wallet from spending these inputs.
   func reserve(_ inputs: Set<String>) throws
   func release(_ inputs: Set<String>) throws
+  /// Returns the hot wallet's reserved inputs, whoever has reserved them.
   func reserved() throws -> Set<String>
 
   /// Returns an unsigned transaction that pays `amounts` from the cold to the hot wallet.

@@ -131,9 +131,8 @@ extension Connector {
     guard castle.storesFindings else { return }
     // A restored journal must learn again that a withdrawal may have been refunded.
     let stored = try takeDismissals()
-    let kept = stored.values.filter {
-      $0.isDismissed && $0.id.hasPrefix(Finding.id(.unpaid, "") + ":")
-    }
+    let refunds = [Finding.Kind.unpaid, .neverPaid].map { Finding.id($0, "") + ":" }
+    let kept = stored.values.filter { $0.isDismissed && refunds.contains(where: $0.id.hasPrefix) }
     let open = openFindings.prefix(max(0, Self.publishedMax - kept.count))
     for id in Set(stored.keys).subtracting(open.map(\.id) + kept.map(\.id)) {
       try castle.removeFinding(id)

@@ -174,11 +174,11 @@ extension Connector {
   }
 
   /// Like `status(of:)`, but allows for a restored wallet, which has forgotten the unmined transactions that it has
-  /// broadcast. Nothing was broadcast for a withdrawal that Castle has refunded.
+  /// broadcast. An operator fails a withdrawal only if it cannot be mined, but a restored cluster lets anyone cancel it.
   func status(of payment: Payment, _ withdrawal: Withdrawal?) throws -> PaymentStatus {
     let status = try status(of: payment)
     guard status == .unseen, payment.paidBy != nil || journal.state.openIDs.contains(payment.id),
-      withdrawal.map({ $0.isOpen || $0.state == .confirmed }) ?? true,
+      withdrawal?.state != .failed,
       try journal.state.versions(of: payment).contains(where: isIntact)
     else { return status }
     return .waiting

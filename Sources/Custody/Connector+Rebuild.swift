@@ -43,7 +43,7 @@ extension Connector {
     }
   }
 
-  /// Releases the coins that the node still reserves for payments that the journal has lost.
+  /// Releases all reserved coins that no payment in the journal needs, such as those of payments that it has lost.
   func releaseForgottenCoins() throws {
     try chain.release(chain.reserved().subtracting(journal.state.reservedInputs))
   }
@@ -73,10 +73,12 @@ extension Connector {
     }
   }
 
-  /// Adds a spend that is another version of known payments, or that moves the exchange's own coins.
+  /// Adds a spend that is another version of known payments, or that moves the exchange's own coins, unless its fee is
+  /// higher than the connector pays.
   /// - Parameter unpaid: the debited payments that a reorganisation has undone. Castle lacks their replacements.
   private func adopt(_ spend: Spend, unpaid: [Payment]) throws {
-    guard let record = try chain.recorded(spend.transaction) else { return }
+    guard spend.fee <= settings.fees.feeMax, let record = try chain.recorded(spend.transaction)
+    else { return }
     let (id, inputs) = (spend.transaction, record.transaction.inputs)
     try adoptVersion(record.transaction)
     for payment in unpaid
@@ -91,9 +93,7 @@ extension Connector {
       try chain.script(of: transfer.address) == chain.script(of: cold.address)
     {
       try adopt(id, for: PaymentOrder(id: PaymentOrder.sweepPrefix + id, transfer: transfer))
-    } else if spend.fee <= settings.fees.feeMax,
-      try transfer == .marker || isOldConsolidation(transfer)
-    {
+    } else if try transfer == .marker || isOldConsolidation(transfer) {
       try adopt(
         id, for: PaymentOrder(id: PaymentOrder.consolidationPrefix + id, transfer: transfer))
     }

@@ -51,14 +51,14 @@ extension Connector {
     try report(snapshot)
     if resolutions.sinceBlock.isEmpty { try findStaleFees(snapshot) }
     try suggestAssignments(snapshot.hot.possibleSpends, withdrawals)
-    try accept(resolutions)
+    var unused = try accept(resolutions)
     // A dismissal can change the holdings.
     try reportHoldings(snapshot)
     // Any other finding may explain a shortfall, or lead to the payment of a withdrawal that seems lost.
     for find in [findShortfall, { try self.findUnpayable(withdrawals) }] where openFindings.isEmpty
     {
       try find()
-      try accept(resolutions)
+      unused = try accept(unused)
     }
     if let unknown = resolutions.accepted.first(where: { !wasAccepted($0) }) {
       throw CustodyError("there is no finding about '\(unknown)' to accept")
@@ -94,10 +94,15 @@ extension Connector {
         + settled.sorted().joined(separator: ", "))
   }
 
-  private func accept(_ resolutions: Resolutions) throws {
+  /// Dismisses the named findings, and returns the names that matched none. The others must not also dismiss a finding
+  /// that appears only now, and that the operator has not seen.
+  private func accept(_ resolutions: Resolutions) throws -> Resolutions {
+    var unused = resolutions
     for finding in openFindings where resolutions.accepts(finding) {
       try journal.append(.accepted(finding.id))
+      unused.accepted.removeAll { $0 == finding.id || $0 == finding.subject }
     }
+    return unused
   }
 
   /// Returns whether a finding with this id or subject was ever dismissed.
@@ -149,7 +154,7 @@ extension Connector {
   /// Notes the withdrawals that the connector has signed, but that it can neither find on the chain nor publish.
   private func findUnpayable(_ withdrawals: [Withdrawal]) throws {
     let problem = "but neither the journal nor the hot wallet has its current transaction"
-    let otherWallet = "if another wallet has paid it, dismiss this finding; otherwise "
+    let otherWallet = "if another wallet has paid it"
     for withdrawal in withdrawals {
       let (id, order, payment) = (
         withdrawal.id, withdrawal.order, journal.state.payments[withdrawal.id]
@@ -165,7 +170,7 @@ extension Connector {
         let remedy =
           try versions.contains(where: isIntact)
           ? "an earlier version can still be mined, so do not refund it"
-          : otherWallet + Self.refundRemedy
+          : "\(otherWallet), run 'exctl withdrawal confirm \(id)'; otherwise \(Self.refundRemedy)"
         note(.payment, id, "\(order.name): it was reported as sent, \(problem); \(remedy)")
       } else if let payment, [.sending, .sent].contains(withdrawal.state) {
         try attempt(order) { try checkCoins([payment]) }
@@ -175,8 +180,8 @@ extension Connector {
       {
         note(
           .unpaid, id,
-          "\(order.name): it is confirmed in Castle, \(problem); \(otherWallet)\(order.unpaidRemedy)"
-        )
+          "\(order.name): it is confirmed in Castle, \(problem); \(otherWallet), dismiss this finding; otherwise "
+            + order.unpaidRemedy)
       }
     }
   }
@@ -249,8 +254,9 @@ extension Connector {
         + "--network \(settings.network) --address \(order.transfer.address) --id \(order.id)"
     default:
       return
-        "\(paid), but Castle has not debited account \(order.account) for it; debit the account "
-        + "with 'exctl withdrawal create'"
+        "\(paid), but Castle has not debited account \(order.account) for it; once its transaction is confirmed, "
+        + "debit the account with 'exctl withdrawal create'; if the transaction is neither mined nor in the mempool, "
+        + "see 'Rule out lost transactions' in the manual"
     }
   }
 }

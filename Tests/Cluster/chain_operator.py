@@ -150,9 +150,17 @@ class Operator:
             sign = 1 if kind == "never-paid" else -1
             booking = Booking(f"{kind}-{subject}", payer, sign * amount, amount)
             if kind == "undebited":
-                return "reconcile" not in text and self.book(name, [booking])
+                return "reconcile" not in text and self.is_paid(subject) and self.book(name, [booking])
             return self.book(name, [booking] if self.has_reversed_booking(booking) else [])
         return False
+
+    def is_paid(self, name):
+        """Returns whether a version of a withdrawal is confirmed. Rules them out if they are all lost."""
+        versions = self.versions(name)
+        depth = max(map(self.depth, versions))
+        if depth <= 0 and not set(versions) & set(self.node.call("getrawmempool")):
+            self.empty_hot_wallet()
+        return depth >= CONFIRMATIONS
 
     def has_reversed_booking(self, reversal):
         """Returns whether Castle has the booking that one for late-payment or never-paid reverses."""

@@ -156,8 +156,8 @@ def test_no_refund_is_advised_for_a_payment_from_the_cold_wallet(custody):
 
 
 @full_only
-@pytest.mark.parametrize("is_ruled_out", [False, True])
-def test_a_debit_by_hand_is_undone_only_while_its_payment_is_impossible(custody, tmp_path, is_ruled_out):
+@pytest.mark.parametrize(("is_ruled_out", "is_forgotten"), [(False, False), (True, False), (True, True)])
+def test_a_debit_by_hand_is_undone_only_while_its_payment_is_impossible(custody, tmp_path, is_ruled_out, is_forgotten):
     node, connector = custody.node, custody.connector
     anna, backup = custody.fund("anna", 10), custody.back_up_all(tmp_path / "backup")
     name = custody.withdraw(anna, 2)
@@ -170,14 +170,54 @@ def test_a_debit_by_hand_is_undone_only_while_its_payment_is_impossible(custody,
     connector.wait_rounds()
     assert not custody.findings()
     if is_ruled_out:
+        debited = custody.back_up_all(tmp_path / "debited")
         assert connector.run("evacuate")[0] == 0
         node.mine()
         custody.wait_finding(f"never-paid:{name}")
+        if is_forgotten:
+            custody.dismiss(f"never-paid:{name}")
+            connector.wait_rounds()
+            custody.restore_parts(journal=debited)
         node.reorganise(1, [lost])
+        connector.restart()
     node.mine(CONFIRMATIONS, only=[] if is_ruled_out else [lost])
     until(30, connector.log, lambda: f"{name}: paid by" in connector.log())
     connector.wait_rounds()
     assert [one for one in custody.findings() if name in one] == [f"late-payment:{name}"] * is_ruled_out
+
+
+@full_only
+def test_a_cancelled_withdrawal_has_a_finding_while_it_can_be_mined(custody, tmp_path):
+    anna = custody.fund("anna", 10)
+    custody.connector.kill()
+    name = custody.withdraw(anna, 2)
+    backup = custody.back_up_all(tmp_path / "backup")
+    custody.connector.start()
+    custody.in_mempool(name)
+    custody.restore_parts(castle=backup, wallet=backup)
+    custody.node.call("keypoolrefill", 100, wallet="hot")
+    ok(custody.cluster, "withdrawal", "cancel", name)
+    assert "Rule out lost transactions" in findings(custody)[f"undebited:{name}"]
+    assert custody.connector.run("evacuate")[0] == 0
+    custody.node.mine(CONFIRMATIONS)
+    reconciled(custody)
+
+
+@full_only
+def test_accepting_a_withdrawal_dismisses_no_finding_that_was_not_printed(custody, tmp_path):
+    anna, backup = custody.fund("anna", 10), custody.back_up_all(tmp_path / "backup")
+    name = custody.withdraw(anna, 1)
+    custody.in_mempool(name)
+    custody.restore_parts(wallet=backup)
+    custody.node.call("keypoolrefill", 100, wallet="hot")
+    assert custody.connector.run("evacuate")[0] == 0
+    custody.node.mine(CONFIRMATIONS)
+    token = custody.post("services", name="hot-2", role="custody", addresses=["127.0.0.1"])["token"]
+    (custody.connector.folder / "token").write_text(token)
+    text, = findings(custody).values()
+    assert "claimed by another token" in text
+    text, = findings(custody, "--accept", name).values()
+    assert "see 'Refund a withdrawal'" in text
 
 
 @full_only
@@ -341,15 +381,17 @@ def test_a_rejected_fee_is_not_held(custody):
 
 
 @full_only
-def test_a_consolidation_above_the_fee_limit_is_not_adopted(custody):
+@pytest.mark.parametrize("is_sweep", [False, True])
+def test_an_own_transfer_above_the_fee_limit_is_not_adopted(custody, is_sweep):
     node = custody.node
     custody.fund("anna", 10)
     custody.connector.kill()
-    raw = node.call("createrawtransaction", node.call("listunspent", wallet="hot"), [{"data": "00"}, {
+    output = {node.cold_address: Decimal(1)} if is_sweep else {"data": "00"}
+    raw = node.call("createrawtransaction", node.call("listunspent", wallet="hot"), [output, {
         node.call("getrawchangeaddress", wallet="hot"): Decimal(3)}])
     txid = node.call("sendrawtransaction", node.call("signrawtransactionwithwallet", raw, wallet="hot")["hex"], 0)
     node.mine(CONFIRMATIONS)
-    assert "only its fee" in findings(custody)[f"unknown-payment:{txid}"]
+    assert (node.cold_address if is_sweep else "only its fee") in findings(custody)[f"unknown-payment:{txid}"]
 
 
 # -- Compaction changes no finding.
