@@ -39,6 +39,10 @@ import Testing
     let keys = cluster.requests.compactMap { $0.headers.first { $0.0 == "Idempotency-Key" }?.1 }
     try #require(keys.count == 4)
     #expect(keys[0] == keys[1] && keys[1] != keys[2] && keys[2] == keys[3])
+    let marks = cluster.requests.filter { $0.method == "POST" }.map {
+      $0.headers.contains { $0.0 == "X-Castle-First-Attempt" }
+    }
+    #expect(marks == [true, false, true, false])
   }
 
   @Test func `an unknown outcome stays unknown if the next node does not execute the change`() {

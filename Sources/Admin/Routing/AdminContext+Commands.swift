@@ -139,7 +139,7 @@ extension AdminContext {
       requestID: RequestID(bytes: id ?? Random.bytes(32)), key: key ?? caller.key, timestamp: 0,
       deadline: time + AdminAPI.timeout)
     var request = Request(header: header, command: command)
-    request.mayBeRetry = id != nil
+    request.mayBeRetry = id != nil && self.request.browser?.isFirstAttempt != true
     // The handlers already limit field lengths. Check again, because an undecodable command in the
     // log would permanently stop `apply` on every node.
     return CommandCodec.roundTrips(request) ? request : nil

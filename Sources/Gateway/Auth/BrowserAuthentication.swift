@@ -19,6 +19,8 @@ public struct BrowserHeaders: Sendable {
   public var fetchSite: String?
   /// The `Idempotency-Key` header, which identifies retries of the same request.
   public var idempotencyKey: String?
+  /// `X-Castle-First-Attempt`: the client knows that no earlier request with this key can have been executed.
+  public var isFirstAttempt = false
   /// The `User-Agent` header.
   public var program: String
   /// `X-Castle-Code`: an operator's second-factor code for a command.

@@ -34,6 +34,8 @@ struct AdminClient {
     var isIdempotent = true
     /// The `Idempotency-Key`, which `rawResponse` sets for each change.
     fileprivate(set) var key: String?
+    /// Whether an earlier attempt may have been executed. If not, a node that cannot serve can say "not executed".
+    fileprivate(set) var mayHaveRun = false
 
     static func get(_ path: String) -> Call { Call(method: "GET", path: "/admin/v1/" + path) }
 
@@ -97,7 +99,7 @@ struct AdminClient {
   private func sendOnce(_ call: Call) throws(CtlFailure) -> (HTTPClientResponse, NodeURL) {
     var unreachable: [String] = []
     var rejected: CtlFailure?
-    var mayHaveRun = false
+    var call = call
     for url in call.method == "GET" ? urls : try urlsForChange() {
       switch attempt(call, at: url) {
       case .success(let response) where (200..<300).contains(response.status):
@@ -108,13 +110,13 @@ struct AdminClient {
         let isElsewhere = response.status == 503 || rejection.errorCode == "cut"
         guard isElsewhere || (response.status == 504 && call.isIdempotent) else { throw rejection }
         rejected = rejection
-        mayHaveRun = mayHaveRun || response.status == 504
+        call.mayHaveRun = call.mayHaveRun || response.status == 504
       case .failure(let error):
         guard !error.wasSent || call.isIdempotent else {
           throw CtlFailure("\(error): \(Self.unknownOutcome)")
         }
         unreachable.append(error.description)
-        mayHaveRun = mayHaveRun || error.wasSent
+        call.mayHaveRun = call.mayHaveRun || error.wasSent
       }
     }
     let last =
@@ -123,7 +125,7 @@ struct AdminClient {
         "no node could be reached (\(unreachable.joined(separator: "; ")))",
         code: ExitStatus.unreachable)
     // The last node's error says nothing about an earlier attempt.
-    guard mayHaveRun, call.method == "POST" else { throw last }
+    guard call.mayHaveRun, call.method == "POST" else { throw last }
     throw CtlFailure(
       "\(Self.unknownOutcome) (last error: \(last))", code: last.code, errorCode: last.errorCode,
       isTransient: last.isTransient)
@@ -172,6 +174,7 @@ struct AdminClient {
     if call.method == "POST" {
       if let code { request.headers.append(("X-Castle-Code", Self.plain(code))) }
       if let key = call.key { request.headers.append(("Idempotency-Key", key)) }
+      if !call.mayHaveRun { request.headers.append(("X-Castle-First-Attempt", "1")) }
       request.headers.append(("Content-Type", "application/json"))
       request.body = call.body
     }

@@ -22,6 +22,7 @@ extension BrowserHeaders {
     code = headers.first(name: "x-castle-code")
     passkey = headers.first(name: "x-castle-passkey")
     languages = headers.first(name: "accept-language")
+    isFirstAttempt = headers.contains(name: "x-castle-first-attempt")
     isActive = headers.contains(name: "x-castle-active")
   }
 }
