@@ -285,7 +285,7 @@ def test_every_implausible_price_is_questioned(desk: Desk, venue: Venue) -> None
         ("stopMarket", {"Trigger price": "55"}, "This trigger price is 99.9 % below the market."),
         ("iceberg", {"Price": "30000", "Visible amount": "0.1"}, "% below the market."),
         ("stopLimit", {"Trigger price": "59000", "Price": "5900"}, "This price is 90.0 % below the trigger price."),
-        ("pair", pair, "This price is 90.0 % below the trigger price."),
+        ("pair", pair, "Stop order: price – This price is 90.0 % below the trigger price."),
     ):
         desk.page.locator(".ticket-more").select_option(kind)
         assert desk.page.locator(".ticket-form .field label:visible").all_inner_texts()[0] == next(iter(fields))
@@ -296,6 +296,7 @@ def test_every_implausible_price_is_questioned(desk: Desk, venue: Venue) -> None
         asked = desk.page.locator("dialog dt:visible").all_inner_texts()
         desk.answer(".button.quiet")
     assert asked[2:] == desk.page.locator(".ticket-form .field label:visible").all_inner_texts()[:3] == list(pair)
+    expect(desk.page.locator(".ticket-form .facts")).to_contain_text("4,995.00 USDT")
     assert customer.get("/api/v3/openOrders") == []
 
 

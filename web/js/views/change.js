@@ -12,7 +12,8 @@ import { brokenRule, rejection } from '../text/problems.js';
 import { ask, doubtsOf } from './confirm.js';
 import { amountField } from './field.js';
 import { openForm } from './form.js';
-import { LONG, WARNING, clearResult, note, tellAccepted } from './messages.js';
+import { orderText } from './lists.js';
+import { LONG, clearResult, note, tellAccepted, tellUnknown } from './messages.js';
 import { signin } from './signin.js';
 
 const { state } = store;
@@ -45,7 +46,7 @@ const latest = (order) => state.orders.get(order.id) ?? order;
 function tellChange(order, market, outcome) {
   const about = `change ${order.id}`;
   if (outcome.result === 'done') return tellAccepted(t('amend.changed'), order, market, outcome.body.newOrderResponse);
-  if (outcome.result === 'unknown') return note('bad', t('order.unknown'), t('order.checkOpen'), WARNING, about);
+  if (outcome.result === 'unknown') return tellUnknown(orderText(order, order.symbol), about);
   const halves = outcome.error.body?.data;
   const isCancelled = halves?.cancelResult === 'SUCCESS';
   const failed = isCancelled ? halves.newOrderResponse : halves?.cancelResponse;

@@ -32,7 +32,8 @@ const percent = (part) => `${text((part < 0n ? -part : part) * 100n, 1)} %`;
 export function doubtsOf(draft, market, last) {
   const doubts = farPrices(draft, last).map(({ field, from, off }) => {
     const [above, below] = FAR_TEXTS[field === 'stop' ? field : from];
-    return t(off > 0n ? above : below, { part: percent(off) });
+    const doubt = t(off > 0n ? above : below, { part: percent(off) });
+    return draft.kind === 'pair' ? `${fieldName(field, 'pair')} – ${doubt}` : doubt;
   });
   if (draft.kind === 'market') {
     const met = state.book.meet(draft.side, sizeOf(draft, market), ONE);

@@ -166,11 +166,18 @@ export function tellFound({ id, symbol }, { result }) {
 }
 
 /**
+ * Reports a cancel or a change whose outcome is unknown.
+ * @param {string} subject the order or the market @param {string} about see `note`
+ */
+export const tellUnknown = (subject, about) =>
+  note('bad', t('order.unknown'), `${subject}. ${t('order.checkOpen')}`, WARNING, about);
+
+/**
  * Reports the result of a cancel.
  * @param {Outcome} outcome @param {string} title of a success @param {string} subject the order or the market
  */
 export function tellCancel(outcome, title, subject) {
   if (outcome.result === 'refused') note('bad', t('order.notCancelled'), rejection(outcome.error));
-  else if (outcome.result === 'unknown') note('bad', t('order.unknown'), t('order.checkOpen'), WARNING, 'cancel');
+  else if (outcome.result === 'unknown') tellUnknown(subject, 'cancel');
   else note('good', title, subject);
 }
