@@ -17,6 +17,8 @@ from castle import free_ports
 FAULTS = ("lost request", "lost response", "late response", "frozen leader", "lost quorum")
 # Two faults at once. The browser's own copy then reaches a node that cannot know what became of the first.
 BOTH = "lost response and quorum"
+# The leader is frozen while the browser is connected to a follower.
+ELECTION = "leader change"
 # Seconds. The page sends a second copy of any change within LATE, and an order expires within NO_QUORUM.
 LATE, FROZEN, NO_QUORUM = 6, 3, 12
 REQUEST = re.compile(rb"(GET|POST|PUT|DELETE) (\S+) HTTP/1\.1\r\n")
@@ -118,7 +120,7 @@ class Line:
             # The browser itself repeats the first request whose response is lost, and only the page the second.
             if self.hits > (2 if self.fault == "lost response" else 1):
                 return None
-        if self.fault == "frozen leader":
+        if self.fault in ("frozen leader", ELECTION):
             self.stop([self.leader], FROZEN)
         elif self.fault == "lost quorum":
             self.stop([other for other in range(3) if other != node], self.seconds)

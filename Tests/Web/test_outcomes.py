@@ -18,7 +18,7 @@ from browser import PASSWORD, customer, invite
 from castle import Cluster, Customer, Refused, Unanswered, Worker, ended, until
 from console import Console
 from desk import IS_FULL, NOTES, Desk, Venue, plug_in_authenticator
-from line import BOTH, FAULTS, Line
+from line import BOTH, ELECTION, FAULTS, Line
 from mail_server import Mailbox
 from money import COLD, Owner, open_money
 from people import Operator
@@ -41,7 +41,7 @@ numbers = itertools.count(1)
 def cases():
     if IS_FULL:
         single = [(change, login, fault) for change, logins in LOGINS.items() for login in logins for fault in FAULTS]
-        return single + [(change, logins[1], BOTH) for change, logins in LOGINS.items()]
+        return single + [(change, logins[1], fault) for change, logins in LOGINS.items() for fault in (BOTH, ELECTION)]
     choice = random.Random(SEED)
     changes = choice.sample(list(LOGINS), len(FAULTS))
     return [(change, choice.choice(LOGINS[change]), fault) for change, fault in zip(changes, FAULTS, strict=True)]
@@ -100,7 +100,7 @@ class Visit:
     """One person in one browser. Each change is prepared by the method of its name, which returns the start of its
     request, the button that sends it, the patterns of its messages and a function that counts its effects."""
 
-    def __init__(self, browser, context, venue, login):
+    def __init__(self, browser, context, venue, login, fault):
         self.browser, self.venue, self.cluster, self.login = browser, venue, venue.cluster, login
         self.number = next(numbers)
         self.name = f"visitor{self.number}@example.com"
@@ -108,7 +108,10 @@ class Visit:
         context.route(re.compile("^https:"), lambda route: route.abort())
         self.desk = Desk(context.new_page(), venue.url)
         self.page, self.dialog = self.desk.page, self.desk.page.get_by_role("dialog")
-        venue.line.route(self.cluster, self.cluster.client_ports)
+        # All copies of a request wait in a frozen node, whereas a follower soon finds a new leader.
+        leader = self.cluster.leader()
+        self.nodes = {"frozen leader": [leader], ELECTION: [(leader + 1) % 3]}.get(fault, [0, 1, 2])
+        venue.line.route(self.cluster, self.cluster.client_ports, self.nodes)
 
     def admin(self, path):
         return self.cluster.admin("GET", f"/admin/v1/{path}")
@@ -252,7 +255,7 @@ class Visit:
 
     def booking(self):
         account = self.venue.customer().name
-        node = self.number % 3
+        node = self.nodes[self.number % len(self.nodes)]
         self.venue.line.route(self.cluster, self.cluster.admin_ports, [node])
         console = Console(self.browser, self.cluster, port=self.venue.line.port)
         self.page, self.dialog = console.page, console.dialog
@@ -285,7 +288,7 @@ class Visit:
 @pytest.mark.parametrize(("change", "login", "fault"), cases())
 def test_the_message_agrees_with_the_exchange(request, browser, context, change, login, fault):
     venue = request.getfixturevalue("without_mail" if login == "no email" else "with_mail")
-    visit, line = Visit(browser, context, venue, login), venue.line
+    visit, line = Visit(browser, context, venue, login, fault), venue.line
     target, button, done, not_done, count = getattr(visit, change.replace("-", "_"))()
     request.addfinalizer(visit.page.context.close)
     verdicts = {"unknown": "unknown|may or may not", "done": done, "not done": not_done}
