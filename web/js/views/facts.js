@@ -48,8 +48,9 @@ export const fieldName = (name, kind) =>
 /** What an order would cost and bring. */
 export function estimate() {
   const { element, set } = factList(3);
+  const pairText = el('p', { class: 'soft', hidden: true }, t('ticket.pairText'));
   return {
-    element,
+    elements: [pairText, element],
     /**
      * @param {import('../market/draft.js').Draft} draft @param {import('../market/state.js').Market} market
      * @param {bigint} price that it is reckoned with
@@ -57,7 +58,10 @@ export function estimate() {
     update(draft, market, price) {
       const isBuying = draft.side === 'BUY';
       const met = draft.kind === 'market' ? state.book.meet(draft.side, sizeOf(draft, market), ONE) : undefined;
-      const { amount, total } = met ?? { amount: draft.amount, total: times(draft.amount, price) };
+      pairText.hidden = draft.kind !== 'pair';
+      // Either leg of an OCO may fill, and the stop order has the worse price.
+      const expected = draft.kind === 'pair' ? draft.below : price;
+      const { amount, total } = met ?? { amount: draft.amount, total: times(draft.amount, expected) };
       const [asset, decimals, all] = isBuying ? [market.base, 8, amount] : [market.quote, market.quoteDecimals, total];
       const rate = feesOn(market.symbol)?.[draft.isPostOnly ? 'maker' : 'taker'] ?? 0n;
       // A rebate is paid in the other asset, so it does not change the amount received.

@@ -84,7 +84,6 @@ export function ticket({ onlogin }) {
   );
   const options = el('div', { class: 'ticket-options' }, el('label', {}, postOnly, t('ticket.postOnly')), force.select);
   const outlook = estimate();
-  const pairText = el('p', { class: 'soft', hidden: true }, t('ticket.pairText'));
   const halted = el('p', { class: 'doubt', role: 'status', hidden: true }, t('market.haltedText'));
   const button = submitButton(draft, () => followsMarket);
   const form = el(
@@ -96,8 +95,7 @@ export function ticket({ onlogin }) {
     portion.element,
     fields.total.element,
     options,
-    pairText,
-    outlook.element,
+    ...outlook.elements,
     halted,
     button.element,
   );
@@ -229,10 +227,7 @@ export function ticket({ onlogin }) {
     options.hidden = !['limit', 'stopLimit', 'takeLimit'].includes(kind);
     /** @type {HTMLElement} */ (postOnly.parentElement).hidden = kind !== 'limit';
     force.select.hidden = postOnly.checked && kind === 'limit';
-    pairText.hidden = kind !== 'pair';
-    // Either leg of an OCO may fill, and the stop order has the worse price.
-    const expected = kind === 'pair' ? draft().below : price();
-    outlook.update({ ...draft(), amount: fields.amount.value() ?? 0n }, market, expected);
+    outlook.update({ ...draft(), amount: fields.amount.value() ?? 0n }, market, price());
   }
 
   // MARK: Placing
