@@ -22,6 +22,7 @@ import urllib.parse
 import warnings
 
 import boto3
+from botocore.exceptions import EndpointConnectionError
 
 from castle import ROOT, free_ports, until
 
@@ -92,7 +93,8 @@ class ObjectStore:
             return probe.connect_ex(("127.0.0.1", self.port)) == 0
 
     def _is_ready(self):
-        with contextlib.suppress(self.client.exceptions.ClientError):
+        # MinIO opens its port briefly to check that it is free, so `_listens` can succeed too early.
+        with contextlib.suppress(self.client.exceptions.ClientError, EndpointConnectionError):
             return self.client.list_buckets()
 
     def connect(self, service, keys=None):
