@@ -174,7 +174,7 @@ extension Connector {
   }
 
   /// Like `status(of:)`, but allows for a restored wallet, which has forgotten the unmined transactions that it has
-  /// broadcast. An operator fails a withdrawal only if it cannot be mined, but a restored cluster lets anyone cancel it.
+  /// broadcast. A withdrawal is failed only if it cannot be mined, but on a restored cluster it can be cancelled.
   func status(of payment: Payment, _ withdrawal: Withdrawal?) throws -> PaymentStatus {
     let status = try status(of: payment)
     guard status == .unseen, payment.paidBy != nil || journal.state.openIDs.contains(payment.id),
