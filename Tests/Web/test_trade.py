@@ -296,7 +296,7 @@ def test_every_implausible_price_is_questioned(desk: Desk, venue: Venue) -> None
         asked = desk.page.locator("dialog dt:visible").all_inner_texts()
         desk.answer(".button.quiet")
     assert asked[2:] == desk.page.locator(".ticket-form .field label:visible").all_inner_texts()[:3] == list(pair)
-    expect(desk.page.locator(".ticket-form .facts")).to_contain_text("4,995.00 USDT")
+    expect(desk.page.locator(".ticket-form .facts")).to_contain_text("Max fee70.00 USDTYou receive4,995.00 USDT")
     assert customer.get("/api/v3/openOrders") == []
 
 

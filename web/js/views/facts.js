@@ -59,21 +59,21 @@ export function estimate() {
       const isBuying = draft.side === 'BUY';
       const met = draft.kind === 'market' ? state.book.meet(draft.side, sizeOf(draft, market), ONE) : undefined;
       pairText.hidden = draft.kind !== 'pair';
-      // Either leg of an OCO may fill, and the stop order has the worse price.
-      const expected = draft.kind === 'pair' ? draft.below : price;
-      const { amount, total } = met ?? { amount: draft.amount, total: times(draft.amount, expected) };
+      const { amount, total } = met ?? { amount: draft.amount, total: times(draft.amount, price) };
       const [asset, decimals, all] = isBuying ? [market.base, 8, amount] : [market.quote, market.quoteDecimals, total];
       const rate = feesOn(market.symbol)?.[draft.isPostOnly ? 'maker' : 'taker'] ?? 0n;
       // A rebate is paid in the other asset, so it does not change the amount received.
-      const fee = rate > 0n ? times(all, rate) : 0n;
+      const feeOn = (/** @type {bigint} */ value) => (rate > 0n ? times(value, rate) : 0n);
+      // Either leg of an OCO may fill, and the stop order brings less.
+      const least = draft.kind === 'pair' && !isBuying ? times(amount, draft.below) : all;
       // Of a great many the smallest parts say nothing.
       const shown = all < 1000n * ONE ? decimals : Math.min(2, decimals);
       /** @param {string} value */
       const known = (value) => (amount > 0n ? value : '–');
       set([
         [met ? t('ticket.average') : '', known(`${text(over(total, amount), market.priceDecimals)} ${market.quote}`)],
-        [t('ticket.fee'), known(`${text(fee, shown)} ${asset}`)],
-        [t('ticket.receive'), known(`${text(all - fee, shown)} ${asset}`)],
+        [t('ticket.fee'), known(`${text(feeOn(all), shown)} ${asset}`)],
+        [t('ticket.receive'), known(`${text(least - feeOn(least), shown)} ${asset}`)],
       ]);
     },
   };
