@@ -22,8 +22,8 @@ struct Transfer: Hashable {
   var address: String
   var amount: Int64
 
-  /// An output that pays nobody. A wallet omits a transaction that has only change from its activity, but lists one
-  /// with this output, also after a restore.
+  /// An empty output for consolidations. The wallet does not list a transaction whose outputs are all change, so this
+  /// output keeps a consolidation visible, even after a restore.
   static let marker = Transfer(address: "", amount: 0)
 }
 
@@ -186,7 +186,7 @@ protocol Chain {
   /// Keeps other users of the hot wallet from spending these inputs.
   func reserve(_ inputs: Set<String>) throws
   func release(_ inputs: Set<String>) throws
-  /// Returns the hot wallet's reserved inputs, whoever has reserved them.
+  /// Returns the hot wallet's reserved inputs, including those that other programs have reserved.
   func reserved() throws -> Set<String>
 
   /// Returns an unsigned transaction that pays `amounts` from the cold to the hot wallet.

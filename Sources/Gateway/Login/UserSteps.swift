@@ -34,7 +34,7 @@ public struct UserSteps: Sendable {
     submit(command, as: actor, id: nil, refused: refused, then: then)
   }
 
-  /// Submits the one command that makes the change that the user asked for. It runs once for all copies of the request.
+  /// Submits the request's main command under `requestID`, so that a retry does not execute it again.
   package func commit(
     _ command: Command, as actor: KeyID,
     refused: @escaping @Sendable (Rejection) -> Action? = { _ in nil },

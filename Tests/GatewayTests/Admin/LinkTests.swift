@@ -1,4 +1,4 @@
-// LinkTests: what the holder of a revoked link is told, and what closing an operator lists.
+// LinkTests: the error for a revoked link, and the credentials that closing an operator lists.
 //
 // Not here: which links the engine revokes (EngineTests.LinkTests).
 
