@@ -34,6 +34,21 @@ extension S3Bucket {
     }
   }
 
+  /// Returns an object's size and, if the store knows it, its SHA-256. Returns `nil` if the object does not exist.
+  public func metadata(_ key: String) throws(BucketFailure) -> (bytes: Int, hash: [UInt8]?)? {
+    let request = Request(method: "HEAD", key: key, headers: [("x-amz-checksum-mode", "ENABLED")])
+    let response = try send(request).http
+    if response.status == 404 { return nil }
+    guard response.status == 200,
+      let bytes = response.headers["content-length"].flatMap({ Int($0) })
+    else { throw failure(response, key) }
+    // The checksum of a multipart upload covers the parts' checksums, and ends with their number.
+    let text = response.headers["x-amz-checksum-sha256"]
+    guard let text, !text.contains("-"), response.headers["x-amz-checksum-type"] != "COMPOSITE"
+    else { return (bytes, nil) }
+    return (bytes, Base64.decode(text.utf8))
+  }
+
   /// Writes an object. With `isNew`, returns `false` and changes nothing if another writer has created it.
   @discardableResult
   public func put(_ key: String, _ body: [UInt8], isNew: Bool = false) throws(BucketFailure) -> Bool

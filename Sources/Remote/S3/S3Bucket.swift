@@ -13,12 +13,18 @@ public struct BucketFailure: Error, CustomStringConvertible {
   public var isUnreachable = false
   /// The same call may succeed later without any change.
   public var isTransient = false
+  /// The store has denied the request. S3 also does that for a missing object, unless the caller may list the bucket.
+  public var isDenied = false
 
   public init(_ description: String) { self.description = description }
 }
 
 /// A bucket and the credentials for it. Safe to use from several threads.
 public struct S3Bucket: Sendable {
+  /// The end of a message about a feature that the store lacks.
+  public static let requirements =
+    "use a store with conditional writes (If-None-Match) and the other features in docs/operating/object-store.md"
+
   /// The timeout of one attempt, in seconds.
   public var timeoutSeconds = 60.0
   /// The retry policy for all requests.
@@ -74,6 +80,8 @@ public struct S3Bucket: Sendable {
     var body: [UInt8] = []
     /// An XML element that every successful response contains.
     var resultElement: String?
+    /// Replaces `timeoutSeconds`.
+    var seconds: Double?
   }
 
   /// The final response to a request.
@@ -97,10 +105,17 @@ public struct S3Bucket: Sendable {
 
   /// Returns the error for an unexpected response.
   func failure(_ response: HTTPClientResponse, _ key: String) -> BucketFailure {
-    var failure = BucketFailure("\(location.url)\(location.path)/\(key): \(response.errorText)")
-    failure.isTransient = response.status >= 500 || RetryPolicy.cause(.success(response)) != nil
+    let isUnsupported = response.status == 501
+    let remedy = isUnsupported ? "; \(Self.requirements)" : ""
+    var failure = BucketFailure("\(address(of: key)): \(response.errorText)\(remedy)")
+    failure.isTransient =
+      (response.status >= 500 && !isUnsupported) || RetryPolicy.cause(.success(response)) != nil
+    failure.isDenied = response.status == 403
     return failure
   }
+
+  /// Returns the URL of an object, for messages.
+  public func address(of key: String) -> String { "\(location.url)\(location.path)/\(key)" }
 
   private func sendWithRetries(_ request: Request) throws(BucketFailure) -> Response {
     let (keys, unsigned) = (try credentials.current(), httpRequest(request))
@@ -138,7 +153,7 @@ public struct S3Bucket: Sendable {
     }
     if !request.query.isEmpty { target += "?" + SignatureV4.query(request.query) }
     var http = settings.request(
-      request.method, location.url, target: target, seconds: timeoutSeconds)
+      request.method, location.url, target: target, seconds: request.seconds ?? timeoutSeconds)
     http.headers = request.headers
     http.body = request.body
     return http

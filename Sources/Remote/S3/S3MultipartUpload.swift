@@ -6,6 +6,9 @@ import Wire
 
 /// An upload in progress. The caller either completes or aborts it.
 public struct S3MultipartUpload {
+  /// S3 can take several minutes to join the parts.
+  private static let completionSeconds = 600.0
+
   private let bucket: S3Bucket
   private let key: String
   private let uploadID: String
@@ -52,7 +55,7 @@ public struct S3MultipartUpload {
     let request = S3Bucket.Request(
       method: "POST", key: key, query: [("uploadId", uploadID)], headers: [("If-None-Match", "*")],
       body: Array("<CompleteMultipartUpload>\(list)</CompleteMultipartUpload>".utf8),
-      resultElement: "ETag")
+      resultElement: "ETag", seconds: Self.completionSeconds)
     let response = try bucket.send(request)
     let status = response.http.status
     if status == 200 { return true }
