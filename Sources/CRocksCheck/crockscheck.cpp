@@ -87,6 +87,28 @@ char *cr_check(const char *path) {
     return status.ok() ? nullptr : strdup(status.ToString().c_str());
 }
 
+char *cr_check_table(const char *path) {
+    rocksdb::Options options;
+    char *failure = nullptr;
+    cr_no_notes(&options);
+    cr_file *file = cr_file_open(&options, path, &failure);
+    if (file == nullptr) return failure;
+    failure = cr_file_check(file);
+    cr_file_close(file);
+    return failure;
+}
+
+char *cr_manifest(void *database, uint64_t *bytes) {
+    // `rocksdb_t` is a struct whose only member is a pointer to the database.
+    rocksdb::DB *opened = *static_cast<rocksdb::DB **>(database);
+    std::vector<std::string> names;
+    if (!opened->GetLiveFiles(names, bytes, false).ok()) return nullptr;
+    for (const std::string &name : names) {
+        if (name.rfind("/MANIFEST-", 0) == 0) return strdup(name.c_str() + 1);
+    }
+    return nullptr;
+}
+
 struct cr_file {
     rocksdb::SstFileReader reader;
 };

@@ -60,7 +60,7 @@ struct NodePorts {
     api.authenticator = flow.flatMap { operatorAuthenticator(settings, $0, issuer) }
     api.authenticator?.composer = composer
     api.vault = flow?.vault
-    let addresses = AddressConnections(connectionLimits(settings))
+    let addresses = AddressConnections(connectionLimits(settings), watch: shared.bans)
     let features = HTTPServer.ClientFeatures(
       connections: addresses, upgrade: WebSocketUpgrade(client: client, shared: shared))
     let admin = AdminService(

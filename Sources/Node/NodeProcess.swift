@@ -59,10 +59,8 @@ final class NodeProcess: Sendable {
     let connections = FileLimit.raise()
     let genesis = try ClusterGenesis.find(settings, log: log)
     var files = try NodeFiles.open(settings, genesis: genesis, log: log)
-    if let name = CopyOnWrite.name(at: settings.dataDirectory) {
-      log.warning(
-        "the data directory is on \(name), a copy-on-write file system: this node will exit if it fills up; use ext4 or XFS"
-      )
+    if let system = UnsuitableFileSystem(at: settings.dataDirectory) {
+      log.warning("the data directory is on \(system); use ext4 or XFS")
     }
     let queues = NodeQueues()
     self.queues = queues

@@ -36,6 +36,7 @@ extension NodeProcess {
     var applied = changed(since: old, isReloaded: true)
     let needRestart = changed(since: ports.admin.facts.settings, isReloaded: false)
     if new.adminToken != old.adminToken { applied.append("the admin token") }
+    for warning in new.web.branding.ignoredErrors { log.warning("\(warning)") }
     ports.apply(new)
     shared.requests.configure(accessFile, slowMilliseconds: new.logs.slowMilliseconds)
     LogLine.isJSON.store(new.logs.isJSON, ordering: .relaxed)

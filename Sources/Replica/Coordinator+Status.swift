@@ -64,7 +64,9 @@ extension Coordinator {
         health: health.of(peer))
     }
     fillSafety(&status)
-    status.faults = faults(now)
+    let passing = passingFaults
+    status.faults = lastingFaults(now) + passing
+    status.passingFaults = passing.count
     return status
   }
 
@@ -92,10 +94,12 @@ extension Coordinator {
     status.members = consensus.members
   }
 
-  private func faults(_ now: Moment) -> [String] {
-    var faults: [String] = []
-    func add(_ impairments: Impairment...) { faults += impairments.compactMap { reason($0) } }
-    add(.damagedStore, .wrongState, .olderExchange, .rolledBackDirectory)
+  /// The faults that need an operator if they last.
+  private func lastingFaults(_ now: Moment) -> [String] {
+    let impairments: [Impairment] = [
+      .damagedStore, .wrongState, .olderExchange, .rolledBackDirectory,
+    ]
+    var faults = impairments.compactMap { reason($0) }
     if let index = machine.agreement.divided {
       faults.append(
         "no majority of voters agrees on the state at index \(index), so writes are halted:"
@@ -113,13 +117,24 @@ extension Coordinator {
     } else if lacksSpace {
       faults.append("low disk space on the leader: new orders are rejected until space is freed")
     }
-    add(.damagedLog)
+    if storeStalls { faults.append("the state store has stalled: check its disk") }
+    if let halt = reason(.haltedApply) { faults.append(halt) }
+    if diskHangs(now) {
+      faults.append(
+        "a log write has been pending for longer than an election timeout: check the disk, and"
+          + " replace this node if its disk has failed")
+    }
+    return faults
+  }
+
+  /// The faults that need no operator.
+  private var passingFaults: [String] {
+    var faults = [reason(.damagedLog)].compactMap { $0 }
     if client.isActive {
       let source = client.source.map { "node \($0)" } ?? "the next available peer"
       faults.append("fetching a snapshot of at least index \(client.atLeast) from \(source)")
     }
-    if storeStalls { faults.append("the state store has stalled: check its disk") }
-    add(.haltedApply, .outside)
+    if let outside = reason(.outside) { faults.append(outside) }
     if !consensus.isActive, !has(.outside) {
       let missing = admission.voters.filter { peer in
         peer != identity.id && peers.handshake(of: peer) == nil
@@ -135,9 +150,6 @@ extension Coordinator {
       // Round to whole seconds, because every change of the text is logged.
       let seconds = (clock.offset ?? 0) / 1_000_000
       faults.append("the wall clock is off by \(seconds) s from the majority: fix NTP")
-    }
-    if diskHangs(now) {
-      faults.append("a log write has been pending for longer than an election timeout")
     }
     if !applied.hasCapacity {
       faults.append("applying entries is paused until the state store catches up")

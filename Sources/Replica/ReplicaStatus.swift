@@ -53,6 +53,8 @@ public struct ReplicaStatus: Sendable {
   public var peers: [Peer] = []
   /// One line for each current fault, with its remedy. Empty if the node is healthy.
   public var faults: [String] = []
+  /// How many of `faults` need no operator: they pass by themselves, or are part of a membership change.
+  public var passingFaults = 0
 
   /// Cluster time and its offset from the wall clocks.
   public struct Clock: Sendable {

@@ -119,9 +119,22 @@ import Testing
     (["messages-fr.json": "```json\n{}\n```"], "Markdown code fence"),
     (["messages-fr.json": "[]"], "must be a JSON object"),
   ])
-  func `an invalid file is an error that names the cause`(files: [String: String], cause: String) {
-    let message = errorMessage { try settings(files) }
-    #expect(message?.contains(cause) == true, "\(message ?? "no error")")
+  func `an invalid file is an error that names the cause`(files: [String: String], cause: String)
+    throws
+  {
+    let errors = try settings(files).branding.errors
+    #expect(errors.count == 1 && errors[0].description.contains(cause), "\(errors)")
+  }
+
+  @Test func `the valid lines and files of a branding with errors are used`() throws {
+    let web = try settings([
+      "branding.conf": "accent = green\nname = Harbour\nlanguages = fr en",
+      "messages-fr.json": "[", "icon-btc.svg": "<svg/>",
+    ])
+    #expect(web.branding.errors.count == 2)
+    let site = WebSite(web, for: .customers, .loopback)
+    #expect(get("/", site, language: "fr").contains("<title>Harbour"))
+    #expect(get("/castle/v1/web", site).contains("icons/BTC.svg"))
   }
 
   @Test func `a message file may have comments and trailing commas`() throws {

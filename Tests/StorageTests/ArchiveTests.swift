@@ -101,6 +101,28 @@ import Wire
     while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 1000) }
   }
 
+  @Test func `a walk lists every object, and resumes after a restart with its losses`() throws {
+    var store = try open()
+    var objects: Set<String> = []
+    for number in 1...2 as ClosedRange<UInt8> {
+      try move(number, store)
+      objects.formUnion(try archive(store).keys)
+    }
+    var (found, steps): ([ArchiveBlock], Int) = ([], 0)
+    repeat {
+      var walk = ArchiveWalk(of: store)
+      #expect(walk.lost.map(\.block) == Array(found.prefix(1)))
+      found += try walk.step(in: store, bytes: 5000)
+      walk.lost = found.prefix(1).map { ArchiveWalk.Loss($0, isCorrupt: true) }
+      try walk.save(in: store)
+      store.close()
+      (store, steps) = (try open(), steps + 1)
+    } while !ArchiveWalk(of: store).isAtStart
+    #expect(Set(found.map(\.object)) == objects)
+    #expect(objects.count > 4 && steps > 2)
+    #expect(found.count < objects.count + steps)
+  }
+
   @Test func `rows from before the segment files leave RocksDB, candles only from version 2`()
     throws
   {

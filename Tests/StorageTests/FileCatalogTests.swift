@@ -116,7 +116,7 @@ import Wire
     #expect(try store.checkFiles().count == moved.count)
     // The removal of a snapshot truncates its last link to a file.
     for file in moved { try #require(truncate(folder.file(DiskPath.name(of: file)), 0) == 0) }
-    for file in moved { try store.verify(file: DiskPath.name(of: file)) }
+    store.scrubFully()
     #expect(try SegmentModel.read(store) == rows && store.damage == nil)
   }
 

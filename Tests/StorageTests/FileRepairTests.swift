@@ -30,7 +30,8 @@ import Wire
     /// Writes the batches up to `index`, and commits after every `count`. A batch's timestamp is its index.
     func advance(to index: UInt64, commitEvery count: UInt64) throws {
       while model.index < index {
-        try buffer.write(model.next(), upTo: model.index, at: Int64(model.index))
+        try buffer.write(
+          model.next(), upTo: model.index, since: Int64(model.index), at: Int64(model.index))
         if model.index % count == 0 { try buffer.writeOut() }
       }
       try buffer.writeOut()
@@ -38,21 +39,32 @@ import Wire
 
     func moveToHistory(before time: Int64) throws { try store.convertSegments(before: time) }
 
-    /// Scrubs until no new damage is found.
-    func scrub() {
-      var cursor = StateScrubCursor()
-      while cursor.rounds == 0 { try? store.scrub(&cursor, bytes: 1 << 20) }
+    func scrub() { store.scrubFully() }
+
+    /// Archives the history from before `end`, and returns the objects.
+    func archive(before end: Int64) throws -> [String: [UInt8]] {
+      let writer = try store.archiveHistory(before: end, bytesMin: 0) {
+        RowSeries(prefix: $0.prefix(11))
+      }
+      return try #require(writer).run()
     }
 
     /// Repairs every damaged file, asking the peers in turn. Returns the number of rows fetched.
-    @discardableResult func repair(from peers: [Node]) throws -> Int {
+    @discardableResult func repair(from peers: [Node], archive: [String: [UInt8]] = [:]) throws
+      -> Int
+    {
       var fetched = 0
       for name in store.damagedFiles {
         let repair = try #require(try store.repair(name))
         while case let step = try repair.step(), step != .finish {
           guard case .fetch(let request) = step else { continue }
           let pages = peers.lazy.compactMap { try? $0.store.page(of: request) }
-          try repair.supply(try #require(pages.first, "no peer has the rows"))
+          try repair.supply(try #require(pages.first, "no peer has the rows")) { block in
+            let bytes = archive[block.object].map {
+              Array($0[block.offset...].prefix(block.length))
+            }
+            return (try? store.archiveCache.keep(block, bytes ?? [])) != nil
+          }
         }
         try repair.finish()
         fetched += repair.rowsFetched
@@ -108,7 +120,7 @@ import Wire
       try flip(file, at: Int.random(in: 0..<end, using: &random))
     }
     if seed % 4 == 0 { try #require(truncate(files[0].path, files[0].bytes / 3) == 0) }
-    for file in files { try? node.store.verify(file: file.name) }
+    node.scrub()
     try #require(!node.store.damagedFiles.isEmpty && node.store.stateDamage == nil)
     // Merges leave the damaged files alone.
     try node.advance(to: 650, commitEvery: 10)
@@ -215,16 +227,13 @@ import Wire
     var node = try Node(folder.file("node"), seed: 22, version: version)
     let peer = try Node(folder.file("peer"), seed: 22, version: version)
     for each in [node, peer] { try each.advance(to: 3000, commitEvery: 1000) }
-    let writer = try node.store.archiveHistory(before: .max, bytesMin: 0) {
-      RowSeries(prefix: $0.prefix(11))
-    }
-    let objects = try #require(writer).run()
+    let objects = try node.archive(before: .max)
     let index = try #require(node.store.history.inUse.first)
     try flip(index.contents, at: 10 + index.bytes * percent / 100)
     // The first block is in the cache, from which the repair would take it.
     node.store.close()
     node = try Node(folder.file("node"), seed: 22, version: version)
-    try? node.store.verify(file: index.contents.name)
+    node.scrub()
     #expect(try node.repair(from: [peer]) > 0 && node.store.damage == nil)
 
     let pinned = try node.buffer.pin(from: [], upTo: [0xFF])
@@ -242,6 +251,33 @@ import Wire
     }
     let isSame = try rows == SegmentModel.read(peer.model.rows)
     #expect(isSame)
+  }
+
+  @Test func `a segment file is repaired without the archive or its rows`() throws {
+    let nodes = try (0..<2).map { try Node(folder.file("node\($0)"), seed: 28, version: 2) }
+    for node in nodes {
+      try node.advance(to: 1000, commitEvery: 500)
+      _ = try node.archive(before: .max)
+      try node.advance(to: 1003, commitEvery: 500)
+    }
+    let file = segments(nodes[0], .history)[0]
+    try flip(file, at: file.bytes / 2)
+    nodes[0].scrub()
+    #expect((1..<100).contains(try nodes[0].repair(from: [nodes[1]])), "of 8,000 orders")
+    #expect(segments(nodes[0], .history)[0].bytes == file.bytes && nodes[0].store.damage == nil)
+  }
+
+  @Test func `archived rows that a peer sends stay in the archive`() throws {
+    let nodes = try (0..<2).map { try Node(folder.file("node\($0)"), seed: 29, version: 2) }
+    try nodes[0].advance(to: 1000, commitEvery: 500)
+    let objects = try nodes[0].archive(before: .max)
+    // The peer has all rows in one file, so it cannot tell them apart.
+    for node in nodes { try node.advance(to: 1003, commitEvery: 2000) }
+    let file = segments(nodes[0], .history)[0]
+    try flip(file, at: file.bytes / 2)
+    nodes[0].scrub()
+    #expect(try nodes[0].repair(from: [nodes[1]], archive: objects) > 1000)
+    #expect(segments(nodes[0], .history)[0].bytes == file.bytes && nodes[0].store.damage == nil)
   }
 
   @Test func `rows that were not requested are rejected`() throws {

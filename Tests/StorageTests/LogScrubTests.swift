@@ -1,4 +1,4 @@
-// LogScrubTests: scrubbing cold files and snapshots finds all corruption, with no false alarms.
+// LogScrubTests: scrubbing the log and snapshots finds all corruption, with no false alarms.
 //
 // Not here: corruption found at startup (LogCorruptionTests).
 
@@ -24,23 +24,34 @@ import Wire
     return (corruptions, steps)
   }
 
-  @Test func `scrubbing reads every cold block once, in steps`() throws {
+  @Test func `scrubbing reads every block once, in steps`() throws {
     let (disk, _, report) = try LogRepairTests.makeLog()
     let (store, _) = try LogRepairTests.open(disk)
-    let blocks = report.logFiles.dropLast().reduce(0) { $0 + $1.bytesUsed / 4096 }
+    let blocks = report.logFiles.reduce(0) { $0 + $1.bytesUsed / 4096 }
     let single = fullScrub(store, bytes: 1)
     #expect(single.corruptions.isEmpty && single.steps == blocks + 1)
-    #expect(fullScrub(store, bytes: 1 << 20).steps == report.logFiles.count)
+    #expect(fullScrub(store, bytes: 1 << 20).steps == report.logFiles.count + 1)
     try LogRepairTests.write(store, 10)
     try store.reset(to: EntryID(term: Term(9), index: LogIndex(1000)))
     #expect(fullScrub(store, bytes: 8192).corruptions.isEmpty)
+  }
+
+  @Test func `a pass ends although the log grows faster than it is read`() throws {
+    let (disk, _, report) = try LogRepairTests.makeLog()
+    let (store, _) = try LogRepairTests.open(disk)
+    var cursor = LogScrubCursor()
+    for _ in 0...report.logFiles.reduce(0, { $0 + $1.bytesUsed / 4096 }) {
+      #expect(store.scrub(&cursor, bytes: 1).isEmpty)
+      try LogRepairTests.write(store, 2)
+    }
+    #expect(cursor.rounds == 1)
   }
 
   @Test func `scrubbing reports every corrupt block`() throws {
     let (disk, _, report) = try LogRepairTests.makeLog()
     let (store, _) = try LogRepairTests.open(disk)
     var random = SeededRandom(5)
-    for logFile in report.logFiles.dropLast() {
+    for logFile in report.logFiles {
       for block in 0..<logFile.bytesUsed / 4096 {
         let before = disk.bytes(logFile.file)
         let start = block * 4096
@@ -93,6 +104,14 @@ import Wire
     let found = try (0..<files).compactMap { _ in try store.scrub() }
     #expect(found.map(\.path) == [path])
     #expect(store.latest == first && store.ignored.map(\.path) == [path])
+  }
+
+  @Test func `snapshot scrubbing checks the manifest`() throws {
+    let disk = FaultDisk()
+    let store = try SnapshotStore.open(disk: disk, directory: "/s")
+    let snapshot = try ModelSnapshot(index: 10, tables: [1]).make(store, disk)
+    disk.flip(snapshot.directory + "/manifest", byte: 20, bit: 1)
+    #expect(try store.scrub()?.path == snapshot.directory + "/manifest")
   }
 
   @Test func `a snapshot with an unreadable file is kept and checked again`() throws {

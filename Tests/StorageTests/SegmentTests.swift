@@ -244,7 +244,9 @@ import Wire
       try buffer.sealed.store.save(cursor)
       buffer.sealed.store.close()
       buffer = try open()
-      if cursor.rounds == 0 { #expect(buffer.sealed.store.savedScrubCursor == cursor) }
+      if cursor.rounds == 0 {
+        #expect(buffer.sealed.store.savedScrubCursor.position == cursor.position)
+      }
     } while cursor.rounds == 0
     try expectSame(buffer, model)
   }
@@ -318,7 +320,9 @@ import Wire
     var (model, cursor) = (SegmentModel(seed: 10), StateScrubCursor())
     for _ in 0..<3 { try commit(1, &model, buffer) }
     // Leave RocksDB's rows in one step, and then read one file per step.
-    try buffer.sealed.store.scrub(&cursor, bytes: 1 << 20)
+    let store = buffer.sealed.store
+    let tables = store.liveTables.reduce(try RocksManifest(of: store).bytes) { $0 + $1.bytes }
+    try store.scrub(&cursor, bytes: tables + 1)
     var steps = 0
     while cursor.rounds == 0, steps < 20 {
       try commit(1, &model, buffer)

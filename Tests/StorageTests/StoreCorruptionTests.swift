@@ -122,7 +122,7 @@ import Wire
     for name in try LinuxDisk().list("/proc/self/fd") {
       var target = [CChar](repeating: 0, count: 1024)
       let length = readlink("/proc/self/fd/\(name)", &target, 1024)
-      let bytes = target.prefix(max(0, length)).map { UInt8(bitPattern: $0) }
+      let bytes = target.prefix(max(0, length)).map { UInt8(truncatingIfNeeded: $0) }
       let file = String(decoding: bytes, as: UTF8.self)
       guard let number = Int32(name), file.hasPrefix(path + "/"), file.hasSuffix(".sst") else {
         continue
@@ -137,10 +137,7 @@ import Wire
   private static func injectReadError(_ path: String) throws {
     let store = try StateStore.open(path: path)
     try failReads(path)
-    var cursor = StateScrubCursor()
-    let error = #expect(throws: StorageError.self) {
-      while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 10_000) }
-    }
+    let error = #expect(throws: StorageError.self) { try store.row([0x90, 3, 0]) }
     #expect(error?.description.contains("Input/output error") == true)
     #expect(store.stateDamage == error)
     store.condemn(try #require(error))

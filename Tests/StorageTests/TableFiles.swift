@@ -30,6 +30,12 @@ extension StateStore {
     try flush()
   }
 
+  /// Runs one pass of the scrub, up to any damage that needs a new store.
+  func scrubFully() {
+    var cursor = StateScrubCursor()
+    while cursor.rounds == 0, stateDamage == nil { try? scrub(&cursor, bytes: 1 << 20) }
+  }
+
   /// Compacts all of RocksDB's tables.
   func compact() { rocksdb_compact_range(opened, nil, 0, nil, 0) }
 

@@ -10,7 +10,7 @@
 //   POST verify            {}
 //   POST verify/history    {}, then {"index": 7}, then {"index": 7, "eventsFrom": 1}
 //   GET  log?from=INDEX    raw committed entries (Storage's LogPage)
-//   POST log/archived      {"exchangeId": "…", "index": 7, "time": 1790000000000000}
+//   POST log/archived      {"exchangeId": "…", "index": 7, "time": 1790000000000000, "snapshotDue": …, "damage": "…"}
 //
 // Not here: executing these requests (Replica, Raft).
 
@@ -86,7 +86,11 @@ struct ClusterHandlers: AdminHandlers {
       }
       let index = UInt64(try fields.integer("index", in: Self.ids))
       let time = try fields.optionalInteger("time", in: Self.ids)
-      return .logArchived(index: index, time: min(time ?? 0, now))
+      let due = try fields.optionalInteger("snapshotDue", in: Self.ids)
+      let damage = try fields.optionalText("damage").map { String($0.prefix(1000)) }
+      return .logArchived(
+        BackupReport(index: index, time: min(time ?? 0, now), snapshotDue: due ?? 0, damage: damage)
+      )
     }
   }
 

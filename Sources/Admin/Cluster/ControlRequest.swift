@@ -30,10 +30,22 @@ public enum ControlRequest: Hashable, Sendable {
   case readLog(from: UInt64, upTo: UInt64, exchange: UInt64)
   /// Reads part of a snapshot for a backup.
   case copySnapshot(SnapshotCopyStep)
-  /// Records that a backup holds the log up to `index`, and held every committed entry at `time`.
-  case logArchived(index: UInt64, time: Int64)
+  /// Records the state of a backup.
+  case logArchived(BackupReport)
   /// Takes part in a comparison of the nodes' history.
   case digestHistory(HistoryDigestStep)
+}
+
+/// The state of a backup, as its process reports it. Times are in microseconds since 1970, or 0 if unknown.
+public struct BackupReport: Hashable, Sendable {
+  /// The last index of the archived log.
+  public var index: UInt64
+  /// When the backup held every committed entry.
+  public var time: Int64
+  /// When the next snapshot is due.
+  public var snapshotDue: Int64
+  /// A lost or corrupt file of the backup, and the remedy.
+  public var damage: String?
 }
 
 /// A step in computing this node's digest of history. The steps can be repeated.

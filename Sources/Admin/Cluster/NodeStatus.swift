@@ -24,6 +24,31 @@ public struct NodeSetting: Sendable {
   }
 }
 
+/// The problems that a node can have while it is ready. Each line includes its remedy.
+public struct NodeProblems: Sendable {
+  /// The damage that the node has found in its data directory, its archive or its funds.
+  public var storeFaults: [String] = []
+  /// The causes that lock customers out.
+  public var clientFaults: [String] = []
+  /// The problems that affect neither the latest data nor trading.
+  public var warnings: [String] = []
+  /// The number of archive objects that are known to be missing or corrupt.
+  public var lostArchiveObjects = 0
+
+  public init() {}
+
+  fileprivate func write(to w: inout JSONWriter) {
+    let lists: KeyValuePairs<StaticString, [String]> = [
+      "storeFaults": storeFaults, "clientFaults": clientFaults, "warnings": warnings,
+    ]
+    for (name, lines) in lists {
+      w.key(name)
+      w.array { w in for line in lines { w.string(line) } }
+    }
+    w.field("lostArchiveObjects", lostArchiveObjects)
+  }
+}
+
 /// The state of one node. Served at `GET /admin/v1/status`.
 public struct NodeStatus: Sendable {
   public var replica: ReplicaStatus
@@ -39,8 +64,7 @@ public struct NodeStatus: Sendable {
   public var ready = false
   /// A short reason why the node is not ready; empty if it is ready.
   public var reason = ""
-  /// The damage that the node has found in its state store or its funds. The node may still be ready.
-  public var storeFaults: [String] = []
+  public var problems = NodeProblems()
   /// The cluster's time in microseconds since 1970.
   public var clusterTime: Int64 = 0
   /// Seconds since the process started.
@@ -89,8 +113,7 @@ public struct NodeStatus: Sendable {
       writeReplica(to: &w)
       w.field("ready", ready)
       w.field("reason", reason)
-      w.key("storeFaults")
-      w.array { w in for fault in storeFaults { w.string(fault) } }
+      problems.write(to: &w)
       w.field("clusterTime", clusterTime)
       w.field("timeAhead", replica.clock.ahead)
       w.field("uptimeSeconds", uptimeSeconds)

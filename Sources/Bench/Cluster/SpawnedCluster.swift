@@ -181,7 +181,7 @@ func executableDirectory() -> String {
   var buffer = [CChar](repeating: 0, count: 4096)
   let count = readlink("/proc/self/exe", &buffer, buffer.count - 1)
   guard count > 0 else { return "." }
-  let path = String(decoding: buffer[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self)
+  let path = String(decoding: buffer[..<count].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
   return path.split(separator: "/", omittingEmptySubsequences: false).dropLast()
     .joined(separator: "/")
 }

@@ -13,6 +13,14 @@ extern "C" {
 /// Returns NULL on success, or an error message that the caller must free.
 char *cr_check(const char *path);
 
+/// Verifies all block checksums of one table file, without using any open reader or its cache.
+/// Returns NULL on success, or an error message that the caller must free.
+char *cr_check_table(const char *path);
+
+/// Returns the name of the MANIFEST of a `rocksdb_t *`, which the caller must free, and sets `bytes`
+/// to the size of its complete records. Returns NULL on failure.
+char *cr_manifest(void *database, uint64_t *bytes);
+
 /// Disables RocksDB's info log (the LOG file).
 void cr_no_notes(void *options);
 

@@ -61,7 +61,7 @@ extension APIError {
   /// Returns the message for a code. `ErrorIdentityTests` lists the codes that have none.
   private func key(for code: Int) -> TradingMessage? {
     switch code {
-    case -1000: status >= 500 ? .failure : nil
+    case -1000: status >= 500 ? .failure : status == 410 ? .archive : nil
     case -1001, -1008: .busy
     case -1003: .requestRate
     case -1014, -1106, -1128, -1158, -1160, -1168: .combination

@@ -101,5 +101,5 @@ enum TradingMessage: String, CaseIterable, Sendable {
   case increase, unchanged, pendingLeg
   // The request
   case requestRate, orderRate, busy, capacity, expired, clock, secret, key, permission, reload
-  case value, period, version, failure
+  case value, period, archive, version, failure
 }

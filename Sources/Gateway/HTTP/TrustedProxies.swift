@@ -16,6 +16,11 @@ public struct TrustedProxies: Sendable {
 
   public var isEmpty: Bool { ranges.isEmpty }
 
+  /// Whether a range covers all addresses of IPv4 or IPv6.
+  public var includesEveryone: Bool {
+    ranges.contains { $0.length == 0 || ($0.length == 96 && $0.first.isIPv4) }
+  }
+
   /// Parses comma-separated addresses and ranges. Fails if any is invalid.
   public init?(_ list: String) {
     let parts = list.split(separator: ",").map { PlainText.trimmed($0) }.filter { !$0.isEmpty }

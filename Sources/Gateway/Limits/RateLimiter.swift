@@ -53,15 +53,17 @@ public final class RateLimiter: Sendable {
       }
     }
 
-    mutating func strike(at time: Int64, _ settings: GatewaySettings) {
+    /// Returns whether the strike begins a ban.
+    mutating func strike(at time: Int64, _ settings: GatewaySettings) -> Bool {
       strikes += 1
-      guard strikes >= settings.strikesUntilBan else { return }
+      guard strikes >= settings.strikesUntilBan else { return false }
       let longest = settings.longestBanMilliseconds
       if time > bannedUntil + longest * 1000 { bans = 0 }
       let length = min(settings.firstBanMilliseconds << min(bans, 20), longest)
       bannedUntil = time + length * 1000
       bans += 1
       strikes = 0
+      return true
     }
   }
 
@@ -82,9 +84,15 @@ public final class RateLimiter: Sendable {
   private static let minute: Int64 = 60_000_000
   private static let rawWindow: Int64 = 300_000_000
   private let state: Mutex<State>
+  private let onBan: @Sendable (_ address: String, _ until: Int64) -> Void
 
-  public init(settings: GatewaySettings = GatewaySettings()) {
+  /// - Parameter onBan: called when a ban begins, with its end in cluster time. It must not use the limiter.
+  public init(
+    settings: GatewaySettings = GatewaySettings(),
+    onBan: @escaping @Sendable (_ address: String, _ until: Int64) -> Void = { _, _ in }
+  ) {
     state = Mutex(State(settings: settings))
+    self.onBan = onBan
   }
 
   /// Applies new limits without resetting the counters.
@@ -101,7 +109,7 @@ public final class RateLimiter: Sendable {
       if usage.bannedUntil > time { return Self.banned(usage, time) }
       usage.raw += 1
       guard usage.raw > settings.rawRequestsPer5Minutes else { return nil }
-      usage.strike(at: time, settings)
+      if usage.strike(at: time, settings) { onBan(address, usage.bannedUntil) }
       return APIError(
         429, -1003, "Too many requests queued.",
         retryAfter: Self.seconds(Self.rawWindow - time % Self.rawWindow))
@@ -118,7 +126,7 @@ public final class RateLimiter: Sendable {
         usage.weight += weight
         return nil
       }
-      usage.strike(at: time, settings)
+      if usage.strike(at: time, settings) { onBan(address, usage.bannedUntil) }
       if usage.bannedUntil > time { return Self.banned(usage, time) }
       return APIError(
         429, -1003,

@@ -1,6 +1,7 @@
 // The operator's name, images, colours, links and languages, from `--branding-dir` and the older single settings.
 //
 // The directory is flat, so that a Kubernetes ConfigMap can hold it. A single setting overrides the directory.
+// Invariant: an invalid file or line is left out and listed in `errors`, so that it cannot stop a node.
 // Not here: the files' messages (MessageFiles), serving the result (WebSite), emails (Gateway's MailStyle).
 
 import Disk
@@ -36,20 +37,17 @@ struct Branding {
   private var languages: [String] = []
   /// The warnings about files and values that were found while reading them.
   private var doubts: [String] = []
+  /// The files and lines that were left out.
+  private(set) var errors: [SettingError] = []
 
   var name: String { ownName ?? "Castle" }
 
+  /// - Throws: if a single setting has an invalid value.
   init(_ sources: SettingSources) throws(SettingError) {
-    if let value = sources[.brandingFolder] {
-      try value.reading { folder throws(SettingError) in try read(folder) }
-    }
+    if let value = sources[.brandingFolder] { read(value.text) }
     if let value = sources[.webName] { ownName = try Self.name(value) }
     if let value = sources[.webLogo] {
-      logo = try value.reading { path throws(SettingError) in try SmallFile.read(path, what: "logo")
-      }
-      guard Self.isImage(logo ?? [], "svg") else {
-        throw value.invalid("'\(value.text)' is not an SVG image")
-      }
+      do { logo = try Self.logo(value) } catch { errors.append(error) }
     }
     for (name, setting) in Self.pages {
       if let value = sources[setting] { links[name] = try Self.link(value) }
@@ -73,6 +71,9 @@ struct Branding {
     translations = Translations(messages.byLanguage, offering: languages)
   }
 
+  /// One line for each of `errors`, for a node that runs despite them.
+  var ignoredErrors: [String] { errors.map { "part of the branding is ignored: \($0)" } }
+
   /// The problems that do not stop a node from starting.
   var warnings: [String] {
     let themes = [
@@ -89,7 +90,7 @@ struct Branding {
     let unused = messages.added.filter { !languages.contains($0) && $0 != Translations.english }
       .filter { base in !languages.contains { $0.hasPrefix(base + "-") } }
       .map { "messages-\($0).json is ignored; add \($0) to languages in \(Self.settingsFile)" }
-    return contrasts + doubts + unused + messages.warnings
+    return ignoredErrors + contrasts + doubts + unused + messages.warnings
       + languages.compactMap(messages.gaps)
   }
 
@@ -131,27 +132,38 @@ struct Branding {
 
   // MARK: The directory
 
-  private mutating func read(_ folder: String) throws(SettingError) {
+  private mutating func read(_ folder: String) {
     guard let names = try? LinuxDisk().list(folder) else {
-      throw SettingError(
-        "cannot list the branding directory \(folder); check its path and permissions")
+      return note("cannot list the branding directory \(folder); check its path and permissions")
     }
     var seen: Set<String> = []
     // Hidden files include the links through which Kubernetes updates a ConfigMap.
     for name in names.sorted() where !name.hasPrefix(".") {
-      guard let subject = try read(name.lowercased(), at: "\(folder)/\(name)") else { continue }
-      guard seen.insert(subject).inserted else {
-        throw SettingError("\(folder)/\(name) is a second file for \(subject); remove one of them")
+      do {
+        guard let subject = try read(name.lowercased(), at: "\(folder)/\(name)"),
+          !seen.insert(subject).inserted
+        else { continue }
+        note("\(folder)/\(name) is a second file for \(subject); remove one of them")
+      } catch {
+        note(error.description)
       }
     }
-    if let unknown = languages.first(where: { messages.byLanguage[$0] == nil }) {
-      throw SettingError(
-        "\(folder)/\(Self.settingsFile) lists the language \(unknown); add messages-\(unknown).json or remove it"
+    let unknown = languages.filter { messages.byLanguage[$0] == nil }
+    languages.removeAll(where: unknown.contains)
+    // The next two may only follow from an earlier error.
+    guard errors.isEmpty else { return }
+    for language in unknown {
+      note(
+        "\(folder)/\(Self.settingsFile) lists the language \(language); add messages-\(language).json or remove it"
       )
     }
-    guard darkAccent == nil || accent != nil else {
-      throw SettingError("\(folder)/\(Self.settingsFile) sets accent-dark without accent; set both")
+    if darkAccent != nil, accent == nil {
+      note("\(folder)/\(Self.settingsFile) sets accent-dark without accent; set both")
     }
+  }
+
+  private mutating func note(_ problem: String) {
+    errors.append(SettingError(problem, in: .brandingFolder))
   }
 
   /// Reads one file, given its name in lower case. Returns what the file is for, or `nil` if it is ignored.
@@ -199,10 +211,14 @@ struct Branding {
       }
       let origin = "\(path) line \(line.number): \(line.key.prefix(64))"
       let value = SettingValue(name: .brandingFolder, text: line.value, origin: origin)
-      guard seen.insert(line.key).inserted else {
-        throw value.invalid("is given twice; remove one")
+      do throws(SettingError) {
+        guard seen.insert(line.key).inserted else {
+          throw value.invalid("is given twice; remove one")
+        }
+        try set(line.key, to: value)
+      } catch {
+        note(error.description)
       }
-      try set(line.key, to: value)
     }
   }
 
@@ -238,6 +254,14 @@ struct Branding {
       throw SettingError(
         "\(path) is not in \(type.uppercased()) format; convert it or change its extension")
     }
+    return bytes
+  }
+
+  private static func logo(_ value: SettingValue) throws(SettingError) -> [UInt8] {
+    let bytes = try value.reading { path throws(SettingError) in
+      try SmallFile.read(path, what: "logo")
+    }
+    guard isImage(bytes, "svg") else { throw value.invalid("'\(value.text)' is not an SVG image") }
     return bytes
   }
 

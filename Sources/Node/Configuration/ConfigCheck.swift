@@ -1,4 +1,5 @@
-// `exnode config check FILE`: reports every problem that would stop a node from starting, or prints its settings.
+// `exnode config check FILE`: reports every problem that would stop a node from starting or spoil its branding, or
+// prints its settings.
 //
 // Nothing is started or written. Required settings may be absent, since a file can leave them to the command line.
 // Not here: the checks themselves (NodeSettings, StartupCheck).
@@ -23,6 +24,8 @@ struct ConfigCheck: ParsableCommand {
       file. It changes nothing and works while the node runs. Exits with 0 if the settings are valid, with 1 if not.
       """)
   @Argument(help: "The configuration file to validate.") var file: String
+  @Flag(help: "Report errors in the branding's files as warnings, as a starting node does.")
+  var ignoreBrandingErrors = false
   @OptionGroup(visibility: .private) var flags: NodeFlags
 
   func run() throws {
@@ -32,7 +35,7 @@ struct ConfigCheck: ParsableCommand {
       let text = try SmallFile.readText(file, what: "configuration file")
       let sources = SettingSources(
         file: file, text, flags: flags.values, environment: SettingSources.environment, &errors)
-      settings = Self.validate(sources, &errors)
+      settings = Self.validate(sources, &errors, checksBranding: !ignoreBrandingErrors)
     } catch {
       errors.append(error)
     }
@@ -56,7 +59,7 @@ struct ConfigCheck: ParsableCommand {
 
   /// Removes invalid settings one by one, so that a single run reports all of them. Returns the remaining settings.
   static func validate(
-    _ all: SettingSources, _ errors: inout [SettingError]
+    _ all: SettingSources, _ errors: inout [SettingError], checksBranding: Bool = true
   ) -> NodeSettings? {
     var sources = all
     var removed: [SettingName] = []
@@ -73,6 +76,7 @@ struct ConfigCheck: ParsableCommand {
       do throws(SettingError) {
         let settings = try NodeSettings(sources)
         StartupCheck(settings).problems.forEach(report)
+        if checksBranding { settings.web.branding.errors.forEach(report) }
         return settings
       } catch {
         report(error)

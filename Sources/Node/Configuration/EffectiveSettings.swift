@@ -8,7 +8,12 @@ import Replica
 
 extension NodeSettings {
   /// The problems in the settings that do not stop a node from starting.
-  var warnings: [String] { history.warnings + web.branding.warnings }
+  var warnings: [String] {
+    let proxies =
+      "trusted-proxies includes every address, so any client can claim any address; list only your proxies"
+    return history.warnings + web.branding.warnings
+      + (trustedProxies.includesEveryone ? [proxies] : [])
+  }
 
   /// One line per setting in the syntax of the configuration file, with the source of the value as a comment.
   /// With a branding directory, the branding in effect follows as comments.

@@ -30,7 +30,9 @@ extension AdminService {
         ("pending_reads", "Reads pending on this node.", "\(status.load.pendingReads)"),
         ("read_rounds", "Read index rounds since start.", "\(status.load.readRounds)"),
         ("queued_commands", "Commands queued on the leader.", "\(status.load.queuedCommands)"),
-        ("faults", "Faults that need an operator.", "\(status.faults.count)"),
+        (
+          "faults", "Faults that need an operator.", "\(status.faults.count - status.passingFaults)"
+        ),
         (
           "clock_offset_microseconds", "Offset of this node's clock from the quorum's.",
           "\(status.clock.offset ?? 0)"
@@ -73,7 +75,7 @@ extension AdminService {
         ("resident_bytes", "Resident memory.", "\(AdminService.residentBytes())"),
       ] + replicaGauges(status) + storeGauges + certificateGauges + timeGauges(status)
         + processGauges,
-      labelled: peerLines(status) + shedLines(status) + fundsLines,
+      labelled: peerLines(status) + shedLines(status) + fundsLines + shared.bans.metrics,
       linesLost: shared.requests.lost)
   }
 
@@ -86,6 +88,14 @@ extension AdminService {
       (
         "store_damaged", "1 while a file of the state store is lost or damaged.",
         shared.findings.withLock { $0.damage != nil || $0.isStoreUnusable } ? "1" : "0"
+      ),
+      (
+        "archive_lost_objects", "Objects of the history archive that are missing or corrupt.",
+        "\(shared.findings.withLock { $0.lostObjects })"
+      ),
+      (
+        "backup_damaged", "1 while a backup process reports a lost or corrupt file.",
+        shared.backup.withLock { $0.damage } == nil ? "0" : "1"
       ),
       (
         "archived_index", "Last log index that a backup has archived; 0 if none.",
@@ -166,6 +176,11 @@ extension AdminService {
         seconds(shared.metrics.backupSaved.load(ordering: .relaxed))
       ),
       (
+        "backup_due_time_seconds",
+        "Unix time at which the backup's next snapshot is due; 0 if not reported since start.",
+        seconds(shared.backup.withLock { $0.snapshotDue })
+      ),
+      (
         "restorable_time_seconds",
         "Unix time of the last point that a backup can restore; 0 if none is known.",
         seconds(shared.unarchived.point?.time ?? 0)
@@ -180,6 +195,10 @@ extension AdminService {
         "\(shared.openFiles.load(ordering: .relaxed))"
       ),
       ("open_files_max", "Limit on open files and connections.", "\(FileLimit.current)"),
+      (
+        "resident_max_bytes", "Memory of the machine, or the limit of the cgroup.",
+        "\(MemoryLimit.bytes)"
+      ),
     ]
   }
 

@@ -123,7 +123,7 @@ final class AdminService: HTTPService {
     status.newestBehaviour = Drills.newestBehaviour()
     status.ready = isReady(replica)
     status.reason = obstacle ?? Self.reason(replica, status.ready)
-    status.storeFaults = shared.findings.withLock { $0.faults }
+    status.problems = problems
     status.clusterTime = shared.clusterTime
     status.uptimeSeconds = (SystemClock.monotonic() - facts.started) / 1_000_000
     status.residentBytes = Self.residentBytes()
@@ -149,8 +149,21 @@ final class AdminService: HTTPService {
   func replicaStatus() -> ReplicaStatus {
     var replica = shared.status.withLock { $0 }
     if let fault = shared.secretFault.withLock({ $0 }) { replica.faults.append(fault.description) }
-    replica.faults += shared.findings.withLock { $0.faults }
+    let problems = problems
+    replica.faults += problems.storeFaults + problems.clientFaults
     return replica
+  }
+
+  private var problems: NodeProblems {
+    var problems = NodeProblems()
+    (problems.storeFaults, problems.lostArchiveObjects) = shared.findings.withLock {
+      ($0.faults, $0.lostObjects)
+    }
+    problems.clientFaults = [shared.bans.fault(at: shared.clusterTime)].compactMap { $0 }
+    problems.warnings =
+      [shared.bans.warning, shared.backup.withLock { $0.damage }].compactMap { $0 }
+      + facts.settings.web.branding.ignoredErrors
+    return problems
   }
 
   /// Returns whether the node can serve clients with current market data.

@@ -217,7 +217,8 @@ final class Metrics: Sendable {
     counter(
       "history_archived_bytes_total", "Bytes uploaded to the history archive.", archive.bytesStored)
     counter(
-      "history_failures_total", "Failed history archive uploads and fetches.", archive.failures)
+      "history_failures_total", "Failed history archive uploads, fetches and checks.",
+      archive.failures)
     counter("trace_spans_exported_total", "Spans accepted by the collector.", traces.exported)
     counter(
       "trace_spans_dropped_total",

@@ -2,7 +2,7 @@
 //
 // Invariants: the publisher never blocks on the bucket. A query is either returned to the publisher
 // once its blocks are cached, or rejected. An object counts as stored only after it is read back.
-// Not here: object formats (Storage), scheduling (HistoryMover).
+// Not here: object formats (Storage), scheduling (HistoryMover), checking the objects (ArchiveChecks).
 
 import Disk
 import Gateway
@@ -21,9 +21,19 @@ final class ArchiveThreads: Sendable {
   private static let fetchTimeout = 4.0
   /// The minimum interval between logged failures, in microseconds.
   private static let logInterval: Int64 = 10_000_000
+  private static let notConfigured = BucketFailure(
+    "the history is archived, but this node has no --history-archive")
+
+  /// An object that the bucket does not have, or has with other contents.
+  private struct Unusable: Error, CustomStringConvertible {
+    let description: String
+  }
 
   /// The archive's bucket and key prefix; `nil` if no archive is configured.
   private let destination: (bucket: S3Bucket, prefix: String)?
+  private let uploads: Bool
+  /// The hashes of the objects that the archive check has found lost.
+  let lostObjects = Mutex(Set<[UInt8]>())
   private let cache: ArchiveCache
   private let queues: NodeQueues
   private let shared: NodeShared
@@ -32,6 +42,7 @@ final class ArchiveThreads: Sendable {
     Inbox<(block: ArchiveBlock, rest: ArraySlice<ArchiveBlock>, query: Query)>(capacity: 256)
   }
   private let stores = Inbox<ArchiveObject>(capacity: 1)
+  private let inspections = Inbox<ArchiveInspection.Job>(capacity: 1)
   /// The monotonic time from which the next failure is logged.
   private let nextLogTime = Atomic<Int64>(0)
 
@@ -42,6 +53,7 @@ final class ArchiveThreads: Sendable {
   ) throws(SettingError) {
     (self.cache, self.queues, self.shared, self.loops) = (cache, queues, shared, loops)
     destination = try settings.archiveBucket()
+    uploads = destination != nil && (settings.days > 0 || Drills.historyMilliseconds() != nil)
   }
 
   /// Starts the threads if an archive is configured. They write no files, so shutdown does not wait
@@ -50,6 +62,10 @@ final class ArchiveThreads: Sendable {
     guard destination != nil else { return }
     for inbox in fetches { serve(inbox) { self.fetch($0.block, then: $0.rest, for: $0.query) } }
     serve(stores) { self.queues.snapshots.post(.archived(isStored: self.write($0))) }
+    let inspection = Mutex(ArchiveInspection(self, uploads: uploads, shared: shared))
+    serve(inspections) { job in
+      self.queues.snapshots.post(.inspected(inspection.withLock { $0.run(job) }))
+    }
   }
 
   /// Fetches blocks into the cache and retries the query, or rejects the query.
@@ -81,6 +97,31 @@ final class ArchiveThreads: Sendable {
 
   /// Uploads an object and reports the result to the snapshot thread.
   func store(_ object: ArchiveObject) { stores.post(object) }
+
+  /// Checks objects and reports the result to the snapshot thread, which must be the caller.
+  ///
+  /// - Returns: the result if it is known at once, because no archive is configured.
+  func inspect(_ job: ArchiveInspection.Job) -> ArchiveInspection.Result? {
+    guard destination != nil else {
+      let hasObjects = !(job.lost.isEmpty && job.next.isEmpty)
+      return .init(lost: job.lost, failure: hasObjects ? Self.notConfigured : nil)
+    }
+    inspections.post(job)
+    return nil
+  }
+
+  /// Returns the bucket and the key of an object.
+  func location(of name: String) throws(BucketFailure) -> (bucket: S3Bucket, key: String) {
+    guard let destination else { throw Self.notConfigured }
+    return (destination.bucket, destination.prefix + name)
+  }
+
+  /// Returns a clause that names a lost object.
+  func describe(_ loss: ArchiveWalk.Loss) -> String {
+    let name = loss.block.object
+    let address = (try? location(of: name)).map { $0.bucket.address(of: $0.key) } ?? name
+    return "the object \(address) is \(loss.isCorrupt ? "corrupt" : "missing")"
+  }
 
   private func serve<Job>(_ inbox: Inbox<Job>, _ work: @escaping @Sendable (Job) -> Void) {
     _ = WorkerThread.start("archive") {
@@ -116,23 +157,29 @@ final class ArchiveThreads: Sendable {
       schedule(rest, for: query)
     } catch {
       reportFailure("cannot fetch archived history: \(error)")
-      reject(query, ServiceResponse.archiveUnavailable)
+      let isLost = error is Unusable || lostObjects.withLock { $0.contains(block.hash) }
+      reject(query, isLost ? ServiceResponse.archiveLost : ServiceResponse.archiveUnavailable)
     }
   }
 
-  /// Fetches a block into the cache on the calling thread.
+  /// Fetches a block into the cache on the calling thread. Reports an unusable object to the archive check.
   func load(_ block: ArchiveBlock) throws {
-    guard let destination else {
-      throw BucketFailure("the history is archived, but this node has no --history-archive")
-    }
+    var (bucket, key) = try location(of: block.object)
     guard !cache.has(block) else { return }
-    var bucket = destination.bucket
     bucket.timeoutSeconds = Self.fetchTimeout
     bucket.retry.attemptsMax = min(bucket.retry.attemptsMax, 2)
-    let key = destination.prefix + block.object
-    let bytes = try bucket.read(key, at: block.offset, count: block.length)
-    guard let bytes else { throw BucketFailure("the archive has no object \(key)") }
-    try cache.keep(block, bytes)
+    do {
+      guard let bytes = try bucket.read(key, at: block.offset, count: block.length) else {
+        throw Unusable(description: "the archive has no object \(key)")
+      }
+      do { try cache.keep(block, bytes) } catch { throw Unusable(description: error.description) }
+    } catch {
+      // If the queue is full, the check finds the object in its turn.
+      if (error as? BucketFailure)?.isTransient != true {
+        _ = queues.snapshots.offer(.suspected(block))
+      }
+      throw error
+    }
     shared.metrics.archive.fetched.add()
   }
 
@@ -158,7 +205,7 @@ final class ArchiveThreads: Sendable {
   }
 
   /// Counts a failure. Logging is rate limited, because any client can query old trades.
-  private func reportFailure(_ failure: String) {
+  func reportFailure(_ failure: String) {
     shared.metrics.archive.failures.add()
     let now = SystemClock.monotonic()
     guard now >= nextLogTime.load(ordering: .relaxed) else { return }

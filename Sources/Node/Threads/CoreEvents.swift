@@ -133,7 +133,7 @@ enum HelperEvent: Sendable {
   /// Reads up to `LogPage.payloadBytes` of log entries for an operator.
   case read(from: UInt64, upTo: UInt64, exchange: UInt64, ticket: UInt64)
   /// A backup reports its progress.
-  case archived(index: UInt64, time: Int64, ticket: UInt64)
+  case archived(BackupReport, ticket: UInt64)
   case flush
   case stop
 }

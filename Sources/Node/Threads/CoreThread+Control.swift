@@ -15,8 +15,7 @@ extension CoreThread {
       queues.snapshots.post(.save(ticket: ticket, inUse: coordinator.snapshotsInUse))
     case .readLog(let from, let upTo, let exchange):
       queues.helper.post(.read(from: from, upTo: upTo, exchange: exchange, ticket: ticket))
-    case .logArchived(let index, let time):
-      queues.helper.post(.archived(index: index, time: time, ticket: ticket))
+    case .logArchived(let report): queues.helper.post(.archived(report, ticket: ticket))
     case .digestHistory(let step): queues.snapshots.post(.digest(step, ticket: ticket))
     case .cluster(let request):
       if !forward(request, ticket, now) { perform(request, ticket, now) }

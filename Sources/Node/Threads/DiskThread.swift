@@ -7,6 +7,7 @@
 
 import Admin
 import Disk
+import Glibc
 import Logging
 import Raft
 import Replica
@@ -182,8 +183,8 @@ struct HelperThread: Sendable {
         case .read(let from, let upTo, let exchange, let ticket):
           let outcome = read(from: LogIndex(from), upTo: LogIndex(upTo), exchange)
           loops[LoopState.index(of: ticket)].deliver([.control(ticket, outcome)])
-        case .archived(let index, let time, let ticket):
-          loops[LoopState.index(of: ticket)].deliver([.control(ticket, noteArchived(index, time))])
+        case .archived(let report, let ticket):
+          loops[LoopState.index(of: ticket)].deliver([.control(ticket, noteArchived(report))])
         case .flush: flush = true
         case .stop: stopping = true
         }
@@ -253,14 +254,22 @@ struct HelperThread: Sendable {
         entries: entries.filter { $0.index <= upTo })
       return .entries(page.encoded)
     } catch {
-      shared.log.error("cannot read entries for an operator (\(error))")
+      // The log may have been compacted since the check above.
+      guard from > store.bounds.base.index else { return read(from: from, upTo: upTo, exchange) }
+      // Any other system error may pass, and is no reason to restart.
+      let isDamaged = error.code == 0 || error.code == EIO
+      shared.log.error(
+        "cannot read entries for an operator (\(error))\(isDamaged ? "; restarting to repair the log" : "")"
+      )
+      if isDamaged { Restart.request() }
       return .ended(.refused("this node cannot read its log; try another node"))
     }
   }
 
-  private func noteArchived(_ index: UInt64, _ time: Int64) -> ControlResult {
+  private func noteArchived(_ report: BackupReport) -> ControlResult {
+    shared.backup.withLock { $0.note(report) }
     do {
-      try shared.unarchived.record(index: index, time: time)
+      try shared.unarchived.record(index: report.index, time: report.time)
       return .ended(.accepted)
     } catch {
       return .ended(.refused("cannot store the archived index: \(error)"))

@@ -128,7 +128,11 @@ struct HistoryRepairer {
     case .page(request.number, let page, let index) where request.isPending:
       (request.isPending, pause, dueAt) = (false, Self.pauseMin, 0)
       if index > job?.newestRow ?? 0 { job?.newestRow = index }
-      do throws(StorageError) { try job?.repair.supply(page) } catch { fail(error) }
+      do throws(StorageError) {
+        try job?.repair.supply(page) { [archive] in (try? archive.load($0)) != nil }
+      } catch {
+        fail(error)
+      }
     case .refused(request.number) where request.isPending: refused()
     case .page, .refused: break
     }

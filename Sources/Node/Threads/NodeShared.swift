@@ -60,6 +60,8 @@ final class NodeShared: Sendable {
   /// Until when the publisher pins the rows of comparison points, on the monotonic clock.
   let pinsHistoryUntil = Atomic<Int64>(0)
   let unarchived: UnarchivedLog
+  let backup = Mutex(BackupState())
+  let bans: BanWatch
   let log: Logger
   private let clusterOffset: Atomic<Int64>
 
@@ -73,6 +75,7 @@ final class NodeShared: Sendable {
     self.status = Mutex(status)
     self.storedIndex = Atomic(storedIndex)
     self.log = log
+    bans = BanWatch(log: log)
     clusterOffset = Atomic(SystemClock.wall() - SystemClock.monotonic())
   }
 

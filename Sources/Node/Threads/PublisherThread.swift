@@ -273,7 +273,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     marketRows.removeAll()
     let changed = model.fold(applied.events, into: &marketRows, updates: &updates)
     state.segmentVersion = Behaviour.segmentVersion(at: model.catalog.behaviour)
-    write(applied.rows, upTo: applied.lastIndex)
+    write(applied.rows, upTo: applied.lastIndex, since: applied.events.entries.first?.stamp ?? 0)
     if applied.isComparisonPoint { pinHistory(at: applied.lastIndex) }
     streams.publish(applied.events, model.catalog)
     shared.metrics.batches.add()
@@ -298,9 +298,9 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   }
 
   /// Stores rows of the replica together with `marketRows`.
-  private func write(_ rows: RowBatch, upTo index: UInt64) {
+  private func write(_ rows: RowBatch, upTo index: UInt64, since: Int64 = 0) {
     // After an error the rows stay in the buffer, and `checkSpace` handles the error.
-    try? state.write(rows, and: marketRows, upTo: index, at: model.stamp)
+    try? state.write(rows, and: marketRows, upTo: index, since: since, at: model.stamp)
     state.remove(model.takeExpiredRows().map { ($0.from, $0.upTo) })
   }
 

@@ -1,6 +1,6 @@
 // Serves snapshots in chunks to operators who copy them to a backup destination.
 //
-// Invariant: a snapshot is kept while its copy makes progress.
+// Invariants: a snapshot is kept while its copy makes progress; the last chunk of a corrupt file is never served.
 // Not here: creating and removing snapshots (SnapshotThread), authorisation (Admin).
 
 import Admin
@@ -11,6 +11,8 @@ import Storage
 /// The reason why a copy step was rejected.
 struct CopyRejection: Error {
   var reason: String
+  /// The error of a file that is corrupt or unreadable.
+  var damage: StorageError?
 }
 
 /// The copies in progress. Confined to the snapshot thread.
@@ -18,7 +20,31 @@ struct SnapshotCopies {
   /// The idle timeout of a copy, in microseconds.
   private static let idleTimeout: Int64 = 600_000_000
 
-  private var active: [(snapshot: Snapshot, readAt: Int64)] = []
+  private struct Copy {
+    let snapshot: Snapshot
+    var readAt: Int64
+    /// The file that is being read from its start, and the checksum of its first `bytes`.
+    var progress = (file: 0, bytes: 0, checksum: FileChecksum())
+
+    /// Reads a chunk. Throws if it ends a file that does not match the manifest.
+    mutating func read(_ file: Int, at offset: Int, from store: SnapshotStore) throws(StorageError)
+      -> [UInt8]
+    {
+      let chunk = try store.read(
+        snapshot, file: file, at: offset, count: SnapshotCopyStep.chunkBytes)
+      if offset == 0 { progress = (file, 0, FileChecksum()) }
+      // A client repeats a request whose response was lost.
+      guard (file, offset) == (progress.file, progress.bytes) else { return chunk }
+      if !chunk.isEmpty { progress.checksum.mix(chunk) }
+      progress.bytes += chunk.count
+      let listed = snapshot.manifest.files[file]
+      let isLast = progress.bytes >= listed.bytes || chunk.count < SnapshotCopyStep.chunkBytes
+      guard isLast, progress.checksum.value != listed.checksum else { return chunk }
+      throw snapshot.wrongChecksum(file: file)
+    }
+  }
+
+  private var active: [Copy] = []
 
   /// Returns the snapshots that must not be removed.
   func inUse(at time: Int64) -> [EntryID] {
@@ -36,7 +62,7 @@ struct SnapshotCopies {
         throw CopyRejection(reason: "this node has no snapshot \(number)")
       }
       active.removeAll { $0.snapshot == snapshot }
-      active.append((snapshot, time))
+      active.append(Copy(snapshot: snapshot, readAt: time))
       return snapshot.manifest.encoded
     case .chunk(let number, let file, let offset):
       guard let store, let index = active.firstIndex(where: { $0.snapshot.number == number }) else {
@@ -44,10 +70,9 @@ struct SnapshotCopies {
       }
       active[index].readAt = time
       do throws(StorageError) {
-        return try store.read(
-          active[index].snapshot, file: file, at: offset, count: SnapshotCopyStep.chunkBytes)
+        return try active[index].read(file, at: offset, from: store)
       } catch {
-        throw CopyRejection(reason: error.description)
+        throw CopyRejection(reason: error.description, damage: error)
       }
     case .done(let number):
       guard active.contains(where: { $0.snapshot.number == number }) else {

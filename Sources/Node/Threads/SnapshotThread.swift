@@ -26,6 +26,10 @@ enum SnapshotEvent: Sendable {
   case writtenOut(failure: String?)
   /// An upload to the history archive succeeded or failed.
   case archived(isStored: Bool)
+  /// The result of a check of the history archive.
+  case inspected(ArchiveInspection.Result)
+  /// A read has found that an object of the history archive may be lost.
+  case suspected(ArchiveBlock)
   /// A peer's message about the repair of history.
   case repair(RepairMessage, from: NodeID)
   /// An operator compares the nodes' history.
@@ -70,6 +74,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private var history: HistoryMover?
   /// Checks the live store; `nil` while the node has none.
   private var checks: StoreChecks?
+  private var archiveChecks: ArchiveChecks?
   private var repairer: HistoryRepairer?
   private var digests: HistoryDigests?
 
@@ -92,7 +97,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     self.loops = loops
     shared.findings.withLock { $0.isStoreUnusable = files.storeCorruption != nil }
     if files.storeCorruption == nil {
-      checks = StoreChecks(state: files.state, queues: queues, shared: shared)
+      checks = StoreChecks(files: files, queues: queues, shared: shared)
+      archiveChecks = ArchiveChecks(state: files.state, archive: history.archive, shared: shared)
       repairer = HistoryRepairer(
         state: files.state, archive: history.archive, peers: peers, queues: queues, shared: shared)
       digests = HistoryDigests(archive: history.archive, shared: shared)
@@ -110,13 +116,16 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     var scrubAt = SystemClock.monotonic() + StoreChecks.interval
     while true {
       let isBusy = history?.isBusy == true || digests?.isBusy == true
-      queues.snapshots.take(into: &batch, until: isBusy ? 0 : min(scrubAt, repairer?.dueAt ?? .max))
+      let dueAt = min(scrubAt, repairer?.dueAt ?? .max, archiveChecks?.dueAt ?? .max)
+      queues.snapshots.take(into: &batch, until: isBusy ? 0 : dueAt)
       for event in batch {
         switch event {
         case .save(let ticket, let inUse): enqueue(PendingRequest(ticket: ticket, inUse: inUse))
         case .copy(let step, let ticket): copy(step, ticket)
         case .writtenOut(let failure): makeForPendingRequests(failure)
         case .archived(let isStored): history?.archived(isStored)
+        case .inspected(let result): archiveChecks?.receive(result)
+        case .suspected(let block): archiveChecks?.suspect(block)
         case .effect(let effect, let inUse): execute(effect, inUse)
         case .repair(let message, let peer): repairer?.receive(message, from: peer)
         case .digest(let step, let ticket):
@@ -132,12 +141,13 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       batch.removeAll(keepingCapacity: true)
       history?.step()
       digests?.step()
+      archiveChecks?.step()
       if let name = repairer?.step() { removeSnapshots(containing: name) }
       checks?.showDamage()
       if SystemClock.monotonic() >= scrubAt {
         scrub()
         checks?.step()
-        history?.startIfDue()
+        if archiveChecks?.isSound == true { history?.startIfDue() }
         scrubAt = SystemClock.monotonic() + StoreChecks.interval
       }
     }
@@ -148,6 +158,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     do {
       let snapshots = try opened()
       guard let damage = try snapshots.scrub() else { return }
+      files.state.noteIfShared(damage)
       try snapshots.removeOld(keeping: snapshots.snapshots.count)
       shared.log.error("a snapshot was damaged (\(damage)) and has been removed")
     } catch {
@@ -238,12 +249,15 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       response.type = "application/octet-stream"
       loops[LoopState.index(of: ticket)].deliver([.response(ticket, response)])
     } catch {
+      if let damage = error.damage { files.state.noteIfShared(damage) }
+      // The client's next request for the status must already show the damage.
+      checks?.showDamage()
       respond(ticket, .ended(.refused(error.reason)))
     }
   }
 
   private func read(_ id: EntryID, _ chunk: SnapshotChunk, for peer: NodeID) -> [UInt8]? {
-    do {
+    do throws(StorageError) {
       guard let snapshots = store, let found = offered.last(where: { $0.applied == id })
       else { return nil }
       let bytes = try snapshots.read(
@@ -251,27 +265,22 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       let file = Int(chunk.file)
       if chunk.offset == 0 {
         let isRepeated = sent[peer]?.files.remove(chunk.file) != nil
-        if isRepeated || !snapshots.isLarge(found, file: file) {
-          try verify(found, file: file, in: snapshots)
+        // The receiver would refetch a corrupt file forever. A large one is verified only when it has arrived
+        // damaged, because the receiver may time out.
+        if isRepeated || !snapshots.isLarge(found, file: file),
+          let damage = snapshots.damage(found, file: file)
+        {
+          throw damage
         }
       } else if Int(chunk.offset) + bytes.count == found.manifest.files[file].bytes {
         sent[peer]?.files.insert(chunk.file)
       }
       return bytes
     } catch {
+      files.state.noteIfShared(error)
       shared.log.error("cannot read a snapshot: \(error)")
       return nil
     }
-  }
-
-  /// Verifies a file before it is sent, because the receiver would refetch a corrupt one forever. A
-  /// large file is verified only when it has arrived damaged, because the receiver may time out.
-  private func verify(_ snapshot: Snapshot, file: Int, in snapshots: SnapshotStore) throws {
-    let entry = snapshot.manifest.files[file]
-    guard let damage = snapshots.damage(snapshot, file: file) else { return }
-    // The store shares its segment and history files with every later snapshot.
-    try files.state.verify(file: entry.name)
-    throw damage
   }
 
   /// Creates a snapshot of the current state.
@@ -360,7 +369,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
 
   /// Restarts the node to load another store.
   private func restart() {
-    (history, checks, repairer) = (nil, nil, nil)
+    (history, checks, archiveChecks, repairer) = (nil, nil, nil, nil)
     Restart.request()
   }
 

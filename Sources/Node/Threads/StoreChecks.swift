@@ -1,4 +1,4 @@
-// Checks regularly that the state store's files are in place and that its funds are conserved.
+// Checks regularly that the node's files are in place and that its funds are conserved.
 //
 // Invariant: a finding stays in the node's status until a later check passes.
 // Not here: the checks themselves (Storage, Replica), corrupt blocks (Scrubber, HistoryRepairer).
@@ -13,15 +13,20 @@ struct StoreFindings: Sendable {
   var damage: String?
   /// Whether the node started without its store. The replica reports that fault itself.
   var isStoreUnusable = false
+  /// Why archived history cannot be read, with the remedy.
+  var archiveFault: String?
+  /// The number of archive objects that are known to be missing or corrupt.
+  var lostObjects = 0
   var auditProblems: [String] = []
   /// When the last funds audit finished, in microseconds since 1970, or 0.
   var auditedAt: Int64 = 0
 
   /// One line for each fault, with its remedy.
   var faults: [String] {
-    (damage.map {
-      ["the state store is damaged (\($0)): check its disk, its free space and its peers"]
-    } ?? [])
+    let store = damage.map {
+      "the state store is damaged (\($0)): check its disk, its free space and its peers"
+    }
+    return [store, archiveFault].compactMap { $0 }
       + auditProblems.map {
         "the funds audit failed: \($0); halt withdrawals and run `exctl verify`"
       }
@@ -35,6 +40,7 @@ struct StoreChecks {
   /// The number of steps between funds audits.
   private static let stepsPerAudit = 30
 
+  private let directory: DataDirectory
   private let state: StateStore
   private let queues: NodeQueues
   private let shared: NodeShared
@@ -42,8 +48,8 @@ struct StoreChecks {
   /// Why the last check of the files failed.
   private var lostFile: StorageError?
 
-  init(state: StateStore, queues: NodeQueues, shared: NodeShared) {
-    (self.state, self.queues, self.shared) = (state, queues, shared)
+  init(files: NodeFiles, queues: NodeQueues, shared: NodeShared) {
+    (directory, state, self.queues, self.shared) = (files.directory, files.state, queues, shared)
   }
 
   mutating func step() {
@@ -62,6 +68,10 @@ struct StoreChecks {
     do {
       for path in try state.checkFiles() {
         shared.log.warning("\(path) was deleted or replaced, and has been restored")
+        shared.metrics.damage.fileRepairs.add()
+      }
+      for path in try directory.repairFiles() {
+        shared.log.warning("\(path) was damaged, and has been rewritten")
         shared.metrics.damage.fileRepairs.add()
       }
     } catch {

@@ -20,7 +20,7 @@ public struct ArchiveBlock: Hashable, Sendable {
   private static let bytesMax = 16 << 20
 
   /// The SHA-256 of the object.
-  var hash: [UInt8]
+  public internal(set) var hash: [UInt8]
   /// The block's byte offset within the object.
   public let offset: Int
   public let length: Int
@@ -54,6 +54,21 @@ public struct ArchiveBlock: Hashable, Sendable {
   }
 }
 
+extension ArchiveBlock {
+  init(from reader: inout ByteReader) throws(WireError) {
+    self.init(
+      hash: try reader.raw(32), offset: Int(try reader.u32()), length: Int(try reader.u32()),
+      checksum: try reader.u32())
+  }
+
+  func write(to writer: inout ByteWriter) {
+    writer.raw(hash)
+    writer.u32(UInt32(offset))
+    writer.u32(UInt32(length))
+    writer.u32(checksum)
+  }
+}
+
 /// A row kept on local disk, with a reference to the archived rows that precede it.
 struct IndexEntry {
   /// The archived rows, whose keys run from `first` up to the entry's key.
@@ -72,10 +87,7 @@ struct IndexEntry {
     var writer = ByteWriter(capacity: row.value.count + 1)
     writer.bool(gap != nil)
     if let gap {
-      writer.raw(gap.block.hash)
-      writer.u32(UInt32(gap.block.offset))
-      writer.u32(UInt32(gap.block.length))
-      writer.u32(gap.block.checksum)
+      gap.block.write(to: &writer)
       writer.blob16(gap.first)
       writer.u32(UInt32(gap.names.count))
       for name in gap.names { writer.u32(name) }
@@ -90,9 +102,7 @@ extension IndexEntry {
     var reader = ByteReader(encoded)
     var gap: Gap?
     if try reader.bool() {
-      let block = ArchiveBlock(
-        hash: try reader.raw(32), offset: Int(try reader.u32()), length: Int(try reader.u32()),
-        checksum: try reader.u32())
+      let block = try ArchiveBlock(from: &reader)
       let first = try reader.blob16()
       var names: [UInt32] = []
       for _ in 0..<(try reader.u32()) { names.append(try reader.u32()) }

@@ -34,7 +34,7 @@ final class ArchiveCursor: RowCursor {
     // An entry past the end of the range may refer to a block that starts inside it.
     entries = try HistoryCursor(file, range.isReverse ? range : KeyRange(from: from))
     super.init(range)
-    if range.isReverse, let entry = try entry(at: HistoryCursor(file, KeyRange(from: upTo))),
+    if range.isReverse, let entry = try HistoryCursor(file, KeyRange(from: upTo)).indexEntry(),
       let gap = entry.gap
     {
       chunks = [.gap(gap, end: entry.row.key)]
@@ -88,7 +88,7 @@ final class ArchiveCursor: RowCursor {
 
   /// Loads the next index entry into `chunks`. Returns `false` at the end of the range.
   private func readEntry() throws(StorageError) -> Bool {
-    guard let entry = try entry(at: entries), isBelowEnd(entry.gap?.first ?? entry.row.key) else {
+    guard let entry = try entries.indexEntry(), isBelowEnd(entry.gap?.first ?? entry.row.key) else {
       return false
     }
     try entries.advance()
@@ -97,16 +97,5 @@ final class ArchiveCursor: RowCursor {
       chunks.insert(.gap(gap, end: entry.row.key), at: range.isReverse ? 0 : 1)
     }
     return true
-  }
-
-  /// Returns the index entry at a cursor, or `nil` at its end.
-  private func entry(at cursor: HistoryCursor) throws(StorageError) -> IndexEntry? {
-    defer { withExtendedLifetime(cursor) {} }
-    guard case (.row, let key, let value?) = cursor.current else { return nil }
-    do throws(WireError) {
-      return try IndexEntry(key: Array(key), encoded: Array(value))
-    } catch {
-      throw StorageError(path, "has an unknown entry (\(error))")
-    }
   }
 }

@@ -132,6 +132,17 @@ final class HistoryCursor: RowCursor {
   /// The first byte of the current key, or `nil` at the end.
   var firstByte: UInt8? { current.state == .row ? current.key.first : nil }
 
+  /// Decodes the current row of an archive index. Returns `nil` at the end.
+  func indexEntry() throws(StorageError) -> IndexEntry? {
+    defer { withExtendedLifetime(self) {} }
+    guard case (.row, let key, let value?) = current else { return nil }
+    do throws(WireError) {
+      return try IndexEntry(key: Array(key), encoded: Array(value))
+    } catch {
+      throw StorageError(file.path, "has an unknown entry (\(error))")
+    }
+  }
+
   override func advance() throws(StorageError) {
     if range.isReverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
     try read()

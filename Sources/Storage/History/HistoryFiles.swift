@@ -106,30 +106,8 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
     return try rows.copyRows(1).first?.value
   }
 
-  /// Reads about `bytes` of rows from `start`, which verifies their blocks. Skips damaged files.
-  ///
-  /// - Returns: the key to resume from, or `nil` at the end.
-  func read(from start: [UInt8], bytes: Int) throws(StorageError) -> [UInt8]? {
-    var left = bytes
-    var resume: [UInt8]?
-    let intact = try cursors(KeyRange(from: start), isLocal: true) { $0.contents.damage == nil }
-    try StateStore.scan(intact, reverse: false) { key, value in
-      left -= key.count + value.count
-      if left <= 0 { resume = key + [0] }
-      return resume == nil
-    }
-    return resume
-  }
-
   /// The total size of the files on disk.
   var bytes: Int { files.withLock { $0.inUse.reduce(0) { $0 + $1.bytes } } }
-
-  /// Verifies every block of the file at `path`, if there is one.
-  func check(_ path: String) throws(StorageError) {
-    for file in inUse where file.path == path {
-      try file.check()
-    }
-  }
 
   /// Hard-links every file into another directory and returns the links. No file may be archived
   /// concurrently.

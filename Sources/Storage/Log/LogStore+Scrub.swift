@@ -1,4 +1,4 @@
-// LogStore+Scrub: rereads closed files incrementally, to find corruption while peers can still
+// LogStore+Scrub: rereads the log incrementally, to find corruption while peers can still
 // supply the data.
 //
 // Invariant: scrubbing never writes, and it ignores blocks past a file's used length.
@@ -8,9 +8,11 @@ import Disk
 import Raft
 
 /// The position of a log scrub, owned by the caller. A new cursor starts at the beginning.
-public struct LogScrubCursor: Equatable, Sendable {
+public struct LogScrubCursor: Sendable {
   var logFile: UInt64 = 0
   var block = 0
+  /// Where the log ended when the pass began. A pass that followed a growing log would never end.
+  var end: (logFile: UInt64, block: Int)?
   /// The number of completed passes over the log.
   public internal(set) var rounds = 0
 
@@ -18,7 +20,7 @@ public struct LogScrubCursor: Equatable, Sendable {
 }
 
 extension LogStore {
-  /// Reads the next `bytes` of the closed files from the device and verifies each block.
+  /// Reads the next `bytes` of the log from the device and verifies each block.
   /// Thread-safe.
   ///
   /// - Returns: the corrupt blocks. A file is never repaired in place: compact the log past it,
@@ -27,13 +29,25 @@ extension LogStore {
     precondition(bytes > 0, "a scrub step must read at least one byte")
     let wanted = max(1, bytes / LogFormat.blockBytes)
     let next = index.withLock { index in
-      index.logFiles.dropLast().first {
-        $0.number == cursor.logFile && cursor.block < $0.blocksUsed || $0.number > cursor.logFile
+      var files = index.logFiles
+      // The active file is read up to its last durable entry.
+      if let last = index.map.spans.last?.location, last.logFile == files.last?.number {
+        files[files.count - 1].blocksUsed = last.block + last.blocks
+      }
+      let end = cursor.end ?? (files.last?.number ?? 0, files.last?.blocksUsed ?? 0)
+      cursor.end = end
+      files.removeAll { $0.number > end.logFile }
+      if let last = files.last, last.number == end.logFile {
+        files[files.count - 1].blocksUsed = min(last.blocksUsed, end.block)
+      }
+      return files.first {
+        $0.blocksUsed > 0
+          && ($0.number == cursor.logFile && cursor.block < $0.blocksUsed
+            || $0.number > cursor.logFile)
       }
     }
     guard let next else {
-      cursor.logFile = 0
-      cursor.block = 0
+      (cursor.logFile, cursor.block, cursor.end) = (0, 0, nil)
       cursor.rounds += 1
       return []
     }
@@ -54,15 +68,13 @@ extension LogStore {
       corruptions.append(
         LogCorruption(file: file.path, offset: block * LogFormat.blockBytes, reason: reason))
     }
-    // If eviction fails, this pass reads cached data and the next pass tries again.
-    try? file.evictFromCache()
+    // If that fails, this pass reads cached data and the next pass tries again.
+    let (device, size) = ((try? file.onDevice()) ?? file, LogFormat.blockBytes)
+    let all = (try? device.read(at: blocks.lowerBound * size, count: blocks.count * size)) ?? []
     var before: BlockHeader?
     for block in blocks {
-      guard
-        let bytes = try? file.read(
-          at: block * LogFormat.blockBytes, count: LogFormat.blockBytes),
-        bytes.count == LogFormat.blockBytes
-      else {
+      let bytes = Array(all.dropFirst((block - blocks.lowerBound) * size).prefix(size))
+      guard bytes.count == size else {
         damaged(block, "the block cannot be read")
         before = nil
         continue

@@ -36,6 +36,7 @@ public final class FileRepair {
   public private(set) var rowsFetched = 0
   /// The uncompressed size of the peers' rows that were written.
   private var bytesAdded = 0
+  private var hasArchive = true
 
   /// - Throws: unless the disk has space for `bytes`, the size of the damaged file.
   init(
@@ -65,13 +66,18 @@ public final class FileRepair {
   }
 
   /// Writes a peer's response to the request that `step` returned.
-  public func supply(_ page: RowPage) throws(StorageError) {
+  ///
+  /// - Parameter fetch: adds an archive block to the cache, and returns whether that succeeded. It is needed only to
+  ///   leave out the rows that are already archived, so after one failure the repair continues without it.
+  public func supply(_ page: RowPage, fetch: (ArchiveBlock) -> Bool = { _ in false })
+    throws(StorageError)
+  {
     guard let request else { preconditionFailure("no rows were requested") }
     for row in page.rows {
       guard let value = row.value, !row.key.lexicographicallyPrecedes(max(position, request.from)),
         row.key.lexicographicallyPrecedes(request.upTo)
       else { throw StorageError(name, "a peer sent a row that was not requested") }
-      if !file.isRedundant((row.key, value)) {
+      if otherValue(of: row.key, fetch) != value {
         try file.insert((row.key, value))
         bytesAdded += row.key.count + value.count
       }
@@ -83,6 +89,17 @@ public final class FileRepair {
 
   /// Replaces the damaged file. The store must hold every log entry that the supplied rows reflect.
   public func finish() throws(StorageError) { try file.finish() }
+
+  /// Returns `nil` if no other file has the row, or if that cannot be determined.
+  private func otherValue(of key: [UInt8], _ fetch: (ArchiveBlock) -> Bool) -> [UInt8]? {
+    while true {
+      do throws(StorageError) { return try file.otherValue(of: key) } catch {
+        guard let block = error.missing else { return nil }
+        hasArchive = hasArchive && fetch(block)
+        guard hasArchive else { return nil }
+      }
+    }
+  }
 
   private func requireSpace(_ bytes: Int) throws(StorageError) {
     guard !hasCapacity(bytes) else { return }

@@ -21,8 +21,9 @@ protocol FileRewrite: AnyObject {
   func cursor(from key: [UInt8]) throws(StorageError) -> RowCursor
   /// Writes a record that a cursor returned.
   func copy(_ record: HistoryRow) throws(StorageError)
-  /// Returns whether another local file already holds a peer's row.
-  func isRedundant(_ row: HistoryRow) -> Bool
+  /// Returns the value that the store would have for a key without this file. A peer cannot tell which of its rows were
+  /// in this file, so it also sends rows that other files hold.
+  func otherValue(of key: [UInt8]) throws(StorageError) -> [UInt8]?
   /// Writes a row from a peer.
   func insert(_ row: HistoryRow) throws(StorageError)
   func finish() throws(StorageError)
@@ -37,7 +38,10 @@ final class SegmentRewrite: FileRewrite {
 
   init(_ entry: SegmentEntry, of store: StateStore) throws(StorageError) {
     let older = store.segments.entries.prefix { $0.file !== entry.file }
-    let since = older.last { $0.series == .history }?.stamp ?? 0
+    let archived = try ArchivePeriods(of: store).ends.last?.stamp ?? 0
+    let previous = older.last { $0.series == .history }?.stamp ?? archived
+    // Two log entries can have one timestamp, so the periods of adjacent files may share it.
+    let since = previous > 0 && entry.firstStamp > previous ? previous + 1 : previous
     // Only the history series has reliable timestamps. The keys of events already follow time.
     times = entry.series == .history ? min(since, entry.stamp)...entry.stamp : 0...Int64.max
     (self.store, self.entry) = (store, entry)
@@ -62,7 +66,21 @@ final class SegmentRewrite: FileRewrite {
 
   func copy(_ record: HistoryRow) throws(StorageError) { try insert(record) }
 
-  func isRedundant(_ row: HistoryRow) -> Bool { false }
+  /// Without an archive, the period keeps the other files' rows few, and they are not worth a lookup.
+  func otherValue(of key: [UInt8]) throws(StorageError) -> [UInt8]? {
+    guard entry.series == .history, store.history.inUse.contains(where: \.isArchived) else {
+      return nil
+    }
+    let range = KeyRange(from: key, upTo: key + [0])
+    var cursors: [RowCursor] = []
+    for older in store.segments.entries.prefix(while: { $0.file !== entry.file }).reversed()
+    where older.series == .history {
+      cursors.append(try older.cursor(range, store.segments.cache))
+    }
+    cursors += [try RocksCursor(store, range)] + (try store.history.cursors(range))
+    var rows = MergedRows(newestFirst: cursors)
+    return try rows.copyRows(1).first?.value
+  }
 
   func insert(_ row: HistoryRow) throws(StorageError) {
     try row.key.withUnsafeBytes { key in
@@ -73,7 +91,9 @@ final class SegmentRewrite: FileRewrite {
   }
 
   func finish() throws(StorageError) {
-    let output = try writer.finish(tier: entry.tier, stamp: entry.stamp).map { [$0] } ?? []
+    let output =
+      try writer.finish(tier: entry.tier, since: entry.firstStamp, stamp: entry.stamp).map { [$0] }
+      ?? []
     // A commit that began before the damage was found may still be continuing the file.
     try store.eventWriter.withLock { _ throws(StorageError) in
       try store.changeCatalog(adding: output) { entries, _ in
@@ -100,7 +120,10 @@ final class HistoryRewrite: FileRewrite {
     // Some rows come from RocksDB, which a peer reads for any period that starts at 0. Candles were
     // written there until the upgrade.
     let oldestSegment = store.segments.entries.first { $0.series == .history }
-    times = 0...max(oldestSegment?.stamp ?? .max, store.segments.version.candlesSince)
+    let ends = try ArchivePeriods(of: store).ends
+    let end = ends.first { $0.move == file.moves.upperBound }?.stamp ?? oldestSegment?.stamp ?? .max
+    let since = ends.last { $0.move < file.moves.lowerBound }?.stamp ?? 0
+    times = min(since, end)...max(end, store.segments.version.candlesSince)
     (self.store, self.file) = (store, file)
     writer = try TableWriter(file.path + ".repaired", cache: store.history.cache)
   }
@@ -116,9 +139,8 @@ final class HistoryRewrite: FileRewrite {
     try writer.put(RowChange(key: record.key, value: record.value))
   }
 
-  /// The peer cannot tell which of its old rows were in this file, so it sends all rows in the gap.
-  func isRedundant(_ row: HistoryRow) -> Bool {
-    (try? store.history.row(row.key) { $0 !== file && !$0.isArchived }) == row.value
+  func otherValue(of key: [UInt8]) throws(StorageError) -> [UInt8]? {
+    try store.history.row(key) { $0 !== file }
   }
 
   func insert(_ row: HistoryRow) throws(StorageError) {

@@ -65,11 +65,12 @@ extension StateStore {
     }
     cursors.reverse()
     // This store may have written candles to RocksDB for longer than the requesting one.
-    if low == FileSeries.candleKind, request.times.lowerBound <= segments.version.candlesSince {
-      needsOlderLayers = true
-    }
-    guard needsOlderLayers else { return cursors }
+    let needsAll =
+      low == FileSeries.candleKind && request.times.lowerBound <= segments.version.candlesSince
+    guard needsOlderLayers || needsAll else { return cursors }
+    let ends = needsAll ? [] : try ArchivePeriods(of: self).ends
+    let earlier = ends.last { $0.stamp < request.times.lowerBound }?.move ?? 0
     return cursors + [try RocksCursor(self, range, fillsCache: false)]
-      + (try history.cursors(range))
+      + (try history.cursors(range) { $0.moves.upperBound > earlier })
   }
 }

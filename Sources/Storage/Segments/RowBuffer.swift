@@ -47,6 +47,8 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
   var index: UInt64 = 0
   /// The timestamp of the last entry that changed history, in microseconds since 1970.
   private(set) var stamp: Int64 = 0
+  /// No entry before this time has changed history. It is 0 if that is not known.
+  private(set) var firstStamp: Int64 = 0
   /// The version of the segment files to commit to; 0 commits everything to RocksDB.
   var segmentVersion: UInt8 = 0
   /// The key ranges to delete after the changes.
@@ -69,10 +71,10 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
 
   func has(kind: UInt8) -> Bool { !kinds[Int(kind)].records.isEmpty }
 
-  /// Adds a batch of changes whose last entry has the timestamp `stamp`.
+  /// Adds a batch of changes whose entries have timestamps from `since` to `stamp`.
   ///
   /// - Complexity: O(1) per change.
-  func add(_ rows: RowBatch, at stamp: Int64) {
+  func add(_ rows: RowBatch, since: Int64 = 0, at stamp: Int64) {
     var (hasHistory, added) = (false, 0)
     for position in 0..<rows.count {
       rows.withChange(at: position) { key, value in
@@ -82,7 +84,9 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
       }
     }
     bytes += added
-    if hasHistory { self.stamp = stamp }
+    guard hasHistory else { return }
+    if self.stamp == 0 { firstStamp = since }
+    self.stamp = stamp
   }
 
   /// Returns the latest change of each key of one kind, in key order.

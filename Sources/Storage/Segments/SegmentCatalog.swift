@@ -8,6 +8,9 @@
 // that version u8 and the timestamp of the first history file with candles i64. The list keeps its
 // format, so that an older release gets far enough to report that it is too old.
 //
+// A third row, FF and "segment starts", has the number u64 and the first timestamp i64 of the history files for which
+// it is known. Release 0.4 ignores this row, and never reuses a number.
+//
 // Invariants:
 //   * the catalog changes in the same batch as the state, so both always describe one log index
 //   * a file is durable before it is listed, and is removed only after a flush has unlisted it
@@ -32,6 +35,8 @@ struct SegmentEntry: Sendable {
   let checksum: UInt128
   /// The rows below this key are deleted.
   var floor: [UInt8]
+  /// No history in the file is older than this time. It is 0 if that is not known.
+  var firstStamp: Int64 = 0
 
   /// Returns a cursor over the rows in `range` that are not deleted.
   func cursor(_ range: KeyRange, _ cache: SegmentBlockCache?) throws(StorageError) -> SegmentCursor
@@ -62,6 +67,7 @@ struct SegmentVersion: Equatable {
 final class SegmentCatalog: Sendable {
   static let key: [UInt8] = [0xFF] + Array("segments".utf8)
   static let versionKey: [UInt8] = [0xFF] + Array("segment version".utf8)
+  static let startsKey: [UInt8] = [0xFF] + Array("segment starts".utf8)
   private static let rowVersion: UInt8 = 1
 
   private struct State {
@@ -96,12 +102,20 @@ final class SegmentCatalog: Sendable {
   private let state = Mutex(State())
 
   /// Opens the files that the stored rows list. Removes all others unless `isReadOnly` is set.
-  func load(_ row: [UInt8]?, version: [UInt8]?, from directory: String, isReadOnly: Bool)
-    throws(StorageError)
-  {
+  func load(
+    _ row: [UInt8]?, version: [UInt8]?, starts: [UInt8]?, from directory: String, isReadOnly: Bool
+  ) throws(StorageError) {
     var loaded = State()
     do {
       if let row { loaded = try Self.decode(row, version, directory) }
+      var reader = ByteReader(starts ?? [])
+      while reader.left > 0 {
+        let (number, stamp) = (try reader.u64(), try reader.i64())
+        guard let place = loaded.entries.firstIndex(where: { $0.file.number == number }) else {
+          continue
+        }
+        loaded.entries[place].firstStamp = stamp
+      }
     } catch {
       throw error as? StorageError
         ?? StorageError(directory, "the list of segment files cannot be read (\(error))")
@@ -204,6 +218,16 @@ final class SegmentCatalog: Sendable {
       writer.u64(UInt64(entry.bytes))
       writer.u128(entry.checksum)
       writer.blob16(entry.floor)
+    }
+    return writer.bytes
+  }
+
+  /// Returns the row with the first timestamps of `entries`.
+  static func starts(of entries: [SegmentEntry]) -> [UInt8] {
+    var writer = ByteWriter()
+    for entry in entries where entry.series == .history && entry.firstStamp > 0 {
+      writer.u64(entry.file.number)
+      writer.i64(entry.firstStamp)
     }
     return writer.bytes
   }

@@ -84,7 +84,8 @@ public final class SegmentMerge {
     if hasMore { return true }
     let inputs = claim.entries
     let output = try work.writer.finish(
-      tier: isSweep ? 0 : inputs[0].tier + 1, stamp: inputs.map(\.stamp).max() ?? 0)
+      tier: isSweep ? 0 : inputs[0].tier + 1, since: inputs[0].firstStamp,
+      stamp: inputs.map(\.stamp).max() ?? 0)
     try store.changeCatalog(adding: output.map { [$0] } ?? []) { entries, _ in
       let places = inputs.compactMap { input in
         entries.firstIndex { $0.file === input.file && $0.floor == input.floor }

@@ -127,7 +127,9 @@ struct SegmentWriter: ~Copyable, @unchecked Sendable {  // its buffers have no o
 
   /// Makes the file complete and durable. Rows that are added afterwards need another call. The caller
   /// must sync the directory, and remove the file if it does not use it. Returns `nil` if nothing was added.
-  mutating func finish(tier: UInt8, stamp: Int64) throws(StorageError) -> SegmentEntry? {
+  mutating func finish(tier: UInt8, since: Int64 = 0, stamp: Int64) throws(StorageError)
+    -> SegmentEntry?
+  {
     try endData()
     try endIndex()
     try endUpper()
@@ -145,7 +147,7 @@ struct SegmentWriter: ~Copyable, @unchecked Sendable {  // its buffers have no o
     file.withLastChunk { if !$0.isEmpty { whole.mix($0) } }
     let entry = SegmentEntry(
       file: try SegmentFile(directory, number: number, bytes: bytes), series: series, tier: tier,
-      stamp: stamp, bytes: bytes, checksum: whole.value, floor: [])
+      stamp: stamp, bytes: bytes, checksum: whole.value, floor: [], firstStamp: since)
     lastEnd = BlockHandle(
       offset: handle.offset, stored: end.count, plain: end.count, checksum: CRC32C.of(end))
     finishCount += 1

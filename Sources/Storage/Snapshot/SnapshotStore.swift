@@ -26,6 +26,13 @@ public struct Snapshot: Hashable, Sendable {
 
   /// The last entry applied to the snapshot's state.
   public var applied: EntryID { manifest.contents.applied }
+
+  /// Returns the error for a file that does not have the checksum in the manifest.
+  public func wrongChecksum(file: Int) -> StorageError {
+    StorageError(
+      DiskPath.join(directory, manifest.files[file].name), "is damaged (checksum)",
+      isCorruption: true)
+  }
 }
 
 /// The snapshots in one directory. Thread-safe, but only one snapshot can be created at a time.
@@ -223,16 +230,23 @@ public final class SnapshotStore: Sendable {
     let opened = try disk.open(path, writable: false)
     let found = try FileChecksum.of(try opened.onDevice())
     guard found.bytes == expected.bytes else {
-      return StorageError(path, "has \(found.bytes) bytes instead of \(expected.bytes)")
+      return StorageError(
+        path, "has \(found.bytes) bytes instead of \(expected.bytes)", isCorruption: true)
     }
-    guard found.checksum == expected.checksum else {
-      return StorageError(path, "is damaged (checksum)")
-    }
-    return nil
+    return found.checksum == expected.checksum ? nil : snapshot.wrongChecksum(file: file)
   }
 
-  /// Verifies the next snapshot file in round-robin order, skipping large files. A snapshot with a
-  /// corrupt file is unlisted and reported in `ignored`.
+  /// Returns an error if a snapshot's manifest has changed on the device.
+  private func manifestDifference(_ snapshot: Snapshot) throws(StorageError) -> StorageError? {
+    let path = DiskPath.join(snapshot.directory, Self.manifestName)
+    let file = try disk.open(path, writable: false).onDevice()
+    let bytes = try file.read(at: 0, count: min(try file.size(), SnapshotManifest.bytesMax + 1))
+    return (try? SnapshotManifest(decoding: bytes)) == snapshot.manifest
+      ? nil : StorageError(path, "is damaged", isCorruption: true)
+  }
+
+  /// Verifies the next snapshot file in round-robin order, skipping large files, and the manifest with
+  /// the first one. A snapshot with a corrupt file is unlisted and reported in `ignored`.
   ///
   /// - Returns: the corruption, if any.
   /// - Throws: `StorageError` if the file cannot be read. The snapshot stays listed, and the next
@@ -251,11 +265,10 @@ public final class SnapshotStore: Sendable {
       state.scrubbed = (found.number, position + 1)
       return (found, position)
     }
-    guard let (snapshot, file) = next, !isLarge(snapshot, file: file),
-      let damage = try difference(snapshot, file: file)
-    else {
-      return nil
-    }
+    guard let (snapshot, file) = next else { return nil }
+    var found = file == 0 ? try manifestDifference(snapshot) : nil
+    if found == nil, !isLarge(snapshot, file: file) { found = try difference(snapshot, file: file) }
+    guard let damage = found else { return nil }
     return state.withLock { state in
       // The snapshot may have been removed during the read.
       guard state.snapshots.contains(snapshot) else { return nil }

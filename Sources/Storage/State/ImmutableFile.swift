@@ -43,6 +43,14 @@ final class ImmutableFile: Sendable {
     try FileChecksum.of(handle, limit: bytes).checksum
   }
 
+  /// Reads past the page cache. `offset` must be a multiple of 4096.
+  func readFromDevice(at offset: Int, count: Int) throws(StorageError) -> [UInt8] {
+    do { return try handle.onDevice().read(at: offset, count: count) } catch {
+      guard error.code == EIO else { throw error }
+      throw StorageError(path, "is unreadable at byte \(offset)", isCorruption: true)
+    }
+  }
+
   /// Throws if the file is intact, but is not the one with the listed checksum.
   ///
   /// - Parameter verify: verifies the file's blocks. A corrupt block is left to the reads that need it.
@@ -104,11 +112,17 @@ final class ImmutableFile: Sendable {
     return nil
   }
 
+  /// Returns whether two paths are hard links to one file.
+  static func isSameFile(_ a: String, _ b: String) -> Bool {
+    guard let a = try? status(a), let b = try? status(b) else { return false }
+    return (a.st_dev, a.st_ino) == (b.st_dev, b.st_ino)
+  }
+
   static func wrongSize(_ path: String, _ found: Int, _ listed: Int) -> StorageError {
     StorageError(path, "has \(found) bytes, but the catalog lists \(listed)", isCorruption: true)
   }
 
-  private var wrongChecksum: StorageError {
+  var wrongChecksum: StorageError {
     StorageError(path, "does not have the checksum that the catalog lists", isCorruption: true)
   }
 }

@@ -11,8 +11,8 @@ extension StateStore {
   /// Opens the listed files, and lists the history files that were written since.
   func loadCatalogs() throws(StorageError) {
     try segments.load(
-      try ownRow(SegmentCatalog.key), version: try ownRow(SegmentCatalog.versionKey), from: path,
-      isReadOnly: isReadOnly)
+      try ownRow(SegmentCatalog.key), version: try ownRow(SegmentCatalog.versionKey),
+      starts: try ownRow(SegmentCatalog.startsKey), from: path, isReadOnly: isReadOnly)
     let listed = try HistoryCatalog.decode(try ownRow(HistoryCatalog.key), of: path)
     try history.load(listed, isReadOnly: isReadOnly)
     try compareChecksums(bytesMax: ImmutableFile.comparedBytesMax)
@@ -86,14 +86,15 @@ extension StateStore {
     }
   }
 
-  private var liveTables: [(path: String, bytes: Int)] {
+  /// RocksDB's table files.
+  var liveTables: [(path: String, number: UInt64, bytes: Int)] {
     let files = rocksdb_livefiles(opened)
     defer { rocksdb_livefiles_destroy(files) }
     return (0..<rocksdb_livefiles_count(files)).map { position in
-      // The name starts with a slash.
-      (
-        path + String(cString: rocksdb_livefiles_name(files, position)),
-        rocksdb_livefiles_size(files, position)
+      // The name has the form /000012.sst.
+      let name = String(cString: rocksdb_livefiles_name(files, position))
+      return (
+        path + name, UInt64(name.filter(\.isNumber)) ?? 0, rocksdb_livefiles_size(files, position)
       )
     }
   }

@@ -97,13 +97,21 @@ extension StateStore {
     }
   }
 
-  /// Verifies the segment or history file with this name, if the store has one. Any corruption is
-  /// recorded in `damage`.
-  public func verify(file name: String) throws(StorageError) {
-    let path = DiskPath.join(path, name)
-    try recordingCorruption { () throws(StorageError) in
-      _ = try segments.entries.first { $0.file.path == path }?.file.verify()
-      try history.check(path)
+  /// Records the corruption of a snapshot's file in `damage`, if the store still shares that file.
+  public func noteIfShared(_ error: StorageError) {
+    let own = DiskPath.join(path, DiskPath.name(of: error.path))
+    guard error.isCorruption || error.code == EIO, ImmutableFile.isSameFile(own, error.path) else {
+      return
+    }
+    note(StorageError(own, error.message, code: error.code, isCorruption: true))
+  }
+
+  /// Verifies every block of one of RocksDB's tables on the device.
+  static func checkTable(_ path: String) throws(StorageError) {
+    try LinuxDisk().open(path, writable: false).evictFromCache()
+    if let trouble = cr_check_table(path) {
+      defer { free(trouble) }
+      throw StorageError(path, "failed verification", rocksDB: String(cString: trouble))
     }
   }
 

@@ -14,6 +14,11 @@ extension StateStore {
     segments.entries.reduce(history.bytes) { $0 + ($1.series == .history ? $1.bytes : 0) }
   }
 
+  /// The total size of the archive indexes.
+  public var archiveIndexBytes: Int {
+    history.inUse.reduce(0) { $0 + ($1.isArchived ? $1.bytes : 0) }
+  }
+
   /// Starts archiving the oldest history. Returns `nil` unless the segment files from before `end` have
   /// `bytesMin` bytes. History files of earlier releases go first, one at a time. Call this only from the
   /// thread that takes snapshots.
@@ -60,12 +65,13 @@ extension StateStore {
       cursors.append(
         try RocksCursor(self, KeyRange(from: [kind], upTo: [kind + 1]), fillsCache: false))
     }
-    let move = history.nextMove
+    let (move, periods) = (history.nextMove, try ArchivePeriods(of: self))
     return try ArchiveWriter(cursors, bytes: bytes, moves: move...move, of: self, series: series) {
       () throws(StorageError) in
       try self.changeCatalog { entries, batch in
         entries.removeAll { entry in claim.entries.contains { $0.file === entry.file } }
         for kind in inherited { batch.remove(from: [kind], upTo: [kind + 1]) }
+        periods.add(move: move, endingAt: claim.entries.map(\.stamp).max() ?? 0, to: &batch)
       }
       try self.flush()
     }

@@ -1,40 +1,45 @@
 // StateStore+Scrub: verifies the live store a little at a time, and keeps the position across restarts.
 //
 //   key    FF and "scrub", above all other rows
-//   value  version u8, layer u8, segment number u64, last segment number u64, next key; big-endian
+//   value  version u8, layer u8, file number u64, last file number u64, next key; big-endian
 //
+// Invariant: a pass reads every file from the device, never from the page cache or a block cache.
 // Not here: recording corruption (StateStore+Damage), the rate of the scrub (Node).
 
-import CRocksDB
 import Disk
 import Wire
 
 /// The position of a state store scrub, owned by the caller. A new cursor starts at the beginning.
-public struct StateScrubCursor: Equatable, Sendable {
-  fileprivate enum Layer: Equatable {
-    case tables
-    /// The segment file with this number, or the next higher one.
-    case segment(UInt64)
-    case history
+public struct StateScrubCursor {
+  fileprivate enum Layer: UInt8 {
+    case tables, segments, history
   }
 
-  fileprivate var layer = Layer.tables
-  fileprivate var next: [UInt8] = []
-  /// The highest file number when the pass reached the segment files. Newer files wait for the next
-  /// pass, because a busy node writes them faster than they are scrubbed.
-  fileprivate var lastSegment: UInt64 = 0
+  /// The part of the cursor that is saved.
+  struct Position: Equatable {
+    fileprivate var layer = Layer.tables
+    /// The number of the next file, or of its move for a history file. A higher one follows if it is gone.
+    fileprivate var number: UInt64 = 0
+    /// The highest file number when the pass reached the layer. Newer files wait for the next pass, because a busy
+    /// node writes them faster than they are scrubbed.
+    fileprivate var last: UInt64 = 0
+    /// The key at which a segment file is continued.
+    fileprivate var next: [UInt8] = []
+  }
+
+  fileprivate(set) var position = Position()
+  /// The history file that is being read, and the checksum of its first `bytes`.
+  fileprivate var partial: (file: ImmutableFile, bytes: Int, checksum: FileChecksum)?
+  /// The bytes that earlier steps have read beyond their share. Some files can only be verified whole.
+  fileprivate var excess = 0
+  /// Whether the last step has found a fault in the manifest, which RocksDB may just have been replacing.
+  fileprivate var doubtsManifest = false
   /// The number of completed passes.
   public fileprivate(set) var rounds = 0
 
   public init() {}
 
-  fileprivate var isAtStart: Bool { next.isEmpty && layer == .tables }
-
-  /// Resumes from `next`, or from the start of `following` if it is `nil`.
-  fileprivate mutating func move(to next: [UInt8]?, orElse following: Layer) {
-    self.next = next ?? []
-    if next == nil { layer = following }
-  }
+  fileprivate var isAtStart: Bool { position == Position() }
 }
 
 extension StateStore {
@@ -48,8 +53,8 @@ extension StateStore {
       let next = try? reader.raw(reader.left)
     else { return StateScrubCursor() }
     var cursor = StateScrubCursor()
-    cursor.layer = layer == 0 ? .tables : layer == 1 ? .segment(number) : .history
-    (cursor.lastSegment, cursor.next) = (last, next)
+    cursor.position = .init(
+      layer: .init(rawValue: layer) ?? .tables, number: number, last: last, next: next)
     // Only a complete pass may clear the marker of an earlier corruption.
     let isSuspect = (try? LinuxDisk().exists(DiskPath.join(path, Self.misreadName))) ?? true
     return isSuspect ? StateScrubCursor() : cursor
@@ -57,18 +62,12 @@ extension StateStore {
 
   /// Saves a position. It is durable after the next flush.
   public func save(_ cursor: StateScrubCursor) throws(StorageError) {
-    let (layer, number): (UInt8, UInt64) =
-      switch cursor.layer {
-      case .tables: (0, 0)
-      case .segment(let number): (1, number)
-      case .history: (2, 0)
-      }
     var writer = ByteWriter()
     writer.u8(1)
-    writer.u8(layer)
-    writer.u64(number)
-    writer.u64(cursor.lastSegment)
-    writer.raw(cursor.next)
+    writer.u8(cursor.position.layer.rawValue)
+    writer.u64(cursor.position.number)
+    writer.u64(cursor.position.last)
+    writer.raw(cursor.position.next)
     try writeBatch { $0.put(Self.scrubKey, writer.bytes) }
   }
 
@@ -77,68 +76,102 @@ extension StateStore {
     segments.entries.reduce(fileBytes + history.bytes) { $0 + $1.bytes }
   }
 
-  /// Reads and verifies about `bytes` more of the rows from the device, skipping `damagedFiles`. Any
-  /// corruption is recorded in `damage`. Thread-safe.
+  /// Reads and verifies about `bytes` more of the files, skipping `damagedFiles`. Any corruption is recorded in
+  /// `damage`. Thread-safe.
   public func scrub(_ cursor: inout StateScrubCursor, bytes: Int) throws(StorageError) {
     precondition(bytes > 0, "a scrub step must read at least one byte")
-    if cursor.isAtStart { Self.evictFromCache(path) }
-    try recordingCorruption { () throws(StorageError) in try scrubLayer(&cursor, bytes: bytes) }
+    var left = bytes - cursor.excess
+    defer { cursor.excess = max(0, -left) }
+    let rounds = cursor.rounds
+    while left > 0, cursor.rounds == rounds {
+      let share = left
+      left -= try recordingCorruption { () throws(StorageError) in
+        switch cursor.position.layer {
+        case .tables: try scrubTables(&cursor, bytes: share)
+        case .segments: try scrubSegments(&cursor.position, bytes: share)
+        case .history: try scrubHistory(&cursor)
+        }
+      }
+    }
+    guard cursor.rounds > rounds else { return }
     // Failing to remove the marker only makes the next transient error count as corruption.
-    guard cursor.isAtStart else { return }
     found.withLock { found in
       if found == nil { try? Self.forgetCorruption(path, LinuxDisk()) }
     }
   }
 
-  private func scrubLayer(_ cursor: inout StateScrubCursor, bytes: Int) throws(StorageError) {
-    var left = bytes
-    while case .segment(let number) = cursor.layer {
-      let later = segments.entries.filter {
-        $0.file.number >= number && $0.file.number <= cursor.lastSegment
-          && $0.file.contents.damage == nil
+  /// Verifies RocksDB's manifest at the start of a pass, and then one table. Returns the bytes read.
+  private func scrubTables(_ cursor: inout StateScrubCursor, bytes: Int) throws(StorageError) -> Int
+  {
+    let tables = liveTables
+    if cursor.isAtStart {
+      let manifest = try RocksManifest(of: self)
+      do { try manifest.verify() } catch {
+        if cursor.doubtsManifest { throw error }
+        cursor.doubtsManifest = true
+        return bytes
       }
-      guard let entry = later.min(by: { $0.file.number < $1.file.number }) else {
-        cursor.move(to: nil, orElse: .history)
-        break
-      }
-      let file = entry.file
-      let next = try file.verify(from: file.number == number ? cursor.next : [], limit: left)
-      cursor.layer = .segment(file.number)
-      cursor.move(to: next, orElse: .segment(file.number + 1))
-      // One step covers several small files.
-      left -= entry.bytes
-      if next != nil || left <= 0 { return }
+      cursor.doubtsManifest = false
+      cursor.position = .init(number: 1, last: tables.map(\.number).max() ?? 0)
+      return manifest.bytes
     }
-    guard cursor.layer == .history else {
-      cursor.lastSegment = segments.entries.map(\.file.number).max() ?? 0
-      return cursor.move(to: try readBlocks(from: cursor.next, bytes: bytes), orElse: .segment(0))
+    let position = cursor.position
+    let later = tables.filter { $0.number >= position.number && $0.number <= position.last }
+    guard let table = later.min(by: { $0.number < $1.number }) else {
+      cursor.position = .init(
+        layer: .segments, last: segments.entries.map(\.file.number).max() ?? 0)
+      return 0
     }
-    cursor.move(to: try history.read(from: cursor.next, bytes: bytes), orElse: .tables)
-    if cursor.isAtStart { cursor.rounds += 1 }
+    cursor.position.number = table.number + 1
+    do { try Self.checkTable(table.path) } catch {
+      // A compaction may have removed the table since it was listed.
+      if liveTables.contains(where: { $0 == table }) { throw error }
+    }
+    return table.bytes
   }
 
-  /// Reads about `bytes` of rows from `start`, which verifies their blocks.
-  ///
-  /// - Returns: the key to resume from, or `nil` at the end.
-  private func readBlocks(from start: [UInt8], bytes: Int) throws(StorageError) -> [UInt8]? {
-    let options: OpaquePointer = rocksdb_readoptions_create()
-    defer { rocksdb_readoptions_destroy(options) }
-    rocksdb_readoptions_set_fill_cache(options, 0)
-    let iterator: OpaquePointer = rocksdb_create_iterator(opened, options)
-    defer { rocksdb_iter_destroy(iterator) }
-    start.withRocksBytes { rocksdb_iter_seek(iterator, $0, $1) }
-    var left = bytes
-    while rocksdb_iter_valid(iterator) != 0 {
-      var count = 0
-      _ = rocksdb_iter_value(iterator, &count)
-      left -= count
-      let key = rocksdb_iter_key(iterator, &count)
-      left -= count
-      // Appending a zero byte gives the smallest key after this one.
-      if left <= 0 { return [UInt8](UnsafeRawBufferPointer(start: key, count: count)) + [0] }
-      rocksdb_iter_next(iterator)
+  /// Verifies the next blocks of a segment file, whose checksums cover every byte. Returns the bytes read.
+  private func scrubSegments(_ position: inout StateScrubCursor.Position, bytes: Int)
+    throws(StorageError) -> Int
+  {
+    let later = segments.entries.filter {
+      $0.file.number >= position.number && $0.file.number <= position.last
+        && $0.file.contents.damage == nil
     }
-    try call("cannot read all rows") { rocksdb_iter_get_error(iterator, &$0) }
-    return nil
+    guard let entry = later.min(by: { $0.file.number < $1.file.number }) else {
+      position = .init(layer: .history)
+      return 0
+    }
+    let start = entry.file.number == position.number ? position.next : []
+    // If eviction fails, the next pass tries again.
+    if start.isEmpty { try? entry.file.contents.handle.evictFromCache() }
+    let next = try entry.file.verify(from: start, limit: bytes)
+    (position.number, position.next) = (entry.file.number + (next == nil ? 1 : 0), next ?? [])
+    return min(entry.bytes, bytes)
+  }
+
+  /// Reads the next chunk of a history file, and compares the file's checksum after the last one. The checksums of its
+  /// blocks do not cover every byte. Returns the bytes read.
+  private func scrubHistory(_ cursor: inout StateScrubCursor) throws(StorageError) -> Int {
+    // `checkFiles` verifies a file whose checksum is not known yet.
+    let next = history.inUse.first {
+      $0.moves.upperBound >= cursor.position.number && $0.contents.damage == nil
+        && $0.listedChecksum != nil
+    }
+    guard let file = next else {
+      (cursor.position, cursor.partial) = (.init(), nil)
+      cursor.rounds += 1
+      return 0
+    }
+    var partial = cursor.partial ?? (file.contents, 0, FileChecksum())
+    if partial.file !== file.contents { partial = (file.contents, 0, FileChecksum()) }
+    let count = min(FileChecksum.chunkBytes, file.bytes - partial.bytes)
+    partial.checksum.mix(try file.contents.readFromDevice(at: partial.bytes, count: count))
+    partial.bytes += count
+    cursor.partial = partial.bytes < file.bytes ? partial : nil
+    guard cursor.partial == nil else { return count }
+    cursor.position.number = UInt64(file.moves.upperBound) + 1
+    guard partial.checksum.value == file.listedChecksum else { throw file.contents.wrongChecksum }
+    return count
   }
 }

@@ -85,6 +85,7 @@ extension StateStore {
       entries = segments.entries
       change(&entries, &batch)
       batch.put(SegmentCatalog.key, segments.encode(entries))
+      batch.put(SegmentCatalog.startsKey, SegmentCatalog.starts(of: entries))
       if let version, version.number >= 2, version != segments.version {
         batch.put(SegmentCatalog.versionKey, version.encoded)
       }
@@ -132,7 +133,9 @@ extension StateStore {
             try makeWriter(series)
           }
         for records in kinds { try writer.add(records) }
-        if let file = try writer.finish(tier: 0, stamp: buffer.stamp) { files.append(file) }
+        if let file = try writer.finish(tier: 0, since: buffer.firstStamp, stamp: buffer.stamp) {
+          files.append(file)
+        }
         if series == .events { events = consume writer }
       }
     } catch {

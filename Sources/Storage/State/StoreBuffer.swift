@@ -133,13 +133,16 @@ public final class StoreBuffer: RowReader {
   /// Buffers the changes of the log entries up to `index`, whose timestamp is `stamp`. If the disk
   /// is full this may throw, but the changes stay buffered.
   ///
-  /// - Parameter more: further changes of the same entries.
+  /// - Parameters:
+  ///   - more: further changes of the same entries.
+  ///   - since: the timestamp of the first of the entries, or 0 if it is not known.
   public func write(
-    _ rows: RowBatch, and more: RowBatch = RowBatch(), upTo index: UInt64, at stamp: Int64 = 0
+    _ rows: RowBatch, and more: RowBatch = RowBatch(), upTo index: UInt64, since: Int64 = 0,
+    at stamp: Int64 = 0
   ) throws(StorageError) {
     precondition(index >= waitingIndex, "batches must be stored in order")
-    active.add(rows, at: stamp)
-    active.add(more, at: stamp)
+    active.add(rows, since: since, at: stamp)
+    active.add(more, since: since, at: stamp)
     waitingIndex = index
     // Without files, a buffer is a single RocksDB batch, which must be well below a memtable's size.
     let limit = store.options.bufferBytes

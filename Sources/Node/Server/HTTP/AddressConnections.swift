@@ -25,8 +25,12 @@ final class AddressConnections: Sendable {
 
   fileprivate let open = Mutex<[String: Open]>([:])
   private let limits: Mutex<Limits>
+  fileprivate let watch: BanWatch?
 
-  init(_ limits: Limits) { self.limits = Mutex(limits) }
+  init(_ limits: Limits, watch: BanWatch? = nil) {
+    self.limits = Mutex(limits)
+    self.watch = watch
+  }
 
   /// Sets the limits for new connections. Open connections are unaffected.
   func apply(_ limits: Limits) { self.limits.withLock { $0 = limits } }
@@ -84,6 +88,9 @@ final class ConnectionPermit: Sendable {
   func sender(forwarded: [String]) -> ClientAddress {
     all.proxies.sender(behind: client, forwarded: forwarded)
   }
+
+  /// Reports a request with X-Forwarded-For on a connection that is not from a trusted proxy.
+  func noteUntrustedForward() { all.watch?.noteForwarded(by: client) }
 
   /// Attributes an uncounted connection to `address`. Returns `false` if that address is at its connection limit.
   func attribute(to address: ClientAddress) -> Bool {

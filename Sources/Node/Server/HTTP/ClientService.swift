@@ -49,7 +49,7 @@ final class ClientService: HTTPService {
     self.proofs = proofs
     current = Mutex(APIs(settings, proofs))
     self.secrets = secrets
-    limiter = RateLimiter(settings: settings)
+    limiter = RateLimiter(settings: settings, onBan: shared.bans.noteBan)
     fix = FIXGateway(limits: FIXLimits(), secrets: secrets, limiter: limiter)
     self.shared = shared
     runner = ActionRunner(queues: queues, metrics: shared.metrics)

@@ -72,6 +72,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   private let permit: ConnectionPermit?
   /// The client's address.
   var address = ClientAddress("")
+  private var mayBeProxy = true
   private var needsFlush = false
   private var isReadPending = false
   private var isReading = false
@@ -206,8 +207,12 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   /// Returns a request's client address, honouring X-Forwarded-For from trusted proxies.
   private func sender(_ headers: HTTPHeaders) -> ClientAddress {
-    guard let permit, permit.isFromProxy else { return address }
-    return permit.sender(forwarded: headers["x-forwarded-for"])
+    guard let permit else { return address }
+    if permit.isFromProxy { return permit.sender(forwarded: headers["x-forwarded-for"]) }
+    // A proxy adds the header to every request, so other connections are spared the search after their first.
+    mayBeProxy = mayBeProxy && headers.contains(name: "x-forwarded-for")
+    if mayBeProxy { permit.noteUntrustedForward() }
+    return address
   }
 
   private func add(_ buffer: ByteBuffer) {
