@@ -32,10 +32,13 @@ final class Monitor: Sendable {
   private let state = Mutex(State())
   private let network: String
   private let hotMin: Int64
+  /// The file that `exctl backup journal` replaces after each success.
+  private let backupMarker: String
 
   init(_ settings: Settings) {
     network = String(decoding: JSONValue.string(settings.network).encoded, as: UTF8.self)
     hotMin = settings.hotMin
+    backupMarker = settings.journal + ".saved"
   }
 
   /// Records a complete round, and logs what has changed.
@@ -97,6 +100,10 @@ final class Monitor: Sendable {
       "paused", "1 while the connector is paused for this reason.",
       Pause.allCases.map { (",reason=\"\($0.rawValue)\"", $0 == state.pause?.reason ? "1" : "0") })
     gauge("round_time_seconds", "The time at which the latest round ended.", state.roundTime)
+    var marker = stat()
+    gauge(
+      "journal_backup_time_seconds", "The time at which the journal was last backed up.",
+      stat(backupMarker, &marker) == 0 ? Int64(marker.st_mtim.tv_sec) : nil)
     gauge("findings", "The problems that need an operator.", Int64(state.findings.count))
     gauge("chain_height", "The height of the chain node's best block.", gauges.height)
     family(

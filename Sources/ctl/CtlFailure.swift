@@ -48,12 +48,17 @@ func reporting<Value>(_ call: @autoclosure () throws -> Value) throws(CtlFailure
 }
 
 extension CtlFailure {
+  /// The error code of a request that an object store has denied.
+  static let deniedCode = "AccessDenied"
+  /// The error code of a stored file that has wrong contents, or that its device cannot read.
+  static let corruptCode = "corruptBackup"
+
   /// Describes the system call that has just failed on `file`.
   init(errnoAt file: String) { self.init("\(file): \(String(cString: strerror(errno)))") }
 
   init(_ failure: BucketFailure) {
     self.init(
       failure.description, code: failure.isUnreachable ? ExitStatus.unreachable : ExitStatus.failed,
-      isTransient: failure.isTransient)
+      errorCode: failure.isDenied ? Self.deniedCode : nil, isTransient: failure.isTransient)
   }
 }

@@ -47,6 +47,16 @@ import Testing
     #expect(try backup.replayed(after: 25).count == 20)
   }
 
+  @Test func `a corrupt page expires like any other`() throws {
+    backup.addSnapshot(10, day: 1)
+    backup.addSnapshot(25, day: 5)
+    let corrupt = backup.add(logPage(11...20))
+    backup.files[corrupt] = [0]
+    backup.addLog(21...30)
+    try expire(keepDays: 2, onDay: 5)
+    #expect(try backup.files[corrupt] == nil && backup.replayed(after: 25).count == 5)
+  }
+
   @Test func `the newest snapshot and other exchanges are kept at any age`() throws {
     backup.addSnapshot(10, day: 1)
     backup.addSnapshot(20, day: 2)
@@ -89,8 +99,11 @@ import Testing
 
   // MARK: Lease
 
-  @Test func `one run holds the lease until it releases it or an hour passes`() throws {
-    func lease() -> BackupLease { BackupLease(destination: backup, exchange: exchange, after: nil) }
+  private func lease() -> BackupLease {
+    BackupLease(destination: backup, exchange: exchange, after: nil)
+  }
+
+  @Test func `one run holds the lease until it releases it or 15 minutes pass`() throws {
     let first = lease()
     #expect(try first.acquire(now: 0))
     let loser = lease()
@@ -99,9 +112,35 @@ import Testing
     #expect(try !lease().acquire(now: 2))
     first.release()
     #expect(try lease().acquire(now: 100))
+    #expect(try !lease().acquire(now: 999))
+    #expect(try lease().acquire(now: 1000))
+    #expect(try !lease().acquire(now: 1001))
+  }
+
+  @Test func `a lease lasts as long as it is renewed, and its holder notices a takeover`() throws {
+    let holder = lease()
+    #expect(try holder.acquire(now: 0))
+    for now in stride(from: 600, through: 36_000, by: 600) {
+      #expect(try !lease().acquire(now: now) && holder.renew(now: now))
+    }
+    #expect(backup.files.count == 1)
+    #expect(try lease().acquire(now: 36_900) && !holder.renew(now: 36_901))
+    holder.release()
+    #expect(try !lease().acquire(now: 36_902))
+  }
+
+  @Test func `a lease is renewed although its earlier files cannot be removed`() throws {
+    let holder = lease()
+    #expect(try holder.acquire(now: 0))
+    backup.locked = Set(backup.files.keys)
+    #expect(holder.renew(now: 60) && holder.renew(now: 120))
+    #expect(try !lease().acquire(now: 1000))
+  }
+
+  @Test func `a lease of release 0.4 lasts an hour`() throws {
+    backup.files["\(exchange)/turn-0-1"] = Array("100".utf8)
     #expect(try !lease().acquire(now: 3699))
     #expect(try lease().acquire(now: 3700))
-    #expect(try !lease().acquire(now: 3701))
   }
 
   // MARK: Restore point

@@ -33,7 +33,7 @@ import Testing
       CommandSuggestion.message(for: ["symbol", "HALT"])?.hasSuffix("'exctl symbol halt'?") == true)
     #expect(
       CommandSuggestion.message(for: ["backup", "everything"])?.hasSuffix(
-        "expected one of: run, once") == true)
+        "expected one of: run, once, journal, restore-journal") == true)
   }
 
   @Test(arguments: [

@@ -33,11 +33,25 @@ import Testing
     var archive = backup.archive
     // Three merged files, and then three single ones.
     #expect(try archive.follow(node(log: 1...771), snapshot: 0, others: []) == .upTo(771))
-    try archive.recheck()
+    try archive.recheck(archive.files())
     #expect(try archive.follow(node(log: 1...771), snapshot: 0, others: []) == .upTo(771))
     try backup.remove(try backup.list("")[file].name)
-    try archive.recheck()
+    try archive.recheck(archive.files())
     #expect(try archive.follow(node(log: 1...772), snapshot: 0, others: []) == .needsSnapshot)
+  }
+
+  @Test func `the names show a gap between two single pages`() throws {
+    backup.addLog(1...3, 6...7)
+    #expect(try archive(log: 1...7, snapshot: 7) == .upTo(7))
+    #expect(LogArchive.lastGapEnd(try backup.archive.files()) == 6)
+  }
+
+  @Test func `archiving continues behind a corrupt page once there is a newer snapshot`() throws {
+    backup.addLog(1...3)
+    backup.files[backup.add(logPage(4...5))]?[20] ^= 1
+    #expect(try archive(log: 1...7, snapshot: 2) == .needsSnapshot)
+    #expect(try archive(log: 1...9, snapshot: 7, others: [2]) == .upTo(9))
+    #expect(try backup.replayed(after: 7) == [8, 9])
   }
 
   @Test func `archiving starts after the oldest snapshot and resumes where it stopped`() throws {

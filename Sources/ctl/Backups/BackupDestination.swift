@@ -2,6 +2,7 @@
 //
 //   DESTINATION/EXCHANGE/snapshot-INDEX-TIME-nNODE/   snapshot files; `manifest` is written last
 //   DESTINATION/EXCHANGE/log-INDEX                    committed entries from that index on
+//   DESTINATION/journals/                             copies of connectors' journals (JournalBackup)
 //
 // EXCHANGE is the id that `exctl status` shows. A restored exchange reuses log indexes, so each
 // exchange has its own folder.
@@ -27,6 +28,9 @@ protocol BackupDestination {
   /// Throws if the destination is known not to be writable. Writes no file.
   func requireWritable() throws(CtlFailure)
 
+  /// Tests the features that backups need, with a temporary file of this name.
+  func probe(_ name: String) throws(CtlFailure)
+
   /// Returns the files whose names begin with `prefix`, sorted by name.
   func list(_ prefix: String) throws(CtlFailure) -> [BackupFile]
 
@@ -46,6 +50,9 @@ protocol BackupDestination {
 }
 
 extension BackupDestination {
+  /// Every file system has the features.
+  func probe(_ name: String) throws(CtlFailure) {}
+
   /// Writes a new file from memory. Returns `false` if it already exists.
   func write(_ name: String, _ bytes: [UInt8]) throws(CtlFailure) -> Bool {
     var rest = bytes
@@ -78,4 +85,13 @@ func openDestination(_ address: String) throws(CtlFailure) -> any BackupDestinat
   }
   return TarDestination.matches(address)
     ? TarDestination(address: address) : FolderDestination(address: address)
+}
+
+/// Opens a destination that can hold many backups.
+func openFolderOrBucket(_ address: String) throws(CtlFailure) -> any BackupDestination {
+  let destination = try openDestination(address)
+  guard !(destination is TarDestination) else {
+    throw CtlFailure("\(address) is a single file; use a folder or s3://BUCKET/FOLDER")
+  }
+  return destination
 }

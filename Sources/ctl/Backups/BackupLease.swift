@@ -1,19 +1,24 @@
 // BackupLease: decides which of several concurrent runs saves an exchange's next snapshot.
 //
-//   DESTINATION/EXCHANGE/turn-TIME-N   the start time of the Nth lease after the snapshot of TIME
+//   DESTINATION/EXCHANGE/turn-TIME-N   the Nth lease after the snapshot of TIME. It expires an hour after the time that
+//                                      it contains, in seconds since 1970
 //
-// Invariant: a lease file is written once, so only one run holds it. If that run dies, the lease
-// expires after an hour.
-// Not here: the work done under the lease (BackupScheduler).
+// Invariant: a lease file is written once, so only one run holds it. A renewal writes the next one.
+// Not here: the work done under the lease (SnapshotTurns).
 
 /// The exclusive right to save the next snapshot.
 final class BackupLease {
-  /// The lifetime of a lease, in seconds.
-  private static let secondsMax = 3600
+  /// The lifetime of a lease, in seconds. One request to an object store can take ten minutes.
+  static let seconds = 900
+  /// Release 0.4 stores the start of a lease that lasts this long. A backdated time makes it agree on the expiry.
+  private static let storedSeconds = 3600
+  private static let renewalSeconds = BackupDrill.seconds ?? 60
 
   private let destination: any BackupDestination
   private let prefix: String
-  private var name: String?
+  private var held: (name: String, since: Int)?
+  /// The files that this run has written, or may have. One stays if its removal fails.
+  private var written: Set<String> = []
 
   /// - Parameter newest: the newest snapshot, or `nil` if there is none.
   init(destination: any BackupDestination, exchange: String, after newest: BackupSnapshot?) {
@@ -21,26 +26,45 @@ final class BackupLease {
     prefix = "\(exchange)/turn-\(newest?.time ?? "0")-"
   }
 
-  /// Acquires the lease. Returns `false` if another run holds it.
+  /// Acquires the lease, or extends it. Returns `false` if another run holds it.
   ///
   /// - Parameter now: seconds since 1970.
   func acquire(now: Int) throws(CtlFailure) -> Bool {
-    var count = 1
+    var (count, earlier) = (1, [String]())
     for file in try destination.list(prefix) {
       guard let number = Int(file.name.dropFirst(prefix.count)) else { continue }
       let text = String(decoding: try destination.read(file.name) ?? [], as: UTF8.self)
-      // A lease without a readable time has just been released.
-      if let since = Int(text), now - since < Self.secondsMax { return false }
+      // A lease without a readable time has just been released or renewed.
+      if !written.contains(file.name), let since = Int(text), now - since < Self.storedSeconds {
+        return false
+      }
       count = max(count, number + 1)
+      earlier.append(file.name)
     }
-    let name = prefix + String(count)
-    guard try destination.write(name, Array(String(now).utf8)) else { return false }
-    self.name = name
+    let (name, since) = (prefix + String(count), now + Self.seconds - Self.storedSeconds)
+    written.insert(name)
+    guard try destination.write(name, Array(String(since).utf8)) else {
+      written.remove(name)
+      return false
+    }
+    held = (name, now)
+    for name in earlier { remove(name) }
     return true
+  }
+
+  /// Extends the lease if that is due. Returns `false` if another run has taken it over.
+  func renew(now: Int) -> Bool {
+    guard let held, now - held.since >= Self.renewalSeconds else { return true }
+    // After an error the lease still holds for a while, and the next call tries again.
+    return (try? acquire(now: now)) ?? true
   }
 
   /// Releases the lease. Must also be called after a failure.
   func release() {
-    if let name { cleanUp("remove \(name)") { try destination.remove(name) } }
+    if let held { remove(held.name) }
+  }
+
+  private func remove(_ name: String) {
+    cleanUp("remove \(name)") { try destination.remove(name) }
   }
 }

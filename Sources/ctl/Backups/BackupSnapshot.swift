@@ -67,8 +67,11 @@ struct BackupSnapshot: Hashable {
   }
 
   /// `time` in seconds since 1970.
-  var seconds: Int {
-    let digits = time.filter(\.isNumber)
+  var seconds: Int { Self.seconds(of: time) }
+
+  /// Converts a time such as `20260131T235959Z` to seconds since 1970. Returns 0 if it is invalid.
+  static func seconds(of time: some StringProtocol) -> Int {
+    let digits = String(time).filter(\.isNumber)
     guard digits.count == 14, let day = Int32(digits.prefix(8)), let clock = Int32(digits.suffix(6))
     else { return 0 }
     var parts = tm()
@@ -80,14 +83,22 @@ struct BackupSnapshot: Hashable {
   }
 
   func manifest(in destination: any BackupDestination) throws(CtlFailure) -> SnapshotManifest {
-    let name = "\(folder)/\(Self.manifestName)"
-    guard let bytes = try manifestBytes(in: destination) else {
-      throw CtlFailure("\(destination.address): \(name) is missing")
+    guard let manifest = try manifestIfPresent(in: destination) else {
+      throw CtlFailure("\(destination.address): \(folder)/\(Self.manifestName) is missing")
     }
+    return manifest
+  }
+
+  func manifestIfPresent(in destination: any BackupDestination) throws(CtlFailure)
+    -> SnapshotManifest?
+  {
+    let name = "\(folder)/\(Self.manifestName)"
+    guard let bytes = try manifestBytes(in: destination) else { return nil }
     do throws(WireError) {
       return try SnapshotManifest(decoding: bytes)
     } catch {
-      throw CtlFailure("\(destination.address): \(name) is corrupt (\(error))")
+      throw CtlFailure(
+        "\(destination.address): \(name) is corrupt (\(error))", errorCode: CtlFailure.corruptCode)
     }
   }
 

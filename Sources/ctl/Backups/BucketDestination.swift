@@ -29,6 +29,10 @@ struct BucketDestination: BackupDestination {
     try reporting(S3MultipartUpload(folder + "snapshot", in: bucket)).abort()
   }
 
+  func probe(_ name: String) throws(CtlFailure) {
+    try reporting(bucket.probeWriting(folder + name))
+  }
+
   func list(_ prefix: String) throws(CtlFailure) -> [BackupFile] {
     try reporting(bucket.list(prefix: folder + prefix))
       .map { BackupFile(name: String($0.key.dropFirst(folder.count)), bytes: $0.bytes) }

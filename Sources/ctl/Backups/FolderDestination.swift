@@ -136,7 +136,8 @@ extension BackupDestination {
     do throws(StorageError) {
       return try body()
     } catch {
-      throw CtlFailure(error.description, isTransient: error.isFull)
+      let code = error.code == EIO ? CtlFailure.corruptCode : nil
+      throw CtlFailure(error.description, errorCode: code, isTransient: error.isFull)
     }
   }
 }

@@ -93,7 +93,7 @@ struct LogArchive {
     while from <= commitIndex, !isOvertaken {
       let bytes: [UInt8]
       do throws(CtlFailure) {
-        bytes = try client.rawResponse(.get("log?from=\(from)")).0.body
+        bytes = try client.logPage(from: from)
       } catch {
         guard error.errorCode == "cut" else { throw error }
         // A newer snapshot closes the gap.
@@ -172,7 +172,7 @@ struct LogArchive {
     guard let archived = lastCommand else { return }
     var bytes: [UInt8] = []
     do throws(CtlFailure) {
-      bytes = try client.rawResponse(.get("log?from=\(archived.index)")).0.body
+      bytes = try client.logPage(from: archived.index.value)
     } catch {
       guard error.errorCode == "cut" else { throw error }
     }
@@ -212,9 +212,10 @@ struct LogArchive {
   }
 
   /// Notices files that were removed from the destination since they were written.
-  mutating func recheck() throws(CtlFailure) {
+  ///
+  /// - Parameter files: the result of `files()`.
+  mutating func recheck(_ files: [File]) throws(CtlFailure) {
     guard let next else { return }
-    let files = try files()
     let names = Set(files.map(\.name))
     let lastMerged = files.compactMap(\.last).max() ?? 0
     if pendingFiles.isEmpty ? lastMerged + 1 == next : pendingFiles.allSatisfy(names.contains) {
@@ -225,7 +226,7 @@ struct LogArchive {
   }
 
   /// Returns the first index after the last gap that the files' names show, or the start of the archive.
-  private static func lastGapEnd(_ files: [File]) -> UInt64 {
+  static func lastGapEnd(_ files: [File]) -> UInt64 {
     var (start, covered) = (files.first?.first ?? 0, UInt64(0))
     for (file, following) in zip(files, files.dropFirst()) {
       // The name of a single page does not show where it ends.
@@ -244,9 +245,14 @@ struct LogArchive {
     let lastMerged = files.compactMap(\.last).max() ?? 0
     next = lastMerged > 0 ? lastMerged + 1 : nil
     for file in files where file.last == nil && file.first > lastMerged {
-      append(try read(file.name), file.name)
+      do throws(CtlFailure) { append(try read(file.name), file.name) } catch {
+        guard error.errorCode == CtlFailure.corruptCode else { throw error }
+        // The file's name is taken, so the archive continues after a gap.
+        mergePending()
+        (continuousFrom, next) = (file.first + 1, max(next ?? 0, file.first + 1))
+      }
     }
-    // A corrupt merged file must not stop the archiving. `snapshot verify` reports it.
+    // A corrupt merged file must not stop the archiving either. The scrubber reports both.
     if lastCommand == nil, let merged = files.first(where: { $0.last == lastMerged }) {
       lastCommand = try? read(merged.name).entries.last { $0.kind == .command }
     }
@@ -259,7 +265,7 @@ struct LogArchive {
     lastCommand = page.entries.last { $0.kind == .command } ?? lastCommand
     if first > next ?? continuousFrom { continuousFrom = first }
     next = max(next ?? 0, page.last.index.value + 1)
-    if let pending, pending.last != page.after { mergePending() }
+    if let pending, pending.last != page.after { mergePending(beforeGap: true) }
     pending?.entries += page.entries
     pending = pending ?? page
     pendingFiles.append(name)
@@ -269,9 +275,10 @@ struct LogArchive {
     }
   }
 
-  private mutating func mergePending() {
+  /// - Parameter beforeGap: also renames a single page, because only a merged file's name shows where it ends.
+  private mutating func mergePending(beforeGap: Bool = false) {
     defer { (pendingFiles, pending, pendingBytes) = ([], nil, 0) }
-    guard let pending, pendingFiles.count > 1 else { return }
+    guard let pending, pendingFiles.count > 1 || beforeGap else { return }
     let first = pending.after.index.value + 1
     let name = "\(prefix)\(Self.digits(first))-\(Self.digits(pending.last.index.value))"
     cleanUp("merge log files into \(name)") { [destination, pendingFiles] in
@@ -282,8 +289,12 @@ struct LogArchive {
 
   /// Removes the files whose entries are all covered by the oldest snapshot, which is at `index`.
   func removeFiles(before index: UInt64) throws(CtlFailure) {
-    for file in try files() where file.first <= index {
+    let files = try files()
+    for (place, file) in files.enumerated() where file.first <= index {
       var last = file.last
+      // The next file's name shows that this page has expired, even if the page is corrupt.
+      let following = files.dropFirst(place + 1).first { $0.first > file.first }
+      if last == nil, let following, following.first <= index + 1 { last = following.first - 1 }
       if last == nil { last = try read(file.name).last.index.value }
       guard let last, last <= index else { return }
       try destination.remove(file.name)
@@ -293,7 +304,7 @@ struct LogArchive {
   // MARK: Reading
 
   /// Returns all log files, sorted by first index.
-  private func files() throws(CtlFailure) -> [File] {
+  func files() throws(CtlFailure) -> [File] {
     try destination.list(prefix).compactMap { file in
       let numbers = file.name.dropFirst(prefix.count).split(separator: "-").map { UInt64($0) }
       guard let first = numbers.first ?? nil, numbers.count <= 2 else { return nil }
@@ -302,15 +313,27 @@ struct LogArchive {
   }
 
   private func read(_ name: String) throws(CtlFailure) -> LogPage {
+    try decode(file: bytes(of: name), name)
+  }
+
+  /// Throws if a file is corrupt. Returns its size.
+  func verify(_ name: String) throws(CtlFailure) -> Int {
+    let bytes = try bytes(of: name)
+    _ = try decode(file: bytes, name)
+    return bytes.count
+  }
+
+  private func bytes(of name: String) throws(CtlFailure) -> [UInt8] {
     guard let bytes = try destination.read(name) else {
       throw CtlFailure("\(destination.address): \(name) no longer exists", isTransient: true)
     }
-    return try decode(file: bytes, name)
+    return bytes
   }
 
   private func decode(file bytes: [UInt8], _ name: String) throws(CtlFailure) -> LogPage {
     guard let plain = Gzip.expand(bytes, bytesMax: LogPage.bytesMax) else {
-      throw CtlFailure("\(destination.address): \(name) is corrupt")
+      throw CtlFailure(
+        "\(destination.address): \(name) is corrupt", errorCode: CtlFailure.corruptCode)
     }
     return try decode(plain, "\(destination.address): \(name)")
   }
@@ -320,11 +343,12 @@ struct LogArchive {
     do throws(WireError) {
       page = try LogPage(decoding: bytes)
     } catch {
-      throw CtlFailure("\(source) is corrupt (\(error))")
+      throw CtlFailure("\(source) is corrupt (\(error))", errorCode: CtlFailure.corruptCode)
     }
     guard Hex.encode(page.exchange) == exchange else {
       throw CtlFailure(
-        "\(source) belongs to exchange \(Hex.encode(page.exchange)), not to \(exchange)")
+        "\(source) belongs to exchange \(Hex.encode(page.exchange)), not to \(exchange)",
+        errorCode: CtlFailure.corruptCode)
     }
     return page
   }
@@ -454,5 +478,20 @@ struct LogArchive {
 
   private static func timestamp(_ entry: Entry) -> Int64? {
     entry.kind == .command ? EntryPayload.stamp(of: entry.payload) : nil
+  }
+}
+
+extension AdminClient {
+  /// Returns the encoded entries from an index on. If the first node cannot read its log, asks the others.
+  fileprivate func logPage(from index: UInt64) throws(CtlFailure) -> [UInt8] {
+    let call = Call.get("log?from=\(index)")
+    do { return try rawResponse(call).0.body } catch {
+      // After these errors, `rawResponse` has asked every node.
+      guard error.errorCode != "cut", !error.isTransient else { throw error }
+      for url in urls.dropFirst() {
+        if let bytes = try? body(call, at: url).get() { return bytes }
+      }
+      throw error
+    }
   }
 }

@@ -70,7 +70,8 @@ struct RestorePlan {
       )
     }
     guard
-      let source = snapshots.filter({ $0.index <= target ?? .max }).max(by: { $0.index < $1.index })
+      let source = snapshots.filter({ $0.index <= target ?? .max })
+        .max(by: { ($0.index, $0.time) < ($1.index, $1.time) })
     else {
       throw CtlFailure(
         """

@@ -2,7 +2,7 @@
 //
 // Invariants: data is requested one MiB at a time and rate-limited to protect client traffic; each
 // file's checksum is verified during the copy; the manifest is written last; a failed copy is
-// removed.
+// removed; a copy that fails because of its node is repeated from the next one.
 // Not here: taking the snapshot (Node), file names (BackupSnapshot).
 
 import Glibc
@@ -21,16 +21,17 @@ struct SnapshotDownload {
   private static let callbackSeconds = 2.0
 
   private let destination: any BackupDestination
-  private let client: AdminClient
-  private let number: UInt64
-  private let node: UInt64
+  private var client: AdminClient
+  private var number: UInt64 = 0
   private let bytesPerSecond: Double
-  private let start = HTTPClientRequest.now()
+  private var start = 0.0
   private var bytes = 0
   private var totalBytes = 0
   private var progress = ProgressPrinter()
   /// The time of the last call of `onProgress`.
   private var lastCallbackAt = 0.0
+  /// Whether the error of `run` is the node's, and not the destination's.
+  private var hasNodeFailed = false
 
   /// A saved snapshot and its size.
   struct Saved {
@@ -38,46 +39,85 @@ struct SnapshotDownload {
     var bytes: Int
   }
 
-  /// Takes a snapshot on the first node that responds, and copies it to `destination`.
+  /// An attempt that has failed.
+  struct Attempt {
+    /// The node that caused the failure, if one did.
+    var culprit: NodeURL?
+    /// The bytes that were copied in vain.
+    var bytes: Int
+  }
+
+  /// Takes a snapshot on the first node that can supply one, and copies it to `destination`.
   ///
-  /// - Parameter onProgress: called with the snapshot's index every few seconds during the copy.
+  /// - Parameter onProgress: called with the snapshot's index every few seconds. An error ends the copy.
   static func save(
     _ client: AdminClient, to destination: any BackupDestination, mibPerSecond: Int,
-    onProgress: (UInt64) -> Void = { _ in }
+    onFailure: (Attempt) -> Void = { _ in },
+    onProgress: (UInt64) throws(CtlFailure) -> Void = { _ in }
   ) throws(CtlFailure) -> Saved {
-    let call = AdminClient.Call.post("snapshots", isIdempotent: false) { _ in }
-    let (response, url) = try client.rawResponse(call)
-    let created = try? JSONValue.parse(response.body)
-    guard let number = created?["snapshot"]?.integer, let node = created?["node"]?.integer else {
-      throw CtlFailure(
-        "\(url): this node's version does not support snapshot downloads; upgrade it")
+    var failures: [CtlFailure] = []
+    let urls = try client.urlsForChange()
+    for url in urls {
+      var download = SnapshotDownload(client.withURLs([url]), destination, mibPerSecond)
+      do { return try download.run(onProgress) } catch {
+        onFailure(Attempt(culprit: download.hasNodeFailed ? url : nil, bytes: download.bytes))
+        guard download.hasNodeFailed, Interruption.pending == nil else { throw error }
+        if !failures.contains(where: { $0.description == error.description }) {
+          failures.append(error)
+        }
+        if download.totalBytes > 0, url != urls.last {
+          printError("exctl: warning: trying another node after a failure: \(error)\n")
+        }
+      }
     }
-    var source = client.withURLs([url])
-    source.seconds = min(client.seconds, Self.chunkSeconds)
-    var download = SnapshotDownload(
-      destination: destination, client: source, number: UInt64(number), node: UInt64(node),
-      bytesPerSecond: Double(mibPerSecond << 20))
-    return try download.run(onProgress)
+    if failures.count == 1 { throw failures[0] }
+    throw CtlFailure(
+      "no node could supply a snapshot (\(failures.map(\.description).joined(separator: "; ")))",
+      code: failures.map(\.code).min() ?? ExitStatus.failed,
+      isTransient: failures.contains(where: \.isTransient))
   }
 
-  private init(
-    destination: any BackupDestination, client: AdminClient, number: UInt64, node: UInt64,
-    bytesPerSecond: Double
-  ) {
-    self.destination = destination
-    self.client = client
-    self.number = number
-    self.node = node
-    self.bytesPerSecond = bytesPerSecond
+  private init(_ client: AdminClient, _ destination: any BackupDestination, _ mibPerSecond: Int) {
+    (self.client, self.destination) = (client, destination)
+    bytesPerSecond = Double(mibPerSecond << 20)
   }
 
-  private mutating func run(_ onProgress: (UInt64) -> Void) throws(CtlFailure) -> Saved {
+  /// Returns an error after noting that the node has caused it.
+  private mutating func nodeFailure(_ error: CtlFailure) -> CtlFailure {
+    hasNodeFailed = true
+    return error
+  }
+
+  private mutating func nodeFailure(_ problem: String) -> CtlFailure {
+    nodeFailure(CtlFailure("\(client.urls[0]): \(problem)", isTransient: true))
+  }
+
+  /// Takes the snapshot, and returns the node's id.
+  private mutating func create() throws(CtlFailure) -> UInt64 {
+    let created: JSONValue
+    do { created = try client.send(.post("snapshots", isIdempotent: false) { _ in }) } catch {
+      throw nodeFailure(error)
+    }
+    guard let snapshot = created["snapshot"]?.integer, let node = created["node"]?.integer else {
+      throw nodeFailure(
+        CtlFailure(
+          "\(client.urls[0]): this node's version does not support snapshot downloads; upgrade it"))
+    }
+    (number, start) = (UInt64(snapshot), HTTPClientRequest.now())
+    client.seconds = min(client.seconds, Self.chunkSeconds)
+    return UInt64(node)
+  }
+
+  private mutating func run(_ onProgress: (UInt64) throws(CtlFailure) -> Void) throws(CtlFailure)
+    -> Saved
+  {
+    let node = try create()
     let encoded = try fetch("manifest")
     let manifest: SnapshotManifest
     do throws(WireError) {
       manifest = try SnapshotManifest(decoding: encoded)
     } catch {
-      throw CtlFailure("\(client.urls[0]): the manifest cannot be read (\(error))")
+      throw nodeFailure("the manifest cannot be read (\(error))")
     }
     let snapshot = BackupSnapshot(of: manifest.contents, node: node, time: S3Bucket.now())
     totalBytes = manifest.bytes
@@ -87,7 +127,7 @@ struct SnapshotDownload {
     do throws(CtlFailure) {
       for (index, file) in manifest.files.enumerated() {
         let name = "\(snapshot.folder)/\(file.name)"
-        try copy(file, index, to: name) { onProgress(snapshot.index) }
+        try copy(file, index, to: name) { () throws(CtlFailure) in try onProgress(snapshot.index) }
         written.append(name)
       }
       let name = "\(snapshot.folder)/\(BackupSnapshot.manifestName)"
@@ -107,22 +147,21 @@ struct SnapshotDownload {
   }
 
   private mutating func copy(
-    _ file: SnapshotManifest.File, _ index: Int, to name: String, onProgress: () -> Void
+    _ file: SnapshotManifest.File, _ index: Int, to name: String,
+    onProgress: () throws(CtlFailure) -> Void
   ) throws(CtlFailure) {
     var (offset, checksum) = (0, FileChecksum())
     let destination = destination
     let isNew = try destination.write(name) { () throws(CtlFailure) in
       guard offset < file.bytes else {
         guard checksum.value == file.checksum else {
-          throw CtlFailure(
-            "\(client.urls[0]): the checksum of \(file.name) does not match the manifest",
-            isTransient: true)
+          throw nodeFailure("the checksum of \(file.name) does not match the manifest")
         }
         return []
       }
       let chunk = try fetch("files/\(index)?from=\(offset)")
       guard !chunk.isEmpty, chunk.count <= file.bytes - offset else {
-        throw CtlFailure("\(client.urls[0]): the size of \(file.name) does not match the manifest")
+        throw nodeFailure("the size of \(file.name) does not match the manifest")
       }
       checksum.mix(chunk)
       offset += chunk.count
@@ -130,7 +169,7 @@ struct SnapshotDownload {
       let (copied, total) = (bytes, totalBytes)
       progress.update("copied \(copied) of \(total) bytes of the snapshot")
       if HTTPClientRequest.now() - lastCallbackAt > Self.callbackSeconds {
-        onProgress()
+        try onProgress()
         lastCallbackAt = HTTPClientRequest.now()
       }
       return chunk
@@ -142,14 +181,15 @@ struct SnapshotDownload {
     CtlFailure("\(destination.address): \(name) already exists", isTransient: true)
   }
 
-  private func fetch(_ resource: String) throws(CtlFailure) -> [UInt8] {
+  private mutating func fetch(_ resource: String) throws(CtlFailure) -> [UInt8] {
     var left = Self.attemptsMax
     while true {
+      guard Interruption.pending == nil else { throw CtlFailure("interrupted") }
       left -= 1
       do throws(CtlFailure) {
         return try client.rawResponse(.get("snapshots/\(number)/\(resource)")).0.body
       } catch {
-        guard error.isTransient, left > 0 else { throw error }
+        guard error.isTransient, left > 0 else { throw nodeFailure(error) }
         usleep(Self.retryDelay)
       }
     }

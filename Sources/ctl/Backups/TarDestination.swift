@@ -31,7 +31,11 @@ final class TarDestination: BackupDestination {
 
   init(address: String) { self.address = address }
 
-  deinit { if let partial { unlink(partial.path) } }
+  deinit { discard() }
+
+  private func discard() {
+    if let partial = partial.take() { unlink(partial.path) }
+  }
 
   /// Returns whether the address is an existing regular file, or a new name that ends in `.tar`.
   static func matches(_ address: String) -> Bool {
@@ -120,7 +124,12 @@ final class TarDestination: BackupDestination {
     let start = (partial?.bytes ?? 0) + Self.block
     var end = start
     while true {
-      let chunk = try next()
+      let chunk: [UInt8]
+      do { chunk = try next() } catch {
+        // A snapshot from another node must begin a new archive.
+        discard()
+        throw error
+      }
       if chunk.isEmpty { break }
       try storage { () throws(StorageError) in try file.write(chunk, at: end) }
       end += chunk.count

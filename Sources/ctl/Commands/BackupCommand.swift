@@ -10,7 +10,7 @@ import Wire
 struct BackupCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "backup", abstract: "Back up snapshots and the log on a schedule.",
-    subcommands: [Run.self, Once.self])
+    subcommands: [Run.self, Once.self, Journal.self, RestoreJournal.self])
 
   private static let discussion = """
     You can run this on every node's machine with the same destination: one process saves each \
@@ -29,10 +29,21 @@ struct BackupCommand: ParsableCommand {
     @OptionGroup var plan: BackupPlan
     @Option(help: "The interval at which new log entries are archived, such as 2s or 1m.")
     var logEvery = Period(seconds: 2)
+    @Option(
+      help:
+        "The rate at which the backup is read again to find corruption. 0 checks only file sizes.")
+    var scrubKibPerSecond = 256
     @OptionGroup var cluster: ClusterOptions
 
+    func validate() throws {
+      guard (0...8192).contains(scrubKibPerSecond) else {
+        throw ValidationError("--scrub-kib-per-second must be from 0 to 8192")
+      }
+    }
+
     func run() throws {
-      var scheduler = try plan.scheduler(cluster, every: plan.every.seconds)
+      var scheduler = try plan.scheduler(
+        cluster, every: plan.every.seconds, scrubBytesPerSecond: scrubKibPerSecond << 10)
       var (lastError, hasSucceeded) = ("", false)
       while true {
         do throws(CtlFailure) {
@@ -66,7 +77,8 @@ struct BackupCommand: ParsableCommand {
 
 
         Run it more often than --every to archive the log more often. A snapshot is due after \
-        90% of --every, so a timer that fires slightly early does not skip one.
+        90% of --every, so a timer that fires slightly early does not skip one. Exits with 1 \
+        after the backup if its node has lost archived history.
         """)
     /// How long to wait for another run's snapshot, if nothing can be restored without it.
     private static let leaseWaitSeconds = 20
@@ -79,7 +91,8 @@ struct BackupCommand: ParsableCommand {
       while true {
         do throws(CtlFailure) {
           let saved = try scheduler.runOnce()
-          return plan.report(saved, archivedIndex: scheduler.archivedIndex, cluster.printing)
+          plan.report(saved, archivedIndex: scheduler.archivedIndex, cluster.printing)
+          return try scheduler.requireArchivedHistory()
         } catch {
           guard error.errorCode == BackupScheduler.leasedCode, time(nil) < end else { throw error }
           sleep(1)
@@ -110,15 +123,16 @@ struct BackupPlan: ParsableArguments {
     }
   }
 
-  func scheduler(_ cluster: ClusterOptions, every: Int) throws -> BackupScheduler {
-    let destination = try openDestination(to)
-    guard !(destination is TarDestination) else {
-      throw CtlFailure("\(to) is a single file; use a folder or s3://BUCKET/FOLDER")
-    }
-    return BackupScheduler(
-      client: try cluster.client(), snapshotClient: try cluster.client(defaultTimeout: 3600),
-      destination: destination, intervalSeconds: every, retentionSeconds: keep.seconds,
+  func scheduler(_ cluster: ClusterOptions, every: Int, scrubBytesPerSecond: Int? = nil) throws
+    -> BackupScheduler
+  {
+    let destination = try openFolderOrBucket(to)
+    let turns = SnapshotTurns(
+      client: try cluster.client(defaultTimeout: 3600), destination: destination,
       mibPerSecond: rateLimit.mibPerSecond)
+    return BackupScheduler(
+      client: try cluster.client(), turns: turns, destination: destination, intervalSeconds: every,
+      retentionSeconds: keep.seconds, scrubBytesPerSecond: scrubBytesPerSecond)
   }
 
   /// Prints the new snapshot, if there is one, and the last index that the backup covers.

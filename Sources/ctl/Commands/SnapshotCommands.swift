@@ -20,7 +20,8 @@ struct SnapshotCommand: ParsableCommand {
         "Take a snapshot on a running node, and optionally copy it to a backup destination.",
       discussion: """
         The first node in --admin-urls that responds takes the snapshot. Without --to, it \
-        stays in that node's data directory.
+        stays in that node's data directory. If the copy fails because of that node, the next one \
+        takes another snapshot.
 
         A folder or bucket can hold many snapshots of several exchanges. For s3://, the \
         standard AWS settings apply: AWS_REGION, AWS_ENDPOINT_URL, access keys, a profile or a \

@@ -29,7 +29,8 @@ struct HealthCommand: ParsableCommand {
     commandName: "health", abstract: "Check whether the nodes are ready.",
     discussion: """
       Exits with 0 if they are ready, 1 if they are not, and 2 if no node is reachable. Also exits \
-      with 1 if a node has found damage in its state store or its funds.
+      with 1 if a node has found damage in its data, its history archive or its funds, or has banned \
+      a proxy with all its customers. Warnings do not change the exit code.
       """)
 
   @Option(
@@ -56,12 +57,13 @@ struct HealthCommand: ParsableCommand {
       poll = StatusPoll(client)
     }
     cluster.printing.show(poll.json) {
-      "\(poll.readyCount) of \(client.urls.count) nodes are ready"
+      (["\(poll.readyCount) of \(client.urls.count) nodes are ready"] + poll.warnings)
+        .joined(separator: "\n")
     }
     try poll.requireResponse()
     if let divergence = poll.divergence { throw CtlFailure(divergence) }
     if poll.readyCount < wanted { throw CtlFailure(Self.reasons(poll)) }
-    try poll.requireIntactStores()
+    try poll.requireNone(of: "storeFaults", "clientFaults")
   }
 
   /// Describes why each unready node is not ready.
@@ -148,7 +150,7 @@ struct VerifyCommand: ParsableCommand {
           + unseen.joined(separator: ", "))
     }
     guard gaps.isEmpty else { throw CtlFailure(gaps.joined(separator: "; ")) }
-    try poll.requireIntactStores()
+    try poll.requireNone(of: "storeFaults")
   }
 
   private func show(_ found: [Finding], _ digests: HistoryComparison?, _ index: Int64) {
@@ -186,11 +188,9 @@ struct VerifyCommand: ParsableCommand {
 }
 
 extension StatusPoll {
-  /// Throws if a node has found damage in its state store or its funds.
-  fileprivate func requireIntactStores() throws(CtlFailure) {
-    let faults = statuses.flatMap { status in
-      (status["storeFaults"]?.elements ?? []).map { "node \(status.cell("id")): \($0.text ?? "")" }
-    }
+  /// Throws if a node's status has a fault in one of these lists.
+  fileprivate func requireNone(of lists: String...) throws(CtlFailure) {
+    let faults = lists.flatMap(lines)
     guard faults.isEmpty else { throw CtlFailure(faults.joined(separator: "; ")) }
   }
 }

@@ -12,6 +12,7 @@ final class EventBucket: EventSink {
   private let bucket: S3Bucket
   private let folder: String
   private(set) var last: String?
+  private var hasProbed = false
 
   /// Opens `s3://BUCKET/FOLDER` and reads the last exported sequence number.
   init(address: String) throws(CtlFailure) {
@@ -30,6 +31,12 @@ final class EventBucket: EventSink {
     if try !reporting(bucket.put(name, lines, isNew: true)) {
       // A concurrent or interrupted run already wrote this page. Continue after the last event that it stored.
       stored = try reporting(bucket.get(name)) ?? []
+    } else if !hasProbed {
+      hasProbed = true
+      // Repeating the write tests the store without leaving an object among the events.
+      if (try? bucket.put(name, lines, isNew: true)) == true {
+        printError("exctl: warning: \(bucket.ignoresConditions(name))\n")
+      }
     }
     guard let newest = eventNumber(stored),
       let line = stored.split(separator: UInt8(ascii: "\n")).last

@@ -61,7 +61,7 @@ struct AdminClient {
 
   /// Returns the reachable URLs, or throws if they belong to different exchanges. This costs one
   /// status request per node, plus the connect timeout for each node that drops packets.
-  private func urlsForChange() throws(CtlFailure) -> [NodeURL] {
+  func urlsForChange() throws(CtlFailure) -> [NodeURL] {
     guard urls.count > 1 else { return urls }
     let poll = StatusPoll(self, connecting: Self.pollConnectSeconds)
     if let mismatch = poll.mismatch {

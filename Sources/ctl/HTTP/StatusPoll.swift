@@ -51,6 +51,24 @@ struct StatusPoll {
     return nil
   }
 
+  /// Returns the lines of a list in the nodes' statuses, each with the nodes that report it.
+  func lines(of list: String) -> [String] {
+    var found: [(line: String, nodes: [String])] = []
+    for status in statuses {
+      for line in (status[list]?.elements ?? []).compactMap(\.text) {
+        if !found.contains(where: { $0.line == line }) { found.append((line, [])) }
+        for place in found.indices where found[place].line == line {
+          found[place].nodes.append(status.cell("id"))
+        }
+      }
+    }
+    return found.map {
+      "\($0.nodes.count == 1 ? "node" : "nodes") \($0.nodes.joined(separator: ", ")): \($0.line)"
+    }
+  }
+
+  var warnings: [String] { lines(of: "warnings").map { "warning: \($0)" } }
+
   /// The ids of the members that did not respond. Read replicas are excluded, because they are
   /// transient and have no admin URL in the list.
   var unseenMembers: [Int64] {
@@ -137,7 +155,8 @@ struct StatusPoll {
       let state = status["ready"] == .bool(true) ? "is ready, but" : "is not ready"
       return "node \(status.cell("id")) \(state): \(reason)"
     }
-    return reasons + others.map(\.note) + [mismatch, clockNote, auditNote].compactMap { $0 }
+    return reasons + warnings + others.map(\.note)
+      + [mismatch, clockNote, auditNote].compactMap { $0 }
   }
 
   /// The head of the audit log, for verifying an export.
