@@ -9,6 +9,7 @@ import shutil
 import signal
 import ssl
 import subprocess
+import time
 from pathlib import Path
 
 import pytest
@@ -107,7 +108,7 @@ def test_each_alarm_is_a_heading_of_the_manual() -> None:
     manual = (ROOT / "docs" / "operating" / "alerts.md").read_text()
     text = (FOLDER / "cluster" / "alarms.tf").read_text()
     names = set(re.findall(r"\bCastle[A-Z]\w+", text))
-    assert len(names) == 9 and all(f"\n## {name}\n" in manual for name in names)
+    assert len(names) == 10 and all(f"\n## {name}\n" in manual for name in names)
 
 
 def test_shellcheck_finds_nothing_in_the_scripts() -> None:
@@ -181,8 +182,8 @@ class Machine:
             "CASTLE_ADMIN_TOKEN_FILE": "/etc/castle/admin.token"}
         (self.etc / "castle" / "node.env").write_text("".join(f"{k}={v}\n" for k, v in settings.items()))
 
-    def run(self, name: str) -> str:
-        done = run_script(name, self.etc, {**self.aws.env, "PATH": f"{BUILD}:{self.aws.env['PATH']}"})
+    def run(self, name: str, programs: Path = BUILD) -> str:
+        done = run_script(name, self.etc, {**self.aws.env, "PATH": f"{programs}:{self.aws.env['PATH']}"})
         assert done.returncode == 0, done.stderr
         return done.stdout.strip()
 
@@ -198,12 +199,23 @@ class Machine:
                 os.killpg(process.pid, signal.SIGTERM)
 
 
+# Rejects the first write of a parameter, as AWS does when another node writes it at the same time.
+CONTENDED = """#!/bin/sh
+if [ "$2" = put-parameter ] && mkdir {1} 2>/dev/null; then echo "An error occurred (TooManyUpdates)" >&2 && exit 254; fi
+exec {0} "$@"
+"""
+
+
 def test_a_machine_gets_its_certificate_tells_how_it_is_and_saves_backups(tmp_path: Path) -> None:
     cluster = Cluster(nodes=1)
     with account() as aws:
         machine = Machine(aws, tmp_path, cluster)
         own = machine.etc / "castle"
-        machine.run("certificate.sh")
+        (tmp_path / "aws").write_text(CONTENDED.format(shutil.which("aws"), tmp_path / "failed"))
+        (tmp_path / "aws").chmod(0o755)
+        machine.run("certificate.sh", programs=tmp_path)
+        assert (tmp_path / "failed").exists()
+        (own / "backup.env").write_text("EVERY=7d\nKEEP=37d\n")
         issuer, first = (own / "issuer.pem").read_text(), (own / "tls.pem").read_text()
         machine.run("certificate.sh")
         assert (own / "issuer.pem").read_text() == issuer and (own / "tls.pem").read_text() != first
@@ -227,7 +239,14 @@ def test_a_machine_gets_its_certificate_tells_how_it_is_and_saves_backups(tmp_pa
             machine.run("report.sh")
         names = aws.aws("cloudwatch", "list-metrics", "--namespace", "Castle", "--query", "Metrics[].MetricName")
         assert set(names.split()) == {
-            "Leader", "FreeBytes", "Trouble", "CommitSeconds", "SyncSeconds", "Backups", "RestorableAge"}
+            "Leader", "FreeBytes", "Trouble", "CommitSeconds", "SyncSeconds", "Backups", "RestorableAge",
+            "SnapshotOverdue", "BackupDamaged"}
+        overdue = aws.aws(
+            "cloudwatch", "get-metric-statistics", "--namespace", "Castle", "--metric-name", "SnapshotOverdue",
+            "--dimensions", "Name=Exchange,Value=castle", "--start-time", str(int(time.time()) - 600),
+            "--end-time", str(int(time.time()) + 600), "--period", "1200", "--statistics", "Minimum",
+            "--query", "Datapoints[0].Minimum")
+        assert 0 <= float(overdue) + 7 * 86_400 < 600
         aws.aws("s3", "cp", "--recursive", backup, str(tmp_path / "backup"))
         done = subprocess.run(
             [BUILD / "exctl", "snapshot", "verify", tmp_path / "backup"], capture_output=True, text=True)

@@ -42,7 +42,7 @@ dpkg-deb --build . "$2"
 FSTAB = "[Service]\nExecStartPost=/bin/mount --all\n"
 # The rest of the module takes minutes, and no machine needs it (test_moto).
 NEEDED = ("aws_instance.node", "aws_launch_template.reader", "aws_s3_object.members",
-          "aws_s3_bucket_object_lock_configuration.backups")
+          "aws_s3_bucket_object_lock_configuration.backups", "aws_iam_role_policy.restore_from")
 HEADERS = "Authorization: Bearer $(token)\nX-Scope: castle"
 SETTINGS = {"trace-url": "http://127.0.0.1:1", "trace-headers-file": "/etc/castle/secrets/trace.headers"}
 
@@ -88,7 +88,10 @@ def cloud(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cloud]:
     folder = tmp_path_factory.mktemp("boot")
     with account(HOST) as aws, new_site(folder) as site:
         aws.aws("ssm", "put-parameter", "--type", "SecureString", "--name", "/castle/trace.headers", "--value", HEADERS)
-        made = Cloud(Module(aws, folder, package=os.environ["CASTLE_DEB"], settings=SETTINGS), site)
+        module = Module(aws, folder, package=os.environ["CASTLE_DEB"], settings=SETTINGS, branding="branding")
+        (module.folder / "branding").mkdir()
+        (module.folder / "branding" / "branding.conf").write_text("name = Harbour\n")
+        made = Cloud(module, site)
         made.module.apply(*NEEDED)
         yield made
 
@@ -116,6 +119,22 @@ def test_what_the_timers_start_does_its_work(cloud: Cloud) -> None:
     names = aws.aws("cloudwatch", "list-metrics", "--namespace", "Castle", "--query", "Metrics[].MetricName")
     assert {"Leader", "FreeBytes", "Trouble"} <= set(names.split())
     machine.shell('aws s3 cp --recursive "$BACKUPS" /srv/backup; exctl snapshot verify /srv/backup')
+
+
+def named(machine: Machine, name: str) -> str:
+    """Returns a command that succeeds if the node's site has this name."""
+    return f"curl -fsS --cacert $CASTLE_CA https://{machine.address}:8081/ | grep -F '<title>{name}'"
+
+
+def test_the_branding_and_the_backup_schedule_reach_a_running_machine(cloud: Cloud) -> None:
+    machine = cloud.nodes["1"]
+    machine.shell(named(machine, "Harbour"))
+    (cloud.module.folder / "branding" / "branding.conf").write_text("name = Haven\naccent = green\n")
+    cloud.module.variables["snapshot_days"] = 7
+    cloud.module.apply("aws_s3_object.branding", "aws_s3_object.members")
+    machine.wait("systemctl start castle-branding; grep Haven /etc/castle/branding/branding.conf")
+    machine.shell("systemctl restart castle; exctl health --wait 120; " + named(machine, "Haven"))
+    machine.wait("systemctl start castle-members; systemctl status --full castle-backup | grep 'every 7d --keep 37d'")
 
 
 def test_an_upgrade_replaces_the_backup_timer_of_release_0_3(cloud: Cloud) -> None:
@@ -212,6 +231,7 @@ def test_a_reader_joins_by_itself(cloud: Cloud) -> None:
     boot(reader)
     reader.wait(f'curl --fail --cacert "$CASTLE_CA" https://{reader.address}:7081/health/ready')
     check_history(cloud, reader)
+    reader.shell(named(reader, "Haven"))
     reader.shell(published(reader, '"12.0000'))
     assert reader.shell(f"cat {SETTINGS['trace-headers-file']}") == HEADERS
     for port in (9000, 9001):
@@ -236,6 +256,8 @@ def test_a_backup_is_restored_to_three_new_nodes(cloud: Cloud) -> None:
 
     cloud.module.terraform("state rm", "module.castle.aws_ebs_volume.node")
     cloud.module.variables["nodes"] = {"5": "a", "6": "b", "7": "c"}
+    lock = cloud.module.made("aws_s3_bucket_object_lock_configuration")[None]
+    cloud.module.variables["restore_from"] = lock["bucket"]
     cloud.module.apply(*NEEDED)
     machines = [cloud.launch_node(node) for node in "567"]
     with ThreadPoolExecutor(3) as threads:

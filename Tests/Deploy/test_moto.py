@@ -3,6 +3,7 @@
 Not here: what the machines do with their user data (test_boot).
 """
 
+import json
 from collections.abc import Iterator
 from typing import Any
 
@@ -97,6 +98,13 @@ def test_old_history_never_expires_and_no_plan_takes_it_away(module: Module, mon
     monkeypatch.setitem(module.variables, "history_days", 0)
     with pytest.raises(AssertionError, match="Instance cannot be destroyed"):
         module.plan()
+
+
+def test_no_lifecycle_rule_expires_a_backup_that_exctl_has_kept(module: Module) -> None:
+    bucket = json.loads(module.terraform("output", "-json", "castle"))["backups"]
+    rules = module.aws.aws("s3api", "get-bucket-lifecycle-configuration", "--bucket", bucket, "--query",
+                           "Rules[].[Expiration.Days, NoncurrentVersionExpiration.NoncurrentDays]")
+    assert rules.split() == ["None", "1"]
 
 
 def test_no_state_holds_a_secret(module: Module) -> None:

@@ -100,6 +100,12 @@ variable "genesis" {
   default     = null
 }
 
+variable "branding" {
+  description = "The path of a branding directory."
+  type        = string
+  default     = null
+}
+
 variable "clients" {
   description = "The address ranges that may reach the load balancer."
   type        = list(string)
@@ -118,9 +124,27 @@ variable "backup_days" {
   default     = null
 }
 
+variable "snapshot_days" {
+  description = "The interval between snapshots in days."
+  type        = number
+  default     = null
+}
+
+variable "restore_from" {
+  description = "The name of a backup bucket that the nodes may read during a restore."
+  type        = string
+  default     = null
+}
+
 variable "history_days" {
   description = "The age in days at which closed orders and trades move to S3."
   type        = number
+  default     = null
+}
+
+variable "history_tiering" {
+  description = "Whether archived history moves to S3 Intelligent-Tiering."
+  type        = bool
   default     = null
 }
 

@@ -9,13 +9,14 @@ resource "aws_cloudwatch_log_group" "nodes" {
 
 locals {
   alarms = {
-    CastleNoLeader     = { metric = "Leader", statistic = "Maximum", below = 1, minutes = 2, missing = "breaching" }
-    CastleFault        = { metric = "Trouble", statistic = "Maximum", above = 0, minutes = 1 }
-    CastleSlowCommits  = { metric = "CommitSeconds", statistic = "Maximum", above = 0.1, minutes = 5 }
-    CastleSlowDisk     = { metric = "SyncSeconds", statistic = "Maximum", above = 0.05, minutes = 10 }
-    CastleDiskFillsUp  = { metric = "FreeBytes", statistic = "Minimum", below = 0.15 * var.volume.gib * pow(2, 30), minutes = 5 }
-    CastleNoBackup     = { metric = "Backups", statistic = "Sum", below = 1, minutes = 1, period = 86400, missing = "breaching" }
-    CastleBackupBehind = { metric = "RestorableAge", statistic = "Minimum", above = 600, minutes = 2 }
+    CastleNoLeader      = { metric = "Leader", statistic = "Maximum", below = 1, minutes = 2, missing = "breaching" }
+    CastleFault         = { metric = "Trouble", statistic = "Maximum", above = 0, minutes = 2 }
+    CastleSlowCommits   = { metric = "CommitSeconds", statistic = "Maximum", above = 0.1, minutes = 5 }
+    CastleSlowDisk      = { metric = "SyncSeconds", statistic = "Maximum", above = 0.05, minutes = 10 }
+    CastleDiskFillsUp   = { metric = "FreeBytes", statistic = "Minimum", below = 0.15 * var.volume.gib * pow(2, 30), minutes = 5 }
+    CastleNoBackup      = { metric = "SnapshotOverdue", statistic = "Minimum", above = 7200, minutes = 5 }
+    CastleBackupBehind  = { metric = "RestorableAge", statistic = "Minimum", above = 600, minutes = 2 }
+    CastleBackupDamaged = { metric = "BackupDamaged", statistic = "Maximum", above = 0, minutes = 1 }
   }
 }
 
@@ -29,7 +30,7 @@ resource "aws_cloudwatch_metric_alarm" "exchange" {
   statistic           = each.value.statistic
   comparison_operator = can(each.value.above) ? "GreaterThanThreshold" : "LessThanThreshold"
   threshold           = try(each.value.above, each.value.below)
-  period              = try(each.value.period, 60)
+  period              = 60
   evaluation_periods  = each.value.minutes
   treat_missing_data  = try(each.value.missing, "missing")
   alarm_actions       = var.alarm_topics

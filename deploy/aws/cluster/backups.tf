@@ -1,5 +1,10 @@
 # The backup bucket. Object lock prevents deletion during the retention period, even if the AWS account is compromised.
 
+locals {
+  # A restore to the start of the retention period needs the snapshot before it.
+  backup_schedule = { every = "${var.snapshot_days}d", keep = "${var.backup_days + var.snapshot_days}d" }
+}
+
 resource "aws_s3_bucket" "backups" {
   bucket_prefix       = "${var.name}-backups-"
   object_lock_enabled = true
@@ -11,11 +16,12 @@ resource "aws_s3_bucket_object_lock_configuration" "backups" {
   rule {
     default_retention {
       mode = "COMPLIANCE"
-      days = var.backup_days
+      days = var.backup_days + var.snapshot_days - 1
     }
   }
 }
 
+# Removes only what exctl has deleted. An expiry by age would also remove the newest backup once the exchange stops.
 resource "aws_s3_bucket_lifecycle_configuration" "backups" {
   bucket = aws_s3_bucket.backups.id
 
@@ -25,7 +31,7 @@ resource "aws_s3_bucket_lifecycle_configuration" "backups" {
     filter {}
 
     expiration {
-      days = var.backup_days + 1
+      expired_object_delete_marker = true
     }
 
     noncurrent_version_expiration {
@@ -64,4 +70,12 @@ resource "aws_iam_role_policy" "restore" {
   name   = "castle-restore"
   role   = aws_iam_role.restore.id
   policy = templatefile("${path.module}/policies/restore.json", { bucket_arn = aws_s3_bucket.backups.arn })
+}
+
+# The instance role has no session limit, unlike a role that an operator assumes from another role.
+resource "aws_iam_role_policy" "restore_from" {
+  count  = var.restore_from == null ? 0 : 1
+  name   = "castle-restore"
+  role   = aws_iam_role.node.id
+  policy = templatefile("${path.module}/policies/restore.json", { bucket_arn = "arn:${data.aws_partition.here.partition}:s3:::${var.restore_from}" })
 }

@@ -1,4 +1,4 @@
-# Files that instances download: the package, the scripts in ./node, the member list and the proof of liabilities.
+# Files that instances download: the package, the scripts in ./node, the branding, the member list and the proof of liabilities.
 
 resource "aws_s3_bucket" "files" {
   bucket_prefix = "${var.name}-files-"
@@ -36,9 +36,17 @@ resource "aws_s3_object" "genesis" {
   source_hash = filesha256(var.genesis)
 }
 
-# Running instances poll this list for membership changes (node/members.sh).
+resource "aws_s3_object" "branding" {
+  for_each    = var.branding == null ? [] : fileset(var.branding, "[^.]*")
+  bucket      = aws_s3_bucket.files.id
+  key         = "branding/${each.value}"
+  source      = "${var.branding}/${each.value}"
+  source_hash = filesha256("${var.branding}/${each.value}")
+}
+
+# Running instances poll this file for changes of the members and the backup schedule (node/members.sh).
 resource "aws_s3_object" "members" {
   bucket  = aws_s3_bucket.files.id
   key     = "members.json"
-  content = jsonencode({ peers = local.peers, admins = local.admin_urls })
+  content = jsonencode({ peers = local.peers, admins = local.admin_urls, backup = local.backup_schedule })
 }

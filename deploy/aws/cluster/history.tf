@@ -23,6 +23,23 @@ resource "aws_s3_bucket_versioning" "history" {
   }
 }
 
+# The three automatic tiers have immediate access and no retrieval fee.
+resource "aws_s3_bucket_lifecycle_configuration" "history" {
+  count  = var.history_tiering ? length(aws_s3_bucket.history) : 0
+  bucket = aws_s3_bucket.history[0].id
+
+  rule {
+    id     = "tiering"
+    status = "Enabled"
+    filter {}
+
+    transition {
+      days          = 0
+      storage_class = "INTELLIGENT_TIERING"
+    }
+  }
+}
+
 resource "aws_s3_bucket_server_side_encryption_configuration" "history" {
   count  = length(aws_s3_bucket.history)
   bucket = aws_s3_bucket.history[0].id

@@ -34,6 +34,7 @@ locals {
     },
     { for name, port in local.fix_ports : "${name}-listen" => "0.0.0.0:${port}" },
     var.reserves ? { reserves-file = "/var/lib/castle/reserves/reserves.proof" } : {},
+    var.branding == null ? {} : { branding-dir = "/etc/castle/branding" },
     # The other load balancer preserves the client's address, so it needs no trust.
     var.cdn ? { trusted-proxies = local.page_range } : {},
     local.is_secure ? {
@@ -140,7 +141,7 @@ resource "aws_instance" "node" {
     }
   }
 
-  depends_on = [aws_s3_object.node, aws_s3_object.package, aws_s3_object.genesis, aws_iam_role_policy.node]
+  depends_on = [aws_s3_object.node, aws_s3_object.package, aws_s3_object.genesis, aws_s3_object.branding, aws_iam_role_policy.node]
 }
 
 resource "aws_volume_attachment" "node" {

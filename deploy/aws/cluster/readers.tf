@@ -18,7 +18,12 @@ resource "aws_route_table_association" "readers" {
 }
 
 locals {
-  reader_boot = merge(local.common_boot, { ID = "reader", ADDRESS = "", ADMINS = join(",", local.admin_urls), STATE = "reader", ZONE = "", VOLUME = "" })
+  reader_boot = merge(
+    local.common_boot,
+    { ID = "reader", ADDRESS = "", ADMINS = join(",", local.admin_urls), STATE = "reader", ZONE = "", VOLUME = "" },
+    # Makes a change of the branding replace the read replicas.
+    var.branding == null ? {} : { BRANDING = sha256(jsonencode({ for name, file in aws_s3_object.branding : name => file.source_hash })) },
+  )
 }
 
 resource "aws_launch_template" "reader" {
@@ -86,7 +91,7 @@ resource "aws_autoscaling_group" "readers" {
     }
   }
 
-  depends_on = [aws_s3_object.node, aws_s3_object.package, aws_s3_object.genesis, aws_iam_role_policy.node]
+  depends_on = [aws_s3_object.node, aws_s3_object.package, aws_s3_object.genesis, aws_s3_object.branding, aws_iam_role_policy.node]
 }
 
 resource "aws_autoscaling_policy" "readers" {

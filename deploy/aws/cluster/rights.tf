@@ -38,9 +38,9 @@ resource "aws_iam_role_policy" "node" {
       { Effect = "Allow", Action = "s3:GetObject", Resource = "${aws_s3_bucket.files.arn}/*" },
       { Effect = "Allow", Action = ["logs:CreateLogStream", "logs:DescribeLogStreams", "logs:PutLogEvents"], Resource = "${aws_cloudwatch_log_group.nodes.arn}:*" },
       { Effect = "Allow", Action = "cloudwatch:PutMetricData", Resource = "*", Condition = { StringEquals = { "cloudwatch:namespace" = "Castle" } } },
-      ], local.backup_policy.Statement, [
-      for bucket in aws_s3_bucket.history : { Effect = "Allow", Action = ["s3:GetObject", "s3:PutObject"], Resource = "${bucket.arn}/*" }
-      ], [
+      ], local.backup_policy.Statement, flatten([
+        for bucket in aws_s3_bucket.history : jsondecode(templatefile("${path.module}/policies/history.json", { bucket_arn = bucket.arn })).Statement
+      ]), [
       for _ in range(var.reserves ? 1 : 0) : { Effect = "Allow", Action = ["s3:PutObject", "s3:AbortMultipartUpload"], Resource = "${aws_s3_bucket.files.arn}/reserves/reserves.proof" }
     ])
   })

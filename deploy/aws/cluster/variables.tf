@@ -174,6 +174,16 @@ variable "genesis" {
   default     = null
 }
 
+variable "branding" {
+  description = "The path of a branding directory (docs/operating/branding.md). A node shows a change after its next restart."
+  type        = string
+  default     = null
+  validation {
+    condition     = var.branding == null || try(length(fileset(var.branding, "[^.]*")) > 0, false)
+    error_message = "branding must be the path of a directory that has files."
+  }
+}
+
 variable "clients" {
   description = "The address ranges that may reach the load balancer."
   type        = list(string)
@@ -199,6 +209,30 @@ variable "backup_days" {
   }
 }
 
+variable "snapshot_days" {
+  description = <<-EOT
+    The interval between snapshots in days. A longer one costs less and makes a restore slower, but loses no more orders.
+    Each day beyond the first extends the lock of new backups by a day, which cannot be undone for those backups.
+  EOT
+  type        = number
+  default     = 1
+  nullable    = false
+  validation {
+    condition     = contains(range(1, 31), var.snapshot_days)
+    error_message = "snapshot_days must be a whole number from 1 to 30."
+  }
+}
+
+variable "restore_from" {
+  description = "The name of a backup bucket that the nodes may read. Set it only during a restore."
+  type        = string
+  default     = null
+  validation {
+    condition     = var.restore_from == null || can(regex("^[a-z0-9][a-z0-9.-]{2,62}$", var.restore_from))
+    error_message = "restore_from must be the name of a bucket, without s3://."
+  }
+}
+
 variable "history_days" {
   description = <<-EOT
     The age in days at which closed orders and trades move to an S3 bucket, where they remain queryable.
@@ -211,6 +245,13 @@ variable "history_days" {
     condition     = var.history_days >= 0 && var.history_days <= 3650 && floor(var.history_days) == var.history_days
     error_message = "history_days must be a whole number from 0 to 3650."
   }
+}
+
+variable "history_tiering" {
+  description = "Whether archived history moves to S3 Intelligent-Tiering. Objects that have moved stay there."
+  type        = bool
+  default     = false
+  nullable    = false
 }
 
 variable "alarm_topics" {

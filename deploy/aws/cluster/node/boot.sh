@@ -110,8 +110,9 @@ fi
 [[ $SCHEME != https ]] || /usr/local/lib/castle/certificate.sh
 
 /usr/local/lib/castle/services.sh
-# A new read replica must have the proof before it serves customers.
+# A new read replica must have the proof and the branding before it serves customers.
 systemctl start castle-reserves
+systemctl start castle-branding || echo "cannot download the branding; its timer will try again"
 
 # -- the node; once its exchange lives, it founds no other one, whatever disks are lost
 

@@ -18,9 +18,13 @@ if ! issuer >"$work/issuer" 2>"$work/error"; then
   grep -q ParameterNotFound "$work/error" || { cat "$work/error" >&2 && exit 1; }
   openssl req -x509 "${curve[@]}" -days 7300 -subj "/CN=$NAME issuer" -keyout "$work/key" -out "$work/issuer" \
     2>/dev/null
-  # Another node may have been faster: its issuer counts.
-  aws ssm put-parameter --type SecureString --name "/$NAME/issuer" --value "$(cat "$work/key" "$work/issuer")" \
-    >/dev/null 2>"$work/error" || grep -q ParameterAlreadyExists "$work/error" || { cat "$work/error" >&2 && exit 1; }
+  # Another node may have been faster: its issuer counts. Simultaneous writes fail with TooManyUpdates.
+  attempts=0
+  until aws ssm put-parameter --type SecureString --name "/$NAME/issuer" --value "$(cat "$work/key" "$work/issuer")" \
+    >/dev/null 2>"$work/error" || grep -q ParameterAlreadyExists "$work/error"; do
+    if ! grep -q TooManyUpdates "$work/error" || ((++attempts == 10)); then cat "$work/error" >&2 && exit 1; fi
+    sleep $((1 + RANDOM % 3))
+  done
   issuer >"$work/issuer"
 fi
 

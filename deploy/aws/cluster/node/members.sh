@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# members.sh: tells this machine which nodes the module has now (every minute).
+# members.sh: tells this machine which nodes and which backup schedule the module has now (every minute).
 #
 # User data names the nodes of its day. Once one was replaced, exctl would wait for it for ever and never ask its
 # successor, so that no upgrade could begin.
@@ -17,3 +17,11 @@ peers=$(jq -er .peers <<<"$members")
 
 # The node reads these at its next start. Founders keep the list that they all began with until their exchange lives.
 grep -qxF -e "cluster-state = new" -e "peers = $peers" castle.conf || sed -i "s|^peers = .*|peers = $peers|" castle.conf
+
+# The module of release 0.4 has no schedule.
+schedule=$(jq -r '.backup // empty | "EVERY=\(.every)\nKEEP=\(.keep)"' <<<"$members")
+if [[ -n $schedule && (! -e backup.env || $(<backup.env) != "$schedule") ]]; then
+  echo "$schedule" >backup.env.new
+  mv backup.env.new backup.env
+  systemctl try-restart castle-backup
+fi

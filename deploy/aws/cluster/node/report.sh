@@ -16,7 +16,15 @@ numbers=$(ask /metrics | awk -v now="$(date +%s)" '
   $1 == "castle_free_bytes" { print "FreeBytes", $2 }
   $1 == "castle_restorable_time_seconds" && $2 > 0 { printf "RestorableAge %d\n", now - $2 }
   $1 ~ /^castle_(faults|fenced|hash_mismatches|low_space)$/ { trouble += $2 }
-  END { print "Trouble", trouble + 0 }')
+  $1 == "castle_backup_damaged" { print "BackupDamaged", $2 }
+  $1 == "castle_backup_due_time_seconds" { due = $2 }
+  $1 == "castle_start_time_seconds" { start = $2 }
+  END {
+    print "Trouble", trouble + 0
+    # The alarm takes the minimum, so a node that has only just started must not hide an overdue snapshot.
+    if (due > 0) printf "SnapshotOverdue %d\n", now - due
+    else if (now - start > 7200) printf "SnapshotOverdue %d\n", now - start
+  }')
 # The slowest 99 of 100, of the last five seconds that the members told each other.
 numbers+=$'\n'$(ask /admin/v1/figures | jq -r '.figures[-1] // empty |
   "CommitSeconds \(.commitTime / 1e6)", "SyncSeconds \(.syncTime / 1e6)"')

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # restore.sh BACKUP [OPTION ...]: restores a backup to this new node, and adds the other new nodes to its cluster.
 #
-# Run it as root on the node with the lowest id, with the restore role's credentials in the environment. The options are
+# Run it as root on the node with the lowest id, while the variable restore_from names the bucket. The options are
 # those of `exctl snapshot restore`.
 set -euo pipefail
 die() { echo "restore: $*" >&2 && exit 1; }

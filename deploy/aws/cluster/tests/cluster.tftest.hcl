@@ -69,6 +69,49 @@ run "three_nodes_in_three_zones" {
   }
 }
 
+run "the_defaults_change_nothing_that_cannot_be_undone" {
+  command = plan
+
+  assert {
+    condition     = aws_s3_bucket_object_lock_configuration.backups.rule[0].default_retention[0].days == 30 && length(aws_s3_bucket_lifecycle_configuration.history) == 0
+    error_message = "An existing deployment would get a longer lock or another storage class."
+  }
+  assert {
+    condition     = aws_s3_bucket_lifecycle_configuration.backups.rule[0].expiration[0].expired_object_delete_marker
+    error_message = "The lifecycle rule expires backups by age, and so would remove the newest one."
+  }
+  assert {
+    condition     = alltrue([for alarm in aws_cloudwatch_metric_alarm.exchange : alarm.period == 60])
+    error_message = "An alarm with a long period fires several periods late."
+  }
+  assert {
+    condition     = length(aws_iam_role_policy.restore_from) == 0
+    error_message = "The nodes can read snapshots outside a restore."
+  }
+}
+
+run "weekly_snapshots_tiering_and_a_restore" {
+  command = plan
+  variables {
+    snapshot_days   = 7
+    history_tiering = true
+    restore_from    = "old-backups"
+  }
+
+  assert {
+    condition     = aws_s3_bucket_object_lock_configuration.backups.rule[0].default_retention[0].days == 36 && jsondecode(aws_s3_object.members.content).backup == { every = "7d", keep = "37d" }
+    error_message = "The snapshot before the start of the retention period is not locked or not kept."
+  }
+  assert {
+    condition     = alltrue([for rule in aws_s3_bucket_lifecycle_configuration.history[0].rule : one(rule.transition).storage_class == "INTELLIGENT_TIERING" && length(rule.expiration) == 0])
+    error_message = "Archived history is not tiered, or expires."
+  }
+  assert {
+    condition     = aws_iam_role_policy.restore_from[0].policy == templatefile("policies/restore.json", { bucket_arn = "arn:aws:s3:::old-backups" })
+    error_message = "The nodes' access during a restore differs from the policy that the S3 tests use."
+  }
+}
+
 run "the_history_archive_is_optional" {
   command = plan
   variables {
@@ -284,8 +327,8 @@ run "old_history_has_a_bucket_that_nodes_add_to_and_read" {
   assert {
     condition = flatten([for rule in jsondecode(aws_iam_role_policy.node.policy).Statement :
       rule.Action if strcontains(jsonencode(rule.Resource), ":::old")
-    ]) == ["s3:GetObject", "s3:PutObject"]
-    error_message = "A node must be allowed to write and read archived history, and nothing else."
+    ]) == ["s3:ListBucket", "s3:GetObject", "s3:PutObject"]
+    error_message = "A node must be allowed to list, write and read archived history, and nothing else."
   }
   assert {
     condition = [for rule in jsondecode(aws_iam_role_policy.node.policy).Statement :
@@ -329,6 +372,16 @@ run "ids_end_at_200_a_cdn_needs_a_domain_and_one_reader_runs" {
     readers = { min = 0, max = 8 }
   }
   expect_failures = [var.nodes, var.cdn, var.readers]
+}
+
+run "branding_has_files_and_a_bucket_has_a_plain_name" {
+  command = plan
+  variables {
+    branding      = "no-such-directory"
+    snapshot_days = 0
+    restore_from  = "s3://old-backups"
+  }
+  expect_failures = [var.branding, var.snapshot_days, var.restore_from]
 }
 
 run "history_goes_by_whole_days" {
