@@ -5,8 +5,9 @@ import pytest
 # Tests of storage, failover, upgrades and the documentation run with the default settings.
 DEFAULT_SIZE = {
     "Cluster": {
-        "archive", "backups", "bench", "data_directory", "demo", "disk", "failover", "history", "history_archive",
-        "history_repair", "manual", "opening", "readme", "recover", "repair", "restore", "store_checks"},
+        "archive", "archive_checks", "backup_faults", "backups", "bench", "damage", "data_directory", "demo", "disk",
+        "failover", "history", "history_archive", "history_repair", "manual", "opening", "readme", "recover", "repair",
+        "restore", "store_checks"},
     "Compat": set(), "Web": set()}
 
 

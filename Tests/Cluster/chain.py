@@ -295,7 +295,10 @@ class Custody:
         """Backs up Castle, the hot wallet and the journal, and returns the folder."""
         folder.mkdir()
         self.node.call("backupwallet", str(folder / "wallet"), wallet="hot")
-        shutil.copy(self.connector.journal, folder / "journal")
+        copies = ["--name", "hot", "--to", str(folder / "copies")]
+        ok(self.cluster, "backup", "journal", str(self.connector.journal), *copies)
+        copies[2] = "--from"
+        ok(self.cluster, "backup", "restore-journal", str(folder / "journal"), *copies)
         self.back_up(folder / "castle")
         return folder
 

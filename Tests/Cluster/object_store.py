@@ -4,7 +4,6 @@ The store is MinIO, which scripts/tools.sh installs. Without it, moto takes its 
 """
 
 import contextlib
-import http.client
 import http.server
 import json
 import os
@@ -24,7 +23,7 @@ import warnings
 import boto3
 from botocore.exceptions import EndpointConnectionError
 
-from castle import ROOT, free_ports, until
+from castle import ROOT, connection_to, free_ports, until
 
 REGION = "eu-central-1"
 MINIO = ROOT / ".build" / "tools" / "minio" / "bin"
@@ -142,20 +141,21 @@ class ObjectStore:
 
     def forward(self, request):
         """Sends a request that a `stand_in` received to the store, and returns the response."""
-        target = urllib.parse.urlsplit(request.path)._replace(scheme="", netloc="").geturl()
-        if self.tls:
-            trust = ssl.create_default_context(cafile=os.environ["AWS_CA_BUNDLE"])
-            connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=60, context=trust)
-        else:
-            connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
-        with contextlib.closing(connection):
-            connection.request(request.command, target, request.body or None, dict(request.headers))
-            response = connection.getresponse()
-            return response.status, response.read(), dict(response.getheaders())
+        trust = ssl.create_default_context(cafile=os.environ["AWS_CA_BUNDLE"]) if self.tls else None
+        return forward(request, self.port, trust)
 
     def delayed(self, seconds):
         """Returns a `stand_in` for the store that adds latency to each request."""
         return stand_in(lambda request: time.sleep(seconds) or self.forward(request))
+
+
+def forward(request, port, tls=None):
+    """Sends a request that a `stand_in` received to a port on loopback, and returns the response."""
+    target = urllib.parse.urlsplit(request.path)._replace(scheme="", netloc="").geturl()
+    with contextlib.closing(connection_to(port, 60, tls)) as connection:
+        connection.request(request.command, target, request.body or None, dict(request.headers))
+        response = connection.getresponse()
+        return response.status, response.read(), dict(response.getheaders())
 
 
 @contextlib.contextmanager
@@ -180,9 +180,10 @@ def stand_in(respond, tls=None):
             for name, value in headers.items():
                 if name.lower() not in ("content-length", "transfer-encoding", "connection"):
                     self.send_header(name, value)
-            self.send_header("Content-Length", len(body))
+            is_head = self.command == "HEAD"
+            self.send_header("Content-Length", headers.get("Content-Length", 0) if is_head else len(body))
             self.end_headers()
-            self.wfile.write(body)
+            self.wfile.write(b"" if is_head else body)
 
         do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve
 

@@ -6,6 +6,7 @@ Not here: every combination of restores (test_chain_model).
 
 import re
 import shlex
+import time
 from decimal import Decimal
 
 import pytest
@@ -47,6 +48,13 @@ def wait_missing(custody, amount):
     until(30, lambda: f"{amount} should be missing: {custody.reserve()}", lambda: (
         custody.connector.metrics().get("chain_height") == len(custody.node.blocks)
         and custody.reserve()["missing"] == amount))
+
+
+def test_the_connector_reports_when_its_journal_was_last_saved(custody, tmp_path):
+    assert "journal_backup_time_seconds" not in custody.connector.metrics()
+    start = time.time()
+    custody.back_up_all(tmp_path / "backup")
+    assert start - 1 <= custody.connector.metrics()["journal_backup_time_seconds"] <= time.time()
 
 
 # -- Any mined version settles a withdrawal.

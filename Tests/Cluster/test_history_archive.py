@@ -41,7 +41,8 @@ class Store:
 
     def objects(self):
         listed = self.client.list_objects_v2(Bucket="venue", Prefix="history/").get("Contents", [])
-        return {one["Key"]: self.client.get_object(Bucket="venue", Key=one["Key"])["Body"].read() for one in listed}
+        names = [one["Key"] for one in listed if one["Key"] != "history/probe"]
+        return {name: self.client.get_object(Bucket="venue", Key=name)["Body"].read() for name in names}
 
     def put(self, objects):
         for name, body in objects.items():
@@ -112,11 +113,11 @@ def oldest_orders(trader, node):
     return trader.get("/api/v3/allOrders", node, symbol="BTCUSDT", orderId=1)
 
 
-def assert_refused(trader, node):
+def assert_refused(trader, node, is_lost=False):
     with pytest.raises(Refused) as refusal:
         oldest_orders(trader, node)
-    assert (refusal.value.status, refusal.value.code) == (503, -1001)
-    assert refusal.value.msg.startswith("Archived orders and trades are temporarily unavailable")
+    assert (refusal.value.status, refusal.value.code) == ((410, -1000) if is_lost else (503, -1001))
+    assert ("are lost or damaged" if is_lost else "are temporarily unavailable") in refusal.value.msg
 
 
 @pytest.fixture(scope="module")
@@ -192,12 +193,12 @@ def test_a_damaged_or_missing_object_is_refused_and_named(cluster, traders, stor
     objects = store.objects()
     restart(cluster, 1)
     store.put({name: bytes(byte ^ 1 for byte in body) for name, body in objects.items()})
-    assert_refused(traders[0], 1)
+    assert_refused(traders[0], 1, is_lost=True)
     cluster.wait_log(1, "is damaged at byte")
     restart(cluster, 1)
     for name in objects:
         store.client.delete_object(Bucket="venue", Key=name)
-    assert_refused(traders[0], 1)
+    assert_refused(traders[0], 1, is_lost=True)
     cluster.wait_log(1, "the archive has no object history/")
     assert cluster.metrics(1)["castle_history_failures_total"] == 1
     store.put(objects)
