@@ -372,9 +372,10 @@ tests:
     interval: 15s
     input_series:
       - {series: 'castle_faults{job="castle", instance="n3"}', values: "0x4 1x20"}
+      - {series: 'castle_faults{job="castle", instance="slow write"}', values: "0x10 1 1 0x20"}
     alert_rule_test:
       - {eval_time: 1m, alertname: CastleFault}
-      - eval_time: 2m
+      - eval_time: 3m
         alertname: CastleFault
         exp_alerts:
           - exp_labels: {severity: page, job: "castle", instance: "n3"}
@@ -588,6 +589,10 @@ tests:
     input_series:
       - {series: 'castle_start_time_seconds{job="castle", instance="n1"}', values: "-200000+0x30"}
       - {series: 'castle_backup_time_seconds{job="castle", instance="n1"}', values: "-93000+0x30"}
+      - {series: 'castle_backup_due_time_seconds{job="castle", instance="n1"}', values: "-6600+0x30"}
+      - {series: 'castle_start_time_seconds{job="weekly", instance="n1"}', values: "-600000+0x30"}
+      - {series: 'castle_backup_time_seconds{job="weekly", instance="n1"}', values: "-500000+0x30"}
+      - {series: 'castle_backup_due_time_seconds{job="weekly", instance="n1"}', values: "104800+0x30"}
     alert_rule_test:
       - {eval_time: 9m, alertname: CastleNoBackup}
       - eval_time: 20m
@@ -717,3 +722,65 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: "castle-custody", instance: "c1", network: "BTC"}
             exp_annotations: {summary: "The chain node for BTC has had no new block for two hours."}
+
+  - name: CastleUntrustedProxy
+    interval: 1m
+    input_series:
+      - {series: 'castle_untrusted_proxy_requests_total{job="castle", instance="n1", address="public"}', values: "0+9x60"}
+      - {series: 'castle_untrusted_proxy_requests_total{job="castle", instance="n1", address="private"}', values: "0x20 1+9x40"}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: CastleUntrustedProxy}
+      - eval_time: 40m
+        alertname: CastleUntrustedProxy
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle"}
+            exp_annotations: {summary: "A proxy is not in trusted-proxies, so its customers can be banned together."}
+
+  - name: CastleMemory
+    interval: 1m
+    input_series:
+      - {series: 'castle_resident_bytes{job="castle", instance="n1"}', values: "1e9x10 1879048192x20"}
+      - {series: 'castle_resident_max_bytes{job="castle", instance="n1"}', values: "2147483648x30"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: CastleMemory}
+      - eval_time: 20m
+        alertname: CastleMemory
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
+            exp_annotations: {summary: "n1 uses 1.75GiB of memory, over 85% of its limit."}
+
+  - name: CastleArchiveLost
+    interval: 1m
+    input_series:
+      - {series: 'castle_archive_lost_objects{job="castle", instance="n1"}', values: "0x5 3x10"}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: CastleArchiveLost}
+      - eval_time: 7m
+        alertname: CastleArchiveLost
+        exp_alerts:
+          - exp_labels: {severity: page, job: "castle"}
+            exp_annotations: {summary: "Missing or corrupt objects in the history archive: at least 3."}
+
+  - name: CastleBackupDamaged
+    interval: 1m
+    input_series:
+      - {series: 'castle_backup_damaged{job="castle", instance="n1"}', values: "0x5 1x10"}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: CastleBackupDamaged}
+      - eval_time: 7m
+        alertname: CastleBackupDamaged
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle"}
+            exp_annotations: {summary: "A file of the backup is missing or corrupt."}
+
+  - name: CastleJournalBackup
+    interval: 1m
+    input_series:
+      - {series: 'excustody_journal_backup_time_seconds{job="castle-custody", instance="c1", network="BTC"}', values: "0x200"}
+    alert_rule_test:
+      - {eval_time: 180m, alertname: CastleJournalBackup}
+      - eval_time: 195m
+        alertname: CastleJournalBackup
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle-custody", instance: "c1", network: "BTC"}
+            exp_annotations: {summary: "The journal of the connector for BTC has not been backed up for three hours."}
