@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# manifests.sh [FOLDER]: generates the kustomize manifests from the Helm chart, and copies the alert rules into the
-# chart (make manifests). With FOLDER, writes below it instead of below deploy.
+# manifests.sh [FOLDER]: generates the kustomize manifests from the Helm chart, and copies the alert rules and the
+# default values into the chart (make manifests). With FOLDER, writes below it instead of below deploy.
 set -euo pipefail
 out=$(realpath "${1:-$(dirname "${BASH_SOURCE[0]}")/../deploy}")
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -20,10 +20,12 @@ render() { # render FILE TEMPLATES [FLAG ...]
   local templates
   read -ra templates <<<"$2"
   helm template castle "$chart" --values deploy/kubernetes/values.yaml "${templates[@]/#/--show-only=templates/}" "${@:3}" |
-    sed -E '/^# Source: /d; /^kind: ConfigMap$/,$!{/^$/d}; s/image: "castle:.*"/image: castle/; s/castle-restore-[0-9a-f]{8}/castle-restore/' |
+    sed -E '/^# Source: /d; /^  voters: /d; /^kind: ConfigMap$/,$!{/^$/d}; s/image: "castle:.*"/image: castle/; s/castle-restore-[0-9a-f]{8}/castle-restore/' |
     generate "kubernetes/$1" "$chart"
 }
 
+# Templates cannot read values.yaml itself.
+sed -E '/^ *(#|$)/d' "$chart/values.yaml" | generate helm/castle/files/defaults.yaml "$chart/values.yaml"
 # The chart rejects the placeholder of the certificate, which users of the overlay replace by hand.
 eks=(--values "$chart/values-eks.yaml" --skip-schema-validation)
 render base/nodes.yaml nodes.yaml

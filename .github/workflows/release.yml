@@ -1,4 +1,4 @@
-# A tag such as 0.2.0 publishes the package, archive and image of that version, with their checksums.
+# A tag such as 0.2.0 publishes the package, archive, image and Helm chart of that version, with their checksums.
 name: release
 
 on:
@@ -47,5 +47,13 @@ jobs:
           docker build --tag "$image" --file deploy/docker/Dockerfile dist
           docker push "$image"
           docker inspect --format '{{index .RepoDigests 0}}' "$image" >dist/IMAGE
+      - name: Chart
+        run: |
+          repository="ghcr.io/${GITHUB_REPOSITORY,,}"
+          scripts/package-chart.sh "$repository" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/docs" dist
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          helm push "dist/castle-$GITHUB_REF_NAME.tgz" "oci://$repository/charts"
+          echo "oci://$repository/charts/castle --version $GITHUB_REF_NAME" >dist/CHART
+          (cd dist && sha256sum "castle-$GITHUB_REF_NAME.tgz" >>SHA256SUMS)
       - name: Release
-        run: gh release create "$GITHUB_REF_NAME" dist/* --verify-tag --title "Castle $GITHUB_REF_NAME" --notes-file dist/IMAGE
+        run: gh release create "$GITHUB_REF_NAME" dist/* --verify-tag --title "Castle $GITHUB_REF_NAME" --notes "$(cat dist/IMAGE dist/CHART)"

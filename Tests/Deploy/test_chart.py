@@ -6,6 +6,7 @@ Not here: installing it (Tests/Kubernetes).
 import json
 import re
 import subprocess
+from pathlib import Path
 from typing import Any
 
 import kubernetes_validate
@@ -59,6 +60,10 @@ def environment(found: list[dict[str, Any]]) -> dict[str, str]:
     return {entry["name"]: entry.get("value") for entry in pods(found)["castle"]["containers"][0]["env"]}
 
 
+def alerts(found: list[dict[str, Any]]) -> dict[str, dict[str, Any]]:
+    return {rule["alert"]: rule for group in one(found, "PrometheusRule")["spec"]["groups"] for rule in group["rules"]}
+
+
 @pytest.mark.parametrize("values", [{}, EVERYTHING], ids=["defaults", "everything"])
 def test_the_chart_passes_lint_and_the_schemas_of_kubernetes(values: dict[str, Any]) -> None:
     done = helm(values, "lint", "--strict", str(CHART))
@@ -92,6 +97,10 @@ def test_the_chart_passes_lint_and_the_schemas_of_kubernetes(values: dict[str, A
     ({"restore": {"enabled": True, **STORE, "toTime": "2030-12-31T18:00", "toIndex": 5}}, "are both set"),
     ({"readers": {"autoscaling": {"minReplicas": 9}}}, "readers.autoscaling.minReplicas is 9"),
     ({"connectors": {"ltc": {"existingSecret": "ltc", "settings": {"asset": "LTC"}}}}, "/connectors/ltc/settings"),
+    ({"backup": {"existingExchanges": ["0a"]}}, "backup.existingExchanges has '0a'"),
+    ({"ingress": {"enabled": True, "host": "a", "controllerNamespace": "b"}, "networkPolicy": {"enabled": False}},
+     "requires networkPolicy.enabled"),
+    ({"patches": {"pods": {"voters": {}}}}, "'voters'"),
     ({"fullnameOverride": "9lives"}, "fullnameOverride"),
 ])
 def test_a_wrong_value_is_named(values: dict[str, Any], words: str) -> None:
@@ -111,7 +120,7 @@ def test_every_setting_of_the_programs_has_a_value() -> None:
     known = set(re.findall(r"^  --([a-z0-9-]+) <", help_text("exnode"), re.M))
     # Nodes that share a machine have no equivalent here.
     assert free | rendered | scripted | {"shared-listen"} == known
-    assert free & (rendered | scripted) == {"log-format"}
+    assert free & (rendered | scripted) == {"log-format", "history-archive-mib"}
 
     settings = SCHEMA["properties"]["connectors"]["additionalProperties"]["properties"]["settings"]
     written = re.findall(r"^([a-z-]+) = ", one(found, "ConfigMap")["data"]["connector-ltc.conf"], re.M)
@@ -132,6 +141,65 @@ def test_numbers_and_text_reach_the_programs_unchanged() -> None:
     assert one(found, "ConfigMap")["data"]["erased-users"] == "7\n10000000\n"
 
 
+def test_an_empty_section_has_its_defaults() -> None:
+    defaults = yaml.safe_load((CHART / "values.yaml").read_text())
+    sections = {key: value for key, value in defaults.items() if isinstance(value, dict | list)}
+    inner = {key: {name: None for name in value if name != "resources"}
+             for key, value in sections.items() if isinstance(value, dict)}
+    expected = render({})
+    assert render(inner) == expected
+    assert [item["kind"] for item in render(dict.fromkeys(sections))] == [item["kind"] for item in expected]
+
+
+def test_values_are_accepted_as_people_write_them() -> None:
+    found = render({
+        "enabled": True, "global": {}, "backup": STORE, "archive": STORE, "trustedProxies": "10.0.0.0/8, 192.0.2.1",
+        "nodes": {"podAnnotations": {"scrape": True}}}, "--set", "image.tag=20261230")
+    assert pods(found)["castle-backup"]["containers"][0]["image"] == "castle:20261230"
+    assert one(found, "StatefulSet")["spec"]["template"]["metadata"]["annotations"]["scrape"] == "true"
+    variables = environment(found)
+    assert variables["EXNODE_TRUSTED_PROXIES"] == "10.0.0.0/8,192.0.2.1"
+    assert variables["EXNODE_HISTORY_ARCHIVE_MIB"] == "6400"
+
+
+def test_an_ingress_reaches_the_nodes_and_only_its_controller_may() -> None:
+    ingress = {"enabled": True, "host": "castle.example", "controllerNamespace": "traefik"}
+    values = {"ingress": ingress, "fix": {"enabled": True}, "tls": {"existingSecret": "tls"}}
+    found = render(values)
+    assert environment(found)["EXNODE_TLS_PORTS"] == "fix"
+    rule, = (rule for rule in one(found, "NetworkPolicy")["spec"]["ingress"] if {"port": 8081} in rule["ports"])
+    assert rule["from"] == [{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "traefik"}}}]
+    ingress["annotations"] = {"nginx.ingress.kubernetes.io/backend-protocol": "HTTPS"}
+    assert environment(render(values)).get("EXNODE_TLS_PORTS", "all") == "all"
+
+
+def test_patches_reach_every_pod_and_service() -> None:
+    proxy = {"name": "https_proxy", "value": "http://proxy:3128"}
+    patch = {"metadata": {"labels": {"team": "exchange"}},
+             "spec": {"securityContext": {"runAsUser": None}, "containers": [{"name": "*", "env": [proxy]}]}}
+    services = dict.fromkeys(("customers", "fix", "nodes", "backup"), {"spec": {"ipFamilyPolicy": "SingleStack"}})
+    assert all("runAsUser" in pod["securityContext"] for pod in pods(render(EVERYTHING)).values())
+    found = render(EVERYTHING | {"patches": {"pods": {"all": patch}, "services": services}})
+    for name, pod in pods(found).items():
+        assert "runAsUser" not in pod["securityContext"] and pod["securityContext"]["runAsNonRoot"], name
+        assert all(proxy in container["env"] and container["image"] for container in pod["containers"]), name
+    assert one(found, "StatefulSet")["spec"]["template"]["metadata"]["labels"]["team"] == "exchange"
+    assert [item["spec"]["ipFamilyPolicy"] for item in found if item["kind"] == "Service"] == ["SingleStack"] * 4
+
+
+def test_a_released_chart_names_its_image_and_runbooks(tmp_path: Path) -> None:
+    subprocess.run([ROOT / "scripts" / "package-chart.sh", "registry.example/castle", "https://docs.example", tmp_path],
+                   check=True, capture_output=True)
+    package, = tmp_path.iterdir()
+    version = subprocess.run([BUILD / "exnode", "--version"], capture_output=True, text=True).stdout.split()[-1]
+    assert package.name == f"castle-{version}.tgz"
+    done = helm({"monitoring": {"rules": {"enabled": True}}}, "template", "castle", str(package))
+    found = list(filter(None, yaml.safe_load_all(done.stdout)))
+    assert pods(found)["castle"]["containers"][0]["image"] == f"registry.example/castle:{version}"
+    link = alerts(found)["CastleFault"]["annotations"]["runbook_url"]
+    assert link == "https://docs.example/operating/alerts.md#castlefault"
+
+
 def test_no_pod_needs_a_flag_of_kubectl_drain_and_only_nodes_get_the_cluster_secret() -> None:
     found = render(EVERYTHING)
     assert "Secret" not in {item["kind"] for item in found}
@@ -139,14 +207,17 @@ def test_no_pod_needs_a_flag_of_kubectl_drain_and_only_nodes_get_the_cluster_sec
         assert not any("emptyDir" in volume for volume in pod["volumes"]), name
         sources = next(volume for volume in pod["volumes"] if volume["name"] == "secrets")["projected"]["sources"]
         keys = [source["secret"].get("items") for source in sources if source["secret"]["name"] == "castle"]
-        is_node = name in ("castle", "castle-readers", "castle-preflight")
+        is_node = name in ("castle", "castle-readers") or name.startswith("castle-preflight")
         assert keys in ([[None]] if is_node else [[], [[{"key": "admin.token", "path": "admin.token"}]]]), name
 
 
 def test_monitoring_has_the_shipped_rules_and_their_job_names() -> None:
     found = render(EVERYTHING)
     rules = (ROOT / "deploy" / "monitoring" / "castle.rules.yaml").read_text()
-    assert one(found, "PrometheusRule")["spec"] == yaml.safe_load(rules)
+    plain = render(EVERYTHING | {"connectors": {}})
+    assert one(plain, "PrometheusRule")["spec"] == yaml.safe_load(rules)
+    assert 'absent(up{job="castle-custody", instance="castle-connector-ltc-0"})' in alerts(found)[
+        "CastleConnectorDown"]["expr"]
     monitors = [item["spec"] for item in found if item["kind"] == "PodMonitor"]
     assert {spec["podMetricsEndpoints"][0]["relabelings"][0]["replacement"] for spec in monitors} == set(
         re.findall(r'job="([\w-]+)"', rules))
@@ -167,4 +238,6 @@ def test_the_eks_values_need_a_certificate_and_span_zones() -> None:
     prefix = "service.beta.kubernetes.io/aws-load-balancer-"
     http, fix = (one(found, "Service", name)["metadata"]["annotations"] for name in ("castle", "castle-fix"))
     assert http[prefix + "ssl-negotiation-policy"] == "ELBSecurityPolicy-TLS13-1-2-2021-06" and CERTIFICATE not in fix
+    other_port = render({"service": {"port": 8443, "annotations": http}}, *eks)
+    assert one(other_port, "Service")["spec"]["ports"][0]["name"] == http[prefix + "ssl-ports"]
     assert http[prefix + "attributes"] == fix[prefix + "attributes"] == "load_balancing.cross_zone.enabled=true"

@@ -25,7 +25,7 @@ def overlay(folder: Path, *lines: str) -> list[dict[str, Any]]:
 def test_the_generated_files_are_current(tmp_path: Path) -> None:
     subprocess.run([ROOT / "scripts" / "manifests.sh", tmp_path], check=True)
     files = [file.relative_to(tmp_path) for file in tmp_path.rglob("*.yaml")]
-    assert len(files) == 9
+    assert len(files) == 10
     assert filecmp.cmpfiles(tmp_path, ROOT / "deploy", files, shallow=False)[0] == files, "run make manifests"
 
 

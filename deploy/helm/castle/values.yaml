@@ -1,7 +1,7 @@
 # The values of the Castle chart. docs/operating/kubernetes.md is the guide.
 
 image:
-  # The image that you built from deploy/docker/Dockerfile.
+  # A released chart names its image here. Otherwise, build one from deploy/docker/Dockerfile.
   repository: castle
   # Default: the chart's appVersion.
   tag: ""
@@ -26,6 +26,7 @@ extraSecrets: []
 # The URL at which customers reach the exchange. Default with an Ingress that has a certificate: https://HOST.
 publicUrl: ""
 # The addresses or CIDR ranges from which an ingress controller or proxy connects. They may claim any client address.
+# Default with ingress.controllerNamespace: all private ranges.
 trustedProxies: []
 # Other settings of exnode, without the leading dashes, such as `log-format: json`. See docs/reference/configuration.md.
 settings: {}
@@ -68,6 +69,8 @@ service:
 ingress:
   enabled: false
   className: ""
+  # The namespace of the ingress controller. The NetworkPolicy then admits only its pods to the client port.
+  controllerNamespace: ""
   host: ""
   # A Secret of type kubernetes.io/tls for the host.
   tlsSecret: ""
@@ -81,8 +84,9 @@ tls:
   # A Secret of type kubernetes.io/tls, which enables TLS on the nodes. Renewals need no restart.
   existingSecret: ""
   # "fix" uses the certificate only for FIX. "all" uses it on the client and admin ports too. The Secret then needs the
-  # key ca.crt, and the certificate must also name *.NAME-nodes.NAMESPACE.svc.
-  ports: all
+  # key ca.crt, and the certificate must also name *.NAME-nodes.NAMESPACE.svc. Default: "all", or "fix" if both FIX and
+  # an Ingress without an annotation for backend TLS are enabled.
+  ports: ""
 
 # Order entry on port 9000 and market data on port 9001 of the Service NAME-fix. Requires tls.existingSecret.
 fix:
@@ -113,9 +117,10 @@ oidc:
 # AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Leave it empty if the service account has a role. Set `region` for
 # Amazon S3, or `endpoint` for another store.
 
-# Continuous backups.
+# Continuous backups, and hourly copies of the connectors' journals.
 backup:
-  enabled: false
+  # Default: true if `url` is set.
+  enabled: null
   # s3://BUCKET/FOLDER. Default: the key BACKUP_TO of existingSecret.
   url: ""
   region: ""
@@ -124,6 +129,8 @@ backup:
   caSecret: ""
   every: 24h
   keep: 30d
+  # A new exchange is created only if the destination holds no backup, or only those of the exchanges with these ids.
+  existingExchanges: []
   serviceAccount: {create: true, name: "", annotations: {}}
   resources:
     requests: {cpu: 100m, memory: 128Mi}
@@ -205,7 +212,27 @@ connectors: {}
 # These require the Prometheus Operator. Give them the labels that your Prometheus selects.
 monitoring:
   podMonitor: {enabled: false, interval: 15s, labels: {}}
-  rules: {enabled: false, labels: {}}
+  # runbookUrl is the address of docs/operating/alerts.md, to which each alert then links.
+  rules: {enabled: false, labels: {}, runbookUrl: ""}
+
+# The job that checks the values before each change, and the pod of `helm test`.
+preflight:
+  resources:
+    requests: {cpu: 10m, memory: 64Mi}
+    limits: {cpu: 500m, memory: 256Mi}
+
+# Changes to the pod templates and Services. Maps are merged, and null removes a key. A list whose items have a name is
+# merged by that name, in which "*" stands for every item. Other lists are replaced. For example:
+#
+#   pods:
+#     all:
+#       metadata: {labels: {team: exchange}}
+#       spec: {containers: [{name: "*", env: [{name: https_proxy, value: "http://proxy:3128"}]}]}
+#   services:
+#     customers: {spec: {loadBalancerSourceRanges: [192.0.2.0/24]}}
+patches:
+  pods: {all: {}, nodes: {}, readers: {}, backup: {}, restore: {}, reserves: {}, connectors: {}, preflight: {}, test: {}}
+  services: {customers: {}, fix: {}, nodes: {}, backup: {}}
 
 # Further objects to install with the release.
 extraObjects: []

@@ -151,6 +151,7 @@ spec:
             - {name: data, mountPath: /var/lib/castle}
             - {name: settings, mountPath: /etc/castle}
             - {name: secrets, mountPath: /etc/castle-secrets}
+            - {name: backup, mountPath: /etc/castle-backup}
           env:
             - name: POD
               valueFrom:
@@ -192,6 +193,9 @@ spec:
               - downwardAPI:
                   items:
                     - {path: namespace, fieldRef: {fieldPath: metadata.namespace}}
+        # Exists if the exchange is backed up (files/backup_guard.py).
+        - name: backup
+          configMap: {name: castle-backup, optional: true}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -9,6 +9,95 @@ metadata:
     app.kubernetes.io/name: castle
     app.kubernetes.io/instance: "castle"
 data:
+  backup_guard.py: |
+    #!/usr/bin/env python3
+    """Keeps the voters from founding an exchange while the backup destination holds one, as after a lost namespace.
+  
+    Only the backup pod has the destination's credentials. Its init container runs this script, which lists the destination
+    until the exchange exists. The voters ask it through `obstacle`. The argument identifies the destination.
+    """
+  
+    import http.client
+    import json
+    import os
+    import re
+    import subprocess
+    import sys
+    import time
+    from pathlib import Path
+    from typing import Any
+  
+    import pod
+    from pod import CONFIG, GUIDE, Failure, log
+  
+    # The voters' mount of the ConfigMap NAME-backup, which exists only if the exchange is backed up.
+    SETTINGS = Path("/etc/castle-backup")
+    PORT = 7082
+    LISTING_SECONDS = 5
+    RESTART_SECONDS = 60
+  
+  
+    def listing() -> dict[str, Any]:
+        """Returns the ids of the exchanges that have a snapshot in the destination, or an error."""
+        if not (address := os.environ.get("BACKUP_TO")):
+            return {"error": "BACKUP_TO is not set"}
+        # Unlike the JSON, the table also names the snapshots whose manifest cannot be read.
+        done = subprocess.run(["exctl", "snapshot", "status", address], capture_output=True, text=True)
+        if done.returncode != 0 and "holds no snapshot" not in done.stderr:
+            return {"error": done.stderr.strip()}
+        return {"exchanges": sorted(set(re.findall(r"\b([0-9a-f]{16})/snapshot-", done.stdout)))}
+  
+  
+    def ask(host: str) -> dict[str, Any]:
+        """Returns the backup pod's latest listing, or an error."""
+        connection = http.client.HTTPConnection(host, PORT, timeout=5)
+        try:
+            connection.request("GET", "/")
+            answer = dict(json.load(connection.getresponse()))
+            # DNS caches an address that another pod may have taken over.
+            if answer.get("destination") == (SETTINGS / "destination").read_text():
+                return answer
+        except (OSError, TypeError, ValueError, http.client.HTTPException):
+            pass
+        finally:
+            connection.close()
+        return {"error": f"the pod of deployment/{host} does not respond; restart it if it is already running"}
+  
+  
+    def obstacle() -> str | None:
+        """Returns the reason why a voter must not found an exchange now."""
+        if not (SETTINGS / "destination").exists():
+            return None
+        if (CONFIG / "restoring").exists():
+            return f"waiting for the restore; see 'Restore a backup' in {GUIDE}"
+        answer = ask(f"{pod.release()}-backup")
+        if "error" in answer:
+            return f"waiting to learn whether the backup destination holds an exchange: {answer['error']}"
+        named = re.findall(r"\w+", (SETTINGS / "exchanges").read_text().lower())
+        if all(exchange in named for exchange in answer["exchanges"]):
+            return None
+        return (
+            "refusing to start: the volumes are empty, but the backup destination holds an exchange. To continue it, follow"
+            f" 'Restore a backup' in {GUIDE}. For a new and empty exchange, set backup.existingExchanges to"
+            f" {json.dumps(answer['exchanges'])}")
+  
+  
+    def main() -> None:
+        latest: dict[str, Any] = {"error": "the backup pod is listing it"}
+        end = time.monotonic() + RESTART_SECONDS
+        with pod.serving(PORT, 200, lambda: {"destination": sys.argv[1], **latest}):
+            while not pod.has_cluster():
+                if (found := listing()) != latest:
+                    log(f"waiting for the exchange; the destination: {json.dumps(found)}")
+                latest = found
+                # The variables of a Secret that was created after this container arrive only with a restart.
+                if time.monotonic() > end and re.search("BACKUP_TO is not set|no AWS credentials|no region", str(found)):
+                    raise Failure(f"{found['error']}; restarting to read the backup's Secret again")
+                time.sleep(LISTING_SECONDS)
+  
+  
+    if __name__ == "__main__":
+        pod.run(main)
   backup_ready.py: |
     #!/usr/bin/env python3
     """The readiness probe of the backup pod: succeeds if a node confirms that the backup is complete and recent."""
@@ -23,14 +112,20 @@ data:
     AGE_SECONDS_MAX = 600
   
   
-    def main() -> None:
-        # An earlier report came from the previous container, whose settings may have been different.
-        since = max(time.time() - AGE_SECONDS_MAX, Path("/proc/1").stat().st_mtime)
+    def is_complete(since: float = 0) -> bool:
+        """Returns whether a node confirms that the backup was complete recently, and not before `since`."""
+        since = max(time.time() - AGE_SECONDS_MAX, since)
         for voter in pod.voters():
             found = re.search(rb"^castle_restorable_time_seconds (\S+)$", voter.get("/metrics")[1], re.M)
             if found and float(found[1]) >= since:
-                return
-        raise pod.Failure("no node confirms that the backup has recently been complete; see this pod's log")
+                return True
+        return False
+  
+  
+    def main() -> None:
+        # An earlier report came from the previous container, whose settings may have been different.
+        if not is_complete(since=Path("/proc/1").stat().st_mtime):
+            raise pod.Failure("no node confirms that the backup has recently been complete; see this pod's log")
   
   
     if __name__ == "__main__":
@@ -84,7 +179,7 @@ data:
             return True
         if identity.directories() and not FOUNDER.exists():
             return True
-        return any(map(pod.member_ids, pod.statuses()))
+        return pod.has_cluster()
   
   
     def main() -> None:
@@ -98,7 +193,7 @@ data:
             FOUNDER.unlink(missing_ok=True)
             log("the exchange was created earlier, so this pod will not found a new one")
         else:
-            log("this pod will found a new exchange")
+            log("this pod may found a new exchange")
   
   
     if __name__ == "__main__":
@@ -106,6 +201,56 @@ data:
   castle.conf: |
     # The chart passes all other settings as environment variables, which override this file.
     web-vendor-dir = /usr/share/castle/web
+  check.py: |
+    #!/usr/bin/env python3
+    """`helm test`: checks that the nodes are healthy and agree, that customers can reach them, and that backups work."""
+  
+    import argparse
+    import subprocess
+  
+    import backup_ready
+    import pod
+    from pod import Failure, log
+  
+    # The exit codes of curl for a connection that is rejected or times out.
+    UNREACHABLE = (7, 28)
+  
+  
+    def exctl(*words: str) -> str | None:
+        done = subprocess.run(["exctl", *words], capture_output=True, text=True)
+        log(done.stdout.strip())
+        return done.stderr.strip() if done.returncode != 0 else None
+  
+  
+    def service(url: str, is_fenced: bool) -> str | None:
+        """The request carries no secret, and the nodes' certificate need not name the Service."""
+        done = subprocess.run(
+            ["curl", "--silent", "--show-error", "--fail", "--insecure", "--noproxy", "*", "--max-time", "10",
+             f"{url}/api/v3/ping"], capture_output=True, text=True)
+        if not is_fenced:
+            return f"the Service does not respond at {url}: {done.stderr.strip()}" if done.returncode != 0 else None
+        if done.returncode in UNREACHABLE:
+            return None
+        return ("this pod reaches the client port, so the cluster does not enforce the NetworkPolicy, and any pod can claim"
+                " a customer's address; use a network plugin that enforces it")
+  
+  
+    def main() -> None:
+        parser = argparse.ArgumentParser(description=__doc__)
+        parser.add_argument("--service", required=True, help="the URL of the customers' Service")
+        parser.add_argument("--fenced", action="store_true", help="only the ingress controller may reach the Service")
+        parser.add_argument("--backup", action="store_true", help="the release takes backups")
+        options = parser.parse_args()
+        problems = [exctl("health", "--wait", "30") or exctl("verify"), service(options.service, options.fenced)]
+        if options.backup and not backup_ready.is_complete():
+            problems.append("no node confirms that the backup has recently been complete; see the backup pod's log")
+        if any(problems):
+            raise Failure("; ".join(filter(None, problems)))
+        log("all checks have passed")
+  
+  
+    if __name__ == "__main__":
+        pod.run(main)
   identity.py: |
     """A voter's node id. It is that of the data directory on the pod's volume, so no manifest can change it."""
   
@@ -301,6 +446,64 @@ data:
     if __name__ == "__main__":
         argparse.ArgumentParser(description=__doc__).parse_args()
         pod.run(admit_all)
+  journal.py: |
+    #!/usr/bin/env python3
+    """Runs beside a connector. `save` backs its journal up every hour, and `restore` brings a copy back.
+  
+    Further arguments are those of `exctl backup journal` and `exctl backup restore-journal`.
+    """
+  
+    import os
+    import subprocess
+    import sys
+    import time
+    from pathlib import Path
+    from typing import NoReturn
+  
+    import pod
+    from pod import VOLUME, Failure, log
+  
+    # The container is ready while this file exists.
+    SAVED = Path("/dev/shm/journal-is-saved")
+    SAVE_SECONDS = 3600
+    RETRY_SECONDS = 15
+    USAGE_ERROR = 64
+  
+  
+    def command(verb: str, direction: str) -> list[str]:
+        return ["exctl", "backup", verb, str(VOLUME / "journal"), "--name", os.environ["JOURNAL_NAME"],
+                direction, os.environ["BACKUP_TO"], *sys.argv[2:]]
+  
+  
+    def save() -> NoReturn:
+        reported = None
+        while True:
+            done = subprocess.run(command("journal", "--to"), capture_output=True, text=True)
+            text = (done.stdout + done.stderr).strip()
+            # The image of release 0.4 lacks the command, and must stay usable with this chart.
+            is_unsupported = done.returncode == USAGE_ERROR and "journal" not in subprocess.run(
+                ["exctl", "backup", "--help"], capture_output=True, text=True).stdout
+            if is_unsupported:
+                text = "warning: this image cannot back up the journal; upgrade it"
+            if text != reported:
+                log(reported := text)
+            if done.returncode == 0 or is_unsupported:
+                SAVED.touch()
+            else:
+                SAVED.unlink(missing_ok=True)
+            time.sleep(SAVE_SECONDS if SAVED.exists() else RETRY_SECONDS)
+  
+  
+    def main() -> None:
+        if sys.argv[1:2] == ["save"]:
+            save()
+        if sys.argv[1:2] != ["restore"]:
+            raise Failure("usage: journal.py save [--keep PERIOD] | restore [--before TIME]")
+        os.execvp("exctl", command("restore-journal", "--from"))
+  
+  
+    if __name__ == "__main__":
+        pod.run(main)
   kube.py: |
     """Reads and writes single ConfigMaps and Secrets through the Kubernetes API."""
   
@@ -356,16 +559,19 @@ data:
     the environment and mounts of earlier releases. They must work with the previous image too, for a rollback.
     """
   
+    import contextlib
     import http.client
+    import http.server
     import json
     import os
     import re
     import signal
     import ssl
     import sys
+    import threading
     import time
     import urllib.parse
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
     from dataclasses import dataclass
     from pathlib import Path
     from typing import Any
@@ -465,6 +671,36 @@ data:
         return max([int(status.get("highestId", 0)), *member_ids(status)])
   
   
+    def has_cluster() -> bool:
+        """Returns whether a voter belongs to a cluster."""
+        return any(map(member_ids, statuses()))
+  
+  
+    @contextlib.contextmanager
+    def serving(port: int, code: int, body: Callable[[], object], tls: ssl.SSLContext | None = None) -> Iterator[None]:
+        """Meanwhile answers every request to a port with a status code and JSON."""
+  
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                encoded = json.dumps(body()).encode()
+                self.send_response(code)
+                self.send_header("Content-Length", str(len(encoded)))
+                self.end_headers()
+                self.wfile.write(encoded)
+  
+            def log_message(self, *_: object) -> None:
+                pass
+  
+        with http.server.ThreadingHTTPServer(("", port), Handler) as server:
+            if tls:
+                server.socket = tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            try:
+                yield
+            finally:
+                server.shutdown()
+  
+  
     def log(text: str) -> None:
         print(f"{time.strftime('%FT%TZ', time.gmtime())} {text}", file=sys.stderr, flush=True)
   
@@ -511,6 +747,9 @@ data:
     from secret_files import MOUNTED
   
     REFERENCES = Path("/etc/castle-references")
+    BRANDING = Path("/etc/castle-branding")
+    # The ConfigMap of the running release, if there is one.
+    LIVE = Path("/etc/castle-live")
   
   
     def check(subject: str, command: list[str]) -> None:
@@ -519,9 +758,13 @@ data:
             raise Failure(f"{subject}: {done.stderr.strip() or done.stdout.strip()}")
   
   
+    def keys(volume: Path) -> list[str]:
+        return [file.name for file in volume.iterdir() if not file.name.startswith(".")]
+  
+  
     def check_references(references: list[dict[str, Any]]) -> None:
         for number, reference in enumerate(references):
-            present = [file.name for file in (REFERENCES / str(number)).iterdir() if not file.name.startswith(".")]
+            present = keys(REFERENCES / str(number))
             subject = f"{reference['value']}: the Secret '{reference['secret']}'"
             if not present:
                 raise Failure(f"{subject} is missing or empty; create it in the release's namespace")
@@ -557,18 +800,27 @@ data:
             for scheme in ("http", "https"))
   
   
+    def replaces_voters() -> bool:
+        live = LIVE / "voters"
+        return not live.exists() or live.read_text() != (CONFIG / "voters").read_text()
+  
+  
     def check_quorum(ready: dict[str, bool]) -> None:
         """Rejects a rolling update that would stop trading. Kubernetes replaces the last pod whatever the others' state."""
         down = [name for name in list(ready)[:-1] if not ready[name]]
         if down and any(ready.values()):
             raise Failure(
-                f"{down[0]} is not ready, so restarting another pod would stop trading. Repair it first, or set"
-                " nodes.updateStrategy=OnDelete and delete the pods yourself")
+                f"{down[0]} is not ready, and this change restarts the other voters, which would stop trading. Repair it"
+                " first, or run `helm upgrade` with the wanted values and nodes.updateStrategy=OnDelete, and delete the"
+                " pods yourself")
   
   
     def main() -> None:
         plan = json.loads((CONFIG / "preflight.json").read_text())
         check_references(plan["references"])
+        if plan["branding"] and not keys(BRANDING):
+            raise Failure(f"branding.existingConfigMap: the ConfigMap '{plan['branding']}' is missing or empty; create it"
+                          " in the release's namespace")
         generated = new_secret((CONFIG / "restoring").exists()) if plan["generatesSecret"] else {}
         secret_files.copy()
         for name, content in generated.items():
@@ -589,7 +841,7 @@ data:
                 secret_files.copy(REFERENCES / str(number))
                 config = f"{CONFIG}/connector-{name}.conf"
                 check(f"connectors.{name}", ["excustody", "config", "check", "--offline", "--config", config])
-        if plan["isRolling"]:
+        if plan["isRolling"] and replaces_voters():
             check_quorum(ready)
         if generated:
             encoded = {name: base64.b64encode(content).decode() for name, content in generated.items()}
@@ -726,18 +978,17 @@ data:
     """
   
     import contextlib
-    import http.server
     import json
     import os
     import signal
     import ssl
     import subprocess
     import sys
-    import threading
     import time
     from collections.abc import Iterator
     from typing import NoReturn
   
+    import backup_guard
     import identity
     import pod
     import secret_files
@@ -751,29 +1002,13 @@ data:
     @contextlib.contextmanager
     def waiting(cause: str, reason: str) -> Iterator[None]:
         """Logs why no node runs, and meanwhile gives that reason to every request on the admin port."""
-        body = json.dumps({"pod": os.environ.get("POD"), "waiting": cause, "error": reason}).encode()
-  
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_GET(self) -> None:
-                self.send_response(503)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-  
-            def log_message(self, *_: object) -> None:
-                pass
-  
         log(reason)
-        with http.server.ThreadingHTTPServer(("", 7081), Handler) as server:
-            if pod.voters()[0].url.scheme == "https":
-                context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
-                context.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
-                server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
-            threading.Thread(target=server.serve_forever, daemon=True).start()
-            try:
-                yield
-            finally:
-                server.shutdown()
+        tls = None
+        if pod.voters()[0].url.scheme == "https":
+            tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+            tls.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
+        with pod.serving(7081, 503, lambda: {"pod": os.environ.get("POD"), "waiting": cause, "error": reason}, tls):
+            yield
   
   
     def wait_while_paused() -> None:
@@ -792,6 +1027,17 @@ data:
                     time.sleep(1)
                     statuses = pod.statuses()
         return statuses
+  
+  
+    def wait_to_found() -> bool:
+        """Waits until the backups allow a new exchange. Returns `False` if one is restored meanwhile."""
+        while reason := backup_guard.obstacle():
+            with waiting("empty", reason):
+                while backup_guard.obstacle() == reason:
+                    if identity.stored_id() is not None or pod.has_cluster():
+                        return False
+                    time.sleep(2)
+        return True
   
   
     def peers(statuses: list[Status], own: tuple[Voter, int] | None = None) -> str:
@@ -822,8 +1068,9 @@ data:
         identity.remove_abandoned_node()
         if (number := identity.stored_id()) is not None:
             return number, pod.statuses()
-        if FOUNDER.exists():
+        if FOUNDER.exists() and wait_to_found():
             return identity.FOUNDER_IDS[voter.ordinal], [{}] * 3
+        FOUNDER.unlink(missing_ok=True)
         statuses = wait_for_cluster(
             f"refusing to start: the volume of {voter.name} is empty, this exchange was created earlier, and no other pod"
             f" responds as one of its members. If all volumes are lost, follow 'Restore a backup' in {GUIDE}. For a new and"

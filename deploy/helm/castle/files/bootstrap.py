@@ -46,7 +46,7 @@ def is_known_to_exist() -> bool:
         return True
     if identity.directories() and not FOUNDER.exists():
         return True
-    return any(map(pod.member_ids, pod.statuses()))
+    return pod.has_cluster()
 
 
 def main() -> None:
@@ -60,7 +60,7 @@ def main() -> None:
         FOUNDER.unlink(missing_ok=True)
         log("the exchange was created earlier, so this pod will not found a new one")
     else:
-        log("this pod will found a new exchange")
+        log("this pod may found a new exchange")
 
 
 if __name__ == "__main__":

@@ -42,6 +42,14 @@ groups:
         annotations:
           summary: "Orders are being rejected due to overload, or ending with an unknown outcome."
 
+      # Any client can send X-Forwarded-For, so public addresses do not count.
+      - alert: CastleUntrustedProxy
+        expr: sum by (job) (rate(castle_untrusted_proxy_requests_total{address="private"}[5m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A proxy is not in trusted-proxies, so its customers can be banned together."
+
   - name: castle-customers
     rules:
       - alert: CastleWalletsShort
@@ -125,8 +133,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has detected a state hash mismatch, on itself or on a peer."
 
+      # A disk can stall for seconds and recover.
       - alert: CastleFault
         expr: castle_faults > 0
+        for: 1m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} reports a fault that needs an operator."
@@ -202,6 +212,13 @@ groups:
         annotations:
           summary: "The p99 log sync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}."
 
+      - alert: CastleMemory
+        expr: castle_resident_bytes > 0.85 * castle_resident_max_bytes
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory, over 85% of its limit."
+
       - alert: CastleManyFiles
         expr: castle_open_files > 0.8 * castle_open_files_max
         for: 5m
@@ -244,11 +261,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read from or write to the history archive."
 
+      - alert: CastleArchiveLost
+        expr: max by (job) (castle_archive_lost_objects) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Missing or corrupt objects in the history archive: at least {{ $value }}."
+
       # A node forgets the last backup time when it restarts, hence the 3-day window. A new cluster has 26 hours of grace.
+      # With a longer interval between snapshots, the alert waits until the next one is two hours overdue.
       - alert: CastleNoBackup
         expr: |
           time() - max by (job) (max_over_time(castle_backup_time_seconds[3d])) > 26 * 3600
             and time() - min by (job) (min_over_time(castle_start_time_seconds[3d])) > 26 * 3600
+            unless time() - max by (job) (max_over_time(castle_backup_due_time_seconds[1h])) < 2 * 3600
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -260,6 +285,12 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The last point that a backup can restore is more than ten minutes old."
+
+      - alert: CastleBackupDamaged
+        expr: max by (job) (castle_backup_damaged) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "A file of the backup is missing or corrupt."
 
   # These rules expect each excustody process in the job castle-custody.
   - name: castle-custody
@@ -284,6 +315,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Deposits or payments on {{ $labels.network }} need an operator."
+
+      # The metric exists after the first `exctl backup journal`.
+      - alert: CastleJournalBackup
+        expr: time() - excustody_journal_backup_time_seconds > 3 * 3600
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The journal of the connector for {{ $labels.network }} has not been backed up for three hours."
 
       - alert: CastleHotWalletLow
         expr: excustody_wallet_balance{wallet="hot"} < ignoring (wallet) excustody_hot_minimum

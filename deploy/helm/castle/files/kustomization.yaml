@@ -4,5 +4,5 @@ kind: Kustomization
 generatorOptions: {disableNameSuffixHash: true}
 configMapGenerator:
   - name: castle
-    files: [backup_ready.py, bootstrap.py, identity.py, join.py, kube.py, pod.py, restore.py, secret_files.py, start.py,
-            start.sh]
+    files: [backup_guard.py, backup_ready.py, bootstrap.py, check.py, identity.py, join.py, journal.py, kube.py, pod.py,
+            restore.py, secret_files.py, start.py, start.sh]

@@ -4,16 +4,19 @@ A container that restarts gets the newest scripts but keeps its pod's specificat
 the environment and mounts of earlier releases. They must work with the previous image too, for a rollback.
 """
 
+import contextlib
 import http.client
+import http.server
 import json
 import os
 import re
 import signal
 import ssl
 import sys
+import threading
 import time
 import urllib.parse
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -111,6 +114,36 @@ def member_ids(status: Status) -> list[int]:
 def highest_id(status: Status) -> int:
     """Returns the highest id that the node's cluster has used. Release 0.3 reports only the present members."""
     return max([int(status.get("highestId", 0)), *member_ids(status)])
+
+
+def has_cluster() -> bool:
+    """Returns whether a voter belongs to a cluster."""
+    return any(map(member_ids, statuses()))
+
+
+@contextlib.contextmanager
+def serving(port: int, code: int, body: Callable[[], object], tls: ssl.SSLContext | None = None) -> Iterator[None]:
+    """Meanwhile answers every request to a port with a status code and JSON."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            encoded = json.dumps(body()).encode()
+            self.send_response(code)
+            self.send_header("Content-Length", str(len(encoded)))
+            self.end_headers()
+            self.wfile.write(encoded)
+
+        def log_message(self, *_: object) -> None:
+            pass
+
+    with http.server.ThreadingHTTPServer(("", port), Handler) as server:
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield
+        finally:
+            server.shutdown()
 
 
 def log(text: str) -> None:

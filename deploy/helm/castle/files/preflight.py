@@ -20,6 +20,9 @@ from pod import CONFIG, GUIDE, Failure, log
 from secret_files import MOUNTED
 
 REFERENCES = Path("/etc/castle-references")
+BRANDING = Path("/etc/castle-branding")
+# The ConfigMap of the running release, if there is one.
+LIVE = Path("/etc/castle-live")
 
 
 def check(subject: str, command: list[str]) -> None:
@@ -28,9 +31,13 @@ def check(subject: str, command: list[str]) -> None:
         raise Failure(f"{subject}: {done.stderr.strip() or done.stdout.strip()}")
 
 
+def keys(volume: Path) -> list[str]:
+    return [file.name for file in volume.iterdir() if not file.name.startswith(".")]
+
+
 def check_references(references: list[dict[str, Any]]) -> None:
     for number, reference in enumerate(references):
-        present = [file.name for file in (REFERENCES / str(number)).iterdir() if not file.name.startswith(".")]
+        present = keys(REFERENCES / str(number))
         subject = f"{reference['value']}: the Secret '{reference['secret']}'"
         if not present:
             raise Failure(f"{subject} is missing or empty; create it in the release's namespace")
@@ -66,18 +73,27 @@ def is_ready(voter: pod.Voter) -> bool:
         for scheme in ("http", "https"))
 
 
+def replaces_voters() -> bool:
+    live = LIVE / "voters"
+    return not live.exists() or live.read_text() != (CONFIG / "voters").read_text()
+
+
 def check_quorum(ready: dict[str, bool]) -> None:
     """Rejects a rolling update that would stop trading. Kubernetes replaces the last pod whatever the others' state."""
     down = [name for name in list(ready)[:-1] if not ready[name]]
     if down and any(ready.values()):
         raise Failure(
-            f"{down[0]} is not ready, so restarting another pod would stop trading. Repair it first, or set"
-            " nodes.updateStrategy=OnDelete and delete the pods yourself")
+            f"{down[0]} is not ready, and this change restarts the other voters, which would stop trading. Repair it"
+            " first, or run `helm upgrade` with the wanted values and nodes.updateStrategy=OnDelete, and delete the"
+            " pods yourself")
 
 
 def main() -> None:
     plan = json.loads((CONFIG / "preflight.json").read_text())
     check_references(plan["references"])
+    if plan["branding"] and not keys(BRANDING):
+        raise Failure(f"branding.existingConfigMap: the ConfigMap '{plan['branding']}' is missing or empty; create it"
+                      " in the release's namespace")
     generated = new_secret((CONFIG / "restoring").exists()) if plan["generatesSecret"] else {}
     secret_files.copy()
     for name, content in generated.items():
@@ -98,7 +114,7 @@ def main() -> None:
             secret_files.copy(REFERENCES / str(number))
             config = f"{CONFIG}/connector-{name}.conf"
             check(f"connectors.{name}", ["excustody", "config", "check", "--offline", "--config", config])
-    if plan["isRolling"]:
+    if plan["isRolling"] and replaces_voters():
         check_quorum(ready)
     if generated:
         encoded = {name: base64.b64encode(content).decode() for name, content in generated.items()}

@@ -6,18 +6,17 @@ admits it.
 """
 
 import contextlib
-import http.server
 import json
 import os
 import signal
 import ssl
 import subprocess
 import sys
-import threading
 import time
 from collections.abc import Iterator
 from typing import NoReturn
 
+import backup_guard
 import identity
 import pod
 import secret_files
@@ -31,29 +30,13 @@ PAUSE = VOLUME / "pause"
 @contextlib.contextmanager
 def waiting(cause: str, reason: str) -> Iterator[None]:
     """Logs why no node runs, and meanwhile gives that reason to every request on the admin port."""
-    body = json.dumps({"pod": os.environ.get("POD"), "waiting": cause, "error": reason}).encode()
-
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            self.send_response(503)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        def log_message(self, *_: object) -> None:
-            pass
-
     log(reason)
-    with http.server.ThreadingHTTPServer(("", 7081), Handler) as server:
-        if pod.voters()[0].url.scheme == "https":
-            context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
-            context.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
-            server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            yield
-        finally:
-            server.shutdown()
+    tls = None
+    if pod.voters()[0].url.scheme == "https":
+        tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+        tls.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
+    with pod.serving(7081, 503, lambda: {"pod": os.environ.get("POD"), "waiting": cause, "error": reason}, tls):
+        yield
 
 
 def wait_while_paused() -> None:
@@ -72,6 +55,17 @@ def wait_for_cluster(reason: str) -> list[Status]:
                 time.sleep(1)
                 statuses = pod.statuses()
     return statuses
+
+
+def wait_to_found() -> bool:
+    """Waits until the backups allow a new exchange. Returns `False` if one is restored meanwhile."""
+    while reason := backup_guard.obstacle():
+        with waiting("empty", reason):
+            while backup_guard.obstacle() == reason:
+                if identity.stored_id() is not None or pod.has_cluster():
+                    return False
+                time.sleep(2)
+    return True
 
 
 def peers(statuses: list[Status], own: tuple[Voter, int] | None = None) -> str:
@@ -102,8 +96,9 @@ def choose_id(voter: Voter) -> tuple[int, list[Status]]:
     identity.remove_abandoned_node()
     if (number := identity.stored_id()) is not None:
         return number, pod.statuses()
-    if FOUNDER.exists():
+    if FOUNDER.exists() and wait_to_found():
         return identity.FOUNDER_IDS[voter.ordinal], [{}] * 3
+    FOUNDER.unlink(missing_ok=True)
     statuses = wait_for_cluster(
         f"refusing to start: the volume of {voter.name} is empty, this exchange was created earlier, and no other pod"
         f" responds as one of its members. If all volumes are lost, follow 'Restore a backup' in {GUIDE}. For a new and"

@@ -12,12 +12,16 @@ rpc-cookie-file = /dev/shm/castle/rpc-cookie
 journal = /var/lib/castle/journal
 metrics-listen = 0.0.0.0:7089
 {{- range $key, $value := (get $.Values.connectors (index . 1)).settings }}
-{{ $key }} = {{ include "castle.text" $value }}
+{{- with include "castle.text" $value }}
+{{ $key }} = {{ . }}
+{{- end }}
 {{- end }}
 {{ end -}}
 
+{{/* The key `voters` changes exactly when an upgrade replaces the voters' pods. */}}
 {{- define "castle.files" -}}
 {{ (.Files.Glob "files/*.{py,sh,conf}").AsConfig }}
+voters: {{ print (include "castle.voterTemplate" .) .Values.nodes.updateStrategy | sha256sum | quote }}
 {{- with .Values.genesis }}
 genesis.json: {{ ternary . (toJson .) (kindIs "string" .) | toJson }}
 {{- end }}

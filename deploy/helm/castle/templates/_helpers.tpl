@@ -16,7 +16,7 @@ app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
 {{- define "castle.text" -}}
 {{- if kindIs "float64" . -}}
 {{- regexReplaceAll "\\.?0+$" (printf "%.8f" .) "" | default "0" -}}
-{{- else -}}
+{{- else if not (kindIs "invalid" .) -}}
 {{- toString . -}}
 {{- end -}}
 {{- end -}}
@@ -66,6 +66,21 @@ http://{{ index . 1 }}.{{ include "castle.name" $ }}-nodes:7081
 {{- include "castle.env" (dict "AWS_REGION" .region "AWS_ENDPOINT_URL" .endpoint "AWS_CA_BUNDLE" $ca) -}}
 {{- end -}}
 
+{{/* The environment of a container that uses the backup destination. */}}
+{{- define "castle.backupEnv" -}}
+{{- include "castle.env" (dict "BACKUP_TO" .Values.backup.url) -}}
+{{- include "castle.storeEnv" .Values.backup -}}
+{{- end -}}
+
+{{/*
+(list $ NAME): the name of a hook's job or pod. `kubectl apply` cannot change these objects, so under `helm template`
+each set of values gets its own.
+*/}}
+{{- define "castle.hookName" -}}
+{{- $ := first . -}}
+{{- index . 1 }}{{ if include "castle.isOffline" $ }}-{{ print (toJson $.Values) $.Chart.Version | sha256sum | trunc 8 }}{{ end -}}
+{{- end -}}
+
 {{/* (list $ VALUES DEFAULT): the name of a service account. */}}
 {{- define "castle.accountName" -}}
 {{- $values := index . 1 -}}
@@ -101,7 +116,7 @@ securityContext:
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}
-  - name: {{ quote . }}
+  - name: {{ if kindIs "map" . }}{{ quote .name }}{{ else }}{{ quote . }}{{ end }}
   {{- end }}
 {{- end }}
 {{- with .Values.nodeSelector }}

@@ -31,6 +31,10 @@
 {{- end -}}
 {{- if .Values.archive.url -}}
   {{- $_ = merge $settings (dict "history-archive" .Values.archive.url "history-days" .Values.archive.days) -}}
+  {{- /* Each move leaves an index that queries read. A volume needs space for about ten moves. */ -}}
+  {{- if kindIs "invalid" (index $settings "history-archive-mib") -}}
+    {{- $_ = set $settings "history-archive-mib" (div (include "castle.bytes" .Values.nodes.volume.size) 16777216 | min 65536) -}}
+  {{- end -}}
 {{- end -}}
 {{- if .Values.reserves.enabled -}}
   {{- $_ = set $settings "reserves-file" "/var/lib/castle-reserves/reserves.proof" -}}
@@ -126,8 +130,9 @@ volumeMounts:
 {{ include "castle.reservesVolume" . }}
 {{- end }}
 {{- with .Values.branding.existingConfigMap }}
+# A node must start without its branding.
 - name: branding
-  configMap: {name: {{ quote . }}}
+  configMap: {name: {{ quote . }}, optional: true}
 {{- end }}
 {{- end -}}
 

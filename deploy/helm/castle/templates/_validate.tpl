@@ -38,10 +38,13 @@
 {{/* Each rule is: the value that is set, its key, the value that it requires, and that value's key. */}}
 {{- $url := include "castle.publicURL" . -}}
 {{- $restore := include "castle.restore" . | fromYaml -}}
+{{- $isFenced := and $v.ingress.enabled $v.ingress.controllerNamespace -}}
 {{- range list
   (list $v.fix.enabled "fix.enabled" $v.tls.existingSecret "tls.existingSecret")
   (list $v.ingress.enabled "ingress.enabled" $v.ingress.host "ingress.host")
-  (list $v.ingress.enabled "ingress.enabled" $v.trustedProxies "trustedProxies, or all customers would share the rate limits of the ingress controller's address")
+  (list $v.ingress.enabled "ingress.enabled" $v.trustedProxies "trustedProxies or ingress.controllerNamespace, or all customers would share the rate limits of the ingress controller's address")
+  (list $isFenced "ingress.controllerNamespace" $v.networkPolicy.enabled "networkPolicy.enabled, which keeps other pods from claiming client addresses")
+  (list $isFenced "ingress.controllerNamespace" (eq $v.service.type "ClusterIP") "service.type ClusterIP, because only the controller may reach the client port")
   (list $v.mail.url "mail.url" $v.mail.from "mail.from")
   (list $v.mail.url "mail.url" $url "publicUrl")
   (list $v.mail.from "mail.from" $v.mail.url "mail.url")
@@ -62,6 +65,11 @@
 
 {{- if lt (include "castle.seconds" $v.backup.keep | int64) (include "castle.seconds" $v.backup.every | mul 2) -}}
   {{- fail (printf "backup.keep is %s; it must be at least twice backup.every, which is %s" $v.backup.keep $v.backup.every) -}}
+{{- end -}}
+{{- range $v.backup.existingExchanges -}}
+  {{- if not (regexMatch "^[0-9a-f]{16}$" .) -}}
+    {{- fail (printf "backup.existingExchanges has '%s'; an exchange id has 16 hexadecimal digits, and needs quotes in YAML" .) -}}
+  {{- end -}}
 {{- end -}}
 {{- if and $restore.toTime $restore.toIndex -}}
   {{- fail "restore.toTime and restore.toIndex are both set; set only one" -}}

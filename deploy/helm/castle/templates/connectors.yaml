@@ -1,3 +1,74 @@
+{{/* (list $ NAME) */}}
+{{- define "castle.connectorPod" -}}
+{{- $ := first . -}}
+{{- $key := index . 1 -}}
+{{- $connector := get $.Values.connectors $key -}}
+{{- $name := printf "%s-connector-%s" (include "castle.name" $) $key -}}
+{{- $backup := $.Values.backup -}}
+metadata:
+  labels:
+    {{- include "castle.labels" (list $ $name) | nindent 4 }}
+    connector: {{ include "castle.name" $ }}
+  annotations:
+    kubectl.kubernetes.io/default-container: excustody
+    checksum/settings: {{ include "castle.connectorConfig" (list $ $key) | sha256sum | quote }}
+    prometheus.io/scrape: "true"
+    prometheus.io/port: "7089"
+spec:
+  {{- if and $backup.enabled (not $backup.existingSecret) }}
+  serviceAccountName: {{ include "castle.accountName" (list $ $backup.serviceAccount (printf "%s-backup" (include "castle.name" $))) }}
+  {{- end }}
+  automountServiceAccountToken: false
+  {{- include "castle.pod" $ | nindent 2 }}
+  containers:
+    - name: excustody
+      {{- include "castle.container" $ | nindent 6 }}
+      command: [/etc/castle/start.py, connector, {{ quote $key }}]
+      ports:
+        - {name: metrics, containerPort: 7089}
+      readinessProbe:
+        httpGet: {path: /health, port: metrics}
+        periodSeconds: 5
+      resources:
+        {{- $default := dict "requests" (dict "cpu" "50m" "memory" "128Mi") "limits" (dict "memory" "1Gi") }}
+        {{- $connector.resources | default $default | toYaml | nindent 8 }}
+      volumeMounts:
+        - {name: journal, mountPath: /var/lib/castle}
+        {{- include "castle.mounts" $ | nindent 8 }}
+    {{- if $backup.enabled }}
+    - name: backup
+      {{- include "castle.container" $ | nindent 6 }}
+      command: [/etc/castle/journal.py, save, --keep, {{ quote $backup.keep }}]
+      {{- with include "castle.storeEnvFrom" $backup }}
+      {{- . | nindent 6 }}
+      {{- end }}
+      env:
+        - name: NAMESPACE
+          valueFrom:
+            fieldRef: {fieldPath: metadata.namespace}
+        - {name: JOURNAL_NAME, value: $(NAMESPACE).{{ $name }}}
+        {{- include "castle.backupEnv" $ | replace "\n" "\n        " }}
+      readinessProbe:
+        exec: {command: [test, -e, /dev/shm/journal-is-saved]}
+        periodSeconds: 5
+      resources: {{- toYaml $backup.resources | nindent 8 }}
+      volumeMounts:
+        - {name: journal, mountPath: /var/lib/castle}
+        - {name: settings, mountPath: /etc/castle}
+        {{- if $backup.caSecret }}
+        - {name: store-ca, mountPath: /etc/castle-secrets}
+        {{- end }}
+    {{- end }}
+  volumes:
+    {{- include "castle.settingsVolume" $ | nindent 4 }}
+    {{- include "castle.secretsVolume" (list (include "castle.connectorSecrets" (list $ $key)) false) | nindent 4 }}
+    {{- if and $backup.enabled $backup.caSecret }}
+    - name: store-ca
+      secret: {secretName: {{ quote $backup.caSecret }}, items: [{key: ca.crt, path: store-ca.crt}]}
+    {{- end }}
+{{- end -}}
+
+{{- include "castle.prepare" . -}}
 {{- range $key, $connector := .Values.connectors }}
 {{- $name := printf "%s-connector-%s" (include "castle.name" $) $key }}
 ---
@@ -14,36 +85,7 @@ spec:
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: {{ $name }}}
-  template:
-    metadata:
-      labels:
-        {{- include "castle.labels" (list $ $name) | nindent 8 }}
-        connector: {{ include "castle.name" $ }}
-      annotations:
-        checksum/settings: {{ include "castle.connectorConfig" (list $ $key) | sha256sum | quote }}
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "7089"
-    spec:
-      automountServiceAccountToken: false
-      {{- include "castle.pod" $ | nindent 6 }}
-      containers:
-        - name: excustody
-          {{- include "castle.container" $ | nindent 10 }}
-          command: [/etc/castle/start.py, connector, {{ quote $key }}]
-          ports:
-            - {name: metrics, containerPort: 7089}
-          readinessProbe:
-            httpGet: {path: /health, port: metrics}
-            periodSeconds: 5
-          resources:
-            {{- $default := dict "requests" (dict "cpu" "50m" "memory" "128Mi") "limits" (dict "memory" "1Gi") }}
-            {{- $connector.resources | default $default | toYaml | nindent 12 }}
-          volumeMounts:
-            - {name: journal, mountPath: /var/lib/castle}
-            {{- include "castle.mounts" $ | nindent 12 }}
-      volumes:
-        {{- include "castle.settingsVolume" $ | nindent 8 }}
-        {{- include "castle.secretsVolume" (list (include "castle.connectorSecrets" (list $ $key)) false) | nindent 8 }}
+  template: {{- include "castle.patchedPod" (list $ "connectors" (include "castle.connectorPod" (list $ $key))) | nindent 4 }}
   volumeClaimTemplates:
     - metadata:
         name: journal

@@ -1,3 +1,4 @@
+{{- include "castle.prepare" . -}}
 {{- range .Values.extraObjects }}
 ---
 {{ toYaml . }}

@@ -1,3 +1,4 @@
+{{- include "castle.prepare" . -}}
 {{- $name := include "castle.name" . -}}
 {{- $monitor := .Values.monitoring.podMonitor -}}
 {{- if $monitor.enabled }}
@@ -31,6 +32,20 @@ spec:
 {{- end }}
 {{- end }}
 {{- if .Values.monitoring.rules.enabled }}
+{{- $spec := .Files.Get "files/castle.rules.yaml" | fromYaml }}
+{{- range $group := $spec.groups }}
+  {{- range $rule := $group.rules }}
+    {{- /* A pod that is pending or deleted is no target, so it has no series `up` at all. */}}
+    {{- if and (eq $rule.alert "CastleConnectorDown") $monitor.enabled }}
+      {{- range $key, $_ := $.Values.connectors }}
+        {{- $_ = set $rule "expr" (printf "%s or absent(up{job=\"castle-custody\", instance=\"%s-connector-%s-0\"})" $rule.expr $name $key) }}
+      {{- end }}
+    {{- end }}
+    {{- with $.Values.monitoring.rules.runbookUrl }}
+      {{- $_ := set $rule.annotations "runbook_url" (printf "%s#%s" . (lower $rule.alert)) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -38,5 +53,5 @@ metadata:
   name: {{ $name }}
   labels:
     {{- merge (deepCopy .Values.monitoring.rules.labels) (include "castle.labels" (list . $name) | fromYaml) | toYaml | nindent 4 }}
-spec: {{- .Files.Get "files/castle.rules.yaml" | nindent 2 }}
+spec: {{- toYaml $spec | nindent 2 }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- define "castle.nodesService" -}}
 {{- $name := include "castle.name" . -}}
 # Peer discovery. It includes pods that are not ready, because nodes must reach each other to become ready.
 apiVersion: v1
@@ -12,32 +13,10 @@ spec:
   ports:
     - {name: peers, port: 9081}
     - {name: admin, port: 7081}
-{{- if .Values.networkPolicy.enabled }}
----
-# Clients can reach only their own ports. The admin port is open to this namespace and to those with the label below.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: {{ $name }}
-  labels: {{- include "castle.labels" (list . $name) | nindent 4 }}
-spec:
-  podSelector:
-    matchLabels: {customers: {{ $name }}}
-  policyTypes: [Ingress]
-  ingress:
-    - ports: [{port: 8081}{{ if .Values.fix.enabled }}, {port: 9000}, {port: 9001}{{ end }}]
-    - ports: [{port: 9081}]
-      from:
-        - podSelector:
-            matchLabels: {customers: {{ $name }}}
-    - ports: [{port: 7081}]
-      from:
-        - podSelector: {}
-        - namespaceSelector:
-            matchLabels: {castle-metrics: "yes"}
-{{- end }}
-{{- if .Values.fix.enabled }}
----
+{{- end -}}
+
+{{- define "castle.fixService" -}}
+{{- $name := include "castle.name" . -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -51,6 +30,46 @@ spec:
   ports:
     - {name: fix, port: 9000, targetPort: fix}
     - {name: fix-market, port: 9001, targetPort: fix-market}
+{{- end -}}
+
+{{- include "castle.prepare" . -}}
+{{- $name := include "castle.name" . -}}
+{{ include "castle.patched" (list (include "castle.nodesService" .) .Values.patches.services.nodes) }}
+{{- if .Values.networkPolicy.enabled }}
+---
+# Clients can reach only their own ports. The admin port is open to this namespace and to those with the label below.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}
+  labels: {{- include "castle.labels" (list . $name) | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {customers: {{ $name }}}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 8081}]
+      {{- if and .Values.ingress.enabled .Values.ingress.controllerNamespace }}
+      from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: {{ quote .Values.ingress.controllerNamespace }}}
+      {{- end }}
+    - ports: [{port: 9081}]
+      from:
+        - podSelector:
+            matchLabels: {customers: {{ $name }}}
+    - ports: [{port: 7081}]
+      from:
+        - podSelector: {}
+        - namespaceSelector:
+            matchLabels: {castle-metrics: "yes"}
+    {{- if .Values.fix.enabled }}
+    - ports: [{port: 9000}, {port: 9001}]
+    {{- end }}
+{{- end }}
+{{- if .Values.fix.enabled }}
+---
+{{ include "castle.patched" (list (include "castle.fixService" .) .Values.patches.services.fix) }}
 {{- end }}
 {{- with .Values.ingress }}
 {{- if .enabled }}

@@ -1,3 +1,4 @@
+{{- include "castle.prepare" . -}}
 {{- $name := include "castle.name" . -}}
 {{- with include "castle.account" (list . .Values.nodes.serviceAccount $name) -}}
 {{ . }}
@@ -36,76 +37,7 @@ spec:
   # The time for DNS caches and load balancers to learn a new pod's address before the next pod stops.
   minReadySeconds: 15
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
-  template:
-    metadata: {{- include "castle.nodeMetadata" (list . $name) | nindent 6 }}
-    spec:
-      {{- include "castle.nodePod" . | nindent 6 }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {app: {{ $name }}}
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: topology.kubernetes.io/zone
-          {{- if .Values.nodes.requireZones }}
-          whenUnsatisfiable: DoNotSchedule
-          minDomains: 3
-          {{- else }}
-          whenUnsatisfiable: ScheduleAnyway
-          {{- end }}
-          labelSelector:
-            matchLabels: {app: {{ $name }}}
-      initContainers:
-        - name: bootstrap
-          {{- include "castle.container" . | nindent 10 }}
-          command: [/etc/castle/bootstrap.py]
-          env:
-            - name: POD
-              valueFrom:
-                fieldRef: {fieldPath: metadata.name}
-            {{- include "castle.adminEnv" . | nindent 12 }}
-          resources: {{- toYaml .Values.nodes.resources | nindent 12 }}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/castle}
-            {{- include "castle.mounts" . | nindent 12 }}
-            - {name: api, mountPath: /var/run/secrets/kubernetes.io/serviceaccount}
-      containers:
-        - name: exnode
-          {{- include "castle.nodeContainer" . | nindent 10 }}
-          env:
-            - name: POD
-              valueFrom:
-                fieldRef: {fieldPath: metadata.name}
-            # Kubernetes 1.35 and later copy this label from the worker node. With earlier versions, the zone is unset.
-            - name: EXNODE_ZONE
-              valueFrom:
-                fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
-            {{- include "castle.nodeEnv" . | nindent 12 }}
-          lifecycle:
-            # Wait for the services to remove the pod, because its port closes within two seconds of SIGTERM.
-            preStop:
-              exec:
-                command:
-                  - sh
-                  - -c
-                  {{- if include "castle.https" . }}
-                  - exctl node drain --yes --admin-urls {{ include "castle.adminURL" (list . "$POD") }}; sleep 15
-                  {{- else }}
-                  - exctl node drain --yes --admin-urls http://127.0.0.1:7081; sleep 15
-                  {{- end }}
-          resources: {{- toYaml .Values.nodes.resources | nindent 12 }}
-      volumes:
-        {{- include "castle.nodeVolumes" . | nindent 8 }}
-        - name: api
-          projected:
-            sources:
-              - serviceAccountToken: {path: token, expirationSeconds: 600}
-              - configMap: {name: kube-root-ca.crt}
-              - downwardAPI:
-                  items:
-                    - {path: namespace, fieldRef: {fieldPath: metadata.namespace}}
+  template: {{- include "castle.voterTemplate" . | nindent 4 }}
   volumeClaimTemplates:
     - metadata:
         name: data

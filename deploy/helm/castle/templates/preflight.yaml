@@ -1,4 +1,5 @@
 {{- /* The hook of files/preflight.py. It runs before the release's objects exist, so it has its own. */ -}}
+{{- include "castle.prepare" . -}}
 {{- $release := include "castle.name" . -}}
 {{- $name := printf "%s-preflight" $release -}}
 {{- $generates := empty .Values.existingSecret -}}
@@ -27,8 +28,9 @@
   {{- end -}}
 {{- end -}}
 
+{{/* (list $ APP WEIGHT NAME) */}}
 {{- define "castle.hook" -}}
-name: {{ index . 1 }}
+name: {{ index . 3 }}
 labels: {{- include "castle.labels" . | nindent 2 }}
 annotations:
   helm.sh/hook: pre-install,pre-upgrade,pre-rollback
@@ -37,28 +39,81 @@ annotations:
   helm.sh/hook-output-log-policy: hook-failed
 {{- end -}}
 
+{{/* (list $ REFERENCES) */}}
+{{- define "castle.preflightPod" -}}
+{{- $references := index . 1 -}}
+{{- with first . -}}
+{{- $name := printf "%s-preflight" (include "castle.name" .) -}}
+{{- $generates := empty .Values.existingSecret -}}
+metadata:
+  labels: {{- include "castle.labels" (list . $name) | nindent 4 }}
+spec:
+  restartPolicy: Never
+  {{- if $generates }}
+  serviceAccountName: {{ $name }}
+  {{- end }}
+  automountServiceAccountToken: {{ $generates }}
+  {{- include "castle.pod" . | nindent 2 }}
+  containers:
+    - name: preflight
+      {{- include "castle.container" . | nindent 6 }}
+      command: [/etc/castle/preflight.py]
+      {{- with .Values.archive.existingSecret }}
+      envFrom:
+        - secretRef: {name: {{ quote . }}, optional: true}
+      {{- end }}
+      env: {{- include "castle.nodeEnv" . | nindent 8 }}
+      resources: {{- toYaml .Values.preflight.resources | nindent 8 }}
+      volumeMounts:
+        {{- include "castle.mounts" . | nindent 8 }}
+        - {name: live, mountPath: /etc/castle-live}
+        {{- if .Values.branding.existingConfigMap }}
+        - {name: branding, mountPath: /etc/castle-branding}
+        {{- end }}
+        {{- range $number, $_ := $references }}
+        - {name: reference-{{ $number }}, mountPath: /etc/castle-references/{{ $number }}}
+        {{- end }}
+  # The volumes are optional, so that the hook can name a missing source instead of waiting for it.
+  volumes:
+    - name: settings
+      configMap: {name: {{ $name }}, defaultMode: 0555}
+    {{- include "castle.secretsVolume" (list (include "castle.nodeSecrets" .) true) | nindent 4 }}
+    # The ConfigMap of the running release.
+    - name: live
+      configMap: {name: {{ include "castle.name" . }}, optional: true}
+    {{- with .Values.branding.existingConfigMap }}
+    - name: branding
+      configMap: {name: {{ quote . }}, optional: true}
+    {{- end }}
+    {{- range $number, $reference := $references }}
+    - name: reference-{{ $number }}
+      secret: {secretName: {{ quote $reference.secret }}, optional: true}
+    {{- end }}
+{{- end -}}
+{{- end -}}
+
 apiVersion: v1
 kind: ConfigMap
-metadata: {{- include "castle.hook" (list . $name 0) | nindent 2 }}
+metadata: {{- include "castle.hook" (list . $name 0 $name) | nindent 2 }}
 data:
   {{- include "castle.files" . | nindent 2 }}
-  preflight.json: {{ dict "references" $references "generatesSecret" $generates "isRolling" (eq .Values.nodes.updateStrategy "RollingUpdate") | toJson | toJson }}
+  preflight.json: {{ dict "references" $references "generatesSecret" $generates "isRolling" (eq .Values.nodes.updateStrategy "RollingUpdate") "branding" .Values.branding.existingConfigMap | toJson | toJson }}
 {{- if $generates }}
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: {{- include "castle.hook" (list . $name 0) | nindent 2 }}
+metadata: {{- include "castle.hook" (list . $name 0 $name) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata: {{- include "castle.hook" (list . $name 0) | nindent 2 }}
+metadata: {{- include "castle.hook" (list . $name 0 $name) | nindent 2 }}
 rules:
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $release }}], verbs: [get, create, patch]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $release }}-bootstrap], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata: {{- include "castle.hook" (list . $name 0) | nindent 2 }}
+metadata: {{- include "castle.hook" (list . $name 0 $name) | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
   - {kind: ServiceAccount, name: {{ $name }}}
@@ -66,49 +121,10 @@ subjects:
 ---
 apiVersion: batch/v1
 kind: Job
-metadata: {{- include "castle.hook" (list . $name 1) | nindent 2 }}
+metadata: {{- include "castle.hook" (list . $name 1 (include "castle.hookName" (list . $name))) | nindent 2 }}
 spec:
   backoffLimit: 0
-  template:
-    metadata:
-      labels: {{- include "castle.labels" (list . $name) | nindent 8 }}
-    spec:
-      restartPolicy: Never
-      {{- if $generates }}
-      serviceAccountName: {{ $name }}
-      {{- end }}
-      automountServiceAccountToken: {{ $generates }}
-      {{- include "castle.pod" . | nindent 6 }}
-      containers:
-        - name: preflight
-          {{- include "castle.container" . | nindent 10 }}
-          command: [/etc/castle/preflight.py]
-          {{- with .Values.archive.existingSecret }}
-          envFrom:
-            - secretRef: {name: {{ quote . }}, optional: true}
-          {{- end }}
-          env: {{- include "castle.nodeEnv" . | nindent 12 }}
-          resources:
-            requests: {cpu: 10m, memory: 64Mi}
-            limits: {memory: 256Mi}
-          volumeMounts:
-            {{- include "castle.mounts" . | nindent 12 }}
-            {{- if .Values.branding.existingConfigMap }}
-            - {name: branding, mountPath: /etc/castle-branding}
-            {{- end }}
-            {{- range $number, $_ := $references }}
-            - {name: reference-{{ $number }}, mountPath: /etc/castle-references/{{ $number }}}
-            {{- end }}
-      # The Secrets are optional, so that the hook can name a missing one instead of waiting for it.
-      volumes:
-        - name: settings
-          configMap: {name: {{ $name }}, defaultMode: 0555}
-        {{- include "castle.secretsVolume" (list (include "castle.nodeSecrets" .) true) | nindent 8 }}
-        {{- with .Values.branding.existingConfigMap }}
-        - name: branding
-          configMap: {name: {{ quote . }}}
-        {{- end }}
-        {{- range $number, $reference := $references }}
-        - name: reference-{{ $number }}
-          secret: {secretName: {{ quote $reference.secret }}, optional: true}
-        {{- end }}
+  {{- if include "castle.isOffline" . }}
+  ttlSecondsAfterFinished: 86400
+  {{- end }}
+  template: {{- include "castle.patchedPod" (list . "preflight" (include "castle.preflightPod" (list . $references))) | nindent 4 }}

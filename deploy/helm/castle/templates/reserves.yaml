@@ -1,3 +1,28 @@
+{{- define "castle.reservesPod" -}}
+{{- $name := printf "%s-reserves" (include "castle.name" .) -}}
+{{- $reserves := .Values.reserves -}}
+metadata:
+  labels: {{- include "castle.labels" (list . $name) | nindent 4 }}
+spec:
+  restartPolicy: Never
+  automountServiceAccountToken: false
+  {{- include "castle.pod" . | nindent 2 }}
+  containers:
+    - name: exctl
+      {{- include "castle.container" . | nindent 6 }}
+      command: [exctl, reserves, build, --file, /var/lib/castle-reserves/reserves.proof, --scratch, /var/lib/castle-reserves]
+      args: {{ toJson $reserves.args }}
+      env: {{- include "castle.adminEnv" . | nindent 8 }}
+      resources: {{- toYaml $reserves.resources | nindent 8 }}
+      volumeMounts:
+        - {name: reserves, mountPath: /var/lib/castle-reserves}
+        - {name: secrets, mountPath: /etc/castle-secrets}
+  volumes:
+    {{- include "castle.reservesVolume" . | nindent 4 }}
+    {{- include "castle.secretsVolume" (list (include "castle.toolSecrets" (list . "reserves" $reserves)) false) | nindent 4 }}
+{{- end -}}
+
+{{- include "castle.prepare" . -}}
 {{- if .Values.reserves.enabled -}}
 {{- $name := printf "%s-reserves" (include "castle.name" .) -}}
 {{- $reserves := .Values.reserves -}}
@@ -27,24 +52,5 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 0
-      template:
-        metadata:
-          labels: {{- include "castle.labels" (list . $name) | nindent 12 }}
-        spec:
-          restartPolicy: Never
-          automountServiceAccountToken: false
-          {{- include "castle.pod" . | nindent 10 }}
-          containers:
-            - name: exctl
-              {{- include "castle.container" . | nindent 14 }}
-              command: [exctl, reserves, build, --file, /var/lib/castle-reserves/reserves.proof, --scratch, /var/lib/castle-reserves]
-              args: {{ toJson $reserves.args }}
-              env: {{- include "castle.adminEnv" . | nindent 16 }}
-              resources: {{- toYaml $reserves.resources | nindent 16 }}
-              volumeMounts:
-                - {name: reserves, mountPath: /var/lib/castle-reserves}
-                - {name: secrets, mountPath: /etc/castle-secrets}
-          volumes:
-            {{- include "castle.reservesVolume" . | nindent 12 }}
-            {{- include "castle.secretsVolume" (list (include "castle.toolSecrets" (list . "reserves" $reserves)) false) | nindent 12 }}
+      template: {{- include "castle.patchedPod" (list . "reserves" (include "castle.reservesPod" .)) | nindent 8 }}
 {{- end }}

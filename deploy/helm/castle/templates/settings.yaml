@@ -1,3 +1,4 @@
+{{- include "castle.prepare" . -}}
 {{- include "castle.validate" . -}}
 apiVersion: v1
 kind: ConfigMap
