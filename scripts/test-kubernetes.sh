@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # test-kubernetes.sh [PART ...]: follows docs/operating/kubernetes.md on a real cluster, under load
-# (make test-kubernetes). The parts are the modules of Tests/Kubernetes: bootstrap, operations, features and kustomize.
+# (make test-kubernetes). The parts are the modules of Tests/Kubernetes, such as bootstrap.
 #
 # Only the preparation uses the network. The cluster and the tests run in namespaces with no route out.
 set -euo pipefail
@@ -32,6 +32,9 @@ need_programs() {
     die "cannot install Kubernetes, which requires micromamba and conda-forge; see $tools/cluster.log"
   [[ -x $tools/runtime/usr/bin/catatonit ]] || unpack runtime containerd runc containernetworking-plugins catatonit ||
     die "cannot download containerd; see $tools/runtime.log"
+  # Debian's Prometheus cannot discover pods.
+  [[ -x $tools/servers/bin/traefik ]] || forge servers traefik prometheus ||
+    die "cannot install Traefik and Prometheus; see $tools/servers.log"
   has_helm || die "cannot install Helm; see $tools/helm.log"
   need_minio
   [[ -x $tools/minio/bin/minio ]] || die "the restore test needs MinIO"
@@ -81,12 +84,13 @@ build_images() {
   rm -rf "$root" "$work"/{image,old,pause}
 }
 
+all=(bootstrap gitops ingress operations features kustomize)
 parts=("$@")
-((${#parts[@]} > 0)) || parts=(bootstrap operations features kustomize)
+((${#parts[@]} > 0)) || parts=("${all[@]}")
 modules=()
 for part in "${parts[@]}"; do
   modules+=("Tests/Kubernetes/test_$part.py")
-  [[ -f ${modules[-1]} ]] || die "unknown part '$part'; expected bootstrap, operations, features or kustomize"
+  [[ -f ${modules[-1]} ]] || die "unknown part '$part'; expected one of: ${all[*]}"
 done
 check_machine
 need_programs

@@ -37,7 +37,7 @@ def reachable(url):
 class Installation:
     def __init__(self, namespace, folder):
         self.namespace, self.folder = namespace, folder
-        self.values = {}
+        self.chart, self.values = CHART, {}
 
     def __enter__(self):
         run("kubectl", "create", "namespace", self.namespace)
@@ -60,7 +60,7 @@ class Installation:
         merged = {**self.values, **values}
         file = self.folder / "values.json"
         file.write_text(json.dumps(merged))
-        done = attempt("helm", "-n", self.namespace, words[0], "castle", CHART, "-f", file, *words[1:])
+        done = attempt("helm", "-n", self.namespace, words[0], "castle", self.chart, "-f", file, *words[1:])
         if done.returncode == 0:
             self.values = merged
         return done
@@ -68,6 +68,11 @@ class Installation:
     def helm(self, *words, **values):
         done = self.try_helm(*words, **values)
         assert done.returncode == 0, done.stdout + done.stderr
+
+    def template(self, *flags, **values):
+        """Returns the manifests for the values so far and the given ones."""
+        return run("helm", "-n", self.namespace, "template", "castle", self.chart, "-f", "-", *flags,
+                   input=json.dumps({**self.values, **values}))
 
     def rejected(self, *words, **values):
         """Returns the output of a Helm command that must fail."""
@@ -134,7 +139,7 @@ class Installation:
     def lose_volumes(self, *pods):
         self.kubectl("delete", *(f"pvc/data-{pod}" for pod in pods), *(f"pod/{pod}" for pod in pods))
 
-    def expect_refusal(self):
+    def expect_refusal(self, contents=()):
         """Checks that no pod starts a node, and that each one names the remedy."""
         def refuses(pod):
             return "'Restore a backup'" in "".join(self.log(pod).splitlines()[-1:])
@@ -143,7 +148,7 @@ class Installation:
         # A new exchange would be ready by now.
         time.sleep(10)
         assert self.ready_pods() == []
-        assert [self.exec("ls", "/var/lib/castle", pod=pod) for pod in VOTERS] == [""] * 3
+        assert [self.exec("ls", "/var/lib/castle", pod=pod).split() for pod in VOTERS] == [list(contents)] * 3
 
     def secret(self, name="castle"):
         return {key: base64.b64decode(text).decode() for key, text in self.get("secret", name)["data"].items()}

@@ -18,6 +18,7 @@ from fix import Key, Session
 from installation import SERVERS, VOTERS, eventually, reachable
 from mail_server import Mailbox
 from object_store import REGION, ObjectStore
+from servers import Prometheus
 from test_tls import Issuer, serial
 
 SITE = "https://castle.example"
@@ -82,7 +83,7 @@ def venue(castle, issuer, store, mailbox, provider):
     castle.set_secret("tracing", {"trace.headers": "Authorization: Bearer token"})
     bucket = {"endpoint": reachable(store.url), "region": REGION, "caSecret": "authority"}
     castle.values = {
-        "publicUrl": SITE, "service": {"type": "NodePort"}, "tls": {"existingSecret": "tls"},
+        "publicUrl": SITE, "service": {"type": "NodePort"}, "tls": {"existingSecret": "tls", "ports": "all"},
         "trustedProxies": ["192.0.2.0/28"], "ingress": {"enabled": True, "host": "castle.example", "tlsSecret": "tls"},
         "fix": {"enabled": True, "service": {"type": "NodePort"}}, "extraSecrets": ["tracing"],
         "settings": {
@@ -162,7 +163,7 @@ def test_history_moves_to_the_archive(castle, venue, anna, store):
         # The orders of an account with little history stay in the local index.
         order = {"side": "BUY", "type": "LIMIT", "quantity": "0.001", "price": "40000", "timeInForce": "IOC"}
         anna.batch("BTCUSDT", [{**order, "newClientOrderId": secrets.token_hex(8)} for _ in range(20)])
-        return store.keys("venue", "history/")
+        return set(store.keys("venue", "history/")) - {"history/probe"}
 
     eventually(120, "no history is archived", has_moved)
     assert anna.orders("BTCUSDT")[0]["clientOrderId"] == "fix1"
@@ -218,8 +219,20 @@ def test_the_connector_credits_a_deposit(castle, venue):
         castle.exec("touch", "/var/lib/castle/pause", **connector)
         castle.kubectl("delete", "pod", connector["pod"])
         castle.wait_log(connector["pod"], "paused for maintenance")
+        # The pod's second container has saved the journal before it became ready.
+        castle.exec("mv", "/var/lib/castle/journal", "/var/lib/castle/journal.damaged", **connector)
+        castle.kubectl("exec", connector["pod"], "-c", "backup", "--", "/etc/castle/journal.py", "restore")
         castle.exec("excustody", "reconcile", "--config", "/etc/castle/connector-ltc.conf", **connector)
         castle.exec("rm", "/var/lib/castle/pause", **connector)
         eventually(60, "the connector does not resume", lambda: castle.ready_pods("castle-connector-ltc"))
     finally:
         chain.kill()
+
+
+def test_a_connector_without_a_running_pod_raises_its_alert(castle, venue):
+    castle.helm("upgrade", patches={"pods": {"connectors": {"spec": {"nodeSelector": {"pool": "absent"}}}}})
+    castle.kubectl("delete", "pod", "castle-connector-ltc-0")
+    with Prometheus(castle) as prometheus:
+        eventually(60, "no pod is discovered", lambda: prometheus.query("up"))
+        labels, = prometheus.wait_alert("CastleConnectorDown", "pending")
+    assert labels["instance"] == "castle-connector-ltc-0"

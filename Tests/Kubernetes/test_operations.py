@@ -1,5 +1,6 @@
 """The life of an installation under load, from release 0.3 to a restore."""
 
+import contextlib
 import datetime
 import re
 import secrets
@@ -10,6 +11,7 @@ import pytest
 from castle import Worker
 from installation import OLD_VERSION, VOTERS, attempt, eventually, reachable, run
 from object_store import REGION, shipped_policy
+from servers import Prometheus
 from traders import Market
 
 # Each worker offers only this machine's CPUs, and a voter requests one of them.
@@ -48,19 +50,32 @@ def market(castle):
     return Market(castle)
 
 
-def test_install(castle, market):
+@pytest.fixture(scope="module")
+def prometheus(castle, market):
+    with Prometheus(castle) as running:
+        yield running
+
+
+@contextlib.contextmanager
+def paging_nobody(prometheus):
+    start = time.time()
+    yield
+    assert prometheus.pages(since=start) == set()
+
+
+def test_install(castle, market, prometheus):
     with market.trading():
         assert {status["version"] for status in castle.statuses()} == {OLD_VERSION}
 
 
-def test_upgrade_from_the_last_release(castle, market, store):
+def test_upgrade_from_the_last_release(castle, market, store, prometheus):
     secret, version = castle.secret(), castle.exctl("settings")["level"]
     for name in ("backup", "restore"):
         key, password = store.add_user(shipped_policy(name, "venue"))
         castle.set_secret(name, {"AWS_ACCESS_KEY_ID": key, "AWS_SECRET_ACCESS_KEY": password})
     backup = {"enabled": True, "url": "s3://venue/castle", "endpoint": reachable(store.url), "region": REGION,
               "existingSecret": "backup"}
-    with market.trading():
+    with paging_nobody(prometheus), market.trading():
         with Availability(castle) as availability:
             castle.upgrade(image={"tag": ""}, backup=backup)
         assert availability.fewest == 2
@@ -115,8 +130,8 @@ def test_replace_a_lost_volume(castle, market):
         assert castle.ids() == [1, 5, 3]
 
 
-def test_scale_the_read_replicas(castle, market):
-    with market.trading():
+def test_scale_the_read_replicas(castle, market, prometheus):
+    with paging_nobody(prometheus), market.trading():
         for count in (3, 1):
             castle.upgrade(readers=readers(count))
             eventually(60, "wrong number of replicas", lambda: len(castle.ready_pods("castle-readers")) == count)
@@ -182,13 +197,14 @@ def test_a_restore_leaves_a_running_exchange_alone(castle, market):
         castle.upgrade(restore={"enabled": False})
 
 
-def test_recover_from_two_lost_volumes(castle, market):
+def test_recover_from_two_lost_volumes(castle, market, prometheus):
     # Without load, the survivor has every acknowledged order.
     castle.lose_volumes("castle-0", "castle-2")
     survivor = {"pod": "castle-1"}
     castle.exec("touch", "/var/lib/castle/pause", **survivor)
     castle.kubectl("delete", "pod", "castle-1")
     castle.wait_log("castle-1", "paused for maintenance")
+    prometheus.wait_alert("CastleNoLeader")
     recover = ["exctl", "recover", "force-new-cluster", "--data-dir", "/var/lib/castle/node5"]
     phrase = re.search(r"Type '(.*)' to go on", castle.try_exec(*recover, **survivor).stdout)[1]
     castle.exec(*recover, "--confirm", phrase, **survivor)

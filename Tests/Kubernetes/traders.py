@@ -73,12 +73,13 @@ class Trading(Worker):
 class Market:
     """Four traders, who place 20 orders a second between them."""
 
-    def __init__(self, castle):
-        self.castle = castle
+    def __init__(self, castle, address=None):
+        """`address` replaces that of the Service."""
+        self.castle, self.address = castle, address
         self.traders = [Trader(castle, side, keeps) for side in ("BUY", "SELL") for keeps in (True, False)]
 
     def connect(self):
-        address = self.castle.get("service", "castle")["spec"]["clusterIP"]
+        address = self.address or self.castle.get("service", "castle")["spec"]["clusterIP"]
         for trader in self.traders:
             trader.connect(address)
 
