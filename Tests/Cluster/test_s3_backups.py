@@ -146,6 +146,8 @@ def test_a_backup_survives_throttling_conflicts_and_lost_responses(s3, multipart
     attempts, connections = collections.Counter(), set()
 
     def unreliable(request):
+        if "turn-probe-" in request.path:
+            return s3.store.forward(request)
         connections.add(request.client_address)
         attempts[request.command, request.path] += 1
         attempt = attempts[request.command, request.path]

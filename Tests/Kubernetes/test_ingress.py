@@ -108,7 +108,8 @@ def test_the_volume_of_a_dead_worker_is_replaced_and_helm_works_meanwhile(castle
         run("ip", "link", "set", worker, "down")
         try:
             eventually(120, "the pod stays ready", lambda: castle.ready_pods() == VOTERS[1:])
-            castle.helm("upgrade", service={"annotations": {"note": "harmless"}})
+            for note in ("harmless", "also harmless"):
+                castle.helm("upgrade", service={"annotations": {"note": note}})
             run("helm", "-n", castle.namespace, "rollback", "castle")
             assert "castle-0 is not ready" in castle.rejected("upgrade", settings={"log-format": "json"})
             start = time.time()

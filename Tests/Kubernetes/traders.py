@@ -33,7 +33,8 @@ class Trader(Customer):
                                     headers={"X-MBX-APIKEY": self.key})
             response = self.connection.getresponse()
             body = json.loads(response.read())
-        except (OSError, http.client.HTTPException) as error:
+        # An ingress controller's own errors are not JSON.
+        except (OSError, http.client.HTTPException, json.JSONDecodeError) as error:
             self.connection.close()
             raise Refused(0, {"code": 0, "msg": repr(error)}) from error
         if response.status != 200 or not self.keeps_connection:
