@@ -37,7 +37,7 @@ resource "aws_s3_object" "genesis" {
 }
 
 resource "aws_s3_object" "branding" {
-  for_each    = var.branding == null ? [] : fileset(var.branding, "[^.]*")
+  for_each    = var.branding == null ? toset([]) : fileset(var.branding, "[^.]*")
   bucket      = aws_s3_bucket.files.id
   key         = "branding/${each.value}"
   source      = "${var.branding}/${each.value}"
