@@ -135,6 +135,9 @@ def test_a_node_with_the_wrong_folder_moves_nothing_there(archive):
     audit = archive.cluster.metrics(0)["castle_funds_audit_time_seconds"]
     until(30, "no time passes", lambda: archive.cluster.metrics(0)["castle_funds_audit_time_seconds"] > audit + 2)
     assert set(archive.store.keys("venue", "typo/")) <= {"typo/probe"}
+    # The recorded losses must not hide the next mistake.
+    archive.restart(0, AWS_SECRET_ACCESS_KEY="wrong")
+    archive.wait_fault("archived history cannot be read")
     archive.restart(0)
     archive.wait_healthy()
 

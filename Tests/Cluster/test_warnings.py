@@ -24,8 +24,10 @@ def get_banned(cluster, client):
     until(30, "there is no ban", lambda: any(status() == 418 for _ in range(50)))
 
 
-def test_an_untrusted_proxy_gets_a_warning_and_its_ban_is_a_fault():
-    with Cluster(nodes=1) as cluster:
+def test_an_untrusted_proxy_gets_a_warning_and_its_ban_is_a_fault_until_it_is_trusted(tmp_path):
+    file = tmp_path / "castle.conf"
+    file.touch()
+    with Cluster(nodes=1, extra=["--config", str(file)]) as cluster:
         exchange(cluster.client_ports[0], "GET", "/api/v3/ping", headers={"X-Forwarded-For": "203.0.113.7"})
         code, out, _ = exctl(cluster, "health")
         assert code == DONE and "127.0.0.1 sends X-Forwarded-For, but is not in trusted-proxies" in out
@@ -36,6 +38,10 @@ def test_an_untrusted_proxy_gets_a_warning_and_its_ban_is_a_fault():
         assert "all customers behind the proxy 127.0.0.1 are banned" in cluster.log(0)
         metrics = cluster.metrics(0)
         assert metrics["castle_bans_total"] == metrics["castle_faults"] == 1
+        file.write_text("trusted-proxies = 127.0.0.1\n")
+        cluster.processes[0].send_signal(signal.SIGHUP)
+        cluster.wait_log(0, "settings reloaded: trusted-proxies")
+        assert exctl(cluster, "health")[:2] == (DONE, "1 of 1 nodes are ready\n")
 
 
 def test_a_ban_behind_a_trusted_proxy_is_counted_and_hits_one_client():

@@ -89,17 +89,19 @@ struct ArchiveChecks {
   }
 
   private var fault: String? {
-    if let loss = walk.lost.min(by: { $0.block.hash.lexicographicallyPrecedes($1.block.hash) }) {
-      return "archived history is lost: \(archive.describe(loss))"
-        + (walk.lost.count > 1 ? ", like at least \(walk.lost.count - 1) more" : "")
-        + "; check that history-archive names the right folder, and see"
-        + " 'Lost objects' in docs/operating/history.md"
-    }
-    guard let (failure, since) = outage,
+    // While the bucket cannot be asked, an earlier loss may already be resolved.
+    if let (failure, since) = outage,
       !failure.isTransient || SystemClock.monotonic() - since >= Self.outageMax
+    {
+      return
+        "archived history cannot be read (\(failure)): correct history-archive or the access to it"
+    }
+    guard let loss = walk.lost.min(by: { $0.block.hash.lexicographicallyPrecedes($1.block.hash) })
     else { return nil }
-    return
-      "archived history cannot be read (\(failure)): correct history-archive or the access to it"
+    return "archived history is lost: \(archive.describe(loss))"
+      + (walk.lost.count > 1 ? ", like at least \(walk.lost.count - 1) more" : "")
+      + "; check that history-archive names the right folder, and see"
+      + " 'Lost objects' in docs/operating/history.md"
   }
 
   private func publish() {
@@ -110,6 +112,6 @@ struct ArchiveChecks {
       return findings.archiveFault != nil
     }
     if let fault, !hadFault { shared.log.error("\(fault)") }
-    if fault == nil, hadFault { shared.log.notice("archived history can be read again") }
+    if fault == nil, hadFault { shared.log.notice("the fault of the history archive has ended") }
   }
 }

@@ -27,7 +27,9 @@ struct ArchiveInspection {
   }
 
   /// The bytes that each step adds to the sample: one object an hour.
-  private static let sampleBytes = (8 << 20) / 360
+  private static let sampleBytes = allowanceMax / 360
+  /// The size of an object.
+  private static let allowanceMax = 8 << 20
   /// The number of steps between attempts of a probe that has failed.
   private static let stepsPerProbe = 30
   /// The number of steps between downloads of an object that is known to be corrupt.
@@ -50,14 +52,13 @@ struct ArchiveInspection {
   mutating func run(_ job: Job) -> Result {
     var result = Result(lost: job.lost)
     // Downloads of known losses must not suspend the sample for long.
-    allowance = min(max(allowance, -(8 << 20)) + Self.sampleBytes, 8 << 20)
+    allowance = min(max(allowance, -Self.allowanceMax) + Self.sampleBytes, Self.allowanceMax)
     defer { steps += 1 }
     do throws(BucketFailure) {
       try recheck(&result.lost)
       for block in job.suspects + job.next
       where !result.lost.contains(where: { $0.block.hash == block.hash }) {
-        let isSuspect = job.suspects.contains(block)
-        guard let loss = try check(block, downloads: isSuspect || allowance > 0) else { continue }
+        guard let loss = try check(block, downloads: job.suspects.contains(block)) else { continue }
         shared.log.error("archived history is lost: \(archive.describe(loss))")
         result.lost.append(loss)
       }
@@ -89,7 +90,9 @@ struct ArchiveInspection {
     var isCorrupt = false
     if let (bytes, hash) = try metadata(key, in: bucket) {
       isCorrupt = bytes < block.offset + block.length || (hash ?? block.hash) != block.hash
-      if !isCorrupt, downloads {
+      // The sample prefers objects whose metadata proves nothing.
+      let isSampled = hash == nil ? allowance > 0 : allowance >= Self.allowanceMax
+      if !isCorrupt, downloads || isSampled {
         allowance -= bytes
         isCorrupt = try bucket.get(key).map { SHA256.of($0) } != block.hash
       }

@@ -33,7 +33,10 @@ final class AddressConnections: Sendable {
   }
 
   /// Sets the limits for new connections. Open connections are unaffected.
-  func apply(_ limits: Limits) { self.limits.withLock { $0 = limits } }
+  func apply(_ limits: Limits) {
+    self.limits.withLock { $0 = limits }
+    watch?.forget(limits.proxies)
+  }
 
   fileprivate var streamsMax: Int { limits.withLock { $0.streams } }
   var proxies: TrustedProxies { limits.withLock { $0.proxies } }

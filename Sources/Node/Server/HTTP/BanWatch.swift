@@ -28,7 +28,7 @@ final class BanWatch: Sendable {
 
   private struct State {
     /// The untrusted proxies at private addresses, with the end of their ban in cluster time.
-    var proxies: [String: (seenAt: Int64, bannedUntil: Int64)] = [:]
+    var proxies: [String: (address: ClientAddress, seenAt: Int64, bannedUntil: Int64)] = [:]
     var nextLogTime: [Line: Int64] = [:]
 
     mutating func mayLog(_ line: Line, at now: Int64) -> Bool {
@@ -55,7 +55,9 @@ final class BanWatch: Sendable {
       if isPrivate {
         if state.proxies[address.group] == nil {
           state.proxies = state.proxies.filter { now - $0.value.seenAt < Self.memory }
-          if state.proxies.count < Self.proxiesMax { state.proxies[address.group] = (now, 0) }
+          if state.proxies.count < Self.proxiesMax {
+            state.proxies[address.group] = (address, now, 0)
+          }
         }
         state.proxies[address.group]?.seenAt = now
       }
@@ -77,6 +79,11 @@ final class BanWatch: Sendable {
       log.notice(
         "\(address) has exceeded its rate limits and is banned until \(CivilTime.text(end)) UTC")
     }
+  }
+
+  /// Forgets the proxies that a reload has made trusted.
+  func forget(_ trusted: TrustedProxies) {
+    state.withLock { $0.proxies = $0.proxies.filter { !trusted.contains($0.value.address) } }
   }
 
   /// Describes an untrusted proxy that has recently sent requests.
