@@ -3,6 +3,7 @@
 import signal
 import subprocess
 import time
+from pathlib import Path
 
 import pytest
 
@@ -139,6 +140,24 @@ def test_a_snapshot_from_before_the_archived_log_is_no_damage(cluster, tmp_path)
     min(tmp_path.glob("*/log-*")).unlink()
     code, _, err = exctl(cluster, "backup", "once", "--to", str(tmp_path))
     assert code == DONE and "damaged" not in err, err
+
+
+def test_a_restore_names_a_damaged_snapshot_and_a_remedy_that_loses_nothing(cluster, tmp_path):
+    backup = tmp_path / "backup"
+    ok(cluster, "backup", "once", "--to", str(backup))
+    cluster.customer("between")
+    cluster.wait_shown()
+    newer = Path(ok(cluster, "snapshot", "save", "--to", str(backup))["directory"])
+    cluster.customer("after")
+    cluster.wait_shown()
+    index = ok(cluster, "backup", "once", "--to", str(backup))["archivedIndex"]
+    file = max(newer.glob("*.seg"))
+    flip(file, 10)
+    restore = ["snapshot", "restore", str(backup), "--id", "9", "--data-dir"]
+    code, _, err = exctl(cluster, *restore, str(tmp_path / "first"))
+    assert code == FAILED and f"{newer.name}/{file.name} is damaged" in err and "move that snapshot" in err, err
+    newer.rename(tmp_path / "away")
+    assert ok(cluster, *restore, str(tmp_path / "second"))["index"] == index
 
 
 def test_a_lost_file_of_the_newest_snapshot_is_reported_and_a_new_one_saved(cluster, store, monkeypatch):

@@ -94,7 +94,15 @@ struct Restoration {
         describe: StateReading.contents, read: read
       ).lineage
     } catch {
-      throw CtlFailure(error.description)
+      guard error.message.hasPrefix("is damaged (checksum)") else {
+        throw CtlFailure(error.description)
+      }
+      // Naming an older snapshot instead would restore it without the log.
+      throw CtlFailure(
+        """
+        \(source.folder)/\(error.path) is damaged (checksum); move that snapshot's folder away, and \
+        repeat this command with a new directory to restore the previous snapshot and the log
+        """)
     }
   }
 
