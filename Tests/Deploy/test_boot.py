@@ -135,6 +135,8 @@ def test_the_branding_and_the_backup_schedule_reach_a_running_machine(cloud: Clo
     machine.wait("systemctl start castle-branding; grep Haven /etc/castle/branding/branding.conf")
     machine.shell("systemctl restart castle; exctl health --wait 120; " + named(machine, "Haven"))
     machine.wait("systemctl start castle-members; systemctl status --full castle-backup | grep 'every 7d --keep 37d'")
+    # Unlike S3, moto cannot change the lock of a bucket that has objects.
+    del cloud.module.variables["snapshot_days"]
 
 
 def test_an_upgrade_replaces_the_backup_timer_of_release_0_3(cloud: Cloud) -> None:
