@@ -427,7 +427,8 @@ def test_a_double_spend_of_a_credited_deposit_stops_withdrawals(custody):
     assert not custody.admin("GET", "networks")["networks"][0]["withdrawals"]
 
 
-def test_the_alert_rules_name_existing_metrics(custody):
+def test_the_alert_rules_name_existing_metrics(custody, tmp_path):
+    custody.back_up_all(tmp_path / "backup")
     until(60, "no round is complete", lambda: "payments_open" in custody.connector.metrics())
     named = set(re.findall(r"excustody_(\w+)", (ROOT / "deploy/monitoring/castle.rules.yaml").read_text()))
     assert named and named <= {name.partition("{")[0] for name in custody.connector.metrics()}
