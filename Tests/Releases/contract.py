@@ -119,10 +119,12 @@ def variables(flags: list[str]) -> Iterator[str]:
         ports = free_ports(3)
         client, peer, admin = (f"127.0.0.1:{port}" for port in ports)
         enough = {
-            "--id": "1", "--data-dir": f"{folder}/node", "--peers": f"1={peer}", "--admin-token-file": str(token),
+            "--id": "1", "--peers": f"1={peer}", "--admin-token-file": str(token),
             "--client-listen": client, "--peer-listen": peer, "--admin-listen": admin}
         for flag in flags:
             name = "EXNODE_" + flag.removeprefix("--").replace("-", "_").upper()
+            # A node that has started ignores its genesis afterwards.
+            enough["--data-dir"] = f"{folder}/{name}"
             given = [word for pair in enough.items() if pair[0] != flag for word in pair]
             with subprocess.Popen(
                     [str(BUILD / "exnode"), *given], env={name: nonsense}, stdout=subprocess.DEVNULL,
@@ -135,7 +137,8 @@ def variables(flags: list[str]) -> Iterator[str]:
                     node.kill()
                 # An error about a URL does not quote the value, which may hold a password.
                 complaint = node.communicate()[1]
-                if has_failed and any(text in complaint for text in (nonsense, f"{name}: ", f"{name} needs ")):
+                has_objected = has_failed or "part of the branding is ignored" in complaint
+                if has_objected and any(text in complaint for text in (nonsense, f"{name}: ", f"{name} needs ")):
                     yield f"exnode {flag} {name}"
 
 
