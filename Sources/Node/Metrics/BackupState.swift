@@ -1,4 +1,4 @@
-// What the backup processes have reported about their destination, for the status and the metrics.
+// Stores the snapshot schedule and the damage that backup processes report, for the node's status and metrics.
 //
 // Not here: the archived index, which outlives the process (UnarchivedLog), checking a backup (exctl).
 

@@ -35,7 +35,7 @@ extension IssueLink: Record {
 /// The last link that was issued to a user.
 package struct IssuedLink: Hashable, Sendable {
   package var user: UserID
-  /// The operator who issued the link, or `.nobody` if the admin token issued it or it has been revoked.
+  /// The operator who issued the link. It is `.nobody` for a revoked link and for one issued with the admin token.
   package var issuer: UserID
   package var issuedAt: Int64
   /// The latest run of values of `User.version` whose links were revoked rather than used. The link is valid for the
