@@ -26,7 +26,7 @@ EVERYTHING = {
     "genesis": {"clusterId": "own"}, "extraSecrets": ["more"], "trustedProxies": ["192.0.2.0/28"],
     "settings": {"log-format": "json"}, "nodeSelector": {"pool": "exchange"}, "tolerations": [{"operator": "Exists"}],
     "branding": {"existingConfigMap": "brand"},
-    "priorityClassName": "high", "tls": {"existingSecret": "tls"}, "fix": {"enabled": True},
+    "priorityClassName": "high", "tls": {"existingSecret": "tls", "ports": "all"}, "fix": {"enabled": True},
     "nodes": {"podAnnotations": {"a": "b"}, "serviceAccount": {"annotations": {"role": "nodes"}}},
     "service": {"type": "LoadBalancer", "externalTrafficPolicy": "Local"},
     "ingress": {"enabled": True, "className": "traefik", "host": "castle.example", "tlsSecret": "public"},
