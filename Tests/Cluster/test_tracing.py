@@ -175,10 +175,15 @@ def test_a_slow_order_is_exported_although_it_is_not_sampled(collector):
     # With the default timeout, a leader steps down if its disk is only a little slower than this.
     slow = ("--added-sync-delay-us", "300000", "--leader-timeout-ms", "2000", "--slow-ms", "50")
     with traced(Cluster(nodes=1), collector, "0", *slow) as single:
-        trace = secrets.token_hex(16)
-        place(single.customer("anna", USDT=1000), 0, f"00-{trace}-{PARENT}-00")
+        trace, anna = secrets.token_hex(16), single.customer("anna", USDT=1000)
+        term = single.told(0)["term"]
+        place(anna, 0, f"00-{trace}-{PARENT}-00")
         _, (_, *children) = collector.wait(trace)
-    assert max(children, key=lambda span: span.end_time_unix_nano - span.start_time_unix_nano).name == "synced"
+        had_election = single.told(0)["term"] != term
+    seconds = {span.name: (span.end_time_unix_nano - span.start_time_unix_nano) / 1e9 for span in children}
+    assert seconds["synced"] >= 0.3, seconds
+    # If the real disk stalls as well, the leader steps down, and the order also waits for an election.
+    assert had_election or max(seconds, key=seconds.get) == "synced", seconds
 
 
 def test_rejected_exports_are_counted_and_logged_once(cluster, collector, anna):
