@@ -221,6 +221,10 @@ variable "snapshot_days" {
     condition     = contains(range(1, 31), var.snapshot_days)
     error_message = "snapshot_days must be a whole number from 1 to 30."
   }
+  validation {
+    condition     = var.snapshot_days <= var.backup_days
+    error_message = "snapshot_days (${var.snapshot_days}) exceeds backup_days (${var.backup_days}). Lower the former or raise the latter."
+  }
 }
 
 variable "restore_from" {

@@ -384,6 +384,15 @@ run "branding_has_files_and_a_bucket_has_a_plain_name" {
   expect_failures = [var.branding, var.snapshot_days, var.restore_from]
 }
 
+run "snapshots_are_not_rarer_than_the_retention" {
+  command = plan
+  variables {
+    backup_days   = 6
+    snapshot_days = 7
+  }
+  expect_failures = [var.snapshot_days]
+}
+
 run "history_goes_by_whole_days" {
   command = plan
   variables {
