@@ -229,7 +229,7 @@ preflight:
 #       metadata: {labels: {team: exchange}}
 #       spec: {containers: [{name: "*", env: [{name: https_proxy, value: "http://proxy:3128"}]}]}
 #   services:
-#     customers: {spec: {loadBalancerSourceRanges: [192.0.2.0/24]}}
+#     customers: {spec: {type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.0/24]}}
 patches:
   pods: {all: {}, nodes: {}, readers: {}, backup: {}, restore: {}, reserves: {}, connectors: {}, preflight: {}, test: {}}
   services: {customers: {}, fix: {}, nodes: {}, backup: {}}
