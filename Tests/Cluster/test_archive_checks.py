@@ -117,7 +117,7 @@ def test_a_missing_object_is_recognised_when_the_store_denies_the_request(archiv
     (["--history-archive", "s3://venue/typo"], {}, "check that history-archive names the right folder"),
     (ARCHIVE, {"AWS_SECRET_ACCESS_KEY": "wrong"}, "archived history cannot be read")])
 def test_a_node_that_cannot_read_its_archive_says_so_and_trades(archive, flags, variables, words):
-    # With the default interval, so that the check at the start must find it.
+    # The interval is so long that only the check at the start can find it.
     archive.restart(1, flags=flags, EXNODE_DRILL_CHECK_MS="3600000", **variables)
     archive.wait_fault(words)
     assert words in archive.cluster.log(1)
@@ -185,6 +185,9 @@ def test_a_node_whose_objects_are_lost_gets_the_state_of_a_peer():
             orders = customer.orders("BTCUSDT", 1)
             until(60, "no history is moved", lambda: indexes(cluster, 0))
             cluster.variables = lambda _: {**CHECKS, **store.variables()}
+            # The node stops moving history, so that no upload replaces a deleted object.
+            cluster.kill(0, signal.SIGTERM)
+            cluster.serve(0, seconds=60)
             for key in store.keys("venue"):
                 store.client.delete_object(Bucket="venue", Key=key)
             until(60, "no fault", lambda: "node 1: archived history is lost" in exctl(cluster, "health")[2])

@@ -63,19 +63,20 @@ class Prometheus(Server):
         return {"job_name": monitor["metadata"]["name"], "kubernetes_sd_configs": [discovery], "relabel_configs": rules}
 
     def query(self, expression):
-        """Returns the labels of the result's series."""
+        """Returns the labels of the result's series, or None while Prometheus cannot answer."""
         try:
             status, _, body = exchange(self.port, "POST", "/api/v1/query", f"query={expression}".encode(), {
                 "Content-Type": "application/x-www-form-urlencoded"})
         except Unanswered:
-            return []
-        return [series["metric"] for series in body["data"]["result"]] if status == 200 else []
+            return None
+        return [series["metric"] for series in body["data"]["result"]] if status == 200 else None
 
     def pages(self, since):
         """Returns the names of the alerts that have paged since that time."""
         assert self.query("castle_is_leader"), "Prometheus scrapes no node"
         seconds = int(time.time() - since) + 1
         found = self.query(f'max_over_time(ALERTS{{severity="page", alertstate="firing"}}[{seconds}s])')
+        assert found is not None, "Prometheus did not answer the query for alerts"
         # No wallet holds the funds that the traders are given.
         return {labels["alertname"] for labels in found} - {"CastleWalletsShort"}
 

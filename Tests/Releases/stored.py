@@ -113,7 +113,11 @@ class StoredCluster:
         return exchange(self.client_ports[place], "GET", path)[2]
 
     def wait_ready(self) -> None:
-        self.ctl("health", "--wait", "60", "--nodes", str(len(self.processes)))
+        done = self.exctl("health", "--wait", "60", "--nodes", str(len(self.processes)))
+        # The folder is removed after the test, so only this message keeps the cause.
+        assert done.returncode == 0, done.stderr + "".join(
+            f"\nnode {node}, exit code {process.poll()}:\n{(self.folder / f'node{node}.log').read_text()[-3000:]}"
+            for node, process in self.processes.items())
 
     def wait(self) -> None:
         """Waits until all running nodes are ready and the exchange's time has caught up with their clocks."""
