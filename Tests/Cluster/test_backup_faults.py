@@ -67,6 +67,23 @@ def test_a_copy_that_is_damaged_on_its_way_is_repeated_from_another_node(cluster
     assert not folder.parent.name.endswith(f"-n{node + 1}")
 
 
+def test_a_follower_supplies_snapshots_again_after_one_failed_copy(cluster, tmp_path):
+    node, damaged = follower(cluster), []
+
+    def damaging_once(request):
+        status, body, headers = forward(request, cluster.admin_ports[node])
+        if "/files/" in request.path and not damaged:
+            damaged.append(request.path)
+            body = body[:-1] + bytes([body[-1] ^ 1])
+        return status, body, headers
+
+    with stand_in(damaging_once) as url:
+        urls = f"{url},http://127.0.0.1:{cluster.admin_ports[cluster.leader()]}"
+        with backups(cluster, tmp_path, "--every", "1s", "--admin-urls", urls):
+            until(90, "only the leader is asked", lambda: list(tmp_path.glob(f"*/snapshot-*-n{node + 1}/manifest")))
+    assert damaged
+
+
 def test_a_snapshot_that_keeps_failing_is_retried_with_backoff(cluster, store, monkeypatch):
     attempts = []
 
@@ -155,7 +172,7 @@ def test_a_restore_names_a_damaged_snapshot_and_a_remedy_that_loses_nothing(clus
     flip(file, 10)
     restore = ["snapshot", "restore", str(backup), "--id", "9", "--data-dir"]
     code, _, err = exctl(cluster, *restore, str(tmp_path / "first"))
-    assert code == FAILED and f"{newer.name}/{file.name} is damaged" in err and "move that snapshot" in err, err
+    assert code == FAILED and f"{file.name}: is damaged" in err and f"{newer.name} away" in err, err
     newer.rename(tmp_path / "away")
     assert ok(cluster, *restore, str(tmp_path / "second"))["index"] == index
 

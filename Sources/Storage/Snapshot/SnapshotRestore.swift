@@ -46,6 +46,7 @@ public enum SnapshotRestore {
   ///
   /// - Parameters:
   ///   - advance: rolls the restored state forward and returns its new contents.
+  ///   - remedy: the end of the error message for a corrupt file.
   ///   - read: returns bytes of the named file, starting at an offset.
   @discardableResult
   public static func restore(
@@ -53,6 +54,7 @@ public enum SnapshotRestore {
     disk: any Disk = LinuxDisk(), options: LogOptions = LogOptions(),
     advance: (String, SnapshotContents) throws -> SnapshotContents = { $1 },
     describe: (String) throws -> SnapshotContents,
+    remedy: String = "restore another snapshot into a new directory",
     read: (_ file: String, _ offset: Int, _ count: Int) throws(StorageError) -> [UInt8]
   ) throws(StorageError) -> (contents: SnapshotContents, lineage: UInt64) {
     let incarnation = NewLog.lineage(after: manifest.contents.configuration, drawn)
@@ -73,8 +75,7 @@ public enum SnapshotRestore {
       case .taken, .fileDone: continue
       case .fileWrong where wrong.insert(chunk.file).inserted: continue
       case .ignored, .fileWrong:
-        throw StorageError(
-          file, "is damaged (checksum): restore another snapshot into a new directory")
+        throw StorageError(file, "is damaged (checksum): \(remedy)")
       }
     }
     // Matching checksums are not enough: the node that took the snapshot may have had a wrong

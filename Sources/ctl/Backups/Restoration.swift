@@ -87,22 +87,19 @@ struct Restoration {
       }
       throw StorageError(destination.address, "\(name) is missing")
     }
+    // Naming an older snapshot instead would restore it without the log.
+    let remedy = """
+      move the folder \(source.folder) away, and repeat this command with a new directory to \
+      restore the previous snapshot and the log
+      """
     do throws(StorageError) {
       exchange = try SnapshotRestore.restore(
         manifest, to: path, node: node, incarnation: Random.u64() | 1,
         advance: { path, _ in try advance(path, plan, notAfter: toTime) },
-        describe: StateReading.contents, read: read
+        describe: StateReading.contents, remedy: remedy, read: read
       ).lineage
     } catch {
-      guard error.message.hasPrefix("is damaged (checksum)") else {
-        throw CtlFailure(error.description)
-      }
-      // Naming an older snapshot instead would restore it without the log.
-      throw CtlFailure(
-        """
-        \(source.folder)/\(error.path) is damaged (checksum); move that snapshot's folder away, and \
-        repeat this command with a new directory to restore the previous snapshot and the log
-        """)
+      throw CtlFailure(error.description)
     }
   }
 

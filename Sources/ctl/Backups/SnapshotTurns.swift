@@ -20,7 +20,7 @@ struct SnapshotTurns {
   var client: AdminClient
   private let destination: any BackupDestination
   private let mibPerSecond: Int
-  /// The nodes whose last copy has failed. They are asked last.
+  /// The nodes whose copy has failed during or since the last successful snapshot. They are asked last.
   private var culprits: [NodeURL] = []
   private var failures = 0
   /// The end of the pause in seconds since 1970, and its cause.
@@ -53,7 +53,7 @@ struct SnapshotTurns {
     defer { culprits = culprits.filter { !failed.contains($0) } + failed }
     do throws(CtlFailure) {
       let address = destination.address
-      return try SnapshotDownload.save(source, to: destination, mibPerSecond: mibPerSecond) {
+      let saved = try SnapshotDownload.save(source, to: destination, mibPerSecond: mibPerSecond) {
         wasted += $0.bytes
         // A node that has supplied nothing has cost nothing, and may only be restarting.
         if let url = $0.culprit, $0.bytes > 0 { failed.append(url) }
@@ -65,6 +65,9 @@ struct SnapshotTurns {
         }
         onProgress(index)
       }
+      // Otherwise the leader would keep supplying the snapshots after its followers have been repaired.
+      culprits = []
+      return saved
     } catch {
       backOff(after: error, wasting: wasted)
       throw error
