@@ -1,9 +1,8 @@
 // JournalFile: a file of checksummed JSON records, used by one process at a time.
 //
-// Each line is the CRC32C of a record in 8 hexadecimal digits, a space, and the record.
 // Invariants: a record is durable when `append` returns; only the last line can be torn by a crash,
 // so damage elsewhere is an error; a crash during `rewrite` leaves the old or the new file.
-// Not here: the meaning of records (Journal).
+// Not here: the format of a line (ChecksummedLine), the meaning of records (Journal).
 
 import Disk
 import Support
@@ -59,8 +58,7 @@ final class JournalFile {
   }
 
   static func line(_ record: JSONValue) -> [UInt8] {
-    let json = record.encoded
-    return prefix(for: json) + json + [newline]
+    ChecksummedLine.encode(record.encoded) + [newline]
   }
 
   /// Replaces the file with the lines that `body` passes to its argument.
@@ -96,7 +94,7 @@ final class JournalFile {
   func copy(from start: Int, _ span: Span, to write: ([UInt8]) throws -> Void) throws {
     var lines = Lines(file: file, offset: start)
     for number in 0..<span.lines {
-      guard let line = try lines.next(), Self.record(in: line) != nil else {
+      guard let line = try lines.next(), ChecksummedLine.decode(line[...]) != nil else {
         throw Self.damaged(file, number + 3)
       }
       try write(line + [Self.newline])
@@ -126,16 +124,6 @@ final class JournalFile {
     }
   }
 
-  private static func prefix(for json: [UInt8]) -> [UInt8] {
-    Array((Hex.encode(CRC32C.of(json)) + " ").utf8)
-  }
-
-  /// Returns a line's JSON text, or `nil` if the checksum is wrong.
-  private static func record(in line: [UInt8]) -> [UInt8]? {
-    let json = Array(line.dropFirst(9))
-    return line.starts(with: prefix(for: json)) ? json : nil
-  }
-
   /// Passes each record to `each`, and returns the offset after the last intact one.
   private static func read(_ file: any DiskFile, _ each: (JSONValue, Int) throws -> Span) throws
     -> Int
@@ -144,7 +132,7 @@ final class JournalFile {
     var (lines, number) = (Lines(file: file, offset: 0), 0)
     while let line = try lines.next() {
       number += 1
-      guard let json = record(in: line),
+      guard let json = ChecksummedLine.decode(line[...]),
         let record = try? JSONValue.parse(json, bytesMax: json.count)
       else {
         // A torn write leaves a record short or with a hole of zeros. Anything else is damage.

@@ -23,8 +23,8 @@ struct SnapshotCopies {
   private struct Copy {
     let snapshot: Snapshot
     var readAt: Int64
-    /// The file that is being read from its start, and the checksum of its first `bytes`.
-    var progress = (file: 0, bytes: 0, checksum: FileChecksum())
+    /// The file that is being read from its start, and the checksum of the part that has been read.
+    var progress = (file: 0, checksum: FileChecksum())
 
     /// Reads a chunk. Throws if it ends a file that does not match the manifest.
     mutating func read(_ file: Int, at offset: Int, from store: SnapshotStore) throws(StorageError)
@@ -32,13 +32,11 @@ struct SnapshotCopies {
     {
       let chunk = try store.read(
         snapshot, file: file, at: offset, count: SnapshotCopyStep.chunkBytes)
-      if offset == 0 { progress = (file, 0, FileChecksum()) }
+      if offset == 0 { progress = (file, FileChecksum()) }
       // A client repeats a request whose response was lost.
-      guard (file, offset) == (progress.file, progress.bytes) else { return chunk }
-      if !chunk.isEmpty { progress.checksum.mix(chunk) }
-      progress.bytes += chunk.count
+      guard (file, offset) == (progress.file, progress.checksum.bytes) else { return chunk }
       let listed = snapshot.manifest.files[file]
-      let isLast = progress.bytes >= listed.bytes || chunk.count < SnapshotCopyStep.chunkBytes
+      let isLast = progress.checksum.mix(chunk, fileBytes: listed.bytes)
       guard isLast, progress.checksum.value != listed.checksum else { return chunk }
       throw snapshot.wrongChecksum(file: file)
     }

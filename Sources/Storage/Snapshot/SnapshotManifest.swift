@@ -181,13 +181,25 @@ public struct SnapshotManifest: Hashable, Sendable {
 public struct FileChecksum {
   public static let chunkBytes = 1 << 20
   private var state = RowHash.State()
+  /// The size of the chunks that have been added.
+  public private(set) var bytes = 0
 
   public init() {}
 
   /// Adds the next chunk. Every chunk except the last must be `chunkBytes` long.
-  public mutating func mix(_ chunk: [UInt8]) { state.mix(chunk) }
+  public mutating func mix(_ chunk: [UInt8]) { chunk.withUnsafeBytes { mix($0) } }
 
-  mutating func mix(_ chunk: UnsafeRawBufferPointer) { state.mix(chunk) }
+  mutating func mix(_ chunk: UnsafeRawBufferPointer) {
+    state.mix(chunk)
+    bytes += chunk.count
+  }
+
+  /// Adds the next chunk of a file that should have `fileBytes`. Returns whether the file has ended, which a truncated
+  /// one does early.
+  public mutating func mix(_ chunk: [UInt8], fileBytes: Int) -> Bool {
+    if !chunk.isEmpty { mix(chunk) }
+    return bytes >= fileBytes || chunk.count < Self.chunkBytes
+  }
 
   public var value: UInt128 { state.finish() }
 
@@ -210,14 +222,9 @@ public struct FileChecksum {
     _ file: any DiskFile, limit: Int = .max
   ) throws(StorageError) -> (bytes: Int, checksum: UInt128) {
     var checksum = FileChecksum()
-    var offset = 0
     while true {
-      let chunk = try file.read(at: offset, count: min(chunkBytes, limit - offset))
-      if chunk.isEmpty { break }
-      checksum.mix(chunk)
-      offset += chunk.count
-      if chunk.count < chunkBytes { break }
+      let chunk = try file.read(at: checksum.bytes, count: min(chunkBytes, limit - checksum.bytes))
+      if checksum.mix(chunk, fileBytes: limit) { return (checksum.bytes, checksum.value) }
     }
-    return (offset, checksum.value)
   }
 }

@@ -29,7 +29,7 @@ public struct StateScrubCursor {
 
   fileprivate(set) var position = Position()
   /// The history file that is being read, and the checksum of its first `bytes`.
-  fileprivate var partial: (file: ImmutableFile, bytes: Int, checksum: FileChecksum)?
+  fileprivate var partial: (file: ImmutableFile, checksum: FileChecksum)?
   /// The bytes that earlier steps have read beyond their share. Some files can only be verified whole.
   fileprivate var excess = 0
   /// Whether the last step has found a fault in the manifest, which RocksDB may just have been replacing.
@@ -163,15 +163,15 @@ extension StateStore {
       cursor.rounds += 1
       return 0
     }
-    var partial = cursor.partial ?? (file.contents, 0, FileChecksum())
-    if partial.file !== file.contents { partial = (file.contents, 0, FileChecksum()) }
-    let count = min(FileChecksum.chunkBytes, file.bytes - partial.bytes)
-    partial.checksum.mix(try file.contents.readFromDevice(at: partial.bytes, count: count))
-    partial.bytes += count
-    cursor.partial = partial.bytes < file.bytes ? partial : nil
-    guard cursor.partial == nil else { return count }
+    var checksum = FileChecksum()
+    if let partial = cursor.partial, partial.file === file.contents { checksum = partial.checksum }
+    let count = min(FileChecksum.chunkBytes, file.bytes - checksum.bytes)
+    let chunk = try file.contents.readFromDevice(at: checksum.bytes, count: count)
+    let hasEnded = checksum.mix(chunk, fileBytes: file.bytes)
+    cursor.partial = hasEnded ? nil : (file.contents, checksum)
+    guard hasEnded else { return count }
     cursor.position.number = UInt64(file.moves.upperBound) + 1
-    guard partial.checksum.value == file.listedChecksum else { throw file.contents.wrongChecksum }
+    guard checksum.value == file.listedChecksum else { throw file.contents.wrongChecksum }
     return count
   }
 }

@@ -48,8 +48,8 @@ struct BackupScrubber {
   private var dueAt: [String: Int] = [:]
   /// The files that are due, as a stack.
   private var queue: [Item] = []
-  /// The snapshot's file that is being read, and the checksum of its first `bytes`.
-  private var partial: (item: Item, bytes: Int, checksum: FileChecksum)?
+  /// The snapshot's file that is being read, and the checksum of the part that has been read.
+  private var partial: (item: Item, checksum: FileChecksum)?
   private var mayReadSnapshots = true
   /// The findings of the last survey, and of reading, by file name.
   private var surveyed: [String: Damage] = [:]
@@ -177,19 +177,17 @@ struct BackupScrubber {
       allowance.bytes -= try archive.verify(item.name)
       return true
     }
-    var progress = partial.take() ?? (item, 0, FileChecksum())
-    let count = min(FileChecksum.chunkBytes, listed.bytes - progress.bytes)
-    guard let chunk = try destination.read(item.name, at: progress.bytes, count: count) else {
+    var checksum = partial.take()?.checksum ?? FileChecksum()
+    let count = min(FileChecksum.chunkBytes, listed.bytes - checksum.bytes)
+    guard let chunk = try destination.read(item.name, at: checksum.bytes, count: count) else {
       throw CtlFailure("\(destination.address): \(item.name) no longer exists", isTransient: true)
     }
     allowance.bytes -= count
-    if count > 0 { progress.checksum.mix(chunk) }
-    progress.bytes += count
-    guard progress.bytes == listed.bytes else {
-      partial = progress
+    guard checksum.mix(chunk, fileBytes: listed.bytes) else {
+      partial = (item, checksum)
       return false
     }
-    guard progress.checksum.value == listed.checksum else {
+    guard checksum.value == listed.checksum else {
       throw CtlFailure(
         "\(destination.address): \(item.name) is corrupt", errorCode: CtlFailure.corruptCode)
     }

@@ -2,7 +2,6 @@
 //
 //   DESTINATION/journals/NAME/TIME-CHECKSUM   the journal's complete lines at TIME, with their CRC32C
 //
-// A line of a journal is the CRC32C of a record in 8 hexadecimal digits, a space, and the record.
 // Invariants: only an intact journal is saved; no copy is overwritten, because a new, empty journal may replace a lost
 // one; the newest copy is always kept.
 // Not here: the meaning of the records (Custody).
@@ -10,6 +9,7 @@
 import Disk
 import Glibc
 import Remote
+import Support
 import Wire
 
 /// The copies of one journal.
@@ -94,8 +94,7 @@ struct JournalBackup {
       let lines = (rest + chunk).split(separator: 0x0A, omittingEmptySubsequences: false)
       for line in lines.dropLast() {
         number += 1
-        let expected = Hex.encode(CRC32C.of(Array(line.dropFirst(9)))) + " "
-        guard line.starts(with: expected.utf8) else {
+        guard ChecksummedLine.decode(line) != nil else {
           throw CtlFailure(
             "\(file.path) is not a journal, or is damaged in line \(number); nothing was saved")
         }

@@ -150,9 +150,10 @@ struct SnapshotDownload {
     _ file: SnapshotManifest.File, _ index: Int, to name: String,
     onProgress: () throws(CtlFailure) -> Void
   ) throws(CtlFailure) {
-    var (offset, checksum) = (0, FileChecksum())
+    var checksum = FileChecksum()
     let destination = destination
     let isNew = try destination.write(name) { () throws(CtlFailure) in
+      let offset = checksum.bytes
       guard offset < file.bytes else {
         guard checksum.value == file.checksum else {
           throw nodeFailure("the checksum of \(file.name) does not match the manifest")
@@ -164,7 +165,6 @@ struct SnapshotDownload {
         throw nodeFailure("the size of \(file.name) does not match the manifest")
       }
       checksum.mix(chunk)
-      offset += chunk.count
       throttle(chunk.count)
       let (copied, total) = (bytes, totalBytes)
       progress.update("copied \(copied) of \(total) bytes of the snapshot")
