@@ -61,7 +61,7 @@ extension APIError {
   /// Returns the message for a code. `ErrorIdentityTests` lists the codes that have none.
   private func key(for code: Int) -> TradingMessage? {
     switch code {
-    case -1000: status >= 500 ? .failure : status == 410 ? .archive : nil
+    case -1000: status >= 500 ? .failure : nil
     case -1001, -1008: .busy
     case -1003: .requestRate
     case -1014, -1106, -1128, -1158, -1160, -1168: .combination
@@ -192,4 +192,9 @@ extension APIError {
     405, -1020, "Request method is not supported for this path.")
   package static let notSupported = APIError(400, -1020, "This operation is not supported.")
   package static let retired = APIError(410, -1016, "This service is no longer available.")
+  // Avoids a status of 500 or more, after which clients retry.
+  package static let archiveLost = APIError(
+    410, -1000,
+    "Some archived orders and trades of this period are lost or damaged. Please query a more recent period or contact support."
+  ).because(TradingMessage.archive)
 }

@@ -9,7 +9,7 @@ import Synchronization
 
 extension AdminService {
   func metricsText() -> [UInt8] {
-    let status = replicaStatus()
+    let status = replicaStatus(with: problems)
     let connections = loops.reduce(0) { $0 + $1.openConnections }
     let waiting = loops.reduce(0) { $0 + $1.pendingRequests }
     let subscriptions = loops[0].streams.feed.count

@@ -115,7 +115,8 @@ final class AdminService: HTTPService {
 
   /// Returns the node's current status.
   func status() -> NodeStatus {
-    let replica = replicaStatus()
+    let problems = problems
+    let replica = replicaStatus(with: problems)
     var status = NodeStatus(replica)
     status.clusterID = facts.clusterID
     status.genesisHash = facts.genesisHash
@@ -146,15 +147,15 @@ final class AdminService: HTTPService {
   }
 
   /// Returns the replica's status, with the faults that the node detects outside the replica.
-  func replicaStatus() -> ReplicaStatus {
+  func replicaStatus(with problems: NodeProblems) -> ReplicaStatus {
     var replica = shared.status.withLock { $0 }
     if let fault = shared.secretFault.withLock({ $0 }) { replica.faults.append(fault.description) }
-    let problems = problems
     replica.faults += problems.storeFaults + problems.clientFaults
     return replica
   }
 
-  private var problems: NodeProblems {
+  /// The faults and warnings that the threads outside the replica have found.
+  var problems: NodeProblems {
     var problems = NodeProblems()
     (problems.storeFaults, problems.lostArchiveObjects) = shared.findings.withLock {
       ($0.faults, $0.lostObjects)

@@ -53,7 +53,7 @@ final class ArchiveThreads: Sendable {
   ) throws(SettingError) {
     (self.cache, self.queues, self.shared, self.loops) = (cache, queues, shared, loops)
     destination = try settings.archiveBucket()
-    uploads = destination != nil && (settings.days > 0 || Drills.historyMilliseconds() != nil)
+    uploads = HistoryMover.age(settings).periods > 0
   }
 
   /// Starts the threads if an archive is configured. They write no files, so shutdown does not wait

@@ -39,8 +39,12 @@ struct HistoryMover {
     guard settings.archive != nil else { return nil }
     (self.state, self.archive, self.queues, self.shared) = (state, archive, queues, shared)
     archivedBytesMin = settings.archivedBytesMin
-    let drill = Drills.historyMilliseconds().map { Int64($0) * 1000 }
-    (periods, period) = drill.map { (1, $0) } ?? (Int64(settings.days), Self.day)
+    (periods, period) = Self.age(settings)
+  }
+
+  /// Returns the number of full periods after which rows move, or 0 if they stay, and a period in microseconds.
+  static func age(_ settings: HistorySettings) -> (periods: Int64, period: Int64) {
+    Drills.historyMilliseconds().map { (1, Int64($0) * 1000) } ?? (Int64(settings.days), day)
   }
 
   /// Whether `step` has work to do now.

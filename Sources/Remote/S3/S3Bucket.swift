@@ -80,8 +80,6 @@ public struct S3Bucket: Sendable {
     var body: [UInt8] = []
     /// An XML element that every successful response contains.
     var resultElement: String?
-    /// Replaces `timeoutSeconds`.
-    var seconds: Double?
   }
 
   /// The final response to a request.
@@ -153,7 +151,7 @@ public struct S3Bucket: Sendable {
     }
     if !request.query.isEmpty { target += "?" + SignatureV4.query(request.query) }
     var http = settings.request(
-      request.method, location.url, target: target, seconds: request.seconds ?? timeoutSeconds)
+      request.method, location.url, target: target, seconds: timeoutSeconds)
     http.headers = request.headers
     http.body = request.body
     return http

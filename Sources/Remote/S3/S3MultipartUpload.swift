@@ -55,8 +55,10 @@ public struct S3MultipartUpload {
     let request = S3Bucket.Request(
       method: "POST", key: key, query: [("uploadId", uploadID)], headers: [("If-None-Match", "*")],
       body: Array("<CompleteMultipartUpload>\(list)</CompleteMultipartUpload>".utf8),
-      resultElement: "ETag", seconds: Self.completionSeconds)
-    let response = try bucket.send(request)
+      resultElement: "ETag")
+    var slowBucket = bucket
+    slowBucket.timeoutSeconds = Self.completionSeconds
+    let response = try slowBucket.send(request)
     let status = response.http.status
     if status == 200 { return true }
     // If an earlier attempt succeeded, the object exists (412) and the upload no longer does (404).

@@ -56,12 +56,8 @@ enum ServiceResponse {
       "This server's disk is full, so it cannot return recent data. Please try again or use another server.",
       retryAfter: 1))
 
-  /// The query needs an archive object that is missing or corrupt. Clients retry after any status of 500 or more.
-  static let archiveLost = Response.error(
-    APIError(
-      410, -1000,
-      "Some archived orders and trades of this period are lost or damaged. Please query a more recent period or contact support."
-    ))
+  /// The query needs an archive object that is missing or corrupt.
+  static let archiveLost = Response.error(APIError.archiveLost)
 
   /// The query needs the history archive, which this node cannot reach.
   static let archiveUnavailable = Response.error(
