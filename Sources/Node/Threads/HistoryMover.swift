@@ -42,7 +42,8 @@ struct HistoryMover {
     (periods, period) = Self.age(settings)
   }
 
-  /// Returns the number of full periods after which rows move, or 0 if they stay, and a period in microseconds.
+  /// Returns the age at which rows are archived, as a number of periods and the length of a period in microseconds.
+  /// Zero periods means that rows are never archived.
   static func age(_ settings: HistorySettings) -> (periods: Int64, period: Int64) {
     Drills.historyMilliseconds().map { (1, Int64($0) * 1000) } ?? (Int64(settings.days), day)
   }

@@ -35,7 +35,8 @@ extension IssueLink: Record {
 /// The last link that was issued to a user.
 package struct IssuedLink: Hashable, Sendable {
   package var user: UserID
-  /// The operator who issued the link. It is `.nobody` for a revoked link and for one issued with the admin token.
+  /// The id of the operator who issued the link. The value `UserID.nobody` means that the link has been revoked, or
+  /// that it was issued with the admin token, which belongs to no operator.
   package var issuer: UserID
   package var issuedAt: Int64
   /// The latest run of values of `User.version` whose links were revoked rather than used. The link is valid for the

@@ -194,8 +194,8 @@ public struct FileChecksum {
     bytes += chunk.count
   }
 
-  /// Adds the next chunk of a file that should have `fileBytes`. Returns whether the file has ended, which a truncated
-  /// one does early.
+  /// Adds the next chunk of a file that should have `fileBytes`. Returns whether it was the last chunk. A short chunk
+  /// is always the last, so a truncated file ends too.
   public mutating func mix(_ chunk: [UInt8], fileBytes: Int) -> Bool {
     if !chunk.isEmpty { mix(chunk) }
     return bytes >= fileBytes || chunk.count < Self.chunkBytes

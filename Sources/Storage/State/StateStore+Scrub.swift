@@ -28,7 +28,7 @@ public struct StateScrubCursor {
   }
 
   fileprivate(set) var position = Position()
-  /// The history file that is being read, and the checksum of its first `bytes`.
+  /// The history file that is being read, and the checksum of the part that has been read.
   fileprivate var partial: (file: ImmutableFile, checksum: FileChecksum)?
   /// The bytes that earlier steps have read beyond their share. Some files can only be verified whole.
   fileprivate var excess = 0
