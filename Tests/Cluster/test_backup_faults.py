@@ -172,7 +172,8 @@ def test_a_restore_names_a_damaged_snapshot_and_a_remedy_that_loses_nothing(clus
     flip(file, 10)
     restore = ["snapshot", "restore", str(backup), "--id", "9", "--data-dir"]
     code, _, err = exctl(cluster, *restore, str(tmp_path / "first"))
-    assert code == FAILED and f"{file.name}: is damaged" in err and f"{newer.name} away" in err, err
+    expected = f"{file.name}: is damaged (checksum): move the folder {newer.parent.name}/{newer.name} away"
+    assert code == FAILED and expected in err, err
     newer.rename(tmp_path / "away")
     assert ok(cluster, *restore, str(tmp_path / "second"))["index"] == index
 

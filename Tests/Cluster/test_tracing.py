@@ -182,8 +182,10 @@ def test_a_slow_order_is_exported_although_it_is_not_sampled(collector):
         had_election = single.told(0)["term"] != term
     seconds = {span.name: (span.end_time_unix_nano - span.start_time_unix_nano) / 1e9 for span in children}
     assert seconds["synced"] >= 0.3, seconds
-    # If the real disk stalls as well, the leader steps down, and the order also waits for an election.
-    assert had_election or max(seconds, key=seconds.get) == "synced", seconds
+    # If the real disk stalls as well, the leader steps down, and the commit waits for an election.
+    if had_election:
+        del seconds["committed"]
+    assert max(seconds, key=seconds.get) == "synced", seconds
 
 
 def test_rejected_exports_are_counted_and_logged_once(cluster, collector, anna):
