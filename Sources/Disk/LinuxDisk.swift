@@ -331,5 +331,10 @@ private final class LinuxFile: DiskFile {
 private final class LinuxLock: DiskLock {
   private let descriptor: Int32
   init(_ descriptor: Int32) { self.descriptor = descriptor }
-  deinit { close(descriptor) }
+
+  deinit {
+    // A child process shares the lock until it calls exec, so closing alone may not release it.
+    flock(descriptor, LOCK_UN)
+    close(descriptor)
+  }
 }

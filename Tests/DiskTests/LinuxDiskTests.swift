@@ -12,6 +12,22 @@ import Testing
   private let place = TemporaryDirectory()
   private let disk = LinuxDisk()
 
+  @Test func `a lock is released although a copy of its descriptor is open`() throws {
+    let path = place.file("lock")
+    var lock = try disk.lock(path)
+    var (file, other) = (stat(), stat())
+    stat(path, &file)
+    let descriptor = (0..<Int32(getdtablesize())).first {
+      fstat($0, &other) == 0 && (other.st_dev, other.st_ino) == (file.st_dev, file.st_ino)
+    }
+    // A child process holds such a copy between fork and exec.
+    let copy = dup(try #require(descriptor))
+    defer { close(copy) }
+    #expect(try disk.lock(path) == nil && lock != nil)
+    lock = nil
+    #expect(try disk.lock(path) != nil)
+  }
+
   @Test(arguments: [4096, 16 << 10, 256 << 10, (1 << 20) + 4096])
   func `a zeroed file has the requested size, contains zeros and is writable`(_ count: Int) throws {
     let path = place.file("zeroed")
