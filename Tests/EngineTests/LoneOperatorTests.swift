@@ -81,10 +81,12 @@ private struct InsiderCommands {
     let movement = ManualMovement(account: from, asset: World.base, amount: 10, id: id)
     var network = FundsTests.network
     network.sharedAddress = "thief"
+    var exact = network
+    (exact.fee, exact.hasExactStep) = (0, true)
     var named = FundsTests.pay(from, 10, id)
     named.clientID = "own"
     let funds: [FundsCommand] = [
-      .setNetwork(network),
+      .setNetwork(network), .setNetwork(exact),
       .setAllowances([Allowance(asset: World.base, level: 0, amount: 9_999)]),
       .addAddresses(AddAddresses(network: network.name, addresses: ["thief"])),
       .takeAddress(from, network: network.name), .addPayee(FundsTests.payee(from, "thief")),

@@ -72,7 +72,10 @@ extension Sample {
       ("removeFinding", .removeFinding(network: "ETH", id: "id")),
       ("dismissFinding", .dismissFinding(network: "ETH", id: "id", note: "note")),
     ]
-    return [funds("setNetwork.v2", .setNetwork(V.custodyNetwork))]
+    return [
+      funds("setNetwork.v2", .setNetwork(V.custodyNetwork)),
+      funds("setNetwork.v3", .setNetwork(V.exactNetwork)),
+    ]
       + commands.map { funds($0, .custody($1)) }
   }
 

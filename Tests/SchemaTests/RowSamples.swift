@@ -15,6 +15,9 @@ extension Sample {
     let networkKey = EngineRows.networkKey(V.asset, "ETH")
     return [
       Sample(
+        "row.network.v3", V.exactNetwork, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeNetwork(key: networkKey, value: $0) }),
+      Sample(
         "row.network.v2", V.custodyNetwork, encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeNetwork(key: networkKey, value: $0) }),
       Sample(

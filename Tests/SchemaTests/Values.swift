@@ -126,6 +126,7 @@ enum Values {
   static let custodyNetwork = with(network) {
     ($0.addressFormat, $0.creditMax, $0.networkFeeMax, $0.isScreened) = ("eip55", 9, 10, true)
   }
+  static let exactNetwork = with(custodyNetwork) { $0.hasExactStep = true }
   static let wallet = with(WalletHolding(asset: asset, network: "ETH", wallet: "hot", amount: 3)) {
     ($0.inFlight, $0.height, $0.reportedAt) = (4, 5, 6)
   }

@@ -42,7 +42,7 @@ struct CustodyHandlers: AdminHandlers {
       let (name, texts) = (try fields.networkName(), try Self.texts(&fields, maximum: maximum))
       // An address serves every asset on its chain.
       for network in context.catalog.networks where network.name == name {
-        for address in texts { try network.requireFormat(address) }
+        for address in texts { try network.requireFormat(address, at: context.catalog.behaviour) }
       }
       return (name, texts)
     }

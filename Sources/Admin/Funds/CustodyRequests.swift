@@ -101,7 +101,10 @@ extension AdminFields {
 
 extension Network {
   /// Rejects an address that does not have the network's format.
-  func requireFormat(_ address: String) throws(AdminFailure) {
+  func requireFormat(_ address: String, at behaviour: UInt32) throws(AdminFailure) {
+    guard !rejectsAsZero(address, at: behaviour) else {
+      throw AdminFailure(400, "\(address) is the zero address, whose funds are lost; use another")
+    }
     guard !hasFormat(address) else { return }
     throw AdminFailure(
       400, "\(address) is not a valid address on \(name) (\(addressFormat)); check it for a typo")

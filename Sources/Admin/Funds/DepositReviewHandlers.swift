@@ -43,7 +43,7 @@ struct DepositReviewHandlers: AdminHandlers {
         let network = model.catalog.network(deposit.asset, deposit.network)
       else { return .respond(AdminResponse.rejected(.depositUnknown)) }
       do throws(FundsRejection) {
-        try network.check(newAddress: review.address, tag: review.tag)
+        try network.check(newAddress: review.address, tag: review.tag, at: model.catalog.behaviour)
       } catch {
         return .respond(AdminResponse.error(AdminFailure(400, error.error.message)))
       }

@@ -109,7 +109,8 @@ struct FundsHandlers: AdminHandlers {
         throw fields.invalid(
           "address", "must be 1 to 128 printable ASCII characters without spaces")
       }
-      try context.catalog.network(asset.id, network)?.requireFormat(address)
+      try context.catalog.network(asset.id, network)?.requireFormat(
+        address, at: context.catalog.behaviour)
       return RequestWithdrawal(
         account: account.id, asset: asset.id, amount: try fields.amount(of: asset), fee: fee,
         network: network, address: address, id: try fields.movementID())

@@ -34,7 +34,7 @@ struct NetworkHandlers: AdminHandlers {
       var network = context.catalog.network(asset.id, name) ?? Network(asset: asset.id, name: name)
       try Self.setSwitches(&network, &fields)
       try Self.setAmounts(&network, Int(asset.scale), &fields)
-      try Self.setAddresses(&network, &fields)
+      try setAddresses(&network, &fields)
       return network
     }
     return context.write(.money(.setNetwork(network))) { _, w in
@@ -50,6 +50,7 @@ struct NetworkHandlers: AdminHandlers {
     if let flag = try fields.optionalFlag("default") { network.isDefault = flag }
     if let flag = try fields.optionalFlag("needsTag") { network.needsTag = flag }
     if let flag = try fields.optionalFlag("screening") { network.isScreened = flag }
+    if let flag = try fields.optionalFlag("exactStep") { network.hasExactStep = flag }
     if let count = try fields.optionalInteger("confirmations", in: 1...1_000) {
       network.confirmations = UInt16(count)
     }
@@ -82,9 +83,12 @@ struct NetworkHandlers: AdminHandlers {
     guard network.withdrawalMin <= network.withdrawalMax else {
       throw fields.invalid("max", "must be at least min and above the fee")
     }
+    guard network.fitsStep(network.fee) else {
+      throw fields.invalid("fee", "must be a multiple of step while exactStep is on")
+    }
   }
 
-  private static func setAddresses(
+  private func setAddresses(
     _ network: inout Network, _ fields: inout AdminFields
   ) throws(AdminFailure) {
     if let address = try fields.optionalText("sharedAddress").map({ PlainText.trimmed($0) }) {
@@ -115,7 +119,9 @@ struct NetworkHandlers: AdminHandlers {
           "must be a list of \(AddressFormat.syntax), in up to \(Network.patternMax) characters")
       }
     }
-    if !network.sharedAddress.isEmpty { try network.requireFormat(network.sharedAddress) }
+    if !network.sharedAddress.isEmpty {
+      try network.requireFormat(network.sharedAddress, at: context.catalog.behaviour)
+    }
     try set("addressPattern", \.addressPattern)
     try set("tagPattern", \.tagPattern)
     guard !network.needsTag || !network.tagPattern.isEmpty else {
@@ -137,6 +143,7 @@ struct NetworkHandlers: AdminHandlers {
     let maximum = network.withdrawalMax == Amounts.amountMax ? 0 : network.withdrawalMax
     w.field("max", decimal: maximum, scale: scale)
     w.field("step", decimal: network.step, scale: scale)
+    w.field("exactStep", network.hasExactStep)
     w.field("aloneMax", decimal: network.autoApprovalMax, scale: scale)
     w.field("oneMax", decimal: network.singleApprovalMax, scale: scale)
     w.field("confirmations", network.confirmations)

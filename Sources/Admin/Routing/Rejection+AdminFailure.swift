@@ -109,9 +109,13 @@ extension Rejection {
       .filterExchangeMaxIcebergOrders, .filterExchangeMaxOrderLists, .filterMaxAsset, .orderUnknown,
       .cancelIDsDisagree, .cancelRestricted, .noOpenOrders, .genesisRepeated, .invitationDelayed,
       .notMainAccount, .factorMissing, .withdrawalsHeld, .payeeUnknown, .payeeTooNew,
-      .withdrawalSize, .withdrawalStep, .allowanceExceeded, .withdrawalsOpen, .payeesFull,
+      .withdrawalSize, .allowanceExceeded, .withdrawalsOpen, .payeesFull,
       .payeeExists:
       AdminFailure(400, "rejected: \(self)")
+    case .withdrawalStep:
+      AdminFailure(
+        400,
+        "the amount and the fee must be multiples of the network's step; see 'exctl network list'")
     }
   }
 }

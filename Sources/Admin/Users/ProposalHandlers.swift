@@ -84,9 +84,10 @@ struct ProposalHandlers: AdminHandlers {
       fields.add("addresses", ranges.isEmpty ? "any" : ranges)
       fields.add("label", create.terms.label)
     // Show these settings also when the proposal switches them off.
-    case .money(.setNetwork(let network))
-    where catalog.network(network.asset, network.name)?.hasCustodyTerms == true:
-      fields.add(custodyTermsOf: network)
+    case .money(.setNetwork(let network)):
+      let old = catalog.network(network.asset, network.name)
+      if old?.hasCustodyTerms == true { fields.add(custodyTermsOf: network) }
+      if old?.hasExactStep == true { fields.add("exactStep", String(network.hasExactStep)) }
     case .people(.addPerson(let add)): fields.add("login", login(of: add))
     case .people(.addService(let add)): fields.add("login", login(of: add.user))
     default: break

@@ -14,7 +14,7 @@ extension CustomerCall {
   private static let labelMax = 60
 
   /// Returns `{networks: [{asset, network, default, deposits, withdrawals, fee, min, max, step,
-  /// confirmations, depositMin, addressPattern, tagPattern, needsTag, allowance, left}]}`. A `max`
+  /// confirmations, depositMin, addressFormat, addressPattern, tagPattern, needsTag, allowance, left}]}`. A `max`
   /// of 0 is unlimited. `allowance` and `left` apply per asset over 24 hours, across all networks.
   func listNetworks(_ caller: AuthenticatedUser) -> Action {
     read(caller) { [time] model, user in
@@ -55,6 +55,7 @@ extension CustomerCall {
     w.field("step", decimal: network.step, scale: scale)
     w.field("confirmations", network.confirmations)
     w.field("depositMin", decimal: network.depositMin, scale: scale)
+    w.field("addressFormat", network.addressFormat)
     w.field("addressPattern", network.addressPattern)
     w.field("tagPattern", network.tagPattern)
     w.field("needsTag", network.needsTag)
@@ -105,7 +106,9 @@ extension CustomerCall {
     // The check uses the name only in its messages.
     var shown = network
     shown.name = api.networkNames[network.name]
-    do throws(FundsRejection) { try shown.check(newAddress: address, tag: tag) } catch {
+    do throws(FundsRejection) {
+      try shown.check(newAddress: address, tag: tag, at: catalog.behaviour)
+    } catch {
       throw .funds(error)
     }
     return try prove(sent, caller) { [self] proof, user, secrets throws(UserError) in

@@ -26,6 +26,20 @@ struct AddressTable: ~Copyable {
     slot(network, address).map { entry($0).account }
   }
 
+  /// Returns the stored address that equals this one apart from case. Before `Behaviour.ethereum`, several
+  /// spellings could be stored. The exact one then wins, and otherwise the first in byte order.
+  func spelling(_ network: String, _ address: String) -> String? {
+    var probe = byAddress.probe(Self.fingerprint(network, address))
+    var spellings: [String] = []
+    while let slot = byAddress.next(&probe) {
+      let found = entry(slot)
+      if found.network == network, Network.caseless(found.address) == Network.caseless(address) {
+        spellings.append(found.address)
+      }
+    }
+    return spellings.contains(address) ? address : spellings.min()
+  }
+
   /// Returns a customer's address on a network.
   func address(of account: AccountID, _ network: String) -> DepositAddress? {
     var probe = byOwner.probe(Self.fingerprint(account, network))
@@ -89,8 +103,8 @@ struct AddressTable: ~Copyable {
   }
 
   private static func fingerprint(_ network: String, _ address: String) -> UInt64 {
-    UInt64(
-      truncatingIfNeeded: RowHash.chained(key: Array(network.utf8), value: Array(address.utf8)))
+    let value = Array(Network.caseless(address).utf8)
+    return UInt64(truncatingIfNeeded: RowHash.chained(key: Array(network.utf8), value: value))
   }
 
   private static func fingerprint(_ account: AccountID, _ network: String) -> UInt64 {

@@ -56,9 +56,10 @@ extension FundsState {
     case .payOut(let pay): users.owner(of: pay.account, shared)
     case .claim(let id), .release(let id, _): owner(ofWithdrawal: id, users, shared)
     case .reportDeposit(let report):
-      addresses.owner(report.network, report.address).map {
-        users.owner(of: $0 == .custody ? DepositTag.account(of: report.tag) ?? $0 : $0, shared)
-      } ?? .nobody
+      addresses.owner(report.network, storedSpelling(report.address, on: report.network, shared))
+        .map {
+          users.owner(of: $0 == .custody ? DepositTag.account(of: report.tag) ?? $0 : $0, shared)
+        } ?? .nobody
     case .custody(.reportPayment(let payment)): owner(ofWithdrawal: payment.id, users, shared)
     case .custody(.reviewDeposit(let review)): shared.reviewSubject(deposits[review.id]?.account)
     case .custody(.screen(let item, _, _)) where item.kind == .deposit:

@@ -152,11 +152,12 @@ extension FundsState {
     throws(Rejection) -> Reply
   {
     guard networks.chain(stock.network) != nil else { throw .networkClosed }
-    for address in stock.addresses {
+    let named = stock.addresses.map { storedSpelling($0, on: stock.network, shared) }
+    for address in named {
       let owner = addresses.owner(stock.network, address)
       guard owner == .operator || owner == .retired else { throw .addressNotUnused }
     }
-    for address in stock.addresses where addresses.owner(stock.network, address) == .operator {
+    for address in named where addresses.owner(stock.network, address) == .operator {
       move(unused: address, stock.network, to: .retired, &shared)
     }
     while stock.addresses.isEmpty, let address = addresses.next(stock.network) {

@@ -68,11 +68,18 @@ extension FundsState {
     _ pay: PayOut, _ account: Int32, _ user: User, dailyTotal: Int64, _ stamp: Int64,
     _ shared: borrowing SharedState
   ) throws(Rejection) -> Network {
-    let fingerprint = PayeeEntry.fingerprint(pay.network, pay.address, pay.tag)
+    let network = networks[pay.asset, pay.network]
+    // An address book can hold the zero address from an earlier behaviour version.
+    guard network?.rejectsAsZero(pay.address, at: shared.settings.behaviour) != true else {
+      throw .invalidDefinition
+    }
+    let payee = payees.find(
+      pay.account, PayeeFingerprint(pay.network, pay.address, pay.tag),
+      ignoringCase: networks.ignoresCase(pay.network, shared))
     var rules = WithdrawalRules(
-      network: networks[pay.asset, pay.network], owner: user,
+      network: network, owner: user,
       isMainAccount: shared.accounts.links[Int(account)].parent < 0,
-      payeeUsableFrom: payees.find(pay.account, fingerprint)?.usableFrom,
+      payeeUsableFrom: payee?.usableFrom,
       dailyLimit: networks.allowance(pay.asset, level: user.level(at: stamp)),
       dailyTotal: dailyTotal, freeBalance: shared.ledger.free(account, pay.asset),
       openWithdrawals: withdrawals.count(pay.account))

@@ -20,10 +20,19 @@ extension FundsState {
     else { throw .invalidDefinition }
     let count = addresses.unused(add.network) + add.addresses.count
     guard count <= AddAddresses.stockMax else { throw .limitReached }
-    for address in add.addresses where addresses.owner(add.network, address) == nil {
+    for address in add.addresses
+    where addresses.owner(add.network, storedSpelling(address, on: add.network, shared)) == nil {
       self.add(address: address, add.network, to: .operator, &shared)
     }
     return .stock(UInt32(addresses.unused(add.network)))
+  }
+
+  /// Returns a deposit address as it is stored, which can differ in case on an Ethereum network.
+  func storedSpelling(_ address: String, on network: String, _ shared: borrowing SharedState)
+    -> String
+  {
+    networks.ignoresCase(network, shared)
+      ? addresses.spelling(network, address) ?? address : address
   }
 
   mutating func add(
@@ -101,6 +110,8 @@ extension FundsState {
       Names.isPrintable(report.tag, 0...CommandCodec.Limit.address)
     else { throw .invalidDefinition }
     guard let network = networks[report.asset, report.network] else { throw .networkClosed }
+    var report = report
+    report.address = storedSpelling(report.address, on: report.network, shared)
     let account = try owner(report, shared)
     let id = depositID(of: report, shared)
     _ = try checkFunds(

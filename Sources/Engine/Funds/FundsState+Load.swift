@@ -26,7 +26,7 @@ extension FundsState {
       payees.add(
         PayeeEntry(
           number: payee.number,
-          fingerprint: PayeeEntry.fingerprint(payee.network, payee.address, payee.tag),
+          fingerprint: PayeeFingerprint(payee.network, payee.address, payee.tag),
           usableFrom: payee.usableFrom, hash: hash), to: payee.account)
     }
     try shared.each(rows, RowKind.address) { shared, key, value, _ throws(WireError) in

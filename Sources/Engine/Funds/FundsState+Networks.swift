@@ -12,7 +12,9 @@ extension FundsState {
     _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard symbols.asset(network.asset) != nil else { throw .assetUnknown }
-    guard !network.hasCustodyTerms || shared.isAt(Behaviour.chainCustody) else {
+    guard !network.hasCustodyTerms || shared.isAt(Behaviour.chainCustody),
+      !network.hasExactStep || shared.isAt(Behaviour.ethereum)
+    else {
       throw .levelRefused
     }
     guard network.isValid else { throw .invalidDefinition }
@@ -25,6 +27,7 @@ extension FundsState {
       }
     }
     if !network.sharedAddress.isEmpty {
+      network.sharedAddress = storedSpelling(network.sharedAddress, on: network.name, shared)
       switch addresses.owner(network.name, network.sharedAddress) {
       case AccountID.custody: break
       case nil: add(address: network.sharedAddress, network.name, to: .custody, &shared)

@@ -17,8 +17,11 @@ extension FundsState {
       Names.isPrintable(add.tag, (network.needsTag ? 1 : 0)...network.tagMax),
       add.label.count <= Payee.labelMax
     else { throw .invalidDefinition }
-    let fingerprint = PayeeEntry.fingerprint(add.network, add.address, add.tag)
-    guard payees.find(account, fingerprint) == nil else { throw .payeeExists }
+    let fingerprint = PayeeFingerprint(add.network, add.address, add.tag)
+    let ignoresCase = networks.ignoresCase(add.network, shared)
+    guard payees.find(account, fingerprint, ignoringCase: ignoresCase) == nil else {
+      throw .payeeExists
+    }
     guard payees.count(account) < Payee.countMax else { throw .payeesFull }
     // This command's audit record will have the next number.
     let payee = Payee(

@@ -51,6 +51,12 @@ extension FundsState {
         return "accountClosed"
       }
     }
+    // The id `ADDRESS-N` names ETH that a contract sent, whose origin the screening endpoint cannot look up.
+    if network.isScreened, networks.ignoresCase(network.name, shared),
+      deposit.transaction.lowercased().hasPrefix(deposit.address.lowercased() + "-")
+    {
+      return "noTransaction"
+    }
     guard network.creditMax > 0 else { return nil }
     let credited = custody.total(EngineRows.creditedKey(network.asset, network.name), at: stamp)
     return deposit.amount > network.creditMax - credited ? "creditMax" : nil

@@ -31,6 +31,11 @@ extension FundsState {
       detail: request.network + "\n" + request.address)
     if let reply = try repeated(.request, request.id, record, account, shared) { return reply }
     try shared.checkFeature(.withdrawals)
+    if let network = networks[request.asset, request.network] {
+      guard network.fitsStep(request.amount), network.fitsStep(request.fee) else {
+        throw .withdrawalStep
+      }
+    }
     guard request.amount + request.fee <= shared.ledger.free(account, request.asset) else {
       throw .insufficientBalance
     }

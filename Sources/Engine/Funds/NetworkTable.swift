@@ -17,6 +17,12 @@ struct NetworkTable {
   /// Returns the first network with this name. Chain-wide settings are the same for all assets.
   func chain(_ name: String) -> Network? { all.first { $0.name == name } }
 
+  /// Returns whether Ethereum addresses on the chain compare without regard to case. One asset's format decides for
+  /// all, because an address serves all of them.
+  func ignoresCase(_ name: String, _ shared: borrowing SharedState) -> Bool {
+    shared.isAt(Behaviour.ethereum) && all.contains { $0.name == name && $0.isEthereum }
+  }
+
   mutating func set(_ network: Network) {
     let position = all.firstIndex { ($0.asset, $0.name) >= (network.asset, network.name) }
     if let position, all[position].asset == network.asset, all[position].name == network.name {

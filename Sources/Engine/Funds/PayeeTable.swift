@@ -7,17 +7,29 @@
 import Schema
 import Wire
 
+/// Identifies a network, address and tag.
+struct PayeeFingerprint {
+  private let exact: ShortHash
+  private let caseless: ShortHash
+
+  init(_ network: String, _ address: String, _ tag: String) {
+    func hash(_ address: String) -> ShortHash {
+      ShortHash(SHA256.of("\(network)\n\(address)\n\(tag)".utf8))
+    }
+    (exact, caseless) = (hash(address), hash(Network.caseless(address)))
+  }
+
+  func matches(_ other: PayeeFingerprint, ignoringCase: Bool) -> Bool {
+    ignoringCase ? caseless == other.caseless : exact == other.exact
+  }
+}
+
 /// An entry of an address book.
 struct PayeeEntry {
   var number: UInt64
-  var fingerprint: ShortHash
+  var fingerprint: PayeeFingerprint
   var usableFrom: Int64
   var hash: UInt128
-
-  /// Returns the hash that identifies a network, address and tag.
-  static func fingerprint(_ network: String, _ address: String, _ tag: String) -> ShortHash {
-    ShortHash(SHA256.of("\(network)\n\(address)\n\(tag)".utf8))
-  }
 }
 
 struct PayeeTable {
@@ -26,8 +38,10 @@ struct PayeeTable {
 
   func count(_ account: AccountID) -> Int { books[account]?.count ?? 0 }
 
-  func find(_ account: AccountID, _ fingerprint: ShortHash) -> PayeeEntry? {
-    books[account]?.first { $0.fingerprint == fingerprint }
+  func find(_ account: AccountID, _ fingerprint: PayeeFingerprint, ignoringCase: Bool)
+    -> PayeeEntry?
+  {
+    books[account]?.first { $0.fingerprint.matches(fingerprint, ignoringCase: ignoringCase) }
   }
 
   /// Returns an account's payees, oldest first.

@@ -58,10 +58,12 @@ extension UserState {
       ? [] : funds.removePayees(of: account, usableAfter: stamp - Self.recentPayeeAge, &shared)
     if !payees.isEmpty {
       changes += payees.map { ("payee.remove", "payee=\($0.number)") }
+      // The network's format is not consulted, because it may have changed since the request.
+      let ignoresCase = shared.isAt(Behaviour.ethereum)
       funds.cancelWithdrawals(of: user, audit: (id, cause), stamp, &shared, &events) { withdrawal in
-        let fingerprint = PayeeEntry.fingerprint(
+        let fingerprint = PayeeFingerprint(
           withdrawal.network, withdrawal.address, withdrawal.tag)
-        return payees.contains { $0.fingerprint == fingerprint }
+        return payees.contains { $0.fingerprint.matches(fingerprint, ignoringCase: ignoresCase) }
       }
     }
     if removeSuspectIdentity(of: table[user], after: cause, stamp, &shared) {

@@ -5,6 +5,7 @@
 // Not here: regular expressions and tags (NetworkPatterns).
 
 import Schema
+import Support
 import Wire
 
 /// One kind of address.
@@ -64,7 +65,7 @@ package enum AddressFormat: Hashable, Sendable {
       guard let payload = Self.base58Payload(address) else { return false }
       guard let version else { return true }
       return payload.starts(with: version) && payload.count == version.count + 20
-    case .eip55: return Self.isEthereum(address)
+    case .eip55: return EIP55.bytes(of: address) != nil
     }
   }
 
@@ -88,19 +89,6 @@ package enum AddressFormat: Hashable, Sendable {
       return nil
     }
     return payload
-  }
-
-  private static func isEthereum(_ address: String) -> Bool {
-    let digits = String(address.dropFirst(2))
-    guard address.hasPrefix("0x"), digits.utf8.count == 40,
-      digits.utf8.allSatisfy({ Hex.value($0) != nil })
-    else { return false }
-    if digits == digits.lowercased() || digits == digits.uppercased() { return true }
-    let hash = Keccak256.of(Array(digits.lowercased().utf8))
-    return digits.enumerated().allSatisfy { index, digit in
-      let isUpper = hash[index / 2] & (index.isMultiple(of: 2) ? 0x80 : 0x08) != 0
-      return !digit.isLetter || digit.isUppercase == isUpper
-    }
   }
 }
 
@@ -160,8 +148,10 @@ extension Network {
   }
 
   /// Checks an address for the address book. Unlike `check`, it enforces the format, which saved addresses predate.
-  package func check(newAddress address: String, tag: String) throws(FundsRejection) {
+  package func check(newAddress address: String, tag: String, at behaviour: UInt32)
+    throws(FundsRejection)
+  {
     try check(address: address, tag: tag)
-    guard hasFormat(address) else { throw .noAddress(name) }
+    guard hasFormat(address), !rejectsAsZero(address, at: behaviour) else { throw .noAddress(name) }
   }
 }

@@ -49,6 +49,9 @@ extension FundsRejection {
     case .factorMissing: self = .factorMissing
     case .withdrawalsHeld:
       self = .held(until: model.catalog.directory.user(owning: pay.account)?.heldUntil ?? time)
+    case .invalidDefinition
+    where network?.rejectsAsZero(pay.address, at: model.catalog.behaviour) == true:
+      self = .noAddress(pay.network)
     case .payeeUnknown: self = .payeeUnknown
     case .payeeTooNew:
       let payee = try model.payees(pay.account).first { $0.matches(pay) }
@@ -195,6 +198,8 @@ extension FundsRejection {
 extension Payee {
   /// Whether the withdrawal goes to this address.
   func matches(_ pay: PayOut) -> Bool {
-    (network, address, tag) == (pay.network, pay.address, pay.tag)
+    (network, Network.caseless(address), tag) == (
+      pay.network, Network.caseless(pay.address), pay.tag
+    )
   }
 }

@@ -61,6 +61,7 @@ extension FundsCommand {
   var behaviour: UInt32 {
     switch self {
     case .custody(let command): command.behaviour
+    case .setNetwork(let network) where network.hasExactStep: Behaviour.ethereum
     case .setNetwork(let network) where network.hasCustodyTerms: Behaviour.chainCustody
     case .clearReversal: Behaviour.custodyChecks
     case .payOut(let pay) where !pay.clientID.isEmpty: Behaviour.withdrawalRecords
@@ -89,10 +90,13 @@ extension FundsCommand: BinaryCodable {
     case setCustodyNetwork = 19
     case custody = 20
     case payOutWithClientID = 21
+    case setNetworkWithExactStep = 22
   }
 
   func encode(into w: inout ByteWriter) {
     switch self {
+    case .setNetwork(let network) where network.hasExactStep:
+      w.tagged(Tag.setNetworkWithExactStep, network)
     case .setNetwork(let network):
       w.tagged(network.hasCustodyTerms ? Tag.setCustodyNetwork : .setNetwork, network)
     case .custody(let command): w.tagged(Tag.custody, command)
@@ -126,6 +130,7 @@ extension FundsCommand: BinaryCodable {
     switch try r.tag("funding command") as Tag {
     case .setNetwork: try .setNetwork(r.read())
     case .setCustodyNetwork: try .setNetwork(.decode(&r, version: 2))
+    case .setNetworkWithExactStep: try .setNetwork(.decode(&r, version: 3))
     case .custody: try .custody(r.read())
     case .setAllowances: try .setAllowances(r.list(countMax: Allowance.countMax))
     case .addAddresses: try .addAddresses(r.read())

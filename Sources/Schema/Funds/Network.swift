@@ -23,6 +23,9 @@ public struct Network: Hashable, Sendable {
   public var withdrawalMin: Int64 = 1
   public var withdrawalMax: Int64 = Amounts.amountMax
   public var step: Int64 = 1
+  /// Whether `step` also applies to the fee and to operators' withdrawals, so that every payment is a multiple of
+  /// it. A token with fewer decimals than its asset needs this. Requires `Behaviour.ethereum`.
+  public var hasExactStep = false
   /// Approval thresholds for the 24-hour withdrawal total. Up to `autoApprovalMax`, approval is automatic.
   /// Up to `singleApprovalMax`, one operator must approve. Above that, two must. At least one must approve
   /// until the customer has completed a withdrawal, and while they are flagged for review or have an open
@@ -66,6 +69,9 @@ public struct Network: Hashable, Sendable {
     !addressFormat.isEmpty || creditMax != 0 || networkFeeMax != 0 || isScreened
   }
 
+  /// Returns whether a fee, or the amount of an operator's withdrawal, satisfies `hasExactStep`.
+  package func fitsStep(_ amount: Int64) -> Bool { !hasExactStep || amount.isMultiple(of: step) }
+
   /// Whether all fields are in range and consistent. The minimum withdrawal must exceed the fee.
   public var isValid: Bool {
     let amounts = 0...Amounts.amountMax
@@ -76,7 +82,7 @@ public struct Network: Hashable, Sendable {
       && [fee, autoApprovalMax, singleApprovalMax, depositMin, withdrawalMin, withdrawalMax]
         .allSatisfy(
           amounts.contains)
-      && withdrawalMin > fee && withdrawalMin <= withdrawalMax && step >= 1
+      && withdrawalMin > fee && withdrawalMin <= withdrawalMax && step >= 1 && fitsStep(fee)
       && (1...1_000).contains(confirmations) && (!needsTag || !tagPattern.isEmpty)
       && sharedAddress.utf8.count <= CommandCodec.Limit.address
       && addressPattern.utf8.count <= Self.patternMax && tagPattern.utf8.count <= Self.patternMax
@@ -98,8 +104,8 @@ extension Network: Record {
 
 extension Network: RowRecord {
   var rowID: (asset: AssetID, name: String) { (asset, name) }
-  var rowVersion: UInt8 { hasCustodyTerms ? 2 : 1 }
-  static var newestRowVersion: UInt8 { 2 }
+  var rowVersion: UInt8 { hasExactStep ? 3 : hasCustodyTerms ? 2 : 1 }
+  static var newestRowVersion: UInt8 { 3 }
 
   static func rowLayout(_ v: Self?, id: (asset: AssetID, name: String), _ c: inout FieldCoder)
     throws(WireError) -> Self
@@ -124,7 +130,9 @@ extension Network: RowRecord {
     network.creditMax = try c.field(v?.creditMax)
     network.networkFeeMax = try c.field(v?.networkFeeMax)
     network.isScreened = try c.field(v?.isScreened)
-    try c.check(network.hasCustodyTerms, "network")
+    // Version 3 has the fields of version 2.
+    network.hasExactStep = c.version == 3
+    try c.check(network.hasCustodyTerms || network.hasExactStep, "network")
     return network
   }
 }

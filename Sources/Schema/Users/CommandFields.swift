@@ -164,6 +164,7 @@ package struct CommandFields {
     add("tagPattern", network.tagPattern)
     add("needsTag", network.needsTag)
     if network.hasCustodyTerms { add(custodyTermsOf: network) }
+    if network.hasExactStep { add("exactStep", true) }
   }
 
   mutating func add(_ account: AccountID, _ asset: AssetID, _ units: Int64, _ id: String) {

@@ -133,6 +133,8 @@ extension CommandFields {
     {
       new.add(custodyTermsOf: after)
       old.add(custodyTermsOf: before)
+      new.add("exactStep", after.hasExactStep)
+      old.add("exactStep", before.hasExactStep)
     }
     let changed = old.all.filter { field in !new.all.contains { $0 == field } }
     let added = new.all.filter { field in !old.all.contains { $0.name == field.name } }

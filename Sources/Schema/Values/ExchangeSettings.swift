@@ -169,8 +169,12 @@ public enum Behaviour {
   /// A withdrawal is paid either by the connector that claimed it or by hand, never by both.
   @inlinable public static var exclusiveClaims: UInt32 { 15 }
 
+  /// On an `eip55` network, addresses compare without regard to case, the zero address is rejected, and a screened
+  /// deposit without a transaction is held. A network's step can apply to every payment.
+  @inlinable public static var ethereum: UInt32 { 16 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 15 }
+  @inlinable public static var newest: UInt32 { 16 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {

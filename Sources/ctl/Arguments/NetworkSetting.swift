@@ -11,7 +11,9 @@ struct NetworkSetting {
     case text(String)
   }
 
-  private static let flags = ["deposits", "withdrawals", "default", "needsTag", "screening"]
+  private static let flags = [
+    "deposits", "withdrawals", "default", "needsTag", "screening", "exactStep",
+  ]
   private static let texts = [
     "fee", "min", "max", "step", "aloneMax", "oneMax", "depositMin", "sharedAddress",
     "addressPattern", "tagPattern", "addressFormat", "creditMax", "networkFeeMax",

@@ -23,6 +23,7 @@ struct NetworkCommand: ParsableCommand {
           needsTag               on: addresses require a tag (memo)
           fee                    the withdrawal fee
           min, max, step         withdrawal amount limits; max=0 means no maximum
+          exactStep              on: step also binds fees and operators' withdrawals
           depositMin             the minimum deposit
           aloneMax               the 24-hour total that needs no approval
           oneMax                 the 24-hour total for one approval; more needs two

@@ -1,6 +1,7 @@
 // AddressFormatTests: address checksums, with well-known addresses and the examples in BIP 173, BIP 350 and EIP-55.
 
 import Schema
+import Support
 import Testing
 import Wire
 
@@ -62,7 +63,22 @@ import Wire
   @Test func `a format applies to new addresses only`() {
     var network = Network(asset: AssetID(1), name: "N")
     network.addressFormat = Self.bitcoin
-    #expect(throws: FundsRejection.self) { try network.check(newAddress: "hello", tag: "") }
+    #expect(throws: FundsRejection.self) {
+      try network.check(newAddress: "hello", tag: "", at: Behaviour.newest)
+    }
     #expect(throws: Never.self) { try network.check(address: "hello", tag: "") }
+  }
+
+  @Test func `the zero address is rejected only on an eip55 network, from its behaviour version`()
+    throws
+  {
+    var network = Network(asset: AssetID(1), name: "ETH")
+    let zero = "0x" + String(repeating: "0", count: 40)
+    try network.check(newAddress: zero, tag: "", at: Behaviour.ethereum)
+    network.addressFormat = "eip55"
+    try network.check(newAddress: zero, tag: "", at: Behaviour.ethereum - 1)
+    #expect(throws: FundsRejection.self) {
+      try network.check(newAddress: zero, tag: "", at: Behaviour.ethereum)
+    }
   }
 }

@@ -82,6 +82,7 @@ const FIELDS = {
   min: ['Minimum withdrawal', asset],
   max: ['Maximum', unlessZero(asset)],
   step: ['Withdrawal step', asset],
+  exactStep: ['Step applies to fees and operators'],
   aloneMax: ['Auto-approval limit', asset],
   oneMax: ['Single-approver limit', asset],
   depositMin: ['Minimum deposit', asset],

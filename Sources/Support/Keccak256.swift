@@ -1,14 +1,14 @@
-// Keccak256: the hash function of Ethereum's address checksum.
+// Keccak256: the hash function of Ethereum.
 //
 // It differs from SHA3-256 (FIPS 202) only in its padding. OpenSSL has it only from version 3.2.
-// Not here: the checksum (AddressFormat).
+// Not here: the address checksum (EIP55).
 
 /// Computes Keccak-256.
-enum Keccak256 {
+package enum Keccak256 {
   /// The bytes absorbed per permutation.
   private static let rate = 136
 
-  static func of(_ message: [UInt8]) -> [UInt8] {
+  package static func of(_ message: [UInt8]) -> [UInt8] {
     var padded = message + [UInt8](repeating: 0, count: rate - message.count % rate)
     padded[message.count] = 0x01
     padded[padded.count - 1] |= 0x80
