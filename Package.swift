@@ -98,6 +98,8 @@ let package = Package(
     .systemLibrary(name: "CQR", pkgConfig: "libqrencode", providers: [.apt(["libqrencode-dev"])]),
     .systemLibrary(
       name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
+    .systemLibrary(
+      name: "CSecp256k1", pkgConfig: "libsecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
     .target(name: "CMatch"),
     .target(name: "CRocksCheck"),
     .target(name: "CLinux"),
@@ -146,7 +148,8 @@ let package = Package(
         "CMatch", "COpenSSL",
       ] + nio + [webSocket, arguments, histogram], tool),
     executable(
-      "excustody", "Custody", ["Disk", "Remote", "Support", "Wire", arguments] + nioHTTP),
+      "excustody", "Custody",
+      ["Disk", "Remote", "Support", "Wire", "COpenSSL", "CSecp256k1", arguments] + nioHTTP),
 
     .target(
       name: "TestSupport", dependencies: ["Wire"], path: "Tests/Support", swiftSettings: strict),

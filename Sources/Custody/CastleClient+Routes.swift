@@ -1,4 +1,4 @@
-// CastleClient+Routes: the admin API's custody routes, for one asset on one network.
+// CastleClient+Routes: the admin API's custody routes, for the assets of one network.
 
 import Support
 
@@ -12,6 +12,9 @@ struct Withdrawal: Equatable {
   var state: State
   /// The reported transactions. The last is the current one.
   var transactions: [String] = []
+  var asset = ""
+  /// The current transaction's output, or on Ethereum its nonce.
+  var output: Int64?
 
   var id: String { order.id }
   /// Whether it can still be paid.
@@ -25,14 +28,18 @@ extension Withdrawal {
     guard let state = State(rawValue: name) else {
       throw CustodyError("unknown withdrawal state '\(name)'; upgrade excustody")
     }
+    // An Ethereum address can be requested again in another case.
+    let address = try json.string(at: "address")
     let transfer = try Transfer(
-      address: json.string(at: "address"),
+      address: EthereumAddress(address)?.description ?? address,
       amount: json.amount(at: json["send"] == nil ? "amount" : "send"))
     let order = PaymentOrder(
       id: try json.string(at: "id"), transfer: transfer,
       account: json["accountId"]?.integer.map { String($0) } ?? "", fee: json["fee"]?.units ?? 0)
     let transactions = try json.strings(at: "replaced") + [json.string(at: "txId")]
-    self.init(order: order, state: state, transactions: transactions.filter { !$0.isEmpty })
+    self.init(
+      order: order, state: state, transactions: transactions.filter { !$0.isEmpty },
+      asset: try json.string(at: "asset"), output: json["output"]?.integer)
   }
 }
 
@@ -55,10 +62,12 @@ struct StoredFinding {
 
 extension CastleClient {
   private var network: JSONValue { .string(settings.network) }
-  private var asset: JSONValue { .string(settings.asset) }
+
+  /// Returns the name of a token, or by default of the chain's own coin.
+  private func asset(_ name: String? = nil) -> JSONValue { .string(name ?? settings.asset) }
 
   private func isOurs(_ json: JSONValue) -> Bool {
-    json["asset"] == asset && json["network"] == network
+    settings.assetNames.contains(json["asset"]?.text ?? "") && json["network"] == network
   }
 
   /// Reads all pages of the network's list `name`.
@@ -79,15 +88,16 @@ extension CastleClient {
   func confirmationsNeeded() throws -> Int64 { try terms().int(at: "confirmations") }
 
   /// Returns whether withdrawals are switched on, for both the network and the exchange.
-  func areWithdrawalsOpen() throws -> Bool {
-    try terms().isTrue("withdrawals")
+  func areWithdrawalsOpen(of name: String? = nil) throws -> Bool {
+    try terms(of: name).isTrue("withdrawals")
       && !get("settings").strings(at: "refused").contains("withdrawals")
   }
 
-  private func terms() throws -> JSONValue {
-    guard let terms = try get("networks").list(at: "networks").first(where: isOurs) else {
+  func terms(of name: String? = nil) throws -> JSONValue {
+    let all = try get("networks").list(at: "networks")
+    guard let terms = all.first(where: { isOurs($0) && $0["asset"] == asset(name) }) else {
       throw CustodyError(
-        "Castle has no network \(settings.network) for \(settings.asset); create it with "
+        "Castle has no network \(settings.network) for \(name ?? settings.asset); create it with "
           + "'exctl network set'", .paused(.castle))
     }
     return terms
@@ -95,10 +105,13 @@ extension CastleClient {
 
   /// Throws unless Castle can represent every amount of the chain.
   func checkScale() throws {
-    let scale = try get("assets").list(at: "assets").first { $0["name"] == asset }?.int(at: "scale")
-    guard scale == Int64(Amount.scale) else {
+    let all = try get("assets").list(at: "assets")
+    for name in settings.assetNames
+    where try all.first(where: { $0["name"] == asset(name) })?.int(at: "scale")
+      != Int64(Amount.scale)
+    {
       throw CustodyError(
-        "the asset \(settings.asset) must have \(Amount.scale) decimals in Castle", .paused(.castle)
+        "the asset \(name) must have \(Amount.scale) decimals in Castle", .paused(.castle)
       )
     }
   }
@@ -128,9 +141,11 @@ extension CastleClient {
     }
   }
 
-  func reportSent(_ id: String, _ transaction: SignedTransaction, replacing old: String?) throws {
-    let output = JSONValue.int(transaction.outputs[id] ?? 0)
-    let (id, new) = (JSONValue.string(id), JSONValue.string(transaction.id))
+  func reportSent(_ id: String, _ transaction: String, output: Int64, replacing old: String?) throws
+  {
+    let (id, new, output) = (
+      JSONValue.string(id), JSONValue.string(transaction), JSONValue.int(output)
+    )
     if let old {
       try post(
         "withdrawals/sent", ["id": id, "txId": new, "output": output, "replaces": .string(old)])
@@ -139,22 +154,22 @@ extension CastleClient {
     }
   }
 
-  func confirm(_ id: String, _ mined: SignedTransaction) throws {
+  func confirm(_ id: String, _ mined: String, output: Int64) throws {
     try post(
       "withdrawals/confirm",
-      ["id": .string(id), "txId": .string(mined.id), "output": .int(mined.outputs[id] ?? 0)])
+      ["id": .string(id), "txId": .string(mined), "output": .int(output)])
   }
 
   func fail(_ id: String, note: String) throws {
     try post("withdrawals/fail", ["id": .string(id), "note": .string(String(note.prefix(128)))])
   }
 
-  func bookFee(_ spend: Spend) throws {
+  func bookFee(_ fee: Int64, of transaction: String) throws {
     try post(
       "custody/fees",
       [
-        "network": network, "asset": asset, "txId": .string(spend.transaction),
-        "amount": .amount(spend.fee),
+        "network": network, "asset": asset(), "txId": .string(transaction),
+        "amount": .amount(fee),
       ])
   }
 
@@ -171,20 +186,24 @@ extension CastleClient {
   // MARK: Deposits
 
   /// Reports a receipt, and returns the deposit's id and state.
-  func report(_ receipt: Receipt) throws -> (id: String, state: String) {
+  func report(_ receipt: Receipt, of name: String? = nil) throws -> (id: String, state: String) {
     let status: (name: String, value: JSONValue) =
       receipt.confirmations.map { ("confirmations", .int($0)) } ?? ("gone", .bool(true))
     let deposit = try post(
       "custody/deposits",
       [
-        "network": network, "asset": asset, "txId": .string(receipt.transaction),
+        "network": network, "asset": asset(name), "txId": .string(receipt.transaction),
         "output": .int(receipt.output), "address": .string(receipt.transfer.address),
         "amount": .amount(receipt.transfer.amount), status.name: status.value,
       ])
     return try (deposit.string(at: "id"), deposit.string(at: "state"))
   }
 
-  func allDeposits() throws -> [Receipt] { try pages("custody/deposits", "deposits", Receipt.init) }
+  func allDeposits(withPending: Bool = true) throws -> [Receipt] {
+    try pages("custody/deposits", "deposits") {
+      withPending || $0["state"]?.text != "pending" ? try Receipt($0) : nil
+    }
+  }
 
   func standing(ofDeposit id: String) throws -> DepositStanding {
     let found = try pages("custody/deposits", "deposits") { $0["id"]?.text == id ? $0 : nil }
@@ -211,10 +230,15 @@ extension CastleClient {
 
   /// Returns the network's deposit addresses. The unused ones, which are the newest, come last.
   func allAddresses() throws -> [String] {
-    let all = try pages("custody/addresses/list", "addresses") {
-      (address: try $0.string(at: "address"), isUnused: $0["state"]?.text == "unused")
+    let all = try addressStates()
+    return (all.filter { $0.state != "unused" } + all.filter { $0.state == "unused" }).map(
+      \.address)
+  }
+
+  func addressStates() throws -> [(address: String, state: String)] {
+    try pages("custody/addresses/list", "addresses") {
+      try ($0.string(at: "address"), $0.string(at: "state"))
     }
-    return (all.filter { !$0.isUnused } + all.filter(\.isUnused)).map(\.address)
   }
 
   func add(addresses: [String]) throws {
@@ -223,6 +247,15 @@ extension CastleClient {
 
   func retireUnusedAddresses() throws {
     try post("custody/addresses/retire", ["network": network, "all": .bool(true)])
+  }
+
+  /// Retires an address if it is in stock.
+  func retire(_ address: String) throws {
+    do {
+      try post("custody/addresses/retire", ["network": network, "addresses": .strings([address])])
+    } catch let error as CustodyError where error.kind == .rejected(status: 409) {
+      return
+    }
   }
 
   // MARK: Findings
@@ -252,18 +285,20 @@ extension CastleClient {
 
   // MARK: Holdings
 
-  func report(_ holding: Holding, height: Int64) throws {
+  func report(_ holding: Holding, of name: String? = nil, height: Int64) throws {
     try post(
       "custody/holdings",
       [
-        "network": network, "asset": asset, "wallet": .string(holding.wallet.rawValue),
+        "network": network, "asset": asset(name), "wallet": .string(holding.wallet.rawValue),
         "amount": .amount(holding.amount), "inFlight": .amount(holding.inFlight),
         "height": .int(height),
       ])
   }
 
-  /// Returns Castle's comparison of the asset's holdings with its liabilities.
-  func reserve() throws -> JSONValue? {
-    try get("custody/holdings").list(at: "holdings").first { $0["asset"] == asset }
+  /// Returns Castle's comparison of each asset's holdings with its liabilities.
+  func reserves() throws -> [JSONValue] {
+    try get("custody/holdings").list(at: "holdings").filter {
+      settings.assetNames.contains($0["asset"]?.text ?? "")
+    }
   }
 }

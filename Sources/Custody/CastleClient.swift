@@ -11,12 +11,10 @@ import Support
 /// A client for the admin ports of one cluster.
 final class CastleClient {
   private static let seconds = 15.0
-  /// The behaviour version that introduced fee bumps, network fees and holdings per wallet.
-  private static let behaviourMin: Int64 = 8
   /// The behaviour version from which Castle stores findings.
   private static let findingsBehaviour: Int64 = 12
 
-  let settings: Settings
+  let settings: CommonSettings
   /// Sends one request. Tests substitute their own.
   var transport: (HTTPClientRequest) -> Result<HTTPClientResponse, HTTPClientError> = { $0.run() }
   private let token: String
@@ -28,7 +26,7 @@ final class CastleClient {
   /// Whether the node that was identified last stores findings.
   private(set) var storesFindings = false
 
-  init(_ settings: Settings, token: String) {
+  init(_ settings: CommonSettings, token: String) {
     (self.settings, self.token, urls) = (settings, token, settings.adminURLs)
   }
 
@@ -102,8 +100,8 @@ final class CastleClient {
     guard status.isTrue("ready"), let id = status["exchangeId"]?.text else {
       throw CustodyError("\(url) is not ready")
     }
-    guard try status.int(at: "level") >= Self.behaviourMin else {
-      throw CustodyError("\(url) is below behaviour version \(Self.behaviourMin); raise it")
+    guard try status.int(at: "level") >= settings.behaviourMin else {
+      throw CustodyError("\(url) is below behaviour version \(settings.behaviourMin); raise it")
     }
     storesFindings = try status.int(at: "level") >= Self.findingsBehaviour
     return id

@@ -35,20 +35,6 @@ extension Connector {
   /// A restored wallet repeats its old addresses. This many are skipped in one round.
   private static let addressAttemptsMax: Int64 = 2_000
 
-  /// Refills the stock once half of it is used.
-  func fillAddressStock() throws {
-    let unused = try castle.unusedAddresses()
-    gauges.unusedAddresses = unused
-    if unsentAddresses.isEmpty, 2 * unused <= settings.addressStock {
-      unsentAddresses = try newAddresses(settings.addressStock - unused)
-    }
-    guard !unsentAddresses.isEmpty else { return }
-    try castle.add(addresses: unsentAddresses)
-    Log.info("added \(unsentAddresses.count) deposit addresses")
-    unsentAddresses = []
-  }
-
-  /// Takes up to `count` addresses that the journal does not have yet, and adds them to it.
   func newAddresses(_ count: Int64) throws -> [String] {
     var fresh: [String] = []
     do {

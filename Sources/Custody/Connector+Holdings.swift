@@ -8,6 +8,9 @@ import Remote
 
 /// One wallet's report to Castle.
 struct Holding: Equatable {
+  /// Castle raises an alert if holdings are not reported regularly.
+  static let repeatSeconds = 60.0
+
   var wallet: Wallet
   var amount: Int64
   /// The withdrawals that have left the wallet but are not confirmed in Castle.
@@ -15,9 +18,6 @@ struct Holding: Equatable {
 }
 
 extension Connector {
-  /// Castle raises an alert if holdings are not reported regularly.
-  private static let holdingsSeconds = 60.0
-
   /// Returns the cold wallet's spends that pay the hot wallet, without any foreign outputs.
   func refills(in cold: Activity) throws -> [Spend] {
     try cold.spends.compactMap { spend in
@@ -40,7 +40,9 @@ extension Connector {
       let id = spend.transaction
       if bookedFees.contains(id) { continue }
       try resolve(.staleFee, id)
-      if try attempt("the fee of \(id)", .fee, subject: id, { try castle.bookFee(spend) }) {
+      if try attempt(
+        "the fee of \(id)", .fee, subject: id, { try castle.bookFee(spend.fee, of: id) })
+      {
         bookedFees.insert(id)
       } else if !journal.state.isAccepted(.fee, id) {
         isComplete = false
@@ -50,12 +52,14 @@ extension Connector {
   }
 
   func reportHoldings(_ snapshot: Snapshot) throws {
-    gauges.balances = snapshot.balances
+    for (wallet, amount) in snapshot.balances {
+      gauges.balances["", default: [:]][wallet.rawValue] = amount
+    }
     gauges.height = snapshot.tip.height
     let holdings = holdings(snapshot)
     let now = HTTPClientRequest.now()
     if let last = reportedHoldings, last.holdings == holdings, last.height == snapshot.tip.height,
-      now - last.time < Self.holdingsSeconds
+      now - last.time < Holding.repeatSeconds
     {
       return
     }

@@ -35,7 +35,7 @@ extension Connector {
     guard case .mined(let version, let depth) = status else { return true }
     try report(version, for: payment.id)
     guard depth >= needed else { return false }
-    try castle.confirm(payment.id, version)
+    try castle.confirm(payment.id, version.id, output: version.outputs[payment.id] ?? 0)
     try close(payment.id, paidBy: version.id)
     return false
   }

@@ -77,7 +77,7 @@ extension Connector {
   /// Reports a transaction, unless Castle knows it or the payment is not on the work list.
   func report(_ version: SignedTransaction, for id: String) throws {
     guard let known = current.work[id]?.transactions, !known.contains(version.id) else { return }
-    try castle.reportSent(id, version, replacing: known.last)
+    try castle.reportSent(id, version.id, output: version.outputs[id] ?? 0, replacing: known.last)
     current.work[id]?.transactions.append(version.id)
   }
 

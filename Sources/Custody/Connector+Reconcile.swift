@@ -4,22 +4,7 @@
 // finding is left, so the connector cannot pay a withdrawal that may already be paid.
 // Not here: rebuilding the journal (Connector+Rebuild).
 
-/// The operator's decisions for one reconciliation.
-struct Resolutions {
-  /// The findings, or the withdrawals and transactions, that were settled by hand.
-  var accepted: [String] = []
-  /// Transactions of the hot wallet, with the withdrawals that they paid.
-  var assigned: [(withdrawal: String, transaction: String)] = []
-  /// The block after which the wallets' history is read. Empty means the whole chain.
-  var sinceBlock = ""
-
-  func accepts(_ finding: Finding) -> Bool {
-    finding.isDismissible && (accepted.contains(finding.id) || accepted.contains(finding.subject))
-  }
-}
-
 extension Connector {
-  /// Repairs the differences that need no decision, and leaves the others in `findings`.
   func reconcile(_ resolutions: Resolutions) throws {
     try checkChain()
     let exchange = try connectToCastle(preferring: nil)
@@ -60,21 +45,14 @@ extension Connector {
       try find()
       unused = try accept(unused)
     }
-    if let unknown = resolutions.accepted.first(where: { !wasAccepted($0) }) {
-      throw CustodyError("there is no finding about '\(unknown)' to accept")
-    }
-    if openFindings.isEmpty, journal.state.exchange != exchange {
-      try journal.append(.exchange(exchange))
-    }
+    try finishReconciling(with: exchange, resolutions)
   }
 
   /// Handles what a restored cluster may have forgotten: the owners of addresses, and bookings by hand.
   private func distrustBackup(of exchange: String, _ resolutions: Resolutions) throws {
     try castle.retireUnusedAddresses()
     Log.info("retired the unused deposit addresses")
-    // The finding, or its dismissal, records that the rest was done for this cluster.
-    let id = Finding.id(.restore, exchange)
-    guard journal.state.findings[id] == nil, !journal.state.accepted.contains(id) else { return }
+    guard !isRestoreRecorded(exchange) else { return }
     // A wallet that lacks addresses gets a larger key pool first, and a later run skips that one.
     guard !openFindings.contains(where: { $0.kind == .addresses && !resolutions.accepts($0) })
     else { return }
@@ -85,29 +63,7 @@ extension Connector {
       throw CustodyError("the hot wallet returned fewer than \(size) addresses; reconcile again")
     }
     Log.info("skipped the \(size) addresses of the key pool; back up the wallet again")
-    let settled = journal.state.accepted.filter { !$0.hasPrefix(Finding.id(.restore, "")) }
-    guard !settled.isEmpty else { return try journal.append(.accepted(id)) }
-    try keep(
-      .restore, exchange,
-      "Castle has lost the bookings that were made by hand after its backup; see 'Repeat bookings' in the "
-        + "manual for the dismissed findings "
-        + settled.sorted().joined(separator: ", "))
-  }
-
-  /// Dismisses the named findings, and returns the names that matched none. The others must not also dismiss a finding
-  /// that appears only now, and that the operator has not seen.
-  private func accept(_ resolutions: Resolutions) throws -> Resolutions {
-    var unused = resolutions
-    for finding in openFindings where resolutions.accepts(finding) {
-      try journal.append(.accepted(finding.id))
-      unused.accepted.removeAll { $0 == finding.id || $0 == finding.subject }
-    }
-    return unused
-  }
-
-  /// Returns whether a finding with this id or subject was ever dismissed.
-  private func wasAccepted(_ name: String) -> Bool {
-    journal.state.accepted.contains { $0 == name || "\($0):".contains(":\(name):") }
+    try recordRestore(exchange)
   }
 
   // MARK: Comparing
@@ -136,19 +92,11 @@ extension Connector {
   }
 
   private func findShortfall() throws {
-    guard let reserve = try castle.reserve() else { return }
     // A restored cluster does not know yet that the journal's open payments are in flight.
-    let own = reportedHoldings?.holdings.first?.inFlight ?? 0
-    let covered =
-      try reserve.amount(at: "held") + reserve.amount(at: "arrears")
-      + max(own, reserve.amount(at: "inFlight"))
-    let missing = try reserve.amount(at: "owed") + reserve.amount(at: "uncredited") - covered
-    guard missing > 0 else { return }
-    note(
-      .shortfall, settings.asset, part: Amount.text(missing),
-      "the wallets hold \(Amount.text(missing)) \(settings.asset) less than Castle owes; if a wallet was restored, run "
-        + "keypoolrefill with a larger number and rescanblockchain; if you know the cause, pass --accept "
-        + settings.asset)
+    try findShortfalls(
+      inFlight: reportedHoldings?.holdings.first?.inFlight ?? 0,
+      remedy:
+        "if a wallet was restored, run keypoolrefill with a larger number and rescanblockchain")
   }
 
   /// Notes the withdrawals that the connector has signed, but that it can neither find on the chain nor publish.
@@ -221,7 +169,12 @@ extension Connector {
     case .waiting, .mined:
       if !isDebited {
         let verb = status == .waiting ? "is being paid" : "was paid"
-        finding = try missingDebit(payment.order, withdrawal, verb).map { (.undebited, $0) }
+        let byHand =
+          "once its transaction is confirmed, debit the account with 'exctl withdrawal create'; if the transaction is "
+          + "neither mined nor in the mempool, see 'Rule out lost transactions' in the manual"
+        finding = try missingDebit(
+          payment.order, of: settings.asset, withdrawal, verb, byHand: byHand
+        ).map { (.undebited, $0) }
       }
       if case .mined = status, isDebited { return }
     }
@@ -232,31 +185,4 @@ extension Connector {
     if !isOpen { try journal.append(.opened(payment.order)) }
   }
 
-  /// Returns the remedy for a payment that Castle has not debited, or `nil` if the connector can still confirm it.
-  private func missingDebit(_ order: PaymentOrder, _ withdrawal: Withdrawal?, _ verb: String) throws
-    -> String?
-  {
-    let matching = withdrawal?.order.transfer == order.transfer ? withdrawal : nil
-    let paid = "\(Amount.text(order.transfer.amount)) \(verb) to \(order.transfer.address)"
-    if let deposit = order.returnedDeposit, matching?.isOpen != true {
-      let remedy = try castle.standing(ofDeposit: deposit)
-        .remedy(for: order, deposit: deposit, isIDUsed: withdrawal != nil)
-      return "\(paid), but Castle has lost this return of a deposit; \(remedy)"
-    }
-    switch matching?.state {
-    case .approved, .sending, .sent: return nil
-    case .requested:
-      return "\(paid), but Castle has lost the approval; run: exctl withdrawal approve \(order.id)"
-    case nil where withdrawal == nil:
-      return
-        "\(paid), but Castle has lost the request; run: exctl withdrawal request \(order.account) "
-        + "\(settings.asset) \(Amount.text(order.transfer.amount)) --fee \(Amount.text(order.fee)) "
-        + "--network \(settings.network) --address \(order.transfer.address) --id \(order.id)"
-    default:
-      return
-        "\(paid), but Castle has not debited account \(order.account) for it; once its transaction is confirmed, "
-        + "debit the account with 'exctl withdrawal create'; if the transaction is neither mined nor in the mempool, "
-        + "see 'Rule out lost transactions' in the manual"
-    }
-  }
 }

@@ -3,47 +3,13 @@
 // Invariant: these transactions pay only `cold-address` or the hot wallet's change addresses.
 // Not here: following them until they are final (Connector+Payments).
 
-import Disk
-
-/// A file beside the journal. While it exists, the connector pays nothing except the cold address.
-struct PaymentStop {
-  private let path: String
-  private let disk = LinuxDisk()
-
-  init(_ settings: Settings) { path = settings.journal + ".stopped" }
-
-  var isSet: Bool { get throws { try access { try disk.exists(path) } } }
-
-  func set() throws {
-    try access {
-      if let folder = DiskPath.parent(of: path) { try disk.makeDirectory(folder) }
-      try disk.replace(path, with: [])
-    }
-  }
-
-  func clear() throws {
-    try access {
-      try disk.remove(path)
-      try disk.syncDirectory(DiskPath.parent(of: path) ?? ".")
-    }
-  }
-
-  private func access<Value>(_ body: () throws -> Value) throws -> Value {
-    do {
-      return try body()
-    } catch {
-      throw CustodyError("\(error)", .journal)
-    }
-  }
-}
-
 extension Connector {
   /// An evacuation pays for confirmation in the next block.
   static let evacuationBlocks: Int64 = 1
 
   /// - Parameter unfunded: the amount to leave for withdrawals, in addition to `hot-target`.
   func startSweep(leaving unfunded: Int64) throws {
-    guard let cold = settings.cold, gauges.balances[.hot] ?? 0 > cold.hotMax,
+    guard let cold = settings.cold, gauges.hotBalance() ?? 0 > cold.hotMax,
       !journal.state.open.contains(where: \.order.isSweep)
     else { return }
     let (balance, coins) = (try chain.balance(.hot, evicted: []) - unfunded, try spendableCoins())

@@ -53,6 +53,8 @@ extension Connector {
     return respelled
   }
 
+  func signedReturn(of deposit: String) -> String? { journal.state.signedReturn(of: deposit)?.id }
+
   /// Returns the withdrawals that need their first transaction, the claimed ones first.
   private func unsigned(in work: [Withdrawal]) throws -> [Withdrawal] {
     let found = try work.filter { withdrawal in

@@ -27,8 +27,8 @@ struct PaymentRound {
   var checkedFees: Set<String> = []
 }
 
-/// Connects one chain to one network in Castle.
-final class Connector {
+/// Connects a Bitcoin-family chain to one network in Castle.
+final class Connector: ChainConnector {
   /// Transactions are watched for reorganisations until they are at least this deep. A coinbase output matures
   /// before that, at 101 confirmations.
   private static let watchedBlocks: Int64 = 120
@@ -37,7 +37,6 @@ final class Connector {
   let chain: any Chain
   let castle: CastleClient
   let journal: Journal
-  let stop: PaymentStop
 
   /// The tip, and the network's required confirmations, in the current round.
   var tip = ChainTip(hash: "", height: 0, work: "")
@@ -61,24 +60,18 @@ final class Connector {
 
   init(_ settings: Settings, chain: any Chain, castle: CastleClient, journal: Journal) {
     (self.settings, self.chain, self.castle, self.journal) = (settings, chain, castle, journal)
-    stop = PaymentStop(settings)
     cursors = (journal.state.position?.hot ?? "", journal.state.position?.cold ?? "")
   }
 
   var watchedDepth: Int64 { max(Self.watchedBlocks, 2 * needed) }
 
-  /// Does all work that is possible now.
   func round() throws {
     findings = []
     try checkChain()
-    // This must work without Castle, which may be the cause of the emergency.
-    if try stop.isSet {
-      note(
-        .failure, "stopped",
-        "payments are stopped by 'excustody evacuate'; run 'excustody resume' to continue")
-      try attempt("the evacuation") { try evacuate() }
+    try evacuateIfStopped()
+    try checkExchange(connectToCastle(preferring: journal.state.exchange)) {
+      try chain.activity(.hot, since: nil, depth: watchedDepth).possibleSpends.isEmpty
     }
-    try checkExchange(connectToCastle(preferring: journal.state.exchange))
     // Deposits come first, because a reversal switches withdrawals off.
     var listed: [Spend]?
     try attempt("the wallets") {
@@ -103,17 +96,7 @@ final class Connector {
   /// Throws a pause unless the node has the journal's chain and wallet, and has caught up.
   func checkChain() throws {
     tip = try chain.tip()
-    let genesis = try chain.checkSetup(settings)
-    let header = JournalRecord.header(
-      asset: settings.asset, network: settings.network, genesis: genesis)
-    if journal.state.header == nil { try journal.append(header) }
-    if case .header(let asset, let network, let first) = journal.state.header,
-      journal.state.header != header
-    {
-      throw CustodyError(
-        "the journal \(journal.path) belongs to \(asset) on \(network) with the genesis block "
-          + "\(first), but the node's is \(genesis)", .paused(.wrongChain))
-    }
+    try checkHeader("the genesis block", chain.checkSetup(settings))
     try checkNotBehind()
     try checkAddresses()
   }
@@ -154,24 +137,6 @@ final class Connector {
     if !isScaleChecked { try castle.checkScale() }
     isScaleChecked = true
     return exchange
-  }
-
-  private func checkExchange(_ exchange: String) throws {
-    if journal.state.exchange == exchange { return }
-    let remedy = "stop excustody and run 'excustody reconcile'"
-    if let old = journal.state.exchange {
-      throw CustodyError(
-        "Castle was restored or replaced (exchangeId \(exchange), was \(old)); \(remedy)",
-        .paused(.reconcile))
-    }
-    guard try castle.workList().allSatisfy({ $0.state == .approved }),
-      try chain.activity(.hot, since: nil, depth: watchedDepth).possibleSpends.isEmpty
-    else {
-      throw CustodyError(
-        "the journal \(journal.path) is new, but payments were made or claimed before; restore "
-          + "the journal if you can, then \(remedy)", .paused(.reconcile))
-    }
-    try journal.append(.exchange(exchange))
   }
 
   // MARK: Reading the wallets

@@ -1,6 +1,4 @@
 // ExcustodyMain: the entry point of excustody, which connects a blockchain to Castle.
-//
-// Not here: keys, which stay in the chain node's wallet.
 
 import ArgumentParser
 import Glibc
@@ -10,12 +8,21 @@ import Support
 @main struct Excustody: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "excustody",
-    abstract: "Connect a Bitcoin-family chain to Castle.",
+    abstract: "Connect a Bitcoin-family chain or Ethereum to Castle.",
     discussion: """
-      excustody reports deposits to Castle and pays approved withdrawals from the chain node's \
-      wallet. It holds no keys. The configuration file has one 'key = value' per line:
+      excustody reports deposits to Castle and pays approved withdrawals. The configuration file has \
+      one 'key = value' per line:
 
-      \(Settings.keys.map { "  \($0.key): \($0.value)" }.joined(separator: "\n"))
+      \(list(CommonSettings.keys))
+
+      On a Bitcoin-family chain, the node's wallet holds the keys:
+
+      \(list(Settings.keys))
+
+      On Ethereum (a preview), the keys come from a mnemonic. AMOUNTS is a list such as \
+      'ETH:0.5, USDT:1000':
+
+      \(list(EthereumSettings.keys))
 
       The exit code is 0 on success, 1 on failure, 64 for an invalid command line, and 74 if the \
       journal cannot be written.
@@ -23,8 +30,12 @@ import Support
     version: ProductVersion.current,
     subcommands: [
       RunCommand.self, ConfigCommand.self, ReconcileCommand.self, RefillCommand.self,
-      EvacuateCommand.self, ResumeCommand.self,
+      EvacuateCommand.self, ResumeCommand.self, MnemonicCommand.self, CheckNodeCommand.self,
     ])
+
+  private static func list(_ keys: KeyValuePairs<String, String>) -> String {
+    keys.map { "  \($0.key): \($0.value)" }.joined(separator: "\n")
+  }
 
   static func main() {
     do {
@@ -43,21 +54,11 @@ import Support
 struct ConfigOption: ParsableArguments {
   @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
   var config: String
-}
 
-extension Settings {
-  /// The implementation of the configured chain.
-  func makeChain() -> any Chain { BitcoinChain(self) }
-
-  func makeClient() throws -> CastleClient {
-    CastleClient(self, token: try InputFile.secret(adminTokenFile, what: "admin-token-file"))
-  }
-
-  /// Returns a connector that holds the journal's lock.
-  /// - Parameter withArchive: whether it needs the journal's old payments too.
-  func makeConnector(withArchive: Bool = false) throws -> Connector {
-    Connector(
-      self, chain: makeChain(), castle: try makeClient(),
-      journal: try Journal(journal, unpacking: withArchive))
+  func settings() throws -> any ChainSettings {
+    let lines = SettingLines(
+      try InputFile.text(config, what: "the configuration file"), file: config)
+    return try lines.isEthereum
+      ? EthereumSettings(lines) : Settings(lines)
   }
 }

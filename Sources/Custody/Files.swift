@@ -18,15 +18,19 @@ enum InputFile {
 
   /// Returns the first line of a file that only its owner and group can read.
   static func secret(_ path: String, what: String) throws -> String {
-    let file = try contents(path, what: what)
-    let text = try decoded(file.bytes, path, what)
+    let text = try secretText(path, what: what)
     guard let line = try? text.firstNonBlankLine(), !line.isEmpty else {
       throw CustodyError("\(what) \(path) is empty or not valid UTF-8")
     }
+    return line
+  }
+
+  static func secretText(_ path: String, what: String) throws -> PlainText {
+    let file = try contents(path, what: what)
     guard file.mode & 0o007 == 0 else {
       throw CustodyError("\(what) \(path) is accessible to all users; run chmod 600 on it")
     }
-    return line
+    return try decoded(file.bytes, path, what)
   }
 
   private static func decoded(_ bytes: [UInt8], _ path: String, _ what: String) throws -> PlainText

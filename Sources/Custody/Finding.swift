@@ -1,6 +1,6 @@
 // Finding: a problem that needs an operator.
 //
-// Not here: recording, publishing and dismissing findings (Connector+Findings).
+// Not here: recording, publishing and dismissing findings (ChainConnector+Findings).
 
 /// A problem with one deposit, payment or wallet.
 struct Finding: Hashable {
@@ -32,6 +32,14 @@ struct Finding: Hashable {
     case match
     /// The wallets hold less than Castle owes, or lack addresses that Castle has.
     case shortfall, addresses
+    /// A withdrawal's nonce is final, but its transaction paid nothing.
+    case reverted
+    /// A token delivered less than was sent.
+    case shortPayment = "short-payment"
+    /// An address has tokens that cannot move, or more than the blocks explain.
+    case frozen, surplus
+    /// One of the exchange's addresses has code.
+    case delegated
     /// A part of the connector's work is not being done.
     case failure
   }

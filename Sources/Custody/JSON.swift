@@ -68,7 +68,7 @@ extension JSONValue {
     }
   }
 
-  private func require<Value>(_ value: Value?, _ name: String) throws -> Value {
+  func require<Value>(_ value: Value?, _ name: String) throws -> Value {
     guard let value else { throw CustodyError("the JSON field '\(name)' is missing or invalid") }
     return value
   }

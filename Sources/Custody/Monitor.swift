@@ -9,12 +9,15 @@ import Synchronization
 /// The figures of the latest round. A figure that no round has measured yet is `nil`.
 struct Gauges {
   var height: Int64?
-  var balances: [Wallet: Int64] = [:]
+  /// The balances by asset and wallet. A Bitcoin-family connector has no asset label, so its key is empty.
+  var balances: [String: [String: Int64]] = [:]
   var unusedAddresses: Int64?
   var feeEstimate: Int64?
   var unfundedWithdrawals: Int64?
   var openPayments: Int64?
   var overdueBlocks: Int64?
+
+  func hotBalance(_ asset: String = "") -> Int64? { balances[asset]?[Wallet.hot.rawValue] }
 }
 
 /// The state that the connector's thread publishes and the server's thread reads.
@@ -31,13 +34,13 @@ final class Monitor: Sendable {
 
   private let state = Mutex(State())
   private let network: String
-  private let hotMin: Int64
+  private let hotMinimums: [String: Int64]
   /// The file that `exctl backup journal` replaces after each success.
   private let backupMarker: String
 
-  init(_ settings: Settings) {
+  init(_ settings: any ChainSettings) {
     network = String(decoding: JSONValue.string(settings.network).encoded, as: UTF8.self)
-    hotMin = settings.hotMin
+    hotMinimums = settings.hotMinimums
     backupMarker = settings.journal + ".saved"
   }
 
@@ -47,11 +50,14 @@ final class Monitor: Sendable {
       if state.pause != nil { Log.info("working at block \(gauges.height ?? 0)") }
       let old = Set(state.findings)
       for finding in findings where !old.contains(finding) { Log.warning(finding) }
-      // A new wallet is empty.
-      if isLow(gauges), !isLow(state.gauges),
-        gauges.balances[.hot] != 0 || state.gauges.height != nil
-      {
-        Log.warning("the hot wallet is below hot-min; refill it with 'excustody refill'")
+      for (asset, minimum) in hotMinimums {
+        let (new, old) = (gauges.hotBalance(asset), state.gauges.hotBalance(asset))
+        // A new wallet is empty.
+        guard let new, new < minimum, old ?? .max >= minimum, new != 0 || old != nil else {
+          continue
+        }
+        let means = asset.isEmpty ? "'excustody refill'" : asset
+        Log.warning("the hot wallet is below hot-min; refill it with \(means)")
       }
       state = State(pause: nil, findings: findings, gauges: gauges)
     }
@@ -70,8 +76,6 @@ final class Monitor: Sendable {
     }
   }
 
-  private func isLow(_ gauges: Gauges) -> Bool { gauges.balances[.hot] ?? .max < hotMin }
-
   /// The pause and the findings, one per line. It is empty if the connector is healthy.
   var problems: [String] {
     state.withLock { state in
@@ -87,13 +91,14 @@ final class Monitor: Sendable {
     var text = ""
     func family(_ name: String, _ help: String, _ samples: [(label: String, value: String)]) {
       text += "# HELP excustody_\(name) \(help)\n# TYPE excustody_\(name) gauge\n"
-      for (label, value) in samples {
+      for (label, value) in samples.sorted(by: <) {
         text += "excustody_\(name){network=\(network)\(label)} \(value)\n"
       }
     }
     func gauge(_ name: String, _ help: String, _ value: Int64?) {
       if let value { family(name, help, [("", String(value))]) }
     }
+    func label(_ asset: String) -> String { asset.isEmpty ? "" : ",asset=\"\(asset)\"" }
     let gauges = state.gauges
     family("build_info", "The release.", [(",version=\"\(ProductVersion.current)\"", "1")])
     family(
@@ -105,15 +110,20 @@ final class Monitor: Sendable {
       "journal_backup_time_seconds", "The time at which the journal was last backed up.",
       stat(backupMarker, &marker) == 0 ? Int64(marker.st_mtim.tv_sec) : nil)
     gauge("findings", "The problems that need an operator.", Int64(state.findings.count))
-    gauge("chain_height", "The height of the chain node's best block.", gauges.height)
+    gauge(
+      "chain_height", "The height of the best block, or on Ethereum the finalized one.",
+      gauges.height)
     family(
       "wallet_balance", "The wallet's balance in coins.",
-      [Wallet.hot, .cold].compactMap { wallet in
-        gauges.balances[wallet].map { (",wallet=\"\(wallet.rawValue)\"", Amount.text($0)) }
+      gauges.balances.flatMap { asset, wallets in
+        wallets.map { (label(asset) + ",wallet=\"\($0.key)\"", Amount.text($0.value)) }
       })
-    family("hot_minimum", "The setting hot-min.", [("", Amount.text(hotMin))])
+    family(
+      "hot_minimum", "The setting hot-min.",
+      hotMinimums.map { (label($0.key), Amount.text($0.value)) })
     gauge("addresses_unused", "The deposit addresses in stock.", gauges.unusedAddresses)
-    gauge("fee_rate_estimate", "The node's estimate in sat/vB.", gauges.feeEstimate)
+    gauge(
+      "fee_rate_estimate", "The node's estimate in sat/vB, or in wei per gas.", gauges.feeEstimate)
     gauge(
       "withdrawals_unfunded", "The approved withdrawals that wait for spendable coins.",
       gauges.unfundedWithdrawals)

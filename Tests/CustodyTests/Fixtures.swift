@@ -36,7 +36,7 @@ let minimalSettings = """
   """
 
 func settings(_ text: String = minimalSettings) throws -> Settings {
-  try Settings(PlainText(Array(text.utf8)), file: "/etc/custody.conf")
+  try Settings(SettingLines(PlainText(Array(text.utf8)), file: "/etc/custody.conf"))
 }
 
 /// Returns a connector whose journal has these records. It reaches neither a node nor Castle.
@@ -44,7 +44,7 @@ func connector(_ records: [JournalRecord]) throws -> Connector {
   let (settings, journal) = (try settings(), try Journal("/custody/journal", on: FaultDisk()))
   for record in [header] + records { try journal.append(record) }
   return Connector(
-    settings, chain: BitcoinChain(settings), castle: CastleClient(settings, token: ""),
+    settings, chain: BitcoinChain(settings), castle: CastleClient(settings.common, token: ""),
     journal: journal)
 }
 

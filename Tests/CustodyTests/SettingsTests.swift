@@ -32,7 +32,9 @@ import Testing
       minimalSettings + "cold-wallet = c\ncold-address = a\nhot-max = 2\nadmin-ca-file = ca.pem\n"
         + "metrics-listen = 127.0.0.1:1\ngenesis-block = \(String(repeating: "0", count: 64))"
     ).effectiveLines
-    #expect(lines.count == Settings.keys.count && !lines.contains { $0.hasPrefix("#") })
+    #expect(
+      lines.count == CommonSettings.keys.count + Settings.keys.count
+        && !lines.contains { $0.hasPrefix("#") })
     #expect(
       lines.contains("admin-ca-file = /etc/ca.pem") && lines.contains("hot-target = 1.00000000"))
   }
@@ -63,7 +65,7 @@ import Testing
   }
 
   @Test func `a request never fails over to a different exchange`() throws {
-    let client = CastleClient(try settings(), token: "token")
+    let client = CastleClient(try settings().common, token: "token")
     var (exchanges, posted) = ([1: "old", 2: "restored"], [Int]())
     client.transport = { request in
       let port = request.url.port

@@ -49,7 +49,7 @@ import Testing
     ],
     "Custody": [
       "Disk", "Remote", "Support", "Wire", "Glibc", "Synchronization", "ArgumentParser",
-      "NIOCore", "NIOPosix", "NIOHTTP1",
+      "NIOCore", "NIOPosix", "NIOHTTP1", "COpenSSL", "CSecp256k1",
     ],
     "Bench": [
       "Replica", "Raft", "Storage", "Disk", "Market", "Schema", "Support", "Wire", "CMatch",

@@ -12,13 +12,14 @@ struct ConfigCommand: ParsableCommand {
       abstract: "Print the settings, and check them, the journal, the chain node and Castle.",
       discussion: "The command changes nothing, and works while the connector is running.")
     @OptionGroup var options: ConfigOption
-    @Flag(help: "Check only the file and the token, and contact no server.")
+    @Flag(help: "Check only the file and the secrets, and contact no server.")
     var offline = false
 
     func run() throws {
-      let settings = try Settings(file: options.config)
+      let settings = try options.settings()
       for line in settings.effectiveLines { writeLine(line) }
       let castle = try settings.makeClient()
+      try settings.checkSecrets()
       writeLine("configuration: ok")
       if offline { return }
       let results = [
@@ -27,19 +28,12 @@ struct ConfigCommand: ParsableCommand {
           try JournalFile.check(settings.journal, on: LinuxDisk())
           return "intact"
         },
-        check("chain node") {
-          let chain = settings.makeChain()
-          let tip = try chain.tip()
-          let genesis = try chain.checkSetup(settings)
-          if try chain.isLocked() { throw CustodyError(settings.lockedMessage) }
-          return "block \(tip.height) of \(settings.chain), genesis \(genesis)"
-        },
+        check("chain node", settings.checkNode),
         check("Castle") {
           let exchange = try castle.connect(preferring: nil)
-          let needed = try castle.confirmationsNeeded()
-          try castle.checkScale()
+          let terms = try settings.checkTerms(castle)
           _ = try castle.workList()
-          return "exchangeId \(exchange), \(needed) confirmations"
+          return "exchangeId \(exchange), \(terms)"
         },
       ]
       if results.contains(false) { throw ExitCode.failure }

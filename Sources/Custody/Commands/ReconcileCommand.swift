@@ -1,6 +1,6 @@
 // ReconcileCommand: runs a reconciliation, and prints its findings.
 //
-// Not here: the comparison (Connector+Reconcile).
+// Not here: the comparison (Connector+Reconcile, EthereumConnector+Reconcile).
 
 import ArgumentParser
 import Support
@@ -12,7 +12,8 @@ struct ReconcileCommand: ParsableCommand {
     discussion: """
       Stop the connector first. Run this command after restoring Castle, the wallet or the \
       journal. It reports missing deposits and network fees to Castle, adds missing payments to \
-      the journal, and retires the unused addresses of a restored cluster. It never pays.
+      the journal, and retires the unused addresses of a restored cluster. It starts no payment. On Ethereum, \
+      it first rules out forgotten transactions with empty ones, and waits until they are final.
 
       Each remaining difference is printed as a finding with its remedy, and the exit code is 1. \
       The connector works with a restored cluster only after a run without findings.
@@ -43,7 +44,7 @@ struct ReconcileCommand: ParsableCommand {
   }
 
   func run() throws {
-    let connector = try Settings(file: options.config).makeConnector(withArchive: true)
+    let connector = try options.settings().makeConnector(withArchive: true)
     let pairs = assign.compactMap { pair in
       pair.lastIndex(of: "=").map {
         (withdrawal: String(pair[..<$0]), transaction: pair[$0...].dropFirst().lowercased())
@@ -56,11 +57,11 @@ struct ReconcileCommand: ParsableCommand {
       writeLine("finding: \(finding.text)")
       writeLine("  id: \(finding.id)")
     }
-    if let reserve = try connector.castle.reserve() {
+    for reserve in try connector.castle.reserves() {
       let figures = try ["held", "inFlight", "owed", "missing"].map {
         "\($0) \(try reserve.string(at: $0))"
       }
-      writeLine("\(connector.settings.asset): \(figures.joined(separator: ", "))")
+      writeLine("\(try reserve.string(at: "asset")): \(figures.joined(separator: ", "))")
     }
     guard findings.isEmpty else {
       throw CustodyError(

@@ -62,7 +62,10 @@ struct RefillCommand: ParsableCommand {
   private static func connect(_ options: ConfigOption) throws
     -> (settings: Settings, cold: Settings.Cold, chain: any Chain)
   {
-    let settings = try Settings(file: options.config)
+    guard let settings = try options.settings() as? Settings else {
+      throw CustodyError(
+        "refill needs a Bitcoin-family chain; on Ethereum, pay hot-address from the cold address")
+    }
     guard let cold = settings.cold else {
       throw CustodyError("there is no cold wallet; set cold-wallet in \(options.config)")
     }

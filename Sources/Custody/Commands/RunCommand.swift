@@ -16,11 +16,12 @@ struct RunCommand: ParsableCommand {
   @OptionGroup var options: ConfigOption
 
   func run() throws {
-    let settings = try Settings(file: options.config)
-    let (connector, monitor) = (try settings.makeConnector(), Monitor(settings))
+    let settings = try options.settings()
+    let (connector, monitor) = (try settings.makeConnector(withArchive: false), Monitor(settings))
     signal(SIGPIPE, SIG_IGN)
     if let address = settings.metricsAddress { try MonitorServer.start(at: address, monitor) }
-    Log.info("excustody \(ProductVersion.current) for \(settings.asset) on \(settings.network)")
+    let assets = settings.assetNames.joined(separator: ", ")
+    Log.info("excustody \(ProductVersion.current) for \(assets) on \(settings.network)")
     while true {
       do {
         try connector.round()

@@ -53,6 +53,7 @@ final class Journal {
   var needsCompaction: Bool { file.size - compactedSize > Self.growthMax }
 
   /// Rewrites the file without outdated records, and archives the payments that were closed below this height.
+  /// The height 0 reopens the settled Ethereum entries, and any other archives them.
   /// - Parameter listed: the transactions that the wallet still lists. They would be unknown without their payments.
   func compact(closedBefore height: Int64, keeping listed: [String] = []) throws {
     guard let header = state.header else { return }
@@ -68,12 +69,15 @@ final class Journal {
       let stays = isCurrent(payment) || !batches.isDisjoint(with: payment.versions)
       if stays { current.append(payment) } else if payment.paidBy != nil { old.append(payment) }
     }
-    let added = records(of: old, withBytes: false).map { JournalFile.line($0.json) }
+    let ethereum = state.ethereum.records(reopening: height == 0)
+    let added = (records(of: old, withBytes: false) + ethereum.old).map {
+      JournalFile.line($0.json)
+    }
     let span = JournalFile.Span(
       bytes: added.reduce(archive.span.bytes) { $0 + $1.count },
       lines: archive.span.lines + added.count)
     let head = [header, .archive(span)].flatMap { JournalFile.line($0.json) }
-    let kept = otherRecords + records(of: current, withBytes: true)
+    let kept = otherRecords + records(of: current, withBytes: true) + ethereum.current
     try file.rewrite { write in
       try write(head)
       try file.copy(from: archive.start, archive.span, to: write)

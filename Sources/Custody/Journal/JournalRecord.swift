@@ -64,6 +64,7 @@ enum JournalRecord: Equatable {
   case resolved(String)
   /// An operator has dismissed the finding with this id, or all findings about this withdrawal or transaction.
   case accepted(String)
+  case ethereum(EthereumRecord)
 
   static let version: Int64 = 1
 
@@ -102,6 +103,7 @@ enum JournalRecord: Equatable {
         "account": .string(order.account), "fee": .amount(order.fee),
       ])
     case .signed(let transaction): transaction.json
+    case .ethereum(let record): record.json
     case .closed(let id, let transaction, let height):
       .fields([
         "type": .string("closed"), "id": .string(id),
@@ -140,12 +142,7 @@ enum JournalRecord: Equatable {
     case "change": self = try .change(text("address"))
     case "watched": self = try .watched(Receipt(json))
     case "unwatched": self = try .unwatched(text("id"))
-    case "opened":
-      let transfer = try Transfer(address: text("address"), amount: json.amount(at: "amount"))
-      self = try .opened(
-        PaymentOrder(
-          id: text("id"), transfer: transfer, account: text("account"), fee: json.amount(at: "fee"))
-      )
+    case "opened": self = try .opened(PaymentOrder(json))
     case "signed", "batch": self = try .signed(SignedTransaction(json))
     case "closed":
       self = try .closed(
@@ -160,8 +157,19 @@ enum JournalRecord: Equatable {
           unowed: json["unowed"]?.units ?? 0))
     case "resolved": self = try .resolved(text("id"))
     case "accepted": self = try .accepted(text("id"))
+    case "ethereum": self = try .ethereum(EthereumRecord(json))
     case let type: throw CustodyError("unknown record type '\(type)'; upgrade excustody")
     }
+  }
+}
+
+extension PaymentOrder {
+  init(_ json: JSONValue) throws {
+    let transfer = try Transfer(
+      address: json.string(at: "address"), amount: json.amount(at: "amount"))
+    try self.init(
+      id: json.string(at: "id"), transfer: transfer, account: json.string(at: "account"),
+      fee: json.amount(at: "fee"))
   }
 }
 

@@ -35,6 +35,7 @@ struct JournalState {
   private(set) var transactions: [String: SignedTransaction] = [:]
   private(set) var findings: [String: Finding] = [:]
   private(set) var accepted: Set<String> = []
+  private(set) var ethereum = EthereumState()
   /// The ids of the payments that return each deposit.
   private var returnIDs: [String: Set<String>] = [:]
 
@@ -145,8 +146,7 @@ struct JournalState {
     case .closed(let id, _, _):
       guard openIDs.contains(id) else { throw CustodyError("the payment '\(id)' is not open") }
     case .header, .archive, .exchange, .position, .addresses, .change, .watched, .unwatched, .found,
-      .resolved,
-      .accepted:
+      .resolved, .ethereum, .accepted:
       break
     }
   }
@@ -156,6 +156,7 @@ struct JournalState {
     switch record {
     case .header: header = record
     case .archive: break
+    case .ethereum(let record): ethereum.apply(record)
     case .exchange(let id): exchange = id
     case .position(let new): position = new
     case .addresses(let list):

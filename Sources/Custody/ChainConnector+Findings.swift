@@ -1,13 +1,13 @@
-// Connector+Findings: collects findings, shows them in Castle, and takes over the operators' dismissals.
+// ChainConnector+Findings: collects findings, shows them in Castle, and takes over the operators' dismissals.
 //
 // Invariant: a finding lasts until its cause is gone or an operator dismisses it. Most are found again in every round.
 // Those whose cause leaves the connector's view after some blocks are kept in the journal.
 
 import Wire
 
-extension Connector {
+extension ChainConnector {
   /// Castle stores no more for one network.
-  private static let publishedMax = 1_000
+  private static var publishedMax: Int { 1_000 }
 
   /// The findings that no operator has dismissed. Those that cannot be dismissed come first.
   var openFindings: [Finding] {
@@ -65,53 +65,6 @@ extension Connector {
   @discardableResult
   func attempt(_ order: PaymentOrder, _ work: () throws -> Void) throws -> Bool {
     try attempt(order.name, .payment, subject: order.id, work)
-  }
-
-  /// Keeps a finding for each wallet entry that is unreadable, or that spends the hot wallet's coins without a payment.
-  func findUnexplained(in snapshot: Snapshot) throws {
-    for (wallet, activity) in [(Wallet.hot, snapshot.hot), (.cold, snapshot.cold)] {
-      for (id, problem) in Dictionary(activity.unreadable, uniquingKeysWith: { first, _ in first })
-      {
-        try keep(
-          .unreadable, id, part: wallet.rawValue,
-          "the \(wallet) wallet's entry for transaction \(id) cannot be read (\(problem)); look it up with "
-            + "gettransaction, and book any deposit or payment in it by hand")
-      }
-    }
-    // The journal's own transactions are checked when their payments close.
-    for spend in snapshot.hot.conflicted + snapshot.cold.conflicted
-    where -spend.confirmations >= needed && journal.state.transactions[spend.transaction] == nil {
-      try findStaleFee(spend.transaction, spend.fee)
-    }
-    for spend in snapshot.hot.possibleSpends {
-      let (id, unknown) = (spend.transaction, journal.state.unknownTransfers(of: spend))
-      guard !unknown.isEmpty else {
-        try resolve(.unknownPayment, id)
-        continue
-      }
-      let outputs =
-        unknown.prefix(3).map {
-          $0 == .marker ? "only its fee" : "\(Amount.text($0.amount)) to \($0.address)"
-        }.joined(separator: ", ")
-        + (unknown.count > 3 ? " and \(unknown.count - 3) more" : "")
-      let isEvicted = snapshot.hot.evicted.contains(spend)
-      try keep(
-        .unknownPayment, id,
-        "transaction \(id) paid \(outputs) from the hot wallet, but is not in the journal; find out who made it"
-          + (isEvicted ? " (it left the mempool, but can still be mined)" : ""))
-    }
-  }
-
-  /// Keeps a finding if Castle has booked the fee of a transaction that is not on the chain.
-  func findStaleFee(_ transaction: String, _ fee: Int64) throws {
-    guard current.checkedFees.insert(transaction).inserted, try castle.isFeeBooked(transaction)
-    else { return }
-    try keep(.staleFee, transaction, Self.staleFeeText(transaction, fee))
-  }
-
-  static func staleFeeText(_ transaction: String, _ fee: Int64) -> String {
-    "the network fee of \(transaction) is booked, but a reorganisation has removed that transaction; credit "
-      + "\(Amount.text(fee)) to account 2 with 'exctl deposit'"
   }
 
   /// Adds the operators' dismissals to the journal, and returns Castle's findings by id.

@@ -1,8 +1,8 @@
-// Connector+Returns: keeps a restored cluster from crediting a deposit that was already paid back.
+// ChainConnector+Returns: keeps a restored cluster from crediting a deposit that was already paid back.
 //
 // Invariant: while the journal has a deposit's return and Castle has lost the hold, the deposit is
 // reported with 0 confirmations.
-// Not here: paying a return, which is an ordinary withdrawal (Connector+Withdrawals).
+// Not here: paying a return, which is an ordinary withdrawal.
 
 import Wire
 
@@ -35,15 +35,15 @@ extension PaymentOrder {
   }
 }
 
-extension Connector {
+extension ChainConnector {
   /// Returns the receipt as Castle may hear it.
   func reportable(_ receipt: Receipt) throws -> Receipt {
-    let deposit = receipt.depositID(network: settings.network)
-    guard receipt.confirmations != nil, let payment = journal.state.signedReturn(of: deposit) else {
+    let deposit = receipt.depositID(network: castle.settings.network)
+    guard receipt.confirmations != nil, let id = signedReturn(of: deposit) else {
       return receipt
     }
     // This avoids reading all deposits in the usual case.
-    if let known = try castle.withdrawal(payment.order.id),
+    if let known = try castle.withdrawal(id),
       known.isOpen || known.state == .confirmed
     {
       return receipt
@@ -55,13 +55,11 @@ extension Connector {
     return unconfirmed
   }
 
-  /// Throws if `order` has no transaction yet, and would return a deposit a second time.
+  /// Throws if `order` would return a deposit a second time.
   func checkOnlyReturn(_ order: PaymentOrder) throws {
-    guard journal.state.payments[order.id]?.versions.isEmpty ?? true,
-      let other = order.returnedDeposit.flatMap(journal.state.signedReturn)
-    else { return }
+    guard let other = order.returnedDeposit.flatMap(signedReturn), other != order.id else { return }
     throw CustodyError(
-      "\(other.order.name) has paid this deposit back, or may still do so; if it has, reject or "
+      "withdrawal \(other) has paid this deposit back, or may still do so; if it has, reject or "
         + "fail this withdrawal")
   }
 }

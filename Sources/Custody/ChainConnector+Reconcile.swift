@@ -1,0 +1,108 @@
+// ChainConnector+Reconcile: the steps of a reconciliation that do not depend on the kind of chain.
+
+/// The operator's decisions for one reconciliation.
+struct Resolutions {
+  /// The findings, or the withdrawals and transactions, that were settled by hand.
+  var accepted: [String] = []
+  /// Transactions of the hot wallet, with the withdrawals that they paid.
+  var assigned: [(withdrawal: String, transaction: String)] = []
+  /// The block after which the wallets' history is read. Empty means the whole chain.
+  var sinceBlock = ""
+
+  func accepts(_ finding: Finding) -> Bool {
+    finding.isDismissible && (accepted.contains(finding.id) || accepted.contains(finding.subject))
+  }
+}
+
+extension ChainConnector {
+  /// Dismisses the named findings, and returns the names that matched none. The others must not also dismiss a finding
+  /// that appears only now, and that the operator has not seen.
+  func accept(_ resolutions: Resolutions) throws -> Resolutions {
+    var unused = resolutions
+    for finding in openFindings where resolutions.accepts(finding) {
+      try journal.append(.accepted(finding.id))
+      unused.accepted.removeAll { $0 == finding.id || $0 == finding.subject }
+    }
+    return unused
+  }
+
+  /// Returns whether a finding with this id or subject was ever dismissed.
+  private func wasAccepted(_ name: String) -> Bool {
+    journal.state.accepted.contains { $0 == name || "\($0):".contains(":\(name):") }
+  }
+
+  /// Ties the journal to the cluster if no finding is left.
+  func finishReconciling(with exchange: String, _ resolutions: Resolutions) throws {
+    if let unknown = resolutions.accepted.first(where: { !wasAccepted($0) }) {
+      throw CustodyError("there is no finding about '\(unknown)' to accept")
+    }
+    if openFindings.isEmpty, journal.state.exchange != exchange {
+      try journal.append(.exchange(exchange))
+    }
+  }
+
+  func isRestoreRecorded(_ exchange: String) -> Bool {
+    let id = Finding.id(.restore, exchange)
+    return journal.state.findings[id] != nil || journal.state.accepted.contains(id)
+  }
+
+  /// Records that addresses were skipped for this cluster, with a finding if it may have lost bookings.
+  func recordRestore(_ exchange: String) throws {
+    let settled = journal.state.accepted.filter { !$0.hasPrefix(Finding.id(.restore, "")) }
+    guard !settled.isEmpty else {
+      return try journal.append(.accepted(Finding.id(.restore, exchange)))
+    }
+    try keep(
+      .restore, exchange,
+      "Castle has lost the bookings that were made by hand after its backup; see 'Repeat bookings' in the "
+        + "manual for the dismissed findings "
+        + settled.sorted().joined(separator: ", "))
+  }
+
+  /// Notes each asset of which the wallets hold less than Castle owes.
+  func findShortfalls(inFlight: Int64 = 0, remedy: String) throws {
+    for reserve in try castle.reserves() {
+      let asset = try reserve.string(at: "asset")
+      let covered =
+        try reserve.amount(at: "held") + reserve.amount(at: "arrears")
+        + max(inFlight, reserve.amount(at: "inFlight"))
+      let missing = try reserve.amount(at: "owed") + reserve.amount(at: "uncredited") - covered
+      guard missing > 0 else { continue }
+      note(
+        .shortfall, asset, part: Amount.text(missing),
+        "the wallets hold \(Amount.text(missing)) \(asset) less than Castle owes; \(remedy); if you know the cause, "
+          + "pass --accept \(asset)")
+    }
+  }
+
+  /// Returns the remedy for a payment that Castle has not debited, or `nil` if the connector can still confirm it.
+  /// - Parameter byHand: the remedy if the withdrawal cannot be repeated.
+  func missingDebit(
+    _ order: PaymentOrder, of asset: String, _ withdrawal: Withdrawal?, _ verb: String,
+    byHand: String
+  ) throws
+    -> String?
+  {
+    let matching =
+      withdrawal?.order.transfer == order.transfer && withdrawal?.asset == asset ? withdrawal : nil
+    let paid = "\(Amount.text(order.transfer.amount)) \(verb) to \(order.transfer.address)"
+    if let deposit = order.returnedDeposit, matching?.isOpen != true {
+      let remedy = try castle.standing(ofDeposit: deposit)
+        .remedy(for: order, deposit: deposit, isIDUsed: withdrawal != nil)
+      return "\(paid), but Castle has lost this return of a deposit; \(remedy)"
+    }
+    switch matching?.state {
+    case .approved, .sending, .sent: return nil
+    case .requested:
+      return "\(paid), but Castle has lost the approval; run: exctl withdrawal approve \(order.id)"
+    case nil where withdrawal == nil:
+      return
+        "\(paid), but Castle has lost the request; run: exctl withdrawal request \(order.account) "
+        + "\(asset) \(Amount.text(order.transfer.amount)) --fee \(Amount.text(order.fee)) "
+        + "--network \(castle.settings.network) --address \(order.transfer.address) --id \(order.id)"
+    default:
+      return
+        "\(paid), but Castle has not debited account \(order.account) for it; \(byHand)"
+    }
+  }
+}

@@ -1,0 +1,143 @@
+// EthereumConnector+Collections: moves deposits to the hot address.
+//
+// These transactions are not in the journal, because a repeated one only costs gas. They never use a nonce of the
+// hot address, except in an evacuation, so they cannot delay withdrawals.
+// Invariant: a collection has its address's first nonce that is not final, and at most its finalized balance, so it
+// cannot take a deposit that Castle has yet to accept.
+
+/// The progress of collections and of an evacuation.
+struct OwnTransfers {
+  /// The latest version of each sender's unmined nonces.
+  var offers: [EthereumAddress: [Int64: GasOffer]] = [:]
+  /// The addresses that need no more work until another block is final.
+  var resting: Set<EthereumAddress> = []
+  var restingHeight: Int64?
+  /// The ETH that addresses lack for moving a token.
+  var gasNeeded: [(address: EthereumAddress, amount: Wei)] = []
+  /// The latest block at the last collection, and that collection's findings.
+  var lastRun: (height: Int64, findings: [Finding]) = (-1, [])
+  /// The balances that an evacuation cannot move, or `nil` if there is no evacuation.
+  var immovable: Set<String>?
+  /// The nonce with which an evacuation first tried to move each balance.
+  var firstNonces: [String: Int64] = [:]
+}
+
+extension EthereumConnector {
+  /// The addresses that are handled per block. Geth guarantees a sender 16 places in its pool.
+  static let transfersMax = 16
+
+  func collect() throws {
+    guard try !stop.isSet, !hasUnknownPayment else { return }
+    if transfers.lastRun.height == head.height {
+      findings += transfers.lastRun.findings
+      return
+    }
+    beginTransfers(isEvacuation: false)
+    let earlier = findings.count
+    var busy = transfers.resting.union(state.entries.values.flatMap(deposits).map(\.to))
+    // Tokens go first, because they need the address's ETH. A frozen hot address could still receive them.
+    let assets = (settings.tokens + [settings.ether]).filter {
+      !isSuspended($0) && !state[keys.hot][$0.name].isFrozen
+    }
+    for asset in assets {
+      let due = holders(of: asset, from: asset.collectMin).filter { busy.insert($0).inserted }
+      for address in due.prefix(Self.transfersMax) {
+        try attempt("the collection from \(address)", .payment, subject: address.description) {
+          let account = state[address]
+          guard try node.nonce(of: address) <= account.nonce,
+            try move(
+              account[asset.name].held, of: asset, from: address, nonce: account.nonce, to: keys.hot
+            )
+          else { return rest(address) }
+        }
+      }
+    }
+    try attempt("the gas address") { try sendGas() }
+    transfers.lastRun = (head.height, Array(findings[earlier...]))
+  }
+
+  func beginTransfers(isEvacuation: Bool) {
+    transfers.gasNeeded = []
+    if !isEvacuation { transfers.firstNonces = [:] }
+    guard
+      transfers.restingHeight != state.position?.height
+        || isEvacuation != (transfers.immovable != nil)
+    else { return }
+    (transfers.resting, transfers.restingHeight) = ([], state.position?.height)
+    transfers.immovable = isEvacuation ? [] : nil
+  }
+
+  func rest(_ address: EthereumAddress) {
+    transfers.resting.insert(address)
+    transfers.offers[address] = nil
+  }
+
+  /// Sends a balance, or asks for the gas to do so. ETH is sent less its fee.
+  /// - Returns: false if the balance is not worth its fee.
+  func move(
+    _ balance: Wei, of asset: EthereumAsset, from sender: EthereumAddress, nonce: Int64,
+    to recipient: EthereumAddress
+  ) throws -> Bool {
+    guard
+      let gas = try gasLimit(
+        for: Intent(asset: asset.name, to: recipient, amount: balance), from: sender)
+    else {
+      throw CustodyError(
+        "the transfer of \(asset.name) from \(sender) to \(recipient) would fail, or needs more than gas-max; check "
+          + "whether one of them is frozen", .unpayable)
+    }
+    let offer = try offer(gas: gas, from: sender, nonce: nonce)
+    guard asset.isToken || balance > 2 * offer.cost else { return false }
+    guard try isAffordable(gas: gas) else { return true }
+    if asset.isToken, case let ether = try node.balance(of: sender, in: settings.ether),
+      ether < offer.cost
+    {
+      // The margin covers a rise of the base fee until the gas has arrived.
+      transfers.gasNeeded.append((sender, offer.cost * 5 / 4 - ether))
+    } else {
+      send(
+        asset.isToken ? balance : balance - offer.cost, of: asset, from: sender, nonce: nonce,
+        to: recipient, offer)
+    }
+    return true
+  }
+
+  /// Pays the gas that `move` has asked for.
+  func sendGas() throws {
+    guard !transfers.gasNeeded.isEmpty else { return }
+    let first = try node.nonce(of: keys.gas)
+    var balance = try node.balance(of: keys.gas, in: settings.ether)
+    transfers.offers[keys.gas] = transfers.offers[keys.gas]?.filter { $0.key >= first }
+    for (nonce, (address, amount)) in zip(first..., transfers.gasNeeded.prefix(Self.transfersMax)) {
+      let offer = try offer(gas: GasMarket.plainGas, from: keys.gas, nonce: nonce)
+      balance -= amount + offer.cost
+      guard balance >= 0, address != keys.gas else {
+        throw CustodyError("tokens cannot be moved; send \(settings.ether.name) to \(keys.gas)")
+      }
+      send(amount, of: settings.ether, from: keys.gas, nonce: nonce, to: address, offer)
+    }
+  }
+
+  private func offer(gas: Int64, from sender: EthereumAddress, nonce: Int64) throws -> GasOffer {
+    let market = try market()
+    guard let old = transfers.offers[sender]?[nonce] else { return market.offer(gas: gas) }
+    // An estimate varies a little between blocks.
+    let fits = gas <= old.gas + old.gas / 20
+    if fits, !market.isDue(old) { return old }
+    return market.offer(gas: gas, replacing: old) ?? (fits ? old : market.offer(gas: gas))
+  }
+
+  private func send(
+    _ amount: Wei, of asset: EthereumAsset, from sender: EthereumAddress, nonce: Int64,
+    to recipient: EthereumAddress, _ offer: GasOffer
+  ) {
+    let transaction = sign(
+      asset.call(paying: amount, to: recipient), as: sender, nonce: nonce, offer)
+    if transfers.offers[sender, default: [:]].updateValue(offer, forKey: nonce) != offer {
+      Log.info(
+        "signed \(transaction.hash), which moves \(asset.text(amount)) from \(sender) to \(recipient)"
+      )
+    }
+    broadcast(transaction)
+  }
+}

@@ -1,0 +1,152 @@
+// EthereumConnector+Entries: reports the deposits and fees of finalized transactions, and finds unknown ones.
+//
+// Invariants: an entry stays in the state until Castle has all of it, or an operator has dismissed its findings;
+// deposits round down and fees round up, so the remainders stay in the holdings.
+// Not here: the outcome of a withdrawal (EthereumConnector+Outcomes).
+
+/// The part of Castle's history that a reconciliation need not request or report one by one.
+struct CastleHistory {
+  var deposits: Set<Receipt> = []
+  var fees: Set<String> = []
+  var closedWithdrawals: [String: Withdrawal] = [:]
+}
+
+extension EthereumConnector {
+  /// The hot address's unsettled transactions, by nonce.
+  var hotEntries: [Int64: ChainEntry] {
+    let pairs = state.entries.values.compactMap { entry in hotNonce(entry).map { ($0, entry) } }
+    return Dictionary(pairs) { first, _ in first }
+  }
+
+  func hotNonce(_ entry: ChainEntry) -> Int64? {
+    entry.origin?.sender == keys.hot ? entry.origin?.nonce : nil
+  }
+
+  /// Reports these entries, and removes those that need no more work.
+  func settle(_ entries: [ChainEntry]) throws {
+    let byNonce = Dictionary(grouping: state.payments.values, by: \.nonce)
+    func payments(_ entry: ChainEntry) -> [NoncePayment] {
+      hotNonce(entry).flatMap { byNonce[$0] } ?? []
+    }
+    // These findings stop payments, so they must not depend on Castle's answers.
+    let unknown = try Set(entries.filter { try findUnknown(in: $0, payments($0)) }.map(\.id))
+    var change = EthereumRecord()
+    for entry in entries.sorted(by: { ($0.height, $0.id) < ($1.height, $1.id) }) {
+      var results = try [
+        bookFee(of: entry), settle(payments(entry), by: entry), !unknown.contains(entry.id),
+      ]
+      // A thief must not credit an account from the hot address.
+      for movement in deposits(in: entry)
+      where movement.from != keys.hot || !unknown.contains(entry.id) {
+        try results.append(report(movement, of: entry))
+      }
+      guard !results.contains(false) else { continue }
+      change.settled.append(entry.id)
+      change.closed += payments(entry).map(\.id)
+    }
+    try record(change)
+  }
+
+  /// Returns the movements that are deposits. The hot address makes one if a withdrawal pays a deposit address.
+  func deposits(in entry: ChainEntry) -> [Movement] {
+    entry.movements.filter {
+      keys.isDeposit($0.to) && $0.from != keys.gas && !keys.isDeposit($0.from)
+    }
+  }
+
+  /// Returns whether the entry uses the exchange's keys or funds in a way that still needs an explanation.
+  private func findUnknown(in entry: ChainEntry, _ payments: [NoncePayment]) throws -> Bool {
+    var spent = entry.movements.filter { keys.hasKey($0.from) }
+    var problem: String?
+    if let origin = entry.origin, keys.hasKey(origin.sender) {
+      if try origin.isInternal
+        || payments.contains(where: { try isIntended($0.order, $0.asset, by: entry) })
+      {
+        spent.removeAll { ($0.from, $0.asset) == (origin.sender, origin.intent?.asset) }
+        try findShortPayment(in: entry, origin)
+      } else {
+        problem = "was signed by \(origin.sender) and moved nothing"
+      }
+    }
+    if let first = spent.first {
+      problem = try
+        "paid \(settings.asset(named: first.asset).text(first.amount)) from \(first.from) to \(first.to)"
+    }
+    guard let problem else {
+      try resolve(.unknownPayment, entry.id)
+      return false
+    }
+    try keep(
+      .unknownPayment, entry.id,
+      "transaction \(entry.id) \(problem), but is not in the journal, so all payments stop; find out who made it"
+    )
+    return !journal.state.isAccepted(.unknownPayment, entry.id)
+  }
+
+  private func findShortPayment(in entry: ChainEntry, _ origin: Origin) throws {
+    guard let intent = origin.intent, origin.hasSucceeded, entry.delivered != intent.amount else {
+      return
+    }
+    let asset = try settings.asset(named: intent.asset)
+    try keep(
+      .shortPayment, entry.id, part: asset.name,
+      "transaction \(entry.id) sent \(asset.text(intent.amount)) to \(intent.to), but \(asset.text(entry.delivered)) "
+        + "arrived, so no more \(asset.name) is sent; dismiss this finding once the token transfers whole amounts again"
+    )
+  }
+
+  /// Returns whether the fee needs no more work.
+  private func bookFee(of entry: ChainEntry) throws -> Bool {
+    guard let origin = entry.origin, origin.fee > 0,
+      origin.isInternal || keys.hasKey(origin.sender),
+      !known.fees.contains(entry.id)
+    else { return true }
+    return try attempt("the fee of \(entry.id)", .fee, subject: entry.id) {
+      try castle.bookFee(settings.ether.units(origin.fee, roundingUp: true), of: entry.id)
+    } || journal.state.isAccepted(.fee, entry.id)
+  }
+
+  /// Returns whether the deposit needs no more work. Until then, nothing is collected from its address.
+  private func report(_ movement: Movement, of entry: ChainEntry) throws -> Bool {
+    let (asset, part) = (try settings.asset(named: movement.asset), String(movement.output))
+    let transfer = Transfer(address: movement.to.description, amount: asset.units(movement.amount))
+    var receipt = Receipt(transaction: entry.id, output: movement.output, transfer: transfer)
+    let (key, height) = (receipt.key, state.position?.height)
+    if transfer.amount == 0 || known.deposits.contains(receipt)
+      || journal.state.isAccepted(.noOwner, entry.id, part)
+    {
+      unowed[key] = nil
+      return true
+    }
+    if reportedAt[key] == height { return false }
+    receipt.confirmations = 1
+    if reportedAt[key] == nil { unowed[key] = movement }
+    var isSettled = false
+    let isReported = try attempt("deposit \(key)", .deposit, subject: entry.id) {
+      do {
+        let sent = try reportable(receipt)
+        let outcome = try castle.report(sent, of: asset.name).state
+        isSettled = outcome != "pending"
+        unowed[key] = sent == receipt ? nil : movement
+        try resolve(.noOwner, entry.id, part: part)
+        if isSettled || reportedAt[key] == nil {
+          Log.info(
+            "deposit \(key) of \(asset.text(movement.amount)): its state in Castle is \(outcome)")
+        }
+      } catch let error as CustodyError where error.kind == .rejected(status: 404) {
+        // A customer who got this address later would receive the deposit.
+        try castle.retire(transfer.address)
+        try keep(
+          .noOwner, entry.id, part: part,
+          "deposit \(key) paid \(asset.text(movement.amount)) to \(movement.to), which belongs to no account; find its "
+            + "owner, and credit it with 'exctl deposit'")
+      }
+      reportedAt[key] = height
+    }
+    guard isSettled || (!isReported && journal.state.isAccepted(.deposit, entry.id)) else {
+      return false
+    }
+    (reportedAt[key], unowed[key]) = (nil, nil)
+    return true
+  }
+}

@@ -1,0 +1,156 @@
+// EthereumConnector: one round of the work on Ethereum.
+//
+// Invariants: credits, confirmations, fees and holdings come only from finalized blocks, so no code handles
+// reorganisations; the process may be killed at any point.
+// Not here: the work itself (the other EthereumConnector+ files).
+
+import Remote
+
+/// Connects ETH and its tokens to one network in Castle.
+final class EthereumConnector: ChainConnector {
+  let settings: EthereumSettings
+  let keys: Keyring
+  /// The first endpoint serves all calls. A second one must agree about blocks, balances and refunds.
+  let endpoints: [Endpoint]
+  let castle: CastleClient
+  let journal: Journal
+
+  var findings: [Finding] = []
+  var gauges = Gauges()
+  var unsentAddresses: [String] = []
+  /// The highest block seen, and the time at which it appeared.
+  var head: (height: Int64, baseFee: Int64, time: Double) = (0, 0, HTTPClientRequest.now())
+  /// The work list of the current round, by id.
+  var work: [String: Withdrawal] = [:]
+  /// The deposits, by key, that the balances include but Castle does not count.
+  var unowed: [String: Movement] = [:]
+  /// The input of empty payments.
+  var memo: [UInt8] = []
+
+  // The following properties only avoid repeated requests.
+  var isEndpointChecked = false
+  var hasReadCastle = false
+  var tip: Wei?
+  var known = CastleHistory()
+  /// The finalized block at which each unsettled deposit was last reported.
+  var reportedAt: [String: Int64] = [:]
+  var auditPlan = AuditPlan()
+  var reportedHoldings: (holdings: [[Holding]], height: Int64, time: Double)?
+  var transfers = OwnTransfers()
+  /// The transactions whose rejection by the endpoint is logged.
+  var rejected: Set<String> = []
+
+  init(_ settings: EthereumSettings, castle: CastleClient, journal: Journal) throws {
+    (self.settings, self.castle, self.journal) = (settings, castle, journal)
+    (keys, endpoints) = try (settings.makeKeyring(), settings.makeEndpoints())
+    watchAddresses()
+  }
+
+  var state: EthereumState { journal.state.ethereum }
+  var node: Endpoint { endpoints[0] }
+  /// The hot address's first nonce that is not final.
+  var finalNonce: Int64 { state[keys.hot].nonce }
+
+  func round() throws {
+    findings = []
+    try checkChain()
+    try evacuateIfStopped()
+    try checkExchange(connectToCastle(preferring: journal.state.exchange)) {
+      try castle.addressStates().isEmpty && node.nonce(of: keys.hot) == 0
+    }
+    if !hasReadCastle { try readCastle() }
+    if journal.needsCompaction {
+      try attempt("the journal") { try journal.compact(closedBefore: .max) }
+    }
+    try scan()
+    try takeDismissals()
+    let waiting = try readWork()
+    try settle(Array(state.entries.values))
+    try attempt("the payments") { try makePayments(waiting) }
+    try attempt("the address stock") { try fillAddressStock() }
+    try attempt("the audit") {
+      guard try audit() else { return }
+      try reportHoldings()
+    }
+    try attempt("the collections") { try collect() }
+    try attempt("the findings") { try publishFindings() }
+  }
+
+  func record(_ change: EthereumRecord) throws {
+    if change != EthereumRecord() { try journal.append(.ethereum(change)) }
+  }
+
+  func isOwn(_ address: EthereumAddress) -> Bool {
+    keys.hasKey(address) || address == settings.cold
+  }
+
+  /// Whether the keys may be stolen, so that nothing is paid until an operator has looked.
+  var hasUnknownPayment: Bool {
+    journal.state.findings.values.contains { $0.kind == .unknownPayment }
+  }
+
+  /// Returns whether a token has delivered less than was sent, so that it is not sent again.
+  func isSuspended(_ asset: EthereumAsset) -> Bool {
+    journal.state.findings.values.contains { $0.kind == .shortPayment && $0.part == asset.name }
+  }
+
+  /// Throws a pause unless the endpoint and the journal fit the settings, and reads the latest block.
+  func checkChain() throws {
+    let wasChecked = isEndpointChecked
+    // An endpoint that has failed may come back with another chain.
+    isEndpointChecked = false
+    if !wasChecked {
+      try settings.check(node)
+      try checkHeader(
+        "chain-id/hot-address/start-block", "\(settings.chainID)/\(keys.hot)/\(settings.startBlock)"
+      )
+      let tokens = Set(settings.tokens.map(\.definition))
+      if let old = state.tokens.subtracting(tokens).min() {
+        throw CustodyError(
+          "the journal has balances of the token \(old); keep it in tokens, and switch its network off instead",
+          .paused(.wrongChain))
+      }
+      try record(EthereumRecord(tokens: tokens.subtracting(state.tokens).sorted()))
+    }
+    let latest = try node.latest()
+    // A node behind a load balancer can lag. A much lower block means that the earlier one was wrong.
+    if latest.height > head.height || latest.height < head.height - Self.lagMax {
+      (head, tip) = ((latest.height, latest.baseFee, HTTPClientRequest.now()), nil)
+    }
+    (isEndpointChecked, gauges.feeEstimate) = (true, head.baseFee)
+  }
+
+  /// Returns the cluster's `exchangeId`.
+  func connectToCastle(preferring preferred: String?) throws -> String {
+    let exchange = try castle.connect(preferring: preferred)
+    _ = try settings.checkTerms(castle)
+    return exchange
+  }
+
+  func market() throws -> GasMarket {
+    let suggested = try tip ?? node.suggestedTip()
+    tip = suggested
+    return GasMarket(
+      height: head.height, baseFee: Wei(head.baseFee), tip: suggested, feeMax: settings.feeMax)
+  }
+
+  func sign(_ call: Call, as sender: EthereumAddress, nonce: Int64, _ offer: GasOffer)
+    -> RawTransaction
+  {
+    keys.sign(
+      EthereumTransaction(chainID: settings.chainID, nonce: nonce, call: call, offer: offer),
+      as: sender)
+  }
+
+  /// Sends a transaction. No decision depends on the answer, because another node may have it in any case.
+  func broadcast(_ transaction: RawTransaction) {
+    do {
+      _ = try node.callOnce("eth_sendRawTransaction", [.data(transaction.bytes)])
+    } catch {
+      guard !"\(error)".contains("already known"), rejected.insert(transaction.hash).inserted else {
+        return
+      }
+      Log.info("\(transaction.hash) was not accepted: \(error)")
+    }
+  }
+}

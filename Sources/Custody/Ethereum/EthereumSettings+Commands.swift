@@ -1,0 +1,136 @@
+// EthereumSettings+Commands: checks the settings against the keys, the endpoints and Castle, and runs an evacuation.
+
+import Glibc
+import Support
+
+extension EthereumSettings {
+  private static let evacuationSeconds = 900
+
+  func makeConnector(withArchive: Bool) throws -> any ChainConnector {
+    try EthereumConnector(
+      self, castle: makeClient(), journal: Journal(common.journal, unpacking: withArchive))
+  }
+
+  func makeKeyring() throws -> Keyring {
+    let keys = Keyring(try Mnemonic(file: mnemonicFile))
+    guard keys.hot == hot else {
+      throw CustodyError(
+        "the hot address of the mnemonic in \(mnemonicFile) is \(keys.hot), but hot-address is \(hot); check both"
+      )
+    }
+    keys.derive(EthereumConnector.lookahead)
+    if let cold, keys.hasKey(cold) {
+      throw CustodyError(
+        "cold-address \(cold) belongs to the mnemonic; use an address whose key is offline")
+    }
+    return keys
+  }
+
+  func makeEndpoints() throws -> [Endpoint] {
+    try [
+      rpcURL.map { Endpoint($0, caFile: rpcCAFile) },
+      rpcURLFile.map { try Endpoint(file: $0, setting: "rpc-url-file", caFile: rpcCAFile) },
+      secondURLFile.map {
+        try Endpoint(file: $0, setting: "second-rpc-url-file", caFile: rpcCAFile)
+      },
+    ].compactMap { $0 }
+  }
+
+  func checkSecrets() throws { _ = try (makeKeyring(), makeEndpoints()) }
+
+  /// Throws a pause unless the endpoint has this chain and these tokens.
+  func check(_ endpoint: Endpoint) throws {
+    func wrong(_ problem: String) -> CustodyError {
+      CustodyError("\(endpoint.url) \(problem)", .paused(.wrongChain))
+    }
+    let id = try endpoint.chainID()
+    guard id == chainID else {
+      throw wrong("has the chain id \(id), but chain-id is \(chainID); check both")
+    }
+    for token in assets {
+      guard let contract = token.contract else { continue }
+      guard try endpoint.hasCode(contract) else {
+        throw wrong(
+          "has no contract at \(contract) for \(token.name); correct tokens, or wait for the node to sync"
+        )
+      }
+      let decimals = try endpoint.decimals(of: contract)
+      guard decimals == Wei(token.decimals) else {
+        throw wrong(
+          "reports \(decimals.map { String($0) } ?? "no") decimals for \(token.name), not \(token.decimals); correct tokens"
+        )
+      }
+    }
+  }
+
+  func checkNode() throws -> String {
+    try makeEndpoints().map { endpoint in
+      try check(endpoint)
+      let (final, latest) = try (endpoint.finalized(), endpoint.latest())
+      guard startBlock <= latest.height else {
+        throw CustodyError(
+          "start-block \(startBlock) is after the latest block \(latest.height); lower it")
+      }
+      return "\(endpoint.url) has finalized block \(final.height) of chain \(chainID)"
+    }.joined(separator: ", ")
+  }
+
+  func checkTerms(_ castle: CastleClient) throws -> String {
+    let all = try assets.map { try castle.terms(of: $0.name) }
+    try castle.checkScale()
+    for (asset, terms) in zip(assets, all) {
+      let needed: KeyValuePairs = try [
+        "confirmations=1": terms.int(at: "confirmations") == 1,
+        "addressFormat=eip55": ["eip55", "eip-55"].contains(terms.string(at: "addressFormat")),
+        "sharedAddress=": terms.string(at: "sharedAddress").isEmpty,
+        "step=\(Amount.text(asset.step))": terms.amount(at: "step").isMultiple(of: asset.step),
+        "exactStep=on": asset.step == 1 || terms.isTrue("exactStep"),
+      ]
+      let wrong = needed.filter { !$0.value }.map(\.key).joined(separator: " ")
+      guard wrong.isEmpty else {
+        throw CustodyError(
+          "the network's terms do not suit Ethereum; run 'exctl network set \(asset.name) \(common.network) \(wrong)'",
+          .paused(.castle))
+      }
+    }
+    return "terms of \(common.assetNames.joined(separator: ", "))"
+  }
+
+  func evacuate() throws {
+    guard let cold else {
+      throw CustodyError("there is no cold address for the funds; set cold-address")
+    }
+    let (stop, deadline) = (PaymentStop(common), time(nil) + Self.evacuationSeconds)
+    var (connector, logged): (EthereumConnector?, Set<String>) = (nil, [])
+    writeLine("Waiting until the transfers to \(cold) are mined.")
+    while try stop.outcome == nil {
+      guard time(nil) < deadline, try stop.isSet else {
+        throw CustodyError(
+          "the evacuation is not complete; check the connector's log, and run this command again")
+      }
+      do {
+        // The token file is not read, because it may have been withdrawn in this emergency.
+        connector =
+          try connector
+          ?? EthereumConnector(
+            self, castle: CastleClient(common, token: ""), journal: Journal(common.journal))
+        connector?.findings = []
+        try connector?.checkChain()
+        try connector?.evacuate()
+      } catch let error as CustodyError
+        where error.kind == .journalInUse || (connector != nil && error.kind != .journal)
+      {
+        connector?.note(.failure, "evacuation", error.description)
+      }
+      for finding in connector?.findings ?? [] where logged.insert(finding.text).inserted {
+        Log.warning(finding.text)
+      }
+      usleep(UInt32(min(common.pollMilliseconds, 4_000)) * 1_000)
+    }
+    if let left = try stop.outcome, left != EthereumConnector.evacuated {
+      throw CustodyError(
+        "all other funds are on \(cold), but these cannot move: \(left); ask the token's issuer")
+    }
+    writeLine("The funds are on \(cold), except dust and deposits that are not final yet.")
+  }
+}

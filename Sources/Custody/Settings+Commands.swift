@@ -1,0 +1,91 @@
+// Settings+Commands: the parts of the commands that are specific to a Bitcoin-family chain.
+
+import Glibc
+
+extension Settings {
+  /// A running connector may first have to wait for Castle's timeouts.
+  private static let waitSeconds = 180
+
+  /// The implementation of the configured chain.
+  func makeChain() -> any Chain { BitcoinChain(self) }
+
+  func makeConnector(withArchive: Bool) throws -> any ChainConnector {
+    Connector(
+      self, chain: makeChain(), castle: try makeClient(),
+      journal: try Journal(common.journal, unpacking: withArchive))
+  }
+
+  /// The node's cookie exists only while the node runs, so `checkNode` reads it.
+  func checkSecrets() {}
+
+  func checkNode() throws -> String {
+    let chain = makeChain()
+    let (tip, genesis) = try (chain.tip(), chain.checkSetup(self))
+    if try chain.isLocked() { throw CustodyError(lockedMessage) }
+    return "block \(tip.height) of \(common.chain), genesis \(genesis)"
+  }
+
+  func checkTerms(_ castle: CastleClient) throws -> String {
+    let needed = try castle.confirmationsNeeded()
+    try castle.checkScale()
+    return "\(needed) confirmations"
+  }
+
+  func evacuate() throws {
+    guard let cold else {
+      throw CustodyError(
+        "there is no cold wallet for the coins; set cold-wallet")
+    }
+    let chain = makeChain()
+    _ = try (chain.tip(), chain.checkSetup(self))
+    if try chain.isLocked() { throw CustodyError(lockedMessage) }
+    let deadline = time(nil) + Self.waitSeconds
+    var isRunning = try !evacuateUnlessRunning()
+    while isRunning, try movable(chain) > 0, time(nil) < deadline {
+      usleep(200_000)
+      isRunning = try !evacuateUnlessRunning()
+    }
+    let left = try movable(chain)
+    guard left == 0 else {
+      throw CustodyError(
+        "the hot wallet still has \(Amount.text(left)); check the connector's log, or stop the connector and run "
+          + "this command again")
+    }
+    writeLine("The hot wallet's coins are sent to \(cold.address).")
+    let incoming = try chain.incoming()
+    guard incoming > 0 else { return }
+    let rest = "\(Amount.text(incoming)) more is unconfirmed or immature"
+    guard isRunning else {
+      throw CustodyError("\(rest); start the connector, or run this command again later")
+    }
+    writeLine("\(rest). The connector sends it once it can be spent.")
+  }
+
+  /// Returns false if another process has the journal.
+  private func evacuateUnlessRunning() throws -> Bool {
+    do {
+      // The token file is not read, because it may have been withdrawn in this emergency.
+      let connector = Connector(
+        self, chain: makeChain(), castle: CastleClient(common, token: ""),
+        journal: try Journal(common.journal))
+      try connector.checkChain()
+      try connector.evacuate()
+      for finding in connector.findings { Log.warning(finding.text) }
+      return true
+    } catch let error as CustodyError where error.kind == .journalInUse {
+      return false
+    }
+  }
+
+  /// Returns the hot wallet's balance, without the coins that are too small to send.
+  private func movable(_ chain: any Chain) throws -> Int64 {
+    let evicted = try chain.evicted(at: chain.tip())
+    let balance = try chain.balance(.hot, evicted: evicted)
+    let coins = try chain.coins() + chain.inputs(of: evicted, .hot)
+    let sent = fees.evacuation(
+      of: coins, estimate: try chain.feeRate(blocks: Connector.evacuationBlocks))
+    let small =
+      coins.reduce(0) { $0 + $1.amount } - sent.batches.joined().reduce(0) { $0 + $1.amount }
+    return max(0, balance - small)
+  }
+}
