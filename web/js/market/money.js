@@ -13,7 +13,8 @@ import { plainLabel } from './uri.js';
 /**
  * @typedef {{ asset: string, network: string, isDefault: boolean, takesDeposits: boolean, takesWithdrawals: boolean,
  *   fee: bigint, min: bigint, max: bigint, step: bigint, confirmations: number, depositMin: bigint, needsTag: boolean,
- *   takesTag: boolean, allowance: bigint, left: bigint }} Network `max` 0: none; `left`: of the `allowance` of 24 hours
+ *   takesTag: boolean, isEthereum: boolean, allowance: bigint, left: bigint }} Network
+ *   `max` 0: none; `left`: of the `allowance` of 24 hours
  * @typedef {{ number: number, asset: string, network: string, address: string, tag: string, label: string,
  *   usableFrom: number }} Payee times are microseconds
  * @typedef {'deposits' | 'withdrawals' | 'transfers'} Kind
@@ -57,10 +58,13 @@ store.on(['account'], () => {
 /** Ways that are known. */
 export const networks = () => money.state.networks ?? [];
 /**
- * Returns the operator's display name for a network, or its code.
+ * Returns the operator's display name for a network. The default is its code, or Binance's name for Ethereum.
  * @param {string} code
  */
-export const networkName = (code) => store.state.about.networkNames[code] ?? code;
+export const networkName = (code) =>
+  store.state.about.networkNames[code] ?? (code === 'ETH' && isEthereum(code) ? 'Ethereum (ERC20)' : code);
+/** Returns whether a network has Ethereum addresses, which many other chains share. @param {string} code */
+export const isEthereum = (code) => networks().some((one) => one.network === code && one.isEthereum);
 const isPerson = () => store.state.session?.kind === 'person';
 
 /** Asks for networks, addresses, and what holds withdrawals back. */
@@ -85,6 +89,7 @@ export const fetchTerms = reloader(async () => {
     depositMin: units(one.depositMin),
     needsTag: one.needsTag,
     takesTag: one.needsTag || one.tagPattern !== '',
+    isEthereum: /eip-?55/.test(one.addressFormat),
     allowance: units(one.allowance),
     left: units(one.left),
   }));

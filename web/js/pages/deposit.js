@@ -4,7 +4,7 @@
 import { text } from '../core/decimal.js';
 import { el } from '../core/dom.js';
 import { qr } from '../core/shape.js';
-import { networkName, networks } from '../market/money.js';
+import { isEthereum, networkName, networks } from '../market/money.js';
 import { store } from '../market/state.js';
 import { call } from '../net/person.js';
 import { Refused } from '../net/request.js';
@@ -48,8 +48,9 @@ export function deposit() {
       shown = '';
       return place.replaceChildren(coin ? el('p', { class: 'soft' }, t('deposit.closed', { asset: coin })) : '');
     }
+    const isFinal = one.isEthereum && one.confirmations === 1;
     terms.set([
-      [t('deposit.after'), t('deposit.confirmations', { count: one.confirmations })],
+      [t('deposit.after'), isFinal ? t('deposit.finality') : t('deposit.confirmations', { count: one.confirmations })],
       [t('deposit.minimum'), one.depositMin ? `${text(one.depositMin)} ${coin}` : '–'],
     ]);
     const { session } = store.state;
@@ -80,6 +81,7 @@ export function deposit() {
     secret(t('deposit.address'), address),
     ...(tag ? [secret(t('transfer.tag'), tag), el('p', { class: 'doubt' }, t('deposit.tagText'))] : []),
     el('p', { class: 'soft' }, t('deposit.only', { asset: coin, network: networkName(chain) })),
+    ...(isEthereum(chain) ? [el('p', { class: 'doubt' }, t('deposit.lookalike'))] : []),
   ];
 
   /** @param {string} name @param {string} value */

@@ -4,7 +4,7 @@
 import { decimalsOf, plain, text } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
 import { minute } from '../core/time.js';
-import { fetchMovements, fetchTerms, money, most, networkName, networks, reckon } from '../market/money.js';
+import { fetchMovements, fetchTerms, isEthereum, money, most, networkName, networks, reckon } from '../market/money.js';
 import { store } from '../market/state.js';
 import { holdings } from '../market/worth.js';
 import { call } from '../net/person.js';
@@ -175,12 +175,14 @@ export function withdraw() {
       [t('transfer.network'), networkName(to.network)],
       [to.tag && t('transfer.tag'), to.tag],
     ]);
+    const warning = t('withdraw.lookalike', { asset: coin, network: networkName(to.network) });
     openForm({
       title: t('withdraw.title', { amount: `${text(value)} ${coin}` }),
       text: t('withdraw.check'),
       body: [
         el('p', {}, el('span', { class: 'soft' }, t('transfer.address')), el('br'), el('code', {}, to.address)),
         list.element,
+        ...(isEthereum(to.network) ? [el('p', { class: 'doubt' }, warning)] : []),
       ],
       fields,
       yes: t('transferTab.withdraw'),
