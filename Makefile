@@ -5,10 +5,11 @@
 help:
 	@echo "make run            start a local three-node demo with funded accounts and a market maker"
 	@echo "                    CHAIN=regtest adds a Litecoin node, for deposits and withdrawals of real coins"
+	@echo "                    CHAIN=ethereum puts ETH and USDT on an Ethereum test chain"
 	@echo "make test           install missing dependencies, and run the Swift tests and a sample of the others"
 	@echo "make test-all       add the remaining cluster, browser, client and deployment tests (make test FULL=1)"
 	@echo "make unit           build and run the Swift tests of one module (MODULE=Raft, optionally FILTER=regex)"
-	@echo "make test-chain     run all tests of the connector on litecoind, and on bitcoind if it is installed"
+	@echo "make test-chain     run all tests of the connectors on litecoind, an Ethereum test chain and any bitcoind"
 	@echo "make test-web       test the web pages in Chromium and Firefox, with every login and fault"
 	@echo "make test-upgrade   test a rolling upgrade from the last release under load"
 	@echo "make test-packages  test the package, archive, image and library on a clean Debian system"

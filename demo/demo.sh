@@ -7,7 +7,8 @@
 # runs), CASTLE_PEER_PORT (9081), CASTLE_ADMIN_PORT (7081), CASTLE_FIX_PORT (9000; each node takes two ports),
 # CASTLE_DEMO_DIR (data/demo). Everything is kept in the folder; a second run finds it again. CASTLE_BUILD names a
 # folder with programs that were built before, CASTLE_GENESIS a genesis file in place of the standard one; it must have
-# BTCUSDT and ETHUSDT. CASTLE_CHAIN=regtest adds real Litecoin (regtest.sh).
+# BTCUSDT and ETHUSDT. CASTLE_CHAIN=regtest adds real Litecoin (regtest.sh), and CASTLE_CHAIN=ethereum an Ethereum
+# test chain (ethereum.sh).
 #
 # A new demo starts with generated trades, and sign-up is open. This script, not the nodes, funds the new customers.
 #
@@ -37,6 +38,8 @@ peer=${CASTLE_PEER_PORT:-9081}
 admin=${CASTLE_ADMIN_PORT:-7081}
 fix=${CASTLE_FIX_PORT:-9000}
 folder=${CASTLE_DEMO_DIR:-data/demo}
+# The other demos keep ETH and USDT in the simulated wallet, so this one has its own data.
+[[ ${CASTLE_CHAIN:-} != ethereum ]] || folder=${CASTLE_DEMO_DIR:-data/demo-ethereum}
 genesis=${CASTLE_GENESIS:+$(realpath -- "$CASTLE_GENESIS")}
 nodes=(1 2 3)
 maker_pid=
@@ -56,7 +59,12 @@ case ${CASTLE_CHAIN:-} in
     # shellcheck source=../demo/regtest.sh
     . "$here/regtest.sh"
     ;;
-  *) die "unknown chain '$CASTLE_CHAIN'; use regtest, or none for the simulated wallet alone" ;;
+  ethereum)
+    [[ -f $here/ethereum.sh ]] || die "the package has no Ethereum test chain; run make run CHAIN=ethereum in the sources"
+    # shellcheck source=../demo/ethereum.sh
+    . "$here/ethereum.sh"
+    ;;
+  *) die "unknown chain '$CASTLE_CHAIN'; use regtest, ethereum, or none for the simulated wallet alone" ;;
 esac
 
 for port in "$client" "$peer" "$admin" "$fix" ${CASTLE_SHARED_PORT:+"$CASTLE_SHARED_PORT"}; do
@@ -113,7 +121,7 @@ check_ports() {
     port=$((port))
     if (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
       die "port $port is in use; choose other ports with CASTLE_CLIENT_PORT, CASTLE_SHARED_PORT," \
-        "CASTLE_PEER_PORT or CASTLE_ADMIN_PORT${CASTLE_CHAIN:+, and CASTLE_CHAIN_PORT for litecoind}"
+        "CASTLE_PEER_PORT or CASTLE_ADMIN_PORT${CASTLE_CHAIN:+, and CASTLE_CHAIN_PORT for the chain}"
     fi
   done
 }
@@ -317,14 +325,35 @@ open_money() {
   "$bin/exctl" people policy newAddressHours=0 >/dev/null &&
     "$bin/exctl" network set BTC BTC deposits=on withdrawals=on default=on fee=0.0001 min=0.001 aloneMax=0.1 oneMax=1 \
       confirmations=3 addressFormat=segwit:btc-demo >/dev/null &&
-    "$bin/exctl" network set USDT ETH deposits=on withdrawals=on default=on fee=1 min=10 aloneMax=5000 oneMax=50000 \
-      confirmations=3 addressFormat=segwit:eth-demo >/dev/null &&
     "$bin/exctl" allowance BTC --level 1 5 >/dev/null && "$bin/exctl" allowance USDT --level 1 100000 >/dev/null &&
     "$wallet" "$folder/chain" deposit BTC 1021 btc-demo-reserve >/dev/null &&
-    "$wallet" "$folder/chain" deposit ETH 20100 eth-demo-reserve >/dev/null &&
-    "$wallet" "$folder/chain" deposit USDT 102100000 eth-demo-reserve >/dev/null &&
+    { [[ ${CASTLE_CHAIN:-} == ethereum ]] || simulate_ethereum >/dev/null; } &&
     (umask 077 && "$bin/exctl" service create wallet --role custody --address 127.0.0.1 -o json |
       text_of token >"$token.new") && mv "$token.new" "$token"
+}
+
+simulate_ethereum() {
+  "$bin/exctl" network set USDT ETH deposits=on withdrawals=on default=on fee=1 min=10 aloneMax=5000 oneMax=50000 \
+    confirmations=3 addressFormat=segwit:eth-demo &&
+    "$wallet" "$folder/chain" deposit ETH 20100 eth-demo-reserve &&
+    "$wallet" "$folder/chain" deposit USDT 102100000 eth-demo-reserve
+}
+
+# Waits up to a minute until a command succeeds.
+chain_wait() {
+  local left
+  for ((left = 300; left > 0; left--)); do
+    "$@" >/dev/null 2>&1 && return
+    sleep 0.2
+  done
+  return 1
+}
+
+# Starts excustody, and waits until the command $1 succeeds.
+start_connector() {
+  "$bin/excustody" run --config "$folder/custody.conf" >"$folder/custody.log" 2>&1 &
+  chain_pids+=($!)
+  chain_wait "$1" || die "excustody does not work: $(tail -n 1 "$folder/custody.log")"
 }
 
 # The connector of the pretended wallet.
@@ -488,9 +517,12 @@ secret_file "$folder/cluster.secret"
 secret_file "$folder/admin.token"
 if [[ ! -d $folder/node1 && ! -d $folder/node2 && ! -d $folder/node3 ]]; then
   rm -rf "$folder"/{demo,fix,guest,maker,witness}.json "$folder"/{ann,ada,bob}.txt \
-    "${folder:?}"/{wallet.token,chain,chain.journal,custody.token,litecoin,seed,signup.opened}
+    "${folder:?}"/{wallet.token,chain,chain.journal,custody.token,litecoin,ethereum,seed,signup.opened}
+  [[ ${CASTLE_CHAIN:-} != ethereum ]] || mkdir "$folder/ethereum"
   seed_history
 fi
+[[ ${CASTLE_CHAIN:-} != ethereum || -d $folder/ethereum ]] ||
+  die "$folder has a demo with simulated ETH and USDT; name a new folder in CASTLE_DEMO_DIR"
 CASTLE_URLS=http://127.0.0.1:$client,http://127.0.0.1:$((client + 1)),http://127.0.0.1:$((client + 2))
 CASTLE_ADMIN_URLS=http://127.0.0.1:$admin,http://127.0.0.1:$((admin + 1)),http://127.0.0.1:$((admin + 2))
 CASTLE_ADMIN_TOKEN_FILE=$folder/admin.token

@@ -9,16 +9,6 @@ chain_port=${CASTLE_CHAIN_PORT:-19443}
 # Runs litecoin-cli with the visitor's wallet, unless the arguments name another.
 chain() { "$folder/litecoin-cli" "$@"; }
 
-# Waits up to a minute until a command succeeds.
-chain_wait() {
-  local left
-  for ((left = 300; left > 0; left--)); do
-    "$@" >/dev/null 2>&1 && return
-    sleep 0.2
-  done
-  return 1
-}
-
 need_chain() {
   command -v litecoind >/dev/null && return
   [[ -f $here/../Package.swift ]] || die "litecoind is missing; install it with: apt-get install litecoind"
@@ -99,10 +89,8 @@ END
   miner=$(chain decodescript 51 | text_of p2sh | head -n 1)
   while chain generatetoaddress 1 "$miner"; do sleep 2; done >/dev/null 2>&1 &
   chain_pids+=($!)
-  "$bin/excustody" run --config "$folder/custody.conf" >"$folder/custody.log" 2>&1 &
-  chain_pids+=($!)
   # The simulated wallet would fill an empty stock with addresses of its own.
-  chain_wait has_litecoin_addresses || die "excustody does not work: $(tail -n 1 "$folder/custody.log")"
+  start_connector has_litecoin_addresses
 }
 
 introduce_chain() {

@@ -210,6 +210,8 @@ class Wallet:
         stock = {one["network"]: one["unused"] for one in self.desk.ask("custody/addresses")["stock"]}
         terms = self.desk.ask("networks")["networks"]
         names = {one["network"] for one in terms if one["deposits"] and not one["sharedAddress"]}
+        # Ethereum addresses come from excustody.
+        names -= {one["network"] for one in terms if one.get("addressFormat") == "eip55"}
         for name in sorted(names):
             missing = self.STOCK - stock.get(name, 0)
             if missing > self.STOCK / 2:

@@ -4,8 +4,8 @@
 # shellcheck disable=SC2034 # used by the scripts that source this one
 pytest_options=(-v -x --tb=short --durations=15 -o console_output_style=count -p no:cacheprovider)
 
-# Creates or completes .venv with the packages pinned in Tests/requirements.txt and in the named files.
-need_python() { need_venv .venv Tests/requirements.txt "$@"; }
+# Creates or completes .venv with the packages of the tests, of their Ethereum chain and of the named files.
+need_python() { need_venv .venv Tests/requirements.txt demo/ethereum/requirements.txt "$@"; }
 
 # Creates the environment of the linters and MkDocs. It is separate so that make check needs no test packages.
 need_linters() { need_venv .build/python/lint scripts/requirements.txt; }
