@@ -34,7 +34,7 @@ write_licences() {
 write_documents() {
   local folder=$1/usr/share/doc/castle
   install -d "$folder/examples"
-  install -m 644 -t "$folder/examples" deploy/deb/{castle,backup,custody}.conf
+  install -m 644 -t "$folder/examples" deploy/deb/{castle,backup,custody,custody-ethereum}.conf
   gzip -9nc CHANGELOG.md >"$folder/CHANGELOG.md.gz"
   gzip -9n >"$folder/changelog.gz" <<END
 castle ($version) bookworm; urgency=medium
@@ -71,7 +71,7 @@ Description: replicated spot exchange with a Binance-compatible API
  .
  exctl administers a cluster, and exbench benchmarks it. "exctl demo" starts a
  complete exchange on the local machine. excustody connects a Bitcoin-family
- chain for deposits and withdrawals.
+ chain or Ethereum for deposits and withdrawals.
 END
 }
 

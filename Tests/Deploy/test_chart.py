@@ -20,6 +20,9 @@ CHART = ROOT / "deploy" / "helm" / "castle"
 SCHEMA = json.loads((CHART / "values.schema.json").read_text())
 STORE = {"url": "s3://bucket/folder", "region": "eu-central-1", "existingSecret": "keys", "caSecret": "ca"}
 CONNECTOR = {"asset": "LTC", "network": "LTC", "chain": "main", "rpc-url": "http://litecoind:9332"}
+ETHEREUM = {"existingSecret": "eth", "secretKeys": ["rpc-url", "second-rpc-url", "rpc-ca"], "settings": {
+    "asset": "ETH", "network": "ETH", "chain": "Ethereum", "chain-id": 11155111, "start-block": 24_000_000,
+    "hot-address": "0x78839F6054d7ed13918bAe0473BA31b1Ca9D7265", "collect-min": "ETH:0.05"}}
 CERTIFICATE = "service.beta.kubernetes.io/aws-load-balancer-ssl-cert"
 EVERYTHING = {
     "image": {"repository": "registry.example:5000/castle", "pullSecrets": ["registry"]},
@@ -97,6 +100,7 @@ def test_the_chart_passes_lint_and_the_schemas_of_kubernetes(values: dict[str, A
     ({"restore": {"enabled": True, **STORE, "toTime": "2030-12-31T18:00", "toIndex": 5}}, "are both set"),
     ({"readers": {"autoscaling": {"minReplicas": 9}}}, "readers.autoscaling.minReplicas is 9"),
     ({"connectors": {"ltc": {"existingSecret": "ltc", "settings": {"asset": "LTC"}}}}, "/connectors/ltc/settings"),
+    ({"connectors": {"eth": ETHEREUM | {"secretKeys": []}}}, "rpc-url"),
     ({"backup": {"existingExchanges": ["0a"]}}, "backup.existingExchanges has '0a'"),
     ({"ingress": {"enabled": True, "host": "a", "controllerNamespace": "b"}, "networkPolicy": {"enabled": False}},
      "requires networkPolicy.enabled"),
@@ -123,9 +127,24 @@ def test_every_setting_of_the_programs_has_a_value() -> None:
     assert free & (rendered | scripted) == {"log-format", "history-archive-mib"}
 
     settings = SCHEMA["properties"]["connectors"]["additionalProperties"]["properties"]["settings"]
-    written = re.findall(r"^([a-z-]+) = ", one(found, "ConfigMap")["data"]["connector-ltc.conf"], re.M)
+    files = one(render(EVERYTHING | {"connectors": EVERYTHING["connectors"] | {"eth": ETHEREUM}}), "ConfigMap")["data"]
+    written = re.findall(r"^([a-z-]+) = ", files["connector-ltc.conf"] + files["connector-eth.conf"], re.M)
     known = set(re.findall(r"^  ([a-z-]+): ", help_text("excustody"), re.M))
     assert {*settings["propertyNames"]["enum"], *written} == known
+
+
+def test_excustody_accepts_the_ethereum_connectors_settings_and_secrets(tmp_path) -> None:
+    found = render({"connectors": {"eth": ETHEREUM}})
+    pod = next(item for item in found if item["metadata"]["name"] == "castle-connector-eth")["spec"]["template"]["spec"]
+    volume = next(item for item in pod["volumes"] if item["name"] == "secrets")
+    for item in volume["projected"]["sources"][0]["secret"]["items"]:
+        (tmp_path / item["path"]).touch(0o600)
+        (tmp_path / item["path"]).write_text(
+            "abandon " * 11 + "about" if item["key"] == "mnemonic" else "https://127.0.0.1/key")
+    (tmp_path / "conf").write_text(one(found, "ConfigMap")["data"]["connector-eth.conf"].replace("/dev/shm/castle/", ""))
+    shown = subprocess.check_output(
+        [BUILD / "excustody", "config", "check", "--offline", "--config", tmp_path / "conf"], text=True)
+    assert "start-block = 24000000\n" in shown and "configuration: ok" in shown
 
 
 def test_numbers_and_text_reach_the_programs_unchanged() -> None:

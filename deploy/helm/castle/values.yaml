@@ -200,8 +200,10 @@ reserves:
 # Chain connectors by name. The chart does not run the chain nodes. For example:
 #
 #   ltc:
-#     # A Secret with the keys token (the service's token) and rpc-cookie (USER:PASSWORD).
+#     # A Secret with the keys token (the service's token) and rpc-cookie (USER:PASSWORD), or for Ethereum mnemonic.
 #     existingSecret: ltc
+#     # For Ethereum, the further keys of that Secret: rpc-url, second-rpc-url or rpc-ca.
+#     secretKeys: []
 #     # The settings of excustody, except those for files, the admin URLs and metrics.
 #     settings: {asset: LTC, network: LTC, chain: main, rpc-url: "http://litecoind:9332"}
 #     # Optional. The volume holds the journal.

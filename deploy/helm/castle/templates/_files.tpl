@@ -8,7 +8,9 @@ admin-token-file = /dev/shm/castle/token
 {{- if include "castle.https" $ }}
 admin-ca-file = /dev/shm/castle/ca.crt
 {{- end }}
-rpc-cookie-file = /dev/shm/castle/rpc-cookie
+{{- range include "castle.connectorKeys" . | splitList " " }}
+{{ . }}-file = /dev/shm/castle/{{ . }}
+{{- end }}
 journal = /var/lib/castle/journal
 metrics-listen = 0.0.0.0:7089
 {{- range $key, $value := (get $.Values.connectors (index . 1)).settings }}

@@ -60,9 +60,16 @@ their file names. `whole` mounts all other keys too.
 {{- $name := index . 1 -}}
 - value: connectors.{{ $name }}.existingSecret
   secret: {{ (get (first .).Values.connectors $name).existingSecret | quote }}
-  files: {token: token, rpc-cookie: rpc-cookie}
+  files: {token: token{{ range include "castle.connectorKeys" . | splitList " " }}, {{ . }}: {{ . }}{{ end }}}
   connector: {{ quote $name }}
 {{ include "castle.adminCA" (first .) }}
+{{- end -}}
+
+{{/* (list $ NAME): the keys of a connector's Secret besides the token. Each has a setting KEY-file. */}}
+{{- define "castle.connectorKeys" -}}
+{{- $connector := get (first .).Values.connectors (index . 1) -}}
+{{- $isEthereum := eq (toString $connector.settings.chain | trim | lower) "ethereum" -}}
+{{- prepend ($connector.secretKeys | default list) (ternary "mnemonic" "rpc-cookie" $isEthereum) | join " " -}}
 {{- end -}}
 
 {{/* (list ENTRIES IS_OPTIONAL): the volume with the files of some of the entries above. */}}
