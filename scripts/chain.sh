@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# chain.sh: runs all of the connector's tests, on litecoind and on a bitcoind if there is one (make test-chain).
+# chain.sh: runs all tests of the connectors, on litecoind, the Ethereum test chain and any bitcoind (make test-chain).
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -11,6 +11,7 @@ need_build_packages litecoind python3-venv
 need_python
 export CASTLE_CHAIN_MATRIX=full
 suite chain .venv/bin/python3 -m pytest "${pytest_options[@]}" Tests/Cluster/test_chain*.py
+suite ethereum .venv/bin/python3 -m pytest "${pytest_options[@]}" Tests/Cluster/test_ethereum*.py
 if command -v bitcoind >/dev/null; then
   CASTLE_CHAIN_NODE=bitcoind suite bitcoin .venv/bin/python3 -m pytest "${pytest_options[@]}" Tests/Cluster/test_chain*.py
 else

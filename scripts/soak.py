@@ -20,7 +20,7 @@ import time
 import traceback
 from collections.abc import Callable, Iterator, Sequence
 
-from soak_chain import ChainTraffic
+from soak_chain import ChainTraffic, EthereumTraffic
 from soak_chart import chart
 from soak_checks import Kill, election_problems, load_problems, quiet_problems, stalled_seconds
 from sustained import (
@@ -174,8 +174,9 @@ class Soak:
         enter(running(self.cluster))
         self.quiet = QuietCustomer(self.cluster)
         if self.has_chain:
-            self.chain = enter(
-                ChainTraffic(self.cluster, str(self.issuer.certificate), max(1, plan.interval / 12), self.attempt))
+            self.chain, self.ethereum = (
+                enter(traffic(self.cluster, str(self.issuer.certificate), max(1, plan.interval / 12), self.attempt))
+                for traffic in (ChainTraffic, EthereumTraffic))
         every = 5 * plan.interval
         self.services: list[Service] = []
         for name, command in [
@@ -296,6 +297,7 @@ class Soak:
             self.cluster.serve(*down, seconds=300)
         if self.has_chain:
             self.check("chain", self.chain.check)
+            self.check("ethereum", self.ethereum.check)
         self.check("state hashes", self.check_hashes)
         with concurrent.futures.ThreadPoolExecutor(5) as pool:
             pool.submit(self.check, "restored backup", self.check_restore)
@@ -403,7 +405,7 @@ def main() -> int:
     parser.add_argument("--kill-every", type=int, metavar="SECONDS", help="default: 120, or a quarter of a short run")
     parser.add_argument("--rate", type=int, default=1000, help="requests per second between bursts")
     parser.add_argument("--burst-requests", type=int, default=100_000, help="the maximum size of a burst")
-    parser.add_argument("--without-chain", action="store_true", help="leave out excustody and litecoind")
+    parser.add_argument("--without-chain", action="store_true", help="leave out excustody and its chains")
     parser.add_argument("--data-dir", type=pathlib.Path, default=ROOT / "data" / "soak")
     settings = parser.parse_args()
     if not 1 <= settings.minutes <= 1440:

@@ -1,16 +1,18 @@
-"""Deposits and withdraws regtest coins through excustody and a real litecoind during the soak test."""
+"""Deposits and withdraws through excustody, on a real litecoind and on the Ethereum test chain, during the soak test."""
 # mypy: allow-untyped-calls
 
 import contextlib
 import itertools
 import threading
 from collections.abc import Callable
+from typing import Any
 
 from sustained import Record, url
 
 # isort: split
 from castle import Cluster, Refused
 from chain import Custody
+from ethereum import Ethereum
 
 # The connector is killed once in this many blocks.
 KILL_BLOCKS = 40
@@ -19,21 +21,26 @@ KILL_BLOCKS = 40
 class ChainTraffic:
     """Makes one deposit and one withdrawal for each block. `attempt` records the failure of a block's work."""
 
+    prefix = "holder"
+
     def __init__(
         self, cluster: Cluster, ca_file: str, block_seconds: float,
         attempt: Callable[[str], contextlib.AbstractContextManager[None]],
     ) -> None:
         urls = ",".join(url(cluster, port) for port in cluster.admin_ports)
-        self.custody = Custody(cluster, poll_milliseconds=1000, admin_urls=urls, admin_ca_file=ca_file)
+        self.custody = self._connect(cluster, poll_milliseconds=1000, admin_urls=urls, admin_ca_file=ca_file)
         self.block_seconds, self.attempt = block_seconds, attempt
         self.kills = 0
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
 
+    def _connect(self, cluster: Cluster, **settings: object) -> Any:
+        return Custody(cluster, **settings)
+
     def __enter__(self) -> "ChainTraffic":
         with contextlib.ExitStack() as stack:
             stack.enter_context(self.custody)
-            self.accounts = [self.custody.account(f"holder{number}") for number in range(3)]
+            self.accounts = [self.custody.account(f"{self.prefix}{number}") for number in range(3)]
             stack.pop_all()
         self._thread.start()
         return self
@@ -67,7 +74,7 @@ class ChainTraffic:
         assert connector
         if (code := connector.process.poll()) is not None:
             connector.start()
-            raise RuntimeError(f"excustody exited with {code}; see cluster/connector/log")
+            raise RuntimeError(f"excustody exited with {code}; see cluster/{connector.folder_name}/log")
         if must_kill:
             self.kills += 1
             connector.kill()
@@ -87,3 +94,19 @@ class ChainTraffic:
             # The connector's reports would change the state that the later checks compare.
             custody.__exit__()
         return {"deposits": len(custody.deposits), "withdrawals": len(custody.withdrawals), "kills": self.kills}
+
+
+class EthereumTraffic(ChainTraffic):
+    """Alternates between the coin and the token. They have names of their own, because the load's funds are unbacked."""
+
+    prefix = "etherholder"
+
+    def _connect(self, cluster: Cluster, **settings: object) -> Any:
+        return Ethereum(cluster, ("TETH", "TUSD"), **settings)
+
+    def _transfer(self, account: str) -> None:
+        asset = ("TETH", "TUSD")[self.custody.node.head % 2]
+        self.custody.deposit(account, 6, asset)
+        self.custody.node.mine()
+        if self.custody.balance(account, asset):
+            self.custody.withdraw(account, "0.02", asset)

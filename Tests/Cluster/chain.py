@@ -69,8 +69,10 @@ class TapHandler(http.server.BaseHTTPRequestHandler):
 class Connector:
     """An excustody process with its configuration file and journal."""
 
+    network, folder_name = ASSET, "connector"
+
     def __init__(self, cluster, node, token, tapped=False, **settings):
-        self.folder = cluster.folder / "connector"
+        self.folder = cluster.folder / self.folder_name
         self.folder.mkdir()
         self.config, self.journal = self.folder / "custody.conf", self.folder / "journal"
         self.port = free_ports(1)[0]
@@ -81,11 +83,21 @@ class Connector:
         (self.folder / "token").touch(0o600)
         (self.folder / "token").write_text(token)
         self.settings = {
-            "asset": ASSET, "network": ASSET, "admin_urls": ",".join(admin), "admin_token_file": "token",
-            "journal": "journal", "chain": "regtest", "rpc_url": rpc, "rpc_cookie_file": node.cookie,
-            "cold_wallet": "cold", "cold_address": node.cold_address, "hot_max": 1000, "address_stock": 10,
-            "poll_milliseconds": 200, "metrics_listen": f"127.0.0.1:{self.port}"}
+            "asset": self.network, "network": self.network, "admin_urls": ",".join(admin), "admin_token_file": "token",
+            "journal": "journal", "rpc_url": rpc, "address_stock": 10, "poll_milliseconds": 200,
+            "metrics_listen": f"127.0.0.1:{self.port}", **self.chain_settings(node)}
         self.configure(**settings)
+
+    def chain_settings(self, node):
+        return {
+            "chain": "regtest", "rpc_cookie_file": node.cookie, "cold_wallet": "cold",
+            "cold_address": node.cold_address, "hot_max": 1000}
+
+    def close(self):
+        self.kill()
+        for tap in self.taps:
+            tap.shutdown()
+            tap.server_close()
 
     def configure(self, **changes):
         self.settings |= changes
@@ -120,8 +132,9 @@ class Connector:
     def metrics(self):
         """Returns each sample by its name and labels, without the prefix and the network."""
         samples = (line.rpartition(" ") for line in self.get("/metrics").splitlines() if not line.startswith("#"))
+        label = f'network="{self.network}"'
         return {
-            name.removeprefix("excustody_").replace(f'network="{ASSET}"', "").replace("{,", "{").replace("{}", ""):
+            name.removeprefix("excustody_").replace(label, "").replace("{,", "{").replace("{}", ""):
             Decimal(value) for name, _, value in samples}
 
     def wait_health(self, words="ok\n", seconds=60):
@@ -162,8 +175,116 @@ class Connector:
         return True
 
 
-class Custody:
+class Network:
+    """Castle's side of one network. A subclass sets `network`, `cluster`, `connector` and `addresses`."""
+
+    def admin(self, method, path, body=None):
+        """Sends an idempotent request to any node that can serve it, for up to a minute."""
+        def answer():
+            for node in self.cluster.alive():
+                try:
+                    return [self.cluster.admin(method, f"/admin/v1/{path}", body, node)]
+                except Unanswered:
+                    continue
+                except Refused as refusal:
+                    if refusal.status < 500:
+                        raise
+
+        return until(60, f"no node serves {path}", answer)[0]
+
+    def post(self, path, **body):
+        return self.admin("POST", path, body)
+
+    def listed(self, path, name=None):
+        """Returns all pages of a list of the network."""
+        found, after = [], ""
+        while after is not None:
+            page = self.admin(
+                "GET", f"{path}?network={self.network}" + (after and f"&after={urllib.parse.quote(after)}"))
+            found, after = found + page[name or path.rpartition("/")[2]], page["next"]
+        return found
+
+    def withdrawal(self, name):
+        return self.admin("GET", f"withdrawals?id={name}")["withdrawals"][0]
+
+    def reserve(self, asset=None):
+        """Returns Castle's comparison of holdings and liabilities."""
+        asset = asset or self.network
+        found = next(one for one in self.admin("GET", "custody/holdings")["holdings"] if one["asset"] == asset)
+        return {name: Decimal(found[name]) for name in (
+            "held", "inFlight", "owed", "uncredited", "arrears", "missing")}
+
+    def balance(self, account, asset=None):
+        asset = asset or self.network
+        balances = self.admin("GET", f"accounts/{account}")["balances"]
+        return sum(Decimal(one["free"]) + Decimal(one["locked"]) for one in balances if one["asset"] == asset)
+
+    def findings(self):
+        """Returns the texts of the connector's findings in Castle, by id."""
+        return {one["id"]: one["text"] for one in self.admin("GET", "custody/findings")["findings"]}
+
+    def wait_finding(self, name):
+        """Returns the text of the finding with this id. The last part of a payment's id may be omitted."""
+        return self.wait_named(name)[1]
+
+    def wait_named(self, name):
+        return until(60, lambda: f"no {name} in {self.findings()}", lambda: next(
+            (one for one in self.findings().items() if f"{one[0]}:".startswith(f"{name}:")), None))
+
+    def dismiss(self, name):
+        ok(self.cluster, "connector", "dismiss", self.network, self.wait_named(name)[0])
+
+    def wait_state(self, name, state):
+        until(60, lambda: f"{name} is not {state}: {self.connector.log()[-3000:]}",
+              lambda: self.withdrawal(name)["state"] == state)
+
+    def wait_deposit(self, txid, **fields):
+        """Waits for Castle's deposit with these fields, and returns it. Without fields, waits until it is dropped."""
+        def matches():
+            found = [one for one in self.listed("custody/deposits") if one["txId"] == txid]
+            return next((one for one in found if fields.items() <= one.items()), None) if fields else not found
+
+        return until(60, lambda: f"deposit {txid} is not {fields}: {self.connector.log()[-3000:]}", matches)
+
+    def back_up(self, backup):
+        # The backup may come from a follower.
+        self.cluster.wait_shown()
+        ok(self.cluster, "backup", "once", "--to", str(backup))
+
+    def restore(self, backup):
+        """Replaces the cluster with one node that is restored from the backup."""
+        cluster = self.cluster
+        for node in cluster.alive():
+            cluster.kill(node)
+            shutil.rmtree(cluster.folder / f"node{node + 1}")
+        ok(cluster, "snapshot", "restore", str(backup), "--data-dir", str(cluster.folder / "node1"), "--id", "1")
+        cluster.serve(0, seconds=60, **{"--peers": f"1=127.0.0.1:{cluster.peer_ports[0]}"})
+
+    def wait_stock(self):
+        until(60, "the address stock stays empty", lambda: any(
+            one["network"] == self.network for one in self.admin("GET", "custody/addresses")["stock"]))
+
+    def account(self, name):
+        """Creates an account with a deposit address."""
+        self.post("accounts", name=name)
+        # Only an account with an owner has deposit addresses.
+        owner = customer(self.cluster, f"{name}@example.com", name)
+        self.wait_stock()
+        self.addresses[name] = owner.send("GET", f"deposits/address?asset={self.network}")["address"]
+        return name
+
+    def approve(self, name):
+        try:
+            self.post("withdrawals/approve", id=name)
+        except Refused:
+            # The connector may claim the withdrawal between a lost response and its repetition.
+            assert self.withdrawal(name)["state"] != "requested"
+
+
+class Custody(Network):
     """Deposits and withdrawals of real regtest coins on a running cluster. Use it in a `with` statement."""
+
+    network = ASSET
 
     def __init__(self, cluster, tapped=False, **settings):
         self.cluster, self.options = cluster, {"tapped": tapped, **settings}
@@ -192,71 +313,11 @@ class Custody:
 
     def __exit__(self, *_):
         if self.connector:
-            self.connector.kill()
-            for tap in self.connector.taps:
-                tap.shutdown()
-                tap.server_close()
+            self.connector.close()
         if self.node.process:
             self.node.kill()
 
     # -- Castle
-
-    def admin(self, method, path, body=None):
-        """Sends an idempotent request to any node that can serve it, for up to a minute."""
-        def answer():
-            for node in self.cluster.alive():
-                try:
-                    return [self.cluster.admin(method, f"/admin/v1/{path}", body, node)]
-                except Unanswered:
-                    continue
-                except Refused as refusal:
-                    if refusal.status < 500:
-                        raise
-
-        return until(60, f"no node serves {path}", answer)[0]
-
-    def post(self, path, **body):
-        return self.admin("POST", path, body)
-
-    def listed(self, path):
-        """Returns all pages of a list of the network."""
-        found, after = [], ""
-        while after is not None:
-            page = self.admin("GET", f"{path}?network={ASSET}" + (after and f"&after={urllib.parse.quote(after)}"))
-            found, after = found + page[path.rpartition("/")[2]], page["next"]
-        return found
-
-    def withdrawal(self, name):
-        return self.admin("GET", f"withdrawals?id={name}")["withdrawals"][0]
-
-    def reserve(self):
-        """Returns Castle's comparison of holdings and liabilities."""
-        found = next(one for one in self.admin("GET", "custody/holdings")["holdings"] if one["asset"] == ASSET)
-        return {name: Decimal(found[name]) for name in (
-            "held", "inFlight", "owed", "uncredited", "arrears", "missing")}
-
-    def balance(self, account):
-        balances = self.admin("GET", f"accounts/{account}")["balances"]
-        return sum(Decimal(one["free"]) + Decimal(one["locked"]) for one in balances if one["asset"] == ASSET)
-
-    def findings(self):
-        """Returns the texts of the connector's findings in Castle, by id."""
-        return {one["id"]: one["text"] for one in self.admin("GET", "custody/findings")["findings"]}
-
-    def wait_finding(self, name):
-        """Returns the text of the finding with this id. The last part of a payment's id may be omitted."""
-        return self.wait_named(name)[1]
-
-    def wait_named(self, name):
-        return until(60, lambda: f"no {name} in {self.findings()}", lambda: next(
-            (one for one in self.findings().items() if f"{one[0]}:".startswith(f"{name}:")), None))
-
-    def dismiss(self, name):
-        ok(self.cluster, "connector", "dismiss", ASSET, self.wait_named(name)[0])
-
-    def wait_state(self, name, state):
-        until(60, lambda: f"{name} is not {state}: {self.connector.log()[-3000:]}",
-              lambda: self.withdrawal(name)["state"] == state)
 
     def in_mempool(self, name, other_than=None):
         """Waits until the withdrawal's current transaction is broadcast, and returns its id."""
@@ -268,28 +329,6 @@ class Custody:
         # The wallets learn of a transaction after the mempool does.
         self.node.call("syncwithvalidationinterfacequeue")
         return txid
-
-    def wait_deposit(self, txid, **fields):
-        """Waits for Castle's deposit with these fields, and returns it. Without fields, waits until it is dropped."""
-        def matches():
-            found = [one for one in self.listed("custody/deposits") if one["txId"] == txid]
-            return next((one for one in found if fields.items() <= one.items()), None) if fields else not found
-
-        return until(60, lambda: f"deposit {txid} is not {fields}: {self.connector.log()[-3000:]}", matches)
-
-    def back_up(self, backup):
-        # The backup may come from a follower.
-        self.cluster.wait_shown()
-        ok(self.cluster, "backup", "once", "--to", str(backup))
-
-    def restore(self, backup):
-        """Replaces the cluster with one node that is restored from the backup."""
-        cluster = self.cluster
-        for node in cluster.alive():
-            cluster.kill(node)
-            shutil.rmtree(cluster.folder / f"node{node + 1}")
-        ok(cluster, "snapshot", "restore", str(backup), "--data-dir", str(cluster.folder / "node1"), "--id", "1")
-        cluster.serve(0, seconds=60, **{"--peers": f"1=127.0.0.1:{cluster.peer_ports[0]}"})
 
     def back_up_all(self, folder):
         """Backs up Castle, the hot wallet and the journal, and returns the folder."""
@@ -316,20 +355,7 @@ class Custody:
         if "journal" in folders:
             shutil.copy(folders["journal"] / "journal", self.connector.journal)
 
-    def wait_stock(self):
-        until(60, "the address stock stays empty", lambda: any(
-            one["network"] == ASSET for one in self.admin("GET", "custody/addresses")["stock"]))
-
     # -- customers
-
-    def account(self, name):
-        """Creates an account with a deposit address."""
-        self.post("accounts", name=name)
-        # Only an account with an owner has deposit addresses.
-        owner = customer(self.cluster, f"{name}@example.com", name)
-        self.wait_stock()
-        self.addresses[name] = owner.send("GET", f"deposits/address?asset={ASSET}")["address"]
-        return name
 
     def deposit(self, account, amount):
         """Pays the account's deposit address, and returns the transaction id."""
@@ -354,13 +380,6 @@ class Custody:
         self.withdrawals[account, name] = (address, Decimal(amount))
         self.approve(name)
         return name
-
-    def approve(self, name):
-        try:
-            self.post("withdrawals/approve", id=name)
-        except Refused:
-            # The connector may claim the withdrawal between a lost response and its repetition.
-            assert self.withdrawal(name)["state"] != "requested"
 
     # -- outcome
 

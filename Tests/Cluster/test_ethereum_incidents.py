@@ -1,0 +1,177 @@
+"""excustody when a token misbehaves, gas runs out or the Ethereum keys are stolen. Each test has its own exchange."""
+
+from decimal import Decimal
+
+import pytest
+from castle import Cluster
+from chain import full_only
+from ethereum import Ethereum
+from ethereum_chain import GWEI, new_address
+
+
+@pytest.fixture
+def custody():
+    with Cluster(nodes=1) as cluster, Ethereum(cluster) as running:
+        running.fund("anna")
+        yield running
+
+
+def change_token_before(custody, name, **changes):
+    """Changes the token between the signing and the mining of a withdrawal. Returns its transaction's hash."""
+    signed, node = custody.in_pool(name), custody.node
+    node.configure_token(**changes)
+    node.mine(only=[tx for tx in list(node.pool.values()) if tx.sender != signed.sender])
+    custody.mine_blocks()
+    return "0x" + signed.hash.hex()
+
+
+def test_a_frozen_or_destroyed_balance_is_not_held(custody):
+    node, address = custody.node, custody.addresses["anna"]
+    custody.deposit("anna", 4)
+    for step, finding, held in [
+        (lambda: node.freeze(address), f"frozen:{address}", 1000),
+        (lambda: node.freeze(custody.hot), f"frozen:{custody.hot}", 0),
+        (lambda: node.world.call(node.token, "destroy(address)", address), f"shortfall:{address}", 0),
+        (lambda: node.freeze(custody.hot, False), f"shortfall:{address}", 1000),
+    ]:
+        step()
+        custody.mine_blocks()
+        custody.wait_finding(finding)
+        assert (custody.reserve("USDT")["held"], custody.reserve("USDT")["missing"]) == (held, 1004 - held)
+    assert len(custody.findings()) == 1
+
+
+@pytest.mark.parametrize("change", ["silent", pytest.param("paused", marks=full_only)])
+def test_a_transfer_that_moves_nothing_is_neither_confirmed_nor_repeated(custody, change):
+    name = custody.withdraw("anna", 10)
+    mined = change_token_before(custody, name, **{change: True})
+    later, other = custody.withdraw("anna", 20), custody.withdraw("anna", 1, "ETH")
+    custody.mine_until(lambda: custody.withdrawal(other)["state"] == "confirmed")
+    assert [custody.withdrawal(one)["state"] for one in (name, later)] == ["sent", "approved"]
+    custody.node.configure_token()
+    custody.mine_blocks()
+    if change == "silent":
+        custody.dismiss(f"short-payment:{mined}")
+    custody.fail_reverted(name)
+    custody.check()
+
+
+@full_only
+def test_a_transfer_fee_suspends_the_token(custody):
+    name = custody.withdraw("anna", 100)
+    mined = change_token_before(custody, name, fee_points=10)
+    assert "99.90000000 USDT arrived" in custody.wait_finding(f"short-payment:{mined}")
+    assert "settle the difference" in custody.wait_finding(f"payment:{name}")
+    later = custody.withdraw("anna", 1)
+    custody.post("withdrawals/confirm", id=name)
+    custody.mine_blocks(2)
+    assert custody.withdrawal(later)["state"] == "approved" and len(custody.findings()) == 1
+    assert (custody.reserve("USDT")["held"], custody.reserve("USDT")["missing"]) == (900, 0)
+
+
+@full_only
+def test_an_empty_gas_address_delays_collections_but_no_withdrawal(custody):
+    custody.node.wallet(custody.key(2)).send(custody.hot, 10**18 - 42_000 * GWEI, gas=21_000, maxFeePerGas=2 * GWEI)
+    custody.deposit(custody.account("bert"), 50)
+    name = custody.withdraw("anna", 1)
+    custody.mine_until(lambda: custody.withdrawal(name)["state"] == "confirmed")
+    custody.connector.wait_health(f"send ETH to {custody.gas}")
+    custody.add_own("ETH", 1, custody.gas)
+    custody.check()
+    assert custody.on_chain("USDT", custody.addresses["bert"]) == 0
+
+
+@full_only
+def test_a_deposit_without_an_owner_is_not_held_and_its_address_is_never_issued(custody):
+    unused = custody.admin("GET", "custody/addresses/list?state=unused")["addresses"]
+    addresses = [*(one["address"] for one in unused), custody.key(0, 9_000).address]
+    names = [custody.add_own("USDT", 10, address) for address in addresses]
+    custody.mine_blocks(8)
+    assert custody.reserve("USDT")["held"] == 1000
+    assert custody.addresses[custody.account("bert")] in [custody.key(0, index).address for index in (9_001, 9_002)]
+    for name in names:
+        custody.dismiss(f"no-owner:{name}:1")
+    custody.unlisted = addresses
+    custody.check()
+
+
+@full_only
+def test_a_token_that_is_added_later_is_counted_and_paid(custody):
+    node, address = custody.node, custody.addresses["anna"]
+    node.world.pay(node.false_token, address, 2 * 10**6)
+    custody.mine_blocks()
+    custody.post("assets", name="USDC", scale=8)
+    custody.set_terms("USDC", deposits=True, withdrawals=True, addressFormat="eip55", step="0.000001", exactStep=True)
+    custody.connector.restart(
+        tokens=f"USDT:{node.token}:6, USDC:{node.false_token}:6", collect_min="ETH:1 USDT:5 USDC:5")
+    custody.tokens["USDC"] = node.false_token
+    custody.deposit("anna", 10, "USDC")
+    custody.deposit("anna", 10)
+    custody.settle()
+    assert "2.00000000 USDC more" in custody.wait_finding(f"surplus:{address}")
+    name = custody.withdraw("anna", 3, "USDC")
+    custody.settle()
+    assert custody.on_chain("USDC", custody.withdrawals[name].address) == 3
+    assert (custody.reserve("USDC")["held"], custody.on_chain("USDT", custody.hot)) == (9, 1010)
+
+
+def test_a_theft_stops_all_payments_and_confirms_no_withdrawal(custody):
+    name = custody.withdraw("anna", 1, "ETH")
+    nonce = custody.in_pool(name).nonce
+    theft = custody.node.wallet(custody.key(1)).send(new_address(), 10**18, nonce=nonce)
+    custody.own_funds["ETH"] -= 1
+    custody.mine_blocks()
+    assert "paid 1.00000000 ETH from" in custody.wait_finding(f"unknown-payment:{theft}")
+    later = custody.withdraw("anna", 5)
+    custody.connector.restart()
+    custody.mine_blocks(2)
+    assert [custody.withdrawal(one)["state"] for one in (name, later)] == ["sent", "approved"]
+    custody.dismiss(f"unknown-payment:{theft}")
+    custody.fail_reverted(name)
+    custody.check(stolen=[theft])
+
+
+@full_only
+def test_a_delegation_of_the_hot_address_is_found(custody):
+    signed = custody.key(1).sign_authorization({"chainId": 1337, "address": custody.node.contract, "nonce": 0})
+    custody.node.world.send(new_address(), authorizationList=[signed])
+    custody.mine_blocks()
+    assert "has code" in custody.wait_finding(f"delegated:{custody.hot}")
+
+
+@pytest.mark.parametrize("is_running", [True, pytest.param(False, marks=full_only)])
+def test_an_evacuation_needs_no_castle_and_cancels_unmined_withdrawals(custody, is_running):
+    custody.deposit(custody.account("bert"), 2)
+    custody.deposit("anna", "0.05", "ETH")
+    custody.settle()
+    names = [custody.withdraw("anna", 1, asset) for asset in custody.tokens]
+    unwanted = {custody.in_pool(name).hash for name in names}
+    custody.cluster.kill(0)
+    if not is_running:
+        custody.connector.kill()
+    node = custody.node
+    with custody.mining(lambda: any(tx.hash in unwanted for tx in list(node.pool.values())) or node.mine()):
+        code, text = custody.connector.run("evacuate")
+    assert code == 0, text
+    assert custody.on_chain("USDT", custody.cold) == 1002 and custody.on_chain("ETH", custody.cold) > Decimal("13.04")
+    custody.cluster.serve(0)
+    custody.connector.restart()
+    custody.connector.wait_health("payments are stopped")
+    for name in names:
+        custody.fail_reverted(name)
+    assert custody.connector.run("resume")[0] == 0
+    custody.wait_round()
+    custody.add_own("ETH", 2, custody.hot)
+    custody.withdraw("anna", 1, "ETH")
+    custody.check()
+
+
+@full_only
+@pytest.mark.parametrize("change", ["paused", "silent"])
+def test_an_evacuation_names_the_tokens_that_cannot_move(custody, change):
+    custody.node.configure_token(**{change: True})
+    custody.node.mine()
+    with custody.mining():
+        code, text = custody.connector.run("evacuate")
+    assert code == 1 and f"1000.00000000 USDT on {custody.hot}" in text, text
+    assert custody.on_chain("ETH", custody.cold) > Decimal("12.99")
