@@ -1,4 +1,4 @@
-"""Deposits and withdraws through excustody, on a real litecoind and on the Ethereum test chain, during the soak test."""
+"""Deposits and withdraws through excustody, on litecoind and the Ethereum test chain, during the soak test."""
 # mypy: allow-untyped-calls
 
 import contextlib
@@ -97,7 +97,7 @@ class ChainTraffic:
 
 
 class EthereumTraffic(ChainTraffic):
-    """Alternates between the coin and the token. They have names of their own, because the load's funds are unbacked."""
+    """Alternates between the coin and the token. They are new assets, because the load's funds are unbacked."""
 
     prefix = "etherholder"
 

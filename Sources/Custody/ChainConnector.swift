@@ -37,20 +37,6 @@ extension ChainConnector {
     }
   }
 
-  /// Throws a pause unless the journal belongs to this chain. `name` says what `genesis` is.
-  func checkHeader(_ name: String, _ genesis: String) throws {
-    let header = JournalRecord.header(
-      asset: castle.settings.asset, network: castle.settings.network, genesis: genesis)
-    if journal.state.header == nil { try journal.append(header) }
-    if case .header(let asset, let network, let first) = journal.state.header,
-      journal.state.header != header
-    {
-      throw CustodyError(
-        "the journal \(journal.path) belongs to \(asset) on \(network) with \(name) "
-          + "\(first), not \(genesis)", .paused(.wrongChain))
-    }
-  }
-
   /// Throws a pause unless the journal belongs to this cluster. A new journal is tied to it if `isUnused`.
   func checkExchange(_ exchange: String, isUnused: () throws -> Bool) throws {
     if journal.state.exchange == exchange { return }

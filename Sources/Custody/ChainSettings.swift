@@ -69,6 +69,7 @@ struct CommonSettings {
   /// The value in effect for each of `keys`.
   var values: [String: String?] { get }
   var common: CommonSettings { get }
+  var coldAddress: String? { get }
   /// The setting `hot-min`, with the keys of `Gauges.balances`.
   var hotMinimums: [String: Int64] { get }
 
@@ -77,6 +78,8 @@ struct CommonSettings {
   func makeConnector(withArchive: Bool) throws -> any ChainConnector
   /// Throws if a file with the chain's secrets is unusable. Contacts no server.
   func checkSecrets() throws
+  /// Throws if the journal was written with settings that must not change.
+  func checkJournal(_ state: JournalState) throws
   /// Throws if the chain node contradicts the settings, and otherwise describes its state.
   func checkNode() throws -> String
   /// Throws if the network's terms in Castle do not suit the chain, and otherwise describes them.

@@ -96,7 +96,17 @@ final class Connector: ChainConnector {
   /// Throws a pause unless the node has the journal's chain and wallet, and has caught up.
   func checkChain() throws {
     tip = try chain.tip()
-    try checkHeader("the genesis block", chain.checkSetup(settings))
+    let genesis = try chain.checkSetup(settings)
+    let header = JournalRecord.header(
+      asset: settings.asset, network: settings.network, genesis: genesis)
+    if journal.state.header == nil { try journal.append(header) }
+    if case .header(let asset, let network, let first) = journal.state.header,
+      journal.state.header != header
+    {
+      throw CustodyError(
+        "the journal \(journal.path) belongs to \(asset) on \(network) with the genesis block "
+          + "\(first), but the node's is \(genesis)", .paused(.wrongChain))
+    }
     try checkNotBehind()
     try checkAddresses()
   }

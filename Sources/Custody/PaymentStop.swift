@@ -11,23 +11,29 @@ struct PaymentStop {
 
   var isSet: Bool { get throws { try access { try disk.exists(path) } } }
 
-  func set() throws {
+  func set(destination: String) throws {
     try access {
       if let folder = DiskPath.parent(of: path) { try disk.makeDirectory(folder) }
-      try disk.replace(path, with: [])
+      try disk.replace(path, with: Array((destination + "\n").utf8))
     }
   }
 
-  /// The result of a finished evacuation, or `nil` while it lasts. `set` removes it.
-  var outcome: String? {
-    get throws {
-      try isSet ? InputFile.text(path, what: "the stop file").lines.first { !$0.isEmpty } : nil
-    }
+  /// The cold address in the configuration that `excustody evacuate` has read.
+  var destination: String? { get throws { try line(0) } }
+  /// The result of a finished evacuation, or `nil` while it lasts.
+  var outcome: String? { get throws { try line(1) } }
+
+  /// Passes the first result to the waiting command. This never creates the file, which `clear` may just have removed.
+  func finish(with result: String) throws {
+    guard try outcome == nil, let file = try? disk.open(path, writable: true) else { return }
+    try? file.write(Array((result + "\n").utf8), at: file.size())
   }
 
-  /// Passes the result to the waiting command. This never creates the file, which `clear` may just have removed.
-  func finish(with outcome: String) {
-    try? disk.open(path, writable: true).write(Array((outcome + "\n").utf8), at: 0)
+  private func line(_ index: Int) throws -> String? {
+    guard try isSet else { return nil }
+    return try InputFile.text(path, what: "the stop file").lines.dropFirst(index).first.flatMap {
+      $0.isEmpty ? nil : $0
+    }
   }
 
   func clear() throws {

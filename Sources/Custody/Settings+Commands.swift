@@ -18,6 +18,9 @@ extension Settings {
   /// The node's cookie exists only while the node runs, so `checkNode` reads it.
   func checkSecrets() {}
 
+  /// The journal is tied to the genesis block, which the connector gets from the node.
+  func checkJournal(_ state: JournalState) {}
+
   func checkNode() throws -> String {
     let chain = makeChain()
     let (tip, genesis) = try (chain.tip(), chain.checkSetup(self))

@@ -70,13 +70,14 @@ struct Settings: ChainSettings {
     try lines.finish(Self.keys)
   }
 
+  var coldAddress: String? { cold?.address }
   var hotMinimums: [String: Int64] { ["": hotMin] }
 
   var values: [String: String?] {
     [
       "genesis-block": genesis, "rpc-url": "\(rpcURL)", "rpc-cookie-file": rpcCookieFile,
       "hot-wallet": hotWallet,
-      "hot-min": Amount.text(hotMin), "cold-wallet": cold?.wallet, "cold-address": cold?.address,
+      "hot-min": Amount.text(hotMin), "cold-wallet": cold?.wallet, "cold-address": coldAddress,
       "hot-max": cold.map { Amount.text($0.hotMax) },
       "hot-target": cold.map { Amount.text($0.hotTarget) },
       "fee-rate-min": String(fees.rateMin), "fee-rate-max": String(fees.rateMax),

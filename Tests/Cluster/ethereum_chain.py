@@ -114,6 +114,12 @@ class Chain(Node):
         return self.world.call(
             self.contract, "pay(address,address,uint256,bool)", address, self.token, tokens, fails, value=wei)
 
+    def pay_batch(self, address, wei, tokens):
+        """Sends ETH to an address that is packed into the input, and tokens by address."""
+        return self.world.call(
+            self.contract, "batch(bytes,address,address[],uint256[])", bytes.fromhex("01" + address[2:]), self.token,
+            list(tokens), list(tokens.values()), value=wei)
+
     def transfers(self):
         """Returns the mined transfers of ETH and of the token, without ETH that a contract has sent."""
         found = []

@@ -157,12 +157,15 @@ def test_a_withdrawal_that_an_operator_fails_is_cancelled_and_blocks_no_other(cu
 
 
 def test_a_held_deposit_stays_on_its_address_until_it_is_returned(custody):
-    custody.set_terms("USDT", creditMax="0.1")
+    custody.set_terms("USDT", creditMax="10")
     before, sender = custody.on_chain("USDT", custody.addresses["bert"]), new_address()
-    name = custody.pay("USDT", 50, custody.addresses["bert"])
+    name = custody.node.pay_batch(
+        sender, 0, {custody.addresses["bert"]: 50 * 10**6, custody.addresses["anna"]: 6 * 10**6})
+    custody.expect("anna", "USDT", 6)
     custody.check()
     deposit = custody.wait_deposit(name, review="held")
     assert custody.on_chain("USDT", custody.addresses["bert"]) == before + 50
+    assert custody.on_chain("USDT", custody.addresses["anna"]) == 0
     custody.set_terms("USDT", creditMax="0")
     custody.return_deposit(deposit, sender)
     custody.check()

@@ -43,12 +43,17 @@ def test_a_wrong_setup_is_named(custody):
         ({"chain_id": 1}, "has the chain id 1337"), ({"tokens": f"USDT:{new_address()}:6"}, "has no contract at"),
         ({"tokens": f"USDT:{custody.node.token}:18"}, "reports 6 decimals"),
         ({"hot_address": custody.gas}, "but hot-address is"), ({"cold_address": custody.gas}, "to the mnemonic"),
-        ({"start_block": 10**6}, "is after the latest block"),
+        ({"start_block": 10**6}, "is after the latest block"), ({"start_block": 2}, "start-block = 1; use these"),
+        ({"cold_address": custody.cold.lower()}, "mixed case"),
+        ({"tokens": "", "collect_min": "ETH:1"}, "keep it in tokens"),
+        ({"second_rpc_url_file": connector.secret("same", custody.provider.url)}, "an independent one"),
     ]:
-        connector.configure(**settings | change)
+        connector.settings = dict(settings)
+        connector.configure(**change)
         code, text = connector.run("config", "check")
         assert code == 1 and words in text, text
-    connector.restart(**settings | {"start_block": 2})
+    connector.settings = dict(settings)
+    connector.restart(start_block=2)
     connector.wait_health("belongs to ETH on ETH")
     connector.restart(**settings | {"tokens": f"USDT:{custody.node.false_token}:6"})
     connector.wait_health("keep it in tokens")
@@ -101,6 +106,16 @@ def test_an_error_of_the_endpoint_is_not_the_recipients_rejection(custody):
     name = custody.withdraw("anna", "0.1", "ETH")
     custody.connector.wait_health("header not found")
     assert custody.withdrawal(name)["state"] == "approved"
+    custody.provider.fault = lambda method, _: method == "eth_estimateGas" and error(-32000, "stack underflow")
+    custody.wait_state(name, "failed")
+    del custody.withdrawals[name]
+
+
+def test_an_endpoint_that_is_far_behind_fails_the_health_check(custody):
+    stamp = hex(int(time.time()) - 700)
+    custody.provider.lie = changing("eth_getBlockByNumber", lambda block: block | {"timestamp": stamp})
+    custody.node.mine()
+    custody.connector.wait_health("more than ten minutes old")
 
 
 def test_stalled_finality_fails_the_health_check_and_settles_nothing(custody):

@@ -6,7 +6,7 @@ import pytest
 from castle import Cluster
 from chain import full_only
 from ethereum import Ethereum
-from ethereum_chain import GWEI, new_address
+from ethereum_chain import FINALITY, GWEI, error, new_address
 
 
 @pytest.fixture
@@ -39,6 +39,29 @@ def test_a_frozen_or_destroyed_balance_is_not_held(custody):
         custody.wait_finding(finding)
         assert (custody.reserve("USDT")["held"], custody.reserve("USDT")["missing"]) == (held, 1004 - held)
     assert len(custody.findings()) == 1
+
+
+@full_only
+def test_a_dismissed_freeze_hides_neither_a_later_one_nor_waiting_withdrawals(custody):
+    for frozen in (True, False, True):
+        custody.node.freeze(custody.hot, frozen)
+        custody.mine_blocks()
+        if frozen:
+            custody.dismiss(f"frozen:{custody.hot}")
+    custody.withdraw("anna", 1)
+    custody.connector.wait_health("withdrawals wait because")
+
+
+@full_only
+def test_a_dead_token_is_not_held_and_stops_neither_eth_nor_its_evacuation(custody):
+    custody.provider.fault = lambda method, _: method == "eth_call" and error(3, "execution reverted")
+    custody.connector.restart()
+    custody.withdraw("anna", 1, "ETH")
+    custody.settle()
+    assert custody.reserve("USDT")["held"] == 0 and custody.balance("anna", "ETH") == custody.expected("anna", "ETH")
+    with custody.mining():
+        code, text = custody.connector.run("evacuate")
+    assert code == 1 and "the unreadable USDT" in text and custody.on_chain("ETH", custody.cold) > 11, text
 
 
 @pytest.mark.parametrize("change", ["silent", pytest.param("paused", marks=full_only)])
@@ -92,6 +115,9 @@ def test_a_deposit_without_an_owner_is_not_held_and_its_address_is_never_issued(
     for name in names:
         custody.dismiss(f"no-owner:{name}:1")
     custody.unlisted = addresses
+    # With this many addresses, the audit's rotation would need hours to find the payment.
+    custody.node.pay_batch(custody.addresses["bert"], 10**18, {})
+    custody.expect("bert", "ETH", 1)
     custody.check()
 
 
@@ -132,17 +158,20 @@ def test_a_theft_stops_all_payments_and_confirms_no_withdrawal(custody):
 
 
 @full_only
-def test_a_delegation_of_the_hot_address_is_found(custody):
+def test_a_delegation_of_the_hot_address_stops_collections(custody):
     signed = custody.key(1).sign_authorization({"chainId": 1337, "address": custody.node.contract, "nonce": 0})
     custody.node.world.send(new_address(), authorizationList=[signed])
     custody.mine_blocks()
     assert "has code" in custody.wait_finding(f"delegated:{custody.hot}")
+    custody.deposit("anna", 50)
+    custody.settle()
+    assert custody.on_chain("USDT", custody.addresses["anna"]) == 50
 
 
 @pytest.mark.parametrize("is_running", [True, pytest.param(False, marks=full_only)])
 def test_an_evacuation_needs_no_castle_and_cancels_unmined_withdrawals(custody, is_running):
     custody.deposit(custody.account("bert"), 2)
-    custody.deposit("anna", "0.05", "ETH")
+    custody.deposit(custody.account("cleo"), "0.01")
     custody.settle()
     names = [custody.withdraw("anna", 1, asset) for asset in custody.tokens]
     unwanted = {custody.in_pool(name).hash for name in names}
@@ -150,6 +179,9 @@ def test_an_evacuation_needs_no_castle_and_cancels_unmined_withdrawals(custody, 
     if not is_running:
         custody.connector.kill()
     node = custody.node
+    node.pay_by_contract(custody.addresses["anna"], 5 * 10**16)
+    custody.expect("anna", "ETH", "0.05")
+    node.mine(FINALITY + 1, only=[tx for tx in list(node.pool.values()) if tx.hash not in unwanted])
     with custody.mining(lambda: any(tx.hash in unwanted for tx in list(node.pool.values())) or node.mine()):
         code, text = custody.connector.run("evacuate")
     assert code == 0, text
@@ -175,3 +207,14 @@ def test_an_evacuation_names_the_tokens_that_cannot_move(custody, change):
         code, text = custody.connector.run("evacuate")
     assert code == 1 and f"1000.00000000 USDT on {custody.hot}" in text, text
     assert custody.on_chain("ETH", custody.cold) > Decimal("12.99")
+
+
+@full_only
+def test_a_running_connector_does_not_evacuate_to_an_outdated_address(custody):
+    custody.connector.configure(cold_address=new_address())
+    with custody.mining():
+        code, text = custody.connector.run("evacuate")
+        assert code == 1 and "cold-address is not" in text, text
+        custody.connector.kill()
+        assert custody.connector.run("evacuate")[0] == 0
+    assert custody.on_chain("USDT", custody.connector.settings["cold_address"]) == 1000

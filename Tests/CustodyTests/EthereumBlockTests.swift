@@ -49,7 +49,8 @@ import Wire
   }
 
   private func digest(_ json: JSONValue) throws -> BlockDigest {
-    try BlockReader(assets: assets) { $0 == own }.digest(json, json["receipts"]?.elements ?? [])
+    try BlockReader(assets: assets, isWatched: { $0 == own }, isPrefix: { $0 == 0x010101 }).digest(
+      json, json["receipts"]?.elements ?? [])
   }
 
   /// Returns every value in which one part is replaced.

@@ -141,7 +141,8 @@ def test_excustody_accepts_the_ethereum_connectors_settings_and_secrets(tmp_path
         (tmp_path / item["path"]).touch(0o600)
         (tmp_path / item["path"]).write_text(
             "abandon " * 11 + "about" if item["key"] == "mnemonic" else "https://127.0.0.1/key")
-    (tmp_path / "conf").write_text(one(found, "ConfigMap")["data"]["connector-eth.conf"].replace("/dev/shm/castle/", ""))
+    config = one(found, "ConfigMap")["data"]["connector-eth.conf"]
+    (tmp_path / "conf").write_text(config.replace("/dev/shm/castle/", ""))
     shown = subprocess.check_output(
         [BUILD / "excustody", "config", "check", "--offline", "--config", tmp_path / "conf"], text=True)
     assert "start-block = 24000000\n" in shown and "configuration: ok" in shown

@@ -1,6 +1,7 @@
 """make run CHAIN=ethereum: a new customer deposits USDT, buys ETH and withdraws both."""
 
 import json
+import re
 import subprocess
 
 import pytest
@@ -43,8 +44,7 @@ def test_a_new_customer_deposits_usdt_buys_eth_and_withdraws_both(context, start
         (dialog if dialog.count() else page).get_by_role("button", name=label, exact=True).first.click()
 
     def is_covered():
-        found = [one for one in demo.admin("custody/holdings")["holdings"] if one["asset"] in ("ETH", "USDT")]
-        return [float(one["missing"]) for one in found] == [0, 0]
+        return re.findall(r"^(ETH|USDT) .* UTC +covered$", shell("exctl report totals"), re.M) == ["ETH", "USDT"]
 
     page.goto(desk.url)
     page.locator(".overview").get_by_role("link", name="Sign up").click()
@@ -97,7 +97,6 @@ def test_a_new_customer_deposits_usdt_buys_eth_and_withdraws_both(context, start
         expect(line(page, f"−{amount} {asset}")).to_contain_text("Completed", timeout=60_000)
         assert shell(f"./testchain balance {asset} {address}") == arrives
     until(60, "ETH or USDT is not covered", is_covered)
-    print(shell("exctl report totals"))
 
     demo.stop()
     demo = start()

@@ -4,6 +4,7 @@ import collections
 import http.server
 import json
 import threading
+import time
 from collections.abc import Iterable
 from typing import Any
 
@@ -208,13 +209,14 @@ class Node:
         self.heights[block.hash] = block.number
         self.final = max(self.final, block.number - self.finality)
 
-    def mine(self, count: int = 1, only: list[Transaction] | None = None) -> None:
+    def mine(self, count: int = 1, only: list[Transaction] | None = None, timestamp: int = 0) -> None:
         """Mines from the pool, or from `only`, as a builder with another pool would."""
         with self.lock:
             for _ in range(count):
                 parent, self.mined = self.blocks[-1].header, self.mined + 1
                 header = self.chain.create_header_from_parent(
-                    parent, timestamp=parent.timestamp + 12, gas_limit=parent.gas_limit)
+                    parent, timestamp=timestamp or max(parent.timestamp + 1, int(time.time())),
+                    gas_limit=parent.gas_limit)
                 vm = self.chain.get_vm(header.copy(base_fee_per_gas=self.base_fee, extra_data=b"%d" % self.mined))
                 chosen = self.executable(self.pool.values() if only is None else only)
                 header, receipts, _ = vm.apply_all_transactions(chosen, vm.get_header())

@@ -21,24 +21,25 @@ IDLE_SECONDS = 60
 
 
 def run(port: int, file: pathlib.Path) -> None:
-    """Mines a block per second while there is work. `file` has one line of transactions for each block."""
+    """Mines a block per second while there is work. `file` has a line with each block's time and transactions."""
     # The import is slow, and only this command needs the virtual machine.
     from evm_node import Node, Server, decode, new_chain
 
     node = Node(new_chain(VISITOR.address), FINALITY)
     server = Server(node, port)
     file.touch()
-    for line in file.read_text().splitlines():
-        node.mine(only=list(map(decode, line.split())))
+    for timestamp, *transactions in map(str.split, file.read_text().splitlines()):
+        node.mine(only=list(map(decode, transactions)), timestamp=int(timestamp))
 
     def mine() -> None:
         with node.lock, file.open("a") as blocks:
             node.mine()
-            blocks.write(" ".join(text(tx.encode()) for tx in node.blocks[-1].transactions) + "\n")
+            block = node.blocks[-1]
+            print(block.header.timestamp, *(text(tx.encode()) for tx in block.transactions), file=blocks)
 
     if not node.head:
         Wallet(node.serve).deploy("Token.vy")
-    while node.final < 1:
+    for _ in range(FINALITY + 1):
         mine()
     server.start()
     print(f"listening on 127.0.0.1:{port}; USDT is {TOKEN}", flush=True)

@@ -25,7 +25,14 @@ struct ConfigCommand: ParsableCommand {
       let results = [
         check("journal") {
           guard try LinuxDisk().exists(settings.journal) else { return "not created yet" }
-          try JournalFile.check(settings.journal, on: LinuxDisk())
+          var state = JournalState()
+          try JournalFile.check(settings.journal, on: LinuxDisk()) {
+            // The payments are left out, because the archive can be large.
+            if $0["type"]?.text == "header" || $0["tokens"] != nil {
+              try state.apply(JournalRecord($0))
+            }
+          }
+          try settings.checkJournal(state)
           return "intact"
         },
         check("chain node", settings.checkNode),

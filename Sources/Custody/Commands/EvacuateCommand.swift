@@ -18,7 +18,7 @@ struct EvacuateCommand: ParsableCommand {
 
   func run() throws {
     let settings = try options.settings()
-    try PaymentStop(settings.common).set()
+    try PaymentStop(settings.common).set(destination: settings.coldAddress ?? "")
     writeLine("Payments are stopped until you run 'excustody resume'.")
     if try !LinuxDisk().exists(settings.journal) {
       Log.warning(
@@ -38,6 +38,6 @@ struct ResumeCommand: ParsableCommand {
     let stop = PaymentStop(try options.settings().common)
     guard try stop.isSet else { return writeLine("Payments were not stopped.") }
     try stop.clear()
-    writeLine("Payments continue. If the hot wallet is empty, refill it.")
+    writeLine("Payments continue. Refill the hot wallet, and on Ethereum the gas address too.")
   }
 }

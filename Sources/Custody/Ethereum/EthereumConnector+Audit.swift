@@ -10,6 +10,8 @@ struct AuditPlan {
   var height: Int64 = -1
   /// The last one is next.
   var due: [EthereumAddress] = []
+  /// Whether the audit of the previous block was not completed.
+  var isLate = false
   /// The rotation starts anywhere, so that frequent restarts still reach every address.
   var cursor = Int.random(in: 0..<1 << 30)
 }
@@ -29,12 +31,18 @@ extension EthereumConnector {
       try audit(address, at: block)
       auditPlan.due.removeLast()
     }
+    if auditPlan.isLate, !auditPlan.due.isEmpty {
+      note(
+        .failure, "backlog",
+        "the audit is behind, so holdings are not reported; wait, or use a faster endpoint")
+    }
     return auditPlan.due.isEmpty
   }
 
   private func planAudit(at height: Int64) {
     var due = Set(auditPlan.due)
-    for _ in 0..<min(Self.rotationSize, state.addressCount) where auditPlan.due.isEmpty {
+    auditPlan.isLate = !due.isEmpty
+    for _ in 0..<min(Self.rotationSize, state.addressCount) where !auditPlan.isLate {
       auditPlan.cursor = (auditPlan.cursor + 1) % state.addressCount
       due.insert(keys.deposits[auditPlan.cursor])
     }
@@ -96,8 +104,13 @@ extension EthereumConnector {
   private func balance(
     of address: EthereumAddress, in asset: EthereumAsset, at block: BlockID, _ endpoint: Endpoint
   ) throws -> Balance {
-    let amount = try endpoint.balance(of: address, in: asset, at: block)
-    guard asset.isToken, amount > 0 else { return Balance(amount: amount) }
+    func read() throws -> Wei { try endpoint.balance(of: address, in: asset, at: block) }
+    guard asset.isToken else { return try Balance(amount: read()) }
+    guard let amount = try endpoint.unlessReverted(read) else {
+      let last = state[address][asset.name]
+      return Balance(amount: last.amount - last.missing, isFrozen: last.amount > last.missing)
+    }
+    guard amount > 0 else { return Balance(amount: amount) }
     let transfer = asset.call(paying: amount, to: address == keys.gas ? keys.hot : keys.gas)
     return try Balance(
       amount: amount, isFrozen: !endpoint.allows(transfer, from: address, at: block))
@@ -118,7 +131,8 @@ extension EthereumConnector {
     guard try node.hasCode(address, at: block) else { return false }
     try keep(
       .delegated, address.description,
-      "\(address) has code, so somebody has used its key to delegate it; run 'excustody evacuate'")
+      "\(address) has code, so somebody has used its key, and all payments stop; run 'excustody evacuate'"
+    )
     return true
   }
 
@@ -127,28 +141,32 @@ extension EthereumConnector {
     at block: BlockID
   ) throws {
     guard new != old else { return }
-    let name = address.description
-    if new.isFrozen {
+    // The block is in the id, so that a dismissal does not hide a later case.
+    let (name, part) = (address.description, "\(asset.name):\(block.height)")
+    for finding in journal.state.findings.values
+    where finding.subject == name && finding.part.hasPrefix(asset.name + ":") {
+      if (finding.kind == .frozen && !new.isFrozen)
+        || (finding.kind == .shortfall && new.missing != old.missing)
+      {
+        try journal.append(.resolved(finding.id))
+      }
+    }
+    if new.isFrozen, !old.isFrozen {
       try keep(
-        .frozen, name, part: asset.name,
-        "\(asset.text(new.amount - new.missing)) on \(name) cannot move, and is not counted as held; ask the token's "
+        .frozen, name, part: part,
+        "the \(asset.name) on \(name) cannot move, and is not counted as held; ask the token's "
           + "issuer whether it has frozen the address or paused the token")
-    } else {
-      try resolve(.frozen, name, part: asset.name)
     }
-    if new.missing != old.missing {
-      try resolve(.shortfall, name, part: "\(asset.name):\(old.missing)")
-    }
-    if new.missing > 0 {
+    if new.missing > 0, new.missing != old.missing {
       try keep(
-        .shortfall, name, part: "\(asset.name):\(new.missing)",
+        .shortfall, name, part: part,
         "\(name) has \(asset.text(new.missing)) less than its transfers imply, which is not counted as held; look the "
           + "address up in a block explorer")
       try findDelegation(of: address, at: block)
     }
     if asset.isToken, new.amount > old.amount, keys.isDeposit(address) {
       try keep(
-        .surplus, name, part: "\(asset.name):\(block.height)",
+        .surplus, name, part: part,
         "\(name) has \(asset.text(new.amount - old.amount)) more than its transfers imply; if that was deposited before "
           + "the token was configured, credit it with 'exctl deposit'")
     }

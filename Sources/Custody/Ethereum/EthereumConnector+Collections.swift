@@ -18,6 +18,8 @@ struct OwnTransfers {
   var lastRun: (height: Int64, findings: [Finding]) = (-1, [])
   /// The balances that an evacuation cannot move, or `nil` if there is no evacuation.
   var immovable: Set<String>?
+  /// The unaudited addresses that an evacuation has emptied.
+  var inspected: Set<EthereumAddress> = []
   /// The nonce with which an evacuation first tried to move each balance.
   var firstNonces: [String: Int64] = [:]
 }
@@ -27,14 +29,14 @@ extension EthereumConnector {
   static let transfersMax = 16
 
   func collect() throws {
-    guard try !stop.isSet, !hasUnknownPayment else { return }
+    guard try !stop.isSet, !areKeysSuspect else { return }
     if transfers.lastRun.height == head.height {
       findings += transfers.lastRun.findings
       return
     }
     beginTransfers(isEvacuation: false)
     let earlier = findings.count
-    var busy = transfers.resting.union(state.entries.values.flatMap(deposits).map(\.to))
+    var busy = transfers.resting.union(state.entries.values.flatMap(openDeposits).map(\.to))
     // Tokens go first, because they need the address's ETH. A frozen hot address could still receive them.
     let assets = (settings.tokens + [settings.ether]).filter {
       !isSuspended($0) && !state[keys.hot][$0.name].isFrozen
@@ -58,7 +60,7 @@ extension EthereumConnector {
 
   func beginTransfers(isEvacuation: Bool) {
     transfers.gasNeeded = []
-    if !isEvacuation { transfers.firstNonces = [:] }
+    if !isEvacuation { (transfers.firstNonces, transfers.inspected) = ([:], []) }
     guard
       transfers.restingHeight != state.position?.height
         || isEvacuation != (transfers.immovable != nil)

@@ -32,25 +32,30 @@ extension EthereumConnector {
     let unknown = try Set(entries.filter { try findUnknown(in: $0, payments($0)) }.map(\.id))
     var change = EthereumRecord()
     for entry in entries.sorted(by: { ($0.height, $0.id) < ($1.height, $1.id) }) {
-      var results = try [
+      let results = try [
         bookFee(of: entry), settle(payments(entry), by: entry), !unknown.contains(entry.id),
       ]
       // A thief must not credit an account from the hot address.
-      for movement in deposits(in: entry)
+      for movement in openDeposits(in: entry)
       where movement.from != keys.hot || !unknown.contains(entry.id) {
-        try results.append(report(movement, of: entry))
+        guard try report(movement, of: entry) else { continue }
+        let key = entry.key(of: movement)
+        (reportedAt[key], unowed[key]) = (nil, nil)
+        settledDeposits.insert(key)
       }
-      guard !results.contains(false) else { continue }
+      guard !results.contains(false), openDeposits(in: entry).isEmpty else { continue }
+      settledDeposits.subtract(entry.movements.map(entry.key))
       change.settled.append(entry.id)
       change.closed += payments(entry).map(\.id)
     }
     try record(change)
   }
 
-  /// Returns the movements that are deposits. The hot address makes one if a withdrawal pays a deposit address.
-  func deposits(in entry: ChainEntry) -> [Movement] {
+  /// Returns the unsettled deposits. The hot address makes one if a withdrawal pays a deposit address.
+  func openDeposits(in entry: ChainEntry) -> [Movement] {
     entry.movements.filter {
       keys.isDeposit($0.to) && $0.from != keys.gas && !keys.isDeposit($0.from)
+        && !settledDeposits.contains(entry.key(of: $0))
     }
   }
 
@@ -115,7 +120,6 @@ extension EthereumConnector {
     if transfer.amount == 0 || known.deposits.contains(receipt)
       || journal.state.isAccepted(.noOwner, entry.id, part)
     {
-      unowed[key] = nil
       return true
     }
     if reportedAt[key] == height { return false }
@@ -139,14 +143,10 @@ extension EthereumConnector {
         try keep(
           .noOwner, entry.id, part: part,
           "deposit \(key) paid \(asset.text(movement.amount)) to \(movement.to), which belongs to no account; find its "
-            + "owner, and credit it with 'exctl deposit'")
+            + "owner, and credit it with 'exctl deposit --id \(entry.id.dropFirst(2))'")
       }
       reportedAt[key] = height
     }
-    guard isSettled || (!isReported && journal.state.isAccepted(.deposit, entry.id)) else {
-      return false
-    }
-    (reportedAt[key], unowed[key]) = (nil, nil)
-    return true
+    return isSettled || (!isReported && journal.state.isAccepted(.deposit, entry.id))
   }
 }

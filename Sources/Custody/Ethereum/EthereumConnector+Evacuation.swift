@@ -9,42 +9,67 @@ extension EthereumConnector {
   private static let attemptsMax: Int64 = 3
 
   func evacuate() throws {
-    guard let cold = settings.cold else { return }
+    guard let destination = try stop.destination else { return }
+    guard let cold = settings.cold, cold.description == destination else {
+      let problem =
+        "the running connector's cold-address is not \(destination); stop it, and run 'excustody evacuate' again"
+      try stop.finish(with: problem)
+      throw CustodyError(problem)
+    }
     beginTransfers(isEvacuation: true)
     // The hot address is looked at in every round, because a collection may still arrive.
-    var isBusy = try publish(mined: node.nonce(of: keys.hot)) || drain(keys.hot, to: cold)
-    // Dust can be on every address that was ever collected, and is not worth a request.
-    let dust = try 2 * market().offer(gas: GasMarket.plainGas).cost
-    var seen = transfers.resting
-    for asset in settings.assets {
-      let due = holders(of: asset, from: asset.isToken ? 1 : dust + 1).filter {
-        seen.insert($0).inserted
-      }
-      isBusy = isBusy || !due.isEmpty
-      for address in due.prefix(Self.transfersMax) where try !drain(address, to: cold) {
+    let isBusy = try publish(mined: node.nonce(of: keys.hot)) || drain(keys.hot, to: cold)
+    var sent = 0
+    for address in try undrained() where sent < Self.transfersMax {
+      if try drain(address, to: cold) {
+        sent += 1
+      } else {
         rest(address)
+        transfers.inspected.insert(address)
       }
     }
     try attempt("the gas address") { try sendGas() }
     // Reading blocks can take long, so the known balances go first.
-    let entries = state.entries.count
     try scan()
-    guard !isBusy, state.entries.count == entries, try !drain(keys.gas, to: cold),
-      try stop.outcome == nil
-    else { return }
+    guard !isBusy, try undrained().isEmpty, try !drain(keys.gas, to: cold) else { return }
     let frozen = state.accounts.filter { keys.isDeposit($0.key) }.flatMap { address, account in
       account.balances.filter(\.value.isFrozen).keys.map { "the frozen \($0) on \(address)" }
     }
     let left = (transfers.immovable ?? []).sorted() + frozen
-    stop.finish(with: left.isEmpty ? Self.evacuated : left.prefix(20).joined(separator: ", "))
+    let names = left.prefix(20).joined(separator: ", ")
+    let problem =
+      "all other funds are on \(cold), but these cannot move: \(names); ask the token's issuer"
+    try stop.finish(with: left.isEmpty ? Self.evacuated : problem)
+  }
+
+  /// Returns the deposit addresses that may have funds, the most valuable first. `collect-min` makes assets comparable.
+  private func undrained() throws -> [EthereumAddress] {
+    // Collections leave some ETH on every address, which is not worth a request.
+    let dust = try 2 * market().offer(gas: GasMarket.plainGas).cost
+    let found = state.accounts.compactMap {
+      address, account -> (address: EthereumAddress, worth: Wei)? in
+      let worths = settings.assets.filter { account[$0.name].held > ($0.isToken ? $0.dust : dust) }
+        .map { account[$0.name].held / $0.collectMin }
+      // An unaudited address may have ETH from a contract.
+      guard keys.isDeposit(address),
+        (!worths.isEmpty && !transfers.resting.contains(address))
+          || (account.needsAudit && !transfers.inspected.contains(address))
+      else { return nil }
+      return (address, worths.max() ?? 0)
+    }
+    return found.sorted { $0.worth > $1.worth }.map(\.address)
   }
 
   /// Sends one asset of an address. Returns false if nothing is left that can move and is worth its fee.
   private func drain(_ address: EthereumAddress, to cold: EthereumAddress) throws -> Bool {
     let nonce = try node.nonce(of: address)
     for asset in settings.tokens + [settings.ether] {
-      let balance = try node.balance(of: address, in: asset)
-      guard balance > 0 else { continue }
+      guard let balance = try node.unlessReverted({ try node.balance(of: address, in: asset) })
+      else {
+        transfers.immovable?.insert("the unreadable \(asset.name)")
+        continue
+      }
+      guard balance > asset.dust else { continue }
       let name = "\(asset.text(balance)) on \(address)"
       // A token that ignores transfers would otherwise keep the other assets waiting, and use up their gas.
       let first = transfers.firstNonces[name] ?? nonce
@@ -60,4 +85,9 @@ extension EthereumConnector {
     }
     return false
   }
+}
+
+extension EthereumAsset {
+  /// The balance that an evacuation leaves, so that tiny token deposits cannot use up its gas.
+  fileprivate var dust: Wei { isToken ? collectMin / 100 : 0 }
 }

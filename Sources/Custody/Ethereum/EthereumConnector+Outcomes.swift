@@ -78,7 +78,7 @@ extension EthereumConnector {
     }
     let byHand = "debit it with 'exctl withdrawal create'"
     if let problem = try missingDebit(
-      payment.order, of: payment.asset, withdrawal, "was paid", byHand: byHand)
+      payment.order, of: payment.asset, withdrawal, "\(payment.asset) was paid", byHand: byHand)
     {
       return note(.undebited, id, "\(payment.name): \(problem)")
     }
@@ -107,7 +107,7 @@ extension EthereumConnector {
     let problem =
       "\(payment.name): transaction \(entry.id) has used its nonce \(payment.nonce) without paying it"
     // An unknown transaction may turn out to have paid it.
-    if withdrawal.isOpen, !hasUnknownPayment {
+    if withdrawal.isOpen, !areKeysSuspect {
       let verb = withdrawal.state == .requested ? "reject" : "fail"
       note(
         .reverted, id,

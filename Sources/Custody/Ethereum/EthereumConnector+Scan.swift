@@ -2,6 +2,7 @@
 //
 // Invariant: one journal record has a block's position, balances and entries, so each block counts once.
 
+import Glibc
 import Remote
 
 extension EthereumConnector {
@@ -9,7 +10,7 @@ extension EthereumConnector {
   static let lagMax: Int64 = 64
   /// Finality normally takes 64 to 95 blocks.
   private static let unfinalizedMax: Int64 = 256
-  private static let blockSecondsMax = 600.0
+  private static let blockSecondsMax: Int64 = 600
   /// A long scan is split, so that the health check shows its progress.
   private static let scanSecondsMax = 60.0
 
@@ -23,7 +24,8 @@ extension EthereumConnector {
       throw CustodyError(
         "waiting until the endpoint has finalized block \(first)", .paused(.chainSyncing))
     }
-    let reader = BlockReader(assets: settings.assets, isWatched: isOwn)
+    let reader = BlockReader(
+      assets: settings.assets, isWatched: isOwn, isPrefix: keys.isDepositPrefix)
     for height in stride(from: first, through: target, by: 1) {
       guard HTTPClientRequest.now() - start < Self.scanSecondsMax else {
         throw CustodyError("reading block \(height) of \(target)", .paused(.chainSyncing))
@@ -37,10 +39,11 @@ extension EthereumConnector {
         "more than \(Self.unfinalizedMax) blocks are not finalized, so deposits and withdrawals wait; check the "
           + "network and the endpoints")
     }
-    if start - head.time > Self.blockSecondsMax {
+    if Int64(time(nil)) - head.time > Self.blockSecondsMax {
       note(
         .failure, "blocks",
-        "\(node.url) has had no block since \(head.height) for ten minutes; check that node")
+        "the latest block of \(node.url) is more than ten minutes old; check that node and this machine's clock"
+      )
     }
   }
 
@@ -78,7 +81,8 @@ extension EthereumConnector {
     }
     try record(change)
     watchAddresses()
-    rejected = []
+    logged = []
+    transfers.inspected.subtract(change.accounts.keys)
   }
 
   /// Returns whether a transaction is an empty payment, a collection, its gas, a sweep or a refill.

@@ -15,7 +15,7 @@ extension EthereumConnector {
   func makePayments(_ list: [Withdrawal]) throws {
     defer { gauges.openPayments = Int64(openPayments.count) }
     (gauges.unfundedWithdrawals, gauges.overdueBlocks) = (0, 0)
-    guard try !stop.isSet, !hasUnknownPayment else { return }
+    guard try !stop.isSet, !areKeysSuspect else { return }
     let waiting = try list.compactMap { work[$0.id] }.filter(needsNonce)
     let excess = settings.assets.filter { available($0) > $0.hotMax ?? .max }
     guard !waiting.isEmpty || !excess.isEmpty || !openPayments.isEmpty else { return }
@@ -86,8 +86,20 @@ extension EthereumConnector {
       return try refund(
         withdrawal, "the address is a token's contract, the zero address or one of the exchange's")
     }
+    if state[keys.hot][asset.name].isFrozen {
+      note(
+        .failure, "frozen", part: asset.name,
+        "withdrawals wait because the hot address's \(asset.name) cannot move; ask the token's issuer"
+      )
+    }
     guard intent.amount <= available(asset), available(settings.ether) >= 0 else {
       gauges.unfundedWithdrawals? += 1
+      let lacking =
+        intent.amount > available(asset) ? asset.name : settings.ether.name + " for fees"
+      if logged.insert(lacking).inserted {
+        Log.warning(
+          "\(withdrawal.order.name) waits for more \(lacking) on the hot address \(keys.hot)")
+      }
       return
     }
     // This avoids an estimate for every waiting withdrawal in every round of a fee spike.

@@ -4,8 +4,6 @@
 // reorganisations; the process may be killed at any point.
 // Not here: the work itself (the other EthereumConnector+ files).
 
-import Remote
-
 /// Connects ETH and its tokens to one network in Castle.
 final class EthereumConnector: ChainConnector {
   let settings: EthereumSettings
@@ -18,8 +16,8 @@ final class EthereumConnector: ChainConnector {
   var findings: [Finding] = []
   var gauges = Gauges()
   var unsentAddresses: [String] = []
-  /// The highest block seen, and the time at which it appeared.
-  var head: (height: Int64, baseFee: Int64, time: Double) = (0, 0, HTTPClientRequest.now())
+  /// The highest block seen.
+  var head = LatestBlock()
   /// The work list of the current round, by id.
   var work: [String: Withdrawal] = [:]
   /// The deposits, by key, that the balances include but Castle does not count.
@@ -34,11 +32,13 @@ final class EthereumConnector: ChainConnector {
   var known = CastleHistory()
   /// The finalized block at which each unsettled deposit was last reported.
   var reportedAt: [String: Int64] = [:]
+  /// The keys of the settled deposits in entries that are still open.
+  var settledDeposits: Set<String> = []
   var auditPlan = AuditPlan()
   var reportedHoldings: (holdings: [[Holding]], height: Int64, time: Double)?
   var transfers = OwnTransfers()
-  /// The transactions whose rejection by the endpoint is logged.
-  var rejected: Set<String> = []
+  /// The subjects that were logged since the last finalized block.
+  var logged: Set<String> = []
 
   init(_ settings: EthereumSettings, castle: CastleClient, journal: Journal) throws {
     (self.settings, self.castle, self.journal) = (settings, castle, journal)
@@ -85,8 +85,12 @@ final class EthereumConnector: ChainConnector {
   }
 
   /// Whether the keys may be stolen, so that nothing is paid until an operator has looked.
-  var hasUnknownPayment: Bool {
-    journal.state.findings.values.contains { $0.kind == .unknownPayment }
+  var areKeysSuspect: Bool {
+    journal.state.findings.values.contains {
+      // An issuer can take tokens, but only a key can take ETH.
+      [.unknownPayment, .delegated].contains($0.kind)
+        || ($0.kind == .shortfall && $0.part.hasPrefix(settings.ether.name + ":"))
+    }
   }
 
   /// Returns whether a token has delivered less than was sent, so that it is not sent again.
@@ -100,22 +104,16 @@ final class EthereumConnector: ChainConnector {
     // An endpoint that has failed may come back with another chain.
     isEndpointChecked = false
     if !wasChecked {
-      try settings.check(node)
-      try checkHeader(
-        "chain-id/hot-address/start-block", "\(settings.chainID)/\(keys.hot)/\(settings.startBlock)"
-      )
+      try settings.check(node, trusting: state.tokens)
+      try settings.checkJournal(journal.state)
+      if journal.state.header == nil { try journal.append(settings.header) }
       let tokens = Set(settings.tokens.map(\.definition))
-      if let old = state.tokens.subtracting(tokens).min() {
-        throw CustodyError(
-          "the journal has balances of the token \(old); keep it in tokens, and switch its network off instead",
-          .paused(.wrongChain))
-      }
       try record(EthereumRecord(tokens: tokens.subtracting(state.tokens).sorted()))
     }
     let latest = try node.latest()
     // A node behind a load balancer can lag. A much lower block means that the earlier one was wrong.
     if latest.height > head.height || latest.height < head.height - Self.lagMax {
-      (head, tip) = ((latest.height, latest.baseFee, HTTPClientRequest.now()), nil)
+      (head, tip) = (latest, nil)
     }
     (isEndpointChecked, gauges.feeEstimate) = (true, head.baseFee)
   }
@@ -147,7 +145,7 @@ final class EthereumConnector: ChainConnector {
     do {
       _ = try node.callOnce("eth_sendRawTransaction", [.data(transaction.bytes)])
     } catch {
-      guard !"\(error)".contains("already known"), rejected.insert(transaction.hash).inserted else {
+      guard !"\(error)".contains("already known"), logged.insert(transaction.hash).inserted else {
         return
       }
       Log.info("\(transaction.hash) was not accepted: \(error)")

@@ -27,19 +27,46 @@ extension EthereumSettings {
   }
 
   func makeEndpoints() throws -> [Endpoint] {
-    try [
+    let all = try [
       rpcURL.map { Endpoint($0, caFile: rpcCAFile) },
       rpcURLFile.map { try Endpoint(file: $0, setting: "rpc-url-file", caFile: rpcCAFile) },
       secondURLFile.map {
         try Endpoint(file: $0, setting: "second-rpc-url-file", caFile: rpcCAFile)
       },
     ].compactMap { $0 }
+    guard all.count == 1 || all[0] != all[1] else {
+      throw CustodyError(
+        "second-rpc-url-file has the URL of the first endpoint; use an independent one")
+    }
+    return all
+  }
+
+  var header: JournalRecord {
+    .header(
+      asset: common.asset, network: common.network, genesis: "\(chainID)/\(hot)/\(startBlock)")
+  }
+
+  func checkJournal(_ state: JournalState) throws {
+    if case .header(let asset, let network, let genesis) = state.header, state.header != header {
+      let old = zip(["chain-id", "hot-address", "start-block"], genesis.split(separator: "/")).map {
+        "\($0) = \($1)"
+      }
+      throw CustodyError(
+        "the journal \(common.journal) belongs to \(asset) on \(network) with \(old.joined(separator: ", ")); use these "
+          + "settings, or another journal", .paused(.wrongChain))
+    }
+    if let old = state.ethereum.tokens.subtracting(tokens.map(\.definition)).min() {
+      throw CustodyError(
+        "the journal has balances of the token \(old); keep it in tokens, and switch its network off instead",
+        .paused(.wrongChain))
+    }
   }
 
   func checkSecrets() throws { _ = try (makeKeyring(), makeEndpoints()) }
 
   /// Throws a pause unless the endpoint has this chain and these tokens.
-  func check(_ endpoint: Endpoint) throws {
+  /// - Parameter earlier: tokens that have passed before. If one stops responding, the others must keep working.
+  func check(_ endpoint: Endpoint, trusting earlier: Set<String> = []) throws {
     func wrong(_ problem: String) -> CustodyError {
       CustodyError("\(endpoint.url) \(problem)", .paused(.wrongChain))
     }
@@ -49,12 +76,13 @@ extension EthereumSettings {
     }
     for token in assets {
       guard let contract = token.contract else { continue }
+      let decimals = try endpoint.decimals(of: contract)
+      if decimals == nil, earlier.contains(token.definition) { continue }
       guard try endpoint.hasCode(contract) else {
         throw wrong(
           "has no contract at \(contract) for \(token.name); correct tokens, or wait for the node to sync"
         )
       }
-      let decimals = try endpoint.decimals(of: contract)
       guard decimals == Wei(token.decimals) else {
         throw wrong(
           "reports \(decimals.map { String($0) } ?? "no") decimals for \(token.name), not \(token.decimals); correct tokens"
@@ -102,6 +130,11 @@ extension EthereumSettings {
     }
     let (stop, deadline) = (PaymentStop(common), time(nil) + Self.evacuationSeconds)
     var (connector, logged): (EthereumConnector?, Set<String>) = (nil, [])
+    do {
+      _ = try makeEndpoints().map { try $0.latest() }
+    } catch {
+      Log.warning("\(error)")
+    }
     writeLine("Waiting until the transfers to \(cold) are mined.")
     while try stop.outcome == nil {
       guard time(nil) < deadline, try stop.isSet else {
@@ -127,10 +160,10 @@ extension EthereumSettings {
       }
       usleep(UInt32(min(common.pollMilliseconds, 4_000)) * 1_000)
     }
-    if let left = try stop.outcome, left != EthereumConnector.evacuated {
-      throw CustodyError(
-        "all other funds are on \(cold), but these cannot move: \(left); ask the token's issuer")
+    if let problem = try stop.outcome, problem != EthereumConnector.evacuated {
+      throw CustodyError(problem)
     }
-    writeLine("The funds are on \(cold), except dust and deposits that are not final yet.")
+    writeLine(
+      "The funds are on \(cold), except dust and deposits that the finalized blocks do not show.")
   }
 }

@@ -24,8 +24,6 @@ struct EthereumSettings: ChainSettings {
     "gas-max": "The most gas that a transfer may need (default 200000).",
   ]
 
-  private static let addressSyntax = "0x and 40 hexadecimal digits with a valid checksum"
-
   var common: CommonSettings
   var chainID: Int64
   var startBlock: Int64
@@ -41,6 +39,7 @@ struct EthereumSettings: ChainSettings {
   var feeMax: Wei
   var gasMax: Int64
 
+  var coldAddress: String? { cold?.description }
   var ether: EthereumAsset { assets[0] }
   var tokens: [EthereumAsset] { assets.filter(\.isToken) }
 
@@ -61,8 +60,16 @@ struct EthereumSettings: ChainSettings {
     secondURLFile = Self.secretPath("second-rpc-url-file", &lines)
     rpcCAFile = lines.path("rpc-ca-file")
     mnemonicFile = Self.secretPath("mnemonic-file", &lines) ?? ""
-    hot = lines.value("hot-address", Self.addressSyntax) { EthereumAddress($0) } ?? .zero
-    cold = lines.value("cold-address", Self.addressSyntax) { EthereumAddress($0) }
+    hot =
+      lines.value("hot-address", "0x and 40 hexadecimal digits with a valid checksum") {
+        EthereumAddress($0)
+      } ?? .zero
+    // Nothing else would detect a typing error.
+    cold = lines.value(
+      "cold-address", "an address in the mixed case of its checksum, as its wallet shows it"
+    ) { text in
+      EthereumAddress(text).flatMap { $0.description == text ? $0 : nil }
+    }
     let syntax = "a list of ASSET:CONTRACT:DECIMALS, with valid checksums and at most 18 decimals"
     assets =
       [EthereumAsset(name: common.asset)] + (lines.value("tokens", syntax, Self.tokens) ?? [])
@@ -107,7 +114,7 @@ struct EthereumSettings: ChainSettings {
       "rpc-url": rpcURL?.description,
       "rpc-url-file": rpcURLFile, "second-rpc-url-file": secondURLFile, "rpc-ca-file": rpcCAFile,
       "mnemonic-file": mnemonicFile, "hot-address": hot.description,
-      "cold-address": cold?.description,
+      "cold-address": coldAddress,
       "tokens": list(tokens.map(\.definition)), "collect-min": amounts(\.collectMin),
       "hot-min": amounts(\.hotMin), "hot-max": amounts(\.hotMax),
       "fee-max": Amount.text(ether.units(feeMax)), "gas-max": String(gasMax),

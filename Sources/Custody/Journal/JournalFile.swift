@@ -159,9 +159,12 @@ final class JournalFile {
     return lines.offset
   }
 
-  /// Verifies the checksums of a file that another process may be using.
-  static func check(_ path: String, on disk: any Disk) throws {
-    _ = try read(disk.open(path, writable: false)) { _, _ in Span() }
+  /// Verifies the checksums of a file that another process may be using, and passes each record to `each`.
+  static func check(_ path: String, on disk: any Disk, each: (JSONValue) throws -> Void) throws {
+    _ = try read(disk.open(path, writable: false)) { json, _ in
+      try each(json)
+      return Span()
+    }
   }
 
   private static func damaged(_ file: any DiskFile, _ line: Int) -> CustodyError {

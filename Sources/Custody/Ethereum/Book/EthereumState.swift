@@ -36,6 +36,8 @@ struct ChainEntry: Equatable {
   var origin: Origin?
   var movements: [Movement] = []
 
+  func key(of movement: Movement) -> String { "\(id):\(movement.output)" }
+
   /// The amount that has reached the intended recipient.
   var delivered: Wei {
     guard let origin, let intent = origin.intent else { return 0 }

@@ -11,6 +11,8 @@ final class Keyring {
   /// The derived deposit addresses `0'/0/N`, each with its `N`.
   private(set) var indexes: [EthereumAddress: Int] = [:]
   private(set) var deposits: [EthereumAddress] = []
+  /// One bit for each value of an address's first three bytes.
+  private var prefixes = [UInt8](repeating: 0, count: 1 << 21)
   private let accounts: [ExtendedKey]
 
   init(_ mnemonic: Mnemonic) {
@@ -26,8 +28,13 @@ final class Keyring {
       let address = accounts[0].child(UInt32(deposits.count)).address
       indexes[address] = deposits.count
       deposits.append(address)
+      let prefix = address.bytes[..<3].reduce(0) { $0 << 8 | Int($1) }
+      prefixes[prefix / 8] |= 1 << (prefix % 8)
     }
   }
+
+  /// Returns whether a deposit address starts with these three bytes.
+  func isDepositPrefix(_ prefix: Int) -> Bool { prefixes[prefix / 8] & 1 << (prefix % 8) != 0 }
 
   func isDeposit(_ address: EthereumAddress) -> Bool { indexes[address] != nil }
   func hasKey(_ address: EthereumAddress) -> Bool {

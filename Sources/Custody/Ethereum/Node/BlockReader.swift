@@ -22,6 +22,8 @@ struct BlockReader {
   /// ETH, followed by the tokens.
   let assets: [EthereumAsset]
   let isWatched: (EthereumAddress) -> Bool
+  /// Whether an address with these first three bytes is worth looking for in a call's input or an event.
+  let isPrefix: (Int) -> Bool
 
   func read(_ height: Int64, from endpoint: Endpoint) throws -> BlockDigest {
     let block = try endpoint.call("eth_getBlockByNumber", .quantity(height), .bool(true))
@@ -95,13 +97,14 @@ struct BlockReader {
   {
     try receipt.list(at: "logs").enumerated().compactMap { index, log in
       let contract = try log.address(at: "address")
-      guard let token = assets.first(where: { $0.contract == contract }) else { return nil }
       let topics = try log.list(at: "topics").map {
         try log.require($0.data.flatMap { $0.count == 32 ? $0 : nil }, "topics")
       }
       let data = try log.data(at: "data")
-      guard topics.count == 3, topics[0] == Self.transferTopic, data.count == 32 else {
-        // An issuer announces a freeze with another event.
+      guard let token = assets.first(where: { $0.contract == contract }), topics.count == 3,
+        topics[0] == Self.transferTopic, data.count == 32
+      else {
+        // Other events announce a freeze, or a payment by a contract.
         findAddresses(in: topics.joined() + data, &mentioned)
         return nil
       }
@@ -111,13 +114,11 @@ struct BlockReader {
     }
   }
 
-  /// Finds the watched addresses among a call's arguments. Each nested call shifts them by its 4-byte selector.
+  /// Finds watched addresses at any offset, because contract wallets pack their arguments.
   private func findAddresses(in bytes: [UInt8], _ found: inout Set<EthereumAddress>) {
-    for start in stride(from: 0, through: bytes.count - 32, by: 4)
-    where bytes[start..<start + 12].allSatisfy({ $0 == 0 })
-      && bytes[start + 12..<start + 16].contains(where: { $0 != 0 })
-    {
-      let address = EthereumAddress(last20: bytes[start..<start + 32])
+    for start in stride(from: 0, through: bytes.count - 20, by: 1)
+    where isPrefix(Int(bytes[start]) << 16 | Int(bytes[start + 1]) << 8 | Int(bytes[start + 2])) {
+      let address = EthereumAddress(last20: bytes[start..<start + 20])
       if isWatched(address) { found.insert(address) }
     }
   }

@@ -18,6 +18,14 @@ extension BlockID {
   }
 }
 
+/// The end of the chain.
+struct LatestBlock {
+  var height: Int64 = 0
+  var baseFee: Int64 = 0
+  /// In seconds since 1970.
+  var time: Int64 = 0
+}
+
 extension Endpoint {
   private static let balanceOf: [UInt8] = [0x70, 0xA0, 0x82, 0x31]
   private static let decimals: [UInt8] = [0x31, 0x3C, 0xE5, 0x67]
@@ -27,9 +35,11 @@ extension Endpoint {
     try BlockID(call("eth_getBlockByNumber", .string("finalized"), .bool(false)))
   }
 
-  func latest() throws -> (height: Int64, baseFee: Int64) {
+  func latest() throws -> LatestBlock {
     let header = try call("eth_getBlockByNumber", .string("latest"), .bool(false))
-    return try (header.count(at: "number"), header.count(at: "baseFeePerGas"))
+    return try LatestBlock(
+      height: header.count(at: "number"), baseFee: header.count(at: "baseFeePerGas"),
+      time: header.count(at: "timestamp"))
   }
 
   func suggestedTip() throws -> Wei {
@@ -53,14 +63,15 @@ extension Endpoint {
     guard let contract = asset.contract else {
       return try valid(call("eth_getBalance", address.json, Self.name(block)).quantity, "balance")
     }
-    guard
-      let word = try simulate(Call(to: contract, input: Self.balanceOf + address.word), at: block)
-    else {
-      return 0
-    }
     // The result is empty, not 0, at a block before the contract's creation.
-    return try Wei(
-      bigEndianBytes: valid(word.count >= 32 ? word[..<32] : nil, "balance of \(asset.name)"))
+    guard
+      let word = try simulate(Call(to: contract, input: Self.balanceOf + address.word), at: block),
+      word.count >= 32
+    else {
+      throw CustodyError(
+        "the contract of \(asset.name) returns no balance for \(address)", .unpayable)
+    }
+    return Wei(bigEndianBytes: word[..<32])
   }
 
   func decimals(of contract: EthereumAddress) throws -> Wei? {
@@ -92,7 +103,8 @@ extension Endpoint {
     }
   }
 
-  private func unlessReverted<Value>(_ body: () throws -> Value) throws -> Value? {
+  /// Returns `nil` if a contract fails.
+  func unlessReverted<Value>(_ body: () throws -> Value) throws -> Value? {
     do {
       return try body()
     } catch let error as CustodyError where error.kind == .unpayable {

@@ -9,7 +9,7 @@ import Remote
 import Support
 
 /// A JSON-RPC client for one URL.
-struct Endpoint {
+struct Endpoint: Equatable {
   private static let seconds = 20.0
   /// The pauses before the repetitions of a failed call. Together they outlast a rate limit per second.
   private static let retryMilliseconds: [UInt32] = [20, 100, 400, 1_500]
@@ -31,7 +31,7 @@ struct Endpoint {
       let url = NodeURL("\(scheme)://\(host)") ?? NodeURL("\(scheme)://\(host):80")
     else {
       throw CustodyError(
-        "\(setting) \(file) must contain only a URL such as https://HOST/PATH, without quotes, a user or a password"
+        "\(setting) \(file) must contain only an http:// or https:// URL, without quotes, a user or a password"
       )
     }
     self.init(url, caFile: caFile)
@@ -47,6 +47,8 @@ struct Endpoint {
       } catch let error as CustodyError
         where error.kind != .unpayable && HTTPClientRequest.now() - start < Self.seconds
       {
+        // The recipient's code can cause an error of an estimate, and must not slow every round down.
+        if method == "eth_estimateGas", !error.endsRound { throw error }
         usleep(pause * 1_000)
       }
     }
@@ -92,7 +94,8 @@ struct Endpoint {
     let texts = [
       "revert", "invalid opcode", "invalid jump", "out of gas", "gas required exceeds",
       "vm execution error",
-      "evm error",
+      "evm error", "stack underflow", "stack overflow", "stack limit", "out of bounds",
+      "gas uint64 overflow",
     ]
     return code == 3 || texts.contains { message.lowercased().contains($0) }
   }

@@ -39,15 +39,16 @@ struct NodeCheck {
 
   /// Reads blocks backwards, and checks that they form a chain.
   private func read(from last: BlockID, count: Int64) throws -> [BlockDigest] {
-    let reader = BlockReader(assets: settings.assets) { _ in true }
+    let reader = BlockReader(
+      assets: settings.assets, isWatched: { _ in true }, isPrefix: { _ in false })
     var expected = last.hash
     return try stride(from: last.height, to: max(0, last.height - count), by: -1).map { height in
-      var block = try reader.read(height, from: endpoint)
+      let block = try reader.read(height, from: endpoint)
       guard block.id.hash == expected else {
         throw CustodyError(
           "block \(height) is \(block.id.hash), but should be \(expected); use another endpoint")
       }
-      (expected, block.mentioned) = (block.parent, [])
+      expected = block.parent
       return block
     }
   }
