@@ -10,8 +10,8 @@ from object_store import ObjectStore
 # The slowest modules start first, so that no worker is left with one of them at the end.
 SLOWEST = (
     "bench", "chain", "damage", "repair", "disk", "chain_faults", "backups", "history_archive", "recover", "exctl",
-    "handover", "chain_payments", "demo", "partition", "custody", "history_repair", "restore", "archive_checks",
-    "backup_faults", "fix", "failover", "members", "login")
+    "ethereum", "handover", "chain_payments", "demo", "partition", "custody", "history_repair", "restore",
+    "archive_checks", "ethereum_model", "backup_faults", "fix", "failover", "members", "login")
 
 
 def pytest_configure(config):
