@@ -66,5 +66,4 @@ extension ChainConnector {
     Log.info("added \(unsentAddresses.count) deposit addresses")
     unsentAddresses = []
   }
-
 }

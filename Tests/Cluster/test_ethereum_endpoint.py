@@ -37,6 +37,7 @@ def without_logs(receipts):
     return [one | {"logs": []} for one in receipts]
 
 
+@full_only
 def test_a_wrong_setup_is_named(custody):
     connector, settings = custody.connector, dict(custody.connector.settings)
     for change, words in [
@@ -111,6 +112,7 @@ def test_an_error_of_the_endpoint_is_not_the_recipients_rejection(custody):
     del custody.withdrawals[name]
 
 
+@full_only
 def test_an_endpoint_that_is_far_behind_fails_the_health_check(custody):
     stamp = hex(int(time.time()) - 700)
     custody.provider.lie = changing("eth_getBlockByNumber", lambda block: block | {"timestamp": stamp})
@@ -118,6 +120,7 @@ def test_an_endpoint_that_is_far_behind_fails_the_health_check(custody):
     custody.connector.wait_health("more than ten minutes old")
 
 
+@full_only
 def test_stalled_finality_fails_the_health_check_and_settles_nothing(custody):
     custody.node.finality = 10**6
     name = custody.withdraw("anna", 1)
@@ -128,6 +131,7 @@ def test_stalled_finality_fails_the_health_check_and_settles_nothing(custody):
     custody.node.finality = FINALITY
 
 
+@full_only
 def test_a_changed_finalized_block_pauses_the_connector(custody):
     other = "0x" + "1" * 64
     custody.provider.lie = changing("eth_getBlockByNumber", lambda block: block | {"parentHash": other})

@@ -86,7 +86,7 @@ private struct InsiderCommands {
     var named = FundsTests.pay(from, 10, id)
     named.clientID = "own"
     let funds: [FundsCommand] = [
-      .setNetwork(network), .setNetwork(exact),
+      .setNetwork(network),
       .setAllowances([Allowance(asset: World.base, level: 0, amount: 9_999)]),
       .addAddresses(AddAddresses(network: network.name, addresses: ["thief"])),
       .takeAddress(from, network: network.name), .addPayee(FundsTests.payee(from, "thief")),
@@ -113,7 +113,8 @@ private struct InsiderCommands {
       .setAssetLimit(SetAssetLimit(asset: World.base, orderMax: 5)), .setExchangeLimits(.none),
       .setFeatures([]), .setBehaviour(SetBehaviour(version: version)),
     ]
-    let newer: [FundsCommand] = version >= Behaviour.withdrawalRecords ? [.payOut(named)] : []
+    var newer: [FundsCommand] = version >= Behaviour.withdrawalRecords ? [.payOut(named)] : []
+    if version >= Behaviour.ethereum { newer.append(.setNetwork(exact)) }
     return (funds + newer).map { .money($0) } + others
   }
 

@@ -103,6 +103,17 @@ def test_the_connector_has_a_unit_a_manual_and_a_valid_example(prefix, tmp_path)
     assert checked.startswith("asset = BTC\n") and checked.endswith("configuration: ok\n")
 
 
+def test_the_ethereum_example_needs_only_its_secrets_and_two_values(prefix, tmp_path):
+    hot = said(prefix / "bin/excustody", "mnemonic", "generate", tmp_path / "eth.words").split()[2]
+    example = (ROOT / "deploy/deb/custody-ethereum.conf").read_text()
+    config = example.replace("start-block =", "start-block = 1").replace("hot-address =", f"hot-address = {hot}")
+    for name, text in {"eth.conf": config, "eth.token": "token", "eth.url": "https://127.0.0.1/key"}.items():
+        (tmp_path / name).touch(0o600)
+        (tmp_path / name).write_text(text)
+    checked = said(prefix / "bin/excustody", "config", "check", "--offline", "--config", tmp_path / "eth.conf")
+    assert checked.endswith("configuration: ok\n")
+
+
 def test_the_demonstration_starts_without_the_sources(prefix, tmp_path):
     demo = Demo(tmp_path, demo_ports(), command=[prefix / "bin/exctl", "demo"])
     try:

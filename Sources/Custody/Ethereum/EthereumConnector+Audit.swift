@@ -62,10 +62,9 @@ extension EthereumConnector {
 
   /// Returns the deposit addresses that hold at least `minimum`, the largest first.
   func holders(of asset: EthereumAsset, from minimum: Wei) -> [EthereumAddress] {
-    state.accounts.lazy.map { (address: $0.key, held: $0.value[asset.name].held) }
-      .filter { [keys] in $0.held >= minimum && keys.isDeposit($0.address) }.sorted {
-        $0.held > $1.held
-      }.map(\.address)
+    let balances = state.accounts.lazy.map { (address: $0.key, held: $0.value[asset.name].held) }
+    let found = balances.filter { [keys] in $0.held >= minimum && keys.isDeposit($0.address) }
+    return found.sorted { $0.held > $1.held }.map(\.address)
   }
 
   private func audit(_ address: EthereumAddress, at block: BlockID) throws {

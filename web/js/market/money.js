@@ -63,7 +63,10 @@ export const networks = () => money.state.networks ?? [];
  */
 export const networkName = (code) =>
   store.state.about.networkNames[code] ?? (code === 'ETH' && isEthereum(code) ? 'Ethereum (ERC20)' : code);
-/** Returns whether a network has Ethereum addresses, which many other chains share. @param {string} code */
+/**
+ * Returns whether a network has Ethereum addresses, which many other chains share.
+ * @param {string} code
+ */
 export const isEthereum = (code) => networks().some((one) => one.network === code && one.isEthereum);
 const isPerson = () => store.state.session?.kind === 'person';
 
