@@ -687,6 +687,20 @@ tests:
           - exp_labels: {severity: ticket, job: "castle-custody", instance: "c1", network: "BTC"}
             exp_annotations: {summary: "The hot wallet for BTC is below hot-min."}
 
+  - name: CastleHotWalletLow compares each asset with its own minimum
+    interval: 1m
+    input_series:
+      - {series: 'excustody_wallet_balance{network="ETH", asset="ETH", wallet="hot"}', values: "5+0x60"}
+      - {series: 'excustody_wallet_balance{network="ETH", asset="USDT", wallet="hot"}', values: "50+0x60"}
+      - {series: 'excustody_hot_minimum{network="ETH", asset="ETH"}', values: "1+0x60"}
+      - {series: 'excustody_hot_minimum{network="ETH", asset="USDT"}', values: "100+0x60"}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: CastleHotWalletLow
+        exp_alerts:
+          - exp_labels: {severity: ticket, network: "ETH", asset: "USDT"}
+            exp_annotations: {summary: "The hot wallet for ETH is below hot-min."}
+
   - name: CastleWithdrawalsUnfunded
     interval: 1m
     input_series:
