@@ -85,4 +85,9 @@ def test_a_node_with_a_damaged_file_is_repaired_or_names_the_problem(kind, fault
             assert kind == "lives" and exctl(cluster, "health")[0] == FAILED
         else:
             until(60, "the node stays unhealthy", lambda: exctl(cluster, "health")[0] == DONE)
+            # The node is healthy until a check finds the damage, so the repair may start only now.
+            code, _, error = exctl(cluster, "verify", "--history")
+            if code != DONE:
+                assert "the state store is damaged" in said(), error
+                until(60, said, lambda: exctl(cluster, "health")[0] == exctl(cluster, "verify")[0] == DONE)
             assert ok(cluster, "verify", "--history")["equal"] is True

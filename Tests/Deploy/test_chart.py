@@ -140,7 +140,7 @@ def test_excustody_accepts_the_ethereum_connectors_settings_and_secrets(tmp_path
     for item in volume["projected"]["sources"][0]["secret"]["items"]:
         (tmp_path / item["path"]).touch(0o600)
         (tmp_path / item["path"]).write_text(
-            "abandon " * 11 + "about" if item["key"] == "mnemonic" else "https://127.0.0.1/key")
+            "abandon " * 11 + "about" if item["key"] == "mnemonic" else f"https://127.0.0.1/{item['key']}")
     config = one(found, "ConfigMap")["data"]["connector-eth.conf"]
     (tmp_path / "conf").write_text(config.replace("/dev/shm/castle/", ""))
     shown = subprocess.check_output(
