@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import time
 
 import pytest
 from browser import PASSWORD
@@ -76,6 +77,8 @@ def test_a_new_customer_deposits_usdt_buys_eth_and_withdraws_both(context, start
     desk.answer(".buying")
     desk.told("Filled")
 
+    # An address has ten attempts per minute, and the demo's own logins and the sign-up have used most of them.
+    time.sleep(60)
     address = shell("./testchain address")
     page.get_by_role("link", name="Wallet").click()
     press("Withdraw ETH")
