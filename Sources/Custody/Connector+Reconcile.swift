@@ -184,5 +184,4 @@ extension Connector {
     }
     if !isOpen { try journal.append(.opened(payment.order)) }
   }
-
 }

@@ -47,5 +47,4 @@ extension Connector {
     "the network fee of \(transaction) is booked, but a reorganisation has removed that transaction; credit "
       + "\(Amount.text(fee)) to account 2 with 'exctl deposit'"
   }
-
 }
