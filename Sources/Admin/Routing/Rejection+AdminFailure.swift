@@ -115,7 +115,8 @@ extension Rejection {
     case .withdrawalStep:
       AdminFailure(
         400,
-        "the amount and the fee must be multiples of the network's step; see 'exctl network list'")
+        "the amount and the fee must be multiples of the network's step; see 'exctl network list -o json'"
+      )
     }
   }
 }
