@@ -1,4 +1,4 @@
-// ChainConnector: what the connectors of all chains have in common.
+// ChainConnector: the protocol of a connector, and the steps that all chains share.
 //
 // Not here: the work on a Bitcoin-family chain (Connector) or on Ethereum (EthereumConnector).
 

@@ -130,7 +130,7 @@ extension EthereumConnector {
     guard try node.hasCode(address, at: block) else { return false }
     try keep(
       .delegated, address.description,
-      "\(address) has code, so somebody has used its key, and all payments stop; run 'excustody evacuate'"
+      "\(address) has code (EIP-7702), so its key is compromised; all payments stop; run 'excustody evacuate'"
     )
     return true
   }

@@ -104,7 +104,7 @@ extension EthereumConnector {
     return true
   }
 
-  /// Pays the gas that `move` has asked for.
+  /// Sends ETH from the gas address to the addresses in `transfers.gasNeeded`.
   func sendGas() throws {
     guard !transfers.gasNeeded.isEmpty else { return }
     let first = try node.nonce(of: keys.gas)

@@ -142,7 +142,7 @@ extension EthereumConnector {
     }
   }
 
-  /// Returns the hot address's transactions that have paid somebody, but no known withdrawal.
+  /// Returns the hot address's outgoing payments that belong to no known withdrawal.
   private func unassigned() throws -> [ChainEntry] {
     var entries = hotEntries.filter {
       $0.value.origin?.isInternal == false && $0.value.delivered > 0

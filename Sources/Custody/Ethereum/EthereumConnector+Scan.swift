@@ -61,7 +61,7 @@ extension EthereumConnector {
       guard isOwn(address) else { return }
       body(&change.accounts[address, default: state[address]])
       change.accounts[address]?.needsAudit = true
-      // Somebody knows this address, perhaps from a cluster that was lost, so it is never issued.
+      // Never issue an address that appears on the chain, because a restore may have lost its owner.
       change.addressCount = max(change.addressCount, keys.indexes[address].map { $0 + 1 } ?? 0)
     }
     for address in block.mentioned { update(address) }

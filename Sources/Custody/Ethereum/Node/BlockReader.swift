@@ -1,7 +1,7 @@
 // BlockReader: extracts the transfers and fees of the watched addresses from a block and its receipts.
 //
 // Invariants: a block counts only with one receipt for each transaction; a token moves only by a `Transfer` event of
-// its own contract, whoever called it; failed transactions and zero amounts move nothing.
+// its own contract, including in an inner call; failed transactions and zero amounts move nothing.
 
 import Support
 import Wire
