@@ -195,6 +195,11 @@ class Network:
     def post(self, path, **body):
         return self.admin("POST", path, body)
 
+    def new_token(self, name):
+        token = self.post("services", name=name, role="custody", addresses=["127.0.0.1"])["token"]
+        self.cluster.wait_shown()
+        return token
+
     def listed(self, path, name=None):
         """Returns all pages of a list of the network."""
         found, after = [], ""
@@ -303,9 +308,7 @@ class Custody(Network):
             self.post(
                 "networks", asset=ASSET, network=ASSET, deposits=True, withdrawals=True, default=True,
                 fee=str(WITHDRAWAL_FEE), confirmations=CONFIRMATIONS)
-            token = self.post("services", name="hot-1", role="custody", addresses=["127.0.0.1"])["token"]
-            self.cluster.wait_shown()
-            self.connector = Connector(self.cluster, self.node, token, **self.options)
+            self.connector = Connector(self.cluster, self.node, self.new_token("hot-1"), **self.options)
             self.connector.start()
             self.connector.wait_health()
             cleanup.pop_all()

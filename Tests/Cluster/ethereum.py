@@ -87,11 +87,6 @@ class Ethereum(Network):
             self.connector.close()
         self.provider.__exit__()
 
-    def new_token(self, name):
-        token = self.post("services", name=name, role="custody", addresses=["127.0.0.1"])["token"]
-        self.cluster.wait_shown()
-        return token
-
     def set_terms(self, asset, **terms):
         self.post("networks", asset=asset, network=self.network, **terms)
 
@@ -165,9 +160,9 @@ class Ethereum(Network):
         self.settle()
         return name
 
-    def withdraw(self, account, amount, asset="USDT", address=None, name=None):
+    def withdraw(self, account, amount, asset="USDT", address=None):
         """Requests and approves a withdrawal, by default to a new address, and returns its id."""
-        name, address = name or f"{account}-{next(self.numbers)}", address or new_address()
+        name, address = f"{account}-{next(self.numbers)}", address or new_address()
         self.post(
             "withdrawals/request", account=account, asset=asset, amount=str(amount), fee=str(FEE),
             network=self.network, address=address, id=name)
