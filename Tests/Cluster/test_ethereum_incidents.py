@@ -42,6 +42,18 @@ def test_a_frozen_or_destroyed_balance_is_not_held(custody):
 
 
 @full_only
+def test_a_paused_token_is_not_held_even_on_addresses_that_the_audit_skips(custody):
+    names = [custody.pay("USDT", 1, custody.key(0, 300 * number).address) for number in range(1, 31)]
+    custody.mine_blocks()
+    for name in names:
+        custody.dismiss(f"no-owner:{name}:1")
+    for paused, held in ((True, 0), (False, 1030)):
+        custody.node.configure_token(paused=paused)
+        custody.mine_blocks()
+        assert custody.reserve("USDT")["held"] == held
+
+
+@full_only
 def test_a_dismissed_freeze_hides_neither_a_later_one_nor_waiting_withdrawals(custody):
     for frozen in (True, False, True):
         custody.node.freeze(custody.hot, frozen)

@@ -171,15 +171,24 @@ extension EthereumConnector {
     }
   }
 
+  private func heldOnDepositAddresses(_ asset: EthereumAsset) -> Wei {
+    let balances = state.accounts.compactMap {
+      keys.isDeposit($0.key) ? $0.value.balances[asset.name] : nil
+    }
+    // The pause of a whole token names no address, so the balances that were not audited are frozen too.
+    let isPaused =
+      state[keys.hot][asset.name].held == 0
+      && balances.count(where: \.isFrozen) >= Self.largestCount
+    return isPaused ? 0 : balances.reduce(0) { $0 + $1.held }
+  }
+
   /// Reports all addresses with a key as the hot wallet. A payment counts until it is final, so none is in flight.
   func reportHoldings() throws {
     let holdings = settings.assets.map { asset in
       func held(_ address: EthereumAddress?) -> Wei {
         address.map { state[$0][asset.name].held } ?? 0
       }
-      let deposits = state.accounts.reduce(0) {
-        keys.isDeposit($1.key) ? $0 + $1.value[asset.name].held : $0
-      }
+      let deposits = heldOnDepositAddresses(asset)
       var parts = ["hot": held(keys.hot), "gas": held(keys.gas), "deposits": deposits]
       let uncounted = unowed.values.filter { $0.asset == asset.name }.map {
         min($0.amount, held($0.to))
