@@ -134,6 +134,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/passkeys.js"
 }, js_operator_proposals_js[] = {
 #embed "../../web/js/operator/proposals.js"
+}, js_operator_schedule_js[] = {
+#embed "../../web/js/operator/schedule.js"
 }, js_operator_settings_js[] = {
 #embed "../../web/js/operator/settings.js"
 }, js_operator_signin_js[] = {
@@ -224,6 +226,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/text/operator-desk.js"
 }, js_text_operator_fields_js[] = {
 #embed "../../web/js/text/operator-fields.js"
+}, js_text_operator_schedule_js[] = {
+#embed "../../web/js/text/operator-schedule.js"
 }, js_text_operator_tiers_js[] = {
 #embed "../../web/js/text/operator-tiers.js"
 }, js_text_operator_trail_js[] = {
@@ -282,6 +286,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/views/signin.js"
 }, js_views_slider_js[] = {
 #embed "../../web/js/views/slider.js"
+}, js_views_status_js[] = {
+#embed "../../web/js/views/status.js"
 }, js_views_submit_js[] = {
 #embed "../../web/js/views/submit.js"
 }, js_views_tape_js[] = {
@@ -366,6 +372,7 @@ static const cweb_file files[] = {
   {"js/operator/parts.js", js_operator_parts_js, sizeof js_operator_parts_js},
   {"js/operator/passkeys.js", js_operator_passkeys_js, sizeof js_operator_passkeys_js},
   {"js/operator/proposals.js", js_operator_proposals_js, sizeof js_operator_proposals_js},
+  {"js/operator/schedule.js", js_operator_schedule_js, sizeof js_operator_schedule_js},
   {"js/operator/settings.js", js_operator_settings_js, sizeof js_operator_settings_js},
   {"js/operator/signin.js", js_operator_signin_js, sizeof js_operator_signin_js},
   {"js/operator/stale.js", js_operator_stale_js, sizeof js_operator_stale_js},
@@ -411,6 +418,7 @@ static const cweb_file files[] = {
   {"js/text/more.js", js_text_more_js, sizeof js_text_more_js},
   {"js/text/operator-desk.js", js_text_operator_desk_js, sizeof js_text_operator_desk_js},
   {"js/text/operator-fields.js", js_text_operator_fields_js, sizeof js_text_operator_fields_js},
+  {"js/text/operator-schedule.js", js_text_operator_schedule_js, sizeof js_text_operator_schedule_js},
   {"js/text/operator-tiers.js", js_text_operator_tiers_js, sizeof js_text_operator_tiers_js},
   {"js/text/operator-trail.js", js_text_operator_trail_js, sizeof js_text_operator_trail_js},
   {"js/text/operator.js", js_text_operator_js, sizeof js_text_operator_js},
@@ -440,6 +448,7 @@ static const cweb_file files[] = {
   {"js/views/session.js", js_views_session_js, sizeof js_views_session_js},
   {"js/views/signin.js", js_views_signin_js, sizeof js_views_signin_js},
   {"js/views/slider.js", js_views_slider_js, sizeof js_views_slider_js},
+  {"js/views/status.js", js_views_status_js, sizeof js_views_status_js},
   {"js/views/submit.js", js_views_submit_js, sizeof js_views_submit_js},
   {"js/views/tape.js", js_views_tape_js, sizeof js_views_tape_js},
   {"js/views/ticket.js", js_views_ticket_js, sizeof js_views_ticket_js},

@@ -98,6 +98,14 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   case keyOutlivesEnd
   /// An expired all-symbols countdown cancels orders on only one symbol.
   case countdownSkipsSymbols
+  /// The auction price does not minimise the surplus.
+  case surplusIgnored
+  /// Trades before an auction still count for the reference price.
+  case referenceKept
+  /// An activated order is checked against the current filters.
+  case filtersRechecked
+  /// Price levels keep their positions in the index when the tick size changes.
+  case ticksKept
 
   /// Sessions stay open when they should end.
   case sessionSurvives

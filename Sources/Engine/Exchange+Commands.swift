@@ -24,11 +24,15 @@ extension Exchange {
     case .people(let command):
       guard isAt(Behaviour.users) else { throw .levelRefused }
       if case .decide(let decision) = command { return try decide(decision, actor, stamp, &events) }
+      if case .setPerson(let set) = command, set.forfeited != .none {
+        return try close(forfeiting: set, actor, stamp, &events)
+      }
       return try users.apply(command, actor, stamp, &funds, &shared, &events)
     case .money(let command):
       guard isAt(Behaviour.users) else { throw .levelRefused }
       return try funds.apply(command, actor, stamp, &users, symbols, &shared, &events)
     case .proven: throw .levelRefused
+    case .uncross(let command) where key == .edge: return try uncross(command, stamp, &events)
     case .createKey(let create) where key.isSession:
       return try users.createOwnKey(create, actor, stamp, &shared, &events)
     case .revokeKey(let revoke) where key.isSession:
@@ -45,8 +49,7 @@ extension Exchange {
     switch command {
     case .placeOrder, .cancelOrder, .cancelAllOrders, .cancelReplace, .amendOrder, .batchOrders,
       .placeOrderList, .cancelOrderList, .transfer, .requestWithdrawal, .moveWithdrawal,
-      .setAccountDiscount, .setCountdown, .endListening, .people, .money,
-      .proven:
+      .setAccountDiscount, .setCountdown, .endListening, .uncross, .people, .money, .proven:
       throw .permissionMissing
     case .createAccount(let create):
       return try shared.createAccount(create, users.secret, stamp, &events)
@@ -58,7 +61,9 @@ extension Exchange {
     case .withdraw(let movement):
       return try funds.bookWithdrawal(movement, stamp, users, symbols, &shared, &events)
     case .addAsset(let asset): return try addAsset(asset, &events)
-    case .addSymbol(let symbol): return try addSymbol(symbol, &events)
+    case .addSymbol(let symbol): return try addSymbol(symbol, stamp, &events)
+    case .startAuction(let start): return try startAuction(start, stamp, &events)
+    case .delistSymbol(let command): return try delist(command, stamp, &events)
     case .setSymbolStatus(let set): return try setSymbolStatus(set, stamp, &events)
     case .setSymbolFilters(let set): return try setSymbolFilters(set, &events)
     case .setAssetLimit(let set): return try setAssetLimit(set, &events)
@@ -102,7 +107,8 @@ extension Exchange {
     case .placeOrder, .cancelReplace, .amendOrder, .placeOrderList, .setCountdown, .endListening,
       .batchOrders, .createAccount, .addAsset, .addSymbol, .setSymbolStatus, .setSelfTradeRules,
       .setSymbolFilters, .setAssetLimit, .setExchangeLimits, .setFeeSchedule, .setDiscount,
-      .setSymbolDiscount, .setBehaviour, .setFeatures, .genesis, .proven:
+      .setSymbolDiscount, .setBehaviour, .setFeatures, .startAuction, .uncross, .delistSymbol,
+      .genesis, .proven:
       .nobody
     }
   }
@@ -137,6 +143,12 @@ extension Exchange {
     case .addSymbol(let symbol): return ("symbol.add", "symbol=\(symbol.name)")
     case .setSymbolStatus(let set):
       return ("symbol.status", "symbol=\(symbols.name(of: set.symbol)) status=\(set.status)")
+    case .startAuction: return ("symbol.auction", "")
+    case .delistSymbol(let delist):
+      return (
+        delist.time == nil ? "symbol.keep" : reply == .done ? "symbol.schedule" : "symbol.delist",
+        ""
+      )
     case .setSelfTradeRules(let set):
       return ("symbol.selfTrade", "symbol=\(symbols.name(of: set.symbol))")
     case .setSymbolFilters(let set):
@@ -161,7 +173,7 @@ extension Exchange {
     case .cancelAllOrders(let cancel): return cancelText(cancel.account, cancel.symbol)
     case .cancelOrderList(let cancel): return cancelText(cancel.account, cancel.symbol)
     case .placeOrder, .cancelReplace, .amendOrder, .placeOrderList, .setCountdown, .endListening,
-      .batchOrders, .genesis, .people, .proven:
+      .batchOrders, .uncross, .genesis, .people, .proven:
       return nil
     }
   }

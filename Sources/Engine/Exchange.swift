@@ -48,7 +48,8 @@ public struct Exchange: ~Copyable {
   public var policy: UserPolicy { users.policy }
   /// The current public notice, if any.
   public var notice: VenueNotice? { users.notice }
-  /// The maximum number of orders that expired countdowns cancel in one log entry. Only tests lower it.
+  /// The maximum number of orders that countdowns cancel, and that delistings expire, in one log entry. Only tests
+  /// lower it.
   package var countdownCancelsMax = Exchange.countdownCancelsPerEntryMax
   /// The number of triggered or pending orders that the current command has activated, and the limit on that
   /// number. Only tests lower the limit.

@@ -72,30 +72,42 @@ extension AggregateTrade: PackedRowValue {
 
 extension Candle: PackedRowValue {
   func pack(into packer: inout Packer) {
-    packer.u8(MarketRows.version)
+    // Layout 2 has volumes of 128 bits.
+    let isWide = max(volume, quoteVolume) > Int128(Int64.max)
+    func put(_ sum: Int128) {
+      if isWide {
+        packer.u128(UInt128(truncatingIfNeeded: sum))
+      } else {
+        packer.i64(Int64(truncatingIfNeeded: sum))
+      }
+    }
+    packer.u8(isWide ? 2 : 1)
     packer.i64(open)
     packer.i64(high)
     packer.i64(low)
     packer.i64(close)
-    packer.i64(volume)
-    packer.i64(quoteVolume)
-    packer.i64(takerBuyVolume)
-    packer.i64(takerBuyQuoteVolume)
+    put(volume)
+    put(quoteVolume)
+    put(takerBuyVolume)
+    put(takerBuyQuoteVolume)
     packer.i64(firstTrade)
     packer.i64(lastTrade)
   }
 
   init(key: [UInt8], value: [UInt8]) throws(WireError) {
     openTime = try MarketRows.number(key, at: MarketRows.afterSymbol + 1)
-    var reader = try MarketRows.open(value)
+    var (reader, version) = try MarketRows.openVersioned(value)
+    func sum() throws(WireError) -> Int128 {
+      try version == 2 ? Int128(bitPattern: reader.u128()) : Int128(reader.i64())
+    }
     open = try reader.i64()
     high = try reader.i64()
     low = try reader.i64()
     close = try reader.i64()
-    volume = try reader.i64()
-    quoteVolume = try reader.i64()
-    takerBuyVolume = try reader.i64()
-    takerBuyQuoteVolume = try reader.i64()
+    volume = try sum()
+    quoteVolume = try sum()
+    takerBuyVolume = try sum()
+    takerBuyQuoteVolume = try sum()
     firstTrade = try reader.i64()
     lastTrade = try reader.i64()
     try reader.finish()

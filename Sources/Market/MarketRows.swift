@@ -46,7 +46,7 @@ enum MarketRows {
   /// The longest key that has no text.
   static var keyBytesMax: Int { 32 }
   /// The longest key and value of a trade, aggregate trade, candle, level or index row.
-  static var rowBytesMax: Int { 128 }
+  static var rowBytesMax: Int { 144 }
 
   // MARK: Keys
 

@@ -14,6 +14,7 @@ public struct MarketState {
   private var history = HistoryRows()
   private var fees = FeeDays()
   var events: EventRows
+  private var behaviour = Behaviour.first
   /// The earliest time at which a candle or depth window of any symbol ends.
   private var deadline = Int64.max
   private var aggregate: PendingAggregate?
@@ -31,6 +32,7 @@ public struct MarketState {
   public init(rows: any RowReader, catalog: Catalog) throws {
     events = try EventRows(rows: rows)
     fees = try FeeDays(rows: rows)
+    behaviour = catalog.behaviour
     for info in catalog.symbols { add(try SymbolMarket(info, rows: rows)) }
     findDeadline()
   }
@@ -127,7 +129,9 @@ public struct MarketState {
     case .withdrawalChanged(let withdrawal):
       history.changed(withdrawal, into: &rows)
       fees.note(withdrawal, into: &rows)
-    case .settingsChanged(let settings): fees.note(settings)
+    case .settingsChanged(let settings):
+      fees.note(settings)
+      behaviour = settings.behaviour
     case .money(.depositChanged(let deposit)): history.changed(deposit, into: &rows)
     case .people(.recorded(let record)): history.recorded(record, into: &rows)
     case .orderAccepted, .orderClosed, .trade, .levelChanged, .balanceChanged, .commissionChanged,
@@ -141,7 +145,7 @@ public struct MarketState {
     _ trade: Trade, into rows: inout RowBatch, updates: inout [MarketUpdate]
   ) {
     guard let position = position(trade.symbol) else { return }
-    symbols[position].apply(trade, into: &rows)
+    symbols[position].apply(trade, behaviour: behaviour, into: &rows)
     history.traded(trade, into: &rows)
     fees.note(trade, into: &rows)
     if var pending = aggregate, pending.position == position, pending.taker == trade.taker.id,

@@ -136,8 +136,8 @@ public struct TickerStatistics: Hashable, Sendable {
   public var lastQuantity: Int64
   /// The last trade price before the period, or 0 if there is none.
   public var previousClose: Int64
-  public var volume: Int64
-  public var quoteVolume: Int64
+  public var volume: Int128
+  public var quoteVolume: Int128
   /// The volume-weighted average price (VWAP), or 0 if there were no trades.
   public var weightedAverage: Int64
   public var firstTrade: Int64
@@ -150,10 +150,10 @@ public struct TickerStatistics: Hashable, Sendable {
   public var change: Int64 { firstTrade < 0 ? 0 : last - open }
 
   /// The change in thousandths of a percent of the open price, rounded half away from zero.
-  public var changePercent: Int64 {
+  public var changePercent: Int128 {
     guard open > 0 else { return 0 }
     let thousandths = Int128(change.magnitude) * 100_000
-    let rounded = Int64(clamping: (thousandths + Int128(open) / 2) / Int128(open))
+    let rounded = (thousandths + Int128(open) / 2) / Int128(open)
     return change < 0 ? -rounded : rounded
   }
 }

@@ -19,12 +19,26 @@ extension ReadModel {
   /// Returns the best bid and ask, or `nil` for an unknown symbol. O(1).
   public func bookTicker(_ symbol: SymbolID) -> BookTicker? { market.symbol(symbol)?.top }
 
-  /// The price of the last trade, `nil` if there was none. O(1).
-  public func lastPrice(_ symbol: SymbolID) -> Int64? { market.symbol(symbol)?.recent.last?.price }
+  /// The price of the last trade; `nil` if the symbol is delisted or has not traded since it was listed. O(1).
+  public func lastPrice(_ id: SymbolID) -> Int64? {
+    guard let symbol = catalog.symbol(id), symbol.status != .break,
+      let last = market.symbol(id)?.recent.last,
+      last.id.value >= symbol.schedule.firstPricedTrade
+    else { return nil }
+    return last.price
+  }
 
-  /// The symbols that traded after `stamp`, in id order. O(symbols).
+  /// Returns the indicative result of the symbol's call, or `nil` if none is running.
+  public func indication(_ symbol: SymbolInfo) throws -> AuctionIndication? {
+    guard symbol.status == .auction else { return nil }
+    return try rows.row(EngineRows.indicationKey(symbol.id)).map(EngineRows.decodeIndication)
+  }
+
+  /// The listed symbols that traded after `stamp`, in id order. O(symbols).
   public func traded(after stamp: Int64) -> [SymbolInfo] {
-    catalog.symbols.filter { (market.symbol($0.id)?.recent.last?.time ?? 0) > stamp }
+    catalog.symbols.filter {
+      $0.status != .break && (market.symbol($0.id)?.recent.last?.time ?? 0) > stamp
+    }
   }
 
   /// Returns up to `limit` trades in id order, starting at `fromID`, or the latest trades without
@@ -97,6 +111,8 @@ extension ReadModel {
   private func statistics(
     _ market: SymbolMarket, total: Candle, before: Int64, start: Int64, end: Int64
   ) -> TickerStatistics {
+    let (total, before) =
+      lastPrice(market.id) == nil ? (Candle(flatAt: 0, openTime: start), 0) : (total, before)
     let traded = total.firstTrade >= 0
     let scale = catalog.symbol(market.id).map(catalog.baseScale) ?? 8
     let top = market.top
@@ -114,15 +130,11 @@ extension ReadModel {
   /// Returns the 5-minute average price, including the current minute, or `nil` for an unknown
   /// symbol.
   public func averagePrice(_ symbol: SymbolID, now: Int64) -> AveragePrice? {
-    guard let market = market.symbol(symbol) else { return nil }
-    let minutes: Int64 = 5
-    let running = Interval.minute1.start(of: max(now, stamp))
-    let (total, before) = market.day.total(since: running - (minutes - 1) * 60_000_000)
-    let scale = catalog.symbol(symbol).map(catalog.baseScale) ?? 8
-    let average = Market.averagePrice(
-      quote: total.quoteVolume, volume: total.volume, baseScale: scale)
+    guard let info = catalog.symbol(symbol), let market = market.symbol(symbol) else { return nil }
+    let minutes = 5
+    let price = average(info, minutes: minutes, at: max(now, stamp))
     return AveragePrice(
-      symbol: symbol, minutes: Int(minutes), price: total.volume > 0 ? average : before,
-      closeTime: market.recent.last?.time ?? 0)
+      symbol: symbol, minutes: minutes, price: price ?? 0,
+      closeTime: price == nil ? 0 : market.recent.last?.time ?? 0)
   }
 }

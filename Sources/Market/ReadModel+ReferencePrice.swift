@@ -1,14 +1,13 @@
 // ReadModel+ReferencePrice: the price that the engine's bands and execution range surround.
 //
-// Invariant: it equals `SymbolTable.referencePrice` in the engine at the same log index and time,
-// unless the volume of a single minute exceeds 2^63 units, at which candles saturate.
+// Invariant: it equals `SymbolTable.referencePrice` in the engine at the same log index and time.
 // Not here: `avgPrice`, whose period is always five minutes (ReadModel+Market).
 
 import Schema
 
 /// A symbol's reference price at one time.
 public struct ReferencePrice: Hashable, Sendable {
-  /// The price in units of the quote asset; `nil` before the symbol's first trade.
+  /// The price in units of the quote asset; `nil` if the symbol has no last price.
   public var price: Int64?
   /// The cluster time for which the price was computed, in microseconds since 1970.
   public var time: Int64
@@ -19,20 +18,34 @@ extension ReadModel {
   /// current minute, or the last price if that period has no trades. O(`averagePriceMinutes`).
   public func referencePrice(_ symbol: SymbolInfo, now: Int64) -> ReferencePrice {
     let time = max(now, stamp)
-    guard let minutes = market.symbol(symbol.id)?.day.minutes, let last = minutes.last?.close else {
-      return ReferencePrice(price: nil, time: time)
-    }
-    let period = Int64(symbol.filters.averagePriceMinutes) * 60_000_000
+    return ReferencePrice(
+      price: average(symbol, minutes: Int(symbol.filters.averagePriceMinutes), at: time), time: time
+    )
+  }
+
+  /// Returns the volume-weighted average price of the last `count` minutes, or the last price if they had no trade.
+  /// Trades before an auction or a relisting do not count.
+  func average(_ symbol: SymbolInfo, minutes count: Int, at time: Int64) -> Int64? {
+    guard let minutes = market.symbol(symbol.id)?.day.minutes, let last = lastPrice(symbol.id)
+    else { return nil }
+    let period = Int64(count) * 60_000_000
     let before = Interval.minute1.start(of: time) - period
-    var (quote, base): (UInt128, UInt128) = (0, 0)
+    let first = symbol.schedule.firstPricedTrade
+    var total = Candle(flatAt: 0, openTime: 0)
     for minute in minutes.reversed() {
-      guard minute.openTime > before else { break }
-      quote += UInt128(minute.quoteVolume)
-      base += UInt128(minute.volume)
+      guard minute.openTime > before, minute.lastTrade >= first else { break }
+      guard minute.firstTrade < first else {
+        total.add(minute)
+        continue
+      }
+      // The prices restarted within this minute. A call lasts at least a second, so no second has trades of both sides.
+      let end = Interval.minute1.end(of: minute.openTime)
+      let seconds = try? CandleRows.read(
+        rows, symbol.id, .second1, from: minute.openTime, upTo: end)
+      for second in seconds ?? [] where second.lastTrade >= first { total.add(second) }
     }
-    let unit = UInt128(Amounts.unit(scale: UInt8(catalog.baseScale(symbol))))
-    let (product, overflow) = quote.multipliedReportingOverflow(by: unit)
-    let average = base > 0 && !overflow ? Int64(exactly: product / base) : nil
-    return ReferencePrice(price: average ?? last, time: time)
+    let average = Market.averagePrice(
+      quote: total.quoteVolume, volume: total.volume, baseScale: catalog.baseScale(symbol))
+    return total.volume > 0 ? average : last
   }
 }

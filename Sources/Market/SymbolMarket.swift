@@ -30,6 +30,8 @@ struct SymbolMarket {
 
   private var stateIsDirty = false
   private var candlesAreDirty = false
+  /// Whether the last trade was at `Behaviour.wideVolumes`. The rows then do not depend on when they are written.
+  private var storesWideVolumes = false
   private var dirtyLevels = DistinctNumbers()
 
   init(_ info: SymbolInfo) {
@@ -86,7 +88,8 @@ struct SymbolMarket {
   }
 
   /// Applies a trade. Call `advance` with its entry's timestamp first.
-  mutating func apply(_ trade: Trade, into rows: inout RowBatch) {
+  mutating func apply(_ trade: Trade, behaviour: UInt32, into rows: inout RowBatch) {
+    storesWideVolumes = behaviour >= Behaviour.wideVolumes
     touch(trade.stamp)
     let record = TradeRecord(
       id: trade.id, price: trade.price, quantity: trade.quantity,
@@ -126,7 +129,9 @@ struct SymbolMarket {
     guard let candle = run.running, run.offset == 0, Interval.bases.contains(run.interval) else {
       return
     }
-    rows.put(candle) { $0.candleKey(id, run.interval, candle.openTime) }
+    rows.put(storesWideVolumes ? candle : candle.narrowed) {
+      $0.candleKey(id, run.interval, candle.openTime)
+    }
   }
 
   /// Writes the rows that changed since the last call.

@@ -7,6 +7,9 @@ import Raft
 import Schema
 
 extension Coordinator {
+  /// Whether any symbol is in a call auction.
+  package var hasRunningCall: Bool { !machine.exchange.runningCalls.isEmpty }
+
   /// The id of the last log entry, which may not be durable yet.
   package var lastID: EntryID { consensus.lastID }
 

@@ -20,7 +20,7 @@ package enum SimMark: String, CaseIterable, Sendable {
   case behaviourRaised, behaviourRefused, behaviourUnheard, behaviourUnknown, behaviourFallRefused,
     foundedLower
   case programRenewed, diskPutBack, damageForgiven, foundersGone
-  case retryFromStore, retryFromSnapshot
+  case retryFromStore, retryFromSnapshot, callOutlivedLeader
 }
 
 /// The names of all marks: the simulator's own, followed by Raft's.

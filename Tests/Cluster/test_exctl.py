@@ -590,6 +590,7 @@ def test_a_symbol_is_added_halted_and_corrected_until_its_first_order(cluster):
     cluster.wait_shown()
     buyer = cluster.customer("early", USDT=100)
     assert buyer.order("LATEUSDT", "BUY", quantity="2.5", price="0.25")["status"] == "NEW"
+    assert "LATEUSDT has open orders" in refused(cluster, "symbol", "filters", "LATEUSDT", "tickSize=0.05")
     buyer.cancel("LATEUSDT", orderId=1)
-    assert "LATEUSDT has had orders" in refused(cluster, "symbol", "filters", "LATEUSDT", "tickSize=0.05")
+    assert ok(cluster, "symbol", "filters", "LATEUSDT", "tickSize=0.05")["tickSize"] == "0.05000000"
     cluster.check_hashes()

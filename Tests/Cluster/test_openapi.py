@@ -17,7 +17,7 @@ from schemathesis.specs.openapi.checks import (
     status_code_conformance,
 )
 
-from castle import Cluster
+from castle import Cluster, Customer
 from money import COLD, Owner, open_money
 
 CHECKS = [not_a_server_error, status_code_conformance, content_type_conformance, response_schema_conformance]
@@ -30,7 +30,7 @@ KNOWN = {
     "timeZone": {"enum": ["8", "-3:30"]}, "permissions": {"enum": ["SPOT"]}, "coin": {"enum": ["BTC", "USDT"]},
     "network": {"enum": ["BTC"]}}
 # With those of these that it takes, each query succeeds.
-PLAIN = {"symbol": "BTCUSDT", "interval": "1m", "spotBNBBurn": "false"}
+PLAIN = {"symbol": "BTCUSDT", "interval": "1m", "spotBNBBurn": "false", "email": "desk"}
 AMOUNTS = {"price": ["20000", "60000", "61000.5"], "qty": ["0.001", "0.5"], "quantity": ["0.001", "0.02"]}
 
 
@@ -70,7 +70,7 @@ class Described:
         schema = schemathesis.openapi.from_dict(narrowed(cluster.public("/castle/v1/openapi.json")))
         self.operations = {found.ok().label: found.ok() for found in schema.get_all_operations()}
         self.address, self.session = f"http://127.0.0.1:{cluster.client_ports[0]}", requests.Session()
-        self.signer = Signed(cluster.trader)
+        self.signer, self.desk = Signed(cluster.trader), Signed(cluster.desk)
         self.succeeded = set()
 
     def is_served(self, label):
@@ -78,6 +78,8 @@ class Described:
 
     def send(self, operation, case):
         signer = self.signer if operation.definition.raw["security"] else None
+        if "/sub-account/transfer/" in operation.label:
+            signer = self.desk
         response = case.call(base_url=self.address, session=self.session, auth=signer)
         case.validate_response(response, checks=CHECKS)
         if response.status_code == 200:
@@ -100,7 +102,7 @@ class Described:
         operation = self.operations[label]
         response = self.send(operation, operation.Case(query=parameters))
         assert response.status_code == 200, (label, response.text)
-        return response.json()
+        return response.text if "csv" in response.headers["content-type"][0] else response.json()
 
 
 @pytest.fixture(scope="module")
@@ -108,9 +110,12 @@ def described():
     """One node with a customer's program, and a market that another customer quotes."""
     with Cluster(nodes=1, extra=["--request-weight-per-minute", "100000000"]) as running:
         open_money(running, sharedAddress="bc1qshared", tagPattern="[0-9]+")
-        running.trader = Owner(running, "trader", USDT=100_000_000, BTC=1000).program("trade")
+        running.trader = Owner(running, "trader", USDT=100_000_000, BTC=1000).program("trade", "transfer")
         running.admin("POST", f"/admin/v1/accounts/{running.trader.account}/limits", {
             "per10Seconds": 1_000_000, "perDay": 100_000_000})
+        sub = running.admin("POST", "/admin/v1/accounts", {
+            "name": "desk", "parent": running.trader.account, "permissions": ["transfer"]})
+        running.desk = Customer(running, "desk", sub["apiKey"], sub["secretKey"], sub["accountId"])
         maker = running.customer("maker", USDT=100_000_000, BTC=1000)
         for price, side in [("59990", "BUY"), ("60010", "SELL")]:
             maker.order("BTCUSDT", side, quantity="100", price=price)
@@ -174,6 +179,10 @@ def test_answers_are_as_described_whatever_is_sent(described):
     orders(described.ask)
     described.ask("POST /sapi/v1/capital/withdraw/apply", coin="BTC", address=COLD, amount="0.5")
     described.ask("GET /sapi/v1/capital/deposit/address", coin="BTC")
+    described.ask(
+        "POST /sapi/v1/sub-account/universalTransfer", toEmail="desk", fromAccountType="SPOT", toAccountType="SPOT",
+        asset="USDT", amount="2")
+    described.ask("POST /sapi/v1/sub-account/transfer/subToMaster", asset="USDT", amount="1")
     for version in ("v1", "v3"):
         key = described.ask(f"POST /api/{version}/userDataStream")
         for method in ("PUT", "DELETE"):

@@ -34,6 +34,10 @@ import Wire
       .withdraw(
         ManualMovement(account: World.account(0), asset: World.base, amount: .max, id: "w")),
       .setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .endOfDay)),
+      .startAuction(StartAuction(symbol: World.first, period: CallPeriod(duration: 1_000_000))),
+      .uncross(Uncross(symbol: World.first, ends: 1)),
+      .delistSymbol(DelistSymbol(symbol: World.second, time: MarketSchedule.timeMax)),
+      ForfeitTests.close(givingUp: []),
       .setDiscount(DiscountSettings(asset: World.other, factor: 75_000_000)),
       .setDiscount(.none),
       .setSymbolDiscount(SetSymbolDiscount(symbol: World.second, isOffered: true)),

@@ -44,6 +44,35 @@ import Wire
     _ = try Exchange(loading: world.rows, horizon: StateTests.horizon)
   }
 
+  @Test(arguments: seeds(1...10))
+  func `auctions of extreme orders never trap`(seed: UInt64) throws {
+    var random = SeededRandom(test: seed)
+    var world = World()
+    world.begin(
+      World.setUp(accounts: 3, funds: 1 << 58) + [
+        .setBehaviour(SetBehaviour(version: Behaviour.auctions))
+      ])
+    var trades = 0
+    for _ in 0..<40 {
+      let extreme = CallPeriod(begins: Self.value(&random), duration: Self.value(&random))
+      for period in [extreme, CallPeriod(duration: 1_000_000)] {
+        world.run(.startAuction(StartAuction(symbol: World.first, period: period)))
+      }
+      for _ in 0..<200 {
+        world.run(
+          .placeOrder(Self.order(World.account(Int(random.pick(0...2))), World.first, &random)))
+      }
+      world.stamp += 1_000_000
+      let uncross = Uncross(symbol: World.first, ends: world.stamp)
+      #expect(world.run(.uncross(uncross), key: .edge) == .done)
+      trades += world.lastEvents.count { if case .trade = $0 { true } else { false } }
+      #expect(world.exchange.checkInvariants() == [], "seed \(seed)")
+      world.run(.delistSymbol(DelistSymbol(symbol: World.first, time: Self.value(&random))))
+    }
+    #expect(trades > 0)
+    #expect(world.collect() == world.rows.hash)
+  }
+
   static func value(_ random: inout SeededRandom) -> Int64 {
     switch random.pick(1...10) {
     case 1...5: extremes[Int(random.pick(0...Int64(extremes.count - 1)))]

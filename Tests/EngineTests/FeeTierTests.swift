@@ -269,9 +269,10 @@ import Wire
     #expect(try Exchange(loading: world.rows).stateHash == hash)
   }
 
-  @Test func `volume stops at its maximum, and an account keeps at most 31 days of it`() throws {
+  @Test func `a volume can exceed 64 bits, and an account keeps at most 31 days of it`() throws {
     var world = Self.world(
-      [FeeTier(volume: Amounts.amountMax, maker: -7, taker: 7)], funds: 1 << 59)
+      [FeeTier(volume: Amounts.amountMax, maker: -6, taker: 7)], funds: 1 << 59)
+    world.run(.setBehaviour(SetBehaviour(version: Behaviour.wideVolumes)))
     for number in 0..<120 {
       if number >= 40 { world.stamp += Self.day }
       let seller = number % 2
@@ -279,6 +280,12 @@ import Wire
       let bought = world.run(World.limit(1 - seller, .buy, 1 << 58, at: 10_000, id: "b\(number)"))
       #expect(bought.placed?.order.status == .filled)
       #expect(bought.placed?.order.takerRate == (number < 40 ? 133_337 : 7))
+      guard number == 40 else { continue }
+      world.collect()
+      let row = try #require(world.rows.row(EngineRows.pastVolumesKey(World.account(0))))
+      let quote = try #require(bought.placed?.order.executedQuote)
+      let volumes = try EngineRows.decodePastVolumes(row).map { Int128($0.amount) + $0.excess }
+      #expect(volumes == [40 * Int128(quote)] && volumes[0] > Int64.max)
     }
     world.collect()
     let row = try #require(world.rows.row(EngineRows.pastVolumesKey(World.account(0))))

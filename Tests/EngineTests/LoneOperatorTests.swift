@@ -27,7 +27,10 @@ private struct InsiderCommands {
   }
 
   mutating func next() -> Command {
-    let pool = random.chance(25) ? Self.samples : random.chance(55) ? onUsers() : fundsCommand()
+    let samples = Self.samples.filter {
+      version >= Behaviour.auctions || $0.behaviour < Behaviour.auctions
+    }
+    let pool = random.chance(25) ? samples : random.chance(55) ? onUsers() : fundsCommand()
     return pick(pool)
   }
 
@@ -134,7 +137,7 @@ private struct BreachChecker {
     RowKind.asset, RowKind.symbol, RowKind.settings, RowKind.notice, RowKind.symbolCounters,
     RowKind.averagePrice, RowKind.engineCounters, RowKind.orderCounts, RowKind.countdown,
     RowKind.trail, RowKind.trailDay, RowKind.attempt, RowKind.proposal, RowKind.withdrawn,
-    RowKind.issuedLink,
+    RowKind.issuedLink, RowKind.indication,
   ]
 
   /// Returns the kind of breach, or `nil` if the change is allowed.

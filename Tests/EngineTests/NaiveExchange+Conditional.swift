@@ -183,7 +183,7 @@ extension NaiveExchange {
 
   func park(_ order: PlaceOrder, _ plan: inout NaivePlan, _ s: Int) throws(Rejection) {
     let stop = order.conditional.stopPrice
-    let last = symbols[s].trades.last?.price ?? 0
+    let last = symbols[s].pricedTrades.last?.price ?? 0
     if stop > 0, last > 0, triggersAbove(order.side, order.type) ? last >= stop : last <= stop {
       throw .wouldTriggerImmediately
     }
@@ -215,7 +215,7 @@ extension NaiveExchange {
   func own(_ order: NaiveOrder) -> Int128 {
     if order.state == .pending { return 0 }
     var view = order.view
-    if order.state != .book { view.price = order.holdPrice }
+    if order.state != .book, order.state != .called { view.price = order.holdPrice }
     return hold(view, order.left)
   }
 
@@ -308,12 +308,20 @@ extension NaiveExchange {
     -> NaivePlan
   {
     let order = remainderCommand(id, isTriggered: isTriggered, s)
-    try checkTerms(order, s, stamp)
     var others = self
+    if settings.behaviour >= 17 {
+      // Only the rules that depend on the market price remain.
+      let old = symbols[s].info.filters
+      var kept = World.filters()
+      (kept.averagePriceMinutes, kept.rules) = (old.averagePriceMinutes, old.rules)
+      (kept.rules.icebergParts, kept.rules.maxPosition, kept.rules.trailing) = (0, 0, .none)
+      (others.symbols[s].info.filters, others.orderMax) = (kept, [:])
+    }
+    try others.checkTerms(order, s, stamp)
     let partner = partner(symbols[s].orders[symbols[s].index(of: id)].view)
     others.symbols[s].orders.removeAll { $0.view.id == id || $0.view.id == partner }
     try others.checkRules(order, s, stamp)
-    return try plan(order, s, stamp)
+    return try others.plan(order, s, stamp)
   }
 
   /// Enters an order that holds no funds into the market.
@@ -321,7 +329,7 @@ extension NaiveExchange {
     do throws(Rejection) {
       begin(id, try replan(id, isTriggered: isTriggered, s, stamp), s, stamp)
     } catch {
-      reject(id, s, stamp)
+      reject(id, error, s, stamp)
     }
   }
 
@@ -336,7 +344,25 @@ extension NaiveExchange {
     enter(&view, plan, s, stamp)
   }
 
-  mutating func reject(_ id: OrderID, _ s: Int, _ stamp: Int64) {
+  /// Values a pegged order that waits at the average price.
+  func checkWaitingPeg(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection) {
+    guard settings.behaviour >= 17, order.conditional.peg != .none else { return }
+    if order.conditional.peg == .primary, order.type != .limitMaker, order.timeInForce != .gtc {
+      throw .pegPriceNotAllowed
+    }
+    guard let price = averagePrice(s, stamp) else { return }
+    let (value, f) = (price * Int128(order.quantity) / symbols[s].unit, symbols[s].info.filters)
+    if value < f.minNotional || (f.maxNotional > 0 && value > f.maxNotional) {
+      throw .filterNotional
+    }
+    try checkAssets(s, Int128(order.quantity), value)
+  }
+
+  mutating func reject(_ id: OrderID, _ reason: Rejection, _ s: Int, _ stamp: Int64) {
+    // An amendment or self-trade prevention can leave less than one step of proceeds to sell.
+    if settings.behaviour >= 17, symbols[s].orders[symbols[s].index(of: id)].left > 0 {
+      symbols[s].disarmedBy.insert(reason)
+    }
     var view = symbols[s].orders[symbols[s].index(of: id)].view
     view.status = .expired
     view.expiryReason = .rejected

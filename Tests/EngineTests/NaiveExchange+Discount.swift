@@ -78,7 +78,7 @@ extension NaiveExchange {
     return fees
   }
 
-  private mutating func charge(
+  mutating func charge(
     _ view: OrderView, isMaker: Bool, _ quantity: Int128, _ quote: Int128, _ s: Int,
     _ stamp: Int64
   ) -> NaiveFee {
@@ -145,6 +145,7 @@ extension NaiveExchange {
   /// Returns the average price, unless the market averages over minutes and has not traded for more
   /// than a day.
   private func usablePrice(_ market: Int, _ stamp: Int64) -> Int128? {
+    if settings.behaviour >= 17, symbols[market].info.status == .break { return nil }
     guard let price = averagePrice(market, stamp), price > 0, let last = symbols[market].trades.last
     else { return nil }
     let minutes = stamp / 60_000_000 - last.stamp / 60_000_000

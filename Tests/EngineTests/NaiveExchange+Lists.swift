@@ -6,7 +6,7 @@ import Schema
 extension NaiveExchange {
   mutating func place(_ list: PlaceOrderList, _ stamp: Int64) throws(Rejection) -> ListPlaced {
     let s = Int(list.symbol.value) - 1
-    if symbols[s].info.status != .trading { throw .marketClosed }
+    try checkStatus(s)
     if settings.disabledFeatures.contains(.orderLists) { throw .featureRefused }
     if list.legs.count != list.kind.legCount { throw .combinationNotSupported }
     try checkShape(list)
@@ -19,7 +19,7 @@ extension NaiveExchange {
     let pair = list.kind == .oco ? list.legs : Array(list.legs.dropFirst())
     if pair.count == 2 {
       try checkRelation(
-        pair, last: list.kind == .oco ? symbols[s].trades.last?.price ?? 0 : 0)
+        pair, last: list.kind == .oco ? symbols[s].pricedTrades.last?.price ?? 0 : 0)
     }
     try checkCounts(
       list.account, s, stamp, resting: list.legs.count, orders: UInt32(list.legs.count))
@@ -38,7 +38,33 @@ extension NaiveExchange {
     var plans: [NaivePlan?] = [try checkAdmission(list.legs[0], s, stamp)]
     if list.kind == .oco { plans.append(try checkAdmission(list.legs[1], s, stamp)) }
     while plans.count < list.legs.count { plans.append(nil) }
+    if settings.behaviour >= 17, list.kind != .oco { try checkPending(list, s, stamp) }
     return execute(list, plans, s, stamp)
+  }
+
+  private func checkPending(_ list: PlaceOrderList, _ s: Int, _ stamp: Int64) throws(Rejection) {
+    let (rates, quantity) = (
+      rates(list.account, .buy, symbols[s].info, stamp), list.legs[0].quantity
+    )
+    let fee = Int128(quantity) * Int128(max(rates.maker, rates.taker)) / 100_000_000
+    if list.kind.passesProceeds, Int128(quantity) - fee < symbols[s].info.filters.stepSize {
+      throw .filterLotSize
+    }
+    var relaxed = self
+    relaxed.symbols[s].info.filters.marketStepSize = 0
+    for var leg in list.legs.dropFirst() {
+      if list.kind.passesProceeds {
+        leg.quantity = list.legs[0].quantity
+        leg.conditional.icebergQuantity = min(leg.quantity, leg.conditional.icebergQuantity)
+        try relaxed.checkTerms(leg, s, stamp)
+      }
+      let price = leg.type.isMarket ? averagePrice(s, stamp) : Int128(leg.price)
+      try checkAssets(
+        s, Int128(leg.quantity), price.map { $0 * Int128(leg.quantity) / symbols[s].unit })
+      try checkWaitingPeg(leg, s, stamp)
+      try checkPosition(
+        leg, Int128(leg.quantity + (list.legs[0].side == .buy ? list.legs[0].quantity : 0)), s)
+    }
   }
 
   private func checkAdmission(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection)
@@ -231,7 +257,7 @@ extension NaiveExchange {
       for (id, plan) in zip(ids, plans) { begin(id, plan, s, stamp) }
       lockPair(lists[l], 1)
     } catch {
-      for id in ids { reject(id, s, stamp) }
+      for id in ids { reject(id, error, s, stamp) }
     }
   }
 
@@ -240,6 +266,7 @@ extension NaiveExchange {
   private func sellable(_ proceeds: Int128, _ ids: [OrderID], _ s: Int) -> Int128 {
     let f = symbols[s].info.filters
     let isMarket = ids.contains { symbols[s].orders[symbols[s].index(of: $0)].view.type.isMarket }
+    if settings.behaviour >= 17 { return proceeds / Int128(f.stepSize) * Int128(f.stepSize) }
     var quantity = proceeds
     if f.maxQuantity > 0 { quantity = min(quantity, Int128(f.maxQuantity)) }
     if isMarket, f.marketMaxQuantity > 0 { quantity = min(quantity, Int128(f.marketMaxQuantity)) }
@@ -301,7 +328,7 @@ extension NaiveExchange {
   mutating func replace(_ replace: CancelReplace, _ stamp: Int64) throws(Rejection) -> Replaced {
     let order = replace.order
     let s = Int(order.symbol.value) - 1
-    if symbols[s].info.status != .trading { throw .marketClosed }
+    try checkStatus(s)
     if settings.disabledFeatures.contains(.cancelReplace) { throw .featureRefused }
     try checkFeatures(order)
     if replace.mode == .allOrNothing {
@@ -386,7 +413,7 @@ extension NaiveExchange {
     let order = try find(
       amend.orderID, amend.originalClientOrderID, amend.account, amend.symbol)
     let info = symbols[s].info
-    if info.status != .trading, info.status != .cancelOnly { throw .marketClosed }
+    if ![.trading, .cancelOnly, .auction].contains(info.status) { throw .marketClosed }
     if settings.disabledFeatures.contains(.amendments) { throw .featureRefused }
     let l = list(of: order.view)
     if let l, lists[l].kind.passesProceeds, lists[l].legs[0].order != order.view.id,
@@ -449,11 +476,12 @@ extension NaiveExchange {
     {
       throw .filterMarketLotSize
     }
-    guard let price = isMarket ? averagePrice(s, stamp) : Int128(view.price),
-      isMarket || price > 0
+    let usesAverage = isMarket || view.price == 0 && settings.behaviour >= 17
+    guard let price = usesAverage ? averagePrice(s, stamp) : Int128(view.price),
+      usesAverage || price > 0
     else { return }
     let value = Self.floorDivide(price * Int128(q), symbols[s].unit)
-    if value == 0, !isMarket { throw .priceTimesQuantityZero }
+    if value == 0, !usesAverage { throw .priceTimesQuantityZero }
     if value < Int128(f.minNotional), !isMarket || f.applyMinToMarket { throw .filterNotional }
     if f.maxNotional > 0, value > Int128(f.maxNotional), !isMarket || f.applyMaxToMarket {
       throw .filterNotional

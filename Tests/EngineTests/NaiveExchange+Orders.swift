@@ -13,6 +13,8 @@ struct NaivePlan {
   var need: Int128 = 0
   var mode = SelfTradePrevention.none
   var range: NaiveRange
+  /// Set if `range` is the volatility band: the reference price, and the execution range.
+  var halt: (reference: Int64, within: NaiveRange)?
   var state = NaiveState.book
   var holdPrice: Int64 = 0
   var extreme: Int64 = 0
@@ -21,7 +23,7 @@ struct NaivePlan {
 extension NaiveExchange {
   mutating func place(_ order: PlaceOrder, _ stamp: Int64) throws(Rejection) -> Placed {
     let s = Int(order.symbol.value) - 1
-    guard symbols[s].info.status == .trading else { throw .marketClosed }
+    try checkStatus(s, for: order)
     try checkFeatures(order)
     try checkTerms(order, s, stamp)
     try checkRules(order, s, stamp)
@@ -50,7 +52,14 @@ extension NaiveExchange {
       quantity: Int128(order.quantity), price: order.type.isMarket ? 0 : order.price,
       range: executionRange(order.side, s, stamp))
     plan.mode = order.selfTradePrevention ?? symbols[s].info.selfTrade.standard
+    if symbols[s].info.status == .auction {
+      if crossesOwn(order.account, order.side, order.price, plan.mode, s) {
+        throw .auctionSelfTrade
+      }
+      plan.state = .called
+    }
     if order.type.isParked {
+      try checkWaitingPeg(order, s, stamp)
       try park(order, &plan, s)
       return plan
     }
@@ -72,6 +81,7 @@ extension NaiveExchange {
     if order.quoteOrderQuantity > 0, order.side == .buy {
       plan.need = Int128(order.quoteOrderQuantity)
     }
+    applyBand(&plan, s, stamp)
     if order.type == .limit, order.timeInForce == .fok {
       plan.killed = !isFillable(order, plan, s)
     }
@@ -88,7 +98,8 @@ extension NaiveExchange {
       selfTradePrevention: order.selfTradePrevention ?? info.selfTrade.standard,
       status: plan == nil ? .pendingNew : .new, price: plan?.price ?? 0,
       quantity: order.quantity, quoteOrderQuantity: order.quoteOrderQuantity, createdAt: stamp,
-      updatedAt: stamp, workingAt: plan?.state == .book ? stamp : -1, makerRate: rates.maker,
+      updatedAt: stamp, workingAt: plan?.state == .book || plan?.state == .called ? stamp : -1,
+      makerRate: rates.maker,
       takerRate: rates.taker, strategyID: order.strategyID, strategyType: order.strategyType)
     if order.quoteOrderQuantity > 0, settings.behaviour >= 7, let plan {
       view.quantity = Int64(plan.quantity)
@@ -111,6 +122,7 @@ extension NaiveExchange {
     symbols[s].orders[at].view = view
     symbols[s].orders[at].holdPrice = plan.holdPrice
     symbols[s].orders[at].extreme = plan.extreme
+    if plan.state == .called { return join(view, plan.quantity, s) }
     if plan.state != .book {
       symbols[s].orders[at].state = plan.state
       lock(view.id, s, 1)
@@ -134,6 +146,11 @@ extension NaiveExchange {
       lock(view.id, s, 1)
       return
     }
+    if left > 0, isOutOfRange, halts(view, plan, s, stamp), rests,
+      !crossesOwn(view.account, view.side, plan.price, plan.mode, s)
+    {
+      return join(view, left, s)
+    }
     if view.status != .filled, view.status != .expiredInMatch {
       view.status = .expired
       view.updatedAt = stamp
@@ -155,12 +172,12 @@ extension NaiveExchange {
   }
 
   func averagePrice(_ s: Int, _ stamp: Int64) -> Int128? {
-    guard let last = symbols[s].trades.last else { return nil }
+    guard let last = symbols[s].pricedTrades.last else { return nil }
     let minutes = Int64(symbols[s].info.filters.averagePriceMinutes)
     let now = stamp / 60_000_000
     var quote: Int128 = 0
     var base: Int128 = 0
-    for trade in symbols[s].trades where now - trade.stamp / 60_000_000 < minutes {
+    for trade in symbols[s].pricedTrades where now - trade.stamp / 60_000_000 < minutes {
       quote += trade.quote
       base += trade.base
     }

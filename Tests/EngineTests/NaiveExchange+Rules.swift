@@ -14,7 +14,7 @@ extension NaiveExchange {
   mutating func applySetting(_ command: Command) throws(Rejection) -> Reply {
     switch command {
     case .setSymbolFilters(let set):
-      guard set.filters.rules.maxPosition >= 0 else { throw .invalidDefinition }
+      try check(set.filters, symbols[Int(set.symbol.value) - 1])
       symbols[Int(set.symbol.value) - 1].info.filters = set.filters
     case .setAssetLimit(let set): orderMax[set.asset] = set.orderMax
     case .setExchangeLimits(let limits): settings.limits = limits
@@ -24,11 +24,31 @@ extension NaiveExchange {
       return try applyDiscount(command)
     case .setFeatures(let features): settings.disabledFeatures = features
     case .setBehaviour(let set):
-      guard set.version >= settings.behaviour, set.version <= 16 else { throw .levelRefused }
+      guard set.version >= settings.behaviour, set.version <= 17 else { throw .levelRefused }
       settings.behaviour = set.version
     default: preconditionFailure("not a command of the naive engine")
     }
     return .done
+  }
+
+  private func check(_ new: SymbolFilters, _ symbol: NaiveSymbol) throws(Rejection) {
+    let (old, band) = (symbol.info.filters, new.rules.volatilityBand)
+    if band > 0, settings.behaviour < 17 { throw .levelRefused }
+    if new.rules.maxPosition < 0 { throw .invalidDefinition }
+    for range in [new.rules.executionBid, new.rules.executionAsk] where band > 0 {
+      if (1...10_000 + band).contains(range.up) || range.down >= 10_000 - band {
+        throw .invalidDefinition
+      }
+    }
+    for (from, to) in [(old.tickSize, new.tickSize), (old.stepSize, new.stepSize)] where from != to
+    {
+      guard
+        settings.behaviour < 17
+          ? symbol.nextOrder == 1 : symbol.orders.isEmpty || from.isMultiple(of: to)
+      else {
+        throw .invalidDefinition
+      }
+    }
   }
 
   /// Returns the sum of the commission layers for an order on `side`.

@@ -9,7 +9,7 @@ import Schema
 
 /// The state of an open order.
 enum NaiveState {
-  case book, waiting, following, fired, pending
+  case book, waiting, following, fired, pending, called
 }
 
 struct NaiveOrder {
@@ -57,6 +57,8 @@ struct NaiveSymbol {
   /// Trade prices not yet checked against waiting orders.
   var uncheckedPrices: [Int64] = []
   var activations: [NaiveActivation] = []
+  /// The reasons for which accepted orders failed on activation, from version 17 on.
+  var disarmedBy: Set<Rejection> = []
   var trades: [(stamp: Int64, price: Int64, base: Int128, quote: Int128)] = []
 
   /// Returns one side's orders in matching priority.
@@ -207,12 +209,10 @@ struct NaiveExchange {
       case .transfer(let transfer): return try self.transfer(transfer)
       case .requestWithdrawal(let request): return try self.request(request, stamp)
       case .moveWithdrawal(let move): return try transition(move, stamp)
-      case .setSymbolStatus(let set):
-        let s = Int(set.symbol.value) - 1
-        if symbols[s].info.status == set.status { return .done }
-        symbols[s].info.status = set.status
-        runActivations(s, stamp)
-        return .done
+      case .setSymbolStatus(let set): return try apply(set, stamp)
+      case .startAuction(let start): return try apply(start, stamp)
+      case .uncross(let uncross): return try apply(uncross, stamp)
+      case .delistSymbol(let delist): return try apply(delist, stamp)
       default: return try applySetting(command)
       }
     } catch {
@@ -306,6 +306,7 @@ struct NaiveExchange {
   mutating func passTime(_ stamp: Int64) {
     events = []
     activationsRun = 0
+    runSchedules(stamp)
     let due = countdowns.filter { own in
       let isOutlasted = countdowns.contains {
         $0.account == own.account && $0.yields && $0.start >= own.start && $0.end > own.end

@@ -6,6 +6,7 @@
 //   alice buy BTCUSDT market for 100        alice cancel BTCUSDT #3 (or: id a1, or: all)
 //   wait 10s                                status BTCUSDT HALT
 //   alice countdown 5s BTCUSDT (omit the symbol for all symbols)
+//   auction BTCUSDT 60s    uncross BTCUSDT    delist BTCUSDT 1h
 //   turns 2 (activations per command)       restart (reloads from rows, as a replica does)
 //   balances alice    orders alice    book BTCUSDT     (read-only)
 //
@@ -57,6 +58,7 @@ struct ScenarioVenue: ~Copyable {
         throw tokens.fail("\(name) is not a market state")
       }
       return try apply(.setSymbolStatus(SetSymbolStatus(symbol: symbol.id, status: status)))
+    case "auction", "uncross", "delist": return try apply(schedule(first, &tokens))
     case "turns":
       activationsMax = Int(try tokens.number())
       world.exchange.activationsMax = activationsMax
@@ -88,6 +90,18 @@ struct ScenarioVenue: ~Copyable {
     case "orders": return try orders(of: tokens.word(), tokens)
     case "book": return try book(of: symbolNamed(tokens.word(), tokens))
     default: return try trader(first, &tokens)
+    }
+  }
+
+  private func schedule(_ verb: String, _ tokens: inout Tokens) throws -> Command {
+    let symbol = try symbolNamed(tokens.word(), tokens).id
+    return switch verb {
+    case "auction":
+      .startAuction(
+        StartAuction(symbol: symbol, period: CallPeriod(duration: try duration(&tokens))))
+    case "delist":
+      .delistSymbol(DelistSymbol(symbol: symbol, time: try world.stamp + duration(&tokens)))
+    default: .uncross(Uncross(symbol: symbol, ends: world.exchange.runningCalls.first?.ends ?? 0))
     }
   }
 

@@ -24,11 +24,11 @@ import Wire
     candle.close = last.price
     candle.high = inside.map(\.price).max() ?? 0
     candle.low = inside.map(\.price).min() ?? 0
-    candle.volume = inside.map(\.quantity).reduce(0, +)
-    candle.quoteVolume = inside.map(\.quoteQuantity).reduce(0, +)
+    candle.volume = inside.reduce(0) { $0 + Int128($1.quantity) }
+    candle.quoteVolume = inside.reduce(0) { $0 + Int128($1.quoteQuantity) }
     let bought = inside.filter { !$0.buyerIsMaker }
-    candle.takerBuyVolume = bought.map(\.quantity).reduce(0, +)
-    candle.takerBuyQuoteVolume = bought.map(\.quoteQuantity).reduce(0, +)
+    candle.takerBuyVolume = bought.reduce(0) { $0 + Int128($1.quantity) }
+    candle.takerBuyQuoteVolume = bought.reduce(0) { $0 + Int128($1.quoteQuantity) }
     candle.firstTrade = first.id.value
     candle.lastTrade = last.id.value
     return candle
@@ -172,7 +172,7 @@ import Wire
   }
 
   @Test func `the percentage change rounds half away from zero`() {
-    func percent(_ open: Int64, _ last: Int64) -> Int64 {
+    func percent(_ open: Int64, _ last: Int64) -> Int128 {
       var ticker = Self.ticker
       (ticker.open, ticker.last) = (open, last)
       return ticker.changePercent
@@ -183,7 +183,7 @@ import Wire
     #expect(percent(200_000, 200_001) == 1)
     #expect(percent(200_001, 200_002) == 0)
     #expect(percent(0, 5) == 0)
-    #expect(percent(1, Int64.max) == Int64.max)
+    #expect(percent(1, Int64.max) == Int128(Int64.max - 1) * 100_000)
   }
 
   static let ticker = TickerStatistics(
@@ -205,20 +205,6 @@ import Wire
     let later = try #require(model.averagePrice(SymbolID(1), now: venue.stamp + Self.hour))
     #expect(later.price == last.price)
     #expect(Market.averagePrice(quote: 5, volume: 0, baseScale: 8) == 0)
-    #expect(Market.averagePrice(quote: .max, volume: 1, baseScale: 8) == .max)
-  }
-
-  @Test func `volumes saturate instead of overflowing`() {
-    let order = Fixture.order(1, .buy, price: 5, quantity: 5, at: 0)
-    let trade = Trade(
-      symbol: SymbolID(1), id: TradeID(1), price: 5, quantity: .max - 1, quoteQuantity: .max - 1,
-      maker: order, taker: order, makerFee: 0, takerFee: 0, makerFeeAsset: AssetID(1),
-      takerFeeAsset: AssetID(1), stamp: 0)
-    var candle = Candle(first: trade, openTime: 0)
-    candle.add(trade)
-    #expect(candle.volume == .max)
-    var sum = candle
-    sum.add(candle)
-    #expect(sum.quoteVolume == .max)
+    #expect(Market.averagePrice(quote: 3 << 120, volume: 1 << 120, baseScale: 8) == 300_000_000)
   }
 }

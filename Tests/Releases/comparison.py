@@ -5,6 +5,9 @@ import json
 
 # These values depend on the binary or the current time, not on the stored data.
 MOVING = {"newestLevel", "serverTime", "updateTime"}
+# Releases up to 0.4 showed the largest 64-bit integer for a disabled maximum.
+CORRECTED = {
+    "9223372036854.77580700": "2000000000000.00000000", "92233720368547758.07000000": "20000000000000000.00000000"}
 
 
 def differences(found: object, wanted: object, place: str = "", loose: bool = False) -> list[str]:
@@ -27,6 +30,8 @@ def differences(found: object, wanted: object, place: str = "", loose: bool = Fa
         return [
             line for i, (one, other) in enumerate(zip(found, wanted, strict=True))
             for line in differences(one, other, f"{place}[{i}]", loose)]
+    if place.endswith(".maxNotional"):
+        wanted = CORRECTED.get(wanted, wanted)
     is_equal = type(found) is type(wanted) and found == wanted
     return [] if is_equal else [f"{place} was {wanted!r:.200} and is {found!r:.200}"]
 

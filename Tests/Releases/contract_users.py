@@ -196,6 +196,7 @@ def openid(r):
     joe = verify(r.customer("joe@example.com"), "joe", "openid/link/start")
     r.page(joe, "POST", "openid/link", {"password": PASSWORD})
     r.page(joe, "GET", "me")
+    r.page(joe, "GET", "remainders")
     r.admin("GET", "people/{name}", name="joe@example.com")
     r.admin("POST", "people/{name}/profile", name="joe@example.com")
     r.admin("GET", "customers/{account}", account=joe.send("GET", "me")["account"])
@@ -219,7 +220,9 @@ def optional_fields(r):
         "trailingDelta": {"minAbove": 10, "maxAbove": 100, "minBelow": 10, "maxBelow": 100}}, symbol="ETHBTC")
     for body in ({"standard": rates, "tax": rates, "special": rates}, {"none": True}):
         r.admin("POST", "symbols/{symbol}/commission", body, symbol="ETHBTC")
-    for body in ({}, {"after": 0}):
+    r.admin("POST", "symbols/{symbol}/filters", {"volatilityBand": "0.01", "dryRun": True}, symbol="ETHBTC")
+    r.admin("POST", "symbols/{symbol}/auction", {"seconds": 600}, symbol="ETHBTC")
+    for body in ({"at": "2999-01-01"}, {"cancel": True}, {}, {"after": 0}):
         r.admin("POST", "symbols/{symbol}/delist", body, symbol="ETHBTC")
 
     def public_key():

@@ -123,6 +123,7 @@ extension Sample {
   private static var marketCommands: [Sample] {
     let add = AddSymbol(
       name: "BTCUSD", base: "BTC", quote: "USD", filters: V.filters, makerRate: 41, takerRate: 42)
+    let (period, banded) = (CallPeriod(begins: 5, duration: 6), V.scheduledSymbol.filters)
     return [
       command("addAsset", .addAsset(AddAsset(name: "BTC", scale: 8))),
       command(
@@ -130,6 +131,15 @@ extension Sample {
         downgrade: version(1, at: 3, dropping: V.rulesBytes)),
       command("addSymbol.v2", .addSymbol(add)),
       command("addSymbol.v3", .addSymbol(V.with(add) { $0.isHalted = true })),
+      command(
+        "addSymbol.v4", .addSymbol(V.with(add) { ($0.auction, $0.filters) = (period, banded) })),
+      command(
+        "setSymbolFilters.v2",
+        .setSymbolFilters(SetSymbolFilters(symbol: V.symbol, filters: banded))),
+      command("startAuction", .startAuction(StartAuction(symbol: V.symbol, period: period))),
+      command("uncross", .uncross(Uncross(symbol: V.symbol, ends: 7))),
+      command("delistSymbol", .delistSymbol(DelistSymbol(symbol: V.symbol, time: 7))),
+      command("delistSymbol.cancel", .delistSymbol(DelistSymbol(symbol: V.symbol, time: nil))),
       command(
         "setSymbolStatus", .setSymbolStatus(SetSymbolStatus(symbol: V.symbol, status: .endOfDay))),
       command(
@@ -189,6 +199,10 @@ extension Sample {
       user: addPerson(.none), token: V.otherHash, addresses: V.ranges(2),
       device: V.bytes("device"))
     return [
+      user(
+        "forfeit",
+        .setPerson(
+          V.with(SetUser(user: V.user, change: .state(.closed))) { $0.forfeited = V.otherHash })),
       user("addPerson.noAccount", .addPerson(addPerson(.none))),
       user("addPerson.newAccount", .addPerson(addPerson(.newAccount))),
       user("addPerson.account", .addPerson(addPerson(.account(V.account)))),

@@ -47,6 +47,7 @@ extension Sample {
     let funds = FundsMoved(account: V.account, asset: V.asset, amount: -3, id: "id", stamp: 4)
     return [
       event("balanceChanged", .balanceChanged(balance)), event("fundsMoved", .fundsMoved(funds)),
+      event("symbolChanged.scheduled", .symbolChanged(V.scheduledSymbol)),
       event("withdrawalChanged.plain", .withdrawalChanged(V.plainWithdrawal)),
       event("withdrawalChanged.counted", .withdrawalChanged(V.countedWithdrawal)),
       event("withdrawalChanged", .withdrawalChanged(V.withdrawal)),

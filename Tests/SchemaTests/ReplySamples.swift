@@ -13,7 +13,8 @@ extension Sample {
     reply("funds", .funds(free: 3, repeated: true)), reply("done", .done),
     reply("person", .person(V.user, V.account)), reply("wait", .wait(until: 9)),
     reply("proposed", .proposed(9)), reply("payee", .payee(number: 8, usableFrom: 9)),
-    reply("stock", .stock(9)), reply("deposit", .deposit(V.deposit)),
+    reply("delisted", .delisted(orders: 9)), reply("stock", .stock(9)),
+    reply("deposit", .deposit(V.deposit)),
     reply(
       "batch",
       .batch(

@@ -71,7 +71,7 @@ extension Sample {
       asset(2, dropping: 0, V.assetInfo),
       symbol(1, dropping: V.rulesBytes + 2, V.with(second) { $0.selfTrade = .all }),
       symbol(2, dropping: V.rulesBytes, second), symbol(3, dropping: 0, third),
-      symbol(4, dropping: 0, V.symbolInfo),
+      symbol(4, dropping: 0, V.symbolInfo), symbol(5, dropping: 0, V.scheduledSymbol),
       settings(1, V.with(V.settings) { $0.discount = .none }),
       settings(2, V.with(V.settings) { $0.discount.factor = 0 }),
       Sample(
@@ -87,6 +87,18 @@ extension Sample {
         "row.pastVolumes", [DayVolume(epoch: 1, day: 2, amount: 3)],
         encode: { EngineRows.row(pastVolumes: $0) },
         decode: { try EngineRows.decodePastVolumes($0) }),
+      Sample(
+        "row.pastVolumes.v2",
+        [
+          DayVolume(epoch: 1, day: 2, amount: 3),
+          V.with(DayVolume(epoch: 1, day: 4, amount: .max)) { $0.excess = 5 },
+        ],
+        encode: { EngineRows.row(pastVolumes: $0) },
+        decode: { try EngineRows.decodePastVolumes($0) }),
+      Sample(
+        "row.indication",
+        V.with(AuctionIndication(time: 1)) { ($0.price, $0.volume, $0.surplus) = (2, 3, -4) },
+        encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeIndication(value: $0) }),
     ]
   }
 

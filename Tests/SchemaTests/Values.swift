@@ -67,6 +67,11 @@ enum Values {
   }
   static let genesis = GenesisMark(clusterID: "cluster", hash: bytes("hash"))
   static let assetInfo = AssetInfo(id: asset, name: "BTC", scale: 8, orderMax: 9)
+  static let scheduledSymbol = with(symbolInfo) {
+    ($0.status, $0.offersDiscount, $0.filters.rules.volatilityBand) = (.auction, false, 500)
+    $0.schedule.auction = CallAuction(cause: .volatility, begins: 1, ends: 2, reference: 3)
+    ($0.schedule.delistsAt, $0.schedule.bandResumesAt, $0.schedule.firstPricedTrade) = (4, 5, 6)
+  }
   static let symbolInfo = SymbolInfo(
     id: symbol, name: "BTCUSD", base: asset, quote: AssetID(1), status: .endOfDay, filters: filters,
     makerRate: 41, takerRate: 42, selfTrade: selfTrade, offersDiscount: true)

@@ -5,6 +5,14 @@ import Testing
 import Wire
 
 @Suite struct DecimalTests {
+  @Test func `formats sums beyond 64 bits`() {
+    let sum: Int128 = 123_456_789_012_345_678_901_234
+    #expect(Decimal.text(sum: sum, scale: 8) == "1234567890123456.78901234")
+    #expect(Decimal.text(sum: -sum, scale: 2) == "-1234567890123456789012.34000000")
+    #expect(Decimal.text(sum: sum, scale: 0, decimals: 0) == "123456789012345678901234")
+    #expect(Decimal.text(sum: 5, scale: 8) == "0.00000005")
+  }
+
   @Test func `prints amounts with the requested decimals`() {
     for (units, scale, decimals, text) in [
       (0, 8, 8, "0.00000000"), (1, 8, 8, "0.00000001"), (-1, 8, 8, "-0.00000001"),

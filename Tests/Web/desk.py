@@ -101,10 +101,10 @@ class Venue:
         return made
 
     def holder(self) -> int:
-        """The node with a page's four market streams; that of its account counts too, and may be elsewhere."""
+        """The node with a page's five market streams; that of its account counts too, and may be elsewhere."""
         def found() -> list[int]:
             return [node for node in self.cluster.alive()
-                    if self.cluster.metrics(node)["castle_stream_subscriptions"] >= 4]
+                    if self.cluster.metrics(node)["castle_stream_subscriptions"] >= 5]
 
         # A node may not have noticed yet that a page has left it.
         return until(30, "not one node has a stream", lambda: len(nodes := found()) == 1 and nodes)[0]

@@ -313,7 +313,7 @@ def test_a_finding_of_a_connector_is_shown_and_dismissed(console: Console, clust
     cluster.admin("POST", "/admin/v1/custody/findings/remove", {"network": "BTC", "id": "locked"})
 
 
-def test_one_order_is_cancelled_and_a_delisting_cancels_the_rest(console: Console, cluster: Cluster) -> None:
+def test_one_order_is_cancelled_and_a_delisting_expires_the_rest(console: Console, cluster: Cluster) -> None:
     seller = cluster.customer("seller", ETH=10)
     ids = [seller.order("ETHUSDT", "SELL", price=price, quantity="1")["orderId"] for price in ("3100", "3200", "3300")]
     console.go("Orders")
@@ -323,6 +323,7 @@ def test_one_order_is_cancelled_and_a_delisting_cancels_the_rest(console: Consol
     console.go("Markets")
     console.press("Delist", console.row("markets", "ETH/USDT"))
     expect(console.dialog).to_contain_text("2 orders of 1 customer")
+    console.press("Review")
     console.confirm("Delist")
     expect(console.row("markets", "ETH/USDT")).to_contain_text("Delisted")
     assert seller.get("/api/v3/openOrders") == []

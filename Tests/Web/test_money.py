@@ -156,6 +156,29 @@ def test_a_statement_is_a_table_of_every_change(wallet: Page) -> None:
     table = download.value.path().read_text("utf-8-sig")
     assert table.startswith("time,kind,asset,in,out,") and ",deposit,BTC,10.00000000," in table
     assert download.value.suggested_filename.startswith("statement-20")
+    wallet.get_by_role("button", name="Statement").click()
+    wallet.get_by_role("dialog").get_by_label("Format").select_option("koinly")
+    with wallet.expect_download() as download:
+        wallet.get_by_role("dialog").get_by_role("button", name="Download").click()
+    table = download.value.path().read_text("utf-8-sig")
+    assert table.startswith("Date,Sent Amount,") and " UTC,,,10.00000000,BTC," in table
+
+
+def test_dust_is_shown_and_given_up_to_close_an_account(desk: Desk, venue: Venue, owner: Owner) -> None:
+    from browser import PASSWORD
+
+    leaver = Owner(venue.cluster, "leaver", venue.clock, BTC="0.00000917")
+    log_in(desk.page, leaver)
+    desk.page.evaluate("location.hash = 'settings'")
+    desk.page.get_by_role("button", name="Close account").click()
+    dialog = desk.page.get_by_role("dialog")
+    expect(dialog).to_contain_text("neither sold nor withdrawn: 0.00000917 BTC")
+    dialog.get_by_label("I give up these balances").check()
+    dialog.get_by_label("Password", exact=True).fill(PASSWORD)
+    dialog.get_by_label("Authenticator code").fill(leaver.app.code())
+    picture(desk.page, "person-dust")
+    desk.answer()
+    assert venue.cluster.admin("GET", f"/admin/v1/people/{leaver.name}")["state"] == "closed"
 
 
 def test_what_operators_close_is_closed(wallet: Page, venue: Venue, browser: Browser) -> None:

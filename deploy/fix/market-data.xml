@@ -192,6 +192,7 @@
       <value enum="2" description="TRADING_HALT"/>
       <value enum="17" description="READY_TO_TRADE"/>
       <value enum="18" description="NOT_AVAILABLE_FOR_TRADING"/>
+      <value enum="21" description="PRE_OPEN"/>
     </field>
     <field number="369" name="LastMsgSeqNumProcessed" type="SEQNUM"/>
     <field number="371" name="RefTagID" type="INT"/>

@@ -35,7 +35,7 @@ struct FinanceHandlers: AdminHandlers {
 /// A report that is read in several steps.
 private struct FinanceReport: Sendable {
   struct Day {
-    var (volume, fees): (Int64, Int64) = (0, 0)
+    var (volume, fees): (Int128, Int128) = (0, 0)
     var weakest: DailyReserve?
   }
 
@@ -65,7 +65,7 @@ private struct FinanceReport: Sendable {
         for candle in candles {
           let value = report.value(candle.quoteVolume, symbol.quote, valuation, model)
           report.change(candle.openTime / microsecondsPerDay) {
-            $0.volume = Valuation.sum($0.volume, value)
+            $0.volume += value
           }
         }
       }
@@ -80,9 +80,9 @@ private struct FinanceReport: Sendable {
       let valuation = Valuation(model, in: target.id)
       let end = start + Int64(max(1, Self.rowsPerStep / model.catalog.assets.count))
       for fee in try model.fees(since: start, before: end) {
-        let sum = Valuation.sum(fee.ofTrades, fee.ofWithdrawals)
+        let sum = Int128(fee.ofTrades) + Int128(fee.ofWithdrawals)
         let value = report.value(sum, fee.asset, valuation, model)
-        report.change(fee.day) { $0.fees = Valuation.sum($0.fees, value) }
+        report.change(fee.day) { $0.fees += value }
       }
       return end < firstDay + Int64(days.count)
         ? report.addFees(from: end) : report.addCoverage(before: nil)
@@ -107,21 +107,21 @@ private struct FinanceReport: Sendable {
   private mutating func finish(_ model: ReadModel) throws -> Response {
     let valuation = Valuation(model, in: target.id)
     days[days.count - 1].weakest = nil
-    var totals: [Int64] = [0, 0, 0, 0]
+    var totals: [Int128] = [0, 0, 0, 0]
     for reserve in try model.reserves() {
       let now = DailyReserve(reserve, model.catalog, at: time)
       add(now)
       for (index, amount) in [now.due, now.held, reserve.missing, reserve.fees].enumerated() {
-        totals[index] = Valuation.sum(totals[index], value(amount, reserve.asset, valuation, model))
+        totals[index] += value(amount, reserve.asset, valuation, model)
       }
     }
     let scale = Int(target.scale)
     let rest = { [self] (w: inout JSONWriter) in
       w.field("asset", target.name)
-      w.field("owed", decimal: totals[0], scale: scale)
-      w.field("held", decimal: totals[1], scale: scale)
-      w.field("missing", decimal: totals[2], scale: scale)
-      w.field("fees", decimal: totals[3], scale: scale)
+      w.field("owed", sum: totals[0], scale: scale)
+      w.field("held", sum: totals[1], scale: scale)
+      w.field("missing", sum: totals[2], scale: scale)
+      w.field("fees", sum: totals[3], scale: scale)
       w.key("unpriced")
       w.array { w in for name in unpriced.sorted() { w.string(name) } }
     }
@@ -130,8 +130,8 @@ private struct FinanceReport: Sendable {
       let day = days[index]
       w.field(
         "day", String(CivilTime.text((firstDay + Int64(index)) * microsecondsPerDay).prefix(10)))
-      w.field("volume", decimal: day.volume, scale: scale)
-      w.field("fees", decimal: day.fees, scale: scale)
+      w.field("volume", sum: day.volume, scale: scale)
+      w.field("fees", sum: day.fees, scale: scale)
       w.field(
         "coverage", optional: day.weakest?.coverage.map { CommandFields.decimal($0, scale: 4) })
       w.field("weakest", optional: day.weakest?.asset)
@@ -148,10 +148,9 @@ private struct FinanceReport: Sendable {
   }
 
   private mutating func value(
-    _ amount: Int64, _ asset: AssetID, _ valuation: Valuation, _ model: ReadModel
-  ) -> Int64 {
+    _ amount: some BinaryInteger, _ asset: AssetID, _ valuation: Valuation, _ model: ReadModel
+  ) -> Int128 {
     if amount != 0, !valuation.knows(asset) { unpriced.insert(model.catalog.terms(of: asset).name) }
-    // Rebates can make an asset's fees negative.
-    return amount.signum() * valuation.value(of: Int64(clamping: amount.magnitude), asset)
+    return valuation.value(of: amount, asset)
   }
 }

@@ -1,4 +1,4 @@
-// OrderHandlers: admin routes that list and cancel customers' open orders, and that delist a symbol.
+// OrderHandlers: admin routes that list and cancel customers' open orders.
 //
 // Locking a customer leaves their orders in the book until they are cancelled.
 // Not here: permission to cancel (Engine), customers' own order routes (BinanceAPI).
@@ -98,14 +98,8 @@ struct OrderHandlers: AdminHandlers {
         AdminFailure(503, "not executed: the open orders could not be read")))
   }
 
-  /// `{after?}`: sets the symbol's status to BREAK, then cancels a batch of its open orders ->
-  /// `{name, cancelled, next}`. Repeat the request with `next` as `after` until `next` is null.
-  func delist(_ name: String) throws(AdminRequestError) -> Action {
-    let after = try context.readBody { fields throws(AdminFailure) in
-      try fields.optionalInteger("after", in: 0...Int64.max).map { AccountID(UInt64($0)) }
-    }
-    try context.requireFreshCatalog()
-    let symbol = try context.symbol(name)
+  /// Delists a symbol below `Behaviour.auctions`: sets its status to BREAK, then cancels a batch of its open orders.
+  func delist(_ symbol: SymbolInfo, after: AccountID?) -> Action {
     let sweep = Action.withState { model in
       let (orders, next) = try model.openOrders(
         on: symbol.id, after: after, limit: Self.ordersPerDelisting)
@@ -121,10 +115,6 @@ struct OrderHandlers: AdminHandlers {
       }
     }
     guard symbol.status != .break else { return sweep }
-    guard after == nil else {
-      throw .failure(
-        AdminFailure(409, "\(symbol.name) was reopened during the delisting; delist it again"))
-    }
     let close = SetSymbolStatus(symbol: symbol.id, status: .break)
     return context.submit(.setSymbolStatus(close)) { _, _ in Self.unfinished(sweep) }
   }

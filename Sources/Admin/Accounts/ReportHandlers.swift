@@ -52,10 +52,13 @@ struct ReportHandlers: AdminHandlers {
       throw .failure(AdminFailure(400, "the parameter 'from' must be before 'to'"))
     }
     let after = try context.queryInteger("after", in: from...to - 1) ?? from
+    let choice = try context.queryChoice("format", of: StatementFormat.allCases.map(\.rawValue))
+    let format = StatementFormat(parameter: choice) ?? .ledger
     return Action.withState { model in
       let reader = try StatementReader(of: account, from: from, to: to, start: after, model)
       return try StatementTable.page(
-        reader, model, next: { "from=\(from)&to=\(to)&after=\($0)" }, again: Action.withState)
+        reader, as: format, model, next: { "from=\(from)&to=\(to)&after=\($0)" + format.query },
+        again: Action.withState)
     }
   }
 }

@@ -21,8 +21,8 @@ struct DailyReserve {
 
   init(_ reserve: Reserve, _ catalog: Catalog, at time: Int64) {
     (day, asset) = (time / microsecondsPerDay, catalog.terms(of: reserve.asset).name)
-    due = Valuation.sum(reserve.owed, reserve.uncredited)
-    held = Valuation.sum(reserve.holding?.amount ?? 0, reserve.inFlight)
+    due = Int64(clamping: Int128(reserve.owed) + Int128(reserve.uncredited))
+    held = Int64(clamping: Int128(reserve.holding?.amount ?? 0) + Int128(reserve.inFlight))
   }
 
   /// Returns `nil` if the record is not a daily reserve.
@@ -37,7 +37,7 @@ struct DailyReserve {
   }
 
   /// The holdings as a multiple of the amount due, in units of 0.0001 and rounded down; `nil` if nothing is due.
-  var coverage: Int64? { due > 0 ? Int64(clamping: Int128(held) * 10_000 / Int128(due)) : nil }
+  var coverage: Int128? { due > 0 ? Int128(held) * 10_000 / Int128(due) : nil }
 
   /// Returns whether a report at `time` is the first of a new day.
   static func isDue(_ asset: AssetID, _ model: ReadModel, at time: Int64) throws -> Bool {

@@ -1,5 +1,5 @@
 // MarketHandlers: admin routes for listing new assets and symbols (trading pairs), and for setting
-// a symbol's status. A symbol cannot be removed; OrderHandlers delists it.
+// a symbol's status. A symbol cannot be removed; ScheduleHandlers delists it.
 //
 // Not here: parsing definitions (SymbolDefinition), exchangeInfo (BinanceAPI).
 
@@ -25,7 +25,7 @@ struct MarketHandlers: AdminHandlers {
     }
   }
 
-  /// Adds a symbol with filters, fees and `halted?`. Returns its definition, including defaults.
+  /// Adds a symbol with filters, fees, `halted?` and `auction?`. Returns its definition, including defaults.
   func addSymbol() throws(AdminRequestError) -> Action {
     let (base, quote) = try symbolAssets()
     let assets = (try context.asset(base), try context.asset(quote))
@@ -34,10 +34,27 @@ struct MarketHandlers: AdminHandlers {
         Int(($0 == base ? assets.0 : assets.1).scale)
       }
       symbol.isHalted = try fields.optionalFlag("halted") ?? false
+      try SymbolDefinition.band(&fields, into: &symbol.filters.rules)
+      if let value = fields.value("auction") {
+        guard !symbol.isHalted else {
+          throw fields.invalid("auction", "and halted cannot be used together")
+        }
+        var inner = try AdminFields(value, prefix: "auction.")
+        symbol.auction = try inner.callPeriod(now: context.time)
+        try inner.finish()
+      }
       return symbol
     }
     if symbol.isHalted {
       try context.requireSymbolCorrections("a symbol cannot be added in the halted state")
+    }
+    guard symbol.auction == nil else {
+      return context.submit(.addSymbol(symbol)) { reply, _ in
+        guard case .symbol(let id) = reply else { return .respond(AdminResponse.unreadable) }
+        return ScheduleHandlers.show(id) {
+          Self.write($0, base: assets.0, quote: assets.1, $1, to: &$2)
+        }
+      }
     }
     return context.write(.addSymbol(symbol)) { reply, w in
       guard case .symbol(let id) = reply else { return }
@@ -54,8 +71,8 @@ struct MarketHandlers: AdminHandlers {
   func setSymbolStatus(_ name: String) throws(AdminRequestError) -> Action {
     let status = try context.readBody { fields throws(AdminFailure) in
       let text = try fields.text("status")
-      guard let status = Self.settable.first(where: { $0.text == text }) else {
-        let names = Self.settable.map(\.text).joined(separator: ", ")
+      guard let status = SymbolStatus(text: text) else {
+        let names = SymbolStatus.allPublished.map(\.text).joined(separator: ", ")
         throw fields.invalid("status", "must be one of \(names)")
       }
       return status
@@ -117,7 +134,7 @@ struct MarketHandlers: AdminHandlers {
       }
       return AdminResponse.list("symbols", symbols, page: page, at: model.appliedIndex) {
         known, w in
-        Self.write(known.0, base: known.1, quote: known.2, to: &w)
+        Self.write(known.0, base: known.1, quote: known.2, model, to: &w)
         w.key("commission")
         w.object { SymbolHandlers.write(nil, catalog.commission(.operator, known.0), to: &$0) }
       }
@@ -126,12 +143,33 @@ struct MarketHandlers: AdminHandlers {
 
   // MARK: Rendering
 
-  private static let settable: [SymbolStatus] = [
-    .trading, .halt, .break, .cancelOnly, .endOfDay,
-  ]
+  /// Writes `name`, `status`, `auction` and `delistsAt`.
+  static func write(scheduleOf symbol: SymbolInfo, _ model: ReadModel, to w: inout JSONWriter) {
+    w.field("name", symbol.name)
+    w.field("status", symbol.status.text)
+    writeTimes(symbol, model, to: &w)
+  }
+
+  /// Writes `auction` and `delistsAt`. With a model, a running call includes its indicative result.
+  private static func writeTimes(_ symbol: SymbolInfo, _ model: ReadModel?, to w: inout JSONWriter)
+  {
+    w.key("auction")
+    if let call = symbol.schedule.auction {
+      w.object { w in
+        AuctionJSON.write(call, of: symbol, .microsecond, to: &w)
+        guard let model, let indication = try? model.indication(symbol) else { return }
+        let scales = (model.catalog.baseScale(symbol), model.catalog.quoteScale(symbol))
+        AuctionJSON.write(indication, of: call, scales: scales, .microsecond, to: &w)
+      }
+    } else {
+      w.null()
+    }
+    w.field("delistsAt", optional: symbol.schedule.delistsAt == 0 ? nil : symbol.schedule.delistsAt)
+  }
 
   static func write(
-    _ symbol: SymbolInfo, base: AssetInfo, quote: AssetInfo, to w: inout JSONWriter
+    _ symbol: SymbolInfo, base: AssetInfo, quote: AssetInfo, _ model: ReadModel? = nil,
+    to w: inout JSONWriter
   ) {
     let filters = symbol.filters
     let (baseScale, quoteScale) = (Int(base.scale), Int(quote.scale))
@@ -161,5 +199,7 @@ struct MarketHandlers: AdminHandlers {
     w.key("selfTrade")
     w.object { SymbolHandlers.write(symbol.selfTrade, to: &$0) }
     w.field("offersDiscount", symbol.offersDiscount)
+    w.field("volatilityBand", decimal: Int64(filters.rules.volatilityBand), scale: 4)
+    writeTimes(symbol, model, to: &w)
   }
 }

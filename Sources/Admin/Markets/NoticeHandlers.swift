@@ -28,8 +28,8 @@ struct NoticeHandlers: AdminHandlers {
       guard let text = try fields.optionalText("text").map({ PlainText.trimmed($0) }) else {
         return nil
       }
-      let begins = try Self.moment("from", &fields, isEnd: false) ?? context.time
-      guard let ends = try Self.moment("until", &fields, isEnd: true) else {
+      let begins = try fields.moment("from", isEnd: false) ?? context.time
+      guard let ends = try fields.moment("until", isEnd: true) else {
         throw fields.missing("until")
       }
       guard ends > max(begins, context.time) else {
@@ -44,26 +44,6 @@ struct NoticeHandlers: AdminHandlers {
       return notice
     }
     return context.write(.people(.setNotice(notice))) { _, w in Self.write(notice, to: &w) }
-  }
-
-  /// Reads a time. A bare date means the start of that day, or its end if `isEnd` is true.
-  private static func moment(
-    _ name: String, _ fields: inout AdminFields, isEnd: Bool
-  ) throws(AdminFailure) -> Int64? {
-    let found: Int64?
-    switch fields.value(name) {
-    case nil: return nil
-    case .string(let typed):
-      let text = PlainText.trimmed(typed)
-      let isDay = text.utf8.allSatisfy { (0x30...0x39).contains($0) || $0 == UInt8(ascii: "-") }
-      found = CivilTime.end(text).map { isDay && !isEnd ? $0 - microsecondsPerDay : $0 }
-    case .number(let text): found = Int64(text)
-    default: found = nil
-    }
-    guard let found, found >= 0 else {
-      throw fields.invalid(name, "must be a time (UTC) such as 2030-12-31 or 2030-12-31T18:00")
-    }
-    return found
   }
 
   private static func write(_ notice: VenueNotice?, to w: inout JSONWriter) {

@@ -111,6 +111,7 @@ enum SymbolDefinition {
       new.maxOpenOrders = UInt32(open)
     }
     try rules(&fields, baseScale: baseScale, into: &new.rules)
+    try band(&fields, into: &new.rules)
     guard new.isValid else {
       throw AdminFailure(
         400,
@@ -121,7 +122,8 @@ enum SymbolDefinition {
   }
 
   /// Applies `tickSize` and `stepSize`. Bounds that still have their defaults follow the new size,
-  /// because those defaults were derived from the old one.
+  /// because those defaults were derived from the old one. A maximum never falls for a size that divides the old one,
+  /// which a live market can get.
   private static func resized(
     _ old: SymbolFilters, _ fields: inout AdminFields, baseScale: Int, quoteScale: Int
   ) throws(AdminFailure) -> SymbolFilters {
@@ -131,7 +133,8 @@ enum SymbolDefinition {
       new.tickSize = tick
       if old.minPrice == old.tickSize { new.minPrice = tick }
       if old.maxPrice == standardPriceMax(tick: old.tickSize, scale: quoteScale) {
-        new.maxPrice = standardPriceMax(tick: tick, scale: quoteScale)
+        new.maxPrice =
+          old.tickSize % tick == 0 ? old.maxPrice : standardPriceMax(tick: tick, scale: quoteScale)
       }
     }
     if let step = try fields.optionalAmount("stepSize", scale: baseScale) {
@@ -139,7 +142,9 @@ enum SymbolDefinition {
       new.stepSize = step
       if old.minQuantity == old.stepSize { new.minQuantity = step }
       if old.maxQuantity == standardQuantityMax(step: old.stepSize, scale: baseScale) {
-        new.maxQuantity = standardQuantityMax(step: step, scale: baseScale)
+        new.maxQuantity =
+          old.stepSize % step == 0
+          ? old.maxQuantity : standardQuantityMax(step: step, scale: baseScale)
       }
     }
     return new

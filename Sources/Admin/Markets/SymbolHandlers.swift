@@ -26,7 +26,7 @@ struct SymbolHandlers: AdminHandlers {
         model.appliedIndex,
         .json(capacity: 2048) { w in
           w.object { w in
-            MarketHandlers.write(symbol, base: base, quote: quote, to: &w)
+            MarketHandlers.write(symbol, base: base, quote: quote, model, to: &w)
             w.key("commissions")
             w.array { w in
               for entry in model.catalog.commissions(of: id) {
@@ -41,7 +41,7 @@ struct SymbolHandlers: AdminHandlers {
 
   // MARK: Writes
 
-  /// Updates the given filters and returns the symbol.
+  /// Updates the given filters and returns the symbol. With `dryRun`, returns a `FilterPreview` instead.
   func setFilters(_ name: String) throws(AdminRequestError) -> Action {
     try context.requireFreshCatalog()
     let old = try context.symbol(name)
@@ -49,28 +49,51 @@ struct SymbolHandlers: AdminHandlers {
     else {
       throw .failure(AdminFailure(500, "the symbol's assets are unknown"))
     }
-    let filters = try context.readBody { fields throws(AdminFailure) in
-      try SymbolDefinition.change(
+    let (filters, isDryRun) = try context.readBody { fields throws(AdminFailure) in
+      let filters = try SymbolDefinition.change(
         old.filters, &fields, baseScale: Int(base.scale), quoteScale: Int(quote.scale))
+      return (filters, try fields.optionalFlag("dryRun") ?? false)
     }
+    let sizeError = try sizeError(old, filters)
+    if isDryRun { return FilterPreview(symbol: old, filters: filters).count(rejection: sizeError) }
     let command = Command.setSymbolFilters(SetSymbolFilters(symbol: old.id, filters: filters))
     let writeSymbol: @Sendable (inout JSONWriter) -> Void = { w in
       var new = old
       new.filters = filters
       MarketHandlers.write(new, base: base, quote: quote, to: &w)
     }
-    let changesTick = filters.tickSize != old.filters.tickSize
-    guard changesTick || filters.stepSize != old.filters.stepSize else {
+    guard let sizeError else {
       return context.write(command) { _, w in writeSymbol(&w) }
     }
-    let problem = "\(changesTick ? "tickSize" : "stepSize") cannot change"
-    try context.requireSymbolCorrections(problem)
     // The filters were validated above, so the engine rejects them only because of an order.
-    let tooLate = AdminResponse.error(
-      AdminFailure(400, "\(problem): \(old.name) has had orders; halt it and add a new symbol"))
     return context.submit(
-      command, rejected: { $0 == .invalidDefinition ? .respond(tooLate) : nil },
+      command, rejected: { $0 == .invalidDefinition ? .respond(sizeError) : nil },
       then: { _, index in .respond(AdminResponse.at(index, .json { w in w.object(writeSymbol) })) })
+  }
+
+  /// Returns the error for new tick and step sizes that orders stand in the way of, or `nil` if none can.
+  private func sizeError(_ symbol: SymbolInfo, _ new: SymbolFilters) throws(AdminRequestError)
+    -> Response?
+  {
+    let old = symbol.filters
+    guard context.catalog.behaviour >= Behaviour.liveFilters else {
+      guard (new.tickSize, new.stepSize) != (old.tickSize, old.stepSize) else { return nil }
+      let problem = "\(new.tickSize != old.tickSize ? "tickSize" : "stepSize") cannot change"
+      try context.requireSymbolCorrections(problem)
+      let remedy = "run 'exctl settings behaviour \(Behaviour.liveFilters)' first"
+      return AdminResponse.error(
+        AdminFailure(400, "\(problem): \(symbol.name) has had orders; \(remedy)"))
+    }
+    guard !new.dividesSizes(of: old) else { return nil }
+    let (name, size, scale) =
+      old.tickSize % new.tickSize != 0
+      ? ("tickSize", old.tickSize, context.catalog.quoteScale(symbol))
+      : ("stepSize", old.stepSize, context.catalog.baseScale(symbol))
+    return AdminResponse.error(
+      AdminFailure(
+        400,
+        "\(name) must divide \(CommandFields.decimal(size, scale: scale)) while \(symbol.name) has open orders; "
+          + "choose such a size, or delist the market, change the size and reopen it"))
   }
 
   /// Sets the self-trade prevention modes from `{allowed: [modes], standard}`.

@@ -61,6 +61,20 @@ extension SymbolDefinition {
     try inner.finish()
   }
 
+  /// Parses `volatilityBand`, a fraction of the reference price such as "0.05". Call it after `rules`. A genesis
+  /// cannot set it, because its symbols are added before the behaviour version is known.
+  static func band(_ fields: inout AdminFields, into rules: inout SymbolRules) throws(AdminFailure)
+  {
+    if let band = try fields.optionalAmount("volatilityBand", scale: 4) {
+      rules.volatilityBand = UInt32(clamping: band)
+    }
+    guard rules.isBandValid else {
+      throw fields.invalid(
+        "volatilityBand",
+        "must be a fraction below 1, such as 0.05, and narrower than executionBid and executionAsk")
+    }
+  }
+
   /// Writes the rules in the format that `rules` parses.
   static func write(_ rules: SymbolRules, baseScale: Int, to w: inout JSONWriter) {
     for band in bands {

@@ -112,6 +112,28 @@ extension AdminFields {
     return ranges
   }
 
+  /// Reads a time. A bare date means the start of that day, or its end if `isEnd` is true.
+  mutating func moment(
+    _ name: String, isEnd: Bool
+  ) throws(AdminFailure) -> Int64? {
+    let found: Int64?
+    switch value(name) {
+    case nil: return nil
+    case .string(let typed):
+      let text = PlainText.trimmed(typed)
+      let isDay = text.utf8.allSatisfy { (0x30...0x39).contains($0) || $0 == UInt8(ascii: "-") }
+      found =
+        CivilTime.end(text).map { isDay && !isEnd ? $0 - microsecondsPerDay : $0 }
+        ?? CivilTime.moment(text)
+    case .number(let text): found = Int64(text)
+    default: found = nil
+    }
+    guard let found, found >= 0 else {
+      throw invalid(name, "must be a time (UTC) such as 2030-12-31 or 2030-12-31T18:00")
+    }
+    return found
+  }
+
   /// Reads the expiry time from `days` (relative) or `until` (a date). Returns 0 if neither is
   /// given.
   mutating func expiry(now time: Int64) throws(AdminFailure) -> Int64 {

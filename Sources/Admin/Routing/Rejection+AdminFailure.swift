@@ -94,6 +94,16 @@ extension Rejection {
     case .addressNotUnused:
       AdminFailure(
         409, "an address is assigned, shared or unknown; only unused ones can be retired")
+    case .auctionRequired:
+      AdminFailure(
+        409,
+        "orders are waiting for an auction; start one to reopen the market ('exctl symbol auction')"
+      )
+    case .marketStateRefused:
+      AdminFailure(
+        409, "an auction can be planned only for a closed market; halt it first, or omit the time")
+    case .delistingUnfinished:
+      AdminFailure(409, "the delisting is still expiring the market's orders; retry in a moment")
     // These concern customers' requests, or a handler words them itself.
     case .timestampAhead, .keyRevoked, .permissionMissing, .tooManyOrders10Seconds,
       .tooManyOrdersDay, .marketClosed, .orderTypeNotSupported, .filterPrice, .filterLotSize,
@@ -107,7 +117,8 @@ extension Rejection {
       .filterMaxAlgoOrders, .filterMaxIcebergOrders, .filterMaxOrderLists, .filterMaxPosition,
       .filterTrailingDelta, .filterExchangeMaxOrders, .filterExchangeMaxAlgoOrders,
       .filterExchangeMaxIcebergOrders, .filterExchangeMaxOrderLists, .filterMaxAsset, .orderUnknown,
-      .cancelIDsDisagree, .cancelRestricted, .noOpenOrders, .genesisRepeated, .invitationDelayed,
+      .cancelIDsDisagree, .cancelRestricted, .noOpenOrders, .genesisRepeated, .auctionOrderRefused,
+      .auctionFull, .auctionSelfTrade, .invitationDelayed,
       .notMainAccount, .factorMissing, .withdrawalsHeld, .payeeUnknown, .payeeTooNew,
       .withdrawalSize, .allowanceExceeded, .withdrawalsOpen, .payeesFull,
       .payeeExists:

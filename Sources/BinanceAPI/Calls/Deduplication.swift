@@ -50,6 +50,7 @@ extension Endpoint {
     // A retry must not extend or stop a later countdown.
     case .countdownCancelAll: .always
     case .withdraw: .ifAnySent(["withdrawOrderId"])
+    case .subAccountTransfer, .transferToMain: .ifAnySent(["clientTranId"])
     // A retry must not undo a later change.
     case .setDiscountSwitch: .always
     default: .never

@@ -20,7 +20,10 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   // Account
   case queryOrder, openOrders, allOrders, myTrades, account, accountCommission, rateLimitOrder
   case queryOrderList, openOrderLists, allOrderLists, preventedMatches, amendments, myFilters
-  case pastOrders, pastTrades, pastTransfers
+  case pastOrders, pastTrades, pastTransfers, taxExport
+  // Sub-accounts
+  case subAccounts, subAccountAssets, subAccountAssetsV3, subAccountTransfer, transferToMain
+  case universalTransfers, subAccountTransfers, ownTransfers
   // Proof of liabilities
   case reserves, reservesProof
   // Fee tiers
@@ -33,6 +36,8 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   // User data by listen key
   case startListening, extendListening, endListening
   case userAssets, fundingAssets, walletBalance, assetDetail
+  /// The empty history of a product that Castle lacks, in an object or as a list.
+  case absentHistory, absentList
   // Requested by clients that probe for futures markets.
   case noSymbols
   /// A method that manages the WebSocket session. The transport builds the response.
@@ -123,6 +128,9 @@ extension Endpoint {
     case .countdownCancelAll: ["countdownTime"]
     case .withdraw: ["coin", "address", "amount"]
     case .depositAddress: ["coin"]
+    case .subAccountAssets, .subAccountAssetsV3: ["email"]
+    case .subAccountTransfer: ["fromAccountType", "toAccountType", "asset", "amount"]
+    case .transferToMain: ["asset", "amount"]
     case .newOCO: ["symbol", "side", "quantity", "aboveType", "belowType"]
     case .legacyOCO: ["symbol", "side", "quantity", "price", "stopPrice"]
     case .newOTO: Self.working + ["pendingType", "pendingSide", "pendingQuantity"]

@@ -18,6 +18,7 @@ extension RequestPipeline {
   ) -> Action {
     switch result {
     case .respond(let response): return .respond(response)
+    case .steps(let action): return action
     case .readProof(let response): return readProof(response)
     case .readState(let next):
       let (key, time) = (caller.key.id, call.parameters.now)

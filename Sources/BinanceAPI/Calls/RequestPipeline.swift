@@ -233,7 +233,7 @@ struct RequestPipeline: Sendable {
     case .read(let linearizable, let response):
       return Self.indexed(.read(linearizable: linearizable, render: Self.catchingErrors(response)))
     case .readProof(let response): return readProof(response)
-    case .write, .readState: throw .unexpected
+    case .write, .readState, .steps: throw .unexpected
     }
   }
 }

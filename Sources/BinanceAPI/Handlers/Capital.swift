@@ -81,19 +81,17 @@ enum Capital {
       let unit = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }
       let valuation = unit.map { Valuation(model, in: $0.id) }
       let allowances = WithdrawalLimits(of: caller.account.id, model, at: model.stamp)
-      var whole: Int64 = 0
-      var used: Int64 = 0
+      var (whole, used): (Int128, Int128) = (0, 0)
       if let valuation {
         for asset in model.catalog.assets {
-          whole = Valuation.sum(
-            whole, valuation.value(of: try allowances.whole(asset.id), asset.id))
-          used = Valuation.sum(used, valuation.value(of: try allowances.used(asset.id), asset.id))
+          whole += valuation.value(of: try allowances.whole(asset.id), asset.id)
+          used += valuation.value(of: try allowances.used(asset.id), asset.id)
         }
       }
       return .json {
         $0.object {
-          $0.field("wdQuota", decimal: whole, scale: Int(unit?.scale ?? 8))
-          $0.field("usedWdQuota", decimal: used, scale: Int(unit?.scale ?? 8))
+          $0.field("wdQuota", sum: whole, scale: Int(unit?.scale ?? 8))
+          $0.field("usedWdQuota", sum: used, scale: Int(unit?.scale ?? 8))
         }
       }
     }

@@ -29,7 +29,7 @@ enum ExecutionRules {
     return MarketRoutes.read { model in
       let symbols =
         named?.compactMap { model.catalog.symbol($0) }
-        ?? model.catalog.symbols.filter { status == nil || $0.status == status }
+        ?? model.catalog.symbols.filter { status == nil || $0.status.published == status }
       return .json(capacity: 32 + 192 * symbols.count) {
         $0.object {
           $0.key("symbolRules")
@@ -84,7 +84,7 @@ enum ExecutionRules {
 
   static func calculation(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
     let symbol = try parameters.symbol(catalog)
-    if let status = try parameters.symbolStatus(), status != symbol.status {
+    if let status = try parameters.symbolStatus(), status != symbol.status.published {
       throw .symbolStatusMismatch
     }
     let minutes = symbol.filters.averagePriceMinutes

@@ -56,7 +56,7 @@ enum GeneralEndpoints {
         switch selection {
         case .all: catalog.symbols
         case .symbols(let ids): ids.compactMap { catalog.symbol($0) }
-        case .status(let status): catalog.symbols.filter { $0.status == status }
+        case .status(let status): catalog.symbols.filter { $0.status.published == status }
         case .none: [SymbolInfo]()
         }
       return .json(capacity: 1024 + 1536 * symbols.count) {
@@ -70,7 +70,7 @@ enum GeneralEndpoints {
           $0.array { json in
             for symbol in symbols {
               SymbolJSON(symbol, catalog, disabled: settings.disabledFeatures)
-                .write(permissionSets: withSets, into: &json)
+                .write(permissionSets: withSets, unit, into: &json)
             }
           }
         }
@@ -149,10 +149,10 @@ struct SymbolJSON {
     quoteScale = catalog.quoteScale(symbol)
   }
 
-  func write(permissionSets: Bool, into json: inout JSONWriter) {
+  func write(permissionSets: Bool, _ unit: TimeUnit, into json: inout JSONWriter) {
     json.object {
       $0.field("symbol", symbol.name)
-      $0.field("status", symbol.status.text)
+      $0.field("status", symbol.status.published.text)
       $0.field("baseAsset", base?.name ?? "")
       $0.field("baseAssetPrecision", baseScale)
       $0.field("quoteAsset", quote?.name ?? "")
@@ -172,7 +172,19 @@ struct SymbolJSON {
       $0.field("defaultSelfTradePreventionMode", symbol.selfTrade.standard.text)
       let modes = SelfTradePrevention.allCases.filter { symbol.selfTrade.allows($0) }
       strings("allowedSelfTradePreventionModes", modes.map(\.text), into: &$0)
+      extensions(unit, into: &$0)
     }
+  }
+
+  /// Writes the fields that Binance lacks. Each appears only while it applies.
+  private func extensions(_ unit: TimeUnit, into json: inout JSONWriter) {
+    if let call = symbol.schedule.auction {
+      json.key("auction")
+      json.object { AuctionJSON.write(call, of: symbol, unit, to: &$0) }
+    }
+    if symbol.schedule.delistsAt != 0 { json.time("delistTime", symbol.schedule.delistsAt, unit) }
+    let band = symbol.filters.rules.volatilityBand
+    if band != 0 { json.field("volatilityBand", decimal: Int64(band), scale: 4) }
   }
 
   private var orderTypes: [String] {
@@ -246,9 +258,9 @@ struct SymbolJSON {
     }
   }
 
-  /// Returns the maximum value for a disabled upper bound, because ccxt and freqtrade take 0
-  /// literally.
-  private func upper(_ bound: Int64) -> Int64 { bound == 0 ? Int64.max : bound }
+  /// Returns a round number just below `Amounts.amountMax` for a disabled upper bound, because ccxt and freqtrade take
+  /// 0 literally.
+  private func upper(_ bound: Int64) -> Int64 { bound == 0 ? 2_000_000_000_000_000_000 : bound }
 
   private func strings(_ name: StaticString, _ values: [String], into json: inout JSONWriter) {
     json.key(name)

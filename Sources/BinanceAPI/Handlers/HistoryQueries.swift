@@ -67,6 +67,28 @@ enum HistoryQueries {
     }
   }
 
+  /// Returns the trades and funds movements as CSV for tax tools. `X-Castle-Next` holds the next page's parameters.
+  static func export(
+    _ parameters: Parameters, _: Catalog, _ caller: Caller
+  ) throws(APIError) -> HandlerResult {
+    let end = MarketRoutes.inclusive(try parameters.time("endTime"))
+    let start = try parameters.time("startTime") ?? 0
+    let after = try parameters.integer("after") ?? start
+    guard start <= end ?? .max else { throw .invalid("endTime") }
+    let period = try parameters.text("endTime").map { "&endTime=\($0)" } ?? ""
+    let (account, from, to) = (caller.account.id, max(start, after), end.map { $0 + 1 } ?? .max)
+    return .readState { model in
+      let reader = try StatementReader(of: account, from: from, to: to, start: from, model)
+      return .steps(
+        try StatementTable.page(reader, as: .koinly, model, next: { "after=\($0)" + period }) {
+          step in
+          .readState(
+            then: { (try? step($0)) ?? .respond(.error(.unexpected)) },
+            failure: .error(ErrorCode.noLeader))
+        })
+    }
+  }
+
   private static func respond<Value>(
     _ name: StaticString, _ page: HistoryPage<Value>, size: Int,
     _ write: (Value, inout JSONWriter) -> Void

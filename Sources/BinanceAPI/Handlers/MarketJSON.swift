@@ -53,12 +53,12 @@ extension JSONWriter {
       $0.decimal(candle.high, scale: quote)
       $0.decimal(candle.low, scale: quote)
       $0.decimal(candle.close, scale: quote)
-      $0.decimal(candle.volume, scale: base)
+      $0.decimal(sum: candle.volume, scale: base)
       $0.int(unit.print(closeTime))
-      $0.decimal(candle.quoteVolume, scale: quote)
+      $0.decimal(sum: candle.quoteVolume, scale: quote)
       $0.int(candle.count)
-      $0.decimal(candle.takerBuyVolume, scale: base)
-      $0.decimal(candle.takerBuyQuoteVolume, scale: quote)
+      $0.decimal(sum: candle.takerBuyVolume, scale: base)
+      $0.decimal(sum: candle.takerBuyQuoteVolume, scale: quote)
       $0.string("0")
     }
   }

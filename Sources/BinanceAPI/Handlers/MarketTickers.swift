@@ -117,7 +117,7 @@ enum MarketTickers {
     if parameters.has("symbol"), parameters.has("symbols") { throw .combination }
     let status = try parameters.symbolStatus()
     if let symbol = try parameters.symbolIfSent(catalog) {
-      if let status, status != symbol.status { throw .symbolStatusMismatch }
+      if let status, status != symbol.status.published { throw .symbolStatusMismatch }
       return .one(symbol)
     }
     guard let symbols = try parameters.symbolList(catalog) else { return .all(status) }
@@ -144,7 +144,7 @@ enum MarketTickers {
         for symbol in symbols {
           // The status may have changed since the request was read.
           let now = model.catalog.symbol(symbol.id) ?? symbol
-          if wanted == nil || wanted == now.status { try write(now, model, &$0) }
+          if wanted == nil || wanted == now.status.published { try write(now, model, &$0) }
         }
       }
       return Response(body: json.bytes)
@@ -172,7 +172,7 @@ extension TickerStatistics {
     if fields != .mini {
       json.field("priceChange", decimal: change, scale: quote)
       json.key("priceChangePercent")
-      json.decimal(changePercent, scale: 3, decimals: 3)
+      json.decimal(sum: changePercent, scale: 3, decimals: 3)
       json.field("weightedAvgPrice", decimal: weightedAverage, scale: quote)
     }
     if fields != .full {
@@ -188,8 +188,8 @@ extension TickerStatistics {
       json.field("askQty", decimal: ask.quantity, scale: base)
       prices(quote, into: &json)
     }
-    json.field("volume", decimal: volume, scale: base)
-    json.field("quoteVolume", decimal: quoteVolume, scale: quote)
+    json.field("volume", sum: volume, scale: base)
+    json.field("quoteVolume", sum: quoteVolume, scale: quote)
     json.time("openTime", openTime, unit)
     json.time("closeTime", closeTime, unit)
     json.field("firstId", firstTrade)

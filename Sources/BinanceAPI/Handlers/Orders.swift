@@ -58,7 +58,7 @@ enum Orders {
   private static func check(
     _ order: PlaceOrder, on symbol: SymbolInfo, _ catalog: Catalog
   ) throws(Rejection) {
-    guard symbol.status == .trading else { throw .marketClosed }
+    try order.check(status: symbol.status)
     try order.checkFeatures(disabled: catalog.disabledFeatures)
     let unit = Amounts.unit(scale: UInt8(catalog.baseScale(symbol)))
     try symbol.filters.check(order, baseUnit: unit, referencePrice: nil)

@@ -46,13 +46,19 @@ enum SAPI {
           $0.field("createTime", key.createdAt / 1000)
           $0.field("enableReading", true)
           $0.field("enableSpotAndMarginTrading", key.permissions.contains(.trade))
-          $0.field("enableWithdrawals", key.permissions.contains(.withdraw))
-          $0.field("enableInternalTransfer", false)
+          $0.field(
+            "enableWithdrawals",
+            key.permissions.contains(.withdraw) && !key.terms.addresses.isEmpty
+              && caller.account.parent == .operator)
+          $0.field("enableInternalTransfer", key.permissions.contains(.transfer))
           $0.field("enableMargin", false)
           $0.field("enableFutures", false)
-          $0.field("permitsUniversalTransfer", false)
+          $0.field("permitsUniversalTransfer", key.permissions.contains(.transfer))
           $0.field("enableVanillaOptions", false)
           $0.field("enablePortfolioMarginTrading", false)
+          $0.field(
+            "enableFixApiTrade", key.terms.kind == .ed25519 && key.permissions.contains(.trade))
+          $0.field("enableFixReadOnly", key.terms.kind == .ed25519)
           if key.terms.end > 0, key.permissions.contains(.trade) {
             $0.field("tradingAuthorityExpirationTime", key.terms.end / 1000)
           }
@@ -99,18 +105,19 @@ enum SAPI {
   }
 
   static func accountStatus(_: Parameters, _ catalog: Catalog, _ caller: Caller) -> HandlerResult {
-    let owner = catalog.directory.owner(of: caller.account.id)
-    return owner.map { $0.state == .active } ?? true
-      ? .constant("{\"data\":\"Normal\"}") : .constant("{\"data\":\"Locked\"}")
+    catalog.directory.isLocked(caller.account.id)
+      ? .constant("{\"data\":\"Locked\"}") : .constant("{\"data\":\"Normal\"}")
   }
 
-  static func tradingStatus(_ parameters: Parameters, _: Catalog, _: Caller) -> HandlerResult {
+  static func tradingStatus(_ parameters: Parameters, _ catalog: Catalog, _ caller: Caller)
+    -> HandlerResult
+  {
     .respond(
       .json {
         $0.object {
           $0.key("data")
           $0.object {
-            $0.field("isLocked", false)
+            $0.field("isLocked", catalog.directory.isLocked(caller.account.id))
             $0.field("plannedRecoverTime", 0)
             $0.key("triggerCondition")
             $0.object { _ in }
@@ -118,6 +125,25 @@ enum SAPI {
           }
         }
       })
+  }
+
+  /// Lists the scheduled delistings, earliest first.
+  static func delistSchedule(_: Parameters, _: Catalog, _: GatewaySettings) -> HandlerResult {
+    .read(linearizable: false) { model in
+      let scheduled = model.catalog.symbols.filter { $0.schedule.delistsAt != 0 }
+      let byTime = Dictionary(grouping: scheduled) { $0.schedule.delistsAt / 1000 }
+      return .json {
+        $0.array { json in
+          for (time, symbols) in byTime.sorted(by: { $0.key < $1.key }) {
+            json.object {
+              $0.field("delistTime", time)
+              $0.key("symbols")
+              $0.array { for symbol in symbols { $0.string(symbol.name) } }
+            }
+          }
+        }
+      }
+    }
   }
 
   /// Serves the lists that are always empty, such as the funding wallet.

@@ -36,7 +36,7 @@ enum Wallet {
               }
               $0.field("ipoable", "0")
               let value = valuation?.value(of: held.total, asset.id) ?? 0
-              $0.field("btcValuation", decimal: value, scale: Int(bitcoin?.scale ?? 8))
+              $0.field("btcValuation", sum: value, scale: Int(bitcoin?.scale ?? 8))
             }
           }
         }
@@ -51,12 +51,11 @@ enum Wallet {
     let unit = try asset("quoteAsset", parameters, catalog) ?? catalog.asset(named: "BTC")
     let account = caller.account.id
     return .read(linearizable: true) { model in
-      var total: Int64 = 0
+      var total: Int128 = 0
       if let unit {
         let valuation = Valuation(model, in: unit.id)
         for balance in try model.balances(account) {
-          let value = valuation.value(of: balance.free + balance.locked, balance.asset)
-          total = Valuation.sum(total, value)
+          total += valuation.value(of: balance.free + balance.locked, balance.asset)
         }
       }
       return .json {
@@ -64,7 +63,7 @@ enum Wallet {
           for (name, value) in [("Spot", total), ("Funding", 0)] {
             $0.object {
               $0.field("activate", true)
-              $0.field("balance", decimal: value, scale: Int(unit?.scale ?? 8))
+              $0.field("balance", sum: value, scale: Int(unit?.scale ?? 8))
               $0.field("walletName", name)
             }
           }
@@ -100,7 +99,7 @@ enum Wallet {
 
   /// Returns the asset that a parameter names, ignoring case, or `nil` if it is absent or blank. Throws -1130 for an
   /// unknown asset.
-  private static func asset(
+  static func asset(
     _ name: StaticString, _ parameters: Parameters, _ catalog: Catalog
   ) throws(APIError) -> AssetInfo? {
     guard let text = parameters.filter(name)?.uppercased() else { return nil }

@@ -12,6 +12,7 @@ indirect enum JSONSchema: Sendable {
   case integer(from: Int64 = .min)
   /// A decimal number sent as a string, to avoid floating-point rounding.
   case decimal
+  case number
   case flag
   case choice([String])
   case list(JSONSchema)
@@ -41,6 +42,7 @@ indirect enum JSONSchema: Sendable {
     case .decimal:
       json.field("type", "string")
       json.field("pattern", "^-?[0-9]{1,20}(\\.[0-9]{1,20})?$")
+    case .number: json.field("type", "number")
     case .flag: json.field("type", "boolean")
     case .choice(let words):
       json.field("type", "string")

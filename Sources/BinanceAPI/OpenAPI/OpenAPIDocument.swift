@@ -140,7 +140,8 @@ enum OpenAPIDocument {
   private static func content(_ form: JSONSchema, into json: inout JSONWriter) {
     json.key("content")
     json.object {
-      $0.key("application/json")
+      // Only the export responds with bare text.
+      if case .text = form { $0.key("text/csv") } else { $0.key("application/json") }
       $0.object {
         $0.key("schema")
         form.write(into: &$0)

@@ -15,6 +15,7 @@ enum ParameterSchemas {
     case ("type", .ticker24h), ("type", .tickerWindow), ("type", .tradingDay):
       return .choice(["FULL", "MINI"])
     case ("status", .pastOrders): return .choice(OrderStatus.allCases.map(\.text))
+    case ("type", .ownTransfers): return .integer(from: 1)
     default: break
     }
     if let form = named[name] { return form }
@@ -25,7 +26,7 @@ enum ParameterSchemas {
   private static let named: [String: JSONSchema] = [
     "symbol": .pattern("^[A-Z0-9._-]{1,50}$"),
     "symbols": .pattern("^\\[\"[A-Z0-9._-]{1,50}\"(,\"[A-Z0-9._-]{1,50}\")*\\]$"),
-    "symbolStatus": .choice(SymbolStatus.allCases.map(\.text)),
+    "symbolStatus": .choice(SymbolStatus.allPublished.map(\.text)),
     "permissions": .text,
     "interval": .choice(Interval.allCases.map(\.name)),
     "windowSize": .pattern("^([1-5]?[0-9]m|1?[0-9]h|2[0-3]h|[1-7]d)$"),
@@ -54,6 +55,10 @@ enum ParameterSchemas {
     "status": .integer(from: 0),
     "offset": .integer(from: 0),
     "quoteAsset": .text,
+    "after": .integer(from: 0),
+    "page": .integer(from: 1),
+    "isFreeze": .flag,
+    "clientTranId": .pattern("^[!-~]{1,36}$"),
     "listenKey": .text,
     "showPermissionSets": .flag,
     "omitZeroBalances": .flag,
@@ -70,6 +75,8 @@ enum ParameterSchemas {
 
   /// Schemas by name suffix. The first match wins.
   private static let endings: KeyValuePairs<String, JSONSchema> = [
+    "email": .text,
+    "accounttype": .choice(["SPOT"]),
     "pegpricetype": .choice(PegPrice.allCases.compactMap(\.text)),
     "pegoffsettype": .choice(["PRICE_LEVEL"]),
     "pegoffsetvalue": .integer(from: 0),

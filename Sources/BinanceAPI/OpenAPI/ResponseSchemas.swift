@@ -10,7 +10,8 @@ extension Endpoint {
   var responseSchema: JSONSchema? {
     switch self {
     case .unsupported, .retired, .session, .userStream: nil
-    default: publicResponse ?? orderResponse ?? accountResponse ?? walletResponse
+    default:
+      publicResponse ?? orderResponse ?? accountResponse ?? walletResponse ?? subAccountResponse
     }
   }
 
@@ -18,7 +19,7 @@ extension Endpoint {
 
   private var publicResponse: JSONSchema? {
     switch self {
-    case .ping, .endListening, .extendListening: .object([:])
+    case .ping, .absentHistory, .endListening, .extendListening: .object([:])
     case .startListening: .object(["listenKey": .text])
     case .time: .object(["serverTime": .integer()])
     case .exchangeInfo:
@@ -33,7 +34,8 @@ extension Endpoint {
     case .accountFeeTier: FeeTiers.standingSchema
     case .systemStatus: .object(["status": .integer(), "msg": .text])
     case .noSymbols: .object(["symbols": .list(.shared("Symbol"))])
-    case .marginPairs, .delistSchedule: .list(.object([:]))
+    case .marginPairs, .absentList: .list(.object([:]))
+    case .delistSchedule: .list(.object(["delistTime": .integer(), "symbols": .list(.text)]))
     default: marketResponse
     }
   }
@@ -146,6 +148,7 @@ extension Endpoint {
           .object(["id": .text, "asset": .text, "amount": .decimal, "time": .integer()])),
         "next": .nullable(.text),
       ])
+    case .taxExport: .text
     case .rateLimitOrder: .list(.shared("RateLimit"))
     case .preventedMatches: .list(.shared("PreventedMatch"))
     case .amendments: .list(.shared("Amendment"))
@@ -168,6 +171,46 @@ extension Endpoint {
       .object(["data": .object(["isLocked": .flag, "updateTime": .integer()])])
     case .discountSwitch, .setDiscountSwitch:
       .object(["spotBNBBurn": .flag, "interestBNBBurn": .flag])
+    default: nil
+    }
+  }
+
+  private var subAccountResponse: JSONSchema? {
+    switch self {
+    case .subAccounts:
+      .object([
+        "subAccounts": .list(
+          .object(["email": .text, "isFreeze": .flag, "createTime": .integer()]))
+      ])
+    case .subAccountAssets:
+      .object(["balances": .list(.object(["asset": .text, "free": .decimal, "locked": .decimal]))])
+    case .subAccountAssetsV3:
+      .object(["balances": .list(.object(["asset": .text, "free": .number, "locked": .number]))])
+    case .subAccountTransfer: .object(["tranId": .integer(), "clientTranId": .text])
+    case .transferToMain: .object(["txnId": .text])
+    case .universalTransfers:
+      .object([
+        "result": .list(
+          .object([
+            "tranId": .integer(), "fromEmail": .text, "toEmail": .text, "asset": .text,
+            "amount": .decimal,
+            "createTimeStamp": .integer(), "status": .text, "clientTranId": .text,
+          ])), "totalCount": .integer(),
+      ])
+    case .subAccountTransfers:
+      .list(
+        .object([
+          "from": .text, "to": .text, "asset": .text, "qty": .decimal, "status": .text,
+          "tranId": .integer(),
+          "time": .integer(),
+        ]))
+    case .ownTransfers:
+      .list(
+        .object([
+          "counterParty": .text, "email": .text, "type": .integer(), "asset": .text,
+          "qty": .decimal, "status": .text,
+          "tranId": .integer(), "time": .integer(),
+        ]))
     default: nil
     }
   }

@@ -89,13 +89,17 @@ enum SharedSchemas {
   private static let side = JSONSchema.choice(Side.allCases.map(\.text))
 
   private static let symbol = JSONSchema.object([
-    "symbol": .text, "status": .choice(SymbolStatus.allCases.map(\.text)), "baseAsset": .text,
+    "symbol": .text, "status": .choice(SymbolStatus.allPublished.map(\.text)), "baseAsset": .text,
     "baseAssetPrecision": .integer(), "quoteAsset": .text, "quoteAssetPrecision": .integer(),
     "orderTypes": .list(type), "icebergAllowed": .flag, "ocoAllowed": .flag, "otoAllowed": .flag,
     "opoAllowed": .flag, "quoteOrderQtyMarketAllowed": .flag, "allowTrailingStop": .flag,
     "cancelReplaceAllowed": .flag, "amendAllowed": .flag, "pegInstructionsAllowed": .flag,
     "isSpotTradingAllowed": .flag, "filters": .list(.shared("Filter")),
     "defaultSelfTradePreventionMode": .text, "allowedSelfTradePreventionModes": .list(.text),
+    "auction?": .object([
+      "reason": .text, "running": .flag, "startTime": .integer(), "endTime": .integer(),
+    ]),
+    "delistTime?": .integer(), "volatilityBand?": .decimal,
   ])
 
   private static let ticker = JSONSchema.object([

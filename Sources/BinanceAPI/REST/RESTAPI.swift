@@ -75,6 +75,7 @@ public struct RESTAPI: Sendable {
       if case .wrongMethod = match { throw .wrongMethod }
       throw .notFound
     }
+    if let accept = request.accept, Self.isOnlySBE(accept) { throw .noSBE(status: 406) }
     var parameters = try Parameters(
       query: request.query, body: request.method == "GET" ? [] : request.body,
       timeUnit: try TimeUnit(named: request.timeUnit), now: time)
@@ -83,6 +84,14 @@ public struct RESTAPI: Sendable {
       operation: route.operation, method: route.method, name: route.path, parameters: parameters,
       apiKey: request.apiKey,
       credential: try credential(request, route.operation))
+  }
+
+  /// Returns whether an `Accept` header names Binance's binary encoding and no alternative.
+  private static func isOnlySBE(_ accept: String) -> Bool {
+    // The usual values have no "b", which spares each request the parsing.
+    guard accept.utf8.contains(where: { $0 | 0x20 == UInt8(ascii: "b") }) else { return false }
+    return accept.lowercased().filter { !$0.isWhitespace }.split(separator: ",")
+      .allSatisfy { $0.prefix { $0 != ";" } == "application/sbe" }
   }
 
   /// Selects the credential. An API key takes precedence over a session cookie.

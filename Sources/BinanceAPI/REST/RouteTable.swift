@@ -10,7 +10,8 @@ import Gateway
 /// The routes of the REST API. Paths are absolute.
 enum RouteTable {
   static let all = [
-    general, market, trading, lists, account, listenKeys, sapi, extensions, unavailable,
+    general, market, trading, lists, account, listenKeys, sapi, subAccounts, absentHistories,
+    extensions, unavailable,
   ]
   .flatMap { $0 }
 
@@ -208,7 +209,7 @@ private let sapi: [Route] = [
   Route(
     "POST", "/sapi/v1/bnbBurn", .setDiscountSwitch, .trade(SAPI.setDiscount),
     ["spotBNBBurn", "interestBNBBurn"]),
-  Route("GET", "/sapi/v1/spot/delist-schedule", .delistSchedule, .constant("[]")),
+  Route("GET", "/sapi/v1/spot/delist-schedule", .delistSchedule, .open(SAPI.delistSchedule)),
   Route(
     "GET", "/sapi/v1/capital/deposit/hisrec", .depositHistory, .userData(FundsHistory.deposits),
     historyParameters + ["txId", "includeSource"]),
@@ -243,6 +244,65 @@ private let sapi: [Route] = [
   Route("GET", "/sapi/v1/asset/assetDetail", .assetDetail, .userData(Wallet.details), ["asset"]),
 ]
 
+private let transferParameters: [StaticString] = ["asset", "amount", "clientTranId"]
+private let transferHistoryParameters: [StaticString] = [
+  "asset", "startTime", "endTime", "page", "limit",
+]
+
+/// A transfer weighs much, because its id is stored for ever.
+private let subAccounts: [Route] = [
+  Route(
+    "GET", "/sapi/v1/sub-account/list", .subAccounts, .userData(SubAccounts.list), weight: 20,
+    ["email", "isFreeze", "page", "limit"]),
+  Route(
+    "GET", "/sapi/v3/sub-account/assets", .subAccountAssetsV3,
+    .userData(SubAccounts.assets(version: 3)), weight: 20, ["email"]),
+  Route(
+    "GET", "/sapi/v4/sub-account/assets", .subAccountAssets,
+    .userData(SubAccounts.assets(version: 4)), weight: 20, ["email"]),
+  Route(
+    "POST", "/sapi/v1/sub-account/universalTransfer", .subAccountTransfer,
+    .userData(SubAccounts.transfer), weight: 100,
+    transferParameters + ["fromEmail", "toEmail", "fromAccountType", "toAccountType"]),
+  Route(
+    "POST", "/sapi/v1/sub-account/transfer/subToMaster", .transferToMain,
+    .userData(SubAccounts.transferToMain), weight: 100, transferParameters),
+  Route(
+    "GET", "/sapi/v1/sub-account/universalTransfer", .universalTransfers,
+    .userData(SubAccountHistory.universal), weight: 100,
+    transferHistoryParameters + ["fromEmail", "toEmail", "clientTranId"]),
+  Route(
+    "GET", "/sapi/v1/sub-account/sub/transfer/history", .subAccountTransfers,
+    .userData(SubAccountHistory.spot), weight: 100,
+    transferHistoryParameters + ["fromEmail", "toEmail"]),
+  Route(
+    "GET", "/sapi/v1/sub-account/transfer/subUserHistory", .ownTransfers,
+    .userData(SubAccountHistory.own), weight: 100, transferHistoryParameters + ["type"]),
+]
+
+private func empty(_ json: StaticString, _ paths: [String]) -> [Route] {
+  let endpoint: Endpoint = json.description == "[]" ? .absentList : .absentHistory
+  return paths.map {
+    Route("GET", "/sapi/v1/" + $0, endpoint, .userData { _, _, _ in .constant(json) })
+  }
+}
+
+/// The histories of products that Castle lacks. Portfolio trackers abandon their import if one of them fails.
+private let absentHistories: [Route] = [
+  empty(
+    #"{"code":"000000","message":"success","data":[],"total":0,"success":true}"#,
+    ["fiat/orders", "fiat/payments", "pay/transactions", "c2c/orderMatch/listUserOrderHistory"]),
+  empty(#"{"list":[],"moreData":false}"#, ["convert/tradeFlow"]),
+  empty(#"{"total":0,"userAssetDribblets":[]}"#, ["asset/dribblet"]),
+  empty(
+    #"{"rows":[],"total":0}"#,
+    [
+      "asset/assetDividend", "asset/transfer", "margin/interestHistory", "margin/borrow-repay",
+      "simple-earn/flexible/history/rewardsRecord", "simple-earn/locked/history/rewardsRecord",
+    ]),
+  empty("[]", ["margin/myTrades"]),
+].flatMap { $0 }
+
 private let pastParameters: [StaticString] = [
   "symbol", "side", "startTime", "endTime", "before", "limit",
 ]
@@ -265,6 +325,9 @@ private let extensions: [Route] = [
   Route(
     "GET", "/castle/v1/transfers", .pastTransfers, .userData(HistoryQueries.transfers), weight: 20,
     ["before", "limit"]),
+  Route(
+    "GET", "/castle/v1/export", .taxExport, .userData(HistoryQueries.export), weight: 100,
+    ["startTime", "endTime", "after"]),
   Route("GET", "/castle/v1/feeTiers", .feeTiers, .open(FeeTiers.schedule)),
   Route(
     "GET", "/castle/v1/account/feeTier", .accountFeeTier, .userData(FeeTiers.standing), weight: 20),
@@ -288,7 +351,7 @@ private let unavailable: [Route] =
   ]
   + unsupported(
     "POST",
-    ["/api/v3/sor/order", "/api/v3/sor/order/test"])
+    ["/api/v3/sor/order", "/api/v3/sor/order/test", "/sapi/v1/sub-account/transfer/subToSub"])
   + unsupported(
     "GET",
     ["/api/v3/historicalBlockTrades", "/api/v3/myAllocations", "/sapi/v1/accountSnapshot"])

@@ -29,6 +29,8 @@ public struct StreamName: Hashable, Sendable {
     case averagePrice
     /// The price that the price bands and the execution range surround.
     case referencePrice
+    /// The indicative result of a running call auction.
+    case auction
     /// `!miniTicker@arr`: the mini tickers of all symbols that traded. It is sent once a second, whichever speed is
     /// requested.
     case allMiniTickers
@@ -55,7 +57,7 @@ public struct StreamName: Hashable, Sendable {
       case .trade, .aggregateTrade, .bookTicker: false
       // The last second's changes must be published even if the book stops changing.
       case .depth(let pace), .partialDepth(_, let pace): pace == .everySecond
-      case .candle, .miniTicker, .ticker, .windowTicker, .averagePrice, .referencePrice,
+      case .candle, .miniTicker, .ticker, .windowTicker, .averagePrice, .referencePrice, .auction,
         .allMiniTickers, .allWindowTickers:
         true
       }
@@ -104,6 +106,7 @@ public struct StreamName: Hashable, Sendable {
     case "ticker_1d": return .windowTicker(.day1)
     case "avgPrice": return .averagePrice
     case "referencePrice": return .referencePrice
+    case "auction": return .auction
     default: return text.hasPrefix("kline_") ? candle(text) : book(text)
     }
   }

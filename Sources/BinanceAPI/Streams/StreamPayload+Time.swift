@@ -1,5 +1,5 @@
 // StreamPayload+Time: payloads of the time-driven streams (candles, tickers, average and reference
-// prices).
+// prices, auctions). A delisted market has none.
 //
 // Invariants: each candle is sent as closed exactly once, with its final values, even without
 // trades; after a gap only the latest are sent, and clients fetch the rest from `klines`.
@@ -18,6 +18,7 @@ extension StreamPayload {
   func closedCandles(
     _ interval: Interval, offset: Int64, from: Int64, to: Int64, _ unit: TimeUnit
   ) -> [[UInt8]] {
+    guard symbol.status != .break else { return [] }
     var closed: [[UInt8]] = []
     var end = interval.start(of: to, offset: offset)
     while end > from, closed.count < Self.closedMax {
@@ -33,7 +34,9 @@ extension StreamPayload {
 
   /// Returns the stream's current payload at `time`, or `nil` if there is none.
   func present(_ kind: StreamName.Kind, time: Int64, _ unit: TimeUnit) -> [UInt8]? {
+    guard symbol.status != .break else { return nil }
     switch kind {
+    case .auction: return auction(time, unit)
     case .candle(let interval, let offset):
       let openTime = interval.start(of: time, offset: offset)
       return candle(interval, offset, openTime, closed: false, time: time, unit)
@@ -71,12 +74,12 @@ extension StreamPayload {
         $0.field("c", decimal: candle.close, scale: quote)
         $0.field("h", decimal: candle.high, scale: quote)
         $0.field("l", decimal: candle.low, scale: quote)
-        $0.field("v", decimal: candle.volume, scale: base)
+        $0.field("v", sum: candle.volume, scale: base)
         $0.field("n", candle.count)
         $0.field("x", closed)
-        $0.field("q", decimal: candle.quoteVolume, scale: quote)
-        $0.field("V", decimal: candle.takerBuyVolume, scale: base)
-        $0.field("Q", decimal: candle.takerBuyQuoteVolume, scale: quote)
+        $0.field("q", sum: candle.quoteVolume, scale: quote)
+        $0.field("V", sum: candle.takerBuyVolume, scale: base)
+        $0.field("Q", sum: candle.takerBuyQuoteVolume, scale: quote)
         $0.field("B", "0")
       }
     }
@@ -105,6 +108,17 @@ extension StreamPayload {
     }
   }
 
+  private func auction(_ time: Int64, _ unit: TimeUnit) -> [UInt8]? {
+    guard let call = symbol.schedule.auction, let indication = try? model.indication(symbol) else {
+      return nil
+    }
+    return object {
+      head("auction", time, unit, &$0)
+      AuctionJSON.write(call, of: symbol, unit, to: &$0)
+      AuctionJSON.write(indication, of: call, scales: (base, quote), unit, to: &$0)
+    }
+  }
+
   private func ticker(
     over window: Interval, _ time: Int64, _ body: (TickerStatistics, inout JSONWriter) -> Void
   ) -> [UInt8]? {
@@ -119,14 +133,14 @@ extension StreamPayload {
     json.field("o", decimal: ticker.open, scale: quote)
     json.field("h", decimal: ticker.high, scale: quote)
     json.field("l", decimal: ticker.low, scale: quote)
-    json.field("v", decimal: ticker.volume, scale: base)
-    json.field("q", decimal: ticker.quoteVolume, scale: quote)
+    json.field("v", sum: ticker.volume, scale: base)
+    json.field("q", sum: ticker.quoteVolume, scale: quote)
   }
 
   private func change(_ ticker: TickerStatistics, _ json: inout JSONWriter) {
     json.field("p", decimal: ticker.change, scale: quote)
     json.key("P")
-    json.decimal(ticker.changePercent, scale: 3, decimals: 3)
+    json.decimal(sum: ticker.changePercent, scale: 3, decimals: 3)
   }
 
   private func period(_ ticker: TickerStatistics, _ unit: TimeUnit, _ json: inout JSONWriter) {
@@ -153,8 +167,8 @@ extension StreamPayload {
     json.field("o", decimal: ticker.open, scale: quote)
     json.field("h", decimal: ticker.high, scale: quote)
     json.field("l", decimal: ticker.low, scale: quote)
-    json.field("v", decimal: ticker.volume, scale: base)
-    json.field("q", decimal: ticker.quoteVolume, scale: quote)
+    json.field("v", sum: ticker.volume, scale: base)
+    json.field("q", sum: ticker.quoteVolume, scale: quote)
     period(ticker, unit, &json)
   }
 
@@ -169,8 +183,8 @@ extension StreamPayload {
     json.field("l", decimal: ticker.low, scale: quote)
     json.field("c", decimal: ticker.last, scale: quote)
     json.field("w", decimal: ticker.weightedAverage, scale: quote)
-    json.field("v", decimal: ticker.volume, scale: base)
-    json.field("q", decimal: ticker.quoteVolume, scale: quote)
+    json.field("v", sum: ticker.volume, scale: base)
+    json.field("q", sum: ticker.quoteVolume, scale: quote)
     period(ticker, unit, &json)
   }
 }

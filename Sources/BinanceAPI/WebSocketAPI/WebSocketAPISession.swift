@@ -53,12 +53,13 @@ public struct WebSocketAPISession: Sendable {
   ///   - query: may contain `returnRateLimits` and `timeUnit`.
   ///   - address: the client's address.
   ///   - person: the browser's session token, if any.
-  /// - Throws: -1194 or -1100 for invalid query values.
+  /// - Throws: -1194 or -1100 for invalid query values, and -1155 for `responseFormat=sbe`.
   public init(
     query: [UInt8], address: ClientAddress, user: SessionToken? = nil, at time: Int64
   ) throws(APIError) {
     self.user = user
     let parameters = try Parameters(query: query)
+    if parameters.filter("responseFormat")?.lowercased() == "sbe" { throw .noSBE(status: 400) }
     showsLimits = try parameters.flag("returnRateLimits") ?? true
     unit = try TimeUnit(named: try parameters.text("timeUnit"))
     connectedSince = time

@@ -98,22 +98,6 @@ extension CustomerCall {
     return text
   }
 
-  /// `{password, code?}` -> `{}`: closes the account, which must be empty.
-  func close(_ caller: AuthenticatedUser) throws(UserError) -> Action {
-    let sent = try CustomerFields.read(request.body, ProofFields.init)
-    return try prove(sent, caller, needsPassword: true) {
-      [self] proof, user, secrets throws(UserError) in
-      let close = SetUser(user: user.id, change: .state(.closed))
-      let command = proven(.people(.setPerson(close)), proof, secrets)
-      return write(command, caller, errors: [.personStateRefused: .state(.closeBalance)]) {
-        [cookies = api.cookies] _ in
-        var response = Self.done
-        response.headers = cookies.logoutHeaders
-        return response
-      }
-    }
-  }
-
   // MARK: Sessions
 
   /// Lists the user's sessions as `{sessions: [{number, address, program, opened, used, isThis}]}`,

@@ -12,8 +12,8 @@ extension CustomerCall {
   private static let newcomer = AccountID(.max)
 
   /// Returns `{markets: [{symbol, makerCommission, takerCommission}], withdrawals: [{asset, network,
-  /// fee, min}]}`. A commission is that of a new account, on the more expensive side. Networks that
-  /// are closed for withdrawals are omitted.
+  /// fee, min}]}`. A commission is that of a new account, on the more expensive side. Delisted
+  /// markets and networks that are closed for withdrawals are omitted.
   func showRates() -> Action {
     .read(linearizable: false) { [self] model in
       guard let standing = try? model.feeStanding(Self.newcomer, at: time) else {
@@ -23,7 +23,11 @@ extension CustomerCall {
       return .json(capacity: 64 + 96 * (catalog.symbols.count + networks.count)) {
         $0.object {
           $0.key("markets")
-          $0.array { for symbol in catalog.symbols { writeRates(symbol, standing, to: &$0) } }
+          $0.array {
+            for symbol in catalog.symbols where symbol.status != .break {
+              writeRates(symbol, standing, to: &$0)
+            }
+          }
           $0.key("withdrawals")
           $0.array { json in for network in networks { writeFee(network, to: &json) } }
         }

@@ -47,7 +47,7 @@ extension CustomerCall {
       let valuation = quote.map { Valuation(model, in: $0.id) }
       let scale = Int(quote?.scale ?? 8)
       let holdings = try Holdings(of: user.account, model)
-      var total: Int64 = 0
+      var total: Int128 = 0
       return .json(capacity: 1024) {
         $0.object {
           $0.field("quote", quote?.name ?? "")
@@ -56,18 +56,18 @@ extension CustomerCall {
             for (id, held) in holdings.all {
               guard let asset = model.catalog.asset(id) else { continue }
               let value = valuation.flatMap { $0.knows(id) ? $0.value(of: held.total, id) : nil }
-              total = Valuation.sum(total, value ?? 0)
+              total += value ?? 0
               json.object {
                 $0.field("asset", asset.name)
                 $0.field("free", decimal: held.free, scale: Int(asset.scale))
                 $0.field("locked", decimal: held.locked, scale: Int(asset.scale))
                 $0.field("withdrawing", decimal: held.withdrawing, scale: Int(asset.scale))
                 $0.key("value")
-                if let value { $0.decimal(value, scale: scale) } else { $0.null() }
+                if let value { $0.decimal(sum: value, scale: scale) } else { $0.null() }
               }
             }
           }
-          $0.field("total", decimal: total, scale: scale)
+          $0.field("total", sum: total, scale: scale)
         }
       }
     }
@@ -84,13 +84,16 @@ extension CustomerCall {
     let to = min(try Self.integer("to", parameters) ?? time, time)
     let from = try Self.integer("from", parameters) ?? max(0, to - Self.month)
     let after = try Self.integer("after", parameters) ?? from
+    guard let format = StatementFormat(parameter: parameters.filter("format")) else {
+      throw .input(InputError(.invalid("format")))
+    }
     guard from < to else { throw .input(.emptyPeriod) }
     guard (from..<to).contains(after) else { throw .input(.outsidePeriod) }
     return readState(caller) { [self] model, user in
       let reader = try StatementReader(
         of: user.account, from: from, to: to, start: after, model)
       return try StatementTable.page(
-        reader, model, next: { "from=\(from)&to=\(to)&after=\($0)" },
+        reader, as: format, model, next: { "from=\(from)&to=\(to)&after=\($0)" + format.query },
         again: { then in readState(caller) { model, _ in try then(model) } })
     }
   }

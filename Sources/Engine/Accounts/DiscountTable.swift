@@ -37,7 +37,7 @@ extension Exchange {
       return true
     }
     guard let asset = symbols.asset(settings.discount.asset) else { return false }
-    discount = DiscountTable(factor: settings.discount.factor, PriceRoutes(to: asset, symbols))
+    discount = DiscountTable(factor: settings.discount.factor, priceRoutes(to: asset))
     return true
   }
 

@@ -79,9 +79,13 @@ struct FeeTierTable: ~Copyable {
   /// Adds a positive amount to a main account's volume. The caller must mark the account's order
   /// counts row, which holds the sum.
   @inline(__always)
-  mutating func add(_ amount: Int64, to account: Int32, on today: UInt32, _ rows: inout RowWriter) {
+  mutating func add(
+    _ amount: Int64, to account: Int32, on today: UInt32, isWide: Bool, _ rows: inout RowWriter
+  ) {
     let latest = latestVolume(account)
     if latest.day != today || latest.epoch != stored.epoch { start(today, account, &rows) }
+    let room = Int64.max - entries[Int(account)].latest.amount
+    if amount > room, isWide { entries[Int(account)].latest.excess += Int128(amount - room) }
     entries[Int(account)].latest.add(amount)
   }
 
@@ -127,17 +131,17 @@ extension Exchange {
   /// Adds a trade's value to the volumes of both main accounts. Call this before the trade changes
   /// the reference price.
   mutating func countVolume(
-    _ admission: OrderAdmission, _ maker: Int32, _ price: Int64, _ quantity: Int64, _ quote: Int64,
+    _ taker: Int32, _ maker: Int32, _ price: Int64, _ quantity: Int64, _ quote: Int64,
     _ fees: TradeFees, _ stamp: Int64
   ) {
-    let taking = shared.accounts.main(admission.account)
+    let taking = shared.accounts.main(taker)
     let making = shared.accounts.main(book.orders[maker].account)
-    if taking == making || shareGroup(admission.account, book.orders[maker].account),
+    if taking == making || shareGroup(taker, book.orders[maker].account),
       !injector.has(.ownVolumeCounted)
     {
       return
     }
-    let symbol = admission.symbol
+    let symbol = book.orders[maker].symbol
     let worth =
       symbols.states[symbol].quote == tiers.routes.asset
       ? (quote, true)
@@ -147,8 +151,9 @@ extension Exchange {
     let value =
       isAt(Behaviour.paidVolume) ? paid(of: whole, isOfQuote, symbol, price, fees, today) : whole
     guard value > 0 else { return }
-    tiers.add(value, to: taking, on: today, &shared.writer)
-    tiers.add(value, to: making, on: today, &shared.writer)
+    let isWide = isAt(Behaviour.wideVolumes)
+    tiers.add(value, to: taking, on: today, isWide: isWide, &shared.writer)
+    tiers.add(value, to: making, on: today, isWide: isWide, &shared.writer)
     shared.accounts.markWindows(taking)
     shared.accounts.markWindows(making)
   }
@@ -230,7 +235,7 @@ extension Exchange {
     for index in 0..<symbols.states.count {
       symbols.states[index].usesTiers = schedule.covers(SymbolTable.id(index))
     }
-    if let asset = symbols.asset(schedule.asset) { tiers.set(PriceRoutes(to: asset, symbols)) }
+    if let asset = symbols.asset(schedule.asset) { tiers.set(priceRoutes(to: asset)) }
   }
 
   /// Loads the schedule and the past volumes. The latest volumes are loaded with the order counts.

@@ -1,5 +1,4 @@
-// Exchange+Admin: commands for assets, symbols, genesis and listen keys. An operator starts or ends a trading
-// halt by setting a symbol's status.
+// Exchange+Admin: commands for assets, symbols, genesis and listen keys.
 //
 // Invariants: names are unique. Definitions are fully validated before anything is added. An
 // unchanged definition writes no row.
@@ -43,12 +42,13 @@ extension Exchange {
   }
 
   mutating func addSymbol(
-    _ add: AddSymbol, _ events: inout EventBatch
+    _ add: AddSymbol, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    if add.isHalted, !isAt(Behaviour.symbolCorrections) { throw .levelRefused }
+    guard isAt(Command.addSymbol(add).behaviour) else { throw .levelRefused }
     guard Names.isValid(add.name, Names.isMarketByte, CommandCodec.Limit.symbol),
       add.filters.isValid, add.makerRate >= 0, add.makerRate <= Amounts.rateMax,
-      add.takerRate >= 0, add.takerRate <= Amounts.rateMax, add.base != add.quote
+      add.takerRate >= 0, add.takerRate <= Amounts.rateMax, add.base != add.quote,
+      add.auction?.isValid ?? true
     else { throw .invalidDefinition }
     guard let base = symbols.asset(named: add.base), let quote = symbols.asset(named: add.quote)
     else { throw .assetUnknown }
@@ -56,27 +56,15 @@ extension Exchange {
     guard symbols.infos.count < SymbolTable.symbolsMax else { throw .limitReached }
     let info = SymbolInfo(
       id: symbols.nextSymbol, name: add.name, base: base.id, quote: quote.id,
-      status: add.isHalted ? .halt : .trading,
+      status: add.isHalted || add.auction != nil ? .halt : .trading,
       filters: add.filters, makerRate: add.makerRate, takerRate: add.takerRate)
     symbols.add(info)
-    openDiscount()
-    openFeeTiers()
+    findPriceRoutes()
     symbolHashes.append(
       shared.writer.write(EngineRows.symbolKey(info.id), EngineRows.row(info), replacing: 0))
     events.append(.symbolChanged(info))
+    if let period = add.auction { schedule(period, symbols.states.count - 1, stamp, &events) }
     return .symbol(info.id)
-  }
-
-  mutating func setSymbolStatus(
-    _ set: SetSymbolStatus, _ stamp: Int64, _ events: inout EventBatch
-  ) throws(Rejection) -> Reply {
-    guard let symbol = symbols.index(of: set.symbol) else { throw .symbolUnknown }
-    if symbols.states[symbol].status == set.status { return .done }
-    symbols.setStatus(symbol, set.status)
-    publishSymbol(symbol, &events)
-    runActivations(symbol, stamp, &events)
-    report(&events)
-    return .done
   }
 
   mutating func setSelfTradeRules(

@@ -21,8 +21,7 @@ extension Exchange {
     guard reason == .engineFault, symbols.states[symbol].status != .halt,
       !injector.has(.faultUnhalted)
     else { return }
-    symbols.setStatus(symbol, .halt)
-    publishSymbol(symbol, &events)
+    setStatus(symbol, .halt, &events)
   }
 
   /// Checks in O(1) that the book is not crossed, and that the best opposite level starts with a

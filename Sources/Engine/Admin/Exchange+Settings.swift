@@ -12,17 +12,37 @@ extension Exchange {
     _ set: SetSymbolFilters, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let symbol = symbols.index(of: set.symbol) else { throw .symbolUnknown }
+    guard isAt(Command.setSymbolFilters(set).behaviour) else { throw .levelRefused }
     let old = symbols.states[symbol].filters
-    let keepsSizes = set.filters.tickSize == old.tickSize && set.filters.stepSize == old.stepSize
-    let isCorrectable =
-      isAt(Behaviour.symbolCorrections) && symbols.states[symbol].counters.nextOrder == 1
-    guard set.filters.isValid, keepsSizes || isCorrectable,
+    guard set.filters.isValid, allowsSizes(of: set.filters, symbol),
       set.filters.averagePriceMinutes == old.averagePriceMinutes
     else { throw .invalidDefinition }
     if set.filters == old { return .done }
     symbols.setFilters(symbol, set.filters)
+    if set.filters.tickSize != old.tickSize, !injector.has(.ticksKept) { reindexLevels(symbol) }
     publishSymbol(symbol, &events)
     return .done
+  }
+
+  /// Returns whether the symbol can change to the tick and step size of `new`.
+  private func allowsSizes(of new: SymbolFilters, _ symbol: Int32) -> Bool {
+    let old = symbols.states[symbol].filters
+    if isAt(Behaviour.liveFilters) {
+      return new.dividesSizes(of: old) || !symbols.hasOpenOrders(symbol)
+    }
+    return (new.tickSize, new.stepSize) == (old.tickSize, old.stepSize)
+      || isAt(Behaviour.symbolCorrections) && symbols.states[symbol].counters.nextOrder == 1
+  }
+
+  private mutating func reindexLevels(_ symbol: Int32) {
+    let size = symbols.states[symbol].filters.tickSize
+    openTriggers(symbol)
+    book.levels.reindex(&symbols.states[symbol].bids, tickSize: size)
+    book.levels.reindex(&symbols.states[symbol].asks, tickSize: size)
+    book.levels.reindex(&symbols.calls[Int(symbol)].bids, tickSize: size)
+    book.levels.reindex(&symbols.calls[Int(symbol)].asks, tickSize: size)
+    book.levels.reindex(&triggers[Int(symbol)].above, tickSize: size)
+    book.levels.reindex(&triggers[Int(symbol)].below, tickSize: size)
   }
 
   mutating func setAssetLimit(
@@ -52,6 +72,7 @@ extension Exchange {
     clientIDs.packs = set.version >= Behaviour.compactOutcomes
     var new = settings
     new.behaviour = set.version
+    defer { findPriceRoutes() }
     return change(new, &events)
   }
 

@@ -54,24 +54,9 @@ extension Exchange {
       ? settleDiscounted(taker, admission, maker, price, quantity, quote, stamp)
       : settle(taker, admission, maker, price, quantity, quote)
     if book.orders[detail: maker].rebateRate > 0 { payRebate(to: maker, &fees) }
-    if isAt(Behaviour.paidVolume) {
-      let last = symbols.states[symbol].counters.lastPrice
-      symbols.states[symbol].counters.volumeLimit.note(price: price, lastPrice: last)
-    }
-    if tiers.isOn { countVolume(admission, maker, price, quantity, quote, fees, stamp) }
-    let id = TradeID(symbols.states[symbol].counters.nextTrade)
-    symbols.states[symbol].counters.nextTrade += injector.has(.tradeIDSkips) ? 2 : 1
-    symbols.recordTrade(symbol, price: price, base: quantity, quote: quote, stamp: stamp)
-    if symbols.states[symbol].waitingOrders > 0 { note(price: price, symbol) }
-
-    if isAt(Behaviour.loweredCounts), !injector.has(.countsNotLowered) {
-      if taker.executed == 0 {
-        shared.accounts.countFirstFill(admission.account, isMaker: false, at: stamp)
-      }
-      if book.orders.view(maker).executed == 0 {
-        shared.accounts.countFirstFill(book.orders[maker].account, isMaker: true, at: stamp)
-      }
-    }
+    let id = record(
+      tradeOf: admission.account, isFirstFill: taker.executed == 0, maker, price, quantity, quote,
+      fees, stamp)
     taker.fill(quantity, quote, isDone: isDone, stamp)
     book.reduce(maker, by: quantity, side: taker.side.opposite)
     let isUsedUp = book.orders[maker].remaining == 0
@@ -90,14 +75,47 @@ extension Exchange {
           commissionAsset: fees.takerAsset, trade: id))
     }
     if isFilled {
-      if book.orders[maker].conditional < 0 {
-        close(maker, side: taker.side.opposite, stamp)
-      } else {
-        expire(maker, book.orders[view: maker], stamp, &events)
-      }
+      close(filled: maker, stamp, &events)
     } else {
       if isUsedUp { replenish(maker) }
       book.orders.markDirty(maker)
+    }
+  }
+
+  /// Adds a settled trade to the prices, volumes and order counts, and returns its id. `taker` is an account.
+  @inline(__always)
+  mutating func record(
+    tradeOf taker: Int32, isFirstFill: Bool, _ maker: Int32, _ price: Int64, _ quantity: Int64,
+    _ quote: Int64, _ fees: TradeFees, _ stamp: Int64
+  ) -> TradeID {
+    let symbol = book.orders[maker].symbol
+    if isAt(Behaviour.paidVolume) {
+      let last = symbols.states[symbol].counters.lastPrice
+      symbols.states[symbol].counters.volumeLimit.note(price: price, lastPrice: last)
+    }
+    if tiers.isOn { countVolume(taker, maker, price, quantity, quote, fees, stamp) }
+    let id = TradeID(symbols.states[symbol].counters.nextTrade)
+    symbols.states[symbol].counters.nextTrade += injector.has(.tradeIDSkips) ? 2 : 1
+    symbols.recordTrade(symbol, price: price, base: quantity, quote: quote, stamp: stamp)
+    if symbols.states[symbol].waitingOrders > 0 { note(price: price, symbol) }
+
+    if isAt(Behaviour.loweredCounts), !injector.has(.countsNotLowered) {
+      if isFirstFill {
+        shared.accounts.countFirstFill(taker, isMaker: false, at: stamp)
+      }
+      if book.orders.view(maker).executed == 0 {
+        shared.accounts.countFirstFill(book.orders[maker].account, isMaker: true, at: stamp)
+      }
+    }
+    return id
+  }
+
+  @inline(__always)
+  mutating func close(filled slot: Int32, _ stamp: Int64, _ events: inout EventBatch) {
+    if book.orders[slot].conditional < 0 {
+      close(slot, side: book.orders[slot].side, stamp)
+    } else {
+      expire(slot, book.orders[view: slot], stamp, &events)
     }
   }
 

@@ -149,6 +149,21 @@ struct Levels: ~Copyable {
     records.release(slot)
   }
 
+  /// Rebuilds a side's trie for a tick size that divides all its prices. O(levels).
+  mutating func reindex(_ ladder: inout Ladder, tickSize: Int64) {
+    var slot = ladder.best
+    while slot >= 0 {
+      removeFromTrie(&ladder, node: records[slot].leaf, digit: Self.digit(records[slot].tick, 1))
+      slot = records[slot].worse
+    }
+    slot = ladder.best
+    while slot >= 0 {
+      records[slot].tick = UInt64(records[slot].price / tickSize)
+      insertIntoTrie(&ladder, tick: records[slot].tick, level: slot)
+      slot = records[slot].worse
+    }
+  }
+
   /// Unlinks a level from its side's price-ordered list. It stays in the trie and keeps its own links.
   @inline(__always)
   mutating func unlink(_ ladder: inout Ladder, _ level: Level) {

@@ -1,4 +1,4 @@
-// TradeFees: settles trades in which a side may pay commission in the discount asset.
+// TradeFees: settles auction trades, and trades in which a side may pay commission in the discount asset.
 //
 // A side pays in the discount asset if its order was accepted with a discount and its free balance
 // covers the trade's entire commission. Otherwise it pays the regular rate in the asset that it
@@ -107,6 +107,38 @@ extension Exchange {
       takerRate: own.rate)
   }
 
+  /// Settles a trade between two resting orders. Both pay their maker rate, and neither gets a rebate.
+  mutating func settleAuction(
+    _ buy: Int32, _ sell: Int32, isBuyerMaker: Bool, _ quantity: Int64, _ quote: Int64,
+    _ stamp: Int64
+  ) -> TradeFees {
+    let (symbol, limit, left) = (book.orders[buy].symbol, book.orders[buy].price, left(buy))
+    let buying = side(
+      of: book.orders.view(buy), isMaker: true, book.orders[buy].account, symbol, quantity, quote)
+    let selling = side(
+      of: book.orders.view(sell), isMaker: true, book.orders[sell].account, symbol, quantity, quote)
+    let unlocked =
+      hold(.buy, price: limit, left: left, symbol)
+      - hold(.buy, price: limit, left: left - quantity, symbol)
+    shared.ledger.settle(
+      selling.received, from: buying.account, unlocking: unlocked, to: selling.account,
+      amount: quote, fee: 0,
+      feesTo: AccountTable.fees)
+    shared.ledger.settle(
+      buying.received, from: selling.account, unlocking: quantity, to: buying.account,
+      amount: quantity, fee: 0,
+      feesTo: AccountTable.fees)
+    let buyer = charge(buying, symbol, quantity, quote, stamp)
+    keepProceeds(
+      buy, quantity, fee: buyer.asset == buying.received ? buyer.fee : 0, soldBy: selling.account)
+    let seller = charge(selling, symbol, quantity, quote, stamp)
+    let (maker, taker) = isBuyerMaker ? (buyer, seller) : (seller, buyer)
+    return TradeFees(
+      maker: maker.fee, taker: taker.fee, makerAsset: maker.asset, takerAsset: taker.asset,
+      takerRate: taker.rate)
+  }
+
+  @inline(__always)
   private func side(
     of view: OrderView, isMaker: Bool, _ account: Int32, _ symbol: Int32, _ quantity: Int64,
     _ quote: Int64
@@ -117,7 +149,7 @@ extension Exchange {
       account: account,
       received: isBuyer ? symbols.states[symbol].base : symbols.states[symbol].quote,
       amount: isBuyer ? quantity : quote, rate: isMaker ? view.makerRate : view.takerRate,
-      discounted: terms.isOn ? Int64(isMaker ? terms.maker : terms.taker) : nil,
+      discounted: discount.isOn && terms.isOn ? Int64(isMaker ? terms.maker : terms.taker) : nil,
       budget: isMaker ? .max : discount.budget)
   }
 

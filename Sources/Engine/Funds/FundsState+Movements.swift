@@ -90,6 +90,11 @@ extension FundsState {
       throw .insufficientBalance
     }
     try checkMovementLimit(users)
+    // Customers' transfers are free, so they must leave room for deposits and withdrawals.
+    guard
+      key == .admin || shared.settings.behaviour < Behaviour.reservedMovements
+        || movements.count < Int(users.policy.movementsMax) / 10 * 9
+    else { throw .limitReached }
     let payee = shared.injector.has(.transferMisdirected) ? AccountTable.fees : to
     shared.ledger.transfer(transfer.asset, from: from, to: payee, amount: transfer.amount)
     book(.transfer, transfer.id, record, &shared)

@@ -96,9 +96,10 @@ extension Exchange {
     return view
   }
 
-  /// Cancels a list and all of its remaining legs.
+  /// Cancels a list and all of its remaining legs. With a `reason`, the legs expire instead.
   mutating func cancel(
-    list: Int32, _ cancelID: ShortText, _ stamp: Int64, _ events: inout EventBatch
+    list: Int32, _ cancelID: ShortText, reason: ExpiryReason = .none, _ stamp: Int64,
+    _ events: inout EventBatch
   ) -> ListCancelled {
     let symbol = lists[list].symbol
     let account = lists[list].account
@@ -118,7 +119,8 @@ extension Exchange {
       released = true
       if amount > 0 { shared.ledger.release(account, heldAsset(side, symbol), amount: amount) }
       lists[list].slots[leg] = -1
-      let view = end(pending: slot, .canceled, .none, cancelID, stamp, &events)
+      let view = end(
+        pending: slot, reason == .none ? .canceled : .expired, reason, cancelID, stamp, &events)
       cancelled.append(Cancelled(order: view, cancelClientOrderID: cancelID))
     }
     return ListCancelled(list: end(list: list, stamp, &events), orders: cancelled)
@@ -201,11 +203,12 @@ extension Exchange {
     }
   }
 
-  // Returns the part of the proceeds that satisfies LOT_SIZE, and also MARKET_LOT_SIZE if either
-  // pending leg executes at market, since both legs have the same quantity. The rest stays free.
+  // Returns the whole steps of the proceeds; the rest stays free. Below `Behaviour.liveFilters`, the result also
+  // satisfies the maximum of LOT_SIZE, and MARKET_LOT_SIZE if either pending leg executes at market.
   private func sellable(_ proceeds: Int64, by list: Int32) -> Int64 {
     let filters = symbols.states[lists[list].symbol].filters
     var step = filters.stepSize
+    if isAt(Behaviour.liveFilters) { return proceeds - proceeds % step }
     var most = filters.maxQuantity > 0 ? min(proceeds, filters.maxQuantity) : proceeds
     for leg in 1..<lists[list].kind.legCount
     where book.orders[view: lists[list].slots[leg]].type.working == .market {

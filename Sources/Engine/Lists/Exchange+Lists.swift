@@ -13,7 +13,9 @@ extension Exchange {
     _ list: PlaceOrderList, _ account: Int32, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> ListPlaced {
     guard let symbol = symbols.index(of: list.symbol) else { throw .symbolUnknown }
-    guard symbols.states[symbol].status == .trading else { throw .marketClosed }
+    guard symbols.states[symbol].status == .trading else {
+      throw symbols.states[symbol].status.orderRejection
+    }
     try shared.checkFeature(.orderLists)
     guard list.legs.count == list.kind.legCount,
       list.legs.allSatisfy({ $0.account == list.account && $0.symbol == list.symbol })
@@ -39,6 +41,7 @@ extension Exchange {
     try checkIDs(list, account, symbol, stamp)
     let first = try evaluate(list.legs[0], account, stamp)
     let second = list.kind == .oco ? try evaluate(list.legs[1], account, stamp) : nil
+    try checkPendingLegs(list, account, symbol, stamp)
     return execute(list, account, symbol, first, second, stamp, &events)
   }
 

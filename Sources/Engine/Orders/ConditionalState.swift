@@ -19,6 +19,11 @@ enum OrderPhase: UInt8 {
   case fired = 3
   /// Waiting for the first leg of its list to fill.
   case pending = 4
+  /// Waiting for the end of a call auction.
+  case called = 5
+
+  /// Whether the order can trade at its limit price without a further condition.
+  var isWorking: Bool { self == .working || self == .called }
 }
 
 /// The state that only conditional orders need.
@@ -81,7 +86,7 @@ extension Exchange {
     let view = book.orders[view: slot]
     let price: Int64
     switch conditional.phase {
-    case .working: price = view.price
+    case .working, .called: price = view.price
     case .waiting, .following, .fired: price = conditional.holdPrice
     case .pending: return 0
     }

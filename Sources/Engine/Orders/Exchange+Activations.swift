@@ -1,10 +1,10 @@
 // Exchange+Activations: activates orders that enter the market later than the command that placed them:
 // triggered conditional orders and pending list legs.
 //
-// An activated order is validated like a new one, but without the duplicate id and order count
-// checks. If it fails, it expires with reason REJECTED. An engine fault also halts the symbol, so
-// later activations wait for the operator. Activations left over from one command run before the
-// next order on the symbol, after a cancel or amendment, or when trading resumes.
+// An activated order is checked against the price bands, the book and its funds. Below `Behaviour.liveFilters`, the
+// filters are checked again too. If it fails, it expires with reason REJECTED. An engine fault also halts the symbol,
+// so later activations wait for the operator. Activations left over from one command run before the next order on the
+// symbol, after a cancel or amendment, or when trading resumes.
 // Invariant: an order keeps its id, its slot and its position among the account's open orders.
 // Not here: trigger conditions (SymbolTriggers).
 
@@ -140,6 +140,11 @@ extension Exchange {
       addToBook(slot, admission, left: left)
       return view
     }
+    if admission.bandReference > 0, haltIfVolatile(view, admission, left: left, stamp, &events) {
+      book.orders[view: slot] = view
+      joinCall(slot, left: left)
+      return view
+    }
     expireRemainder(&view, admission, left: left, stamp)
     withConditional(slot) { $0.phase = .pending }
     expire(slot, view, stamp, &events)
@@ -176,7 +181,7 @@ extension Exchange {
     book.enqueue(slot, &symbols.states[admission.symbol])
   }
 
-  private mutating func lock(_ slot: Int32) {
+  mutating func lock(_ slot: Int32) {
     let symbol = book.orders[slot].symbol
     shared.ledger.hold(
       book.orders[slot].account, heldAsset(book.orders[view: slot].side, symbol),

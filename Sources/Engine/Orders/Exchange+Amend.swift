@@ -59,7 +59,7 @@ extension Exchange {
   ) throws(Rejection) -> UInt64 {
     let symbol = book.orders[slot].symbol
     let status = symbols.states[symbol].status
-    guard status == .trading || status == .cancelOnly else { throw .marketClosed }
+    guard status.takesOrders || status == .cancelOnly else { throw .marketClosed }
     try shared.checkFeature(.amendments)
     let view = book.orders[view: slot]
     let filters = symbols.states[symbol].filters
@@ -93,7 +93,7 @@ extension Exchange {
   }
 
   // Checks NOTIONAL at the limit price. For an order that executes at market, uses the reference
-  // price and also checks MARKET_LOT_SIZE. A pegged order is checked once it has a price.
+  // price and also checks MARKET_LOT_SIZE. A pegged order without a price also uses the reference price.
   private func checkValue(
     _ view: OrderView, _ quantity: Int64, _ symbol: Int32, _ stamp: Int64
   ) throws(Rejection) {
@@ -110,6 +110,10 @@ extension Exchange {
       guard let notional = Amounts.scaled(view.price, times: quantity, over: unit), notional > 0
       else { throw .priceTimesQuantityZero }
       try filters.checkNotional(notional, isMarket: false)
+    } else if isAt(Behaviour.liveFilters), let reference = symbols.referencePrice(symbol, at: stamp)
+    {
+      try filters.checkNotional(
+        Amounts.scaled(reference, times: quantity, over: unit) ?? .max, isMarket: false)
     }
   }
 
@@ -147,11 +151,12 @@ extension Exchange {
   }
 
   // Subtracts `amount` from the order's remainder, hidden quantity first.
-  private mutating func reduceRemainder(_ slot: Int32, _ amount: Int64) {
+  mutating func reduceRemainder(_ slot: Int32, _ amount: Int64) {
     precondition(
-      amount >= 0 && amount <= left(slot), "an amendment must only reduce the remaining quantity")
+      amount >= 0 && amount <= left(slot), "the amount exceeds the remaining quantity")
     guard phase(slot) == .working else {
       book.orders[slot].remaining -= amount
+      if phase(slot) == .called { book.levels[book.orders[slot].level].quantity -= amount }
       return
     }
     var amount = amount
@@ -162,6 +167,6 @@ extension Exchange {
       book.levels[book.orders[slot].level].hidden -= hidden
       amount -= hidden
     }
-    if amount > 0 { book.reduce(slot, by: amount, side: book.orders[view: slot].side) }
+    if amount > 0 { book.reduce(slot, by: amount, side: book.orders[slot].side) }
   }
 }

@@ -82,7 +82,7 @@ extension Exchange {
   /// Returns the account's open order that has the client order id and the terms of `order`, and is in no list.
   /// Returns `nil` in a market that takes no orders.
   private func repeated(by order: PlaceOrder, _ account: Int32) -> OrderView? {
-    guard let symbol = symbols.index(of: order.symbol), symbols.states[symbol].status == .trading,
+    guard let symbol = symbols.index(of: order.symbol), symbols.states[symbol].status.takesOrders,
       let slot = try? find(nil, order.clientOrderID, order.account, order.symbol, account)
     else { return nil }
     let open = book.orders.view(slot)

@@ -21,9 +21,11 @@ extension Exchange {
     var pegged = order
     pegged.price = book.levels[level].price
     let unit = symbols.states[symbol].baseUnit
-    try symbols.states[symbol].filters.checkLimitOrder(pegged, baseUnit: unit)
+    let filters = symbols.states[symbol].filters
+    try (admission.isAccepted ? filters.unbounded : filters).checkLimitOrder(pegged, baseUnit: unit)
     admission.price = pegged.price
     try checkPercentPrice(pegged.price, order.side, symbol, stamp)
+    if admission.isAccepted { return }
     try symbols.assetLimits(symbol).check(
       quantity: order.quantity, notional: pegged.notional(baseUnit: unit, referencePrice: nil))
   }

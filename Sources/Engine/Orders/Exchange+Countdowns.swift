@@ -95,14 +95,10 @@ extension Exchange {
   /// to cancel.
   public var nextCountdown: Int64? { countdowns.first?.deadline }
 
-  /// Cancels the orders of countdowns that have expired by `stamp`. Call this once per log entry,
-  /// before applying its requests.
+  /// Cancels the orders of countdowns that have expired by `stamp`.
   ///
-  /// - Complexity: O(1) if no countdown has expired. Otherwise O(orders cancelled), plus O(symbols)
-  ///   for each all-symbols countdown.
-  public mutating func passTime(to stamp: Int64, _ events: inout EventBatch) {
-    guard let first = countdowns.first, first.deadline <= stamp else { return }
-    events.claim()
+  /// - Complexity: O(orders cancelled), plus O(symbols) for each all-symbols countdown.
+  mutating func expireCountdowns(_ stamp: Int64, _ events: inout EventBatch) {
     activationsRun = 0
     var left = countdownCancelsMax
     while left > 0, var due = countdowns.first, due.deadline <= stamp {
@@ -116,7 +112,6 @@ extension Exchange {
       }
       if cancelOrders(of: due, &left, stamp, &events) { end(due) }
     }
-    report(&events)
   }
 
   /// Cancels orders for an expired countdown. Returns whether it has finished.

@@ -7,41 +7,6 @@
 
 import Schema
 
-/// The result of validating an order, computed before any state changes.
-struct OrderAdmission {
-  var account: Int32
-  var symbol: Int32
-  /// The order's slot if it is already open, or -1.
-  var slot: Int32 = -1
-  var fingerprint: UInt64 = 0
-  /// Base quantity that may trade.
-  var quantity: Int64
-  /// The limit or pegged price, or 0 for MARKET.
-  var price: Int64
-  /// The prices at which the order may trade.
-  var range = PriceRange.open
-  /// Whether the remainder rests in the book after matching.
-  var rests: Bool
-  /// Cached results of validation, each -1 if not computed: the hold for the entire order (or the
-  /// cost of a MARKET BUY by quantity), and the slot of the order's price level.
-  var needed: Int64 = -1
-  var level: Int32 = -1
-  /// The self-trade prevention mode.
-  var mode = SelfTradePrevention.none
-  /// Whether this is an unfillable FOK order, which expires without trading.
-  var killed = false
-  /// The expiry reason for an unfilled remainder.
-  var expiry: ExpiryReason
-  /// Whether the book cannot satisfy a MARKET order by quote quantity. The order then expires even
-  /// though all of `quantity` trades.
-  var exhaustedBook = false
-  /// The order's initial phase.
-  var phase = OrderPhase.working
-  /// A conditional order's initial `ConditionalState.holdPrice` and `ConditionalState.extreme`.
-  var holdPrice: Int64 = 0
-  var extreme: Int64 = 0
-}
-
 extension Exchange {
   mutating func place(
     _ order: PlaceOrder, _ fingerprint: UInt64, _ account: Int32, _ stamp: Int64,
@@ -60,9 +25,8 @@ extension Exchange {
     _ order: PlaceOrder, _ fingerprint: UInt64, _ account: Int32, _ stamp: Int64
   ) throws(Rejection) -> OrderAdmission {
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
-    guard symbols.states[symbol].status == .trading || injector.has(.statusIgnored) else {
-      throw .marketClosed
-    }
+    let status = symbols.states[symbol].status
+    if status != .trading, !injector.has(.statusIgnored) { try order.check(status: status) }
     try order.checkFeatures(disabled: shared.settings.disabledFeatures)
     var admission = try terms(of: order, account, symbol, stamp)
     try checkRules(order, account, symbol, stamp)
@@ -76,12 +40,16 @@ extension Exchange {
     try checkID(order, fingerprint, account, symbol, stamp)
     if injector.has(.strategyMatters), order.strategyID != 0 { admission.rests = false }
     try checkConsistency(admission, order.side)
-    try plan(order, &admission, stamp)
+    if status == .auction {
+      try plan(call: order, &admission)
+    } else {
+      try plan(order, &admission, stamp)
+    }
     if injector.has(.bookCrossed), order.type == .limit, admission.rests { admission.killed = true }
     return admission
   }
 
-  /// Validates an order on activation. Skips the id and order count checks.
+  /// Validates an order without the id and order count checks. `slot` is that of an open order that is being activated.
   func evaluate(
     _ order: PlaceOrder, _ account: Int32, _ stamp: Int64, slot: Int32 = -1
   ) throws(Rejection) -> OrderAdmission {
@@ -89,8 +57,13 @@ extension Exchange {
     if injector.has(.activationFault), slot >= 0, order.symbol == injectedSymbol {
       throw .engineFault
     }
-    var admission = try terms(of: order, account, symbol, stamp)
-    try checkRules(order, account, symbol, stamp, excluding: slot)
+    var admission: OrderAdmission
+    if slot >= 0, isAt(Behaviour.liveFilters), !injector.has(.filtersRechecked) {
+      admission = try terms(ofAccepted: order, account, symbol, stamp)
+    } else {
+      admission = try terms(of: order, account, symbol, stamp)
+      try checkRules(order, account, symbol, stamp, excluding: slot)
+    }
     admission.range = executionRange(order.side, symbol, stamp)
     admission.mode = order.selfTradePrevention ?? symbols.states[symbol].selfTrade.standard
     try checkConsistency(admission, order.side)
@@ -110,14 +83,7 @@ extension Exchange {
         try symbols.states[symbol].filters.check(
           order, baseUnit: unit, referencePrice: symbols.referencePrice(symbol, at: stamp))
       }
-    let isMarket = order.type.working == .market
-    let expiry: ExpiryReason =
-      isMarket
-      ? .insufficientLiquidity
-      : order.mayRest ? .none : order.timeInForce == .fok ? .unfilledFOK : .unfilledIOC
-    return OrderAdmission(
-      account: account, symbol: symbol, quantity: order.quantity, price: isMarket ? 0 : order.price,
-      rests: order.mayRest || order.type.waitsForPrice, needed: needed, expiry: expiry)
+    return OrderAdmission(order, account, symbol, needed: needed)
   }
 
   /// Implements `EngineBug.stepIgnored`.
@@ -128,6 +94,7 @@ extension Exchange {
   }
 
   /// Validates the order against the book, the last price and the account's funds.
+  @inline(__always)
   private func plan(
     _ order: PlaceOrder, _ admission: inout OrderAdmission, _ stamp: Int64
   ) throws(Rejection) {
@@ -140,8 +107,10 @@ extension Exchange {
       try plan(limit: order, &admission)
     case .market: try plan(market: order, &admission)
     case .stopLoss, .stopLossLimit, .takeProfit, .takeProfitLimit:
-      try plan(stop: order, &admission)
+      if !admission.isAccepted { try check(waitingPeg: order, admission.symbol, stamp) }
+      return try plan(stop: order, &admission)
     }
+    if symbols.states[admission.symbol].hasRules { try applyBand(order, &admission, stamp) }
   }
 
   /// Rejects a client order id that is in use.
@@ -188,7 +157,11 @@ extension Exchange {
     events.noteAccepted(&view)
     if admission.phase != .working {
       let slot = add(view, ConditionalState(), admission.symbol, admission.fingerprint)
-      wait(slot, admission)
+      if admission.phase == .called {
+        joinCall(slot, left: admission.quantity)
+      } else {
+        wait(slot, admission)
+      }
       return (shared.accounts.states[admission.account].windows.latest, false)
     }
     var left = admission.quantity
@@ -206,6 +179,10 @@ extension Exchange {
       {
         shared.ledger.hold(admission.account, heldAsset(.buy, admission.symbol), amount: 1)
       }
+    } else if admission.bandReference > 0,
+      haltIfVolatile(view, admission, left: left, stamp, &events)
+    {
+      joinCall(add(view, nil, admission.symbol, admission.fingerprint), left: left)
     } else {
       expireRemainder(&view, admission, left: left, stamp)
       if view.status != .filled {
@@ -279,6 +256,7 @@ extension Exchange {
     symbols.markCounters(symbol)
     let tier = symbols.states[symbol].usesTiers ? feeTier(of: order.account, at: stamp) : nil
     let rates = frozenRates(order.account, order.side, symbol, tier)
+    let isWorking = admission?.phase == .working || admission?.phase == .called
     let hasTime = order.type == .limit || order.type.working == .limit
     view = OrderView(
       symbol: order.symbol, id: id, account: order.account, clientOrderID: order.clientOrderID,
@@ -287,7 +265,7 @@ extension Exchange {
         ?? symbols.states[symbol].selfTrade.standard,
       status: admission == nil ? .pendingNew : .new, price: admission?.price ?? 0,
       quantity: order.quantity, quoteOrderQuantity: order.quoteOrderQuantity, createdAt: stamp,
-      updatedAt: stamp, workingAt: admission?.phase == .working ? stamp : -1,
+      updatedAt: stamp, workingAt: isWorking ? stamp : -1,
       makerRate: rates.maker, takerRate: rates.taker, strategyID: order.strategyID,
       strategyType: order.strategyType)
     if order.quoteOrderQuantity > 0, isAt(Behaviour.plannedQuantity), let admission {
@@ -337,7 +315,7 @@ extension Exchange {
     return hold
   }
 
-  // Removes a conditional order from the book or from the triggers.
+  // Removes a conditional order from the book, the call or the triggers.
   private mutating func detach(_ slot: Int32, _ index: Int32, _ side: Side) {
     let phase = book.conditionals[index].phase
     if phase == .working {

@@ -18,7 +18,9 @@ extension Exchange {
       throw .combinationNotSupported
     }
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
-    guard symbols.states[symbol].status == .trading else { throw .marketClosed }
+    guard symbols.states[symbol].status == .trading else {
+      throw symbols.states[symbol].status.orderRejection
+    }
     try shared.checkFeature(.cancelReplace)
     try order.checkFeatures(disabled: shared.settings.disabledFeatures)
     if replace.mode == .allOrNothing {

@@ -59,11 +59,12 @@ extension Exchange {
     book.append(slot, to: level)
   }
 
-  /// Removes an order from its ladder, the trailing list or the activation queue.
+  /// Removes an order from the call, its ladder, the trailing list or the activation queue.
   mutating func unpark(_ slot: Int32, _ phase: OrderPhase) {
     let symbol = book.orders[slot].symbol
     switch phase {
     case .working, .pending: return
+    case .called: return dequeue(called: slot)
     case .waiting:
       let level = book.orders[slot].level
       book.unlink(book.orders[slot])

@@ -16,7 +16,7 @@ extension Exchange {
       let symbol = Int(book.orders[slot].symbol)
       let name = "\(symbols.infos[symbol].name) order \(view.id.value)"
       switch state.phase {
-      case .working: break
+      case .working, .called: break
       case .waiting:
         watching[symbol] += 1
         let price = view.extras.terms.stopPrice

@@ -95,14 +95,27 @@ extension Exchange {
     {
       broken.append("\(name): crossed book")
     }
-    checkLadder(state.bids, .buy, symbol, name, &broken)
-    checkLadder(state.asks, .sell, symbol, name, &broken)
+    let call = symbols.calls[Int(symbol)]
+    var called = 0
+    for side in Side.allCases {
+      checkLadder(side == .buy ? state.bids : state.asks, side, .working, symbol, name, &broken)
+      called += checkLadder(call[side], side, .called, symbol, name, &broken)
+    }
+    if called != call.count || called > 0 && state.status == .trading {
+      broken.append("\(name): \(called) orders wait for a call, which counts \(call.count)")
+    }
+    if (call.indication != nil) != (state.status == .auction) {
+      broken.append("\(name): the indication does not match the status")
+    }
   }
 
+  /// Returns the number of orders.
+  @discardableResult
   private func checkLadder(
-    _ ladder: Ladder, _ side: Side, _ symbol: Int32, _ name: String, _ broken: inout [String]
-  ) {
-    var slot = ladder.best
+    _ ladder: Ladder, _ side: Side, _ expected: OrderPhase, _ symbol: Int32, _ name: String,
+    _ broken: inout [String]
+  ) -> Int {
+    var (slot, orders) = (ladder.best, 0)
     var earlier: Int32 = -1
     var count: Int32 = 0
     while slot >= 0 {
@@ -114,19 +127,23 @@ extension Exchange {
         }
       }
       if level.better != earlier { broken.append("\(name): levels linked wrongly") }
-      if book.levels.find(ladder, tick: level.tick) != slot {
+      let tick = UInt64(level.price / symbols.states[symbol].filters.tickSize)
+      if level.tick != tick || book.levels.find(ladder, tick: tick) != slot {
         broken.append("\(name): level \(level.price) is not in the trie")
       }
-      checkLevel(level, slot, side, symbol, name, &broken)
+      checkLevel(level, slot, side, expected, symbol, name, &broken)
+      orders += Int(level.count)
       earlier = slot
       slot = level.worse
       count += 1
     }
     if count != ladder.count { broken.append("\(name): \(count) levels, not \(ladder.count)") }
+    return orders
   }
 
   private func checkLevel(
-    _ level: Level, _ levelSlot: Int32, _ side: Side, _ symbol: Int32, _ name: String,
+    _ level: Level, _ levelSlot: Int32, _ side: Side, _ expected: OrderPhase, _ symbol: Int32,
+    _ name: String,
     _ broken: inout [String]
   ) {
     var slot = level.head
@@ -149,7 +166,7 @@ extension Exchange {
       if earlier >= 0, book.orders.detail(earlier).priority >= detail.priority {
         broken.append("\(name): order \(view.id.value) violates time priority")
       }
-      if record.remaining <= 0 || phase(slot) != .working
+      if record.remaining <= 0 || phase(slot) != expected
         || view.executed + view.extras.prevented + left(slot) != view.quantity
       {
         broken.append("\(name): order \(view.id.value) has the wrong remaining quantity")

@@ -27,6 +27,7 @@ extension Exchange {
     try loadOrders(rows)
     try loadLists(rows)
     try loadCountdowns(rows)
+    try loadIndications(rows)
     try loadIDs(rows)
     try funds.load(rows, symbols, &shared)
   }

@@ -18,8 +18,12 @@ extension Exchange {
     queue.sort { ($0.symbol, $0.priority, $0.slot) < ($1.symbol, $1.priority, $1.slot) }
     for (symbol, _, slot) in queue {
       switch phase(slot) {
-      case .working:
-        book.enqueue(slot, &symbols.states[symbol])
+      case .working, .called:
+        if phase(slot) == .called {
+          enqueue(called: slot)
+        } else {
+          book.enqueue(slot, &symbols.states[symbol])
+        }
         let level = book.levels[book.orders[slot].level]
         let (sum, overflow) = level.quantity.addingReportingOverflow(level.hidden)
         guard !overflow, sum <= Amounts.amountMax else {
@@ -76,7 +80,7 @@ extension Exchange {
     let view = stored.view
     let conditional = stored.conditional ?? ConditionalState()
     let tick = symbols.states[symbol].filters.tickSize
-    let price = conditional.phase == .working ? view.price : conditional.holdPrice
+    let price = conditional.phase.isWorking ? view.price : conditional.holdPrice
     let terms = view.extras.terms
     guard price >= 0, conditional.hidden >= 0, conditional.extreme >= 0, terms.stopPrice >= 0,
       terms.icebergQuantity >= 0, conditional.leg < 3,
@@ -90,6 +94,10 @@ extension Exchange {
       mayServe =
         price > 0 && price % tick == 0 && conditional.hidden < left
         && (conditional.hidden == 0 || terms.icebergQuantity > 0)
+    case .called:
+      mayServe =
+        price > 0 && price % tick == 0 && left > 0 && conditional.hidden == 0
+        && symbols.states[symbol].status != .trading
     case .waiting:
       mayServe =
         terms.stopPrice > 0 && terms.stopPrice % tick == 0 && view.type.waitsForPrice && left > 0

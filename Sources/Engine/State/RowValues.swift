@@ -169,10 +169,10 @@ enum RowValues {
     return bucket
   }
 
-  /// Encodes an account's order counts. Row version 2 adds its latest day of trading volume.
+  /// Encodes an account's order counts. Row version 2 adds its latest day of trading volume, and 3 its excess.
   @inline(__always)
   static func orderCounts(_ windows: OrderWindows, _ volume: DayVolume, into packer: inout Packer) {
-    packer.u8(volume.amount == 0 ? 1 : 2)
+    packer.u8(volume.amount == 0 ? 1 : volume.excess == 0 ? 2 : 3)
     packer.i64(windows.window10Seconds)
     packer.u32(windows.count10Seconds)
     packer.i64(windows.windowDay)
@@ -181,6 +181,7 @@ enum RowValues {
     packer.u32(volume.epoch)
     packer.u32(volume.day)
     packer.i64(volume.amount)
+    if volume.excess != 0 { packer.u128(UInt128(volume.excess)) }
   }
 
   @inline(__always)

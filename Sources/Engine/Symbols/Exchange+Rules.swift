@@ -2,11 +2,9 @@
 // exchange-wide limits.
 //
 // All checks are read-only. Price bands surround the current reference price: the average over
-// `averagePriceMinutes`, or the last price. Before the first trade, the bands do not apply. Price bands and
-// an operator's trading halt are the nearest things to a circuit breaker; there is no automatic volatility
-// halt.
+// `averagePriceMinutes`, or the last price. Before the first trade, the bands do not apply.
 // Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (Schema's SymbolFilters+Checks), order rate limits
-// (AccountTable).
+// (AccountTable), volatility halts (Exchange+Calls).
 
 import Schema
 
@@ -33,8 +31,7 @@ extension Exchange {
   }
 
   private func configuredRange(_ side: Side, _ symbol: Int32, _ stamp: Int64) -> PriceRange {
-    let rules = symbols.states[symbol].filters.rules
-    let band = side == .buy ? rules.executionBid : rules.executionAsk
+    let band = symbols.states[symbol].filters.rules.execution(side)
     if band.isOpen { return .open }
     guard let reference = symbols.referencePrice(symbol, at: stamp), reference > 0 else {
       return .open

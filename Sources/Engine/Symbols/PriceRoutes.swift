@@ -26,22 +26,23 @@ struct PriceRoutes {
   /// Creates routes without a target.
   init() {}
 
-  init(to target: AssetInfo, _ symbols: borrowing SymbolTable) {
+  /// Creates routes through the symbols with the indexes `listed`.
+  init(to target: AssetInfo, through listed: [Int32], _ symbols: borrowing SymbolTable) {
     asset = target.id
     unit = Amounts.unit(scale: target.scale)
     markets = [Int32](repeating: -1, count: symbols.assets.count + 1)
-    for index in 0..<symbols.states.count where symbols.states[index].base == asset {
+    for index in listed where symbols.states[index].base == asset {
       let quote = Int(symbols.states[index].quote.value)
       if markets[quote] < 0 { markets[quote] = index }
     }
     starts = [Int32](repeating: 0, count: markets.count + 1)
-    for index in 0..<symbols.states.count where isBridge(index, symbols) {
+    for index in listed where isBridge(index, symbols) {
       starts[Int(symbols.states[index].base.value) + 1] += 1
     }
     for asset in 1..<starts.count { starts[asset] += starts[asset - 1] }
     bridges = [Int32](repeating: -1, count: Int(starts[markets.count]))
     var next = starts
-    for index in 0..<symbols.states.count where isBridge(index, symbols) {
+    for index in listed where isBridge(index, symbols) {
       let base = Int(symbols.states[index].base.value)
       bridges[Int(next[base])] = index
       next[base] += 1
@@ -66,6 +67,19 @@ struct PriceRoutes {
 }
 
 extension Exchange {
+  func priceRoutes(to target: AssetInfo) -> PriceRoutes {
+    let listed = (0..<symbols.states.count).filter {
+      symbols.states[$0].status != .break || !isAt(Behaviour.auctions)
+    }
+    return PriceRoutes(to: target, through: listed, symbols)
+  }
+
+  /// Derives all routes again. Call this after the set of listed symbols has changed.
+  mutating func findPriceRoutes() {
+    openDiscount()
+    openFeeTiers()
+  }
+
   /// Returns `rate` times the value of a trade in the target asset and whether it comes from the quote amount, or
   /// `nil` if no usable price exists. `rate` is a commission rate, or `Amounts.rateUnit` for the whole value.
   func share(

@@ -50,6 +50,14 @@ struct SymbolTable: ~Copyable {
   private(set) var dirtyBuckets = List<Int32>()
   private(set) var assets: [AssetInfo] = []
   private(set) var infos: [SymbolInfo] = []
+  /// The orders that wait for each symbol's call auction.
+  var calls: [CallBook] = []
+  /// The symbols that have a call or a delisting time, in ascending order.
+  private(set) var scheduled: [Int32] = []
+  /// The earliest `deadline(of:)` of all symbols.
+  private(set) var deadline = Int64.max
+  /// The ids that each unfinished delisting has still to visit. This is a cache, and has no rows.
+  var expiring: [Int32: [OrderID]] = [:]
   private var orderMaxes: [Int64] = []
   /// Whether a MAX_ASSET limit has been set for any asset.
   private(set) var hasOrderMaxes = false
@@ -117,6 +125,14 @@ struct SymbolTable: ~Copyable {
       buckets.append(PriceBucket())
       bucketOwners.append((index, number))
     }
+    calls.append(CallBook())
+    reschedule(index)
+  }
+
+  func hasOpenOrders(_ index: Int32) -> Bool {
+    // A pending leg has a first leg in the book or the call, or its list counts as waiting.
+    states[index].bids.count + states[index].asks.count + states[index].waitingOrders > 0
+      || calls[Int(index)].count > 0
   }
 
   mutating func setFilters(_ index: Int32, _ filters: SymbolFilters) {
@@ -176,9 +192,59 @@ struct SymbolTable: ~Copyable {
   }
 }
 
+// MARK: Schedules
+extension SymbolTable {
+  subscript(schedule index: Int32) -> MarketSchedule {
+    get { infos[Int(index)].schedule }
+    set {
+      infos[Int(index)].schedule = newValue
+      reschedule(index)
+    }
+  }
+
+  /// Returns the time of the symbol's delisting, planned call or next indication, whichever is first.
+  func deadline(of index: Int32) -> Int64 {
+    let schedule = self[schedule: index]
+    let nextSecond = calls[Int(index)].indication.map { ($0.time / 1_000_000 + 1) * 1_000_000 }
+    return min(
+      schedule.delistsAt == 0 ? .max : schedule.delistsAt,
+      nextSecond ?? schedule.auction?.begins ?? .max)
+  }
+
+  /// Updates `scheduled` and `deadline` after a change to the symbol. O(scheduled symbols).
+  mutating func reschedule(_ index: Int32) {
+    scheduled.removeAll { $0 == index }
+    if deadline(of: index) != .max {
+      scheduled.insert(index, at: scheduled.partitionPoint { $0 < index })
+    }
+    deadline = scheduled.reduce(.max) { min($0, deadline(of: $1)) }
+  }
+}
+
 // MARK: Average price
 extension SymbolTable {
+  /// Discards the last price and the average price. The caller publishes the symbol.
+  mutating func restartPrices(_ index: Int32) {
+    self[schedule: index].firstPricedTrade = states[index].counters.nextTrade
+    states[index].counters.lastPrice = 0
+    markCounters(index)
+    let first = Int(states[index].buckets)
+    for at in first..<first + Int(states[index].filters.averagePriceMinutes)
+    where buckets[at].base > 0 {
+      (buckets[at].quote, buckets[at].base) = (0, 0)
+      markBucket(at)
+    }
+  }
+
+  @inline(__always)
+  private mutating func markBucket(_ at: Int) {
+    guard !buckets[at].hash.dirty else { return }
+    buckets[at].hash.dirty = true
+    dirtyBuckets.append(Int32(at))
+  }
+
   /// Records a trade at `stamp` for the symbol's average price.
+  @inline(__always)
   mutating func recordTrade(_ index: Int32, price: Int64, base: Int64, quote: Int64, stamp: Int64) {
     states[index].counters.lastPrice = price
     let width = states[index].filters.averagePriceMinutes
@@ -194,17 +260,14 @@ extension SymbolTable {
     }
     buckets[at].quote += UInt128(UInt64(quote))
     buckets[at].base += UInt128(UInt64(base))
-    if !buckets[at].hash.dirty {
-      buckets[at].hash.dirty = true
-      dirtyBuckets.append(bucket)
-    }
+    markBucket(at)
   }
 
   /// Returns the volume-weighted average price over `averagePriceMinutes`, or the last price if
-  /// that window has no trades. Returns `nil` before the first trade.
+  /// that window has no trades. Returns `nil` before the first trade since the symbol was listed.
   func referencePrice(_ index: Int32, at stamp: Int64) -> Int64? {
     let counters = states[index].counters
-    guard counters.nextTrade > 1 else { return nil }
+    guard counters.lastPrice > 0 else { return nil }
     let width = Int64(states[index].filters.averagePriceMinutes)
     let minute = stamp / Self.minute
     var quote: UInt128 = 0

@@ -105,13 +105,14 @@ extension UserState {
     try shared.check(note: set.note)
     switch set.change {
     case .state(let state):
-      // Only admins may change another operator's state. Otherwise any operator could lock out all
-      // approvers.
+      // Only admins may change another operator's state. Otherwise any operator could lock out all approvers.
       if !isOwn, actor.user >= 0, user.isOperator {
         guard table[actor.user].roles.contains(.admin) else { throw .roleMissing }
       }
       guard user.state.leads(to: state) else { throw .personStateRefused }
-      if isOwn, !user.isOperator, state == .closed { try checkEmpty(user, funds, shared) }
+      if isOwn, !user.isOperator, state == .closed {
+        try checkEmpty(user, allowsBalances: set.forfeited != .none, funds, shared)
+      }
       // Users cannot reactivate themselves.
       guard !isOwn || state != .active else { throw .roleMissing }
       user.state = state
@@ -234,7 +235,8 @@ extension UserState {
 
   /// Checks that the user's account and sub-accounts have no balances or pending deposits.
   private func checkEmpty(
-    _ user: User, accountsMax: Int = .max, _ funds: borrowing FundsState,
+    _ user: User, accountsMax: Int = .max, allowsBalances: Bool = false,
+    _ funds: borrowing FundsState,
     _ shared: borrowing SharedState
   ) throws(Rejection) {
     guard user.account != .operator, let own = shared.accounts.index(of: user.account) else {
@@ -244,7 +246,8 @@ extension UserState {
     while account >= 0 {
       visited += 1
       guard visited <= accountsMax else { throw .limitReached }
-      guard shared.ledger.isEmpty(account), !funds.expectsDeposit(shared.accounts.id(account))
+      guard allowsBalances || shared.ledger.isEmpty(account),
+        !funds.expectsDeposit(shared.accounts.id(account))
       else {
         throw .personStateRefused
       }
@@ -351,9 +354,6 @@ extension UserState {
 
 extension User.State {
   var mayLogIn: Bool { self == .active || self == .pending }
-  /// Whether the user's accounts are barred from placing orders. An invited user's account keeps
-  /// trading through its keys.
-  var isLocked: Bool { self != .active && self != .invited }
 
   func leads(to next: User.State) -> Bool {
     switch (self, next) {

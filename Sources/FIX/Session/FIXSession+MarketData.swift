@@ -38,11 +38,16 @@ extension FIXSession {
     guard let symbol = catalog().symbol(id), subscriptions.setStatus(symbol.status, of: id) else {
       return
     }
+    let code: StaticString =
+      switch symbol.status {
+      case .trading: "17"
+      case .halt: "2"
+      case .auction: "21"
+      case .break, .cancelOnly, .endOfDay: "18"
+      }
     send("f") {
       $0.text(.symbol, symbol.name)
-      $0.code(
-        .securityTradingStatus,
-        symbol.status == .trading ? "17" : symbol.status == .halt ? "2" : "18")
+      $0.code(.securityTradingStatus, code)
       $0.text(.text, symbol.status.text)
     }
   }

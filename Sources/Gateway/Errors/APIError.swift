@@ -163,6 +163,9 @@ extension APIError {
     400, -1128, "Combination of optional parameters invalid.")
   package static let invalidInterval = APIError(400, -1120, "Invalid interval.")
   package static let invalidSymbol = APIError(400, -1121, "Invalid symbol.")
+  package static func noSBE(status: Int) -> APIError {
+    APIError(status, -1155, "SBE is not enabled.")
+  }
   static let invalidSymbolStatus = APIError(400, -1122, "Invalid symbolStatus.")
   package static let invalidTickerType = APIError(400, -1139, "Invalid ticker type.")
   static let repeatedSymbol = APIError(

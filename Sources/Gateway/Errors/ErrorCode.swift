@@ -68,6 +68,8 @@ package enum RequestKind: Sendable {
   case withdrawal(PayOut)
   /// A request for a deposit address.
   case address
+  /// A transfer among a main account and its sub-accounts.
+  case transfer
 
   /// Returns this request's name for a parameter of a single new order, or `nil` if it has none or several.
   fileprivate func parameter(for name: String) -> String? {
@@ -75,7 +77,7 @@ package enum RequestKind: Sendable {
     case .order(let type, _): name == "price" && !type.hasLimitPrice ? "stopPrice" : name
     case .cancelReplace: name
     case .amendment: name == "quantity" ? "newQty" : nil
-    case .cancel, .list, .setting, .withdrawal, .address: nil
+    case .cancel, .list, .setting, .withdrawal, .address, .transfer: nil
     }
   }
 }

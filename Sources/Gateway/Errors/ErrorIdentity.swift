@@ -62,7 +62,7 @@ public enum AccountMessage: String, CaseIterable, Sendable {
   case lastFactor, used, outdated, link, linkRevoked, earlyLink, wait
   // The state of the account or the exchange
   case taken, full, state, shown, busy, unclear, version, disabled, capacity, accountState
-  case closeBalance, noApp, keyPending, keyRate
+  case closeBalance, closeDust, closeChanged, noApp, keyPending, keyRate
   case noLogins, noSignUp, noMail, noPasskeys, noProvider
   // Objects that do not exist
   case unknownAddress, unknownAsset, unknownKey, unknownNetwork, unknownPasskey, unknownPath
@@ -94,6 +94,7 @@ enum TradingMessage: String, CaseIterable, Sendable {
   // The rules of a market
   case priceStep, amount, marketAmount, total, zero, price, visible, visibleLarge, trail, precision
   case selfTrade, peg, combination, pair, unsupported, market, halted
+  case auction, auctionFull, auctionSelfTrade
   // The limits of an account
   case orders, stops, icebergs, lists, amendments, position, assetLimit, balance, account
   // The state of the book or the order

@@ -15,6 +15,11 @@ struct RejectedRequest {
   /// The error. Its field has the name that it has in a single new order.
   var error: APIError {
     switch rejection {
+    case .fundsIDReused where isTransfer:
+      rejected("This clientTranId was used for a different transfer.", .duplicate)
+    case .limitReached where isTransfer:
+      rejected("The exchange has reached its limit of funds movements.", .capacity)
+
     case .timestampAhead: .timestampAhead
     case .deadlinePassed: .outsideWindow
     case .keyUnknown, .keyRevoked, .permissionMissing, .accountUnknown, .proofMissing: .keyRejected
@@ -34,7 +39,15 @@ struct RejectedRequest {
     case .featureRefused: unsupported(code: -2010)
 
     // The rules of a market
-    case .marketClosed, .engineFault: invalid("Market is closed.", .halted)
+    case .marketClosed, .engineFault, .auctionRequired, .marketStateRefused, .delistingUnfinished:
+      invalid("Market is closed.", .halted)
+    case .auctionOrderRefused:
+      rejected("The market is in an auction, which accepts only LIMIT GTC orders.", .auction)
+    case .auctionFull:
+      rejected(
+        "Too many orders wait for the auction. Cancel one, or wait until it ends.", .auctionFull)
+    case .auctionSelfTrade:
+      rejected("Order would trade with your own order in the auction.", .auctionSelfTrade, "price")
     case .filterPrice: invalid("Filter failure: PRICE_FILTER", .priceStep, "price")
     case .filterLotSize, .quantityTooLarge: invalid("Filter failure: LOT_SIZE", .amount, "quantity")
     case .filterMarketLotSize: invalid("Filter failure: MARKET_LOT_SIZE", .marketAmount, "quantity")
@@ -123,6 +136,8 @@ struct RejectedRequest {
     }
   }
 
+  private var isTransfer: Bool { if case .transfer = kind { true } else { false } }
+
   private static let disabled = "This action is disabled on this account."
 
   /// Returns the error for a feature that is unsupported or disabled.
@@ -140,6 +155,7 @@ struct RejectedRequest {
       return failure(code, "Order cancel-replace is not supported for this symbol.", .unsupported)
     case .amendment:
       return failure(-2038, "Order amend is not supported for this symbol.", .unsupported)
+    case .transfer: return rejected("Transfers are disabled.", .unsupported)
     case .cancel, .setting, .withdrawal, .address:
       return .notSupported.because(ErrorIdentity(.disabled))
     }

@@ -105,7 +105,9 @@ extension UserError {
         .assetExists, .symbolExists, .genesisRepeated, .proposalUnknown, .proposalOutdated,
         .personKept, .invitationDelayed, .addressUnknown, .depositDiffers, .depositCredited,
         .reversalUnknown, .claimedByOther, .networkForbidden, .transactionUnknown, .depositUnknown,
-        .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused, .engineFault:
+        .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused, .auctionOrderRefused,
+        .auctionFull, .auctionSelfTrade, .auctionRequired, .marketStateRefused,
+        .delistingUnfinished, .engineFault:
         .state()
       }
   }
@@ -171,6 +173,18 @@ extension UserError {
     case .taken: (409, "taken", "This name is taken.", .init(.taken, field: "name"))
     case .full(let key):
       (409, "full", "You have reached the limit. Remove an entry first.", .init(key))
+    case .state(.closeDust):
+      (
+        409, "state",
+        "The account has balances too small to sell or withdraw. To give them up, send 'forfeit' from GET remainders.",
+        .init(.closeDust)
+      )
+    case .state(.closeChanged):
+      (
+        409, "state",
+        "The balances differ from those that 'forfeit' names. Review GET remainders again.",
+        .init(.closeChanged)
+      )
     case .state(let key): (409, "state", "This action is no longer possible.", .init(key))
     case .shown:
       (

@@ -1,7 +1,7 @@
 // CSV: formats the cells of statements and accounting reports (RFC 4180).
 //
 // Invariant: spreadsheets never interpret user-supplied text as a formula.
-// Not here: the columns (CustomerAPI's StatementTable, exctl's reports).
+// Not here: the columns (StatementFormat, exctl's reports).
 
 import Support
 

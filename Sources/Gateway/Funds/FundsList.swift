@@ -136,6 +136,11 @@ package struct FundsList {
 }
 
 extension Directory {
+  /// Returns whether the state of the account's owner keeps it from trading and moving funds.
+  package func isLocked(_ account: AccountID) -> Bool {
+    owner(of: account)?.state.isLocked ?? false
+  }
+
   /// Returns the user who owns the account or its parent; `nil` until the invitation is accepted.
   package func owner(of id: AccountID) -> User? {
     if let user = user(owning: id) { return user.state == .invited ? nil : user }

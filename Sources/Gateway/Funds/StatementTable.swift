@@ -1,6 +1,6 @@
 // StatementTable: writes a statement as CSV (RFC 4180), for customers and operators.
 //
-// Not here: computing the statement (Market's Statement), escaping (Gateway's CSV).
+// Not here: computing the statement (Market's Statement), its columns (StatementFormat), escaping (Gateway's CSV).
 
 import Market
 import Schema
@@ -15,12 +15,12 @@ public struct StatementTable: Sendable {
   static let linesPerChunk = 250
 
   private let catalog: Catalog
+  private let format: StatementFormat
   private(set) var bytes: [UInt8]
 
-  init(_ catalog: Catalog) {
-    self.catalog = catalog
-    bytes = Array(
-      "time,kind,asset,in,out,symbol,price,order,trade,network,address,tx,reference\r\n".utf8)
+  init(_ catalog: Catalog, _ format: StatementFormat = .ledger) {
+    (self.catalog, self.format) = (catalog, format)
+    bytes = Array((format.header + "\r\n").utf8)
   }
 
   /// Reads and renders a page in chunks, yielding to other reads between them.
@@ -29,19 +29,21 @@ public struct StatementTable: Sendable {
   ///   - next: returns the `X-Castle-Next` query that resumes at a given time.
   ///   - again: schedules the next chunk.
   public static func page(
-    _ reader: StatementReader, _ model: ReadModel, next: @escaping @Sendable (Int64) -> String,
+    _ reader: StatementReader, as format: StatementFormat, _ model: ReadModel,
+    next: @escaping @Sendable (Int64) -> String,
     again: @escaping Scheduler
   ) throws -> Action {
     var reader = reader
     guard let statement = try reader.read(model) else {
-      return again { [reader] model in try page(reader, model, next: next, again: again) }
+      return again { [reader] model in try page(reader, as: format, model, next: next, again: again)
+      }
     }
     var response = Response(body: [])
     response.index = model.appliedIndex
     response.type = "text/csv; charset=utf-8; header=present"
     response.headers = [("Content-Disposition", "attachment; filename=\"statement.csv\"")]
     if let time = statement.next { response.headers.append(("X-Castle-Next", next(time))) }
-    return StatementTable(model.catalog).render(statement.lines[...], into: response, again)
+    return StatementTable(model.catalog, format).render(statement.lines[...], into: response, again)
   }
 
   private func render(
@@ -58,22 +60,7 @@ public struct StatementTable: Sendable {
   }
 
   mutating func add(_ line: Statement.Line) {
-    let scale = Int(catalog.asset(line.asset)?.scale ?? 8)
-    let amount = CSV.decimal(Int64(clamping: line.amount.magnitude), scale: scale)
-    let isIn = line.amount > 0 || line.amount == 0 && line.kind == .opening
-    var cells = [
-      CSV.time(line.time), "\(line.kind)", catalog.asset(line.asset)?.name ?? "",
-      isIn ? amount : "", isIn ? "" : amount,
-    ]
-    if let trade = line.trade, let symbol = catalog.symbol(trade.symbol) {
-      cells += [
-        symbol.name, CSV.decimal(trade.price, scale: catalog.quoteScale(symbol)),
-        String(trade.order.value), String(trade.id.value),
-      ]
-    } else {
-      cells += ["", "", "", ""]
-    }
-    cells += [line.network, line.address, line.transaction, line.reference]
+    guard let cells = format.cells(line, catalog) else { return }
     bytes += cells.map(CSV.cell).joined(separator: ",").utf8
     bytes += "\r\n".utf8
   }

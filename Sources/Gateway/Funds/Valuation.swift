@@ -1,4 +1,4 @@
-// Valuation: converts balances to one asset at last prices.
+// Valuation: converts balances to one asset at last prices. Delisted markets have none.
 
 import Market
 import Schema
@@ -25,25 +25,19 @@ package struct Valuation {
     }
   }
 
-  /// Adds two values, saturating on overflow.
-  package static func sum(_ a: Int64, _ b: Int64) -> Int64 {
-    let (sum, isAbove) = a.addingReportingOverflow(b)
-    return isAbove ? .max : sum
-  }
-
   /// Returns whether the asset can be valued.
   package func knows(_ asset: AssetID) -> Bool { asset == target || steps[asset] != nil }
 
-  /// Returns the value in units of the target, rounded down, or 0 if there is no price.
-  package func value(of amount: Int64, _ asset: AssetID) -> Int64 {
-    if asset == target { return amount }
+  /// Returns the value in units of the target, rounded towards zero, or 0 if there is no price.
+  package func value(of amount: some BinaryInteger, _ asset: AssetID) -> Int128 {
+    if asset == target { return Int128(amount) }
     guard let symbol = steps[asset], let price = model.lastPrice(symbol.id) else { return 0 }
     let unit = Amounts.unit(scale: UInt8(model.catalog.baseScale(symbol)))
-    let isBase = symbol.base == asset
-    let next =
-      isBase
-      ? Amounts.scaled(amount, times: price, over: unit)
-      : Amounts.scaled(amount, times: unit, over: price)
-    return value(of: next ?? 0, isBase ? symbol.quote : symbol.base)
+    let (factor, divisor, next) =
+      symbol.base == asset ? (price, unit, symbol.quote) : (unit, price, symbol.base)
+    let (product, overflow) = Int128(amount).multipliedReportingOverflow(by: Int128(factor))
+    let converted = product / Int128(divisor)
+    // Only an absurd price gives 2^110 units. The bound leaves room to add up all assets and symbols.
+    return overflow || converted.magnitude >> 110 != 0 ? 0 : value(of: converted, next)
   }
 }

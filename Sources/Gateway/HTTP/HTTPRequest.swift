@@ -20,6 +20,8 @@ public struct HTTPRequest: Sendable {
   public var apiKey: String?
   /// Header `X-MBX-TIME-UNIT`.
   public var timeUnit: String?
+  /// Header `Accept`.
+  public var accept: String?
   /// Header `Authorization` (the admin port).
   public var authorization: String?
   public var address: ClientAddress

@@ -20,6 +20,8 @@ public struct Mail: Hashable, Sendable {
   /// The number of the audit record that this email reports; `nil` for an email that a user
   /// requested.
   public var record: UInt64?
+  /// Whether this is one of many equal notifications, which must not delay any other email.
+  public var isAnnouncement = false
   /// The recipient of a notification.
   public var user = UserID.nobody
   /// The expiry, in microseconds since 1970.

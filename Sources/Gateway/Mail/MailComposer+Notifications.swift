@@ -44,7 +44,16 @@ extension MailComposer {
       .filter(\.isMailAddress).map { notification(record, to: $0, user, profile, event, body) }
   }
 
-  private func notification(
+  /// Returns a user's email address and profile, or `nil` if the login name is not an address.
+  func recipient(_ user: User, _ model: ReadModel) throws -> (LoginName, Profile)? {
+    guard let seal = PersonalDataCipher(try model.secrets(of: user.id), vault),
+      let profile = try model.profile(of: user.id).map(seal.profile),
+      let name = LoginName(profile.login), name.isMailAddress
+    else { return nil }
+    return (name, profile)
+  }
+
+  func notification(
     _ record: AuditRecord, to name: LoginName, _ user: User, _ profile: Profile, _ subject: String,
     _ body: [MailParagraph]
   ) -> Mail {
@@ -53,7 +62,7 @@ extension MailComposer {
     return mail
   }
 
-  private static func when(_ stamp: Int64, _ messages: Translations.Messages) -> String {
+  static func when(_ stamp: Int64, _ messages: Translations.Messages) -> String {
     let parts = CivilTime.text(stamp).split { $0 == "-" || $0 == " " }.map(String.init)
     let names = ["year", "month", "day", "time"]
     return messages.text("mail.when", Dictionary(uniqueKeysWithValues: zip(names, parts)))
@@ -134,11 +143,7 @@ extension MailComposer {
         states.contains($0.state) && !$0.roles.isDisjoint(with: roles) && $0.id != record.user
       }
       .compactMap { user in
-        guard let seal = PersonalDataCipher(try model.secrets(of: user.id), vault),
-          let sealed = try model.profile(of: user.id)
-        else { return nil }
-        let profile = seal.profile(sealed)
-        guard let name = LoginName(profile.login), name.isMailAddress else { return nil }
+        guard let (name, profile) = try recipient(user, model) else { return nil }
         let facts =
           "When: \(CivilTime.text(record.stamp)) UTC\nConsole: the \(page) page\nCommand: \(verb)"
         return notification(
@@ -190,7 +195,7 @@ extension MailComposer {
     }
   }
 
-  private static func details(of note: AuditNote) -> [String: String] {
+  static func details(of note: AuditNote) -> [String: String] {
     Dictionary(
       note.details.split(separator: " ").compactMap { pair in
         let halves = pair.split(separator: "=", maxSplits: 1)

@@ -2,7 +2,8 @@
 //
 // Invariants: while the server is unreachable, one email is retried after a minute, with the delay
 // doubling up to an hour; an email rejected three times is dropped and blocks no others; link
-// requests are capped at `countMax` and cannot crowd out notifications.
+// requests are capped at `countMax` and cannot crowd out notifications; announcements enter the queue one at a
+// time, when no other email is due.
 // Not here: sending (Node), choosing notifications (MailComposer+Notifications).
 
 /// The result of an attempt to send an email.
@@ -26,17 +27,22 @@ public struct Outbox: Sendable {
   private static let hour: Int64 = 60 * minute
 
   private var entries: [Entry] = []
+  private var announcements: ArraySlice<Mail> = []
   private var pause: Int64 = 0
   private var unavailableUntil: Int64 = 0
 
   public init() {}
 
-  public var count: Int { entries.count }
-  /// The number of queued notifications.
-  public var recordCount: Int { entries.filter { $0.mail.record != nil }.count }
+  public var count: Int { entries.count + announcements.count }
+  /// The number of queued notifications, except announcements.
+  public var recordCount: Int { entries.count { $0.mail.record != nil && !$0.mail.isAnnouncement } }
 
   /// Queues an email. Returns `false` if the queue is full.
   public mutating func add(_ mail: Mail, at time: Int64) -> Bool {
+    guard !mail.isAnnouncement else {
+      announcements.append(mail)
+      return true
+    }
     guard entries.count < Self.countMax || mail.record != nil else { return false }
     // Users are waiting for links, so these go first unless there is a flood of them.
     let isFirst = mail.record == nil && entries.count - recordCount < Self.firstMax
@@ -46,14 +52,25 @@ public struct Outbox: Sendable {
   }
 
   /// The time of the next attempt in microseconds, or `nil` if the queue is empty.
-  public var due: Int64? { entries.map(\.due).min().map { max($0, unavailableUntil) } }
+  public var due: Int64? {
+    (admitsAnnouncement ? 0 : entries.map(\.due).min()).map { max($0, unavailableUntil) }
+  }
+
+  private var admitsAnnouncement: Bool {
+    !announcements.isEmpty && entries.count < Self.countMax / 2
+  }
 
   /// Drops expired links and returns the next email that is due. It stays queued until its outcome
   /// is passed to `record`.
   public mutating func next(at time: Int64) -> Mail? {
     entries.removeAll { $0.mail.end <= time && $0.mail.record == nil }
     guard time >= unavailableUntil else { return nil }
-    return entries.first { $0.due <= time }?.mail
+    if let entry = entries.first(where: { $0.due <= time }) { return entry.mail }
+    guard admitsAnnouncement, let mail = announcements.popFirst() else { return nil }
+    // A slice keeps its removed elements.
+    if announcements.isEmpty { announcements = [] }
+    entries.append(Entry(mail: mail, due: time))
+    return mail
   }
 
   /// Records the outcome for the email from `next`. Returns whether it was abandoned.
@@ -83,8 +100,13 @@ public struct Outbox: Sendable {
   public mutating func wake() { (pause, unavailableUntil) = (0, 0) }
 
   /// The oldest audit record with an unsent email, if any.
-  public var firstRecord: UInt64? { entries.compactMap(\.mail.record).min() }
+  public var firstRecord: UInt64? {
+    (entries.map(\.mail) + announcements.prefix(1)).compactMap(\.record).min()
+  }
 
   /// Drops all notifications, when another node takes over sending them.
-  public mutating func dropRecords() { entries.removeAll { $0.mail.record != nil } }
+  public mutating func dropRecords() {
+    entries.removeAll { $0.mail.record != nil }
+    announcements = []
+  }
 }

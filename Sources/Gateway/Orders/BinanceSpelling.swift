@@ -144,7 +144,7 @@ extension SelfTradePrevention {
 }
 
 extension SymbolStatus {
-  /// The string that represents this value in Binance's API.
+  /// The name of the status. Binance's API shows that of `published`.
   package var text: String {
     switch self {
     case .trading: "TRADING"
@@ -152,11 +152,18 @@ extension SymbolStatus {
     case .break: "BREAK"
     case .cancelOnly: "CANCEL_ONLY"
     case .endOfDay: "END_OF_DAY"
+    case .auction: "AUCTION"
     }
   }
 
+  /// The status that Binance's clients see.
+  package var published: SymbolStatus { self == .auction ? .break : self }
+
+  /// The statuses that Binance has.
+  package static let allPublished = allCases.filter { $0.published == $0 }
+
   package init?(text: String) {
-    guard let status = Self.allCases.first(where: { $0.text == text }) else { return nil }
+    guard let status = Self.allPublished.first(where: { $0.text == text }) else { return nil }
     self = status
   }
 }

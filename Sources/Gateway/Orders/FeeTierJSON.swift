@@ -35,17 +35,18 @@ package enum FeeTierJSON {
   package static func write(_ standing: FeeStanding, _ catalog: Catalog, to w: inout JSONWriter) {
     let schedule = standing.schedule
     let scale = Int(catalog.asset(schedule.asset)?.scale ?? 0)
+    let tomorrow = Int64(clamping: standing.volumeTomorrow)
     let next = schedule.tiers.firstIndex { $0.volume > standing.volume }
     write(schedule, catalog, to: &w)
     w.field("tier", optional: standing.position.map { $0 + 1 })
-    w.field("volume", decimal: standing.volume, scale: scale)
-    w.field("volumeToday", decimal: standing.volumeToday, scale: scale)
+    w.field("volume", sum: standing.volume, scale: scale)
+    w.field("volumeToday", sum: standing.volumeToday, scale: scale)
     w.field(
-      "tierTomorrow", optional: schedule.position(for: standing.volumeTomorrow).map { $0 + 1 })
+      "tierTomorrow", optional: schedule.position(for: tomorrow).map { $0 + 1 })
     w.field("nextTier", optional: next.map { $0 + 1 })
     w.key("volumeToNextTier")
     if let next {
-      w.decimal(max(0, schedule.tiers[next].volume - standing.volumeTomorrow), scale: scale)
+      w.decimal(max(0, schedule.tiers[next].volume - tomorrow), scale: scale)
     } else {
       w.null()
     }

@@ -40,6 +40,9 @@ public final class Directory: Sendable {
     register.account(named: name)
   }
 
+  /// Returns the ids of the account's sub-accounts, in order.
+  public func subAccounts(of main: AccountID) -> [AccountID] { register.subAccounts(of: main) }
+
   /// Returns the key with this id.
   public func key(_ id: KeyID) -> KeyInfo? { register.key(id) }
 

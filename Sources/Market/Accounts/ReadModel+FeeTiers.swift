@@ -12,13 +12,13 @@ public struct FeeStanding: Sendable {
   public let account: AccountID
   public let schedule: FeeSchedule
   /// The volume of the previous 30 complete days, which decides today's tier.
-  public fileprivate(set) var volume: Int64 = 0
-  public fileprivate(set) var volumeToday: Int64 = 0
+  public fileprivate(set) var volume: Int128 = 0
+  public fileprivate(set) var volumeToday: Int128 = 0
   /// The volume that decides tomorrow's tier, unless the account trades more today.
-  public fileprivate(set) var volumeTomorrow: Int64 = 0
+  public fileprivate(set) var volumeTomorrow: Int128 = 0
 
   /// The position of the account's tier in the schedule, or `nil` if it has none.
-  public var position: Int? { schedule.position(for: volume) }
+  public var position: Int? { schedule.position(for: Int64(clamping: volume)) }
 
   /// Returns the rates that a new order of the account pays on the symbol.
   public func commission(_ symbol: SymbolInfo, _ catalog: Catalog) -> Commission {
@@ -48,9 +48,12 @@ extension ReadModel {
       days.append(latest)
     }
     let (today, epoch) = (DayVolume.day(of: max(time, stamp)), stored.epoch)
-    standing.volume = DayVolume.total(of: days, on: today, epoch: epoch)
-    standing.volumeToday = days.last { $0.day == today && $0.epoch == epoch }?.amount ?? 0
-    standing.volumeTomorrow = DayVolume.total(of: days, on: today + 1, epoch: epoch)
+    for day in days {
+      let amount = Int128(day.amount) + day.excess
+      if day.counts(on: today, epoch: epoch) { standing.volume += amount }
+      if day.day == today, day.epoch == epoch { standing.volumeToday = amount }
+      if day.counts(on: today + 1, epoch: epoch) { standing.volumeTomorrow += amount }
+    }
     return standing
   }
 

@@ -1,8 +1,8 @@
 // Candle: the open, high, low, close and volumes of one period.
 //
 // Candles are also known as candlesticks, klines or OHLCV bars.
-// Invariants: open and close lie between low and high; `count` is the number of trades; volumes
-// saturate, so an overflow cannot crash a node.
+// Invariants: open and close lie between low and high; `count` is the number of trades. Volumes have 128 bits,
+// which hold the sum of 2^62 trades of the largest size.
 // Not here: period boundaries (Interval), closing and storing candles (SymbolMarket, MarketRows).
 
 import Schema
@@ -15,11 +15,11 @@ public struct Candle: Hashable, Sendable {
   public var high: Int64
   public var low: Int64
   public var close: Int64
-  public var volume: Int64
-  public var quoteVolume: Int64
+  public var volume: Int128
+  public var quoteVolume: Int128
   /// The base and quote volume of trades in which the taker was the buyer.
-  public var takerBuyVolume: Int64
-  public var takerBuyQuoteVolume: Int64
+  public var takerBuyVolume: Int128
+  public var takerBuyQuoteVolume: Int128
   /// Ids of the first and last trade, -1 if there was none.
   public var firstTrade: Int64
   public var lastTrade: Int64
@@ -48,6 +48,15 @@ public struct Candle: Hashable, Sendable {
   /// The number of trades; trade ids have no gaps.
   public var count: Int64 { firstTrade < 0 ? 0 : lastTrade - firstTrade + 1 }
 
+  /// The candle with its volumes limited to 64 bits, as binaries without `Behaviour.wideVolumes` store it.
+  var narrowed: Candle {
+    var (candle, most) = (self, Int128(Int64.max))
+    (candle.volume, candle.quoteVolume) = (min(volume, most), min(quoteVolume, most))
+    candle.takerBuyVolume = min(takerBuyVolume, most)
+    candle.takerBuyQuoteVolume = min(takerBuyQuoteVolume, most)
+    return candle
+  }
+
   /// Adds the next trade of the period.
   mutating func add(_ trade: Trade) {
     if firstTrade < 0 {
@@ -60,11 +69,16 @@ public struct Candle: Hashable, Sendable {
     low = min(low, trade.price)
     close = trade.price
     lastTrade = trade.id.value
-    volume = saturating(volume, trade.quantity)
-    quoteVolume = saturating(quoteVolume, trade.quoteQuantity)
-    guard !trade.buyerIsMaker else { return }
-    takerBuyVolume = saturating(takerBuyVolume, trade.quantity)
-    takerBuyQuoteVolume = saturating(takerBuyQuoteVolume, trade.quoteQuantity)
+    addVolume(trade.quantity, trade.quoteQuantity, buyerIsMaker: trade.buyerIsMaker)
+  }
+
+  @inline(__always)
+  mutating func addVolume(_ base: Int64, _ quote: Int64, buyerIsMaker: Bool) {
+    volume &+= Int128(base)
+    quoteVolume &+= Int128(quote)
+    guard !buyerIsMaker else { return }
+    takerBuyVolume &+= Int128(base)
+    takerBuyQuoteVolume &+= Int128(quote)
   }
 
   /// Merges a later candle of the same period. A candle without trades has no effect.
@@ -80,10 +94,10 @@ public struct Candle: Hashable, Sendable {
     low = min(low, part.low)
     close = part.close
     lastTrade = part.lastTrade
-    volume = saturating(volume, part.volume)
-    quoteVolume = saturating(quoteVolume, part.quoteVolume)
-    takerBuyVolume = saturating(takerBuyVolume, part.takerBuyVolume)
-    takerBuyQuoteVolume = saturating(takerBuyQuoteVolume, part.takerBuyQuoteVolume)
+    volume &+= part.volume
+    quoteVolume &+= part.quoteVolume
+    takerBuyVolume &+= part.takerBuyVolume
+    takerBuyQuoteVolume &+= part.takerBuyQuoteVolume
   }
 }
 
@@ -95,9 +109,10 @@ func saturating(_ a: Int64, _ b: Int64) -> Int64 {
 
 /// Returns the average price, `quote` divided by `volume`, in quote units per whole base unit,
 /// rounded down; 0 if the volume is 0.
-func averagePrice(quote: Int64, volume: Int64, baseScale: Int) -> Int64 {
-  guard volume > 0 else { return 0 }
-  var whole: Int128 = 1
-  for _ in 0..<baseScale { whole *= 10 }
-  return Int64(clamping: Int128(quote) * whole / Int128(volume))
+func averagePrice(quote: Int128, volume: Int128, baseScale: Int) -> Int64 {
+  let product = quote.magnitude.multipliedFullWidth(
+    by: UInt128(Amounts.unit(scale: UInt8(baseScale))))
+  guard volume.magnitude > product.high else { return 0 }
+  // The average is at most the highest price.
+  return Int64(clamping: volume.magnitude.dividingFullWidth(product).quotient)
 }

@@ -17,9 +17,10 @@ enum CandleRows {
       from: MarketRows.candleKey(symbol, interval, max(0, from)),
       upTo: MarketRows.candleKey(symbol, interval, upTo), reverse: false, limit: limit
     ) { key, value throws(WireError) in try Candle(key: key, value: value) }
+    .map { try restoringVolumes(of: $0, rows, symbol, interval) }
   }
 
-  /// The newest candle with `openTime < before`.
+  /// The newest candle with `openTime < before`, for its prices.
   static func last(
     _ rows: any RowReader, _ symbol: SymbolID, _ interval: Interval, before: Int64
   ) throws -> Candle? {

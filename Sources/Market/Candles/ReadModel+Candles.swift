@@ -1,7 +1,7 @@
 // ReadModel+Candles: builds candles of any interval from the stored ones.
 //
 // Invariants: results have no gaps, because a period without trades is flat at the previous price;
-// results lie between the first trade's period and the current one.
+// results lie between the first trade's period and the current one, or the last trade's in a market without a price.
 // Not here: applying trades (SymbolMarket), period boundaries (Interval).
 
 import Schema
@@ -21,7 +21,10 @@ extension ReadModel {
     let parts = try CandleParts(rows, symbol, interval, offset: offset)
     guard let oldest = parts.start else { return [] }
     let earliest = interval.start(of: oldest, offset: offset)
-    let last = interval.start(of: min(end ?? Int64.max, max(now, stamp)), offset: offset)
+    let closedAt =
+      lastPrice(symbol) == nil ? market.symbol(symbol)?.recent.last?.time : nil
+    let last = interval.start(
+      of: min(end ?? Int64.max, closedAt ?? max(now, stamp)), offset: offset)
     var first: Int64
     if let start {
       first = interval.start(of: max(start, earliest), offset: offset)

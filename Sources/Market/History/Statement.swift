@@ -31,6 +31,8 @@ public struct Statement: Sendable {
     public var transaction = ""
     /// The id of the deposit, withdrawal or transfer, or of the order in a prevented match.
     public var reference = ""
+    /// The fee of a withdrawal, which also has a line of its own.
+    public var withdrawalFee: Int64 = 0
     /// The sort key for lines with equal times.
     fileprivate var rank = 0
   }
@@ -156,9 +158,10 @@ public struct StatementReader: Sendable {
   // MARK: Lines
 
   private mutating func add(_ line: Statement.Line) {
-    changes[line.asset, default: 0] += line.amount
+    // The sum over one symbol can exceed 64 bits, but the sum over all cannot.
+    changes[line.asset, default: 0] &+= line.amount
     guard line.time < to else {
-      later[line.asset, default: 0] += line.amount
+      later[line.asset, default: 0] &+= line.amount
       return
     }
     guard line.time < page.next ?? .max else { return }
@@ -258,6 +261,7 @@ public struct StatementReader: Sendable {
         (withdrawal.network, withdrawal.address, withdrawal.hashOnChain)
       var fee = line
       (fee.kind, fee.amount, line.amount) = (.fee, 0 - withdrawal.fee, 0 - withdrawal.amount)
+      line.withdrawalFee = withdrawal.fee
       // Lines are added newest first, so the fee follows its withdrawal.
       if fee.amount != 0 { add(fee) }
     }

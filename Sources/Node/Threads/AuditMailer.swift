@@ -1,7 +1,8 @@
 // Follows the audit log on the leader and produces notification emails.
 //
 // Invariants: only the leader sends notifications. It records its progress in the log every
-// `progressInterval` records, so a leader change repeats at most that many, with the same Message-ID.
+// `progressInterval` records, so a leader change repeats at most that many, with the same Message-ID. While
+// an announcement is being sent, the progress stays at its record.
 // Not here: email texts (CustomerAPI's Notices), sending (MailThread).
 
 import Gateway
@@ -9,6 +10,7 @@ import Glibc
 import Market
 import Schema
 import Support
+import Synchronization
 
 /// The emails for one page of the audit log.
 struct AuditMailPage: Sendable {
@@ -17,6 +19,8 @@ struct AuditMailPage: Sendable {
   var upTo: UInt64
   /// The recorded progress: all records up to this one have been mailed.
   var recorded: UInt64
+  /// The announcements whose emails are not yet in `mails`.
+  var delistings: [DelistingMails] = []
 }
 
 /// Follows the audit log. Confined to the mail thread.
@@ -96,11 +100,14 @@ struct AuditMailer {
       queues.mail.post(.trail(page))
       return Response(body: [])
     }
-    run(
-      .readState(
-        then: { [composer] model in
-          .respond(found(try? Self.page(after: seen, composer, model, at: time)))
-        }, failure: Response(status: 503, body: [])), orElse: { _ = found(nil) })
+    let failure = Response(status: 503, body: [])
+    let read = Action.readState(
+      then: { [composer] model in
+        let page = try? Self.page(after: seen, composer, model, at: time)
+        guard let page, !page.delistings.isEmpty else { return .respond(found(page)) }
+        return Announcer(page, composer, found).step(failure: failure)
+      }, failure: failure)
+    run(read, orElse: { _ = found(nil) })
   }
 
   private static func page(
@@ -113,10 +120,13 @@ struct AuditMailer {
     let start = isFirst ? newest - min(newest, UInt64(pageLength)) : max(seen ?? 0, recorded)
     let records = try model.records(after: start, limit: pageLength)
     let oldest = time - (isFirst ? ageMaxAtFirst : ageMax)
-    let mails = try records.filter { $0.stamp > oldest }.flatMap {
+    let recent = records.filter { $0.stamp > oldest }
+    let mails = try recent.flatMap {
       try composer.notices($0, model, at: time)
     }
-    return AuditMailPage(mails: mails, upTo: records.last?.number ?? start, recorded: recorded)
+    return AuditMailPage(
+      mails: mails, upTo: records.last?.number ?? start, recorded: recorded,
+      delistings: recent.compactMap(DelistingMails.init))
   }
 
   private func submit(_ command: Command, at time: Int64) {
@@ -145,4 +155,34 @@ final class InternalConnection: ResponseSink {
 
   func respond(_ number: UInt64, _ response: Response) { if response.status >= 500 { failed() } }
   func flushIfNeeded() {}
+}
+
+/// Adds a page's announcements in several reads. It is a class, so that a step does not copy the earlier emails.
+private final class Announcer: Sendable {
+  private let page: Mutex<AuditMailPage>
+  private let composer: MailComposer
+  private let finish: @Sendable (AuditMailPage?) -> Response
+
+  init(
+    _ page: AuditMailPage, _ composer: MailComposer,
+    _ finish: @escaping @Sendable (AuditMailPage?) -> Response
+  ) {
+    self.page = Mutex(page)
+    self.composer = composer
+    self.finish = finish
+  }
+
+  func step(failure: Response) -> Action {
+    .readState(
+      then: { [self] model in
+        page.withLock { page in
+          guard let mails = try? composer.next(&page.delistings[0], model) else {
+            return .respond(finish(nil))
+          }
+          page.mails += mails
+          page.delistings.removeAll(where: \.isFinished)
+          return page.delistings.isEmpty ? .respond(finish(page)) : step(failure: failure)
+        }
+      }, failure: failure)
+  }
 }

@@ -141,6 +141,7 @@ extension Coordinator {
     if mayPropose {
       if propose(bootstrapEntries: now, &effects) {
         enqueuePending(now, &effects)
+        enqueueUncrosses(now)
         proposeQueued(now, &effects)
         proposeTick(now, &effects)
       }
@@ -221,7 +222,7 @@ extension Coordinator {
   /// Proposes an empty entry to advance the log's time on an idle cluster, if:
   ///   * a depth window must be closed;
   ///   * clients are waiting for candles or tickers;
-  ///   * a countdown has expired;
+  ///   * a countdown has expired, or a scheduled change of a market is due;
   ///   * recorded outcomes must expire before new writes can be accepted; or
   ///   * the log's time is ahead of all clocks, so other nodes can learn it only from entries.
   private mutating func proposeTick(_ now: Moment, _ effects: inout Effects) {
@@ -237,12 +238,12 @@ extension Coordinator {
     let isSettled = last >= stamps.windowEnd + Self.watchedPause - window
     let pause = isSettled ? Self.watchedPause : window
     let isWatched = health.isTimeWatched && stamp / pause > last / pause
-    // If an entry leaves countdown work unfinished, propose another once it has been applied.
-    let endsCountdown =
-      stamps.last <= machine.marker.stamp && machine.exchange.nextCountdown ?? .max <= stamp
+    // If an entry leaves such work unfinished, propose another once it has been applied.
+    let isWorkDue =
+      stamps.last <= machine.marker.stamp && machine.exchange.nextDeadline ?? .max <= stamp
     let expiresOutcomes = moved >= Self.expiryPause && throttle.needsExpiry(machine.duplicatesUsage)
     let keepsTime = clock.lead > 0 && moved >= Self.aheadPause
-    guard closesWindow || expiresOutcomes || keepsTime || isWatched || endsCountdown,
+    guard closesWindow || expiresOutcomes || keepsTime || isWatched || isWorkDue,
       consensus.canPropose
     else { return }
     let payload = EntryPayload.encode(stamp: stamp, requests: [])

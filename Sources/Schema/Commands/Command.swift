@@ -82,6 +82,9 @@ public enum Command: Hashable, Sendable {
   case addAsset(AddAsset)
   indirect case addSymbol(AddSymbol)
   case setSymbolStatus(SetSymbolStatus)
+  case startAuction(StartAuction)
+  case uncross(Uncross)
+  case delistSymbol(DelistSymbol)
   case setTradeGroup(SetTradeGroup)
   case setSelfTradeRules(SetSelfTradeRules)
   indirect case setSymbolFilters(SetSymbolFilters)
@@ -132,6 +135,9 @@ package enum CommandKind: UInt16, CaseIterable {
   case addAsset = 20
   case addSymbol = 21
   case setSymbolStatus = 22
+  case startAuction = 81
+  case uncross = 82
+  case delistSymbol = 83
   case setSymbolFilters = 23
   case setAssetLimit = 24
   case setExchangeLimits = 25
@@ -154,7 +160,10 @@ package enum CommandKind: UInt16, CaseIterable {
   var newestVersion: UInt16 {
     switch self {
     // Version 2 adds the symbol rules. Version 3 has the same fields and lists the symbol as halted.
-    case .addSymbol: 3
+    // Version 4 adds the volatility band and the opening auction.
+    case .addSymbol: 4
+    // Version 2 adds the volatility band.
+    case .setSymbolFilters: 2
     // Version 2 adds order flags, the parent account, the key terms and the session, respectively.
     case .placeOrder, .createAccount, .createKey, .setCountdown: 2
     default: 1
@@ -202,6 +211,9 @@ extension Command {
     case .addAsset(let body): (.addAsset, .admin(body))
     case .addSymbol(let body): (.addSymbol, .admin(body))
     case .setSymbolStatus(let body): (.setSymbolStatus, .admin(body))
+    case .startAuction(let body): (.startAuction, .admin(body))
+    case .uncross(let body): (.uncross, .admin(body))
+    case .delistSymbol(let body): (.delistSymbol, .admin(body))
     case .setSymbolFilters(let body): (.setSymbolFilters, .admin(body))
     case .setAssetLimit(let body): (.setAssetLimit, .admin(body))
     case .setExchangeLimits(let body): (.setExchangeLimits, .admin(body))
@@ -248,6 +260,9 @@ extension Command {
     case .addAsset: try .addAsset(.decode(&r, version: version))
     case .addSymbol: try .addSymbol(.decode(&r, version: version))
     case .setSymbolStatus: try .setSymbolStatus(.decode(&r, version: version))
+    case .startAuction: try .startAuction(.decode(&r, version: version))
+    case .uncross: try .uncross(.decode(&r, version: version))
+    case .delistSymbol: try .delistSymbol(.decode(&r, version: version))
     case .setSymbolFilters: try .setSymbolFilters(.decode(&r, version: version))
     case .setAssetLimit: try .setAssetLimit(.decode(&r, version: version))
     case .setExchangeLimits: try .setExchangeLimits(.decode(&r, version: version))

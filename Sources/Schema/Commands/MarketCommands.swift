@@ -70,6 +70,8 @@ public struct AddSymbol: Hashable, Sendable {
   public var takerRate: Int64
   /// Lists the symbol as HALT instead of TRADING. Requires `Behaviour.symbolCorrections`.
   public var isHalted = false
+  /// Opens the symbol with a call auction. It is halted until the call begins. Requires `Behaviour.auctions`.
+  public var auction: CallPeriod?
 
   public init(
     name: String, base: String, quote: String, filters: SymbolFilters, makerRate: Int64,
@@ -86,8 +88,11 @@ public struct AddSymbol: Hashable, Sendable {
 
 extension AddSymbol: AdminCommand {
   var privilege: Privilege { .configureMarkets }
-  var behaviour: UInt32 { isHalted ? Behaviour.symbolCorrections : Behaviour.first }
-  var layoutVersion: UInt16 { isHalted ? 3 : 2 }
+  var behaviour: UInt32 {
+    usesAuctions ? Behaviour.auctions : isHalted ? Behaviour.symbolCorrections : Behaviour.first
+  }
+  var layoutVersion: UInt16 { usesAuctions ? 4 : isHalted ? 3 : 2 }
+  private var usesAuctions: Bool { auction != nil || filters.rules.volatilityBand != 0 }
 
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     var add = try Self(
@@ -96,6 +101,13 @@ extension AddSymbol: AdminCommand {
       makerRate: c.field(v?.makerRate), takerRate: c.field(v?.takerRate))
     if c.version >= 2 { add.filters.rules = try c.field(v?.filters.rules) }
     add.isHalted = c.version == 3
+    if c.version >= 4 {
+      add.filters.rules.volatilityBand = try c.field(v?.filters.rules.volatilityBand)
+      let flags = try c.flags(v?.isHalted, v?.auction != nil)
+      add.isHalted = flags[0]
+      if flags[1] { add.auction = try c.field(v?.auction) as CallPeriod }
+      try c.check(add.usesAuctions, "symbol auction")
+    }
     return add
   }
 
@@ -104,13 +116,14 @@ extension AddSymbol: AdminCommand {
     fields.add("base", base)
     fields.add("quote", quote)
     fields.add("halted", isHalted)
+    auction?.describe(in: &fields)
     fields.add("makerFee", makerRate, scale: 8)
     fields.add("takerFee", takerRate, scale: 8)
     fields.add(filters, base: base, quote: quote)
   }
 }
 
-/// Sets a symbol's trading status. Setting the current status succeeds and has no effect.
+/// Sets a symbol's trading status, and cancels a running or planned call. It cannot set the status `auction`.
 public struct SetSymbolStatus: Hashable, Sendable {
   public var symbol: SymbolID
   public var status: SymbolStatus
@@ -125,7 +138,9 @@ extension SetSymbolStatus: AdminCommand {
   var behaviour: UInt32 { Behaviour.first }
 
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(symbol: c.field(v?.symbol), status: c.tag(v?.status, "symbol status"))
+    let set = try Self(symbol: c.field(v?.symbol), status: c.tag(v?.status, "symbol status"))
+    try c.check(set.status != .auction, "symbol status")
+    return set
   }
 
   func describe(in fields: inout CommandFields) {
@@ -134,10 +149,10 @@ extension SetSymbolStatus: AdminCommand {
   }
 }
 
-/// Replaces the filters of a symbol. Resting orders are unaffected.
+/// Replaces the filters of a symbol. Open orders are unaffected.
 ///
-/// The book is indexed by tick and step size, so these can change only before the symbol's first
-/// order, and only from `Behaviour.symbolCorrections` on. `averagePriceMinutes` never changes.
+/// While orders are open, a new tick or step size must divide the old one. Below `Behaviour.liveFilters`, the sizes
+/// can change only before the symbol's first order. `averagePriceMinutes` never changes.
 public struct SetSymbolFilters: Hashable, Sendable {
   public var symbol: SymbolID
   public var filters: SymbolFilters
@@ -149,11 +164,16 @@ public struct SetSymbolFilters: Hashable, Sendable {
 
 extension SetSymbolFilters: AdminCommand {
   var privilege: Privilege { .configureMarkets }
-  var behaviour: UInt32 { Behaviour.first }
+  var behaviour: UInt32 { layoutVersion == 1 ? Behaviour.first : Behaviour.auctions }
+  var layoutVersion: UInt16 { filters.rules.volatilityBand == 0 ? 1 : 2 }
 
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     var set = try Self(symbol: c.field(v?.symbol), filters: c.field(v?.filters))
     set.filters.rules = try c.field(v?.filters.rules)
+    if c.version >= 2 {
+      set.filters.rules.volatilityBand = try c.field(v?.filters.rules.volatilityBand)
+      try c.check(set.filters.rules.volatilityBand != 0, "volatility band")
+    }
     return set
   }
 

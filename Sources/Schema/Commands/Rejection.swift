@@ -69,6 +69,20 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   /// An operator has disabled this kind of order or funds movement.
   case featureRefused = 153
 
+  // Auctions and delistings
+  /// A call accepts only LIMIT GTC orders without a peg, cancels and amendments.
+  case auctionOrderRefused = 260
+  /// The call, or the account's share of it, has its maximum number of orders.
+  case auctionFull = 261
+  /// The order would cross one of its own account or trade group in a call.
+  case auctionSelfTrade = 262
+  /// Orders are waiting for a call, so only an auction can reopen the market.
+  case auctionRequired = 263
+  /// A call cannot be planned for an open market, or the call to end is not running.
+  case marketStateRefused = 264
+  /// A delisting is still expiring the symbol's orders.
+  case delistingUnfinished = 265
+
   // Cancels
   case orderUnknown = 50
   case cancelIDsDisagree = 51

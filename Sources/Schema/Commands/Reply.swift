@@ -110,6 +110,8 @@ public enum Reply: Hashable, Sendable {
   indirect case address(DepositAddress)
   /// The number of unused deposit addresses on the network.
   case stock(UInt32)
+  /// The number of open orders that a delisting expires, in this log entry and the following ones.
+  case delisted(orders: UInt32)
   /// The current state of a deposit. `seenAt` and `updatedAt` are 0 if it was already final.
   indirect case deposit(Deposit)
   case listPlaced(ListPlaced)

@@ -42,6 +42,7 @@ public enum ReplyCodec {
     case address = 21
     case deposit = 22
     case stock = 23
+    case delisted = 24
   }
 
   /// Encodes a reply to a request in the log entry with timestamp `stamp`.
@@ -87,7 +88,7 @@ public enum ReplyCodec {
       writer.i64(free)
       writer.bool(repeated)
     case .done: writer.u8(Tag.done.rawValue)
-    case .person, .wait, .proposed, .withdrawal, .payee, .address, .deposit, .stock:
+    case .person, .wait, .proposed, .withdrawal, .payee, .address, .deposit, .stock, .delisted:
       encodeUsers(reply, into: &writer)
     case .listPlaced(let placed):
       writer.u8(Tag.listPlaced.rawValue)
@@ -139,6 +140,9 @@ public enum ReplyCodec {
       writer.u8(Tag.deposit.rawValue)
       writer.text(deposit.id)
       writer.deposit(deposit)
+    case .delisted(let count):
+      writer.u8(Tag.delisted.rawValue)
+      writer.u32(count)
     case .stock(let count):
       writer.u8(Tag.stock.rawValue)
       writer.u32(count)
@@ -197,6 +201,7 @@ public enum ReplyCodec {
     case .deposit:
       let id = try r.text(limit: CommandCodec.Limit.evidence)
       return .deposit(try r.deposit(id: id))
+    case .delisted: return .delisted(orders: try r.u32())
     case .stock: return .stock(try r.u32())
     case .listPlaced: return .listPlaced(try listPlaced(&r, stamp))
     case .cancelledList: return .cancelledList(try listCancelled(&r, stamp))

@@ -33,7 +33,8 @@ extension EventCodec {
     case .feeScheduleChanged(let schedule): w.tagged(Kind.feeSchedule, schedule)
     case .settingsChanged(let settings): w.tagged(Kind.settings, settings)
     case .assetAdded(let asset): w.tagged(Kind.asset, asset)
-    case .symbolChanged(let symbol): w.tagged(Kind.symbol, symbol)
+    case .symbolChanged(let symbol):
+      w.tagged(symbol.usesAuctions ? Kind.scheduledSymbol : .symbol, symbol)
     case .accountChanged(let account): w.tagged(Kind.account, account)
     case .keyChanged(let key): w.tagged(Kind.key, key)
     }
@@ -62,6 +63,7 @@ extension EventCodec {
     case .settings: return .settingsChanged(try r.read())
     case .asset: return .assetAdded(try r.read())
     case .symbol: return .symbolChanged(try r.read())
+    case .scheduledSymbol: return .symbolChanged(try .decode(&r, version: 2))
     case .account: return .accountChanged(try r.read())
     case .key: return .keyChanged(try r.read())
     }
@@ -139,6 +141,8 @@ extension AssetInfo: Record {
 }
 
 extension SymbolInfo: Record {
+  var layoutVersion: UInt16 { usesAuctions ? 2 : 1 }
+
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     var info = try Self(
       id: c.field(v?.id), name: c.text(v?.name, limit: Limit.symbol), base: c.field(v?.base),
@@ -149,6 +153,8 @@ extension SymbolInfo: Record {
     info.takerRate = try c.field(v?.takerRate)
     info.selfTrade = try c.field(v?.selfTrade)
     info.offersDiscount = try c.field(v?.offersDiscount)
+    if c.version >= 2 { try info.auctionLayout(v, &c) }
+    try c.check(info.status != .auction || info.schedule.auction != nil, "symbol status")
     return info
   }
 }

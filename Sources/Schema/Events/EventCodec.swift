@@ -36,6 +36,8 @@ public enum EventCodec {
     case payment = 29
     case feeSchedule = 30
     case withdrawalWithClientID = 31
+    /// A symbol with the fields added by `Behaviour.auctions`.
+    case scheduledSymbol = 32
   }
 
   /// Appends an event of the entry with timestamp `stamp`. Skips events that are not stored.

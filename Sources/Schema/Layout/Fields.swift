@@ -82,6 +82,13 @@ extension UInt128: BinaryCodable {
   static func decode(_ r: inout ByteReader) throws(WireError) -> Self { try r.u128() }
 }
 
+extension Int128: BinaryCodable {
+  func encode(into w: inout ByteWriter) { w.u128(UInt128(bitPattern: self)) }
+  static func decode(_ r: inout ByteReader) throws(WireError) -> Self {
+    Self(bitPattern: try r.u128())
+  }
+}
+
 // MARK: Ids and option sets
 
 /// An id that is stored as its integer value.

@@ -12,6 +12,15 @@ extension PlaceOrder {
   /// Whether `price` is the order's price. A pegged order without a limit gets its price from the book.
   @inlinable package var hasKnownPrice: Bool { conditional.peg == .none || price != 0 }
 
+  /// Rejects the order unless a market with this status accepts it.
+  @inlinable @inline(__always)
+  package func check(status: SymbolStatus) throws(Rejection) {
+    if status == .trading { return }
+    guard status == .auction, type == .limit, timeInForce == .gtc, conditional.peg == .none else {
+      throw status.orderRejection
+    }
+  }
+
   /// The features that must be enabled for this order.
   @usableFromInline var requiredFeatures: Features {
     var needed: Features =
@@ -57,6 +66,13 @@ extension PlaceOrder {
     case .primary: if type == .limit, timeInForce != .gtc { throw .pegPriceNotAllowed }
     case .market: if type == .limitMaker { throw .pegPriceNotAllowed }
     }
+  }
+}
+
+extension SymbolStatus {
+  /// The reason for which a market that is not trading rejects an order.
+  @inlinable package var orderRejection: Rejection {
+    self == .auction ? .auctionOrderRefused : .marketClosed
   }
 }
 

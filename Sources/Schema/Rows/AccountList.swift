@@ -17,6 +17,8 @@ struct AccountList: ~Copyable {
   /// key's predecessor, or -1 if there is none.
   private var newestKeys = List<Int32>()
   private var olderKeys = List<Int32>()
+  /// The sub-accounts of each account that has any, in id order.
+  private(set) var subAccounts: [AccountID: [AccountID]] = [:]
   private var recentAccounts = RecentRows<AccountInfo>()
   private var recentKeys = RecentRows<KeyInfo>()
 
@@ -114,6 +116,7 @@ struct AccountList: ~Copyable {
     if let index = accounts.index(of: info.id.value) { recentAccounts[index] = nil }
     guard let at = accounts.put(info.id.value, row) else { return }
     newestKeys.append(-1)
+    if info.parent != .operator { subAccounts[info.parent, default: []].append(info.id) }
     accountNamed.insert(Self.hash(info.name), Int32(at))
   }
 

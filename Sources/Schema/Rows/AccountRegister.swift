@@ -37,6 +37,11 @@ public final class AccountRegister: Sendable {
     return found
   }
 
+  /// Returns the ids of the account's sub-accounts, in order.
+  package func subAccounts(of main: AccountID) -> [AccountID] {
+    list.withLock { $0.subAccounts[main] ?? [] }
+  }
+
   /// Returns the key with this id.
   public func key(_ id: KeyID) -> KeyInfo? { list.withLock { $0.key(id) } }
 

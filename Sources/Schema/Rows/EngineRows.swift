@@ -238,16 +238,16 @@ public enum EngineRows {
     try decodeActivity(value).windows
   }
 
-  /// Reads an order counts row. Version 2 adds the account's latest day of trading volume.
+  /// Reads an order counts row. Version 2 adds the account's latest day of trading volume, and 3 its excess.
   public static func decodeActivity(
     _ value: [UInt8]
   ) throws(WireError) -> (windows: OrderWindows, volume: DayVolume?) {
     var v = ByteReader(value)
-    let version = try v.rowVersion(upTo: 2)
+    let version = try v.rowVersion(upTo: 3)
     let windows = OrderWindows(
       window10Seconds: try v.i64(), count10Seconds: try v.u32(), windowDay: try v.i64(),
       countDay: try v.u32())
-    let volume = version == 2 ? try DayVolume.decode(&v) : nil
+    let volume = version > 1 ? try DayVolume.decode(&v, version: UInt16(version) - 1) : nil
     try v.finish()
     return (windows, volume)
   }

@@ -58,6 +58,7 @@ package enum RowKind {
   package static let secret: UInt8 = 0x3E
   package static let trailDay: UInt8 = 0x3F
   package static let issuedLink: UInt8 = 0x80
+  package static let indication: UInt8 = 0x81
 
   /// Every prefix that Engine owns, whether or not it is in use, so that the state hash cannot miss a new kind.
   package static let all = Array(RowPrefix.engine) + RowPrefix.engineExtension

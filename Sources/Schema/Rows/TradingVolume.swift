@@ -14,6 +14,8 @@ public struct DayVolume: Hashable, Sendable {
   public var day: UInt32
   /// The volume in units of the valuation asset. It stops at `Int64.max`.
   public var amount: Int64
+  /// The volume beyond `Int64.max`, from `Behaviour.wideVolumes` on. It affects no tier.
+  package var excess: Int128 = 0
 
   /// The number of complete days that decide a tier.
   @inlinable public static var daysCounted: UInt32 { 30 }
@@ -49,10 +51,13 @@ public struct DayVolume: Hashable, Sendable {
 }
 
 extension DayVolume: Record {
+  var layoutVersion: UInt16 { excess == 0 ? 1 : 2 }
+
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    let volume = try Self(
+    var volume = try Self(
       epoch: c.field(v?.epoch), day: c.field(v?.day), amount: c.field(v?.amount))
-    try c.check(volume.amount > 0, "trading volume")
+    if c.version >= 2 { volume.excess = try c.field(v?.excess) }
+    try c.check(volume.amount > 0 && volume.excess >> 120 == 0, "trading volume")
     return volume
   }
 }
@@ -103,13 +108,27 @@ extension EngineRows {
     RowKeys.of(RowKind.pastVolumes, account.value)
   }
 
-  package static func row(pastVolumes days: [DayVolume]) -> [UInt8] { value { $0.list(days) } }
+  /// Returns the row of an account's earlier volumes. In version 2, each day has its own layout version.
+  package static func row(pastVolumes days: [DayVolume]) -> [UInt8] {
+    guard days.contains(where: { $0.excess != 0 }) else { return value { $0.list(days) } }
+    var w = ByteWriter(capacity: 1024)
+    w.u8(2)
+    w.u8(UInt8(days.count))
+    for day in days {
+      w.u8(UInt8(day.layoutVersion))
+      w.write(day)
+    }
+    return w.bytes
+  }
 
   /// Reads an account's earlier volumes, oldest first.
   public static func decodePastVolumes(_ value: [UInt8]) throws(WireError) -> [DayVolume] {
     var v = ByteReader(value)
-    try v.rowVersion()
-    let days: [DayVolume] = try v.list(countMax: Int(DayVolume.daysCounted))
+    let isWide = try v.rowVersion(upTo: 2) == 2
+    var days: [DayVolume] = []
+    for _ in 0..<(try v.count(limit: Int(DayVolume.daysCounted))) {
+      days.append(try .decode(&v, version: isWide ? UInt16(v.rowVersion(upTo: 2)) : 1))
+    }
     try v.finish()
     return days
   }

@@ -66,7 +66,7 @@ package struct CommandFields {
   }
 
   /// Formats `units` of 10^-`scale` without trailing zeros.
-  package static func decimal(_ units: Int64, scale: Int) -> String {
+  package static func decimal(_ units: some BinaryInteger, scale: Int) -> String {
     var digits = String(units)
     digits = String(repeating: "0", count: max(0, scale + 1 - digits.utf8.count)) + digits
     var part = digits.suffix(scale)
@@ -236,6 +236,7 @@ package struct CommandFields {
     case .isWatched(let isOn), .factorEnds(let isOn): add("on", isOn)
     }
     add(optional: "note", set.note)
+    if set.forfeited != .none { add("forfeit", true) }
   }
 
   // MARK: Markets
@@ -263,6 +264,7 @@ package struct CommandFields {
       ("marketMaxQuantity", filters.marketMaxQuantity, base),
       ("marketStepSize", filters.marketStepSize, base), ("minNotional", filters.minNotional, quote),
       ("maxNotional", filters.maxNotional, quote), ("maxPosition", rules.maxPosition, base),
+      ("volatilityBand", Int64(rules.volatilityBand), 4),
     ]
     for (name, units, scale) in amounts where units != 0 { add(name, units, scale: scale) }
     add("applyMinToMarket", filters.applyMinToMarket)

@@ -37,6 +37,10 @@ extension CurrentValues where Self: ~Copyable {
       guard let old = currentSymbol(set.symbol) else { return nil }
       set.status = old.status
       return .setSymbolStatus(set)
+    case .delistSymbol(var delist):
+      guard let old = currentSymbol(delist.symbol) else { return nil }
+      delist.time = old.schedule.delistsAt
+      return .delistSymbol(delist)
     case .setSymbolFilters(var set):
       guard let old = currentSymbol(set.symbol) else { return nil }
       set.filters = old.filters
@@ -53,7 +57,7 @@ extension CurrentValues where Self: ~Copyable {
       .cancelOrderList, .setCountdown, .endListening, .batchOrders, .createAccount, .createKey,
       .revokeKey, .deposit, .withdraw, .transfer, .requestWithdrawal, .moveWithdrawal, .addAsset,
       .addSymbol, .setTradeGroup, .setDiscount, .setSymbolDiscount, .setAccountDiscount,
-      .setBehaviour, .genesis, .proven:
+      .setBehaviour, .startAuction, .uncross, .genesis, .proven:
       return nil
     }
   }

@@ -32,6 +32,10 @@ extension User {
     case closed = 5
     /// Closed, with all personal data removed.
     case erased = 6
+
+    /// Whether the user's accounts are barred from placing orders. An invited user's account keeps
+    /// trading through its keys.
+    package var isLocked: Bool { self != .active && self != .invited }
   }
 }
 

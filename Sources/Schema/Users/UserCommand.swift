@@ -55,6 +55,7 @@ extension UserCommand {
     case .identity(.logIn(let open, _)): max(Behaviour.openID, open.proof.behaviour)
     case .identity: Behaviour.openID
     case .issueLink: Behaviour.revokedLinks
+    case .setPerson(let set) where set.forfeited != .none: Behaviour.forfeits
     case .bookAttempt, .addPerson, .useSession, .endSessions, .setPerson, .setProfile, .erasePerson,
       .setPolicy, .note, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
       Behaviour.users
@@ -86,6 +87,8 @@ extension UserCommand: BinaryCodable {
     case setConfirmedCredentials = 21
     case identity = 22
     case issueLink = 23
+    /// `setPerson` in layout version 2.
+    case forfeit = 24
   }
 
   func encode(into w: inout ByteWriter) {
@@ -97,7 +100,7 @@ extension UserCommand: BinaryCodable {
     case .openSession(let body): w.tagged(Tag.openSession, body)
     case .useSession: w.tagged(Tag.useSession)
     case .endSessions(let body): w.tagged(Tag.endSessions, body)
-    case .setPerson(let body): w.tagged(Tag.setPerson, body)
+    case .setPerson(let body): w.tagged(body.layoutVersion == 1 ? Tag.setPerson : .forfeit, body)
     case .setProfile(let user, let profile):
       w.tagged(Tag.setProfile, user)
       w.blob16(profile)
@@ -127,6 +130,7 @@ extension UserCommand: BinaryCodable {
     case .useSession: .useSession
     case .endSessions: try .endSessions(r.read())
     case .setPerson: try .setPerson(r.read())
+    case .forfeit: try .setPerson(.decode(&r, version: 2))
     case .setProfile: try .setProfile(r.read(), profile: r.blob16(limit: UserSecrets.profileMax))
     case .erasePerson: try .erasePerson(r.read())
     case .setPolicy: try .setPolicy(r.read())

@@ -458,6 +458,10 @@ public struct SetUser: Hashable, Sendable {
   /// without spaces.
   public var note: String
 
+  /// The hash of the balances that a customer gives up to close the account, or `.none`. If any balance has changed,
+  /// the command is rejected. Requires `Behaviour.forfeits`.
+  package var forfeited = ShortHash.none
+
   public init(user: UserID, change: Change, note: String = "") {
     self.user = user
     self.change = change
@@ -466,10 +470,17 @@ public struct SetUser: Hashable, Sendable {
 }
 
 extension SetUser: Record {
+  var layoutVersion: UInt16 { forfeited == .none ? 1 : 2 }
+
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(
+    var set = try Self(
       user: c.field(v?.user), change: c.field(v?.change),
       note: c.text(v?.note, limit: Limit.address))
+    if c.version >= 2 {
+      set.forfeited = try c.field(v?.forfeited)
+      try c.check(set.forfeited != .none, "forfeited balances")
+    }
+    return set
   }
 }
 

@@ -96,6 +96,18 @@ public struct SymbolFilters: Hashable, Sendable {
   /// the size of a cancel-all reply (`ReplyCodec.bytesMax`).
   public static let openOrdersMax: UInt32 = 40_000
 
+  /// Returns whether orders that have the tick and step size of `old` also have those of these filters.
+  package func dividesSizes(of old: SymbolFilters) -> Bool {
+    old.tickSize % tickSize == 0 && old.stepSize % stepSize == 0
+  }
+
+  /// The filters without any bound, which every accepted order passes.
+  package var unbounded: SymbolFilters {
+    SymbolFilters(
+      minPrice: 0, maxPrice: 0, tickSize: tickSize, minQuantity: 0, maxQuantity: 0,
+      stepSize: stepSize)
+  }
+
   /// Whether all bounds are non-negative and consistent. Invalid filters are rejected.
   public var isValid: Bool {
     let bounds = [
@@ -146,6 +158,7 @@ public struct SymbolInfo: Hashable, Sendable {
   public var selfTrade: SelfTradeRules
   /// Whether commission may be paid in the discount asset.
   public var offersDiscount: Bool
+  public var schedule = MarketSchedule()
 
   public init(
     id: SymbolID, name: String, base: AssetID, quote: AssetID, status: SymbolStatus,
@@ -167,8 +180,18 @@ public struct SymbolInfo: Hashable, Sendable {
 
 extension SymbolInfo: RowRecord {
   var rowID: SymbolID { id }
-  var rowVersion: UInt8 { offersDiscount ? 4 : 3 }
-  static var newestRowVersion: UInt8 { 4 }
+  var rowVersion: UInt8 { usesAuctions ? 5 : offersDiscount ? 4 : 3 }
+  static var newestRowVersion: UInt8 { 5 }
+
+  /// Whether the symbol needs the layouts of `Behaviour.auctions`.
+  var usesAuctions: Bool { schedule != MarketSchedule() || filters.rules.volatilityBand != 0 }
+
+  /// Encodes or decodes the fields that `Behaviour.auctions` added.
+  mutating func auctionLayout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) {
+    filters.rules.volatilityBand = try c.field(v?.filters.rules.volatilityBand)
+    schedule = try c.field(v?.schedule)
+    try c.check(usesAuctions, "symbol schedule")
+  }
 
   static func rowLayout(_ v: Self?, id: SymbolID, _ c: inout FieldCoder) throws(WireError) -> Self {
     var info = try Self(
@@ -180,8 +203,10 @@ extension SymbolInfo: RowRecord {
     if c.version >= 3 { info.filters.rules = try c.field(v?.filters.rules) }
     if c.version >= 4 {
       info.offersDiscount = try c.field(v?.offersDiscount)
-      try c.check(info.offersDiscount, "symbol discount")
+      try c.check(info.offersDiscount || c.version > 4, "symbol discount")
     }
+    if c.version >= 5 { try info.auctionLayout(v, &c) }
+    try c.check(info.status != .auction || info.schedule.auction != nil, "symbol status")
     return info
   }
 }

@@ -173,8 +173,23 @@ public enum Behaviour {
   /// deposit without a transaction is held. A network's step can apply to every payment.
   @inlinable public static var ethereum: UInt32 { 16 }
 
+  /// Adds call auctions, volatility halts and scheduled delistings. A delisted market has no price.
+  @inlinable public static var auctions: UInt32 { 17 }
+
+  /// An accepted order is not checked against the filters again, and tick and step sizes can change on a live market.
+  @inlinable public static var liveFilters: UInt32 { 17 }
+
+  /// Candles and the volumes for fee tiers can exceed 64 bits.
+  @inlinable public static var wideVolumes: UInt32 { 17 }
+
+  /// A customer can give up small balances to close an account.
+  @inlinable public static var forfeits: UInt32 { 17 }
+
+  /// Transfers by API keys cannot use the last tenth of the policy's `movementsMax`.
+  @inlinable public static var reservedMovements: UInt32 { 17 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 16 }
+  @inlinable public static var newest: UInt32 { 17 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {

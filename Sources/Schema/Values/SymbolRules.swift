@@ -17,6 +17,11 @@ public struct PriceBand: Hashable, Sendable {
     self.down = down
   }
 
+  /// Creates a band that reaches `width` basis points to either side.
+  package init(width: UInt32) {
+    self.init(up: UInt32(Self.unit) + width, down: UInt32(max(0, Self.unit - Int64(width))))
+  }
+
   /// A band that allows any price.
   public static let open = PriceBand(up: 0, down: 0)
 
@@ -120,6 +125,9 @@ public struct SymbolRules: Hashable, Sendable {
   public var maxPosition: Int64 = 0
   /// TRAILING_DELTA: the allowed range of a trailing stop's delta.
   public var trailing = TrailingBounds.none
+  /// The distance from the reference price, in basis points, beyond which a fill starts a volatility halt instead.
+  /// It requires `Behaviour.auctions`, so each enclosing layout stores it separately.
+  public var volatilityBand: UInt32 = 0
 
   public init() {}
 
@@ -137,7 +145,22 @@ public struct SymbolRules: Hashable, Sendable {
   public var isValid: Bool {
     [percentPrice, percentPriceBid, percentPriceAsk, executionBid, executionAsk].allSatisfy {
       $0.isValid
-    } && trailing.isValid && maxPosition >= 0
+    } && trailing.isValid && maxPosition >= 0 && isBandValid
+  }
+
+  /// Whether the volatility band is off, or below 100 % and narrower than the execution range.
+  package var isBandValid: Bool {
+    guard volatilityBand > 0 else { return true }
+    guard volatilityBand < PriceBand.unit else { return false }
+    let band = PriceBand(width: volatilityBand)
+    return [executionBid, executionAsk].allSatisfy {
+      ($0.up == 0 || $0.up > band.up) && $0.down < band.down
+    }
+  }
+
+  /// Returns the execution range of a taker on `side`.
+  @inlinable package func execution(_ side: Side) -> PriceBand {
+    side == .buy ? executionBid : executionAsk
   }
 }
 

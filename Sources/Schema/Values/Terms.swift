@@ -118,9 +118,15 @@ public enum CancelRestriction: UInt8, Sendable, CaseIterable {
 public enum SymbolStatus: UInt8, Sendable, CaseIterable {
   case trading = 1
   case halt = 2
+  /// The symbol is delisted.
   case `break` = 3
   case cancelOnly = 4
   case endOfDay = 5
+  /// A call auction is collecting orders. Binance has no such status, so its clients see BREAK.
+  case auction = 6
+
+  /// Whether the market accepts new orders of any kind.
+  public var takesOrders: Bool { self == .trading || self == .auction }
 }
 
 /// The permissions of an API key. Every valid key can read its account, so reading has no flag.

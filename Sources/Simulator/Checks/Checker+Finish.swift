@@ -34,6 +34,7 @@ extension World {
   var hasConverged: Bool {
     guard let leader, let boot = leader.boot, let present = boot.coordinator.configuration,
       clients.allSatisfy({ $0.operation == nil }), !present.isJoint, mayRest(at: present, boot),
+      !boot.coordinator.hasRunningCall,
       present.promotion.map({ node($0.learner)?.injected.isLost ?? true }) ?? true
     else { return false }
     let last = boot.coordinator.lastID.index.value
@@ -156,6 +157,7 @@ extension Checker {
       oracle.apply(entry)
     }
     replayed = oracle.hash()
+    if oracle.callOutlivedLeader { world.mark(.callOutlivedLeader) }
     check(behaviours: oracle.behaviours, foundedAt: oracle.foundedAt)
     for broken in oracle.exchange.checkInvariants() { fail("ledger", "replay: \(broken)") }
     for problem in oracle.problems { fail("replay", problem) }

@@ -20,6 +20,10 @@ struct Oracle: ~Copyable {
   /// The behaviour version set by the genesis.
   private(set) var foundedAt: UInt32?
   private(set) var geneses = 0
+  /// Whether a call auction was ended in a later term than it began in.
+  private(set) var callOutlivedLeader = false
+  /// The term in which the running call began, and its earliest end.
+  private var call: (term: Term, ends: Int64)?
   private var stamp: Int64 = 0
   private var events = EventBatch()
   private var accepted: Set<[UInt64]> = []
@@ -40,6 +44,7 @@ struct Oracle: ~Copyable {
     geneses += payload.requests.count { if case .genesis = $0.command { true } else { false } }
     for request in payload.requests where executed[request.header.requestID] == nil {
       let reply = execute(request)
+      checkCall(request.command, reply, entry.id.term)
       executed[request.header.requestID] = Checker.ObservedReply(
         reply: reply, index: entry.index.value, stamp: stamp)
     }
@@ -47,6 +52,20 @@ struct Oracle: ~Copyable {
     foundedAt = foundedAt ?? behaviour
     if behaviour != behaviours.last?.behaviour ?? Behaviour.first {
       behaviours.append((behaviour, entry.index.value))
+    }
+  }
+
+  /// Checks that a call lasts its minimum, ends once, and has no trades before that.
+  private mutating func checkCall(_ command: Command, _ reply: Reply, _ term: Term) {
+    switch (command, reply) {
+    case (.startAuction(let start), .done): call = (term, stamp + start.period.duration)
+    case (.uncross, .done):
+      if stamp < call?.ends ?? .max { problems.append("a call ended early or twice") }
+      if call?.term != term { callOutlivedLeader = true }
+      call = nil
+    case (_, .placed(let placed)) where call != nil && !placed.fills.isEmpty:
+      problems.append("order \(placed.order.id.value) traded during a call")
+    default: break
     }
   }
 

@@ -92,6 +92,14 @@ extension World {
   }
 
   private func request(of position: Int) -> Request {
+    // In every third seed, an operator starts call auctions, which whichever node leads must end.
+    if seed % 3 == 0, operations.count % 199 == 50, let boot = nodes[clients[position].node].boot,
+      boot.coordinator.behaviourVersion >= Behaviour.auctions, !boot.coordinator.hasRunningCall
+    {
+      let period = CallPeriod(duration: clientRandom.among(1_000_000..<3_000_000))
+      return request(
+        .startAuction(StartAuction(symbol: Venue.symbol, period: period)), of: position, by: .admin)
+    }
     if let (command, key) = userCommand(position) {
       return request(.people(command), of: position, by: key)
     }

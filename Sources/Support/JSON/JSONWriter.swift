@@ -97,6 +97,14 @@ public struct JSONWriter: Sendable {
     }
   }
 
+  /// Writes a sum, which can exceed 64 bits, like `decimal(_:scale:decimals:)`.
+  public mutating func decimal(sum units: Int128, scale: Int, decimals: Int = 8) {
+    if let narrow = Int64(exactly: units) {
+      return decimal(narrow, scale: scale, decimals: decimals)
+    }
+    string(Decimal.text(sum: units, scale: scale, decimals: decimals))
+  }
+
   /// Appends already encoded JSON.
   public mutating func raw(_ json: [UInt8]) {
     token(atMost: json.count) { packer in json.withUnsafeBytes { packer.raw($0) } }
@@ -126,6 +134,11 @@ public struct JSONWriter: Sendable {
   public mutating func field(_ name: StaticString, decimal units: Int64, scale: Int) {
     key(name)
     decimal(units, scale: scale)
+  }
+
+  public mutating func field(_ name: StaticString, sum units: Int128, scale: Int) {
+    key(name)
+    decimal(sum: units, scale: scale)
   }
 
   /// Writes a string, or null.

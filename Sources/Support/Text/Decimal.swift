@@ -62,6 +62,14 @@ public enum Decimal {
     return String(decoding: bytes, as: UTF8.self)
   }
 
+  /// Formats a sum, which can exceed 64 bits, like `text(_:scale:decimals:)`.
+  public static func text(sum units: Int128, scale: Int, decimals: Int = 8) -> String {
+    if let narrow = Int64(exactly: units) { return text(narrow, scale: scale, decimals: decimals) }
+    let digits = String(units)
+    let fraction = (digits.suffix(scale) + String(repeating: "0", count: decimals)).prefix(decimals)
+    return digits.dropLast(scale) + (decimals > 0 ? "." + fraction : "")
+  }
+
   /// Appends `units` of 10^-scale with `scale` digits after the point.
   public static func append(_ units: Int64, scale: Int, to bytes: inout [UInt8]) {
     let capacity = bytesMax(decimals: scale)

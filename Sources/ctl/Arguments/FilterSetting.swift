@@ -27,7 +27,7 @@ struct FilterSetting {
       throw ValidationError("'\(text)': expected a non-negative integer")
     }
     name = parts[0]
-    self.value = value
+    self.value = name == "volatilityBand" ? [(try? Rate(parts[1]).fraction) ?? parts[1]] : value
   }
 
   func write(to w: inout JSONWriter) {

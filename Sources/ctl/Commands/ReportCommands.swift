@@ -34,11 +34,13 @@ struct ReportCommand: ParsableCommand {
       commandName: "statement", abstract: "Print every balance change of an account as CSV.")
     @Argument(help: "The account name or id.") var account: String
     @Option(help: "The number of days to cover, ending now.") var days = 31
+    @Flag(help: "Print one row per trade, in the format of Koinly and other tax tools.")
+    var koinly = false
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
       let client = try cluster.client()
-      var (table, next) = ([UInt8](), String?("days=\(days)"))
+      var (table, next) = ([UInt8](), String?("days=\(days)" + (koinly ? "&format=koinly" : "")))
       while let query = next {
         let (page, _) = try client.rawResponse(
           .get("accounts/\(try pathPart(account))/statement?\(query)"))

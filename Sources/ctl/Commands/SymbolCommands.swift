@@ -69,19 +69,21 @@ extension AssetCommand {
 
 struct SymbolCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "symbol", abstract: "Add, configure, halt and resume symbols (trading pairs).",
+    commandName: "symbol",
+    abstract: "Add, configure, halt, resume and delist symbols (trading pairs).",
     subcommands: [
       Add.self, List.self, Show.self, Halt.self, Resume.self, CancelOnly.self, Status.self,
+      Auction.self, Delist.self,
       Filters.self, SelfTrade.self, Commission.self, Discount.self,
     ])
 
   struct Add: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "add",
-      abstract: "Add a symbol. Trading starts immediately unless you pass --halted.",
+      abstract: "Add a symbol. Trading starts immediately unless you pass --halted or --auction.",
       discussion: """
         Amounts are decimal numbers, and 0 disables a limit. 'exctl symbol filters' can \
-        correct the tick size and step size until the symbol's first order.
+        change them later.
         """)
     @Argument(help: "The symbol name, usually base plus quote, for example BTCUSDT.") var name:
       String
@@ -100,8 +102,18 @@ struct SymbolCommand: ParsableCommand {
     @Option(help: "The taker fee, written as 0.001 or 0.1%. Default: 0.001.") var takerFee: String?
     @Flag(help: "Accept no orders until 'exctl symbol resume'. Requires behaviour version 7.")
     var halted = false
+    @Option(
+      help: "Open with a call auction of this duration, such as 10m. Requires behaviour version 17."
+    )
+    var auction: Period?
+    @Option(help: "The start of the auction (UTC), such as 2030-06-02T12:00. Default: now.") var at:
+      String?
     @Flag(help: "Confirm a rate above 1% without a prompt.") var yes = false
     @OptionGroup var cluster: ClusterOptions
+
+    func validate() throws {
+      if at != nil, auction == nil { throw ValidationError("--at requires --auction") }
+    }
 
     func run() throws {
       let (makerFee, takerFee) = (try makerFee.map(Rate.init), try takerFee.map(Rate.init))
@@ -125,6 +137,12 @@ struct SymbolCommand: ParsableCommand {
           }
           if let maxOpenOrders { w.field("maxOpenOrders", maxOpenOrders) }
           if halted { w.field("halted", true) }
+          guard let auction else { return }
+          w.key("auction")
+          w.object {
+            $0.field("seconds", auction.seconds)
+            $0.field("at", optional: at)
+          }
         })
     }
   }

@@ -41,7 +41,8 @@ extension SymbolCommand {
       abstract:
         "Show or change a symbol's filters.",
       discussion: """
-        Omitted filters are unchanged, and resting orders remain. 0 disables a limit.
+        Omitted filters are unchanged, and open orders remain. 0 disables a limit. On a terminal, the \
+        command asks for confirmation if open orders fall outside the new filters.
 
         Amounts: minPrice, maxPrice, minQuantity, maxQuantity, marketMinQuantity, \
         marketMaxQuantity, marketStepSize, minNotional, maxNotional, maxPosition.
@@ -56,20 +57,38 @@ extension SymbolCommand {
 
         trailingDelta has the form MINABOVE:MAXABOVE:MINBELOW:MAXBELOW.
 
-        From behaviour version 7, tickSize and stepSize can change until the symbol's first \
-        order. averagePriceMinutes cannot change.
+        volatilityBand is a fraction of the reference price, such as 0.05 or 5%.
+
+        While orders are open, a new tickSize or stepSize must divide the old one. \
+        averagePriceMinutes cannot change.
         """)
     @Argument(help: "The symbol, for example BTCUSDT.") var name: String
     @Argument(help: "NAME=VALUE filters, for example minNotional=5 percentPriceBid=1.2:0.8.")
     var filters: [String] = []
+    @Flag(help: "Change nothing, and count the open orders that fall outside the new filters.")
+    var dryRun = false
+    @Flag(help: "Do not ask for confirmation.") var yes = false
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
       let path = "symbols/\(try pathPart(name))"
       guard !filters.isEmpty else { return try cluster.show(.get(path)) }
       let settings = try filters.map(FilterSetting.init)
-      try cluster.show(
-        .post("\(path)/filters") { w in for setting in settings { setting.write(to: &w) } })
+      func call(isDryRun: Bool) -> AdminClient.Call {
+        .post("\(path)/filters") { w in
+          for setting in settings { setting.write(to: &w) }
+          if isDryRun { w.field("dryRun", true) }
+        }
+      }
+      // Older nodes reject the preview. Any other error recurs in the change itself.
+      if !dryRun, !yes, Terminal.isInteractive,
+        let preview = try? cluster.client().send(call(isDryRun: true)),
+        let outside = preview["outside"]?.integer, outside > 0
+      {
+        try confirmOrFail(
+          "\(outside) of \(preview.cell("openOrders")) open orders fall outside the new filters")
+      }
+      try cluster.show(call(isDryRun: dryRun))
     }
   }
 

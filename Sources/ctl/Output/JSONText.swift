@@ -33,7 +33,7 @@ extension JSONValue {
     case .number(let text): text
     case .string(let text): text.isEmpty ? "-" : text.escapingControls()
     case .array(let values): values.isEmpty ? "-" : values.map(\.cell).joined(separator: ",")
-    case .object(let fields): fields.map { "\($0.name)=\($0.value.cell)" }.joined(separator: " ")
+    case .object(let fields): fields.map { "\($0.name)=\($0.cell)" }.joined(separator: " ")
     }
   }
 
@@ -49,6 +49,16 @@ extension JSONValue {
 
 extension JSONValue.Field {
   init(_ name: String, _ value: JSONValue) { self.init(name: name, value: value) }
+
+  /// The value formatted for a table cell, with the times of a market's schedule made readable.
+  var cell: String {
+    switch (name, value.integer) {
+    case ("startTime", let time?), ("endTime", let time?), ("delistsAt", let time?):
+      CivilTime.text(time) + " UTC"
+    case ("remainingTime", let time?): "\(time / 1_000_000)s"
+    default: value.cell
+    }
+  }
 }
 
 extension JSONValue {

@@ -45,7 +45,7 @@ struct OutputOptions: ParsableArguments {
       guard case .object(let fields) = value else { return value.cell }
       let width = fields.map(\.name.count).max() ?? 0
       return fields.map { field in
-        field.name + String(repeating: " ", count: width + 2 - field.name.count) + field.value.cell
+        field.name + String(repeating: " ", count: width + 2 - field.name.count) + field.cell
       }.joined(separator: "\n")
     }
   }

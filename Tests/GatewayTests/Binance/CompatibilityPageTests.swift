@@ -64,7 +64,7 @@ import Testing
       }
     }
     #expect(
-      listed == Set(1...13), "docs/reference/binance-api.md needs a row for another kind of stream")
+      listed == Set(1...14), "docs/reference/binance-api.md needs a row for another kind of stream")
   }
 
   /// Numbers the stream kinds. A new kind breaks this switch as a reminder to raise the count above
@@ -84,6 +84,7 @@ import Testing
     case .allMiniTickers: 11
     case .allWindowTickers: 12
     case .referencePrice: 13
+    case .auction: 14
     }
   }
 

@@ -101,12 +101,15 @@ import Testing
     #expect(ids[0] != nil && ids[0] == ids[1] && ids[0]?.sharedID == nil)
   }
 
-  // Withdrawals need a customer with a login, so CapitalTests covers their repeats.
+  // Withdrawals need a customer with a login, so CapitalTests covers their repeats. Transfers need sub-accounts, so
+  // Tests/Cluster/test_accounts.py covers theirs.
   @Test func `every signed write has a deduplication case`() {
     let known = Set(Self.cases.map { $0.method + $0.path })
     let writes = RouteTable.all.filter {
       ![.none, .key].contains($0.operation.security) && $0.method != "GET"
-        && ![.testOrder, .userAssets, .fundingAssets, .withdraw].contains($0.operation.endpoint)
+        && ![
+          .testOrder, .userAssets, .fundingAssets, .withdraw, .subAccountTransfer, .transferToMain,
+        ].contains($0.operation.endpoint)
     }
     #expect(Set(writes.map { $0.method + $0.path }) == known)
   }

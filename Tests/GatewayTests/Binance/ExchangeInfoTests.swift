@@ -31,19 +31,19 @@ import Testing
     + "{\"filterType\":\"LOT_SIZE\",\"minQty\":\"0.00001000\",\"maxQty\":\"9000.00000000\","
     + "\"stepSize\":\"0.00001000\"},"
     + "{\"filterType\":\"NOTIONAL\",\"minNotional\":\"5.00000000\",\"applyMinToMarket\":true,"
-    + "\"maxNotional\":\"9223372036854.77580700\",\"applyMaxToMarket\":false,\"avgPriceMins\":5},"
+    + "\"maxNotional\":\"2000000000000.00000000\",\"applyMaxToMarket\":false,\"avgPriceMins\":5},"
     + "{\"filterType\":\"MAX_NUM_ORDERS\",\"maxNumOrders\":200}," + enforced
     + "\"permissions\":[],\"permissionSets\":[[\"SPOT\"]]," + tail
 
   static let ltcbtcFilters =
     "\"filters\":[{\"filterType\":\"PRICE_FILTER\",\"minPrice\":\"0.00000001\","
-    + "\"maxPrice\":\"92233720368.54775807\",\"tickSize\":\"0.00000001\"},"
-    + "{\"filterType\":\"LOT_SIZE\",\"minQty\":\"0.00000001\",\"maxQty\":\"92233720368.54775807\","
+    + "\"maxPrice\":\"20000000000.00000000\",\"tickSize\":\"0.00000001\"},"
+    + "{\"filterType\":\"LOT_SIZE\",\"minQty\":\"0.00000001\",\"maxQty\":\"20000000000.00000000\","
     + "\"stepSize\":\"0.00000001\"},"
     + "{\"filterType\":\"MARKET_LOT_SIZE\",\"minQty\":\"0.00000001\",\"maxQty\":\"1.00000000\","
     + "\"stepSize\":\"0.00000001\"},"
     + "{\"filterType\":\"NOTIONAL\",\"minNotional\":\"0.00000000\",\"applyMinToMarket\":true,"
-    + "\"maxNotional\":\"92233720368.54775807\",\"applyMaxToMarket\":false,\"avgPriceMins\":5},"
+    + "\"maxNotional\":\"20000000000.00000000\",\"applyMaxToMarket\":false,\"avgPriceMins\":5},"
     + "{\"filterType\":\"MAX_NUM_ORDERS\",\"maxNumOrders\":40000}," + enforced
 
   /// The engine's built-in limits, which apply when the operator sets none.

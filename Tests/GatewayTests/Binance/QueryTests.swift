@@ -250,7 +250,8 @@ import Testing
         + "\"enableSpotAndMarginTrading\":true,\"enableWithdrawals\":false,"
         + "\"enableInternalTransfer\":false,\"enableMargin\":false,\"enableFutures\":false,"
         + "\"permitsUniversalTransfer\":false,\"enableVanillaOptions\":false,"
-        + "\"enablePortfolioMarginTrading\":false}")
+        + "\"enablePortfolioMarginTrading\":false,\"enableFixApiTrade\":false,\"enableFixReadOnly\":false}"
+    )
     #expect(try call("/sapi/v1/account/status", "")?.text == "{\"data\":\"Normal\"}")
     #expect(try call("/sapi/v1/account/apiTradingStatus", "")?.status == 200)
   }

@@ -95,7 +95,6 @@ import Testing
     #expect(respond("GET", "/fapi/v1/exchangeInfo")?.text == "{\"symbols\":[]}")
     #expect(respond("GET", "/dapi/v1/exchangeInfo")?.text == "{\"symbols\":[]}")
     #expect(respond("GET", "/sapi/v1/margin/allPairs")?.text == "[]")
-    #expect(respond("GET", "/sapi/v1/spot/delist-schedule")?.text == "[]")
     #expect(respond("GET", "/sapi/v1/system/status")?.text == "{\"status\":0,\"msg\":\"normal\"}")
     var fixture = RESTFixture()
     #expect(fixture.signed("GET", "/sapi/v1/margin/isolated/allPairs").response?.text == "[]")

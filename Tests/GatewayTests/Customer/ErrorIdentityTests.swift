@@ -55,7 +55,8 @@ import Testing
       .challenge(
         PasskeyOptions(
           challenge: [1], party: "castle.example", credentialIDs: [], requiresVerification: false)),
-      .state(.closeBalance), .state(.noApp), .state(.keyPending), .full(.keyRate),
+      .state(.closeBalance), .state(.closeDust), .state(.closeChanged), .state(.noApp),
+      .state(.keyPending), .full(.keyRate),
     ]
     all += UserError.Object.allCases.map(UserError.unknown)
     all += UserError.Service.allCases.map(UserError.unavailable)
@@ -128,7 +129,8 @@ import Testing
     throws
   {
     let forPrograms: Set = [
-      -1016, -1101, -1103, -1104, -1122, -1125, -1131, -1134, -1135, -1139, -1145, -1151, -1194,
+      -1016, -1101, -1103, -1104, -1122, -1125, -1131, -1134, -1135, -1139, -1145, -1151, -1155,
+      -1194,
       -1210, -1211, -1220, -1222, -1223, -1225, -2035, -2036, -2042, -2043,
     ]
     // -1007 is an unknown outcome. The others take their identity from a rejection.

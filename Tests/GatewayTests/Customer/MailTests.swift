@@ -44,6 +44,24 @@ struct MailTests {
     #expect(parts[1].split(separator: "\r\n").allSatisfy { $0.utf8.count <= 76 })
   }
 
+  @Test func `announcements wait for other emails, and none is dropped`() {
+    let box = TestBox()
+    var announcements = (0..<2 * Outbox.countMax).map { mail("holder\($0)", record: 7) }
+    for index in announcements.indices {
+      announcements[index].isAnnouncement = true
+      #expect(box.add(announcements[index], at: 0))
+    }
+    let others = [mail("link"), mail("login", record: 8)]
+    var sent: [Mail] = []
+    while let next = box.next(at: 0) {
+      #expect(box.firstRecord == 7 && !box.record(.accepted, of: next, at: 0))
+      sent.append(next)
+      if sent.count == 1 { for other in others { #expect(box.add(other, at: 0)) } }
+    }
+    #expect(sent == [announcements[0]] + others + announcements[1...])
+    #expect(box.due == nil && box.firstRecord == nil)
+  }
+
   @Test func `backs off up to an hour while the server is unavailable`() {
     let box = TestBox()
     #expect(box.due == nil)

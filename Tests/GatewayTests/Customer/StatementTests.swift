@@ -94,7 +94,7 @@ import Wire
       of: alice, from: start + 1, to: venue.time + 1, start: start + 1, venue.model)
     let failure = Response(status: 500, body: [])
     let action = try StatementTable.page(
-      reader, venue.model, next: { "\($0)" },
+      reader, as: .ledger, venue.model, next: { "\($0)" },
       again: { step in
         .readState(then: { (try? step($0)) ?? .respond(failure) }, failure: failure)
       })

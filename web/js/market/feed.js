@@ -39,7 +39,7 @@ let socket;
 
 function streams() {
   const name = state.market?.symbol.toLowerCase();
-  return [`${name}@depth`, `${name}@aggTrade`, `${name}@kline_${state.interval}`];
+  return [`${name}@depth`, `${name}@aggTrade`, `${name}@kline_${state.interval}`, `${name}@auction`];
 }
 
 /**
@@ -82,6 +82,7 @@ export function show(symbol) {
   const old = state.market ? streams() : [];
   state.market = market;
   state.book.clear();
+  state.indication = undefined;
   state.tape = [];
   state.candles = [];
   state.candlesLoad += 1;
@@ -135,11 +136,23 @@ function take(stream, data) {
   if (data.s !== state.market?.symbol) return;
   if (data.e === 'depthUpdate') takeDepth(data);
   else if (data.e === 'aggTrade') takeDeal(data);
-  else if (data.e === 'kline' && data.k.i === state.interval && state.candles.length) {
+  else if (data.e === 'auction') takeIndication(data);
+  else if (data.e === 'kline' && data.k.i === state.interval) {
+    if (!state.candles.length) {
+      // The market had not traded when its candles were fetched.
+      if (data.k.n > 0) void refresh();
+      return;
+    }
     put(state.candles, toldCandle(data.k));
     for (const deal of state.tape.slice(0, 20).reverse()) carry(state.candles, deal, state.interval);
     markStreamed('candles');
   }
+}
+
+/** @param {{ price: string | null, volume: string, remainingTime: number }} event */
+function takeIndication({ price, volume, remainingTime: remaining }) {
+  state.indication = { price: units(price ?? '0'), volume: units(volume), remaining, received: performance.now() };
+  mark('indication');
 }
 
 /** Compares everything with what a node has now. */

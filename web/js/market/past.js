@@ -11,11 +11,11 @@ const DAY = 86_400_000;
 
 /**
  * Every change of every balance, as the exchange's table.
- * @param {number} from milliseconds @param {number} to milliseconds
+ * @param {number} from milliseconds @param {number} to milliseconds @param {string} [format]
  * @returns {Promise<string>} rejected with `Refused` or `Unanswered`
  */
-export const lines = (from, to) =>
-  joinedPages(`from=${Math.max(0, from) * 1000}&to=${Math.min(to, now()) * 1000}`, (query) =>
+export const lines = (from, to, format = 'ledger') =>
+  joinedPages(`from=${Math.max(0, from) * 1000}&to=${Math.min(to, now()) * 1000}&format=${format}`, (query) =>
     read(`/castle/v1/statement?${query}`, { cache: 'no-store' }),
   );
 
@@ -48,7 +48,7 @@ export async function lately() {
   const midnight = Math.floor(now() / DAY) * DAY;
   const ends = Array.from({ length: 30 }, (_, i) => midnight - (29 - i) * DAY);
   const { balances, markets } = store.state;
-  const names = [...markets.values()].filter((one) => balances.has(one.base)).slice(0, 20);
+  const names = [...markets.values()].filter((one) => one.isListed && balances.has(one.base)).slice(0, 20);
   const [table, ...charts] = await Promise.all([
     lines(ends[0] - DAY, now()),
     ...names.map(({ symbol }) => read(`/api/v3/klines?symbol=${symbol}&interval=1d&limit=31`)),

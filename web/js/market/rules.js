@@ -9,7 +9,10 @@ import { decimalsOf, floor, times, units } from '../core/decimal.js';
  * @property {string} symbol
  * @property {string} base
  * @property {string} quote
- * @property {boolean} isOpen
+ * @property {string} status as in exchangeInfo
+ * @property {{ reason: string, running: boolean, startTime: number }} [auction] the running or planned call
+ * @property {number} [delistTime]
+ * @property {boolean} isOpen whether it accepts orders
  * @property {boolean} isListed
  * @property {bigint} tick
  * @property {bigint} step
@@ -38,8 +41,11 @@ export function marketOf(one) {
     symbol: one.symbol,
     base: one.baseAsset,
     quote: one.quoteAsset,
-    isOpen: one.status === 'TRADING',
-    isListed: one.status !== 'BREAK',
+    status: one.status,
+    auction: one.auction,
+    delistTime: one.delistTime,
+    isOpen: one.status === 'TRADING' || one.auction?.running === true,
+    isListed: one.status !== 'BREAK' || one.auction !== undefined,
     tick,
     step,
     marketStep: units(filters.MARKET_LOT_SIZE?.stepSize ?? '0') || step,

@@ -1,7 +1,7 @@
 // state: everything the trade page knows. Only market/ and net/ write it; the views read it.
 //
 // Topics that are marked: link, venue, markets, market, tickers, book, tape, candles, account, balances, orders,
-// history, choices, draft, notes, fees.
+// history, choices, draft, notes, fees, indication.
 // Not here: what the exchange's messages mean.
 
 import { createStore } from '../core/store.js';
@@ -79,6 +79,8 @@ export const store = createStore({
   tickers: new Map(),
   /** @type {Market | undefined} */
   market: undefined,
+  /** @type {{ price: bigint, volume: bigint, remaining: number, received: number } | undefined} of the shown call */
+  indication: undefined,
   book: new Book(),
   /** @type {Deal[]} newest first */
   tape: [],

@@ -39,15 +39,19 @@ export function followMarkets() {
   setTimeout(pollStatus, STATUS_INTERVAL);
 }
 
-/** Detects that the shown market halted or resumed. It asks for a ticker, which weighs a tenth of exchangeInfo. */
+/** Detects that the shown market has changed. It asks for a ticker, which weighs a tenth of exchangeInfo. */
 async function pollStatus() {
   const { market } = state;
   if (market && !document.hidden && state.link === 'live') {
-    const isOpen = await read(`/api/v3/ticker/price?symbol=${market.symbol}&symbolStatus=TRADING`).then(
-      () => true,
-      (error) => (error instanceof Refused && error.code === STATUS_MISMATCH ? false : market.isOpen),
+    const path = `/api/v3/ticker/price?symbol=${market.symbol}&symbolStatus=${market.status}`;
+    const hasOtherStatus = await read(path).then(
+      () => false,
+      (error) => error instanceof Refused && error.code === STATUS_MISMATCH,
     );
-    if (isOpen !== market.isOpen) await refreshMarkets();
+    const hasFinerTick = [state.book.bids, state.book.asks].some(({ prices }) => prices.some((at) => at % market.tick));
+    // A call and a delisted market have the same status, so only the stream tells them apart.
+    const isCalling = !!state.indication && performance.now() - state.indication.received < STATUS_INTERVAL;
+    if (hasOtherStatus || hasFinerTick || isCalling !== !!market.auction?.running) await refreshMarkets();
   }
   setTimeout(pollStatus, STATUS_INTERVAL);
 }
@@ -55,10 +59,14 @@ async function pollStatus() {
 async function refreshMarkets() {
   const { body } = await read('/api/v3/exchangeInfo?showPermissionSets=false').catch(() => ({ body: undefined }));
   if (!body) return;
+  const tick = state.market?.tick;
   for (const one of body.symbols) {
     const market = state.markets.get(one.symbol);
     if (market) Object.assign(market, marketOf(one));
     else state.markets.set(one.symbol, marketOf(one));
+    if (one.status === 'BREAK' && !one.auction?.running) state.tickers.delete(one.symbol);
   }
-  mark('markets', 'market');
+  // The chart takes its decimals from the tick size when it loads.
+  if (tick !== state.market?.tick) state.candlesLoad += 1;
+  mark('markets', 'market', 'tickers');
 }

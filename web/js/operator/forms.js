@@ -20,6 +20,9 @@ import { editable, parse, percent } from './values.js';
 
 let hints = 0;
 
+/** @param {Values} values @param {Spec[]} specs @returns {Values} */
+const picked = (values, specs) => Object.fromEntries(specs.map(({ name }) => [name, values[name] ?? '']));
+
 /** @param {Spec} spec */
 function control(spec) {
   const { label, kind = 'text', value, unit, hint, options } = spec;
@@ -78,7 +81,8 @@ export function shown({ kind, unit, options, zero }, value) {
  * or only those that differ from the current ones. `effect` adds a sentence to that step, and may reject the values.
  * Without `yes`, the dialog only shows its contents.
  * @param {{ title: string, text: string, yes?: string, isBad?: boolean, isWide?: boolean, body?: Node[],
- *   fields?: Spec[], review?: 'all' | 'changes', effect?: (values: Values) => string | Promise<string>,
+ *   fields?: Spec[], review?: 'all' | 'changes',
+ *   effect?: (values: Values, changed: Values) => string | Promise<string>,
  *   other?: HTMLElement, change?: (values: Values, changed: Values) => Promise<any> }} question
  */
 export function confirm(question) {
@@ -117,7 +121,7 @@ export function confirm(question) {
       const old = review === 'changes' && el('span', { class: 'soft' }, `${shown(spec, spec.value)} → `);
       return /** @type {[string, Node]} */ ([spec.label, el('span', {}, old, now)]);
     });
-    summary.replaceChildren(facts(lines), el('p', {}, await question.effect?.(values)));
+    summary.replaceChildren(facts(lines), el('p', {}, await question.effect?.(values, picked(values, changed))));
     step(true);
   }
 
@@ -155,7 +159,7 @@ export function confirm(question) {
     say(wrong, '');
     try {
       if (isPreview) return await summarise(values, changed);
-      const result = await change?.(values, Object.fromEntries(changed.map(({ name }) => [name, values[name] ?? ''])));
+      const result = await change?.(values, picked(values, changed));
       dialog.close();
       tell(result?.told ?? (result?.proposal ? words.form.proposed(result.proposal) : words.form.done(title)));
     } catch (error) {

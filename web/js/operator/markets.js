@@ -1,15 +1,16 @@
-// markets: lists assets and markets, and changes their status, filters and fees.
-// Not here: networks and withdrawal limits (settings).
+// markets: lists assets and markets, and changes their filters and fees.
+// Not here: their status (schedule), networks and withdrawal limits (settings).
 
 import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
+import { schedule } from '../text/operator-schedule.js';
 import { words } from '../text/operator.js';
 import { needs } from './access.js';
-import { Refused, read, write } from './api.js';
+import { read, write } from './api.js';
 import { confirm, prepare } from './forms.js';
 import { PAGE, byOffset, list } from './list.js';
-import { readOrders } from './orders.js';
-import { action, actions, badge, button, field, filters, number } from './parts.js';
+import { action, actions, button, field, filters, number } from './parts.js';
+import { auctionAction, delistAction, haltAction, pair, statusCell } from './schedule.js';
 import { percent } from './values.js';
 
 const w = desk.markets;
@@ -21,49 +22,10 @@ const SHORT = 8;
  * @typedef {import('./state.js').Market & Record<string, any>} Market
  */
 
-/** @param {Market} market */
-const pair = (market) => `${market.base}/${market.quote}`;
-
 /** @returns {Promise<Record<string, string>>} the assets' names, as the options of a choice */
 export async function assetOptions() {
   const { assets } = await read('assets');
   return Object.fromEntries(assets.map((/** @type {any} */ { name }) => [name, name]));
-}
-
-/** @param {Market} market */
-function turn(market) {
-  const isOpen = market.status === 'TRADING';
-  const verb = isOpen ? words.markets.halt : words.markets.resume;
-  confirm({
-    title: `${verb} ${pair(market)}`,
-    text: isOpen ? words.markets.haltText : words.markets.resumeText,
-    yes: verb,
-    isBad: isOpen,
-    change: () => write(`symbols/${market.name}/status`, { status: isOpen ? 'HALT' : 'TRADING' }),
-  });
-}
-
-/** @param {Market} market */
-async function delist(market) {
-  const { items: orders, next } = await readOrders({ symbol: market.name }, undefined, 500);
-  const accounts = new Set(orders.map((one) => one.account)).size;
-  confirm({
-    title: `${w.delist} ${pair(market)}`,
-    text: w.delistText(orders.length, accounts, next !== null),
-    yes: w.delist,
-    isBad: true,
-    async change() {
-      let [after, cancelled] = [null, 0];
-      do {
-        /** @type {any} */
-        const step = await write(`symbols/${market.name}/delist`, { after }).catch((error) => {
-          throw after === null ? error : new Refused(0, w.partlyDelisted(pair(market), cancelled));
-        });
-        [after, cancelled] = [step.next, cancelled + step.cancelled];
-      } while (after !== null);
-      return { told: w.delisted(pair(market), cancelled) };
-    },
-  });
 }
 
 /** @param {Market} market */
@@ -85,8 +47,13 @@ function editFilters(market) {
       ...[spec('tickSize', quote), spec('stepSize', base), spec('minPrice', quote), spec('maxPrice', quote)],
       ...[spec('minQuantity', base), spec('maxQuantity', base), spec('minNotional', quote), spec('maxNotional', quote)],
       ...[spec('marketMaxQuantity', base), spec('maxOpenOrders')],
+      { ...spec('volatilityBand'), kind: 'percent', zero: w.noBand, hint: w.bandHint },
     ],
     review: 'changes',
+    async effect(_, changed) {
+      const { outside, openOrders } = await write(`symbols/${market.name}/filters`, { ...changed, dryRun: true });
+      return w.filtersEffect(outside, openOrders);
+    },
     yes: desk.save,
     change: (_, changed) => write(`symbols/${market.name}/filters`, changed),
   });
@@ -120,6 +87,10 @@ function editFees(market) {
   });
 }
 
+/** @param {import('./forms.js').Values} values @returns {object} the request that lists a market */
+const listing = ({ 'auction.seconds': seconds, 'auction.at': at, ...rest }) =>
+  seconds === undefined && !at ? { ...rest, halted: true } : { ...rest, auction: { seconds, at } };
+
 async function addMarket() {
   const options = await assetOptions();
   confirm({
@@ -140,11 +111,19 @@ async function addMarket() {
         isOptional: true,
         hint: w.notionalHint,
       },
+      {
+        name: 'auction.seconds',
+        label: schedule.duration,
+        kind: 'integer',
+        isOptional: true,
+        hint: schedule.durationHint,
+      },
+      { name: 'auction.at', label: schedule.start, kind: 'time', isOptional: true, hint: schedule.nowHint },
     ],
     review: 'all',
-    effect: ({ base, quote }) => w.addEffect(base + quote),
+    effect: (values) => w.addEffect(values.base + values.quote, 'auction' in listing(values)),
     yes: w.add,
-    change: (values) => write('symbols', { ...values, halted: true }),
+    change: (values) => write('symbols', listing(values)),
   });
 }
 
@@ -175,12 +154,8 @@ export function markets(isShort = false) {
       return { items: /** @type {Market[]} */ (page.symbols), next: page.next };
     },
     cells(market) {
-      const isOpen = market.status === 'TRADING';
-      const status = needs(
-        action(isOpen ? words.markets.halt : words.markets.resume, () => turn(market)),
-        'haltMarkets',
-      );
-      const first = [el('strong', {}, pair(market)), badge(words.markets.states[market.status], !isOpen)];
+      const status = haltAction(market);
+      const first = [el('strong', {}, pair(market)), statusCell(market)];
       if (isShort) return [...first, status];
       return [
         ...first,
@@ -196,10 +171,8 @@ export function markets(isShort = false) {
             'setCommission',
           ),
           status,
-          needs(
-            action(w.delist, () => prepare(() => delist(market)), true),
-            'configureMarkets',
-          ),
+          auctionAction(market),
+          delistAction(market),
         ),
       ];
     },

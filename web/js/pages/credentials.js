@@ -1,13 +1,14 @@
 // credentials: the panel with the login name, profile and password, and the closing of the account.
 // Not here: second factors (pages/factors), links that the exchange sends (pages/door).
 
+import { text, units } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
 import { leave } from '../market/account.js';
 import { store } from '../market/state.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
 import { textField } from '../views/field.js';
-import { openForm } from '../views/form.js';
+import { openForm, tellFailure } from '../views/form.js';
 import { note } from '../views/messages.js';
 import { proofOf } from '../views/proof.js';
 import { providerLine } from './openid.js';
@@ -84,14 +85,29 @@ export function credentials(onchange) {
     });
   }
 
-  function close() {
+  async function close() {
+    /** @type {{ balances: { asset: string, amount: string, dust: boolean }[], forfeit: string } | void} */
+    const found = await call('GET', 'remainders').catch(tellFailure);
+    if (!found) return;
+    const blocking = found.balances.filter((one) => !one.dust);
+    const shown = blocking.length ? blocking : found.balances;
+    const amounts = shown.map(({ asset, amount }) => `${text(units(amount))} ${asset}`).join(' · ');
+    const forfeit = el('input', { type: 'checkbox' });
+    const body = blocking.length
+      ? [el('p', { class: 'doubt' }, t('security.closeBalances', { amounts }))]
+      : [
+          el('p', { class: 'doubt' }, t('security.closeDust', { amounts })),
+          el('div', { class: 'rights' }, el('label', {}, forfeit, t('security.forfeit'))),
+        ];
     const proof = proofOf(me);
     openForm({
       title: t('security.close'),
       text: t('security.closeText'),
+      body: shown.length ? body : [],
       fields: proof.fields,
       yes: t('security.close'),
-      send: () => call('DELETE', 'me', proof.values()).then(leave),
+      send: () =>
+        call('DELETE', 'me', { ...proof.values(), forfeit: forfeit.checked ? found.forfeit : undefined }).then(leave),
       place: proof.place,
     });
   }

@@ -32,7 +32,7 @@ function createKey(me, ondone) {
     input.setRangeText(pasted, input.selectionStart ?? 0, input.selectionEnd ?? 0, 'end');
   });
   const proof = proofOf(me, false);
-  const boxes = ['read', 'trade', 'withdraw'].map((value) =>
+  const boxes = ['read', 'trade', 'withdraw', 'transfer'].map((value) =>
     el('input', { type: 'checkbox', value, checked: value === 'read', disabled: value === 'read' }),
   );
   const choices = boxes.map((box) =>

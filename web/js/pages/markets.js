@@ -11,6 +11,7 @@ import { ratesText } from '../views/facts.js';
 import { canSignUp } from '../views/header.js';
 import { marketName, marketURL } from '../views/lists.js';
 import { change, searchField, starButton } from '../views/market.js';
+import { delistingText, statusName } from '../views/status.js';
 import { assetLabel, assetName } from './asset.js';
 import { trend } from './trend.js';
 
@@ -60,9 +61,9 @@ const COLUMNS = [
 function line(market) {
   const cells = COLUMNS.map(({ kind }) => el('td', { class: kind }));
   const star = starButton(market.symbol);
-  const halted = el('span', { class: 'badge' }, t('market.halted'));
+  const badge = el('span', { class: 'badge' });
   const link = el('a', { href: marketURL(market.symbol) }, marketName(market.symbol));
-  cells[0].append(star.element, assetLabel(market.base, link, halted));
+  cells[0].append(star.element, assetLabel(market.base, link, badge));
   cells[3].append(trend(market.symbol));
   return Object.assign(el('tr', {}, ...cells), {
     update() {
@@ -70,7 +71,8 @@ function line(market) {
       const { sign } = change(day(market));
       for (const cell of cells.slice(2, 4)) mood(cell, { buy: sign > 0, sell: sign < 0 });
       star.paint();
-      halted.hidden = market.isOpen;
+      say(badge, statusName(market) || delistingText(market));
+      badge.hidden = !badge.textContent;
     },
   });
 }

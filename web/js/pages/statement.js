@@ -4,7 +4,7 @@
 import { save } from '../core/csv.js';
 import { lines } from '../market/past.js';
 import { t } from '../text/more.js';
-import { textField } from '../views/field.js';
+import { choiceField, textField } from '../views/field.js';
 import { openForm } from '../views/form.js';
 
 const DAY = 86_400_000;
@@ -15,15 +15,21 @@ const dayOf = (time) => new Date(time - new Date(time).getTimezoneOffset() * 60_
 export function statement() {
   const from = textField(t('history.from'), { type: 'date', required: true, value: dayOf(Date.now() - 30 * DAY) });
   const to = textField(t('history.to'), { type: 'date', required: true, value: dayOf(Date.now()) });
+  const format = choiceField(
+    t('statement.format'),
+    ['ledger', 'koinly'].map((one) => [one, t(`statementFormat.${one}`)]),
+    () => {},
+  );
   openForm({
     title: t('statement.name'),
     text: t('statement.text'),
+    body: [format.element],
     fields: [from, to],
     yes: t('statement.download'),
     async send() {
       const [first, last] = [from, to].map(({ input }) => new Date(`${input.value}T00:00`).getTime());
       if (!(first <= last)) return (from.fault(t('statement.order')), false);
-      const table = await lines(first, last + DAY);
+      const table = await lines(first, last + DAY, format.select.value);
       save(`statement-${from.input.value}-${to.input.value}.csv`, table);
     },
   });

@@ -309,9 +309,10 @@ const deposits = {
 const markets = {
   columns: ['Tick size>', 'Step size>', 'Minimum value>', 'Maker fee>', 'Taker fee>'],
   add: 'List market',
-  addText: 'The market starts halted, so that you can check it before the first order arrives.',
-  addEffect: /** @param {string} name */ (name) =>
-    `${name} appears to customers as halted. Its tick and step size can change only until its first order.`,
+  addText: 'The market opens with an auction, or starts halted so that you can check it before the first order.',
+  /** @param {string} name @param {boolean} hasAuction */
+  addEffect: (name, hasAuction) =>
+    `${name} ${hasAuction ? 'opens with an auction' : 'appears to customers as halted'}.`,
   base: 'Base asset',
   quote: 'Quote asset',
   tickHint: 'The price increment, in the quote asset.',
@@ -332,7 +333,13 @@ const markets = {
     maxNotional: 'Maximum order value',
     marketMaxQuantity: 'Maximum market order',
     maxOpenOrders: 'Open orders per customer',
+    volatilityBand: 'Volatility band',
   },
+  noBand: 'Off',
+  bandHint: 'A larger move from the average price starts an auction. 0 turns this off.',
+  /** @param {number} outside @param {number} open */
+  filtersEffect: (outside, open) =>
+    `Outside the new filters: ${outside} of ${many(open, 'open order')}.${outside ? ' They stay open.' : ''}`,
   editFees: 'Fees',
   feesText: 'These rates apply to new orders of all customers who have no rates of their own.',
   /** @param {boolean} isTotal whether every customer has a tier */
@@ -341,19 +348,6 @@ const markets = {
     'Edit the tiers to change those fees.',
   byTier: 'By tier',
   /** @param {string} rate */ belowTiers: (rate) => `${rate} or by tier`,
-  delist: 'Delist',
-  delistText: /** @param {number} orders @param {number} accounts @param {boolean} hasMore */ (
-    orders,
-    accounts,
-    hasMore,
-  ) =>
-    'The market closes and all its open orders are cancelled: ' +
-    `currently ${hasMore ? 'at least ' : ''}${many(orders, 'order')} of ${many(accounts, 'customer')}. ` +
-    'Balances and history stay. Resuming reopens the market, but does not restore the orders.',
-  delisted: /** @param {string} name @param {number} count */ (name, count) =>
-    `${name} is delisted. ${many(count, 'order')} cancelled.`,
-  partlyDelisted: /** @param {string} name @param {number} count */ (name, count) =>
-    `${name} is delisted and ${many(count, 'order')} cancelled, but some may still be open. Delist it again.`,
   assets: 'Assets',
   noAssets: 'No assets yet.',
   addAsset: 'List asset',

@@ -19,6 +19,7 @@ const NUMBERS = ['no', 'one', 'two', 'three', 'four'];
 const MARKET_STATES = {
   TRADING: 'Trading',
   HALT: 'Halted',
+  AUCTION: 'Auction',
   BREAK: 'Delisted',
   END_OF_DAY: 'End of day',
   CANCEL_ONLY: 'Cancel only',

@@ -4,6 +4,7 @@
 import { el, mood, say } from '../core/dom.js';
 import { choose, store } from '../market/state.js';
 import { t } from '../text/text.js';
+import { statusName } from './status.js';
 
 const { state } = store;
 const LOGO = new URL('../../icon.svg', import.meta.url).href;
@@ -75,9 +76,9 @@ export function header({ pages, onaccount }) {
       home.firstChild?.replaceWith(el('img', { src: LOGO, alt: '', height: 24 }));
     }
     const worst = state.link === 'live' ? state.accountLink : state.link;
-    const isHalted = isTradePage && worst === 'live' && state.market?.isOpen === false;
-    mood(dot, { 'header-live': worst === 'live' && !isHalted, 'header-gone': worst === 'lost' });
-    say(link, isHalted ? t('market.halted') : t(`connection.${worst}`));
+    const status = isTradePage && worst === 'live' && state.market && statusName(state.market);
+    mood(dot, { 'header-live': worst === 'live' && !status, 'header-gone': worst === 'lost' });
+    say(link, status || t(`connection.${worst}`));
     say(account, state.session ? t('header.logOut') : t('header.logIn'));
   }
   store.on(['link', 'account', 'market', 'markets', 'venue'], paint);

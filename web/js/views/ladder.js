@@ -73,6 +73,7 @@ export function ladder(onpick) {
       'button',
       {
         class: 'ladder-row none',
+        'aria-label': '–',
         tabindex: -1,
         onclick: (/** @type {MouseEvent} */ event) => {
           if (!shown) return;
@@ -92,6 +93,7 @@ export function ladder(onpick) {
       set(level, most, isOwn) {
         const { market } = state;
         mood(row, { none: !level, own: isOwn });
+        if (!level !== !shown) row.ariaLabel = level ? null : '–';
         if (!level || !market) return void (shown = undefined);
         const isOther = shown?.level.price !== level.price;
         shown = isOther || !shown ? { level, since: performance.now(), before: shown?.level } : { ...shown, level };
@@ -149,7 +151,7 @@ export function ladder(onpick) {
       half.lines.forEach((one, i) => one.set(levels[i], most, !!levels[i] && own.has(way + levels[i].price)));
     }
     const price = state.tape[0]?.price ?? state.tickers.get(market.symbol)?.last;
-    say(last, price ? text(price, market.priceDecimals) : '–');
+    say(last, price && market.isListed ? text(price, market.priceDecimals) : '–');
     mood(last, tone(state.tape[0]));
     const [bid, ask] = [book.bids.prices[0], book.asks.prices[0]];
     say(

@@ -7,6 +7,7 @@ import { bare } from '../market/feed.js';
 import { choose, store } from '../market/state.js';
 import { t } from '../text/text.js';
 import { marketURL } from './lists.js';
+import { statusName } from './status.js';
 import { tone } from './tape.js';
 
 const { state } = store;
@@ -66,7 +67,7 @@ export function market() {
     const { market: present } = state;
     if (!present) return;
     const ticker = state.tickers.get(present.symbol);
-    const last = state.tape[0]?.price ?? ticker?.last;
+    const last = present.isListed ? (state.tape[0]?.price ?? ticker?.last) : undefined;
     say(name, `${present.base}/${present.quote}`);
     say(price, last ? text(last, present.priceDecimals) : '–');
     mood(price, { ...tone(state.tape[0]), old: state.isOld });
@@ -170,7 +171,7 @@ function marketList() {
         star.paint();
         say(price, ticker?.last ? text(ticker.last, decimalsOf(one.tick)) : '–');
         const moved = change(ticker);
-        say(day, one.isOpen ? moved.text : t('market.halted'));
+        say(day, statusName(one) || moved.text);
         mood(day, { buy: moved.sign > 0, sell: moved.sign < 0 });
         mood(row, { chosen: one === state.market });
       },

@@ -26,6 +26,7 @@ import {
   typeText,
 } from './lists.js';
 import { later, tellCancel } from './messages.js';
+import { delistingText } from './status.js';
 
 const { state } = store;
 
@@ -83,7 +84,8 @@ function openRow(first) {
   cells.filled.append(part, el('span', { class: 'orders-bar' }, bar));
   // Replaces the columns of the id and the type where there is no room for them.
   const summary = el('small', { class: 'cramped' });
-  cells.market.append(el('a', { href: marketURL(order.symbol) }, marketName(order.symbol)), summary);
+  const delisting = el('small', { class: 'sell' });
+  cells.market.append(el('a', { href: marketURL(order.symbol) }, marketName(order.symbol)), summary, delisting);
   const [type, price, amount] = [cells.type, cells.price, cells.amount].map((cell) => {
     const [value, detail] = [el('span'), el('small')];
     cell.append(value, detail);
@@ -119,6 +121,7 @@ function openRow(first) {
       const decimals = market?.priceDecimals ?? 2;
       say(cells.time, recent(order.time));
       say(cells.id, String(order.id));
+      say(delisting, delistingText(market));
       saySide(cells.side, order.side);
       const link = joined(listText(order), order.status === 'PENDING_NEW' && t('status.PENDING_NEW'));
       type(typeText(order), link);

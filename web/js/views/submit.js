@@ -37,7 +37,7 @@ export function submitButton(draft, followsMarket) {
     if (!session || !market) say(element, t('ticket.logIn'));
     else if (isPending) say(element, t('ticket.pending'));
     else if (isOld) say(element, t('ticket.waiting'));
-    else if (isHalted) say(element, t('ticket.halted'));
+    else if (isHalted) say(element, t(market.isListed ? 'ticket.halted' : 'market.delisted'));
     else if (latest.until === Infinity && latest.input === input()) say(element, t('sent.sending'));
     else say(element, t(`submit.${side}`, { asset: market.base }));
     element.disabled = !!session && (isOld || isHalted || isPending);

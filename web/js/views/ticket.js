@@ -13,6 +13,7 @@ import { confirmOrder, doubtsOf } from './confirm.js';
 import { estimate, fieldName, freeText, marketFacts } from './facts.js';
 import { amountField, choiceField } from './field.js';
 import { slider } from './slider.js';
+import { marketStatus } from './status.js';
 import { lacksPrices, submitButton } from './submit.js';
 
 const { state } = store;
@@ -84,7 +85,6 @@ export function ticket({ onlogin }) {
   );
   const options = el('div', { class: 'ticket-options' }, el('label', {}, postOnly, t('ticket.postOnly')), force.select);
   const outlook = estimate();
-  const halted = el('p', { class: 'doubt', role: 'status', hidden: true }, t('market.haltedText'));
   const button = submitButton(draft, () => followsMarket);
   const form = el(
     'form',
@@ -96,7 +96,7 @@ export function ticket({ onlogin }) {
     fields.total.element,
     options,
     ...outlook.elements,
-    halted,
+    ...marketStatus(),
     button.element,
   );
   // A held Enter key would place one order after another.
@@ -223,7 +223,6 @@ export function ticket({ onlogin }) {
     fields.trail.setUnit('%');
     say(spendable, freeText(side === 'BUY' ? market.quote : market.base));
     say(best, side === 'BUY' ? t('ticket.bestBid') : t('ticket.bestAsk'));
-    halted.hidden = market.isOpen;
     options.hidden = !['limit', 'stopLimit', 'takeLimit'].includes(kind);
     /** @type {HTMLElement} */ (postOnly.parentElement).hidden = kind !== 'limit';
     force.select.hidden = postOnly.checked && kind === 'limit';

@@ -265,6 +265,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       timeUnit: headers.first(name: "x-mbx-time-unit"),
       authorization: headers.first(name: "authorization"), address: sender)
     request.browser = BrowserHeaders(headers, path: path)
+    request.accept = headers.first(name: "accept")
     // Admin requests can take minutes and are left out of the latency histogram.
     let times = permit == nil ? nil : loop.metrics.requestTimes
     var slot = ResponseSlot(connection: self, number: number, times: times)

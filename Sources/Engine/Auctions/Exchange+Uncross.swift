@@ -1,0 +1,82 @@
+// Exchange+Uncross: ends a call auction, and executes its orders at one price in price-time priority.
+//
+// Invariants: the book is crossed only inside this command. Both orders of a trade pay from their holds, which cover
+// the auction price because it is within both limits. Nothing can fail after the first change.
+// Not here: the price (Exchange+AuctionPrice), the time of the command (Replica).
+
+import Schema
+
+extension Exchange {
+  mutating func uncross(
+    _ uncross: Uncross, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard let symbol = symbols.index(of: uncross.symbol) else { throw .symbolUnknown }
+    guard symbols.states[symbol].status == .auction,
+      var call = symbols.infos[Int(symbol)].schedule.auction, call.ends == uncross.ends,
+      call.ends <= stamp
+    else { throw .marketStateRefused }
+    let result = clearing(symbol, stamp)
+    if call.cause == .volatility, result.volume > 0, needsExtension(call, at: result.price, symbol)
+    {
+      (call.cause, call.ends) = (.extendedVolatility, stamp + CallAuction.haltDuration)
+      setStatus(symbol, .auction, call: call, &events)
+      return .done
+    }
+    if call.cause != .operator {
+      symbols[schedule: symbol].bandResumesAt = stamp + CallAuction.haltPause
+    }
+    if result.volume > 0, !injector.has(.referenceKept) { symbols.restartPrices(symbol) }
+    setStatus(symbol, .trading, &events)
+    mergeCall(symbol)
+    var left = result.volume
+    while left > 0 { left -= tradeBestOrders(symbol, at: result.price, stamp, &events) }
+    runActivations(symbol, stamp, &events)
+    report(&events)
+    return .done
+  }
+
+  /// Returns whether the price is further from the reference price than twice the volatility band.
+  private func needsExtension(_ call: CallAuction, at price: Int64, _ symbol: Int32) -> Bool {
+    let band = symbols.states[symbol].filters.rules.volatilityBand
+    return band > 0 && !PriceBand(width: 2 * band).range(around: call.reference).contains(price)
+  }
+
+  /// Trades the first bid against the first ask, and returns the quantity. The later order is reported as the taker.
+  private mutating func tradeBestOrders(
+    _ symbol: Int32, at price: Int64, _ stamp: Int64, _ events: inout EventBatch
+  ) -> Int64 {
+    let buy = book.nextMaker(symbols.states[symbol].bids.best, for: .sell, limit: price)
+    let sell = book.nextMaker(symbols.states[symbol].asks.best, for: .buy, limit: price)
+    precondition(buy >= 0 && sell >= 0, "the auction volume exceeds the orders at its price")
+    let isBuyerMaker = book.orders[detail: buy].priority < book.orders[detail: sell].priority
+    let (maker, taker) = isBuyerMaker ? (buy, sell) : (sell, buy)
+    // The taker joined the call, so it is in no OCO pair.
+    touchLeg(maker, stamp, &events)
+    let quantity = min(left(buy), left(sell))
+    guard let quote = Amounts.scaled(price, times: quantity, over: symbols.states[symbol].baseUnit)
+    else { preconditionFailure("the trade's quote amount overflows") }
+    let fees = settleAuction(buy, sell, isBuyerMaker: isBuyerMaker, quantity, quote, stamp)
+    let id = record(
+      tradeOf: book.orders[taker].account, isFirstFill: book.orders.view(taker).executed == 0,
+      maker,
+      price, quantity, quote, fees, stamp)
+    fill(maker, quantity, quote, stamp)
+    fill(taker, quantity, quote, stamp)
+    events.noteTrade(
+      Trade(
+        symbol: SymbolTable.id(symbol), id: id, price: price, quantity: quantity,
+        quoteQuantity: quote, maker: book.orders[view: maker], taker: book.orders[view: taker],
+        makerFee: fees.maker, takerFee: fees.taker, makerFeeAsset: fees.makerAsset,
+        takerFeeAsset: fees.takerAsset, stamp: stamp))
+    if left(maker) == 0 { close(filled: maker, stamp, &events) }
+    if left(taker) == 0 { close(filled: taker, stamp, &events) }
+    return quantity
+  }
+
+  // An iceberg trades its hidden quantity first, so it keeps its place in the queue.
+  private mutating func fill(_ slot: Int32, _ quantity: Int64, _ quote: Int64, _ stamp: Int64) {
+    reduceRemainder(slot, quantity)
+    book.orders.fill(slot, quantity, quote, isDone: left(slot) == 0, stamp)
+    book.orders.markDirty(slot)
+  }
+}

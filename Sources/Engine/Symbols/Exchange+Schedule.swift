@@ -1,0 +1,153 @@
+// Exchange+Schedule: changes a symbol's status, on a command or at a scheduled time, and delists symbols.
+//
+// Invariants: the first entry at or after a scheduled time makes the change, before its requests. An entry expires a
+// bounded number of orders, oldest first, and the symbol cannot reopen until later entries have expired the rest.
+// Not here: call auctions (Engine/Auctions), proposing an entry when a change is due (Replica).
+
+import Schema
+
+extension Exchange {
+  /// The time from which `passTime` has work to do, if any.
+  public var nextDeadline: Int64? {
+    let deadline = min(nextCountdown ?? .max, symbols.deadline)
+    return deadline == .max ? nil : deadline
+  }
+
+  /// Makes the changes that are due at `stamp`: expired countdowns, delistings, planned calls and indications. Call
+  /// this once per log entry, before applying its requests.
+  ///
+  /// - Complexity: O(1) if nothing is due.
+  public mutating func passTime(to stamp: Int64, _ events: inout EventBatch) {
+    if min(countdowns.first?.deadline ?? .max, symbols.deadline) <= stamp {
+      makeDueChanges(stamp, &events)
+    }
+  }
+
+  @inline(never)
+  private mutating func makeDueChanges(_ stamp: Int64, _ events: inout EventBatch) {
+    events.claim()
+    // Markets close first, because a cancel can activate orders that trade.
+    var budget = countdownCancelsMax
+    for symbol in symbols.scheduled where symbols.deadline(of: symbol) <= stamp {
+      if isDelisting(symbol, stamp) {
+        continueDelisting(symbol, &budget, stamp, &events)
+      } else if symbols.states[symbol].status == .auction {
+        indicate(symbol, clearing(symbol, stamp))
+      } else if let call = symbols[schedule: symbol].auction {
+        // The call gets its whole duration even if the cluster was down at its start.
+        schedule(CallPeriod(duration: call.ends - call.begins), symbol, stamp, &events)
+      }
+    }
+    expireCountdowns(stamp, &events)
+    report(&events)
+  }
+
+  // MARK: Status
+
+  mutating func setSymbolStatus(
+    _ set: SetSymbolStatus, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard let symbol = symbols.index(of: set.symbol) else { throw .symbolUnknown }
+    guard set.status != .auction else { throw .invalidDefinition }
+    if symbols.states[symbol].status == set.status, symbols[schedule: symbol].auction == nil {
+      return .done
+    }
+    guard !isDelisting(symbol, stamp) else { throw .delistingUnfinished }
+    guard set.status != .trading || symbols.calls[Int(symbol)].count == 0 else {
+      throw .auctionRequired
+    }
+    setStatus(symbol, set.status, &events)
+    runActivations(symbol, stamp, &events)
+    report(&events)
+    return .done
+  }
+
+  /// Sets a symbol's status and its running or planned call, and publishes the symbol.
+  mutating func setStatus(
+    _ symbol: Int32, _ status: SymbolStatus, call: CallAuction? = nil, _ events: inout EventBatch
+  ) {
+    let wasDelisted = symbols.states[symbol].status == .break
+    if status != .break, losesPrices(symbol) { symbols.restartPrices(symbol) }
+    symbols.setStatus(symbol, status)
+    symbols[schedule: symbol].auction = call
+    if status != .auction { indicate(symbol, nil) }
+    if isAt(Behaviour.auctions), wasDelisted != (status == .break) { findPriceRoutes() }
+    publishSymbol(symbol, &events)
+  }
+
+  /// Returns whether the symbol would reopen without a price. Orders that it has kept need the old one for their bands.
+  func losesPrices(_ symbol: Int32) -> Bool {
+    isAt(Behaviour.auctions) && symbols.states[symbol].status == .break
+      && !symbols.hasOpenOrders(symbol)
+  }
+
+  // MARK: Delisting
+
+  mutating func delist(
+    _ delist: DelistSymbol, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard isAt(Behaviour.auctions) else { throw .levelRefused }
+    guard let symbol = symbols.index(of: delist.symbol) else { throw .symbolUnknown }
+    guard (0...MarketSchedule.timeMax).contains(delist.time ?? 0) else { throw .invalidDefinition }
+    if let time = delist.time, time <= stamp {
+      // The time is stored even if the entry's timestamp is 0.
+      symbols[schedule: symbol].delistsAt = max(1, stamp)
+      setStatus(symbol, .break, &events)
+      let open = openOrderIDs(symbol)
+      symbols.expiring[symbol] = open
+      var budget = countdownCancelsMax
+      continueDelisting(symbol, &budget, stamp, &events)
+      report(&events)
+      return .delisted(orders: UInt32(open.count))
+    }
+    guard !isDelisting(symbol, stamp) else { throw .delistingUnfinished }
+    if symbols[schedule: symbol].delistsAt == delist.time ?? 0 { return .done }
+    symbols[schedule: symbol].delistsAt = delist.time ?? 0
+    publishSymbol(symbol, &events)
+    return .done
+  }
+
+  /// Returns whether a delisting is due and has not finished.
+  func isDelisting(_ symbol: Int32, _ stamp: Int64) -> Bool {
+    let time = symbols[schedule: symbol].delistsAt
+    return time != 0 && time <= stamp
+  }
+
+  /// Closes the market, and expires up to `budget` orders, counting a list as one.
+  private mutating func continueDelisting(
+    _ symbol: Int32, _ budget: inout Int, _ stamp: Int64, _ events: inout EventBatch
+  ) {
+    if symbols.states[symbol].status != .break || symbols[schedule: symbol].auction != nil {
+      setStatus(symbol, .break, &events)
+    }
+    guard budget > 0 else { return }
+    var open = symbols.expiring.removeValue(forKey: symbol) ?? openOrderIDs(symbol)
+    while budget > 0, let id = open.popLast() {
+      guard let slot = book.orders.find(symbol, id) else { continue }
+      budget -= 1
+      if let list = conditional(slot)?.list, list >= 0 {
+        _ = cancel(list: list, .empty, reason: .exchangeCanceled, stamp, &events)
+      } else {
+        let record = book.orders[slot]
+        shared.ledger.release(record.account, heldAsset(record.side, symbol), amount: held(slot))
+        end(pending: slot, .expired, .exchangeCanceled, .empty, stamp, &events)
+      }
+    }
+    if symbols.hasOpenOrders(symbol) {
+      symbols.expiring[symbol] = open
+    } else {
+      symbols[schedule: symbol].delistsAt = 0
+      publishSymbol(symbol, &events)
+    }
+  }
+
+  /// Returns the ids of a symbol's open orders, newest first. O(all open orders).
+  private func openOrderIDs(_ symbol: Int32) -> [OrderID] {
+    var ids: [OrderID] = []
+    for slot in 0..<book.orders.slotBound
+    where book.orders[slot].live && book.orders[slot].symbol == symbol {
+      ids.append(book.orders[slot].id)
+    }
+    return ids.sorted(by: >)
+  }
+}

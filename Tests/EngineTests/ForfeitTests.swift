@@ -1,0 +1,86 @@
+// ForfeitTests: a customer gives up the remaining balances to close an account.
+//
+// Not here: which balances are small enough (Tests/Cluster/test_accounts.py).
+
+import Engine
+import Schema
+import Testing
+
+struct ForfeitTests {
+  private static let user = UserID(8)
+  private let venue: ApprovalVenue
+  private let remainders: [Remainder]
+
+  init() throws { try self.init(version: Behaviour.newest) }
+
+  /// Adds a customer with a balance in the main account and one in a sub-account.
+  private init(version: UInt32) throws {
+    venue = try ApprovalVenue(version: version, others: 0)
+    venue.world.run(.people(.addPerson(ApprovalVenue.user(1, .newAccount, [], .active))))
+    let main = try venue.user(Self.user).account
+    venue.world.run(
+      .createAccount(
+        CreateAccount(
+          name: "sub", permissions: .trade, limits: .standard, apiKey: "sub", sealedSecret: [1],
+          parent: main)))
+    remainders = [
+      Remainder(account: main, asset: World.base, amount: 3),
+      Remainder(account: AccountID(main.value + 1), asset: World.quote, amount: 4),
+    ]
+    for one in remainders { deposit(one, id: "d\(one.amount)") }
+  }
+
+  private func deposit(_ one: Remainder, id: String) {
+    let reply = venue.world.run(
+      .deposit(ManualMovement(account: one.account, asset: one.asset, amount: one.amount, id: id)))
+    #expect(reply.rejection == nil)
+  }
+
+  static func close(givingUp remainders: [Remainder]) -> Command {
+    var set = SetUser(user: user, change: .state(.closed))
+    set.forfeited = Remainder.hash(of: remainders)
+    return .people(.setPerson(set))
+  }
+
+  private func balances(of account: AccountID? = nil) -> [Int64] {
+    venue.world.collect()
+    return remainders.map { one in
+      let key = EngineRows.balanceKey(account: account ?? one.account, asset: one.asset)
+      return venue.world.rows.row(key).flatMap {
+        try? EngineRows.decodeBalance(key: key, value: $0).free
+      } ?? 0
+    }
+  }
+
+  @Test func `the balances go to the fee account, and the account closes`() throws {
+    #expect(try venue.send(Self.close(givingUp: remainders), as: Self.user) == .done)
+    #expect(balances() == [0, 0] && balances(of: .fees) == [3, 4])
+    #expect(try venue.user(Self.user).state == .closed)
+    #expect(venue.world.exchange.checkInvariants() == [])
+  }
+
+  @Test func `a deposit that the customer has not seen prevents the closure`() throws {
+    deposit(remainders[1], id: "late")
+    #expect(
+      try venue.send(Self.close(givingUp: remainders), as: Self.user)
+        == .rejected(.personStateRefused))
+    #expect(try venue.user(Self.user).state == .active && balances() == [3, 8])
+  }
+
+  @Test func `only the customer can give up balances, and only with a password`() throws {
+    let close = Self.close(givingUp: remainders)
+    #expect(venue.world.run(close) == .rejected(.roleMissing))
+    for other in [ApprovalVenue.admin, ApprovalVenue.customer] {
+      #expect(try venue.send(close, as: other) == .rejected(.roleMissing))
+    }
+    #expect(try venue.send(close, as: Self.user, withCode: false) == .rejected(.proofMissing))
+    #expect(balances() == [3, 4])
+  }
+
+  @Test func `the command needs its behaviour version`() throws {
+    let old = try Self(version: Behaviour.forfeits - 1)
+    #expect(
+      try old.venue.send(Self.close(givingUp: old.remainders), as: Self.user)
+        == .rejected(.levelRefused))
+  }
+}

@@ -1,0 +1,171 @@
+// MarketModelTests: compares the engine with the naive engine while operators change, halt, reopen and delist markets.
+
+import Engine
+import Schema
+import TestSupport
+import Testing
+import Wire
+
+/// One seeded run of both engines.
+private struct MarketRun: ~Copyable {
+  private static let limits = OrderLimits(per10Seconds: 1_000, perDay: 1_000_000)
+  /// The reasons for which an accepted order may fail on activation. All depend on the market or on the account.
+  private static let marketReasons: Set<Rejection> = [
+    .filterPercentPrice, .filterPercentPriceBySide, .insufficientBalance, .wouldTakeImmediately,
+    .wouldTriggerImmediately, .liquidityTooLowForPeg,
+  ]
+
+  private var world = World(horizon: OracleTests.horizon)
+  private var naive = NaiveExchange(horizon: OracleTests.horizon)
+  private var commands: RandomCommands
+  private let (seed, bug): (UInt64, EngineBug?)
+  /// The situations that the run has reached.
+  private(set) var reached: Set<String> = []
+
+  init(seed: UInt64, bug: EngineBug? = nil) {
+    (self.seed, self.bug, commands) = (seed, bug, RandomCommands(seed: seed, clientIDs: 4_000))
+    var filters = World.filters(tick: 10, step: 10)
+    filters.averagePriceMinutes = UInt32(seed % 3 * 5)
+    let funds: Int64 = seed % 4 == 0 ? 6_000 : 400_000
+    world.begin(
+      World.setUp(accounts: 4, funds: funds, filters: filters, limits: Self.limits)
+        + World.bridge(accounts: 4, funds: funds, filters: filters))
+    naive.mirror(world.rows, limits: Self.limits)
+    naive.activationsMax = seed % 5 == 0 ? 1 : Exchange.activationsPerCommandMax
+    (commands.symbols, commands.position) = (3, funds)
+  }
+
+  mutating func run() throws {
+    for step in 0..<1_000 {
+      let place = "seed \(seed) step \(step)"
+      if step % 37 == 0 { try reload(place) }
+      world.stamp += commands.pause()
+      var before = naive
+      world.passTime()
+      naive.passTime(world.stamp)
+      try check(before, place, isIndicated: true)
+      let command = next(step)
+      before = naive
+      let (hash, reply) = (world.collect(), world.run(command))
+      try #require(reply == naive.apply(command, world.stamp), "\(place): \(command)")
+      if let reason = reply.rejection, naive.activationsRun == 0 {
+        reached.insert("\(reason)")
+        try #require(world.lastEvents.isEmpty && world.collect() == hash, "\(place)")
+      }
+      try check(before, place, isIndicated: false)
+      world.stamp += 1
+    }
+  }
+
+  private mutating func next(_ step: Int) -> Command {
+    if step < 5 { return commands.discount(step) }
+    // Some runs begin with orders and delistings from the version before.
+    if step == 5 || step == 100 {
+      return .setBehaviour(
+        SetBehaviour(version: Behaviour.auctions - (step == 5 && seed % 2 == 1 ? 1 : 0)))
+    }
+    let symbols = naive.symbols.map(\.info)
+    for symbol in symbols where symbol.status != .trading && commands.random.chance(10) {
+      return commands.reopening(symbol, world.stamp)
+    }
+    return commands.random.chance(10)
+      ? commands.operation(symbols, world.stamp) : commands.trading(naive)
+  }
+
+  private mutating func reload(_ place: String) throws {
+    let (hash, deadline) = (world.collect(), world.exchange.nextDeadline)
+    world.exchange = try Exchange(loading: world.rows, horizon: OracleTests.horizon)
+    world.exchange.activationsMax = naive.activationsMax
+    world.exchange.injector = BugInjector(bug)
+    let isSame = world.exchange.stateHash == hash && world.exchange.nextDeadline == deadline
+    try #require(isSame, "\(place)")
+  }
+
+  private mutating func check(_ before: NaiveExchange, _ place: String, isIndicated: Bool) throws {
+    let (events, broken) = (world.lastEvents, world.exchange.checkInvariants())
+    try #require(broken == [], "\(place)")
+    try OracleTests().expectSameEvents(events, &naive, before, place)
+    world.collect()
+    for (old, new) in zip(before.symbols, naive.symbols) {
+      let (info, filters) = (new.info, new.info.filters)
+      let stored = world.exchange.currentSymbol(info.id)
+      try #require(stored == info, "\(place)")
+      try #require(
+        new.orders.allSatisfy {
+          $0.view.price % filters.tickSize == 0 && $0.left % Int128(filters.stepSize) == 0
+        },
+        "\(place)")
+      if !old.info.status.takesOrders, !info.status.takesOrders {
+        try #require(new.nextTrade == old.nextTrade, "\(place)")
+      }
+      if isIndicated, let row = world.rows.row(EngineRows.indicationKey(info.id)) {
+        let (indication, stamp) = (try EngineRows.decodeIndication(value: row), world.stamp)
+        try #require(stamp - indication.time < 1_000_000, "\(place)")
+        // Countdowns cancel their orders after the indication.
+        if indication.time == stamp, new.orders.count == old.orders.count {
+          try #require(indication == new.clearing(stamp).result, "\(place)")
+        }
+      }
+      note(old, new, events)
+    }
+    // The version before accepted pegged stop orders that could never execute.
+    let reasons = naive.symbols.flatMap(\.disarmedBy).filter {
+      $0 != .pegPriceNotAllowed || seed % 2 == 0
+    }
+    try #require(Self.marketReasons.isSuperset(of: reasons), "\(place)")
+  }
+
+  private mutating func note(_ old: NaiveSymbol, _ new: NaiveSymbol, _ events: [Event]) {
+    if let call = new.info.schedule.auction, new.info.status == .auction {
+      reached.insert("\(call.cause)")
+    }
+    if old.info.status == .auction, new.info.status == .trading {
+      reached.insert(old.clearing(0).rule)
+    }
+    if old.info.filters.tickSize > new.info.filters.tickSize, !new.orders.isEmpty {
+      reached.insert("finer")
+    }
+    if old.info.filters.tickSize < new.info.filters.tickSize { reached.insert("coarser") }
+    for case .orderTriggered(let view) in events where view.symbol == new.info.id {
+      if view.quantity < new.info.filters.minQuantity {
+        reached.insert("triggered outside the filters")
+      }
+    }
+    for case .orderClosed(let view, _) in events where view.expiryReason == .exchangeCanceled {
+      reached.insert(view.extras.list == .none ? "delisted order" : "delisted list")
+    }
+  }
+}
+
+@Suite struct MarketModelTests {
+  @Test(arguments: seeds(1...2))
+  func `the engine agrees with the naive engine while operators change markets`(part: UInt64) throws
+  {
+    var missing: Set = [
+      "volume", "surplus", "buying", "selling", "reference", "none", "operator", "volatility",
+      "extendedVolatility",
+      "finer", "coarser", "triggered outside the filters", "delisted order", "delisted list",
+      "auctionOrderRefused",
+      "auctionSelfTrade", "auctionRequired", "marketStateRefused", "invalidDefinition",
+      "levelRefused",
+    ]
+    for seed in part * 100..<part * 100
+      + 25
+    {
+      var run = MarketRun(seed: seed)
+      try run.run()
+      missing.subtract(run.reached)
+    }
+    #expect(missing == [])
+  }
+
+  @Test(arguments: [EngineBug.surplusIgnored, .referenceKept, .filtersRechecked, .ticksKept])
+  func `the comparison finds an injected bug`(bug: EngineBug) {
+    withKnownIssue {
+      for seed: UInt64 in 100..<125 {
+        var run = MarketRun(seed: seed, bug: bug)
+        try run.run()
+      }
+    }
+  }
+}

@@ -1,0 +1,256 @@
+// The naive engine's call auctions, volatility halts and delistings.
+
+import Engine
+import Schema
+
+extension NaiveSymbol {
+  /// The trades since the last auction or relisting.
+  var pricedTrades: ArraySlice<(stamp: Int64, price: Int64, base: Int128, quote: Int128)> {
+    trades.dropFirst(max(0, Int(info.schedule.firstPricedTrade) - 1))
+  }
+
+  /// Tries every limit price against every order. `rule` is the step that left one price.
+  func clearing(_ stamp: Int64) -> (result: AuctionIndication, rule: String) {
+    let all = orders.filter { $0.state == .book || $0.state == .called }
+    var found = Set(all.map(\.view.price)).sorted().map { price in
+      let demand = all.filter { $0.view.side == .buy && $0.view.price >= price }.map(\.left).reduce(
+        0, +)
+      let supply = all.filter { $0.view.side == .sell && $0.view.price <= price }.map(\.left)
+        .reduce(0, +)
+      var one = AuctionIndication(time: stamp)
+      (one.price, one.volume, one.surplus) = (price, Int64(min(demand, supply)), demand - supply)
+      return one
+    }
+    guard let volume = found.map(\.volume).max(), volume > 0 else {
+      return (AuctionIndication(time: stamp), "none")
+    }
+    found = found.filter { $0.volume == volume }
+    if found.count == 1 { return (found[0], "volume") }
+    let least = found.map { abs($0.surplus) }.min()
+    found = found.filter { abs($0.surplus) == least }
+    if found.count == 1 { return (found[0], "surplus") }
+    if found.allSatisfy({ $0.surplus > 0 }) { return (found[found.count - 1], "buying") }
+    if found.allSatisfy({ $0.surplus < 0 }) { return (found[0], "selling") }
+    let reference = info.schedule.auction?.reference ?? 0
+    found.sort { (abs($0.price - reference), $0.price) < (abs($1.price - reference), $1.price) }
+    return (found[0], "reference")
+  }
+}
+
+extension NaiveExchange {
+  // MARK: Status
+
+  func checkStatus(_ s: Int, for order: PlaceOrder? = nil) throws(Rejection) {
+    switch symbols[s].info.status {
+    case .trading: return
+    case .auction:
+      guard let order, order.type == .limit, order.timeInForce == .gtc,
+        order.conditional.peg == .none
+      else {
+        throw .auctionOrderRefused
+      }
+    default: throw .marketClosed
+    }
+  }
+
+  private mutating func set(_ s: Int, _ status: SymbolStatus, _ call: CallAuction? = nil) {
+    if settings.behaviour >= 17, symbols[s].info.status == .break, status != .break,
+      symbols[s].orders.isEmpty
+    {
+      symbols[s].info.schedule.firstPricedTrade = symbols[s].nextTrade
+    }
+    (symbols[s].info.status, symbols[s].info.schedule.auction) = (status, call)
+  }
+
+  mutating func apply(_ change: SetSymbolStatus, _ stamp: Int64) throws(Rejection) -> Reply {
+    let s = Int(change.symbol.value) - 1
+    if change.status == .trading, symbols[s].orders.contains(where: { $0.state == .called }) {
+      throw .auctionRequired
+    }
+    let isNew = symbols[s].info.status != change.status
+    set(s, change.status)
+    if isNew { runActivations(s, stamp) }
+    return .done
+  }
+
+  mutating func apply(_ start: StartAuction, _ stamp: Int64) throws(Rejection) -> Reply {
+    let (s, period) = (Int(start.symbol.value) - 1, start.period)
+    if settings.behaviour < 17 { throw .levelRefused }
+    if period.begins > stamp, [.trading, .auction].contains(symbols[s].info.status) {
+      throw .marketStateRefused
+    }
+    symbols[s].info.schedule.auction = CallAuction(
+      cause: .operator, begins: period.begins, ends: period.begins + period.duration)
+    if period.begins <= stamp { beginCall(s, period.duration, stamp) }
+    return .done
+  }
+
+  private mutating func beginCall(_ s: Int, _ duration: Int64, _ stamp: Int64) {
+    set(s, .auction)
+    let reference = Int64(averagePrice(s, stamp) ?? 0)
+    set(
+      s, .auction,
+      CallAuction(cause: .operator, begins: stamp, ends: stamp + duration, reference: reference))
+  }
+
+  mutating func apply(_ command: DelistSymbol, _ stamp: Int64) throws(Rejection) -> Reply {
+    let s = Int(command.symbol.value) - 1
+    if settings.behaviour < 17 { throw .levelRefused }
+    symbols[s].info.schedule.delistsAt = command.time ?? 0
+    guard let time = command.time, time <= stamp else { return .done }
+    defer { delist(s, stamp) }
+    return .delisted(orders: UInt32(symbols[s].orders.count))
+  }
+
+  /// Cancels every order, and then rewrites the events as expiries.
+  private mutating func delist(_ s: Int, _ stamp: Int64) {
+    set(s, .break)
+    symbols[s].info.schedule.delistsAt = 0
+    while let view = symbols[s].orders.first?.view {
+      let one = CancelOrder(
+        account: view.account, symbol: view.symbol, orderID: view.id, originalClientOrderID: .empty,
+        cancelClientOrderID: .empty, restriction: .none)
+      _ = try? cancel(one, stamp)
+    }
+    events = events.map { event in
+      guard case .orderClosed(var view, _) = event else { return event }
+      (view.status, view.expiryReason) = (.expired, .exchangeCanceled)
+      return .orderClosed(view, cancelClientOrderID: .empty)
+    }
+  }
+
+  mutating func runSchedules(_ stamp: Int64) {
+    for s in symbols.indices {
+      if (1...stamp).contains(symbols[s].info.schedule.delistsAt) { delist(s, stamp) }
+      if symbols[s].info.status != .auction, let call = symbols[s].info.schedule.auction,
+        call.begins <= stamp
+      {
+        beginCall(s, call.ends - call.begins, stamp)
+      }
+    }
+  }
+
+  // MARK: Calls
+
+  func crossesOwn(
+    _ account: AccountID, _ side: Side, _ price: Int64, _ mode: SelfTradePrevention, _ s: Int
+  ) -> Bool {
+    mode != .none
+      && symbols[s].orders.contains {
+        [.book, .called].contains($0.state) && $0.view.side != side
+          && isSelf(account, $0.view.account)
+          && crosses(side, price, $0.view.price)
+      }
+  }
+
+  mutating func join(_ view: OrderView, _ left: Int128, _ s: Int) {
+    let at = symbols[s].index(of: view.id)
+    symbols[s].orders[at] = NaiveOrder(view: view, left: left, state: .called)
+    symbols[s].show(at)
+    lock(view.id, s, 1)
+  }
+
+  /// Narrows a plan to the volatility band.
+  func applyBand(_ plan: inout NaivePlan, _ s: Int, _ stamp: Int64) {
+    let width = symbols[s].info.filters.rules.volatilityBand
+    guard width > 0, stamp >= symbols[s].info.schedule.bandResumesAt,
+      let reference = averagePrice(s, stamp),
+      reference > 0
+    else { return }
+    plan.halt = (Int64(reference), plan.range)
+    plan.range = band(PriceBand(up: 10_000 + width, down: 10_000 - width), s, stamp)
+  }
+
+  /// Halts the market if the band alone prevents the order's next fill.
+  mutating func halts(_ view: OrderView, _ plan: NaivePlan, _ s: Int, _ stamp: Int64) -> Bool {
+    guard let halt = plan.halt, view.timeInForce != .fok, view.status != .expiredInMatch,
+      let next = symbols[s].queue(view.side.opposite).first?.view, halt.within.contains(next.price),
+      plan.mode == .none || !isSelf(view.account, next.account)
+    else { return false }
+    set(
+      s, .auction,
+      CallAuction(
+        cause: .volatility, begins: stamp, ends: stamp + 120_000_000, reference: halt.reference))
+    return true
+  }
+
+  mutating func apply(_ uncross: Uncross, _ stamp: Int64) throws(Rejection) -> Reply {
+    let s = Int(uncross.symbol.value) - 1
+    guard symbols[s].info.status == .auction, var call = symbols[s].info.schedule.auction,
+      call.ends == uncross.ends,
+      stamp >= call.ends
+    else { throw .marketStateRefused }
+    let (price, width) = (
+      symbols[s].clearing(stamp).result.price, symbols[s].info.filters.rules.volatilityBand
+    )
+    if call.cause == .volatility, price > 0, width > 0,
+      abs(price - call.reference) * 10_000 > 2 * Int64(width) * call.reference
+    {
+      (call.cause, call.ends) = (.extendedVolatility, stamp + 120_000_000)
+      set(s, .auction, call)
+      return .done
+    }
+    if call.cause != .operator { symbols[s].info.schedule.bandResumesAt = stamp + 300_000_000 }
+    if price > 0 { symbols[s].info.schedule.firstPricedTrade = symbols[s].nextTrade }
+    set(s, .trading)
+    for at in symbols[s].orders.indices where symbols[s].orders[at].state == .called {
+      symbols[s].orders[at].state = .book
+    }
+    while let buy = symbols[s].queue(.buy).first, let sell = symbols[s].queue(.sell).first,
+      buy.view.price >= price,
+      sell.view.price <= price
+    {
+      execute([buy, sell].sorted { $0.position < $1.position }, at: price, s, stamp)
+    }
+    runActivations(s, stamp)
+    return .done
+  }
+
+  private mutating func execute(_ pair: [NaiveOrder], at price: Int64, _ s: Int, _ stamp: Int64) {
+    let quantity = min(pair[0].left, pair[1].left)
+    let quote = Int128(price) * quantity / symbols[s].unit
+    var views: [OrderView] = []
+    for (var order, credit) in zip(pair, [5, 1]) {
+      breakPair(order.view, s, stamp)
+      lock(order.view.id, s, -1)
+      if order.view.executed == 0 {
+        counted[order.view.account, default: []].append((stamp, -credit))
+      }
+      order.left -= quantity
+      order.shown = min(order.shown, order.left)
+      order.view.executed += Int64(quantity)
+      order.view.executedQuote += Int64(quote)
+      (order.view.status, order.view.updatedAt) = (
+        order.left == 0 ? .filled : .partiallyFilled, stamp
+      )
+      symbols[s].orders[symbols[s].index(of: order.view.id)] = order
+      lock(order.view.id, s, 1)
+      views.append(order.view)
+    }
+    let (buyer, seller) = views[0].side == .buy ? (views[0], views[1]) : (views[1], views[0])
+    let info = symbols[s].info
+    give(quantity, info.base, from: seller.account, to: buyer.account)
+    give(quote, info.quote, from: buyer.account, to: seller.account)
+    let bought = charge(buyer, isMaker: true, quantity, quote, s, stamp)
+    keepProceeds(
+      buyer, s, quantity, fee: bought.asset == info.base ? bought.amount : 0,
+      isOwn: seller.account == buyer.account)
+    let sold = charge(seller, isMaker: true, quantity, quote, s, stamp)
+    let fees = views[0].side == .buy ? (maker: bought, taker: sold) : (maker: sold, taker: bought)
+    countVolume(views[1].account, views[0].account, Int128(price), quantity, quote, fees, s, stamp)
+    events.append(
+      .trade(
+        Trade(
+          symbol: info.id, id: TradeID(symbols[s].nextTrade), price: price,
+          quantity: Int64(quantity),
+          quoteQuantity: Int64(quote), maker: views[0], taker: views[1],
+          makerFee: Int64(fees.maker.amount),
+          takerFee: Int64(fees.taker.amount), makerFeeAsset: fees.maker.asset,
+          takerFeeAsset: fees.taker.asset,
+          stamp: stamp)))
+    symbols[s].nextTrade += 1
+    symbols[s].trades.append((stamp, price, quantity, quote))
+    symbols[s].uncheckedPrices.append(price)
+    for view in views where view.status == .filled { finish(view, s, stamp) }
+  }
+}
