@@ -145,7 +145,7 @@ let package = Package(
       "exbench", "Bench",
       [
         "Admin", "Replica", "Raft", "Storage", "Disk", "Market", "Schema", "Support", "Wire",
-        "CMatch", "COpenSSL",
+        "Engine", "CMatch", "COpenSSL",
       ] + nio + [webSocket, arguments, histogram], tool),
     executable(
       "excustody", "Custody",

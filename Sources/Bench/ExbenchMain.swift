@@ -13,6 +13,7 @@ struct ExbenchMain: ParsableCommand {
     subcommands: [
       LoadCommand.self, FailoverCommand.self, RepairCommand.self, ReplayCommand.self,
       RecordCommand.self, MakeMarketCommand.self, WitnessCommand.self, EngineCommand.self,
+      AuctionCommand.self,
       SizeCommand.self, SteadyCommand.self, RaftCommand.self, MatchCommand.self,
       SocketsCommand.self, StreamsCommand.self, TLSCommand.self, HistoryCommand.self,
       SustainCommand.self, CheckOrdersCommand.self, SeedDemoCommand.self,

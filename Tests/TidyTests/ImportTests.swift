@@ -53,7 +53,7 @@ import Testing
     ],
     "Bench": [
       "Replica", "Raft", "Storage", "Disk", "Market", "Schema", "Support", "Wire", "CMatch",
-      "Admin", "COpenSSL", "Glibc",
+      "Admin", "Engine", "COpenSSL", "Glibc",
       "Synchronization", "Dispatch", "ArgumentParser", "Histogram", "NIOCore", "NIOPosix",
       "NIOHTTP1", "NIOWebSocket", "NIOSSL",
     ],
