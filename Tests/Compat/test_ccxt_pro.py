@@ -5,6 +5,7 @@ import itertools
 import re
 
 import ccxt.pro
+import pytest
 
 from test_ccxt import orders_of
 from venue import Loop, live, until
@@ -173,3 +174,34 @@ def test_every_question_of_the_websocket_api(venue):
         assert balances["USDT"] == "1000.00000000"
         assert ids(client.cancel_all_orders_ws) == [kept["id"]]
         loop(client.close())
+
+
+def test_orders_and_a_watched_book_run_through_an_auction(venue):
+    customer = venue.customer("bidder", USDT=100_000)
+    venue.wait_subscribed(1, 0)
+
+    async def call(seconds):
+        await asyncio.to_thread(venue.admin, "POST", "/admin/v1/symbols/BTCUSDT/auction", {"seconds": seconds}, 1)
+
+    async def run():
+        client = connect(venue, customer, 1)
+        try:
+            await watch_until(client, venue, 1, place(venue, 1, 2))
+            updates = asyncio.create_task(client.watch_orders("BTC/USDT"))
+            await asyncio.to_thread(venue.wait_subscribed, 1, 2)
+            await call(600)
+            assert (await client.load_markets(reload=True))["BTC/USDT"]["active"] is False
+            with pytest.raises(ccxt.ExchangeError, match="auction"):
+                await client.create_order("BTC/USDT", "market", "buy", 0.01)
+            ask = venue.book(1)[1][0][0]
+            order = await client.create_order("BTC/USDT", "limit", "buy", 0.001, ask + 0.5)
+            assert order["status"] == (await asyncio.wait_for(updates, 20))[-1]["status"] == "open"
+            updates = asyncio.create_task(client.watch_orders("BTC/USDT"))
+            await call(1)
+            filled = (await asyncio.wait_for(updates, 20))[-1]
+            assert (filled["id"], filled["status"], filled["average"]) == (order["id"], "closed", ask)
+            assert (await client.load_markets(reload=True))["BTC/USDT"]["active"] is True
+            await watch_until(client, venue, 1, place(venue, 1, 2))
+        finally:
+            await client.close()
+    asyncio.run(run())

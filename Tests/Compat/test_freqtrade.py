@@ -1,4 +1,4 @@
-"""freqtrade: the whole bot, live, pointed here by its configuration alone, buys and sells while the leader dies."""
+"""freqtrade: the whole bot, live, pointed here by its configuration alone, trades through a failover and an auction."""
 
 import json
 import sqlite3
@@ -40,22 +40,26 @@ def configuration(venue, customer, node):
         "entry_pricing": {"price_side": "other", "use_order_book": True, "order_book_top": 1},
         "exit_pricing": {"price_side": "other", "use_order_book": True, "order_book_top": 1},
         "unfilledtimeout": {"entry": 10, "exit": 10, "unit": "minutes"},
-        "pairlists": [{"method": "StaticPairList"}],
+        "pairlists": [{"method": "StaticPairList"}, {"method": "DelistFilter"}],
         "exchange": {
-            "name": "binance", "key": customer.key, "secret": customer.secret, "pair_whitelist": ["BTC/USDT"],
-            "enable_ws": False, "only_from_ccxt": True,
+            "name": "binance", "key": customer.key, "secret": customer.secret,
+            "pair_whitelist": ["BTC/USDT", "ETH/USDT"], "enable_ws": False, "only_from_ccxt": True,
             "ccxt_config": {"options": {"fetchMarkets": {"types": ["spot"]}}, "urls": venue.ccxt_urls(node)}}}
 
 
-def test_a_live_bot_trades_across_an_outage(venue, tmp_path):
+def test_a_live_bot_trades_across_an_outage_and_an_auction(venue, tmp_path):
     # One node for all: after the kill "the follower" may be the one that is dead.
     customer, node = venue.customer("freqtrade", USDT=100_000), venue.follower()
     (tmp_path / "eager.py").write_text(STRATEGY)
     (tmp_path / "config.json").write_text(json.dumps(configuration(venue, customer, node)))
     log = tmp_path / "log"
+    venue.admin("POST", "/admin/v1/symbols/ETHUSDT/delist", {"at": "2999-01-01"}, node)
 
     def said():
         return f"the bot did not trade: {log.read_text()[-3000:]}"
+
+    def market():
+        return venue.admin("GET", f"/admin/v1/symbols/{SYMBOL}", node=node)
 
     def trade_and_count():
         # The bot looks for a candle of the last minute.
@@ -74,11 +78,18 @@ def test_a_live_bot_trades_across_an_outage(venue, tmp_path):
         venue.kill(leader)
         count = trade_and_count()
         until(lambda: trade_and_count() >= count + 6, said, 200, pause=1)
+        venue.admin("POST", f"/admin/v1/symbols/{SYMBOL}/auction", {"seconds": 600}, node)
+        until(lambda: market()["auction"]["price"], said, 60, pause=1)
+        venue.admin("POST", f"/admin/v1/symbols/{SYMBOL}/auction", {"seconds": 5}, node)
+        until(lambda: market()["status"] == "TRADING", "the auction did not end", pause=1)
+        count = trade_and_count()
+        until(lambda: trade_and_count() >= count + 4, said, 200, pause=1)
     finally:
         bot.terminate()
         bot.wait(30)
     venue.serve(leader)
     venue.check_hashes()
+    assert "Removed ETH/USDT from whitelist" in log.read_text()
     with sqlite3.connect(tmp_path / "trades.sqlite") as database:
         rows = database.execute("SELECT order_id, filled FROM orders")
         told = {int(number): float(filled) for number, filled in rows}

@@ -99,3 +99,19 @@ def test_sockets_and_depth_cache_across_an_outage(venue):
         watching.cancel()
         loop(client.close_connection())
     venue.serve(leader)
+
+
+def test_sub_accounts(venue):
+    def client(name, **more):
+        made = venue.admin("POST", "/admin/v1/accounts", {"name": name, "permissions": ["transfer"], **more})
+        return pointed(Client, venue, 0)(made["apiKey"], made["secretKey"])
+
+    main, sub = client("firm"), client("desk", parent="firm")
+    venue.admin("POST", "/admin/v1/deposits", {"account": "firm", "asset": "USDT", "amount": "10", "id": "firm"})
+    (name,) = [one["email"] for one in main.get_sub_account_list()["subAccounts"]]
+    main.make_subaccount_universal_transfer(
+        toEmail=name, fromAccountType="SPOT", toAccountType="SPOT", asset="USDT", amount=7)
+    sub.make_subaccount_to_master_transfer(asset="USDT", amount=2)
+    assert float(main.get_sub_account_assets(email=name)["balances"][0]["free"]) == 5
+    assert [float(one["qty"]) for one in main.get_sub_account_transfer_history()] == [7]
+    assert [float(one["qty"]) for one in sub.get_subaccount_transfer_history()] == [2]

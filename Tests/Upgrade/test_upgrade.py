@@ -16,10 +16,10 @@ import time
 import pytest
 
 from browser import PASSWORD, Browser, customer, invite
-from castle import BUILD, Cluster, Unanswered, Worker, exchange
+from castle import BUILD, Cluster, Unanswered, Worker, exchange, until
 from money import COLD, open_money
 from passkey import FLAG, Passkey
-from test_exctl import ok
+from test_exctl import ok, refused
 from test_handover import Crowd
 from test_passkeys import challenge
 
@@ -154,6 +154,46 @@ def takes_a_touch(owner, passkey):
     return refusals[-1] is None
 
 
+class Listing:
+    """A market with a stop order, a bid and a volume beyond 64 bits, all from before the upgrade."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        cluster.admin("POST", "/admin/v1/assets", {"name": "OLD"})
+        cluster.admin("POST", "/admin/v1/symbols", {
+            "name": "OLDUSDT", "base": "OLD", "quote": "USDT", "tickSize": "0.0001", "stepSize": "1",
+            "maxQuantity": "0", "makerFee": "0", "takerFee": "0"})
+        self.holder, self.volume = cluster.customer("holder", OLD=2 * 10**10, USDT=10**8), 0
+        cluster.wait_shown()
+        self.trade()
+        self.stop = self.order("SELL", 1, "0.0005", kind="STOP_LOSS_LIMIT", stopPrice="0.0005", timeInForce="GTC")
+        self.order("BUY", 1000, "0.0005")
+
+    def order(self, side, quantity, price, **more):
+        return self.holder.order(
+            "OLDUSDT", side, quantity=quantity, price=price, selfTradePreventionMode="NONE", **more)["orderId"]
+
+    def trade(self):
+        for side in ("BUY", "SELL") * 10:
+            self.order(side, 10**10, "0.001")
+        self.volume += 10**11
+
+    def use_the_new_rules(self):
+        self.trade()
+        ok(self.cluster, "symbol", "filters", "OLDUSDT", "tickSize=0.00005", "minQuantity=100")
+        ok(self.cluster, "symbol", "auction", "OLDUSDT", "--duration", "2s")
+        self.order("SELL", 100, "0.00045")
+        until(30, "the stop order did not execute", lambda: self.holder.get(
+            "/api/v3/order", symbol="OLDUSDT", orderId=self.stop)["status"] == "FILLED", pause=0.2)
+        self.volume += 101
+        assert ok(self.cluster, "symbol", "delist", "OLDUSDT", "--now")["cancelled"] == 1
+
+    def check_volume(self):
+        for node in range(3):
+            candles = self.cluster.public("/api/v3/klines?symbol=OLDUSDT&interval=1d", node)
+            assert sum(float(candle[5]) for candle in candles) == self.volume
+
+
 @pytest.fixture(params=[{}, {"EXNODE_DRILL_NEWEST_LEVEL": "6"}], ids=["newest behaviour version", "never raised"])
 def fleet(request):
     """Three nodes of the last release, at its newest behaviour version or at that of release 0.2."""
@@ -170,6 +210,7 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
     cluster.customer("petty")
     operator = Operator(cluster)
     level = ok(cluster, "settings")["level"]
+    listing = Listing(cluster)
     with Crowd(cluster) as crowd, Connector(cluster) as connector:
         operator.start()
         links = {name: invite(cluster, f"{name}@example.com") for name in ("early", "kept", "replaced")}
@@ -177,6 +218,9 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
         fleet.move(True, crowd)
         # The old binary must be able to read whatever these requests store.
         reissue(cluster, "early@example.com")
+        listing.trade()
+        for words in (["auction", "OLDUSDT"], ["filters", "OLDUSDT", "volatilityBand=5%"]):
+            assert "behaviour" in refused(cluster, "symbol", *words)
         assert is_accepted(cluster, links["early"]) == (level < REVOKED_ACCESS)
         if passkey and level < REVOKED_ACCESS:
             assert takes_a_touch(connector.owner, passkey)
@@ -192,6 +236,7 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
         cluster.wait_shown()
         assert not takes_a_touch(connector.owner, passkey or add_passkey(connector.owner))
         links["new"] = reissue(cluster, "replaced@example.com")
+        listing.use_the_new_rules()
         crowd.goes_on(1000)
         operator.stop = True
         operator.join(timeout=20)
@@ -204,6 +249,7 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
     cluster.wait_ready()
     for transaction in connector.reported:
         connector.report(transaction.lower().removeprefix("0x"))
+    listing.check_volume()
     assert connector.credited() == len(connector.reported)
     assert connector.owner.send("GET", "me")["passkeys"] == 1
     assert [is_accepted(cluster, links[name]) for name in ("kept", "replaced", "new")] == [True, False, True]
