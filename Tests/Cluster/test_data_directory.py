@@ -4,6 +4,7 @@ A seeded sample of the cases runs by default. CASTLE_FILE_MATRIX=full runs all o
 """
 
 import itertools
+import json
 import os
 import random
 import shutil
@@ -86,8 +87,8 @@ def test_a_node_with_a_damaged_file_is_repaired_or_names_the_problem(kind, fault
         else:
             until(60, "the node stays unhealthy", lambda: exctl(cluster, "health")[0] == DONE)
             # The node is healthy until a check finds the damage, so the repair may start only now.
-            code, _, error = exctl(cluster, "verify", "--history")
+            code, result, error = exctl(cluster, "verify", "--history", "-o", "json")
             if code != DONE:
                 assert "the state store is damaged" in said(), error
                 until(60, said, lambda: exctl(cluster, "health")[0] == exctl(cluster, "verify")[0] == DONE)
-            assert ok(cluster, "verify", "--history")["equal"] is True
+            assert (json.loads(result) if code == DONE else ok(cluster, "verify", "--history"))["equal"] is True
