@@ -175,6 +175,9 @@ def test_a_delisting_is_announced_and_happens_on_time(cluster, mailbox):
     refused(cluster, "symbol", "delist", market.name, code=USAGE)
     market.ctl("delist", "--at", later(cluster, 86_400))
     assert len(mailbox.to("holder@example.com", "DDDUSDT will be delisted")) == 1
+    for field in ("at", "cancel"):
+        error = rejection(cluster.admin, "POST", f"/admin/v1/symbols/{market.name}/delist", {field: None})
+        assert "must not be null" in error.msg and market.info()["status"] == "TRADING"
     assert market.ctl("delist", "--cancel")["delistsAt"] is None
     mailbox.to("holder@example.com", "delisting of DDDUSDT is cancelled")
     assert cluster.public("/sapi/v1/spot/delist-schedule") == []

@@ -29,6 +29,11 @@ struct ScheduleHandlers: AdminHandlers {
   /// repeat the request with `next` as `after`.
   func delist(_ name: String) throws(AdminRequestError) -> Action {
     let (time, cancels, after) = try context.readBody { fields throws(AdminFailure) in
+      // Null otherwise means absent, so an attempt to clear the schedule would delist at once.
+      for name in ["at", "cancel"] where fields.isNull(name) {
+        throw fields.invalid(
+          name, #"must not be null; send {"cancel": true} to keep the market, or {} to delist now"#)
+      }
       let time = try fields.futureTime("at", now: context.time)
       let cancels = try fields.optionalFlag("cancel")
       let after = try fields.optionalInteger("after", in: 0...Int64.max)

@@ -54,6 +54,8 @@ struct AdminFields {
 
   // MARK: Fields
 
+  func isNull(_ name: String) -> Bool { unread.isNull(name) }
+
   /// Consumes a field. Returns `nil` if it is absent or null.
   mutating func value(_ name: String) -> JSONValue? { unread.take(name) }
 

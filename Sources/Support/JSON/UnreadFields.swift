@@ -15,6 +15,11 @@ public struct UnreadFields {
   /// The name of the first field that is left, if any.
   public var firstName: String? { fields.first?.name }
 
+  /// Returns whether an unread field is present with the value null.
+  public func isNull(_ name: String) -> Bool {
+    fields.contains { $0.name == name && $0.value == .null }
+  }
+
   /// Consumes a field. Returns `nil` if it is absent or null.
   public mutating func take(_ name: String) -> JSONValue? {
     guard let at = fields.firstIndex(where: { $0.name == name }) else { return nil }
