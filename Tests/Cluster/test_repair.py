@@ -9,6 +9,7 @@ import pathlib
 import random
 import re
 import secrets
+import shutil
 import signal
 import threading
 import time
@@ -138,16 +139,19 @@ def test_a_snapshot_that_was_damaged_after_it_was_made_is_replaced_by_another(cl
     # Nothing was traded since: who is asked again would send the same. A new node may ask another one, which makes its
     # first, and is damaged for the next.
     for _ in range(4):
-        # Of these files the state store has its own copies.
         made = set(cluster.folder.glob("node*/snapshots/*/OPTIONS-*"))
         for path in made - damaged:
-            flip(path, 100)
+            # The file is a hard link into the state store, whose damage would restart the node at any later time.
+            copy = pathlib.Path(shutil.copy(path, cluster.folder / "copy"))
+            flip(copy, 100)
+            copy.replace(path)
         damaged |= made
         join_by_snapshot(cluster)
         if any("is damaged (checksum)" in cluster.log(n) for n in range(cluster.count)):
             break
     else:
         pytest.fail("no damaged snapshot was met")
+    assert not any("the state store is damaged" in cluster.log(n) for n in range(cluster.count))
     finish(cluster, crowd)
 
 
