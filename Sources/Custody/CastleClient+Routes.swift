@@ -217,10 +217,12 @@ extension CastleClient {
     }
   }
 
-  /// Returns the ids of the deposits that wait for an operator.
+  /// Returns the ids of the deposits that wait for an operator or for a verification level.
   func heldDeposits() throws -> Set<String> {
     Set(
-      try get("deposits", [("review", "held")]).list(at: "deposits").compactMap { $0["id"]?.text })
+      try get("deposits", [("review", "held"), ("or", "level")]).list(at: "deposits").compactMap {
+        $0["id"]?.text
+      })
   }
 
   func unusedAddresses() throws -> Int64 {

@@ -87,6 +87,7 @@ struct CustomerRoute: RouteRow {
   private static let profile: [CustomerRoute] = [
     authenticated("POST", "logout") { call, caller, _ in call.logout(caller) },
     authenticated("GET", "me") { call, caller, _ in call.showMe(caller) },
+    authenticated("GET", "verification") { call, caller, _ in call.startVerification(caller) },
     authenticated("GET", "remainders", weight: 20) { call, caller, _ in call.listRemainders(caller)
     },
     authenticated("DELETE", "me", isAttempt: true) { call, caller, _ in try call.close(caller) },

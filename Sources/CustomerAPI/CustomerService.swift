@@ -247,6 +247,12 @@ struct CustomerCall: Sendable {
   }
 
   static let done = Response(body: Array("{}".utf8))
+
+  static func redirect(to location: String) -> Response {
+    var response = Response(status: 303, body: done.body)
+    response.headers = [("Location", location), ("Referrer-Policy", "no-referrer")]
+    return response
+  }
 }
 
 extension AuthenticatedUser {

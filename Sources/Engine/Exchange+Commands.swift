@@ -12,6 +12,10 @@ extension Exchange {
   mutating func execute(
     _ command: Command, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
+    // Commands of earlier versions check this in their handlers, whose order of rejections is replicated.
+    guard command.behaviour < Behaviour.identityChecks || isAt(command.behaviour) else {
+      throw .levelRefused
+    }
     let key = actor.acting
     switch command {
     case .transfer(let transfer):
@@ -27,7 +31,7 @@ extension Exchange {
       if case .setPerson(let set) = command, set.forfeited != .none {
         return try close(forfeiting: set, actor, stamp, &events)
       }
-      return try users.apply(command, actor, stamp, &funds, &shared, &events)
+      return try changeUsers(command, actor, stamp, &events)
     case .money(let command):
       guard isAt(Behaviour.users) else { throw .levelRefused }
       return try funds.apply(command, actor, stamp, &users, symbols, &shared, &events)
@@ -41,6 +45,16 @@ extension Exchange {
       guard key == .admin else { throw .permissionMissing }
       return try administer(command, stamp, &events)
     }
+  }
+
+  /// Runs a user command, and then credits the deposits that have waited for it.
+  private mutating func changeUsers(
+    _ command: UserCommand, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    let waiting = funds.depositsAwaitingLevel(before: command, stamp, users, shared)
+    let reply = try users.apply(command, actor, stamp, &funds, &shared, &events)
+    funds.resumeDeposits(waiting, stamp, users, symbols, &shared, &events)
+    return reply
   }
 
   private mutating func administer(

@@ -244,7 +244,7 @@ public struct Exchange: ~Copyable {
   }
 
   /// Checks that the key may place orders for the account, and returns the account's index. Unlike `trader`,
-  /// it rejects a locked account, which may only cancel.
+  /// it rejects a locked or unverified account, which may only cancel.
   @inline(__always)
   func unlockedTrader(
     _ key: KeyID, for account: AccountID, at stamp: Int64
@@ -253,7 +253,15 @@ public struct Exchange: ~Copyable {
     guard !shared.accounts.isLocked(index) || injector.has(.lockIgnored) else {
       throw .personStateRefused
     }
+    if users.policy.identityChecks.tradeLevel > 0, lacksTradeLevel(index, stamp) {
+      throw .verificationMissing
+    }
     return index
+  }
+
+  func lacksTradeLevel(_ account: Int32, _ stamp: Int64) -> Bool {
+    guard let owner = users.owner(ofIndex: account, shared) else { return false }
+    return users.policy.identityChecks.blocksTrading(of: owner, at: stamp)
   }
 
   /// Checks that the key may cancel the account's orders, and returns the account's index. Unlike `trader`,

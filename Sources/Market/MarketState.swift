@@ -136,7 +136,8 @@ public struct MarketState {
     case .people(.recorded(let record)): history.recorded(record, into: &rows)
     case .orderAccepted, .orderClosed, .trade, .levelChanged, .balanceChanged, .commissionChanged,
       .discountChanged,
-      .feeScheduleChanged, .assetAdded, .accountChanged, .keyChanged, .money, .people:
+      .feeScheduleChanged, .assetAdded, .accountChanged, .keyChanged, .customerChanged, .money,
+      .people:
       break
     }
   }

@@ -74,8 +74,6 @@ public struct HTTPClientRequest: Sendable {
 }
 
 extension NodeURL {
-  var isLoopback: Bool { NodeAddress(host: host, port: port).isLoopback }
-
   /// The value of the Host header, which omits the default port.
   var authority: String {
     let name = host.contains(":") ? "[\(host)]" : host

@@ -81,6 +81,18 @@ public final class SMTPClient: Sendable {
     guard Self.isAddress(sender), Self.isAddress(recipient) else {
       return .rejected("the sender or recipient is not an email address")
     }
+    return submit(message, from: sender, to: recipient)
+  }
+
+  /// Connects and logs in without sending a message. Returns the reason if that fails.
+  package func probe() -> String? {
+    switch submit([], from: "", to: "") {
+    case .accepted: nil
+    case .rejected(let reason), .unavailable(let reason): reason
+    }
+  }
+
+  private func submit(_ message: [UInt8], from sender: String, to recipient: String) -> SMTPResult {
     func attempt(usesTLS: Bool) -> SMTPTransfer {
       let transfer = SMTPTransfer(message, server: server, client: self)
       transfer.perform(from: sender, to: recipient, usesTLS: usesTLS)

@@ -2,7 +2,7 @@
 
 import CCurl
 
-/// Submits one message. Used by one thread.
+/// Submits one message, or only connects if the message is empty. Used by one thread.
 final class SMTPTransfer {
   private static let replyBytesMax = 400
 
@@ -62,6 +62,7 @@ final class SMTPTransfer {
     _ = castle_curl_set_pointer(handle, CURLOPT_ERRORBUFFER, error)
     _ = castle_curl_set_string(handle, CURLOPT_MAIL_FROM, sender)
     _ = castle_curl_set_pointer(handle, CURLOPT_MAIL_RCPT, recipients)
+    _ = castle_curl_set_long(handle, CURLOPT_CONNECT_ONLY, unsent.isEmpty ? 1 : 0)
     setConnection(handle)
     setCallbacks(handle)
     code = usesTLS ? setTLS(handle) : CURLE_OK

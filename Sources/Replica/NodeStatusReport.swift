@@ -43,6 +43,17 @@ public struct NodeStatusReport: Hashable, Sendable {
   public var newestBehaviour: UInt32 = 0
   /// The listen address of the admin port, or empty if the binary predates this field.
   public var adminAddress = ""
+  /// The gaps in the node's configuration, or `nil` if the binary predates this field.
+  public var gaps: Set<Gap>?
+  /// The last time at which the backup held every committed entry, or 0.
+  public var restorableTime: Int64 = 0
+
+  /// A finding for the go-live checklist. Raw values are bit positions in the report: never renumber them.
+  public enum Gap: UInt32, CaseIterable, Sendable {
+    case plainHTTP = 0
+    case loopbackOnly, certificateExpired, noTrustedProxy, untrustedProxy, allProxiesTrusted
+    case noMail, mailFailing, backupDamaged
+  }
 
   public init() {}
 }
@@ -68,6 +79,10 @@ extension NodeStatusReport {
     for secret in secrets.prefix(Self.secretsMax) { writer.u32(secret.value) }
     writer.u32(newestBehaviour)
     writer.blob16(Array(adminAddress.utf8.prefix(Self.textMax)))
+    if let gaps {
+      writer.u32(Gap.allCases.filter(gaps.contains).reduce(0) { $0 | 1 << $1.rawValue })
+      writer.i64(restorableTime)
+    }
     return writer.bytes
   }
 
@@ -99,5 +114,9 @@ extension NodeStatusReport {
     }
     if reader.left > 0 { newestBehaviour = try reader.u32() }
     if reader.left > 0 { adminAddress = try text() }
+    guard reader.left > 0 else { return }
+    let bits = try reader.u32()
+    gaps = Set(Gap.allCases.filter { bits >> $0.rawValue & 1 == 1 })
+    restorableTime = try reader.i64()
   }
 }

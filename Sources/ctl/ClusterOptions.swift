@@ -104,7 +104,7 @@ struct ClusterOptions: ParsableArguments {
     getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
   }
 
-  private static func token(_ file: String) throws(CtlFailure) -> String {
+  static func token(_ file: String) throws(CtlFailure) -> String {
     let bytes = try smallFile(file, what: "admin token file", bytesMax: 4096)
     do throws(PlainText.Failure) {
       let token = try PlainText(bytes).firstNonBlankLine()

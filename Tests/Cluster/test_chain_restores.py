@@ -345,6 +345,19 @@ def test_an_own_payment_that_an_earlier_release_has_reported_is_credited(custody
     assert list(custody.findings()) == [f"unknown-payment:{txid}"]
 
 
+def test_an_old_deposit_that_waits_for_a_level_is_no_finding(custody):
+    anna = custody.account("anna")
+    custody.post("policy", depositLevel=2)
+    txid = custody.deposit(anna, 5)
+    custody.node.mine(130)
+    custody.wait_deposit(txid, levelNeeded=2)
+    custody.mine_blocks(2)
+    assert not custody.findings()
+    custody.post("people/anna@example.com/level", level=2)
+    assert custody.balance(anna) == 5
+    custody.check()
+
+
 # -- Nothing covers a theft.
 
 

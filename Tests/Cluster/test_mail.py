@@ -280,3 +280,24 @@ def test_operators_mail_links_and_hear_what_waits_for_them(cluster, mailbox):
     Operator(cluster, "ann@example.com", link)
     cluster.admin("POST", "/admin/v1/people", {"name": "ben", "roles": ["risk"]})
     mailbox.to("ann@example.com", "has invited an operator")
+
+
+def test_one_reminder_precedes_the_expiry_of_an_api_key(mailbox):
+    cluster, name = Cluster(extra=flags(mailbox.port)), "keyed@example.com"
+    clock = Clock(cluster)
+    with cluster.environment(clock.variables), cluster:
+        customer(cluster, name)
+        account = cluster.admin("GET", f"/admin/v1/people/{name}")["account"]
+        keys = {
+            label: cluster.admin("POST", "/admin/v1/keys", {"account": account, "label": label, "days": days})["apiKey"]
+            for label, days in (("revoked", 30), ("first", 30), ("distant", 90), ("second", 33))}
+        cluster.admin("POST", "/admin/v1/keys/revoke", {"apiKey": keys["revoked"]})
+        clock.move(25 * 86_400)
+        [text] = mailbox.to(name, "expires soon")
+        assert f"{keys['first'][:8]}... (first)" in text and keys["first"] not in text
+        cluster.kill(cluster.leader())
+        leader = cluster.leader()
+        clock.move(3 * 86_400)
+        mailbox.to(name, "... (second)")
+        records = cluster.admin("GET", "/admin/v1/audit/search?action=key.expiring", node=leader)["records"]
+        assert len(records) == 2, records

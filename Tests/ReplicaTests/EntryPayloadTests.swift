@@ -136,7 +136,12 @@ import Wire
     statusReport.clockOffset = -5
     statusReport.slowestLag = 9
     statusReport.zone = "eu-central-1a"
+    (statusReport.gaps, statusReport.restorableTime) = ([.plainHTTP, .backupDamaged], 7)
     return statusReport
+  }
+
+  @Test func `an older binary's status report does not claim to have no gaps`() throws {
+    #expect(try NodeStatusReport(decoding: Self.statusReport.encoded.dropLast(12)).gaps == nil)
   }
 
   @Test func `fields that newer binaries add to a status report are ignored`() throws {

@@ -212,6 +212,7 @@ extension Sample {
       set("isWatched", .isWatched(true)), set("factorEnds", .factorEnds(false)),
       user("setProfile", .setProfile(V.user, profile: V.bytes("profile"))),
       user("erasePerson", .erasePerson(V.user)), user("setPolicy", .setPolicy(V.policy)),
+      user("setPolicy.identityChecks", .setPolicy(V.checkedPolicy)),
       user("note", .note(V.note)), user("decide", .decide(Decide(proposal: 9, agrees: true))),
       user("bookMail", .bookMail(V.hash)), user("noteMailed", .noteMailed(9)),
       user("setNotice", .setNotice(V.notice)), user("setNotice.none", .setNotice(nil)),
@@ -294,6 +295,12 @@ extension Sample {
       funds("clearReversal", .clearReversal(id: "id", note: "note")),
       funds("reportHolding", .reportHolding(asset: V.asset, amount: 3)),
       funds("addPayee", .addPayee(payee)),
+      funds("addPayee.holder", .addPayee(V.with(payee) { $0.holder = V.bytes("holder") })),
+      funds(
+        "bookTransfer",
+        .bookTransfer(
+          BankTransfer(
+            account: V.account, asset: V.asset, amount: 3, network: "SEPA", transaction: "tx"))),
       funds("removePayee", .removePayee(V.account, number: 9)),
       funds("withdraw", .payOut(pay)), funds("claim", .claim(id: "id")),
       funds("release", .release(id: "id", note: "note")),

@@ -2,8 +2,9 @@
 //
 // Not here: level changes and user and funds events, which are not stored.
 
-import Schema
 import Wire
+
+@testable import Schema
 
 private typealias V = Values
 
@@ -60,6 +61,12 @@ extension Sample {
       event("feeScheduleChanged", .feeScheduleChanged(V.feeSchedule)),
       event("settingsChanged", .settingsChanged(V.settings)),
       event("settingsChanged.initial", .settingsChanged(ExchangeSettings())),
+      event(
+        "customerChanged",
+        .customerChanged(
+          CustomerChange(
+            kind: .levelChanged, user: V.user, account: V.account, state: .active, level: 2,
+            levelEnds: 9))),
       event("assetAdded", .assetAdded(V.assetInfo)),
       event("symbolChanged", .symbolChanged(V.symbolInfo)),
       event("accountChanged", .accountChanged(V.accountInfo)),

@@ -175,6 +175,9 @@ extension Sample {
         "row.policy", V.policy, encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodePolicy(value: $0) }),
       Sample(
+        "row.policy.v2", V.checkedPolicy, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodePolicy(value: $0) }),
+      Sample(
         "row.notice", V.notice, encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeNotice(value: $0) }),
       Sample(
@@ -230,6 +233,10 @@ extension Sample {
         "row.payee", payee, encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodePayee(key: EngineRows.payeeKey(V.account, 9), value: $0) }),
       Sample(
+        "row.payee.v2", V.with(payee) { $0.holder = V.bytes("holder") },
+        encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodePayee(key: EngineRows.payeeKey(V.account, 9), value: $0) }),
+      Sample(
         "row.withdrawn", withdrawn, encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeWithdrawn(key: withdrawnKey, value: $0).2 }),
       Sample(
@@ -264,6 +271,7 @@ extension Sample {
     return [
       withdrawal("v1", V.plainWithdrawal), withdrawal("v2", V.withdrawal),
       withdrawal("v4", V.with(V.countedWithdrawal) { $0.clientID = "own" }),
+      withdrawal("v5", V.with(V.countedWithdrawal) { $0.holder = V.bytes("holder") }),
       withdrawal("v2.counted", V.countedWithdrawal), funds(1, dropping: 18, record),
       funds(2, dropping: 0, V.with(record) { ($0.to, $0.fee, $0.detail) = (.fees, 4, "detail") }),
       Sample(

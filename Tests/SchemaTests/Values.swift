@@ -11,6 +11,9 @@ enum Values {
   static let asset = AssetID(2)
   static let symbol = SymbolID(3)
   static let user = UserID(4)
+  static let checkedPolicy = with(policy) {
+    $0.identityChecks = IdentityChecks(depositLevel: 1, tradeLevel: 2, page: "https://kyc.example")
+  }
   static let key = KeyID(5)
   static let stamp: Int64 = 1_795_237_445_123_456
   static let hash = ShortHash(bits: 6 << 64 | 7)

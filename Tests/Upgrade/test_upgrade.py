@@ -26,6 +26,7 @@ from test_passkeys import challenge
 RELEASE = pathlib.Path(os.environ["CASTLE_RELEASE"])
 # The behaviour versions that introduced passkeys, and revoked links and user verification.
 PASSKEYS, REVOKED_ACCESS = 14, 15
+REQUIRE_LEVEL = ["people", "policy", "depositLevel=2", "tradeLevel=2"]
 # How each withdrawal of the operator's day goes on after the request.
 ENDS = [["approve", "sent", "confirm"], ["approve", "fail"], ["reject"], ["cancel"]]
 
@@ -221,6 +222,12 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
         listing.trade()
         for words in (["auction", "OLDUSDT"], ["filters", "OLDUSDT", "volatilityBand=5%"]):
             assert "behaviour" in refused(cluster, "symbol", *words)
+        for words in (REQUIRE_LEVEL, ["service", "create", "books", "--role", "reporting"],
+                      ["network", "set", "USDT", "SEPA", "addressFormat=iban"]):
+            assert "behaviour" in refused(cluster, *words)
+        ok(cluster, "person", "level", "ada@example.com", "1")
+        ok(cluster, "backup", "once", "--to", cluster.folder / "backup")
+        ok(cluster, "snapshot", "verify", cluster.folder / "backup", "--record")
         assert is_accepted(cluster, links["early"]) == (level < REVOKED_ACCESS)
         if passkey and level < REVOKED_ACCESS:
             assert takes_a_touch(connector.owner, passkey)
@@ -236,6 +243,7 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
         cluster.wait_shown()
         assert not takes_a_touch(connector.owner, passkey or add_passkey(connector.owner))
         links["new"] = reissue(cluster, "replaced@example.com")
+        ok(cluster, *REQUIRE_LEVEL)
         listing.use_the_new_rules()
         crowd.goes_on(1000)
         operator.stop = True
@@ -250,6 +258,8 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
     for transaction in connector.reported:
         connector.report(transaction.lower().removeprefix("0x"))
     listing.check_volume()
+    assert connector.credited() < len(connector.reported)
+    ok(cluster, "person", "level", "ada@example.com", "2")
     assert connector.credited() == len(connector.reported)
     assert connector.owner.send("GET", "me")["passkeys"] == 1
     assert [is_accepted(cluster, links[name]) for name in ("kept", "replaced", "new")] == [True, False, True]

@@ -76,14 +76,9 @@ struct ClusterHandlers: AdminHandlers {
   }
 
   func logArchived() throws(AdminRequestError) -> ControlRequest {
-    let (own, now) = (context.status.replica.exchangeID, context.status.clusterTime)
+    let now = context.status.clusterTime
     return try context.readBody { fields throws(AdminFailure) in
-      let exchange = try fields.text("exchangeId")
-      guard exchange == own else {
-        throw AdminFailure(
-          409, "the backup is of exchange \(exchange.prefix(32)), but this node belongs to '\(own)'"
-        )
-      }
+      try context.requireOwnExchange(&fields)
       let index = UInt64(try fields.integer("index", in: Self.ids))
       let time = try fields.optionalInteger("time", in: Self.ids)
       let due = try fields.optionalInteger("snapshotDue", in: Self.ids)

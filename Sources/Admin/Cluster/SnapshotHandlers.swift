@@ -23,7 +23,7 @@ struct SnapshotHandlers: AdminHandlers {
     let note = AuditNote(
       subject: .nobody, action: "snapshot.copy",
       details: "snapshot=\(snapshot) node=\(context.status.replica.id.value)")
-    guard let audit = context.request(.people(.note(note))) else { return .control(step) }
+    guard let audit = context.request(recording: note) else { return .control(step) }
     return .audited(audit, then: step)
   }
 

@@ -67,7 +67,7 @@ struct CustodyHandlers: AdminHandlers {
   /// Lists deposit addresses as `{network, address, state, accountId}`: `?network=&state=&after=&limit=`.
   func listAddresses() throws(AdminRequestError) -> Action {
     let query = try PageQuery(context)
-    let state = try context.queryChoice("state", of: ["unused", "assigned", "shared", "retired"])
+    let state = try context.queryChoice("state", of: DepositAddress.states)
     return .reading { model in
       let page = try model.addressPage(after: query.after, limit: query.limit) {
         query.includes($0.network) && (state == nil || $0.state == state)
@@ -131,9 +131,11 @@ struct CustodyHandlers: AdminHandlers {
       let range = 0...Int64(UInt32.max)
       let confirmations = try fields.optionalInteger("confirmations", in: range)
       guard isGone || confirmations != nil else { throw fields.missing("confirmations") }
+      let network = try fields.networkName()
+      let id = try fields.word("txId", 1...CommandCodec.Limit.address)
       return ReportDeposit(
-        network: try fields.networkName(),
-        transaction: try fields.word("txId", 1...CommandCodec.Limit.address),
+        network: network,
+        transaction: context.catalog.network(asset.id, network)?.normalised(transaction: id) ?? id,
         output: try fields.output() ?? 0,
         address: try fields.word("address", 1...CommandCodec.Limit.address),
         tag: try fields.word("tag", 0...CommandCodec.Limit.address),
@@ -200,7 +202,7 @@ struct CustodyHandlers: AdminHandlers {
         query.includes($0.network) && (state == nil || $0.state.text == state)
       }
       return AdminResponse.page("deposits", page.items, next: page.next, at: model.appliedIndex) {
-        FundsHandlers.write($0, model.catalog, to: &$1)
+        FundsHandlers.write($0, model.catalog, at: context.time, to: &$1)
       }
     }
   }
@@ -212,6 +214,8 @@ extension DepositState {
 }
 
 extension DepositAddress {
+  static let states = ["unused", "assigned", "shared", "retired"]
+
   /// The address's state in the admin API.
   fileprivate var state: String {
     switch account {

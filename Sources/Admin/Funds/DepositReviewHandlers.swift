@@ -35,13 +35,15 @@ struct DepositReviewHandlers: AdminHandlers {
       ReviewDeposit(
         id: try fields.movementID(), action: .return,
         note: try fields.note(at: context.catalog.behaviour),
-        address: try fields.word("address", 1...CommandCodec.Limit.address),
+        address: PlainText.trimmed(try fields.text("address")),
         tag: try fields.word("tag", 0...CommandCodec.Limit.address))
     }
     return Action.withState { model in
       guard let deposit = try model.deposit(review.id),
         let network = model.catalog.network(deposit.asset, deposit.network)
       else { return .respond(AdminResponse.rejected(.depositUnknown)) }
+      var review = review
+      review.address = network.normalised(address: review.address)
       do throws(FundsRejection) {
         try network.check(newAddress: review.address, tag: review.tag, at: model.catalog.behaviour)
       } catch {

@@ -104,7 +104,8 @@ struct FundsHandlers: AdminHandlers {
         throw fields.invalid(
           "network", "must be up to 20 printable ASCII characters without spaces")
       }
-      let address = try fields.text("address")
+      let typed = try fields.text("address")
+      let address = context.catalog.network(asset.id, network)?.normalised(address: typed) ?? typed
       guard isPrintable(address, 1...CommandCodec.Limit.address) else {
         throw fields.invalid(
           "address", "must be 1 to 128 printable ASCII characters without spaces")
@@ -216,6 +217,7 @@ struct FundsHandlers: AdminHandlers {
         "withdrawals", found.withdrawals, next: found.next, at: model.appliedIndex
       ) {
         Self.write($0, model.catalog, to: &$1)
+        context.writeHolder(of: $0, model, to: &$1)
         $1.field("depositReversed", reversed.contains(model.catalog.mainAccount(of: $0.account)))
       }
     }
@@ -227,6 +229,7 @@ struct FundsHandlers: AdminHandlers {
     let name = context.queryText("account")
     let account = name == nil ? nil : try context.fundsAccount(name ?? "")
     let review = try context.queryChoice("review", of: Review.names)
+    let orLevel = try context.queryChoice("or", of: ["level"]) != nil
     let stateName = context.queryText("state")
     let state = DepositState.allCases.first { $0.text == stateName }
     guard stateName == nil || state != nil, account != nil || state ?? .pending == .pending else {
@@ -245,12 +248,14 @@ struct FundsHandlers: AdminHandlers {
             Array(try model.pendingDeposits(limit: review == nil ? 1_000 : .max).reversed())
           }
         let wanted = found.filter {
-          (state == nil || $0.state == state) && (review == nil || $0.review.text == review)
+          (state == nil || $0.state == state)
+            && (review == nil || $0.review.text == review
+              || orLevel && model.catalog.directory.missingLevel(of: $0, at: context.time) != nil)
         }
         return AdminResponse.list(
           "deposits", account == nil ? Array(wanted.prefix(limit)) : wanted, at: model.appliedIndex
         ) {
-          Self.write($0, model.catalog, to: &$1)
+          Self.write($0, model.catalog, at: context.time, to: &$1)
         }
       } catch {
         return AdminResponse.unreadable
@@ -299,7 +304,8 @@ struct FundsHandlers: AdminHandlers {
     w.field("updatedAt", withdrawal.updatedAt)
   }
 
-  static func write(_ deposit: Deposit, _ catalog: Catalog, to w: inout JSONWriter) {
+  static func write(_ deposit: Deposit, _ catalog: Catalog, at time: Int64, to w: inout JSONWriter)
+  {
     let asset = catalog.asset(deposit.asset)
     w.field("id", deposit.id)
     w.field("state", deposit.state.text)
@@ -315,6 +321,7 @@ struct FundsHandlers: AdminHandlers {
     w.field("confirmations", deposit.confirmations)
     w.field("needed", deposit.needed)
     deposit.review.write(to: &w)
+    w.field("levelNeeded", optional: catalog.directory.missingLevel(of: deposit, at: time))
     w.field("seenAt", deposit.seenAt)
     w.field("updatedAt", deposit.updatedAt)
   }

@@ -24,18 +24,22 @@ struct NetworkHandlers: AdminHandlers {
     }
   }
 
-  /// Creates or updates `{asset, network, ...}` and returns it. Omitted fields keep their values.
+  /// Creates or updates `{asset, network, ...}` and returns it. Omitted fields keep their values. With
+  /// `dryRun`, changes nothing.
   func setNetwork() throws(AdminRequestError) -> Action {
     // Omitted fields must come from current state, and this node may be behind.
     try context.requireFreshCatalog()
-    let network = try context.readBody { fields throws(AdminFailure) in
+    let (network, isDryRun) = try context.readBody { fields throws(AdminFailure) in
       let asset = try context.asset(in: &fields)
       let name = try fields.networkName()
       var network = context.catalog.network(asset.id, name) ?? Network(asset: asset.id, name: name)
       try Self.setSwitches(&network, &fields)
       try Self.setAmounts(&network, Int(asset.scale), &fields)
       try setAddresses(&network, &fields)
-      return network
+      return (network, try fields.optionalFlag("dryRun") ?? false)
+    }
+    if isDryRun {
+      return .respond(.json { w in w.object { Self.write(network, context.catalog, to: &$0) } })
     }
     return context.write(.money(.setNetwork(network))) { _, w in
       Self.write(network, context.catalog, to: &w)
@@ -91,12 +95,6 @@ struct NetworkHandlers: AdminHandlers {
   private func setAddresses(
     _ network: inout Network, _ fields: inout AdminFields
   ) throws(AdminFailure) {
-    if let address = try fields.optionalText("sharedAddress").map({ PlainText.trimmed($0) }) {
-      guard isPrintable(address, 0...CommandCodec.Limit.address) else {
-        throw fields.invalid("sharedAddress", "must be one address, or empty")
-      }
-      network.sharedAddress = address
-    }
     func set(_ name: String, _ path: WritableKeyPath<Network, String>) throws(AdminFailure) {
       guard let text = try fields.optionalText(name) else { return }
       guard isPrintable(text, 0...Network.patternMax) else {
@@ -118,6 +116,18 @@ struct NetworkHandlers: AdminHandlers {
           "addressFormat",
           "must be a list of \(AddressFormat.syntax), in up to \(Network.patternMax) characters")
       }
+    }
+    if let address = try fields.optionalText("sharedAddress").map({
+      network.normalised(address: PlainText.trimmed($0))
+    }) {
+      guard isPrintable(address, 0...CommandCodec.Limit.address) else {
+        throw fields.invalid("sharedAddress", "must be one address, or empty")
+      }
+      network.sharedAddress = address
+    }
+    guard !network.isBank || !network.takesDeposits || !network.sharedAddress.isEmpty else {
+      throw fields.invalid(
+        "sharedAddress", "must be the exchange's IBAN, because the network takes bank transfers")
     }
     if !network.sharedAddress.isEmpty {
       try network.requireFormat(network.sharedAddress, at: context.catalog.behaviour)

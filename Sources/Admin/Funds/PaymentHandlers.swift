@@ -35,7 +35,7 @@ struct PaymentHandlers: AdminHandlers {
       }
       return AdminResponse.page("withdrawals", page.items, next: page.next, at: model.appliedIndex)
       {
-        Self.write(payment: $0, model.catalog, to: &$1)
+        write(payment: $0, model, to: &$1)
       }
     }
   }
@@ -67,7 +67,7 @@ struct PaymentHandlers: AdminHandlers {
           }
           return .respond(
             AdminResponse.object(at: model.appliedIndex) { w in
-              Self.write(payment: payment, model.catalog, to: &w)
+              write(payment: payment, model, to: &w)
               w.field("repeated", result.isRepeated)
             })
         },
@@ -76,14 +76,15 @@ struct PaymentHandlers: AdminHandlers {
     }
   }
 
-  private static func write(payment: Withdrawal, _ catalog: Catalog, to w: inout JSONWriter) {
-    let asset = catalog.terms(of: payment.asset)
+  private func write(payment: Withdrawal, _ model: ReadModel, to w: inout JSONWriter) {
+    let asset = model.catalog.terms(of: payment.asset)
     w.field("id", payment.id)
     w.field("state", payment.state.text)
     w.field("asset", asset.name)
     w.field("network", payment.network)
     w.field("address", payment.address)
     w.field("tag", payment.tag)
+    context.writeHolder(of: payment, model, to: &w)
     w.field("send", decimal: payment.amount, scale: asset.scale)
     payment.writeTransactions(to: &w)
   }

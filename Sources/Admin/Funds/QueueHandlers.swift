@@ -35,6 +35,8 @@ struct QueueHandlers: AdminHandlers {
       ) { withdrawal, w in
         let isReversed = reversed.contains(model.catalog.mainAccount(of: withdrawal.account))
         FundsHandlers.write(withdrawal, model.catalog, to: &w)
+        context.writeHolder(of: withdrawal, model, to: &w)
+        w.field("bank", model.catalog.network(withdrawal.asset, withdrawal.network)?.isBank == true)
         w.field("depositReversed", isReversed)
         w.key("causes")
         w.array { w in
@@ -58,7 +60,7 @@ struct QueueHandlers: AdminHandlers {
       }
       let all = pending.filter { ($0.review.state == .held) == (review != nil) }
       return AdminResponse.list("deposits", all, page: page, at: model.appliedIndex) {
-        FundsHandlers.write($0, model.catalog, to: &$1)
+        FundsHandlers.write($0, model.catalog, at: context.time, to: &$1)
       }
     }
   }

@@ -68,10 +68,10 @@ struct UntaggedDepositHandlers: AdminHandlers {
     let (name, asset, amount, ids, evenIfDismissed) = try context.readBody {
       fields throws(AdminFailure) in
       let (asset, network) = (try context.asset(in: &fields), try fields.networkName())
-      guard context.catalog.network(asset.id, network) != nil else {
+      guard let terms = context.catalog.network(asset.id, network) else {
         throw fields.invalid("network", "is not a network of \(asset.name): \(network)")
       }
-      let transaction = PastedText.word(try fields.text("txId"))
+      let transaction = terms.normalised(transaction: PastedText.word(try fields.text("txId")))
       guard isPrintable(transaction, 1...CommandCodec.Limit.address) else {
         throw fields.invalid("txId", "must be 1 to 128 printable ASCII characters")
       }
@@ -99,6 +99,13 @@ struct UntaggedDepositHandlers: AdminHandlers {
         with: funds, evenIfDismissed: evenIfDismissed, model)
       {
         return .respond(AdminResponse.error(conflict))
+      }
+      if let level = model.catalog.directory.missingDepositLevel(account.id, at: context.time),
+        try !model.isDepositBooked(funds.id)
+      {
+        let problem =
+          "deposits need verification level \(level); assign this one when \(account.name) has reached it"
+        return .respond(AdminResponse.error(AdminFailure(409, problem, code: "level")))
       }
       let assigned = AdminFailure(409, "txId was already assigned to another account or amount")
       return context.submit(

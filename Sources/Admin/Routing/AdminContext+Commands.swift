@@ -145,7 +145,15 @@ extension AdminContext {
     return CommandCodec.roundTrips(request) ? request : nil
   }
 
-  private static var tooLong: Action {
+  /// Builds the request for an audit record of a cluster operation. Once logins are mandatory, the admin token may not
+  /// write records, so the node writes them.
+  func request(recording note: AuditNote) -> Request? {
+    request(
+      .people(.note(note)),
+      as: caller.key == .admin && catalog.directory.policy.requiresUsers ? .edge : nil)
+  }
+
+  static var tooLong: Action {
     .respond(AdminResponse.error(AdminFailure(400, "a field of the command is too long")))
   }
 

@@ -117,6 +117,15 @@ struct AdminContext {
         "\(problem) below behaviour version \(needed): run 'exctl settings behaviour \(needed)'"))
   }
 
+  /// Rejects a report about a backup whose `exchangeId` is that of another exchange.
+  func requireOwnExchange(_ fields: inout AdminFields) throws(AdminFailure) {
+    let (exchange, own) = (try fields.text("exchangeId"), status.replica.exchangeID)
+    guard exchange == own else {
+      throw AdminFailure(
+        409, "the backup is of exchange \(exchange.prefix(32)), but this node belongs to '\(own)'")
+    }
+  }
+
   /// Throws if the catalog may be stale, so that the request is retried after a read barrier.
   func requireFreshCatalog() throws(AdminRequestError) {
     guard isFresh else {

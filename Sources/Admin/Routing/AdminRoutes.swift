@@ -39,6 +39,9 @@ extension AdminRoute {
     route("POST", "level", [.operateCluster], SettingsHandlers.raiseBehaviour),
     route("POST", "keys/reseal", [.operateCluster], ResealHandlers.reseal),
     route("POST", "mail/test", [.operateCluster], MailHandlers.testMail),
+    route("GET", "checklist", [.viewCustomers, .operateCluster], ChecklistHandlers.show),
+    route("POST", "backups/verified", [.operateCluster], ChecklistHandlers.recordRestoreTest),
+    route("GET", "openapi.json", [.viewStatus], ServiceDescription.show),
     route("GET", "events", [.viewEvents], EventHandlers.listEvents),
     route("GET", "audit", [.viewAudit], AuditHandlers.listRecords),
     route("GET", "audit/search", [.viewAudit], AuditSearchHandlers.search),
@@ -64,7 +67,7 @@ extension AdminRoute {
     route("GET", "fee-tiers", [.viewStatus], FeeTierHandlers.showSchedule),
     route("POST", "fee-tiers", [.setCommission], FeeTierHandlers.setSchedule),
     route("GET", "accounts/{account}/fee-tier", [.viewCustomers], FeeTierHandlers.showStanding),
-    route("GET", "reports/market-fees", [.viewCustomers], MarketFeeHandlers.listFees),
+    route("GET", "reports/market-fees", [.viewReports], MarketFeeHandlers.listFees),
     route(
       "POST", "symbols/{symbol}/discount", [.configureMarkets], SymbolHandlers.setSymbolDiscount),
     route("GET", "notice", [.viewStatus], NoticeHandlers.showNotice),
@@ -81,7 +84,7 @@ extension AdminRoute {
       AccountHandlers.setAccountDiscount),
     route(
       "POST", "accounts/{account}/trade-group", [.limitCustomer], AccountHandlers.setTradeGroup),
-    route("GET", "accounts/{account}/statement", [.viewCustomers], ReportHandlers.showStatement),
+    route("GET", "accounts/{account}/statement", [.viewReports], ReportHandlers.showStatement),
     route("GET", "accounts/{account}/transfers", [.viewCustomers], AccountHandlers.listTransfers),
     route("GET", "search", [.viewCustomers], CustomerHandlers.search),
     route("GET", "customers", [.viewCustomers], CustomerHandlers.listCustomers),
@@ -102,6 +105,7 @@ extension AdminRoute {
   private static let funds: [AdminRoute] = [
     route("GET", "deposits", [.viewFunds], FundsHandlers.listDeposits),
     route("POST", "deposits", [.bookFunds], FundsHandlers.bookDeposit),
+    route("POST", "deposits/bank", [.bookFunds], BankHandlers.book),
     route("POST", "deposits/hold", [.holdDeposit], DepositReviewHandlers.hold),
     route("POST", "deposits/release", [.releaseDeposit], DepositReviewHandlers.release),
     route("POST", "deposits/merge", [.releaseDeposit], DepositReviewHandlers.merge),
@@ -135,7 +139,7 @@ extension AdminRoute {
     route("POST", "custody/addresses/retire", [.retireAddresses], CustodyHandlers.retireAddresses),
     route("GET", "custody/deposits", [.viewFunds], CustodyHandlers.listDeposits),
     route("POST", "custody/deposits", [.runConnector], CustodyHandlers.reportDeposit),
-    route("GET", "custody/holdings", [.viewFunds], WalletHandlers.listHoldings),
+    route("GET", "custody/holdings", [.viewFunds, .viewReports], WalletHandlers.listHoldings),
     route("POST", "custody/holdings", [.runConnector], WalletHandlers.reportHolding),
     route("POST", "custody/holdings/remove", [.manageWallets], WalletHandlers.removeHolding),
     route("GET", "custody/fees", [.viewFunds], WalletHandlers.listFees),
@@ -149,8 +153,8 @@ extension AdminRoute {
     route("POST", "custody/connectors", [.configureNetworks], WalletHandlers.bindConnector),
     route("GET", "custody/reversals", [.viewFunds], ReversalHandlers.listReversals),
     route("POST", "custody/reversals/clear", [.clearReversal], ReversalHandlers.clearReversal),
-    route("GET", "reports/fees", [.viewCustomers], ReportHandlers.listFees),
-    route("GET", "reports/finance", [.viewCustomers], FinanceHandlers.showReport),
+    route("GET", "reports/fees", [.viewReports], ReportHandlers.listFees),
+    route("GET", "reports/finance", [.viewReports], FinanceHandlers.showReport),
   ]
 
   private static let users: [AdminRoute] = [
@@ -173,17 +177,20 @@ extension AdminRoute {
       "POST", "people",
       [.inviteCustomer, .inviteWithLevel, .assignOwner, .manageOperators, .recoverAdmin],
       UserChangeHandlers.invite),
-    route("GET", "people/{user}", [.viewCustomers], UserHandlers.showUser),
+    route("GET", "people/{user}", [.viewCustomers, .checkIdentity], UserHandlers.showUser),
+    route("POST", "verification", [.checkIdentity], IdentityHandlers.identify),
     route("POST", "people/{user}/profile", [.openProfile], UserHandlers.openProfile),
     route("POST", "people/{user}/link", [.sendLink, .sendAdminLink], UserChangeHandlers.sendLink),
     route(
       "POST", "people/{user}/password-link", [.sendLink, .sendAdminLink],
       UserChangeHandlers.sendLink),
     route(
-      "POST", "people/{user}/lock", [.lockCustomer, .lockOperator, .lockLastApprover],
+      "POST", "people/{user}/lock",
+      [.lockCustomer, .lockOperator, .lockLastApprover, .checkIdentity],
       UserChangeHandlers.lock),
     route(
-      "POST", "people/{user}/unlock", [.approveSignUp, .restoreAccess, .manageOperators],
+      "POST", "people/{user}/unlock",
+      [.approveSignUp, .checkIdentity, .restoreAccess, .manageOperators],
       UserChangeHandlers.unlock),
     route(
       "POST", "people/{user}/close",

@@ -118,7 +118,7 @@ extension Rejection {
       .filterTrailingDelta, .filterExchangeMaxOrders, .filterExchangeMaxAlgoOrders,
       .filterExchangeMaxIcebergOrders, .filterExchangeMaxOrderLists, .filterMaxAsset, .orderUnknown,
       .cancelIDsDisagree, .cancelRestricted, .noOpenOrders, .genesisRepeated, .auctionOrderRefused,
-      .auctionFull, .auctionSelfTrade, .invitationDelayed,
+      .auctionFull, .auctionSelfTrade, .invitationDelayed, .verificationMissing,
       .notMainAccount, .factorMissing, .withdrawalsHeld, .payeeUnknown, .payeeTooNew,
       .withdrawalSize, .allowanceExceeded, .withdrawalsOpen, .payeesFull,
       .payeeExists:

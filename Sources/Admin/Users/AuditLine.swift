@@ -15,7 +15,7 @@ public enum AuditLine {
     var w = JSONWriter(capacity: 1024)
     w.object { w in
       w.field("number", record.number)
-      w.field("time", time(record.stamp))
+      w.field("time", CivilTime.iso(record.stamp))
       w.field("actor", actor(record.actor))
       write("person", record.user, to: &w)
       w.field("action", record.note.action)
@@ -42,11 +42,6 @@ public enum AuditLine {
     if user == .nobody { w.null() } else { w.int(user.value) }
   }
 
-  /// Formats a timestamp in ISO 8601, such as `2026-11-20T09:12:44.120331Z`.
-  private static func time(_ stamp: Int64) -> String {
-    let part = String(1_000_000 + stamp % 1_000_000).dropFirst()
-    return CivilTime.text(stamp).replacing(" ", with: "T") + "." + part + "Z"
-  }
 }
 
 /// Verifies an exported audit log line by line.

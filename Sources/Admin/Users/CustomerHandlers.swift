@@ -176,7 +176,7 @@ struct CustomerHandlers: AdminHandlers {
         try model.deposits(account, before: before, limit: limit)
       },
       write: { (deposit: Deposit, catalog, w) in
-        FundsHandlers.write(deposit, catalog, to: &w)
+        FundsHandlers.write(deposit, catalog, at: context.time, to: &w)
       })
   }
 

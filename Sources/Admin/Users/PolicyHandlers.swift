@@ -18,8 +18,7 @@ struct PolicyHandlers: AdminHandlers {
   /// The longest retention period, in days: a hundred years.
   private static let keepDaysMax: Int64 = 36_500
 
-  /// Returns the user policy as
-  /// `{signUp, requiresFactor, requiresPeople, others, newAddressHours, keepDays, auditDays, movementsMax}`.
+  /// Returns the user policy.
   func showPolicy() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       let policy = model.catalog.directory.policy
@@ -61,10 +60,34 @@ struct PolicyHandlers: AdminHandlers {
       if let maximum = try fields.optionalInteger("movementsMax", in: UserPolicy.movementsRange) {
         policy.movementsMax = UInt32(maximum)
       }
+      try Self.read(&policy.identityChecks, &fields)
       return policy
     }
     return context.write(.people(.setPolicy(policy))) { [policy] _, w in Self.write(policy, to: &w)
     }
+  }
+
+  private static func read(_ checks: inout IdentityChecks, _ fields: inout AdminFields)
+    throws(AdminFailure)
+  {
+    let levels = 0...Int64(User.levelMax)
+    if let level = try fields.optionalInteger("depositLevel", in: levels) {
+      checks.depositLevel = UInt8(level)
+    }
+    if let level = try fields.optionalInteger("tradeLevel", in: levels) {
+      checks.tradeLevel = UInt8(level)
+    }
+    guard let page = try fields.optionalText("verificationUrl").map({ PlainText.trimmed($0) })
+    else { return }
+    let isSafe =
+      NodeURL.split(page).map { $0.server.isSecure || $0.server.isLoopback } ?? page.isEmpty
+    guard isSafe, page.utf8.count <= IdentityChecks.pageMax else {
+      throw fields.invalid(
+        "verificationUrl",
+        "must be empty, or an https URL of up to \(IdentityChecks.pageMax) ASCII characters without '#' or '@'"
+      )
+    }
+    checks.page = page
   }
 
   private static func write(_ policy: UserPolicy, to w: inout JSONWriter) {
@@ -76,6 +99,9 @@ struct PolicyHandlers: AdminHandlers {
     w.field("keepDays", policy.retentionDays)
     w.field("auditDays", policy.auditDays)
     w.field("movementsMax", policy.movementsMax)
+    w.field("depositLevel", policy.identityChecks.depositLevel)
+    w.field("tradeLevel", policy.identityChecks.tradeLevel)
+    w.field("verificationUrl", policy.identityChecks.page)
   }
 
   // MARK: Services
@@ -92,8 +118,10 @@ struct PolicyHandlers: AdminHandlers {
       throw .failure(
         AdminFailure(400, "the field 'name' must be a valid login name and not only digits"))
     }
-    guard let roles = ["custody": Roles.custody, "identity": .identity][role] else {
-      throw .failure(AdminFailure(400, "the field 'role' must be 'custody' or 'identity'"))
+    guard let roles = Roles.names.first(where: { $0.1 == role })?.0, Roles.services.contains(roles)
+    else {
+      throw .failure(
+        AdminFailure(400, "the field 'role' must be 'custody', 'identity' or 'reporting'"))
     }
     try context.requireUnusedName(name, authenticator)
     let (add, seal) = AddUser.generate(name, .none, .active, roles, level: 0, authenticator.vault)

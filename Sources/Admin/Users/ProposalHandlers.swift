@@ -88,6 +88,8 @@ struct ProposalHandlers: AdminHandlers {
       let old = catalog.network(network.asset, network.name)
       if old?.hasCustodyTerms == true { fields.add(custodyTermsOf: network) }
       if old?.hasExactStep == true { fields.add("exactStep", String(network.hasExactStep)) }
+    case .people(.setPolicy(let policy)) where catalog.directory.policy.identityChecks != .off:
+      fields.add(policy.identityChecks)
     case .people(.addPerson(let add)): fields.add("login", login(of: add))
     case .people(.addService(let add)): fields.add("login", login(of: add.user))
     default: break

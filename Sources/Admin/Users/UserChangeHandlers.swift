@@ -37,8 +37,9 @@ struct UserChangeHandlers: AdminHandlers {
       throw .failure(
         AdminFailure(400, "specify either roles (for an operator) or an account (for a customer)"))
     }
-    guard roles.isDisjoint(with: [.custody, .identity]) else {
-      throw .failure(AdminFailure(400, "the custody and identity roles are for services only"))
+    guard roles.isDisjoint(with: .services) else {
+      throw .failure(
+        AdminFailure(400, "the custody, identity and reporting roles are for services only"))
     }
     if byMail { try checkMail(to: name, isOperator: !roles.isEmpty, authenticator) }
     let owner: AddUser.Owner =
@@ -178,7 +179,8 @@ struct UserChangeHandlers: AdminHandlers {
   private func change(_ name: String, _ change: SetUser.Change) throws(AdminRequestError)
     -> Action
   {
-    try set(name, change, try note())
+    if context.isIdentityService { _ = try context.customer(withID: name) }
+    return try set(name, change, try note())
   }
 
   private func note() throws(AdminRequestError) -> String {

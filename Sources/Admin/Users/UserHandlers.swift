@@ -86,8 +86,11 @@ struct UserHandlers: AdminHandlers {
     }
   }
 
-  /// Returns a user's list entry together with their sessions.
+  /// Returns a user's list entry together with their sessions. An identity service gets only a customer's state.
   func showUser(_ name: String) throws(AdminRequestError) -> Action {
+    if context.isIdentityService {
+      return IdentityHandlers(context: context).show(try context.customer(withID: name))
+    }
     let id = try context.user(name).id
     let authenticator = try context.requireAuthenticator()
     return .read(linearizable: true) { model in

@@ -17,16 +17,18 @@ enum AccountQueries {
     return .read(linearizable: true) { model in
       let balances = try model.balances(account.id)
       let rates = highestRates(try model.feeStanding(account.id, at: now), model.catalog)
-      let isLocked = model.catalog.directory.isLocked(account.id)
+      let directory = model.catalog.directory
+      let isLocked = directory.isLocked(account.id)
+      let mayTrade = !isLocked && !directory.lacksTradeLevel(account.id, at: now)
       let changed = try model.lastChange(account.id) ?? account.createdAt
       return .json(capacity: 640 + 96 * model.catalog.assets.count) {
         $0.object {
           writeRates(rates, into: &$0)
-          $0.field("canTrade", account.permissions.contains(.trade) && !isLocked)
+          $0.field("canTrade", account.permissions.contains(.trade) && mayTrade)
           $0.field(
             "canWithdraw",
             account.permissions.contains(.withdraw) && account.parent == .operator && !isLocked)
-          $0.field("canDeposit", true)
+          $0.field("canDeposit", directory.missingDepositLevel(account.id, at: now) == nil)
           $0.field("brokered", false)
           $0.field("requireSelfTradePrevention", false)
           $0.field("preventSor", false)

@@ -17,7 +17,9 @@ enum Capital {
   ) throws(APIError) -> HandlerResult {
     try checkOwner(caller, catalog)
     let (asset, network) = try network(parameters, catalog)
-    guard let address = try parameters.text("address") else { throw .missing("address") }
+    guard let address = try parameters.text("address").map(network.normalised(address:)) else {
+      throw .missing("address")
+    }
     guard let amount = try parameters.decimal("amount", scale: asset.scale) else {
       throw .missing("amount")
     }
@@ -98,7 +100,7 @@ enum Capital {
   }
 
   /// Returns the account's deposit address (`deposit/address`). The first call assigns an address.
-  /// A customer who awaits approval gets none.
+  /// A customer who awaits approval or verification gets none.
   static func depositAddress(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> HandlerResult {
@@ -107,7 +109,7 @@ enum Capital {
     guard network.takesDeposits else {
       throw FundsRejection.depositsClosed(asset, network.name).error
     }
-    let account = caller.account.id
+    let (account, now) = (caller.account.id, parameters.now)
     let response: @Sendable (DepositAddress) -> Response = { address in
       .json {
         $0.object {
@@ -121,6 +123,9 @@ enum Capital {
     return .readState { model in
       let state = model.catalog.directory.owner(of: account)?.state
       guard state != .pending else { return .respond(.error(FundsRejection.awaitsApproval.error)) }
+      if let level = model.catalog.directory.missingDepositLevel(account, at: now) {
+        return .respond(.error(FundsRejection.depositLevel(level).error))
+      }
       if let known = try model.depositAddress(account, network: network.name) {
         return .respond(response(known))
       }

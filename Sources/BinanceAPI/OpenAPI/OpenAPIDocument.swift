@@ -4,6 +4,7 @@
 // Invariant: it lists exactly the routes in the table.
 // Not here: parameter and response schemas (ParameterSchemas, ResponseSchemas).
 
+import Gateway
 import Support
 
 /// Writes the OpenAPI document.
@@ -128,24 +129,12 @@ enum OpenAPIDocument {
       json.key("200")
       json.object {
         $0.field("description", "Success.")
-        content(responseSchema, into: &$0)
+        responseSchema.writeContent(into: &$0)
       }
     }
     for (status, name) in [("4XX", "Refused"), ("5XX", "Failed")] {
       json.key(dynamic: status)
       json.object { $0.field("$ref", "#/components/responses/\(name)") }
-    }
-  }
-
-  private static func content(_ form: JSONSchema, into json: inout JSONWriter) {
-    json.key("content")
-    json.object {
-      // Only the export responds with bare text.
-      if case .text = form { $0.key("text/csv") } else { $0.key("application/json") }
-      $0.object {
-        $0.key("schema")
-        form.write(into: &$0)
-      }
     }
   }
 
@@ -216,7 +205,7 @@ enum OpenAPIDocument {
     json.key(name)
     json.object {
       $0.field("description", text)
-      content(.shared("Error"), into: &$0)
+      JSONSchema.shared("Error").writeContent(into: &$0)
     }
   }
 }

@@ -4,6 +4,7 @@
 // determines the schema. The endpoint resolves ambiguous names.
 // Not here: parsing (Parameters and the handlers).
 
+import Gateway
 import Market
 import Schema
 

@@ -76,12 +76,7 @@ extension CustomerCall {
   /// Redirects to the page with the query in the fragment. The provider's redirect is cross-site, so it carries no
   /// `SameSite=Strict` cookie, but the page's next request does.
   func returnFromProvider() -> Action {
-    var response = Response(status: 303, body: Array("{}".utf8))
-    response.headers = [
-      ("Location", "/#openid=\(percentEncoded(component: request.query))"),
-      ("Referrer-Policy", "no-referrer"),
-    ]
-    return .respond(response)
+    .respond(Self.redirect(to: "/#openid=\(percentEncoded(component: request.query))"))
   }
 
   /// `{state, code}` -> `{next, email}`, where `next` is `login` or `link`.

@@ -19,11 +19,12 @@ extension CustomerCall {
 
   /// Returns the logged-in user's profile and session as `{person, account, login, name,
   /// phishingWord, quote, language, state, level, heldUntil, factor, authenticator, passkeys, codesLeft,
-  /// factorRequired, hasPassword, openID, csrf, ends}`.
+  /// factorRequired, depositLevel, tradeLevel, verification, hasPassword, openID, csrf, ends}`.
   func showMe(_ caller: AuthenticatedUser) -> Action {
     read(caller) { [self] model, user in
       let profile = try profile(of: user, model)
       let directory = model.catalog.directory
+      let checks = directory.policy.identityChecks
       let link = try vault.identity(of: user.id, in: model)
       let hasApp = try model.secrets(of: user.id)?.factor.isEmpty == false
       let passkeys = try model.passkeyList(of: user.id).entries.count
@@ -39,6 +40,9 @@ extension CustomerCall {
           $0.field("language", api.translations.offered(profile.language))
           $0.field("state", "\(user.state)")
           $0.field("level", user.level(at: time))
+          $0.field("depositLevel", checks.depositLevel)
+          $0.field("tradeLevel", checks.tradeLevel)
+          $0.field("verification", !checks.page.isEmpty)
           $0.field("heldUntil", user.heldUntil > time ? user.heldUntil : 0)
           $0.field("factor", user.needsCode(at: time))
           $0.field("authenticator", user.needsCode(at: time) && hasApp)
@@ -51,6 +55,17 @@ extension CustomerCall {
           $0.field("ends", caller.session.openedAt + (caller.session.scope.life?.most ?? 0))
         }
       }
+    }
+  }
+
+  /// Redirects to the operator's verification page, with a token that names the customer.
+  func startVerification(_ caller: AuthenticatedUser) -> Action {
+    read(caller) { [self] model, user in
+      let page = model.catalog.directory.policy.identityChecks.page
+      guard !page.isEmpty else { throw UserError.unavailable(.verification) }
+      let link = Link(.verification, for: user, at: time)
+      return Self.redirect(
+        to: "\(page)\(page.contains("?") ? "&" : "?")\(link.purpose.word)=\(link.token(vault))")
     }
   }
 

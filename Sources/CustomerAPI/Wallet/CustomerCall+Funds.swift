@@ -16,13 +16,16 @@ extension CustomerCall {
   // MARK: Lists
 
   /// Returns `{deposits: [{id, asset, network, amount, address, tag, txId, confirmations, needed,
-  /// state, time}], next}`, newest first. Pass `?before=next` for the next page.
+  /// levelNeeded, state, time}], next}`, newest first. Pass `?before=next` for the next page.
   func listDeposits(_ caller: AuthenticatedUser) throws(UserError) -> Action {
-    try list("deposits", caller) { entry, w in
+    try list("deposits", caller) { [catalog, time] entry, w in
       w.field("amount", decimal: entry.amount, scale: Int(entry.asset.scale))
       w.field("confirmations", entry.deposit?.confirmations ?? 0)
       w.field("needed", entry.deposit?.needed ?? 0)
-      let isHeld = entry.deposit?.state == .pending && entry.deposit?.review.isHeld == true
+      let pending = entry.deposit?.state == .pending ? entry.deposit : nil
+      let level = pending.flatMap { catalog.directory.missingDepositLevel($0.account, at: time) }
+      let isHeld = pending.map { $0.review.isHeld || $0.isConfirmed && level != nil } ?? false
+      w.field("levelNeeded", optional: level)
       w.field("state", isHeld ? "held" : "\(entry.deposit?.state ?? .credited)")
     }
   }
@@ -84,7 +87,7 @@ extension CustomerCall {
 
   /// Returns the customer's deposit address: `?asset=&network=` ->
   /// `{asset, network, address, tag, qr}`, where `qr` is `QRCode.rows`. The first call assigns an
-  /// address. A customer who awaits approval gets none.
+  /// address. A customer who awaits approval or verification gets none.
   func depositAddress(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let names: (asset: String?, network: String?)
@@ -113,6 +116,9 @@ extension CustomerCall {
     return readState(caller) { [self] model, user in
       guard user.state != .pending else { throw UserError.funds(.awaitsApproval) }
       let account = user.account
+      if let level = model.catalog.directory.missingDepositLevel(account, at: time) {
+        throw UserError.funds(.depositLevel(level))
+      }
       if let known = try model.depositAddress(account, network: network.name) {
         return read(caller) { _, _ in response(known) }
       }

@@ -12,6 +12,8 @@ import Support
 
 extension CustomerCall {
   private static let labelMax = 60
+  /// A SEPA transfer has room for 70 characters, which may take two bytes each.
+  private static let holderMax = 140
 
   /// Returns `{networks: [{asset, network, default, deposits, withdrawals, fee, min, max, step,
   /// confirmations, depositMin, addressFormat, addressPattern, tagPattern, needsTag, allowance, left}]}`. A `max`
@@ -62,7 +64,7 @@ extension CustomerCall {
   }
 
   /// Lists the address book as
-  /// `{payees: [{number, asset, network, address, tag, label, added, usableFrom}]}`, the oldest
+  /// `{payees: [{number, asset, network, address, tag, label, holder, added, usableFrom}]}`, the oldest
   /// first.
   func listPayees(_ caller: AuthenticatedUser) -> Action {
     read(caller) { [self] model, user in
@@ -80,6 +82,7 @@ extension CustomerCall {
                 $0.field("address", payee.address)
                 $0.field("tag", payee.tag)
                 $0.field("label", seal?.text(payee.label) ?? "")
+                $0.field("holder", seal?.text(payee.holder) ?? "")
                 $0.field("added", payee.addedAt)
                 $0.field("usableFrom", payee.usableFrom)
               }
@@ -91,16 +94,18 @@ extension CustomerCall {
   }
 
   /// Adds a withdrawal address to the address book:
-  /// `{asset, network?, address, tag?, label?, code}` -> `{number, usableFrom}`.
+  /// `{asset, network?, address, tag?, label?, holder?, code}` -> `{number, usableFrom}`. Only an IBAN has a `holder`.
   func addPayee(_ caller: AuthenticatedUser) throws(UserError) -> Action {
-    let (network, address, tag, label, sent) = try CustomerFields.read(request.body) {
+    let (network, address, tag, label, holder, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
       let (_, network) = try terms(
         of: try fields.text("asset"), over: try fields.optionalText("network"))
       return (
-        network, PastedText.word(try fields.text("address")),
+        network, network.normalised(address: PastedText.word(try fields.text("address"))),
         PastedText.word(try fields.optionalText("tag") ?? ""),
-        try Self.line("label", Self.labelMax, &fields) ?? "", try ProofFields(&fields)
+        try Self.line("label", Self.labelMax, &fields) ?? "",
+        network.isBank ? try Self.line("holder", Self.holderMax, &fields) ?? "" : nil,
+        try ProofFields(&fields)
       )
     }
     // The check uses the name only in its messages.
@@ -108,14 +113,16 @@ extension CustomerCall {
     shown.name = api.networkNames[network.name]
     do throws(FundsRejection) {
       try shown.check(newAddress: address, tag: tag, at: catalog.behaviour)
+      guard holder?.contains(where: \.isLetter) != false else { throw .holderMissing }
     } catch {
       throw .funds(error)
     }
     return try prove(sent, caller) { [self] proof, user, secrets throws(UserError) in
       guard let seal = PersonalDataCipher(secrets, vault) else { throw .outdated }
-      let add = AddPayee(
+      var add = AddPayee(
         account: user.account, asset: network.asset, network: network.name, address: address,
         tag: tag, label: seal.seal(text: label))
+      add.holder = holder.map(seal.seal(text:)) ?? []
       return write(proven(.money(.addPayee(add)), proof, secrets), caller, Self.addedPayee)
     }
   }

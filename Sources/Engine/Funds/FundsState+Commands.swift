@@ -24,6 +24,8 @@ extension FundsState {
     case .reportDeposit(let report):
       try checkBinding(actor, report.network, users)
       return try reportDeposit(report, actor, stamp, &users, symbols, &shared, &events)
+    case .bookTransfer(let transfer):
+      return try book(transfer, actor, stamp, &users, symbols, &shared, &events)
     case .clearReversal(let id, let note): return try clearReversal(id, note: note, &shared)
     case .reportHolding(let asset, let amount):
       try checkBinding(actor, asset: asset, users)
@@ -53,6 +55,7 @@ extension FundsState {
     case .takeAddress(let account, _), .removePayee(let account, _):
       users.owner(of: account, shared)
     case .addPayee(let add): users.owner(of: add.account, shared)
+    case .bookTransfer(let transfer): users.owner(of: transfer.account, shared)
     case .payOut(let pay): users.owner(of: pay.account, shared)
     case .claim(let id), .release(let id, _): owner(ofWithdrawal: id, users, shared)
     case .reportDeposit(let report):
@@ -114,6 +117,9 @@ extension FundsState {
     case .claim(let id): return ("withdrawal.claim", "id=\(id)")
     case .release(let id, let note):
       return ("withdrawal.release", "id=\(id)" + AuditNote.reason(note))
+    case .bookTransfer:
+      if case .deposit(let deposit) = reply, deposit.seenAt == 0 { return nil }
+      return ("deposit.bank", "")
     case .reportDeposit:
       guard case .deposit(let deposit) = reply, deposit.seenAt > 0,
         deposit.state == .credited || deposit.state == .gone

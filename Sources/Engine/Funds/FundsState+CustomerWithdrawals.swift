@@ -32,7 +32,7 @@ extension FundsState {
     let user = users.table[owner]
     let name = WithdrawnTable.Name(account: pay.account, asset: pay.asset)
     let total = withdrawn[name].total(at: stamp)
-    let network = try checkRules(pay, account, user, dailyTotal: total, stamp, shared)
+    let (network, payee) = try checkRules(pay, account, user, dailyTotal: total, stamp, shared)
     let sum = total + pay.amount
     guard withdrawals.all.count < OpenWithdrawals.countMax else { throw .limitReached }
     try checkMovementLimit(users)
@@ -43,6 +43,7 @@ extension FundsState {
       fee: network.fee, network: pay.network, address: pay.address, state: .requested, note: "",
       requestedAt: stamp, updatedAt: stamp)
     (withdrawal.tag, withdrawal.clientID) = (pay.tag, pay.clientID)
+    withdrawal.holder = payee?.holder ?? []
     withdrawal.isCounted = true
     withdrawal.needed = approvalsNeeded(for: sum, network, user)
     if withdrawal.needed == 0 { withdrawal.state = .approved }
@@ -63,11 +64,11 @@ extension FundsState {
     key.isSession || shared.accounts.key(key)?.terms.addresses.isEmpty == false
   }
 
-  /// Checks that the user may make this withdrawal now, and returns its network.
+  /// Checks that the user may make this withdrawal now, and returns its network and payee.
   private func checkRules(
     _ pay: PayOut, _ account: Int32, _ user: User, dailyTotal: Int64, _ stamp: Int64,
     _ shared: borrowing SharedState
-  ) throws(Rejection) -> Network {
+  ) throws(Rejection) -> (Network, PayeeEntry?) {
     let network = networks[pay.asset, pay.network]
     // An address book can hold the zero address from an earlier behaviour version.
     guard network?.rejectsAsZero(pay.address, at: shared.settings.behaviour) != true else {
@@ -88,7 +89,7 @@ extension FundsState {
       rules.payeeUsableFrom = 0
     }
     if shared.injector.has(.dailyTotalIgnored) { rules.dailyTotal = 0 }
-    return try rules.check(amount: pay.amount, at: stamp)
+    return (try rules.check(amount: pay.amount, at: stamp), payee)
   }
 
   /// Returns the approvals required for a 24-hour total of `sum`. At least one is required if the

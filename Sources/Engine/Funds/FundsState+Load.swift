@@ -23,11 +23,7 @@ extension FundsState {
       guard shared.customer(payee.account) != nil,
         payees.count(payee.account) < Payee.countMax
       else { throw .invalid("payee row") }
-      payees.add(
-        PayeeEntry(
-          number: payee.number,
-          fingerprint: PayeeFingerprint(payee.network, payee.address, payee.tag),
-          usableFrom: payee.usableFrom, hash: hash), to: payee.account)
+      payees.add(PayeeEntry(payee, hash: hash), to: payee.account)
     }
     try shared.each(rows, RowKind.address) { shared, key, value, _ throws(WireError) in
       let address = try EngineRows.decodeAddress(key: key, value: value)

@@ -15,7 +15,7 @@ extension FundsState {
     guard let network = networks[add.asset, add.network] else { throw .networkClosed }
     guard Names.isPrintable(add.address, 1...CommandCodec.Limit.address),
       Names.isPrintable(add.tag, (network.needsTag ? 1 : 0)...network.tagMax),
-      add.label.count <= Payee.labelMax
+      max(add.label.count, add.holder.count) <= Payee.labelMax
     else { throw .invalidDefinition }
     let fingerprint = PayeeFingerprint(add.network, add.address, add.tag)
     let ignoresCase = networks.ignoresCase(add.network, shared)
@@ -24,16 +24,14 @@ extension FundsState {
     }
     guard payees.count(account) < Payee.countMax else { throw .payeesFull }
     // This command's audit record will have the next number.
-    let payee = Payee(
+    var payee = Payee(
       account: account, number: shared.audit.number + 1, asset: add.asset, network: add.network,
       address: add.address, tag: add.tag, addedAt: stamp,
       usableFrom: stamp + Int64(users.policy.newAddressHours) * 3_600_000_000, label: add.label)
+    payee.holder = add.holder
     let hash = shared.writer.write(
       EngineRows.payeeKey(account, payee.number), EngineRows.row(payee), replacing: 0)
-    payees.add(
-      PayeeEntry(
-        number: payee.number, fingerprint: fingerprint, usableFrom: payee.usableFrom, hash: hash),
-      to: account)
+    payees.add(PayeeEntry(payee, hash: hash), to: account)
     return .payee(number: payee.number, usableFrom: payee.usableFrom)
   }
 

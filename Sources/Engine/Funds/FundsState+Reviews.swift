@@ -8,8 +8,8 @@
 import Schema
 
 extension FundsState {
-  /// Keeps a deposit pending if it needs screening or an operator. `deposit.state` must be the state that it would
-  /// have without a review.
+  /// Keeps a deposit pending if it needs screening, an operator or a higher verification level. `deposit.state` must be
+  /// the state that it would have without a review.
   func applyReview(
     to deposit: inout Deposit, _ network: Network, _ stamp: Int64, _ users: borrowing UserState,
     _ shared: borrowing SharedState
@@ -23,6 +23,8 @@ extension FundsState {
       deposit.review = .unreviewed
       return
     }
+    // The wait for a level is not a review state, so it neither replaces nor ends any review.
+    defer { if lacksLevel(deposit, stamp, users, shared) { deposit.state = .pending } }
     guard deposit.review.state != .released else { return }
     if isBookedByHand(deposit) {
       deposit.review = Review(.held, reason: "bookedByHand")
@@ -46,10 +48,8 @@ extension FundsState {
   ) -> String? {
     if shared.isAt(Behaviour.custodyNotes) {
       if mayReplaceHeld(deposit, shared) { return "mayReplaceHeld" }
-      let owner = shared.customer(deposit.account).map { shared.accounts.owner($0) } ?? -1
-      if owner >= 0, [.closed, .erased].contains(users.table[owner].state) {
-        return "accountClosed"
-      }
+      let state = users.owner(ofIndex: shared.customer(deposit.account), shared)?.state
+      if state == .closed || state == .erased { return "accountClosed" }
     }
     // The id `ADDRESS-N` names ETH that a contract sent, whose origin the screening endpoint cannot look up.
     if network.isScreened, networks.ignoresCase(network.name, shared),
@@ -135,7 +135,7 @@ extension FundsState {
 
   /// Rejects a deposit that versions before `Behaviour.custodyChecks` also recorded under another spelling of its
   /// transaction id.
-  private func checkOnlyCopy(_ deposit: Deposit) throws(Rejection) {
+  func checkOnlyCopy(_ deposit: Deposit) throws(Rejection) {
     let key = DepositIndex.key(deposit.network, deposit.transaction, deposit.output)
     guard depositIndex.settled(key) == nil, depositIndex.pending(key) == [deposit.id] else {
       throw .depositDiffers
@@ -143,7 +143,7 @@ extension FundsState {
   }
 
   /// Stores a deposit whose review has changed, and credits it if nothing else stands in the way.
-  private mutating func reconsider(
+  mutating func reconsider(
     _ reviewed: Deposit, _ old: Deposit, _ actor: Actor, _ users: borrowing UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Deposit {
@@ -155,13 +155,20 @@ extension FundsState {
     if deposit.state != .pending { try checkMovementLimit(users) }
     finish(deposit, insteadOf: old, &shared, &events)
     recordHold(deposit, was: reviewed.review, actor, symbols, &shared, &events)
-    if deposit.state == .credited {
-      let note = AuditNote(
-        subject: users.owner(of: deposit.account, shared), action: "deposit.credited",
-        details: depositText(deposit, symbols))
-      shared.audit.record(note, .node, deposit.updatedAt, &shared.writer, &events)
-    }
+    recordCredit(deposit, users, symbols, &shared, &events)
     return deposit
+  }
+
+  /// Writes the audit record of a deposit that was credited without a connector's report.
+  func recordCredit(
+    _ deposit: Deposit, _ users: borrowing UserState, _ symbols: borrowing SymbolTable,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) {
+    guard deposit.state == .credited else { return }
+    let note = AuditNote(
+      subject: users.owner(of: deposit.account, shared), action: "deposit.credited",
+      details: depositText(deposit, symbols))
+    shared.audit.record(note, .node, deposit.updatedAt, &shared.writer, &events)
   }
 
   // MARK: Returns
@@ -244,7 +251,11 @@ extension FundsState {
     guard let old = deposits[id], old.review.state == .screening else { throw .reviewRefused }
     var deposit = old
     (deposit.review, deposit.updatedAt) = (verdict, stamp)
-    _ = try reconsider(deposit, old, actor, users, symbols, &shared, &events)
+    if verdict.isHeld || !mayLackReports(deposit, users, shared) {
+      _ = try reconsider(deposit, old, actor, users, symbols, &shared, &events)
+    } else {
+      creditOrHold(deposit, old, users, symbols, &shared, &events)
+    }
   }
 
   /// Makes a new withdrawal wait for screening if its network requires it. An unknown network counts as screened if

@@ -19,8 +19,7 @@ struct FundsState: ~Copyable {
   var reversals = ReversalTable()
   var custody = CustodyTable()
   private(set) var depositIndex = DepositIndex()
-  /// Pending deposits by id.
-  private(set) var deposits: [String: Deposit] = [:]
+  private(set) var deposits = PendingDeposits()
   /// The number of pending deposits per account.
   private var expected: [AccountID: Int] = [:]
   /// The number of held deposits that lack confirmations, and of those that are neither held nor released.

@@ -29,7 +29,14 @@ struct PayeeEntry {
   var number: UInt64
   var fingerprint: PayeeFingerprint
   var usableFrom: Int64
+  var holder: [UInt8]
   var hash: UInt128
+
+  init(_ payee: Payee, hash: UInt128) {
+    (number, usableFrom, holder) = (payee.number, payee.usableFrom, payee.holder)
+    fingerprint = PayeeFingerprint(payee.network, payee.address, payee.tag)
+    self.hash = hash
+  }
 }
 
 struct PayeeTable {

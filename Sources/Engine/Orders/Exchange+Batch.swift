@@ -19,7 +19,9 @@ extension Exchange {
     ReplyCodec.pack(headOf: batch, into: &reply)
     var spared: [OrderID] = []
     if let id = batch.cancelAll {
-      if isAt(Behaviour.repeatedCancels), !shared.accounts.isLocked(account) {
+      if isAt(Behaviour.repeatedCancels), !shared.accounts.isLocked(account),
+        !lacksTradeLevel(account, stamp)
+      {
         for order in batch.orders {
           if let open = repeated(by: order, account), !spared.contains(open.id) {
             spared.append(open.id)

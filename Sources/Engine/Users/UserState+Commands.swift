@@ -86,9 +86,15 @@ extension UserState {
   }
 
   func owner(of account: AccountID, _ shared: borrowing SharedState) -> UserID {
-    guard let index = shared.customer(account) else { return .nobody }
-    let owner = shared.accounts.owner(index)
-    return owner >= 0 ? table[owner].id : .nobody
+    owner(ofIndex: shared.customer(account), shared)?.id ?? .nobody
+  }
+
+  /// Returns the user who owns the account with this index, or its parent.
+  func owner(ofIndex account: Int32?, _ shared: borrowing SharedState) -> User? {
+    guard let account, case let owner = shared.accounts.owner(account), owner >= 0 else {
+      return nil
+    }
+    return table[owner]
   }
 
   func auditNote(

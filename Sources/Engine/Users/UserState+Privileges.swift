@@ -25,6 +25,9 @@ extension UserState {
   }
 
   func privilege(for set: SetUser, _ actor: Actor, _ shared: borrowing SharedState) -> Privilege {
+    if shared.isAt(Behaviour.identityChecks), isIdentityDecision(set, actor) {
+      return .checkIdentity
+    }
     let state = table.index(of: set.user).map { table[$0].state }
     let colleague = shared.hasStrictApprovals ? otherOperator(set.user, actor) : nil
     switch set.change {
@@ -41,6 +44,16 @@ extension UserState {
     case .level: return .setLevel
     case .isWatched: return .limitCustomer
     }
+  }
+
+  /// Returns whether an identity service locks a customer, approves a sign-up or repeats that approval.
+  private func isIdentityDecision(_ set: SetUser, _ actor: Actor) -> Bool {
+    guard actor.user >= 0, table[actor.user].roles == .identity,
+      let index = table.index(of: set.user),
+      !table[index].isOperator
+    else { return false }
+    return set.change == .state(.locked)
+      || set.change == .state(.active) && table[index].state.mayLogIn
   }
 
   /// Returns the operator or service with this id, unless it is the actor.

@@ -50,7 +50,7 @@ extension UserState {
       shared.accounts.own(account, by: index, isLocked: user.state.isLocked)
     }
     recordInvitation(of: user, actor, &shared)
-    events.append(.people(.personChanged(user)))
+    publish(user, was: nil, shared, &events)
     return .person(user.id, user.account)
   }
 
@@ -331,12 +331,21 @@ extension UserState {
     if user.account == .operator, let account = shared.customer(table[index].account) {
       shared.accounts.own(account, by: -1, isLocked: false)
     }
+    publish(user, was: table[index], shared, &events)
     table.change(index, user)
     shared.writer.write(key, EngineRows.row(user), replacing: old)
     if user.account != .operator, let account = shared.accounts.index(of: user.account) {
       shared.accounts.own(account, by: index, isLocked: user.state.isLocked)
     }
+  }
+
+  private func publish(
+    _ user: User, was old: User?, _ shared: borrowing SharedState, _ events: inout EventBatch
+  ) {
     events.append(.people(.personChanged(user)))
+    if shared.isAt(Behaviour.customerEvents), let change = CustomerChange(from: old, to: user) {
+      events.append(.customerChanged(change))
+    }
   }
 
   mutating func put(_ secrets: UserSecrets, of index: Int32, _ shared: inout SharedState) {
@@ -369,6 +378,6 @@ extension Roles {
   /// Whether all roles are known and a service role is not combined with another role.
   var isValid: Bool {
     Roles.all.isSuperset(of: self)
-      && (isDisjoint(with: .services) || self == .custody || self == .identity)
+      && (isDisjoint(with: .services) || rawValue.nonzeroBitCount == 1)
   }
 }

@@ -26,12 +26,14 @@ public struct Link: Hashable, Sendable {
     /// Reset the password after a one-day delay, because an operator holds the link and the account
     /// has no second factor. The user is notified immediately.
     case laterPassword = 6
+    /// Identify the customer to the operator's verification page. It authorises nothing.
+    case verification = 7
 
     /// The link's lifetime in microseconds. That of an operator's link must be below `IssuedLink.lifeMax`.
     public var life: Int64 {
       switch self {
       case .invitation: 72 * 3_600_000_000
-      case .password, .address: 1_800_000_000
+      case .password, .address, .verification: 1_800_000_000
       case .freeze: 168 * 3_600_000_000
       case .signUp: 24 * 3_600_000_000
       case .laterPassword: wait + 24 * 3_600_000_000
@@ -41,7 +43,7 @@ public struct Link: Hashable, Sendable {
     /// The delay before the link becomes valid, in microseconds.
     public var wait: Int64 { self == .laterPassword ? 24 * 3_600_000_000 : 0 }
 
-    /// The name that precedes the token in the URL fragment.
+    /// The name that precedes the token in the URL.
     public var word: String {
       switch self {
       case .invitation: "invitation"
@@ -49,6 +51,7 @@ public struct Link: Hashable, Sendable {
       case .freeze: "freeze"
       case .signUp: "signup"
       case .address: "email"
+      case .verification: "token"
       }
     }
   }

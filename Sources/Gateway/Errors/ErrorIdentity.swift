@@ -63,7 +63,7 @@ public enum AccountMessage: String, CaseIterable, Sendable {
   // The state of the account or the exchange
   case taken, full, state, shown, busy, unclear, version, disabled, capacity, accountState
   case closeBalance, closeDust, closeChanged, noApp, keyPending, keyRate
-  case noLogins, noSignUp, noMail, noPasskeys, noProvider
+  case noLogins, noSignUp, noMail, noPasskeys, noProvider, noVerification
   // Objects that do not exist
   case unknownAddress, unknownAsset, unknownKey, unknownNetwork, unknownPasskey, unknownPath
   case unknownSession, unknownUser, unknownWithdrawal
@@ -81,8 +81,9 @@ public enum AccountMessage: String, CaseIterable, Sendable {
   case allowance, balance, amountFormat, amountAmbiguous, amountDecimals, amountLarge, amountStep
   case amountMin, amountRange, networkClosed
   case payeeUnknown, payeeEarly, payeeKnown, payeeAddress, payeeTag, tagMissing, tagUnused
+  case payeeIBAN, payeeHolder
   // Deposits
-  case depositsClosed, depositAddress, depositPending, depositLocked
+  case depositsClosed, depositAddress, depositPending, depositLocked, depositLevel
   // OpenID Connect
   case providerDown, providerToken, providerExpired, providerUnknown, providerUnverified
   case providerEmail, providerTaken, providerLinked, providerNotLinked, providerOnly, providerStale
@@ -96,7 +97,7 @@ enum TradingMessage: String, CaseIterable, Sendable {
   case selfTrade, peg, combination, pair, unsupported, market, halted
   case auction, auctionFull, auctionSelfTrade
   // The limits of an account
-  case orders, stops, icebergs, lists, amendments, position, assetLimit, balance, account
+  case orders, stops, icebergs, lists, amendments, position, assetLimit, balance, account, level
   // The state of the book or the order
   case postOnly, trigger, duplicate, liquidity, closed, noOrders, noOrder, ids, restricted
   case increase, unchanged, pendingLeg

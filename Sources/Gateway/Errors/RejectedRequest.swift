@@ -25,6 +25,10 @@ struct RejectedRequest {
     case .keyUnknown, .keyRevoked, .permissionMissing, .accountUnknown, .proofMissing: .keyRejected
     case .sessionUnknown: rejected(Self.disabled, .permission)
     case .personStateRefused: rejected(Self.disabled, .account)
+    case .verificationMissing:
+      rejected(
+        "Trading needs a higher verification level. Verify your identity on the exchange's website.",
+        .level)
     case .symbolUnknown: .invalidSymbol
     case .amountInvalid, .invalidDefinition, .assetUnknown, .permissionsExceedAccount:
       APIError(400, -1130, "Invalid data sent for a parameter.")

@@ -14,7 +14,7 @@ public enum UserError: Error, Hashable, Sendable {
 
   /// Something that this exchange does not offer.
   public enum Service: Sendable, CaseIterable {
-    case logins, signUp, mail, passkeys, provider
+    case logins, signUp, mail, passkeys, provider, verification
     /// A feature of a newer behaviour version.
     case newerVersion
     /// A feature that an operator has disabled.
@@ -107,7 +107,7 @@ extension UserError {
         .reversalUnknown, .claimedByOther, .networkForbidden, .transactionUnknown, .depositUnknown,
         .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused, .auctionOrderRefused,
         .auctionFull, .auctionSelfTrade, .auctionRequired, .marketStateRefused,
-        .delistingUnfinished, .engineFault:
+        .delistingUnfinished, .verificationMissing, .engineFault:
         .state()
       }
   }
@@ -252,6 +252,8 @@ extension UserError.Service {
       ("This exchange does not offer passkeys. Use an authenticator app.", .noPasskeys)
     case .provider:
       ("This exchange has no sign-in provider. Log in with your password.", .noProvider)
+    case .verification:
+      ("This exchange has no verification page. Contact its support.", .noVerification)
     case .newerVersion:
       ("This feature is unavailable until an operator raises the behaviour version.", .version)
     case .disabledFeature: ("The exchange has disabled this feature.", .disabled)

@@ -1,4 +1,4 @@
-// AddressFormat: verifies the checksum of a blockchain address.
+// AddressFormat: verifies the checksum of a blockchain address or an IBAN.
 //
 // A network lists the kinds that it accepts, such as `segwit:bc,base58check:0,base58check:5`.
 // Sources: BIP 173 (bech32), BIP 350 (bech32m), EIP-55.
@@ -19,13 +19,16 @@ package enum AddressFormat: Hashable, Sendable {
   case base58check(version: [UInt8]?)
   /// An Ethereum address. One whose letters all have the same case carries no checksum.
   case eip55
+  /// A bank account. It cannot be combined with other kinds.
+  case iban
 
   /// The accepted kinds, for error messages.
   package static let syntax =
-    "segwit:PREFIX, bech32[:PREFIX], bech32m[:PREFIX], base58check[:VERSION] or eip55"
+    "segwit:PREFIX, bech32[:PREFIX], bech32m[:PREFIX], base58check[:VERSION] or eip55, or be iban"
 
   /// Parses a comma-separated list in lower case. Returns `nil` if any element is invalid.
   package static func list(_ text: String) -> [AddressFormat]? {
+    if text == "iban" { return [.iban] }
     let parts = text.split(separator: ",")
     let formats = parts.compactMap { AddressFormat($0) }
     return formats.count == parts.count ? formats : nil
@@ -65,6 +68,7 @@ package enum AddressFormat: Hashable, Sendable {
       guard let payload = Self.base58Payload(address) else { return false }
       guard let version else { return true }
       return payload.starts(with: version) && payload.count == version.count + 20
+    case .iban: return IBAN.isValid(address)
     case .eip55: return EIP55.bytes(of: address) != nil
     }
   }
@@ -151,6 +155,7 @@ extension Network {
   package func check(newAddress address: String, tag: String, at behaviour: UInt32)
     throws(FundsRejection)
   {
+    guard !isBank || hasFormat(address) else { throw .noIBAN }
     try check(address: address, tag: tag)
     guard hasFormat(address), !rejectsAsZero(address, at: behaviour) else { throw .noAddress(name) }
   }

@@ -26,11 +26,4 @@ package enum CSV {
     Decimal.text(units, scale: scale, decimals: scale)
   }
 
-  /// Formats a time in ISO 8601, such as `2026-11-03T10:02:11.400120Z`.
-  package static func time(_ microseconds: Int64) -> String {
-    let rest = String(microseconds % 1_000_000)
-    let civil = CivilTime.text(microseconds)
-    return civil.prefix(10) + "T" + civil.suffix(8) + "."
-      + String(repeating: "0", count: 6 - rest.utf8.count) + rest + "Z"
-  }
 }

@@ -141,6 +141,23 @@ extension Directory {
     owner(of: account)?.state.isLocked ?? false
   }
 
+  /// Returns the verification level that the account's deposits wait for, or `nil` if its owner has that level.
+  package func missingDepositLevel(_ id: AccountID, at time: Int64) -> UInt8? {
+    let checks = policy.identityChecks
+    guard checks.depositLevel > 0, let account = account(id),
+      let owner = user(owning: account.parent == .operator ? id : account.parent)
+    else { return nil }
+    return checks.blocksDeposits(of: owner, at: time) ? checks.depositLevel : nil
+  }
+
+  package func missingLevel(of deposit: Deposit, at time: Int64) -> UInt8? {
+    deposit.state == .pending ? missingDepositLevel(deposit.account, at: time) : nil
+  }
+
+  package func lacksTradeLevel(_ account: AccountID, at time: Int64) -> Bool {
+    owner(of: account).map { policy.identityChecks.blocksTrading(of: $0, at: time) } ?? false
+  }
+
   /// Returns the user who owns the account or its parent; `nil` until the invitation is accepted.
   package func owner(of id: AccountID) -> User? {
     if let user = user(owning: id) { return user.state == .invited ? nil : user }

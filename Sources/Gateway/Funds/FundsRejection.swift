@@ -163,9 +163,21 @@ extension FundsRejection {
   package static let accountInactive = FundsRejection(
     -4042, "closed", "A locked or closed account gets no deposit address. Contact support.",
     .init(.depositLocked))
+  static let noIBAN = FundsRejection(
+    -4007, "input", "This is not a valid IBAN. Check it for a typo.",
+    .init(.payeeIBAN, field: "address"))
+  package static let holderMissing = FundsRejection(
+    -4007, "input", "Enter the name of the account holder.", .init(.payeeHolder, field: "holder"))
   package static let known = FundsRejection(
     -4007, "taken", "This address is already in your address book.",
     .init(.payeeKnown, field: "address"))
+
+  package static func depositLevel(_ level: UInt8) -> FundsRejection {
+    FundsRejection(
+      -4042, "level",
+      "Deposits need verification level \(level). Verify your identity on the exchange's website.",
+      .init(.depositLevel, ["level": String(level)]))
+  }
 
   package static func depositsClosed(_ asset: AssetInfo, _ network: String) -> FundsRejection {
     FundsRejection(

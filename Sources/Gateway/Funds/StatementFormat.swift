@@ -39,7 +39,7 @@ public enum StatementFormat: String, CaseIterable, Sendable {
     let (amount, asset) = text(line.amount, line.asset, catalog)
     let isIn = line.amount > 0 || line.amount == 0 && line.kind == .opening
     var cells = [
-      CSV.time(line.time), "\(line.kind)", asset, isIn ? amount : "", isIn ? "" : amount,
+      CivilTime.iso(line.time), "\(line.kind)", asset, isIn ? amount : "", isIn ? "" : amount,
     ]
     if let trade = line.trade, let symbol = catalog.symbol(trade.symbol) {
       cells += [

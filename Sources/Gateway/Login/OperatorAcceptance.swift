@@ -34,7 +34,9 @@ extension OperatorAuthenticator {
   /// returns `{name}`.
   public func accept(_ sent: Acceptance, at time: Int64) -> Action {
     let steps = UserSteps(time: time)
-    guard let link = Link(sent.token, vault, at: time), link.purpose != .freeze else {
+    guard let link = Link(sent.token, vault, at: time),
+      [.invitation, .password, .laterPassword].contains(link.purpose)
+    else {
       return UserSteps.fail(.link)
     }
     guard let slot = flow.slots.take(isKnown: true) else { return UserSteps.fail(.busy) }

@@ -27,6 +27,9 @@ public struct Mail: Hashable, Sendable {
   /// The expiry, in microseconds since 1970.
   public var end: Int64
 
+  /// Stands for a test of the connection to the mail server, which sends nothing.
+  package static let probe = Mail(to: "", subject: "", text: "", end: 0)
+
   public init(to: String, subject: String, text: String, record: UInt64? = nil, end: Int64) {
     self.to = to
     self.subject = subject

@@ -13,7 +13,8 @@ import Support
 extension MailComposer {
   /// Returns the emails to send for an audit record, if any.
   public func notices(_ record: AuditRecord, _ model: ReadModel, at time: Int64) throws -> [Mail] {
-    try owners(record, model, at: time) + operatorNotifications(record, model)
+    if record.note.action == KeyReminder.action { return try keyReminder(record, model) }
+    return try owners(record, model, at: time) + operatorNotifications(record, model)
   }
 
   /// Returns the notifications for the affected user.
@@ -112,7 +113,7 @@ extension MailComposer {
   /// Breaks up URLs and host names. On a network without an address pattern, a thief could enter a
   /// URL as a withdrawal address, and it would appear as a link in the warning that the owner
   /// receives.
-  private static func defanged(_ text: String) -> String {
+  static func defanged(_ text: String) -> String {
     let characters = Array(text.replacing("://", with: "[:]//"))
     return characters.indices.map { (index: Int) -> String in
       let isBeforeLetter = index + 1 < characters.count && characters[index + 1].isLetter

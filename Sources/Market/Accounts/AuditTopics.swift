@@ -14,6 +14,8 @@ extension UserID {
   package static let endedTickets = UserID(4_294_967_297)
   /// The subject of the daily records of each asset's liabilities and holdings.
   package static let dailyReserves = UserID(4_294_967_298)
+  /// The subject of the records of verified backups.
+  package static let restoreTests = UserID(4_294_967_299)
 }
 
 /// The console tickets that were most recently ended.

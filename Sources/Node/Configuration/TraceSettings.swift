@@ -38,16 +38,8 @@ struct TraceSettings: Sendable {
   }
 
   static func endpoint(_ text: String, defaultPath: String) -> (NodeURL, String)? {
-    guard let scheme = ["http://", "https://"].first(where: text.lowercased().hasPrefix),
-      text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"?#@\\".utf8.contains($0) })
-    else { return nil }
-    let rest = text.dropFirst(scheme.count)
-    let authority = rest.prefix { $0 != "/" }
-    let path = rest.dropFirst(authority.count)
-    guard let url = NodeURL(scheme + authority) ?? NodeURL(scheme + authority + ":80") else {
-      return nil
-    }
-    return (url, path.count > 1 ? String(path) : defaultPath)
+    guard !text.contains("?"), let (url, path) = NodeURL.split(text) else { return nil }
+    return (url, path == "/" ? defaultPath : path)
   }
 
   private static func ratio(_ sources: SettingSources) throws(SettingError) -> Double {

@@ -28,6 +28,7 @@ struct NodeInfo: Sendable {
 final class AdminService: HTTPService {
   private let api: Mutex<AdminAPI>
   private let explicitSettings: Mutex<[NodeSetting]>
+  let proxies: Mutex<TrustedProxies>
   private let secrets: SecretBox
   let shared: NodeShared
   let queues: NodeQueues
@@ -46,6 +47,7 @@ final class AdminService: HTTPService {
   ) {
     self.api = Mutex(api)
     explicitSettings = Mutex(facts.settings.explicitSettings)
+    proxies = Mutex(facts.settings.trustedProxies)
     self.secrets = secrets
     self.shared = shared
     self.queues = queues
@@ -56,9 +58,10 @@ final class AdminService: HTTPService {
     self.certificate = certificate
   }
 
-  /// Applies reloaded settings: the admin token and the list shown to operators.
+  /// Applies reloaded settings: the admin token and the values shown to operators.
   func apply(_ settings: NodeSettings) {
     explicitSettings.withLock { $0 = settings.explicitSettings }
+    proxies.withLock { $0 = settings.trustedProxies }
     api.withLock { api in
       guard var new = AdminAPI(token: settings.adminToken) else { return }
       (new.authenticator, new.vault) = (api.authenticator, api.vault)

@@ -5,6 +5,7 @@
 // Not here: JSON (Admin), failure detection (Raft has its own heartbeats).
 
 import Admin
+import Gateway
 import NIOCore
 import Raft
 import Replica
@@ -104,6 +105,22 @@ extension AdminService {
     peers.send(status.connected.map { Outgoing(to: $0, message: message) })
   }
 
+  private func has(_ gap: NodeStatusReport.Gap) -> Bool {
+    let settings = facts.settings
+    return switch gap {
+    case .plainHTTP: settings.clientLogin == .refused || settings.adminLogin == .refused
+    case .loopbackOnly: settings.clientLogin == .loopback
+    case .certificateExpired: certificate.map { $0.end < SystemClock.wall() / 1_000_000 } ?? false
+    case .noTrustedProxy:
+      settings.clientLogin == .secure && settings.tls == nil && proxies.withLock { $0.isEmpty }
+    case .untrustedProxy: shared.bans.warning != nil
+    case .allProxiesTrusted: proxies.withLock { $0.includesEveryone }
+    case .noMail: settings.mail == nil
+    case .mailFailing: shared.isMailFailing.load(ordering: .relaxed)
+    case .backupDamaged: shared.backup.withLock { $0.damage != nil }
+    }
+  }
+
   private func statusReport(_ status: NodeStatus, _ reading: Reading) -> NodeStatusReport {
     let replica = status.replica
     var statusReport = NodeStatusReport()
@@ -124,6 +141,8 @@ extension AdminService {
     statusReport.connections = UInt64(loops.reduce(0) { $0 + $1.openConnections })
     statusReport.syncTime = reading.syncTime
     statusReport.secrets = secretNames
+    statusReport.gaps = Set(NodeStatusReport.Gap.allCases.filter(has))
+    statusReport.restorableTime = shared.unarchived.point?.time ?? 0
     guard statusReport.isLeader else { return statusReport }
     statusReport.commitTime = reading.commitTime
     // A peer's match index is 0 until it first responds to this leader, whatever its log holds.

@@ -39,6 +39,9 @@ struct AuditMailer {
   private let runner: ActionRunner
   private let loop: LoopState
   private let queues: NodeQueues
+  private let shared: NodeShared
+  /// The cluster time of the next search for expiring API keys.
+  private var nextScan: Int64 = 0
   /// The last record read; `nil` until the recorded progress has been loaded.
   private var seen: UInt64?
   private var recorded: UInt64 = 0
@@ -51,6 +54,7 @@ struct AuditMailer {
   init(_ composer: MailComposer, queues: NodeQueues, shared: NodeShared, loop: LoopState) {
     self.composer = composer
     self.queues = queues
+    self.shared = shared
     self.loop = loop
     runner = ActionRunner(queues: queues, metrics: shared.metrics)
   }
@@ -59,6 +63,10 @@ struct AuditMailer {
   mutating func advance(_ outbox: Outbox, newest: UInt64, at time: Int64) {
     guard !isReading, SystemClock.monotonic() >= retryAt else { return }
     if let seen {
+      if time >= nextScan {
+        nextScan = time + KeyReminderScan.interval
+        run(KeyReminderScan.step(shared), orElse: {})
+      }
       let done = outbox.firstRecord.map { $0 - 1 } ?? seen
       if done >= recorded + Self.progressInterval || done > recorded && outbox.firstRecord == nil {
         recorded = done
@@ -129,13 +137,17 @@ struct AuditMailer {
       delistings: recent.compactMap(DelistingMails.init))
   }
 
-  private func submit(_ command: Command, at time: Int64) {
+  static func request(_ command: Command, at time: Int64) -> Request {
     let header = CommandHeader(
       requestID: RequestID(bytes: Random.bytes(32)), key: .edge, timestamp: 0,
       deadline: time + Self.writeTimeout)
+    return Request(header: header, command: command)
+  }
+
+  private func submit(_ command: Command, at time: Int64) {
     // If this write fails, the next one records the progress.
     run(
-      .submit(Request(header: header, command: command)) { _ in .respond(Response(body: [])) },
+      .submit(Self.request(command, at: time)) { _ in .respond(Response(body: [])) },
       orElse: {})
   }
 

@@ -103,11 +103,18 @@ final class MailThread: Sendable {
     guard let smtp else {
       return (.unavailable, MailReceipt(failure: "this node has no --mail-url"))
     }
+    guard mail != .probe else {
+      let failure = smtp.client.probe()
+      return (failure == nil ? .accepted : .unavailable, MailReceipt(failure: failure))
+    }
     let name = mail.record.map { "record-\($0)" } ?? Random.alphanumeric(24)
     var mail = mail
     mail.senderName = smtp.senderName ?? mail.senderName
     let message = mail.message(from: smtp.sender, name: name, at: SystemClock.wall())
-    switch smtp.client.send(message, from: smtp.sender, to: mail.to) {
+    let result = smtp.client.send(message, from: smtp.sender, to: mail.to)
+    let isFailing = if case .unavailable = result { true } else { false }
+    shared.isMailFailing.store(isFailing, ordering: .relaxed)
+    switch result {
     case .accepted(let warning):
       let isRepeated = hasWarned.exchange(warning != nil, ordering: .relaxed)
       if let warning, !isRepeated { shared.log.warning("mail: \(warning)") }

@@ -46,6 +46,8 @@ final class NodeShared: Sendable {
   let historyBytes = Atomic<Int>(0)
   /// The number of queued emails.
   let mailsWaiting = Atomic<Int>(0)
+  /// Whether the mail server was unavailable for the last email.
+  let isMailFailing = Atomic(false)
   let metrics = Metrics()
   /// The access log and slow order log.
   let requests = RequestLog()

@@ -119,6 +119,8 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case personExists = 171
   /// The user's current state does not allow this action.
   case personStateRefused = 172
+  /// The owner's verification level is below `IdentityChecks.tradeLevel`.
+  case verificationMissing = 266
   /// The user's credentials changed after they were verified for this command.
   case proofOutdated = 173
   /// The authenticator or recovery code was already used, is older than the last accepted code, or

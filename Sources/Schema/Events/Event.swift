@@ -139,6 +139,7 @@ public enum Event: Hashable, Sendable {
   indirect case symbolChanged(SymbolInfo)
   indirect case accountChanged(AccountInfo)
   indirect case keyChanged(KeyInfo)
+  case customerChanged(CustomerChange)
   /// A change to users or sessions. It is excluded from the stored event sequence, because the
   /// audit log records changes to users.
   indirect case people(UserEvent)

@@ -25,7 +25,9 @@ extension EventCodec {
       w.u8(Kind.list.rawValue)
       OrderListCodec.encode(list, into: &w)
     case .fundsMoved(let funds): w.tagged(Kind.funds, funds)
-    case .withdrawalChanged(let withdrawal):
+    case .withdrawalChanged(var withdrawal):
+      // Events are sent outside the cluster.
+      withdrawal.holder = []
       let kinds: [Kind] = [.withdrawal, .payOut, .payment, .withdrawalWithClientID]
       w.tagged(kinds[Int(withdrawal.rowVersion) - 1], withdrawal)
     case .commissionChanged(let commission): w.tagged(Kind.commission, commission)
@@ -37,6 +39,7 @@ extension EventCodec {
       w.tagged(symbol.usesAuctions ? Kind.scheduledSymbol : .symbol, symbol)
     case .accountChanged(let account): w.tagged(Kind.account, account)
     case .keyChanged(let key): w.tagged(Kind.key, key)
+    case .customerChanged(let change): w.tagged(Kind.customer, change)
     }
   }
 
@@ -65,6 +68,7 @@ extension EventCodec {
     case .symbol: return .symbolChanged(try r.read())
     case .scheduledSymbol: return .symbolChanged(try .decode(&r, version: 2))
     case .account: return .accountChanged(try r.read())
+    case .customer: return .customerChanged(try r.read())
     case .key: return .keyChanged(try r.read())
     }
   }

@@ -38,6 +38,7 @@ public enum EventCodec {
     case withdrawalWithClientID = 31
     /// A symbol with the fields added by `Behaviour.auctions`.
     case scheduledSymbol = 32
+    case customer = 33
   }
 
   /// Appends an event of the entry with timestamp `stamp`. Skips events that are not stored.

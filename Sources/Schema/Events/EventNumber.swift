@@ -129,7 +129,7 @@ extension Event {
     case .keyChanged(let key): body(key.account)
     case .commissionChanged(let terms): body(terms.account)
     case .levelChanged, .discountChanged, .settingsChanged, .assetAdded, .symbolChanged, .people,
-      .money, .feeScheduleChanged:
+      .money, .feeScheduleChanged, .customerChanged:
       break
     }
   }

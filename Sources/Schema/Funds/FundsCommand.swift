@@ -22,6 +22,8 @@ public enum FundsCommand: Hashable, Sendable {
   /// Reports an on-chain deposit. Returns `Reply.deposit`, unless a credited deposit is reported as
   /// dropped or changed. That records a `DepositReversal` and returns `Reply.done`.
   case reportDeposit(ReportDeposit)
+  /// Books a bank transfer as a confirmed deposit, with all reviews of a reported one. Returns `Reply.deposit`.
+  case bookTransfer(BankTransfer)
   /// Clears the `DepositReversal` of a deposit. Requires `Behaviour.custodyChecks`. `note` is the reason for the audit
   /// log: 0 to 128 printable ASCII characters.
   case clearReversal(id: String, note: String = "")
@@ -48,6 +50,7 @@ extension FundsCommand {
     case .setNetwork, .setAllowances: .configureNetworks
     case .addAddresses: .addAddresses
     case .takeAddress: .takeAddress
+    case .bookTransfer: .bookFunds
     case .reportDeposit, .reportHolding, .claim: .runConnector
     case .addPayee, .payOut: .payOut
     case .removePayee: .removePayee
@@ -61,6 +64,9 @@ extension FundsCommand {
   var behaviour: UInt32 {
     switch self {
     case .custody(let command): command.behaviour
+    case .bookTransfer: Behaviour.bankTransfers
+    case .addPayee(let add) where !add.holder.isEmpty: Behaviour.bankTransfers
+    case .setNetwork(let network) where network.isBank: Behaviour.bankTransfers
     case .setNetwork(let network) where network.hasExactStep: Behaviour.ethereum
     case .setNetwork(let network) where network.hasCustodyTerms: Behaviour.chainCustody
     case .clearReversal: Behaviour.custodyChecks
@@ -91,6 +97,8 @@ extension FundsCommand: BinaryCodable {
     case custody = 20
     case payOutWithClientID = 21
     case setNetworkWithExactStep = 22
+    case bookTransfer = 23
+    case addPayeeWithHolder = 24
   }
 
   func encode(into w: inout ByteWriter) {
@@ -109,7 +117,9 @@ extension FundsCommand: BinaryCodable {
       w.text(network)
     case .reportDeposit(let body): w.tagged(Tag.reportDeposit, body)
     case .reportHolding(let asset, let amount): w.tagged(Tag.reportHolding, asset, amount)
-    case .addPayee(let body): w.tagged(Tag.addPayee, body)
+    case .addPayee(let body):
+      w.tagged(body.holder.isEmpty ? Tag.addPayee : .addPayeeWithHolder, body)
+    case .bookTransfer(let body): w.tagged(Tag.bookTransfer, body)
     case .removePayee(let account, let number): w.tagged(Tag.removePayee, account, number)
     case .payOut(let body): w.tagged(body.clientID.isEmpty ? Tag.payOut : .payOutWithClientID, body)
     case .claim(let id):
@@ -138,6 +148,8 @@ extension FundsCommand: BinaryCodable {
     case .reportDeposit: try .reportDeposit(r.read())
     case .reportHolding: try .reportHolding(asset: r.read(), amount: r.read())
     case .addPayee: try .addPayee(r.read())
+    case .addPayeeWithHolder: try .addPayee(.decode(&r, version: 2))
+    case .bookTransfer: try .bookTransfer(r.read())
     case .removePayee: try .removePayee(r.read(), number: r.read())
     case .payOut: try .payOut(r.read())
     case .payOutWithClientID: try .payOut(.decode(&r, version: 2))

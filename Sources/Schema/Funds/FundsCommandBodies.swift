@@ -90,6 +90,8 @@ public struct AddPayee: Hashable, Sendable {
   public var tag: String
   /// The encrypted label, at most `Payee.labelMax` bytes.
   public var label: [UInt8]
+  /// See `Payee.holder`.
+  public var holder: [UInt8] = []
 
   public init(
     account: AccountID, asset: AssetID, network: String, address: String, tag: String,
@@ -105,12 +107,17 @@ public struct AddPayee: Hashable, Sendable {
 }
 
 extension AddPayee: Record {
+  var layoutVersion: UInt16 { holder.isEmpty ? 1 : 2 }
+
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(
+    var add = try Self(
       account: c.field(v?.account), asset: c.field(v?.asset),
       network: c.text(v?.network, limit: Limit.network),
       address: c.text(v?.address, limit: Limit.address), tag: c.text(v?.tag, limit: Limit.address),
       label: c.bytes(v?.label, limit: Payee.labelMax))
+    if c.version >= 2 { add.holder = try c.bytes(v?.holder, limit: Payee.labelMax) }
+    try c.check(add.layoutVersion == c.version, "payee")
+    return add
   }
 }
 

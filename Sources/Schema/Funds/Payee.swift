@@ -19,6 +19,8 @@ public struct Payee: Hashable, Sendable {
   public var usableFrom: Int64
   /// The owner's label, encrypted with the user's key. At most `labelMax` bytes.
   public var label: [UInt8]
+  /// The name of a bank account's holder, encrypted and limited like `label`. Requires `Behaviour.bankTransfers`.
+  public var holder: [UInt8] = []
 
   public static let labelMax = 200
   /// The maximum number of payees per account.
@@ -42,15 +44,20 @@ public struct Payee: Hashable, Sendable {
 
 extension Payee: RowRecord {
   var rowID: (account: AccountID, number: UInt64) { (account, number) }
+  var rowVersion: UInt8 { holder.isEmpty ? 1 : 2 }
+  static var newestRowVersion: UInt8 { 2 }
 
   static func rowLayout(_ v: Self?, id: (account: AccountID, number: UInt64), _ c: inout FieldCoder)
     throws(WireError) -> Self
   {
-    try Self(
+    var payee = try Self(
       account: id.account, number: id.number, asset: c.field(v?.asset),
       network: c.text(v?.network, limit: Limit.network),
       address: c.text(v?.address, limit: Limit.address), tag: c.text(v?.tag, limit: Limit.address),
       addedAt: c.field(v?.addedAt), usableFrom: c.field(v?.usableFrom),
       label: c.bytes(v?.label, limit: labelMax))
+    if c.version >= 2 { payee.holder = try c.bytes(v?.holder, limit: labelMax) }
+    try c.check(payee.rowVersion == c.version, "payee")
+    return payee
   }
 }

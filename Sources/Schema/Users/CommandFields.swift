@@ -124,6 +124,12 @@ package struct CommandFields {
       add("output", report.output)
       add("confirmations", report.confirmations)
       if report.isGone { add("gone", true) }
+    case .bookTransfer(let transfer):
+      add("account", transfer.account.value)
+      add(asset: transfer.asset)
+      add("amount", transfer.amount, of: transfer.asset)
+      add("network", transfer.network)
+      add("transaction", transfer.transaction)
     case .addPayee(let payee):
       add("account", payee.account.value)
       add(asset: payee.asset)
@@ -201,6 +207,7 @@ package struct CommandFields {
       add("keepDays", policy.retentionDays)
       add("auditDays", policy.auditDays)
       add("movementsMax", policy.movementsMax)
+      if policy.identityChecks != .off { add(policy.identityChecks) }
     case .setNotice(let notice):
       guard let notice else { return }
       add("begins", notice.begins)

@@ -30,11 +30,11 @@ package struct Permit: Sendable {
 /// The permission to perform one kind of action.
 package enum Privilege: CaseIterable, Sendable {
   case viewStatus, viewCustomers, viewFunds, viewAudit, viewEvents, openProfile, endOwnSessions
-  case manageOwnPasskeys
+  case viewReports, manageOwnPasskeys
 
   case inviteCustomer, inviteWithLevel, assignOwner, sendLink, sendAdminLink, approveSignUp
   case lockCustomer, endCustomerSessions, restoreAccess, cancelInvitation, closeCustomer, erase
-  case setLevel, limitCustomer, cancelOrders
+  case setLevel, checkIdentity, limitCustomer, cancelOrders
 
   case createAccount, createSubAccount, createKey, revokeKey, setAccountDiscount
 
@@ -60,7 +60,8 @@ package enum Privilege: CaseIterable, Sendable {
     case .viewFunds: Permit(roles: Roles.staff.union(.custody))
     case .viewAudit: Permit(roles: [.risk, .admin, .auditor])
     // Event consumers run unattended, so the admin token keeps this privilege.
-    case .viewEvents: Permit(roles: [.risk, .treasury, .admin, .auditor], token: true)
+    case .viewEvents: Permit(roles: [.risk, .treasury, .admin, .auditor, .reporting], token: true)
+    case .viewReports: Permit(roles: Roles.staff.union(.reporting))
     case .openProfile, .sendLink, .cancelOrders: Permit(roles: desk)
     case .sendAdminLink, .configureMarkets: Permit(roles: .admin)
 
@@ -74,6 +75,7 @@ package enum Privilege: CaseIterable, Sendable {
         roles: desk, customers: true, customersProve: true, operatorsProve: true,
         approvalFrom: strict)
     case .setLevel: Permit(roles: [.risk, .admin, .identity])
+    case .checkIdentity: Permit(roles: .identity)
     case .limitCustomer: Permit(roles: [.risk, .admin])
 
     case .createAccount, .cancelOperatorInvitation: Permit(roles: .admin, operatorsProve: true)
@@ -136,7 +138,7 @@ package enum Privilege: CaseIterable, Sendable {
 
 extension Roles {
   /// The roles of automated services.
-  package static let services: Roles = [.custody, .identity]
+  package static let services: Roles = [.custody, .identity, .reporting]
   /// The roles of human operators.
   package static let staff: Roles = [.support, .risk, .treasury, .admin, .auditor]
   /// The roles that manage customers.

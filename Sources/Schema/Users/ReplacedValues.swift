@@ -81,7 +81,8 @@ extension CurrentValues where Self: ~Copyable {
         all[index].amount = try currentAllowance(all[index].asset, level: all[index].level)
       }
       return .setAllowances(all)
-    case .addAddresses, .takeAddress, .reportDeposit, .clearReversal, .reportHolding, .addPayee,
+    case .addAddresses, .takeAddress, .reportDeposit, .bookTransfer, .clearReversal, .reportHolding,
+      .addPayee,
       .removePayee, .payOut, .claim, .release, .custody(.reportPayment), .custody(.bookFee),
       .custody(.takeFeeAddress), .custody(.reportWallet), .custody(.removeWallet),
       .custody(.retireAddresses), .custody(.bind), .custody(.reviewDeposit), .custody(.screen),
@@ -139,6 +140,11 @@ extension CommandFields {
       old.add(custodyTermsOf: before)
       new.add("exactStep", after.hasExactStep)
       old.add("exactStep", before.hasExactStep)
+    }
+    if case (.people(.setPolicy(let after)), .people(.setPolicy(let before))) = (command, restoring)
+    {
+      new.add(after.identityChecks)
+      old.add(before.identityChecks)
     }
     let changed = old.all.filter { field in !new.all.contains { $0 == field } }
     let added = new.all.filter { field in !old.all.contains { $0.name == field.name } }

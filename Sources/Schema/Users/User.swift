@@ -53,14 +53,17 @@ public struct Roles: OptionSet, Hashable, Sendable {
   public static let custody = Roles(rawValue: 1 << 5)
   /// The service role of an identity verification provider.
   public static let identity = Roles(rawValue: 1 << 6)
+  /// The service role of a system that only reads events and reports. Requires `Behaviour.customerEvents`.
+  public static let reporting = Roles(rawValue: 1 << 7)
 
   /// All known roles.
-  public static let all = Roles(rawValue: (1 << 7) - 1)
+  public static let all = Roles(rawValue: (1 << 8) - 1)
 
   /// The role names used by the admin API and `exctl`, in bit order.
   public static let names: [(Roles, String)] = [
     (.support, "support"), (.risk, "risk"), (.treasury, "treasury"), (.admin, "admin"),
     (.auditor, "auditor"), (.custody, "custody"), (.identity, "identity"),
+    (.reporting, "reporting"),
   ]
 }
 
@@ -96,7 +99,7 @@ public struct User: Hashable, Sendable {
   public var closedOn: UInt16 = 0
   public var state: User.State
   /// The identity verification (KYC) level, from 0 to `levelMax`. It determines the daily
-  /// withdrawal limits.
+  /// withdrawal limits, and `IdentityChecks` can require it.
   public var level: UInt8
   /// The day on which the verification level expires and drops by one, in days since 1970, or 0 for
   /// never.

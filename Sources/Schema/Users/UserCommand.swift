@@ -49,6 +49,8 @@ extension UserCommand {
   /// The lowest behaviour version at which the command may enter the log.
   var behaviour: UInt32 {
     switch self {
+    case _ where grantedRoles.contains(.reporting): Behaviour.customerEvents
+    case .setPolicy(let policy) where policy.identityChecks != .off: Behaviour.identityChecks
     case .setCredentials(let set): set.behaviour
     case .openSession(let open): open.proof.behaviour
     case .addService: Behaviour.strictApprovals
@@ -59,6 +61,15 @@ extension UserCommand {
     case .bookAttempt, .addPerson, .useSession, .endSessions, .setPerson, .setProfile, .erasePerson,
       .setPolicy, .note, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
       Behaviour.users
+    }
+  }
+
+  private var grantedRoles: Roles {
+    switch self {
+    case .addPerson(let add): add.roles
+    case .addService(let add): add.user.roles
+    case .setPerson(let set): if case .roles(let roles) = set.change { roles } else { [] }
+    default: []
     }
   }
 }
@@ -89,6 +100,8 @@ extension UserCommand: BinaryCodable {
     case issueLink = 23
     /// `setPerson` in layout version 2.
     case forfeit = 24
+    /// `setPolicy` in layout version 2.
+    case setPolicyWithChecks = 25
   }
 
   func encode(into w: inout ByteWriter) {
@@ -105,7 +118,8 @@ extension UserCommand: BinaryCodable {
       w.tagged(Tag.setProfile, user)
       w.blob16(profile)
     case .erasePerson(let user): w.tagged(Tag.erasePerson, user)
-    case .setPolicy(let policy): w.tagged(Tag.setPolicy, policy)
+    case .setPolicy(let policy):
+      w.tagged(policy.layoutVersion == 1 ? Tag.setPolicy : .setPolicyWithChecks, policy)
     case .note(let note): w.tagged(Tag.note, note)
     case .decide(let body): w.tagged(Tag.decide, body)
     case .bookMail(let subject): w.tagged(Tag.bookMail, subject)
@@ -134,6 +148,7 @@ extension UserCommand: BinaryCodable {
     case .setProfile: try .setProfile(r.read(), profile: r.blob16(limit: UserSecrets.profileMax))
     case .erasePerson: try .erasePerson(r.read())
     case .setPolicy: try .setPolicy(r.read())
+    case .setPolicyWithChecks: try .setPolicy(.decode(&r, version: 2))
     case .note: try .note(r.read())
     case .decide: try .decide(r.read())
     case .bookMail: try .bookMail(r.read())

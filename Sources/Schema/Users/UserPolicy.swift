@@ -32,6 +32,7 @@ public struct UserPolicy: Hashable, Sendable {
   public var auditDays: UInt16
   /// The maximum total number of funds movements. Every node keeps each movement's id in memory.
   public var movementsMax: UInt32
+  public var identityChecks = IdentityChecks.off
 
   /// The shortest audit log retention. Emails and proposals refer to records that are days old.
   public static let auditDaysMin: UInt16 = 30
@@ -58,18 +59,30 @@ public struct UserPolicy: Hashable, Sendable {
   }
 
   public var isValid: Bool {
-    approvalsRequired <= 2 && newAddressHours <= 168
+    identityChecks.isValid && approvalsRequired <= 2 && newAddressHours <= 168
       && (auditDays == 0 || auditDays >= Self.auditDaysMin)
       && Self.movementsRange.contains(Int64(movementsMax))
   }
 }
 
-extension UserPolicy: Record {
+extension UserPolicy: Record, RowRecord {
+  var rowID: Void { () }
+  var rowVersion: UInt8 { identityChecks == .off ? 1 : 2 }
+  var layoutVersion: UInt16 { UInt16(rowVersion) }
+  static var newestRowVersion: UInt8 { 2 }
+
+  static func rowLayout(_ v: Self?, id: Void, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try layout(v, &c)
+  }
+
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(
+    var policy = try Self(
       signUp: c.tag(v?.signUp, "sign-up"), requiresFactor: c.field(v?.requiresFactor),
       requiresUsers: c.field(v?.requiresUsers), approvalsRequired: c.field(v?.approvalsRequired),
       newAddressHours: c.field(v?.newAddressHours), retentionDays: c.field(v?.retentionDays),
       auditDays: c.field(v?.auditDays), movementsMax: c.field(v?.movementsMax))
+    if c.version >= 2 { policy.identityChecks = try c.field(v?.identityChecks) }
+    try c.check(policy.layoutVersion == c.version, "policy")
+    return policy
   }
 }

@@ -65,10 +65,10 @@ extension EngineRows {
     try .decode(rowValue: value, id: KeyID(RowKeys.id64(key, RowKind.session)))
   }
 
-  package static func row(_ policy: UserPolicy) -> [UInt8] { value(of: policy) }
+  package static func row(_ policy: UserPolicy) -> [UInt8] { policy.rowValue }
 
   public static func decodePolicy(value: [UInt8]) throws(WireError) -> UserPolicy {
-    try read(value)
+    try .decode(rowValue: value, id: ())
   }
 
   /// Decodes the audit log's state. `mailed` is the last record processed for email, and `cut` is

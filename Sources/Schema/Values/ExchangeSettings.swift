@@ -188,8 +188,20 @@ public enum Behaviour {
   /// Transfers by API keys cannot use the last tenth of the policy's `movementsMax`.
   @inlinable public static var reservedMovements: UInt32 { 17 }
 
+  /// Deposits and trading can require a verification level, and an identity service can approve and lock customers.
+  @inlinable public static var identityChecks: UInt32 { 18 }
+
+  /// Adds the `reporting` role, and events about customers.
+  @inlinable public static var customerEvents: UInt32 { 18 }
+
+  /// Adds networks with IBANs, their account holders, and incoming transfers that an operator books.
+  @inlinable public static var bankTransfers: UInt32 { 18 }
+
+  /// Every node can send the email about an API key that expires soon.
+  package static var keyReminders: UInt32 { 18 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 17 }
+  @inlinable public static var newest: UInt32 { 18 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {

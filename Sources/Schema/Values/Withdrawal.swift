@@ -85,6 +85,8 @@ public struct Withdrawal: Hashable, Sendable {
   public var review = Review.unreviewed
   /// The `withdrawOrderId` of the request, or empty.
   public var clientID = ""
+  /// A copy of `Payee.holder`, which stays the same if the payee is removed or replaced.
+  public var holder: [UInt8] = []
 
   /// The maximum number of fee bumps per withdrawal.
   public static let replacedMax = 32
@@ -140,8 +142,10 @@ extension Withdrawal {
 
 extension Withdrawal: RowRecord {
   var rowID: String { id }
-  var rowVersion: UInt8 { isPlain ? 1 : !clientID.isEmpty ? 4 : hasCustodyFields ? 3 : 2 }
-  static var newestRowVersion: UInt8 { 4 }
+  var rowVersion: UInt8 {
+    !holder.isEmpty ? 5 : isPlain ? 1 : !clientID.isEmpty ? 4 : hasCustodyFields ? 3 : 2
+  }
+  static var newestRowVersion: UInt8 { 5 }
 
   static func rowLayout(_ v: Self?, id: String, _ c: inout FieldCoder) throws(WireError) -> Self {
     var withdrawal = try Self(
@@ -163,6 +167,7 @@ extension Withdrawal: RowRecord {
       withdrawal.review = try c.field(v?.review)
     }
     if c.version >= 4 { withdrawal.clientID = try c.text(v?.clientID, limit: Limit.address) }
+    if c.version >= 5 { withdrawal.holder = try c.bytes(v?.holder, limit: Payee.labelMax) }
     try c.check(withdrawal.rowVersion == c.version, "withdrawal")
     return withdrawal
   }

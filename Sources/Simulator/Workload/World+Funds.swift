@@ -31,6 +31,9 @@ extension World {
     case 2:
       var policy = UserPolicy.standard
       policy.newAddressHours = 0
+      if version >= Behaviour.identityChecks {
+        policy.identityChecks.depositLevel = UInt8(operations.count % 2)
+      }
       return (.people(.setPolicy(policy)), .admin)
     case 3:
       let addresses = (0..<3).map { _ in "a\(clientRandom.below(12))" }

@@ -33,6 +33,12 @@ public enum CivilTime {
       + "\(two(clock / 3600)):\(two(clock / 60 % 60)):\(two(clock % 60))"
   }
 
+  /// Formats a timestamp in ISO 8601, such as `2026-11-20T09:12:44.120331Z`.
+  package static func iso(_ microseconds: Int64) -> String {
+    let part = String(1_000_000 + microseconds % 1_000_000).dropFirst()
+    return text(microseconds).replacing(" ", with: "T") + "." + part + "Z"
+  }
+
   /// Formats an HTTP date (RFC 9110, 5.6.7), such as `Sun, 06 Nov 1994 08:49:37 GMT`.
   public static func header(_ microseconds: Int64) -> String {
     let text = text(microseconds)

@@ -76,6 +76,19 @@ public struct NodeURL: Hashable, Sendable, CustomStringConvertible {
     return urls.count == parts.count && !urls.isEmpty ? urls : nil
   }
 
+  /// Splits a URL into its server and its path with the query. Returns `nil` for one with credentials or a fragment.
+  package static func split(_ text: String) -> (server: NodeURL, target: String)? {
+    guard let scheme = ["http://", "https://"].first(where: text.lowercased().hasPrefix),
+      text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"#@\\".utf8.contains($0) })
+    else { return nil }
+    let rest = text.dropFirst(scheme.count)
+    let authority = rest.prefix { $0 != "/" && $0 != "?" }
+    let target = "/" + rest.dropFirst(authority.count).trimmingPrefix("/")
+    return (NodeURL(scheme + authority) ?? NodeURL(scheme + authority + ":80")).map { ($0, target) }
+  }
+
+  package var isLoopback: Bool { NodeAddress(host: host, port: port).isLoopback }
+
   public var description: String {
     "\(isSecure ? "https" : "http")://\(NodeAddress(host: host, port: port))"
   }

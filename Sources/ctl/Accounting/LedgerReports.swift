@@ -6,6 +6,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 import Wire
 
 /// The accounting reports of one snapshot.
@@ -25,7 +26,7 @@ struct LedgerReports {
     var past = PastBalances()
     try snapshot.postings(since: time, archive: archive) { past.undo($0) }
     try file.append("time,account,name,parent,asset,balance\r\n".utf8)
-    let stamp = CSV.time(time)
+    let stamp = CivilTime.iso(time)
     var (sums, lines) = ([AssetID: Int64](), 0)
     var owner = (id: AccountID.operator, cells: "")
     try past.each(snapshot.model) { account, asset, balance in
@@ -69,7 +70,7 @@ struct LedgerReports {
     let (asset, scale) = describe(posting.asset)
     let amount = CSV.decimal(abs(posting.amount), scale: scale)
     let cells = [
-      CSV.time(posting.time), name(posting.entry), "\(posting.kind)",
+      CivilTime.iso(posting.time), name(posting.entry), "\(posting.kind)",
       String(posting.account.value), asset, posting.amount < 0 ? amount : "",
       posting.amount > 0 ? amount : "", CSV.cell(posting.network), CSV.cell(posting.transaction),
       CSV.cell(posting.reference),

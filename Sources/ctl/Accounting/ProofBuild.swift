@@ -86,7 +86,7 @@ struct ProofBuild {
       $0.field("held", decimal: holding.amount, scale: scale)
       $0.field("inFlight", decimal: reserve.inFlight, scale: scale)
       $0.field("uncredited", decimal: reserve.uncredited, scale: scale)
-      $0.field("reportedAt", CSV.time(holding.reportedAt))
+      $0.field("reportedAt", CivilTime.iso(holding.reportedAt))
     }
     return json.bytes
   }
@@ -96,7 +96,7 @@ struct ProofBuild {
     json.object { json in
       json.field("published", true)
       json.field("index", snapshot.model.appliedIndex)
-      json.field("time", CSV.time(snapshot.model.stamp))
+      json.field("time", CivilTime.iso(snapshot.model.stamp))
       json.key("assets")
       json.array { for asset in assets { $0.raw(asset) } }
       json.key("networks")

@@ -19,7 +19,7 @@ struct NetworkSetting {
     "addressPattern", "tagPattern", "addressFormat", "creditMax", "networkFeeMax",
   ]
 
-  private let name: String
+  let name: String
   private let value: Value
 
   /// Parses a setting. Keys are case-insensitive.

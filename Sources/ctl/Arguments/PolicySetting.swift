@@ -9,15 +9,20 @@ import Support
 enum PolicySetting {
   case signUp(String)
   case requiresFactor(Bool)
+  case verificationURL(String)
   case number(name: String, Int)
 
-  private static let numbers = ["newAddressHours", "keepDays", "auditDays", "movementsMax"]
+  private static let numbers = [
+    "newAddressHours", "keepDays", "auditDays", "movementsMax", "depositLevel", "tradeLevel",
+  ]
 
   /// Parses a setting, ignoring case.
   init(_ text: String) throws {
     let halves = text.lowercased().split(separator: "=", maxSplits: 1).map(String.init)
     let (key, value) = halves.count == 2 ? (halves[0], halves[1]) : ("", "")
-    if key == "signup", ["off", "approval", "open"].contains(value) {
+    if text.lowercased().hasPrefix("verificationurl=") {
+      self = .verificationURL(String(text.drop { $0 != "=" }.dropFirst()))
+    } else if key == "signup", ["off", "approval", "open"].contains(value) {
       self = .signUp(value)
     } else if key == "factor", ["optional", "required"].contains(value) {
       self = .requiresFactor(value == "required")
@@ -29,8 +34,8 @@ enum PolicySetting {
       throw ValidationError(
         """
         '\(text)' is not a policy setting; expected signup=off|approval|open, \
-        factor=optional|required, newAddressHours=N, keepDays=N, auditDays=N or \
-        movementsMax=N
+        factor=optional|required, newAddressHours=N, keepDays=N, auditDays=N, \
+        movementsMax=N, depositLevel=N, tradeLevel=N or verificationUrl=URL
         """)
     }
   }
@@ -39,6 +44,7 @@ enum PolicySetting {
     switch self {
     case .signUp(let mode): w.field("signUp", mode)
     case .requiresFactor(let isRequired): w.field("requiresFactor", isRequired)
+    case .verificationURL(let url): w.field("verificationUrl", url)
     case .number(let name, let number):
       w.key(dynamic: name)
       w.int(number)

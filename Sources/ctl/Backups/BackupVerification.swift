@@ -20,6 +20,8 @@ struct BackupVerification {
     var index: UInt64
     /// The time of the restored state, in microseconds since 1970.
     var time: Int64
+    /// Whether the snapshot is part of a backup destination, with its log.
+    var isInBackup: Bool
   }
 
   /// Identifies the snapshots that share one archived log.
@@ -101,7 +103,7 @@ struct BackupVerification {
     }
     var point = RestorePoint(
       exchange: series.exchange, snapshot: base.name, index: base.applied.index.value,
-      time: finding.time)
+      time: finding.time, isInBackup: archive != nil)
     if let archive, let end = ends[base.applied], end > point.index,
       let time = replay(archive, on: base, upTo: end)
     {

@@ -70,7 +70,8 @@ struct DepositCommand: ParsableCommand {
             item.time("seenAt"), item.cell("account"), item.cell("asset"), item.cell("amount"),
             item.cell("network"), item.cell("state"),
             "\(item.cell("confirmations"))/\(item.cell("needed"))", item.cell("txId"),
-            item.cell("id"), item.review)
+            item.cell("id"),
+            item.review + (item["levelNeeded"]?.integer.map { "  NEEDS LEVEL \($0)" } ?? ""))
         }
         return table.text
       }
@@ -154,6 +155,7 @@ struct WithdrawalCommand: ParsableCommand {
           if ["screening", "held"].contains(item.cell("review")) { marks.append(item.review) }
           let isUnpaid = ["requested", "approved"].contains(item.cell("state"))
           if isUnpaid, item["network"]?.text == "" { marks.append("PAY BY HAND") }
+          if item["holder"] != nil { marks.append("HOLDER \(item.cell("holder"))") }
           table.add(
             item.cell("id"), item.cell("state"), "\(item.cell("agreed"))/\(item.cell("needed"))",
             item.cell("account"), item.cell("asset"), item.cell("amount"), item.cell("fee"),

@@ -31,7 +31,7 @@ struct NetworkCommand: ParsableCommand {
           sharedAddress          one deposit address for all; tags identify customers
           addressPattern         a regular expression for valid addresses
           tagPattern             a regular expression for valid tags
-          addressFormat          address kinds, such as segwit:bc,base58check:0
+          addressFormat          address kinds, such as segwit:bc,base58check:0 or iban
           creditMax              the 24-hour deposit total that needs no release
           networkFeeMax          the 24-hour total of fees that connectors may book
           screening              on: ask the screening endpoint first
@@ -44,12 +44,18 @@ struct NetworkCommand: ParsableCommand {
 
     func run() throws {
       let terms = try terms.map { try NetworkSetting($0) }
-      try cluster.show(
-        .post("networks") { w in
-          w.field("asset", asset)
-          w.field("network", network)
-          for term in terms { term.write(to: &w) }
-        })
+      try cluster.show(NetworkCommand.set(asset, network, terms))
+    }
+  }
+
+  static func set(
+    _ asset: String, _ network: String, _ terms: [NetworkSetting], isDryRun: Bool = false
+  ) -> AdminClient.Call {
+    .post("networks") { w in
+      w.field("asset", asset)
+      w.field("network", network)
+      for term in terms { term.write(to: &w) }
+      if isDryRun { w.field("dryRun", true) }
     }
   }
 

@@ -45,6 +45,9 @@ struct PolicyCommand: ParsableCommand {
 
           signup=off|approval|open  whether customers can sign up
           factor=optional|required  whether customers need a second factor
+          depositLevel=0..3         the verification level that deposits need
+          tradeLevel=0..3           the verification level that new orders need
+          verificationUrl=URL       your verification page; empty for none
           newAddressHours=0..168    the delay before a new withdrawal address works
           keepDays=N                erase personal data N days after closing a user;
                                     0 keeps it until 'exctl person erase'
@@ -77,7 +80,10 @@ struct ServiceCommand: ParsableCommand {
         person close NAME'.
         """)
     @Argument(help: "The name of the service.") var name: String
-    @Option(help: "The role: custody (a custody connector) or identity (identity verification).")
+    @Option(
+      help:
+        "The role: custody (a connector), identity (verification) or reporting (reads events and reports)."
+    )
     var role: String
     @Option(
       help:
@@ -90,16 +96,19 @@ struct ServiceCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      let ranges = address.flatMap { $0.split(separator: ",") }
-      try cluster.show(
-        .post("services", isIdempotent: false) { w in
-          w.field("name", name)
-          w.field("role", role)
-          if !ranges.isEmpty {
-            w.key("addresses")
-            w.array { w in for range in ranges { w.string(String(range)) } }
-          }
-        })
+      try cluster.show(ServiceCommand.create(name, role: role, addresses: address))
+    }
+  }
+
+  static func create(_ name: String, role: String, addresses: [String]) -> AdminClient.Call {
+    let ranges = addresses.flatMap { $0.split(separator: ",") }
+    return .post("services", isIdempotent: false) { w in
+      w.field("name", name)
+      w.field("role", role)
+      if !ranges.isEmpty {
+        w.key("addresses")
+        w.array { w in for range in ranges { w.string(String(range)) } }
+      }
     }
   }
 }

@@ -185,7 +185,7 @@ struct LedgerOptions: ParsableArguments {
     let fields = try source.read(into: file) { snapshot, output in
       let (lines, times) = try report(
         LedgerReports(snapshot: snapshot, archive: historyArchive, file: output))
-      return times.map { JSONValue.Field($0.key, .string(CSV.time($0.value))) } + [
+      return times.map { JSONValue.Field($0.key, .string(CivilTime.iso($0.value))) } + [
         .init("lines", .number("\(lines)")),
         .init("snapshotIndex", .number("\(snapshot.model.appliedIndex)")),
       ]

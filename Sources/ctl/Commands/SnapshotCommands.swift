@@ -88,7 +88,9 @@ struct SnapshotCommand: ParsableCommand {
         "A folder with space for a temporary copy of one snapshot. Default: $TMPDIR or /var/tmp.",
         valueName: "folder"))
     var scratch: String?
-    @OptionGroup var printing: OutputOptions
+    @Flag(help: "Record a success in the running cluster's audit log, for 'exctl checklist'.")
+    var record = false
+    @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
       let folder = scratch ?? getenv("TMPDIR").map { String(cString: $0) } ?? "/var/tmp"
@@ -99,7 +101,7 @@ struct SnapshotCommand: ParsableCommand {
         .init("restorable", .array(result.restorePoints.map(\.json))),
         .init("damages", .array(corruptions.map { .string($0) })),
       ])
-      printing.show(response) {
+      cluster.printing.show(response) {
         var lines = result.snapshots.map { $0.item.text($0.finding) }
         lines += corruptions.map { "damage   \($0)" }
         return (lines + result.restorePoints.map(\.text)).joined(separator: "\n")
@@ -112,6 +114,24 @@ struct SnapshotCommand: ParsableCommand {
           """
         )
       }
+      if record { try report(result) }
+    }
+
+    private func report(_ result: BackupVerification) throws {
+      let client = try cluster.client()
+      let exchange = try client.send(.get("status")).cell("exchangeId")
+      guard
+        let point = result.restorePoints.first(where: { $0.isInBackup && $0.exchange == exchange })
+      else {
+        throw CtlFailure(
+          "nothing was recorded: \(place) is not a backup destination of the running exchange, \(exchange)"
+        )
+      }
+      _ = try client.send(
+        .post("backups/verified") {
+          $0.field("exchangeId", exchange)
+          $0.field("index", point.index)
+        })
     }
   }
 

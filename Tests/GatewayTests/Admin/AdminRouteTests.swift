@@ -167,6 +167,8 @@ import Testing
     .viewFunds: "View deposits, withdrawals and wallet balances",
     .viewAudit: "Read the audit log",
     .viewEvents: "Read [events](../operating/events.md)",
+    .viewReports: "Read reports, statements and wallet balances",
+    .checkIdentity: "Read a customer's state, approve a pending sign-up or lock a customer",
     .openProfile: "View a customer's profile (audited; at most 200 views a day)",
     .endOwnSessions: "End your own sessions",
     .manageOwnPasskeys: "Add or remove your own passkeys, with your password and a second factor",

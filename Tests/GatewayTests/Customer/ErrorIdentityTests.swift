@@ -42,6 +42,7 @@ import Testing
       .allowance(asset, 5), .step(asset, 10), .size(asset, open), .size(asset, bounded),
       .noDepositAddress, .awaitsApproval, .accountInactive, .known, .depositsClosed(asset, "LN"),
       .noAddress("LN"), .noTag("XRP"), .tagMissing("XRP"), .tagNotAllowed("LN"),
+      .noIBAN, .holderMissing, .depositLevel(1),
     ]
   }
 

@@ -26,6 +26,8 @@ import Wire
     ("bech32", version0), ("bech32m:bc", taproot), ("eip55", ethereum),
     ("base58check", "TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t"),
     ("eip55", "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359"),
+    ("iban", "DE89370400440532013000"), ("iban", "NO9386011117947"),
+    ("iban", "GB29NWBK60161331926819"),
   ])
   func `accepts a valid address, and none with one wrong character`(format: String, address: String)
   {
@@ -80,5 +82,18 @@ import Wire
     #expect(throws: FundsRejection.self) {
       try network.check(newAddress: zero, tag: "", at: Behaviour.ethereum)
     }
+  }
+
+  @Test(arguments: [
+    "de89 3704 0044 0532 0130 00", "IBAN: DE89-3704-0044-0532-0130-00",
+    "DE89\u{A0}37040044\u{200B}0532013000\n",
+  ])
+  func `an IBAN is read as banks print it`(typed: String) {
+    #expect(IBAN.normalised(typed) == "DE89370400440532013000")
+  }
+
+  @Test func `correct check digits do not excuse a wrong length`() {
+    // A leading zero in the account number does not change the remainder.
+    #expect(!accepts("iban", "DE890370400440532013000") && !accepts("iban", ""))
   }
 }

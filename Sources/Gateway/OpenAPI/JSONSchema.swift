@@ -1,11 +1,11 @@
 // JSONSchema: the JSON Schema of a parameter or response field.
 //
-// Not here: the schemas of specific parameters (ParameterSchemas) and responses (ResponseSchemas).
+// Not here: the schemas of specific routes (BinanceAPI, Admin).
 
 import Support
 
-/// The subset of JSON Schema that this API needs.
-indirect enum JSONSchema: Sendable {
+/// The subset of JSON Schema that the APIs need.
+package indirect enum JSONSchema: Sendable {
   case text
   /// Text that matches a regular expression.
   case pattern(String)
@@ -22,11 +22,27 @@ indirect enum JSONSchema: Sendable {
   case map(JSONSchema)
   case either([JSONSchema])
   case nullable(JSONSchema)
-  /// A reference to an entry in `SharedSchemas.all`.
+  /// A reference to a named schema of the document.
   case shared(String)
+  /// A value that matches each of the schemas.
+  case all([JSONSchema])
+  case described(String, JSONSchema)
 
-  func write(into json: inout JSONWriter) {
+  package func write(into json: inout JSONWriter) {
     json.object { fields(into: &$0) }
+  }
+
+  /// Writes the `content` of an OpenAPI request or response. By default, bare text is CSV.
+  package func writeContent(as type: String? = nil, into json: inout JSONWriter) {
+    json.key("content")
+    json.object {
+      let usual = if case .text = self { "text/csv" } else { "application/json" }
+      $0.key(dynamic: type ?? usual)
+      $0.object {
+        $0.key("schema")
+        write(into: &$0)
+      }
+    }
   }
 
   private func fields(into json: inout JSONWriter) {
@@ -60,6 +76,12 @@ indirect enum JSONSchema: Sendable {
     case .either(let forms):
       json.key("anyOf")
       json.array { for form in forms { form.write(into: &$0) } }
+    case .all(let forms):
+      json.key("allOf")
+      json.array { for form in forms { form.write(into: &$0) } }
+    case .described(let text, let form):
+      json.field("description", text)
+      form.fields(into: &json)
     case .nullable(let form):
       form.fields(into: &json)
       json.field("nullable", true)

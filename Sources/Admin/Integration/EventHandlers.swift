@@ -13,6 +13,7 @@ import Support
 struct EventHandlers: AdminHandlers {
   let context: AdminContext
 
+  static let mediaType = "application/x-ndjson"
   private static let eventsPerPageMax: Int64 = 5_000
 
   /// Returns events from `?from=INDEX-ORDINAL`, after `?after=SEQUENCE`, or from the oldest
@@ -90,7 +91,9 @@ struct EventHandlers: AdminHandlers {
         }
       }
     }
-    return AdminResponse.at(model.appliedIndex, Response(body: lines))
+    var response = Response(body: lines)
+    response.type = mediaType
+    return AdminResponse.at(model.appliedIndex, response)
   }
 
   // MARK: Lines
@@ -102,6 +105,7 @@ struct EventHandlers: AdminHandlers {
     w.object { w in
       w.field("sequence", EventMark(number, time: stamp).description)
       w.field("time", stamp)
+      w.field("type", optional: EventType(event)?.rawValue)
       write(event, catalog, to: &w)
     }
     return w.bytes + [UInt8(ascii: "\n")]
@@ -110,30 +114,26 @@ struct EventHandlers: AdminHandlers {
   private static func write(_ event: Event, _ catalog: Catalog, to w: inout JSONWriter) {
     switch event {
     case .levelChanged: return
-    case .orderAccepted(let order): write("orderAccepted", order, catalog, to: &w)
-    case .orderTriggered(let order): write("orderTriggered", order, catalog, to: &w)
+    case .orderAccepted(let order), .orderTriggered(let order): write(order, catalog, to: &w)
     case .orderClosed(let order, let cancelID):
-      write("orderClosed", order, catalog, to: &w)
+      write(order, catalog, to: &w)
       if !cancelID.isEmpty { w.field("cancelClientOrderId", cancelID) }
     case .orderAmended(let amendment):
-      write("orderAmended", amendment.order, catalog, to: &w)
+      write(amendment.order, catalog, to: &w)
       w.field("origClientOrderId", amendment.originalClientOrderID)
     case .orderRejected(let order, let reason):
-      write("orderRejected", order, catalog, to: &w)
+      write(order, catalog, to: &w)
       w.field("reason", "\(reason)")
     case .trade(let trade): write(trade, catalog, to: &w)
     case .matchPrevented(let match):
-      w.field("type", "matchPrevented")
       w.field("preventedMatchId", match.id.value)
       side("taker", match.taker, nil, catalog, to: &w)
       side("maker", match.maker, nil, catalog, to: &w)
     case .listChanged(let list):
-      w.field("type", "listChanged")
       w.field("accountId", list.account.value)
       w.key("list")
       OperatorOrderJSON.write(list, catalog, into: &w)
     case .balanceChanged(let change):
-      w.field("type", "balanceChanged")
       w.field("accountId", change.account.value)
       w.key("balance")
       AccountHandlers.write(change, catalog, to: &w)
@@ -144,44 +144,40 @@ struct EventHandlers: AdminHandlers {
   private static func write(rare event: Event, _ catalog: Catalog, to w: inout JSONWriter) {
     switch event {
     case .fundsMoved(let funds):
-      w.field("type", "fundsMoved")
       w.field("accountId", funds.account.value)
       let asset = catalog.asset(funds.asset)
       w.field("asset", asset?.name ?? String(funds.asset.value))
       w.field("amount", decimal: funds.amount, scale: asset.map { Int($0.scale) } ?? 0)
       w.field("id", funds.id)
     case .withdrawalChanged(let withdrawal):
-      w.field("type", "withdrawalChanged")
       FundsHandlers.write(withdrawal, catalog, to: &w)
     case .commissionChanged(let terms):
-      w.field("type", "commissionChanged")
       w.field("symbol", catalog.symbol(terms.symbol)?.name ?? "")
       SymbolHandlers.write(catalog.directory.account(terms.account)?.name, terms.commission, to: &w)
     case .discountChanged(let discount):
-      w.field("type", "discountChanged")
       SettingsHandlers.write(catalog.asset(discount.asset)?.name, discount.factor, to: &w)
     case .feeScheduleChanged(let schedule):
-      w.field("type", "feeTiersChanged")
       FeeTierHandlers.write(schedule, catalog, to: &w)
     case .settingsChanged(let settings):
-      w.field("type", "settingsChanged")
       w.field("level", settings.behaviour)
       SettingsHandlers.write(settings, catalog, to: &w)
     case .assetAdded(let asset):
-      w.field("type", "assetAdded")
       w.field("asset", asset.name)
       w.field("scale", asset.scale)
     case .symbolChanged(let symbol):
-      w.field("type", "symbolChanged")
       guard let base = catalog.asset(symbol.base), let quote = catalog.asset(symbol.quote) else {
         return
       }
       MarketHandlers.write(symbol, base: base, quote: quote, to: &w)
+    case .customerChanged(let change):
+      w.field("person", change.user.value)
+      w.field("accountId", change.account.value)
+      w.field("state", change.state.text)
+      w.field("level", change.level)
+      w.field("levelEnds", Int64(change.levelEnds) * User.day)
     case .accountChanged(let account):
-      w.field("type", "accountChanged")
       AccountHandlers.write(account, to: &w)
     case .keyChanged(let key):
-      w.field("type", "keyChanged")
       w.field("accountId", key.account.value)
       w.key("key")
       // Events are exported to other systems, so they must not show a full API key, which is enough
@@ -197,9 +193,8 @@ struct EventHandlers: AdminHandlers {
   }
 
   private static func write(
-    _ type: StaticString, _ order: OrderView, _ catalog: Catalog, to w: inout JSONWriter
+    _ order: OrderView, _ catalog: Catalog, to w: inout JSONWriter
   ) {
-    w.field("type", "\(type)")
     w.field("accountId", order.account.value)
     w.key("order")
     OperatorOrderJSON.write(order, catalog, into: &w)
@@ -207,7 +202,6 @@ struct EventHandlers: AdminHandlers {
 
   private static func write(_ trade: Trade, _ catalog: Catalog, to w: inout JSONWriter) {
     let symbol = catalog.symbol(trade.symbol)
-    w.field("type", "trade")
     w.field("symbol", symbol?.name ?? "")
     w.field("tradeId", trade.id.value)
     w.field("price", decimal: trade.price, scale: symbol.map(catalog.quoteScale) ?? 0)

@@ -1,0 +1,133 @@
+// Checklist+Funds: checks that customers can deposit what they trade, and withdraw what they deposit.
+//
+// Not here: whether the wallets cover the balances (WalletHandlers).
+
+import Market
+import Schema
+
+extension Checklist {
+  /// `excustody` reports every minute.
+  private static let silentMinutes: Int64 = 5
+
+  mutating func checkFunds(_ model: ReadModel) throws {
+    let catalog = model.catalog
+    let open = catalog.networks.filter { $0.takesDeposits || $0.takesWithdrawals }
+    if open.isEmpty {
+      add(
+        .warning, .networks, "No asset can be deposited or withdrawn.",
+        "Run `exctl connector setup` for each asset.")
+    }
+    let disabled = try model.settings().disabledFeatures
+    for (feature, severity) in [(Features.deposits, Severity.warning), (.withdrawals, .danger)] {
+      for name in disabled.intersection(feature).names {
+        add(
+          severity, .networks, "All \(name) are switched off.",
+          "Run `exctl settings serve \(name)`.")
+      }
+    }
+    let (inbound, outbound) = (
+      Set(open.filter(\.takesDeposits).map(\.asset)),
+      Set(open.filter(\.takesWithdrawals).map(\.asset))
+    )
+    for network in open {
+      check(
+        network, of: catalog.terms(of: network.asset).name,
+        isWithdrawable: outbound.contains(network.asset))
+    }
+    for asset in catalog.assets where outbound.contains(asset.id) {
+      try checkAllowances(of: asset, model)
+    }
+    try checkConnectors(of: open.filter { !$0.isBank }, model)
+    let markets = catalog.symbols.filter { $0.status == .trading || $0.schedule.auction != nil }
+    for asset in catalog.assets where !inbound.contains(asset.id) {
+      let names = markets.filter { $0.base == asset.id || $0.quote == asset.id }.map(\.name)
+      guard let first = names.first else { continue }
+      let isTrap = !outbound.contains(asset.id)
+      add(
+        isTrap ? .danger : .warning, .markets,
+        "\(asset.name) trades on \(names.joined(separator: ", ")), but cannot be deposited\(isTrap ? " or withdrawn" : "").",
+        "Open a network for \(asset.name), or close each market, as in `exctl symbol delist \(first) --now`."
+      )
+    }
+  }
+
+  private mutating func check(_ network: Network, of asset: String, isWithdrawable: Bool) {
+    func remedy(_ term: String) -> String {
+      "Run `exctl network set \(asset) \(network.name) \(term)`."
+    }
+    if !isWithdrawable {
+      add(
+        .danger, .networks, "\(asset) can be deposited on \(network.name), but not withdrawn.",
+        remedy("withdrawals=on"))
+    }
+    if network.takesWithdrawals, network.addressFormat.isEmpty {
+      add(
+        .warning, .networks, "Mistyped addresses for \(asset) on \(network.name) are not detected.",
+        remedy("addressFormat=KINDS"))
+    }
+    if network.takesDeposits, network.creditMax == 0 {
+      add(
+        .warning, .networks,
+        "A stolen token could credit any amount of \(asset) on \(network.name).",
+        remedy("creditMax=AMOUNT"))
+    }
+  }
+
+  private mutating func checkAllowances(of asset: AssetInfo, _ model: ReadModel) throws {
+    let checks = model.catalog.directory.policy.identityChecks
+    let required = max(checks.depositLevel, checks.tradeLevel)
+    // An allowance applies to exactly one level.
+    let missing = try (checks.depositLevel...User.levelMax).filter {
+      try model.allowance(asset.id, level: $0) == 0
+    }
+    guard let first = missing.first else { return }
+    // A sign-up by email gives level 1, and no customer can lower a level.
+    let isTrap = (max(required, 1)...User.levelMax).allSatisfy(missing.contains)
+    add(
+      isTrap ? .danger : .warning, .allowances,
+      "Customers at verification level \(missing.map(String.init).joined(separator: " or ")) cannot withdraw \(asset.name).",
+      "Run `exctl allowance \(asset.name) --level \(first) AMOUNT`\(missing.count > 1 ? ", and the same for each other level" : "")."
+    )
+  }
+
+  private mutating func checkConnectors(of networks: [Network], _ model: ReadModel) throws {
+    let (bindings, stock) = (try model.connectorBindings(), try model.unusedAddresses())
+    let recent = try model.reserves(pending: []).flatMap(\.wallets).filter {
+      time - $0.reportedAt < Self.silentMinutes * Self.minute
+    }
+    for (name, assets) in Dictionary(grouping: networks, by: \.name).sorted(by: { $0.key < $1.key })
+    {
+      let bound = bindings.filter { $0.networks.contains(name) }
+      let reported = Set(recent.filter { $0.network == name }.map(\.asset))
+      let silent = assets.filter { !reported.contains($0.asset) }.map {
+        model.catalog.terms(of: $0.asset).name
+      }
+      if bound.isEmpty {
+        add(
+          .warning, .connectors, "No connector is bound to \(name).",
+          "Run `exctl connector bind SERVICE \(name)`.")
+      } else if bound.allSatisfy({ model.catalog.directory.sessions(of: $0.user).isEmpty }) {
+        add(
+          .danger, .connectors, "The connector's token for \(name) is revoked.",
+          "Run `exctl connector setup` with a new `--service`.")
+      }
+      if !silent.isEmpty {
+        add(
+          .danger, .connectors,
+          "No wallet of \(silent.joined(separator: ", ")) on \(name) was reported in the last \(Self.silentMinutes) minutes.",
+          "Start the connector, and read its log.")
+      } else if assets.contains(where: { $0.takesDeposits && $0.sharedAddress.isEmpty }),
+        !stock.contains(where: { $0.network == name && $0.unused > 0 })
+      {
+        add(
+          .warning, .connectors, "\(name) has no unused deposit address.",
+          "Read the connector's log.")
+      }
+      if try model.findings(network: name).contains(where: { !$0.isDismissed }) {
+        add(
+          .warning, .connectors, "The connector of \(name) has open findings.",
+          "Settle those in `exctl connector findings`.")
+      }
+    }
+  }
+}

@@ -1,0 +1,88 @@
+// BankHandlers: books incoming bank transfers, and shows the account holder of an outgoing one.
+//
+// Invariant: only callers who approve or pay withdrawals see a holder's name.
+// Not here: sending and confirming a withdrawal (PaymentHandlers).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+/// The route for incoming bank transfers.
+struct BankHandlers: AdminHandlers {
+  let context: AdminContext
+
+  /// `{asset, network, amount, txId, reference or account}` -> `{id, account, state, repeated}`.
+  func book() throws(AdminRequestError) -> Action {
+    try context.requireFreshCatalog()
+    let (network, amount, typed, name) = try context.readBody { fields throws(AdminFailure) in
+      let (asset, networkName) = (try context.asset(in: &fields), try fields.networkName())
+      guard let network = context.catalog.network(asset.id, networkName), network.isBank,
+        network.takesDeposits
+      else {
+        throw fields.invalid(
+          "network",
+          "must be a bank network that takes deposits of \(asset.name), not \(networkName)")
+      }
+      let (typed, amount) = (try fields.text("txId"), try fields.amount(of: asset))
+      guard isPrintable(network.normalised(transaction: typed), 1...CommandCodec.Limit.address)
+      else {
+        throw fields.invalid("txId", "must be 1 to 128 printable ASCII characters")
+      }
+      guard amount >= network.depositMin else {
+        throw fields.invalid(
+          "amount",
+          "is below the network's depositMin; correct it, or return the transfer at the bank")
+      }
+      return (network, amount, PastedText.word(typed), try Self.recipient(&fields))
+    }
+    let account = try context.account(name)
+    let transfer = BankTransfer(
+      account: account.id, asset: network.asset, amount: amount, network: network.name,
+      transaction: network.normalised(transaction: typed))
+    let write = context.write(.money(.bookTransfer(transfer))) { reply, w in
+      guard case .deposit(let deposit) = reply else { return }
+      w.field("id", deposit.id)
+      w.field("account", account.name)
+      w.field("state", deposit.state.text)
+      w.field("repeated", deposit.seenAt == 0)
+    }
+    return .withState { model in
+      guard try model.isDepositBooked(typed) else { return write }
+      return .respond(
+        AdminResponse.error(
+          AdminFailure(
+            409, "\(typed) is the id of a deposit that was booked by hand; do not book it again")))
+    }
+  }
+
+  /// Returns the name or id of the account that receives the transfer.
+  private static func recipient(_ fields: inout AdminFields) throws(AdminFailure) -> String {
+    switch (try fields.optionalText("reference"), try fields.optionalText("account")) {
+    case (nil, let name?): return PlainText.trimmed(name)
+    case (let reference?, nil):
+      if let account = DepositTag.account(of: PastedText.name(reference)) {
+        return String(account.value)
+      }
+      throw fields.invalid(
+        "reference",
+        "is not a payment reference: \(reference.prefix(40)); check it for a typo, or name the account"
+      )
+    default: throw AdminFailure(400, "specify either the payment reference or the account")
+    }
+  }
+}
+
+extension AdminContext {
+  /// Writes `holder` for a withdrawal to a bank account, if the caller may see it.
+  func writeHolder(of withdrawal: Withdrawal, _ model: ReadModel, to w: inout JSONWriter) {
+    guard !withdrawal.holder.isEmpty,
+      (try? require(anyOf: [.approveWithdrawal, .settleWithdrawal])) != nil,
+      !isConnector
+        || (try? model.connectorBindings().allow(connector, on: withdrawal.network)) == true,
+      let vault, let owner = model.catalog.directory.user(owning: withdrawal.account),
+      let cipher = PersonalDataCipher(try? model.secrets(of: owner.id), vault)
+    else { return }
+    w.field("holder", cipher.text(withdrawal.holder))
+  }
+}

@@ -1,0 +1,35 @@
+// Walks all API keys, and writes an audit record for each one that expires soon.
+//
+// Invariants: one step examines a bounded number of keys, so it does not delay market data. A scan that fails is
+// completed by the next one.
+// Not here: when a key is due, and the email (Gateway's KeyReminder).
+
+import Gateway
+import Market
+import Schema
+
+enum KeyReminderScan {
+  /// The time between scans, in microseconds.
+  static let interval: Int64 = 3_600_000_000
+  private static let keysPerStep: UInt64 = 500
+
+  /// Continues with the key `first`. Key ids have no gaps.
+  static func step(from first: UInt64 = 1, _ shared: NodeShared) -> Action {
+    let end = Response(body: [])
+    return .readState(
+      then: { model in
+        guard model.catalog.behaviour >= Behaviour.keyReminders,
+          shared.status.withLock({ $0.role == .leader })
+        else { return .respond(end) }
+        let time = shared.clusterTime
+        for id in first..<first + keysPerStep {
+          guard let key = model.catalog.directory.key(KeyID(id)) else { return .respond(end) }
+          guard KeyReminder.isDue(key, at: time) else { continue }
+          let next = step(from: id + 1, shared)
+          guard let note = try? KeyReminder.note(for: key, model) else { return next }
+          return .submit(AuditMailer.request(.people(.note(note)), at: time)) { _ in next }
+        }
+        return step(from: first + keysPerStep, shared)
+      }, failure: end)
+  }
+}

@@ -1,0 +1,39 @@
+// BankTransfer: a payment that has arrived at the exchange's bank account.
+//
+// Not here: the IBAN's check digits (the API layer), crediting it (Engine/Funds).
+
+import Wire
+
+/// An incoming transfer, as an operator reads it from a bank statement. Requires `Behaviour.bankTransfers`.
+public struct BankTransfer: Hashable, Sendable {
+  public var account: AccountID
+  public var asset: AssetID
+  public var amount: Int64
+  public var network: String
+  /// The bank's id of the transfer. Each id is booked once per network.
+  public var transaction: String
+
+  public init(
+    account: AccountID, asset: AssetID, amount: Int64, network: String, transaction: String
+  ) {
+    self.account = account
+    self.asset = asset
+    self.amount = amount
+    self.network = network
+    self.transaction = transaction
+  }
+}
+
+extension BankTransfer: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
+      network: c.text(v?.network, limit: Limit.network),
+      transaction: c.text(v?.transaction, limit: Limit.address))
+  }
+}
+
+extension Network {
+  /// Whether the network's addresses are bank accounts.
+  package var isBank: Bool { addressFormat == "iban" }
+}
