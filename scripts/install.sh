@@ -63,7 +63,7 @@ install_help() {
 }
 
 install_demo() {
-  put 755 "$root/lib/castle" demo/demo.sh demo/wallet.py demo/fix_order.py
+  put 755 "$root/lib/castle" demo/demo.sh demo/wallet.py demo/kyc.py demo/fix_order.py
   put 644 "$root/lib/castle" scripts/common.sh demo/introduce.sh demo/regtest.sh
   scripts/web-assets.sh .build/web-vendor
   put 644 "$root/share/castle/web" .build/web-vendor/{lightweight-charts.js,LICENSE,NOTICE}

@@ -19,7 +19,7 @@ need_linters
 tools=.build/python/lint/bin
 # Some files in scripts are links into demo, and are checked there.
 files() { find "${@:2}" -maxdepth 1 -type f -name "*.$1" | sort; }
-mapfile -t python < <(files py scripts demo demo/ethereum web deploy/helm/castle/files)
+mapfile -t python < <(files py scripts demo demo/ethereum demo/rehearsal web deploy/helm/castle/files)
 failed=()
 echo "[1/4] swift-format"
 swift format lint --strict --parallel --recursive Package.swift Sources Tests || {
@@ -34,7 +34,7 @@ MYPYPATH=Tests/Cluster "$tools"/mypy --strict --config-file scripts/mypy.ini --n
   --cache-dir .build/mypy --follow-imports silent \
   --untyped-calls-exclude castle --untyped-calls-exclude browser "${python[@]}" || failed+=(mypy)
 echo "[4/4] shellcheck"
-for script in $(files sh scripts demo demo/ethereum deploy/helm/castle/files); do
+for script in $(files sh scripts demo demo/ethereum demo/rehearsal deploy/helm/castle/files); do
   "$tools"/shellcheck --shell bash --severity info --external-sources --source-path scripts \
     --exclude "$meant,${meant_in[${script##*/}]:-}" "$script" || failed+=("shellcheck($script)")
 done

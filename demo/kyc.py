@@ -1,0 +1,149 @@
+#!/usr/bin/env python3
+"""An example identity service. It connects Castle's verification link to a provider of identity checks (KYC).
+
+    GET  /verify?token=...   Castle sends a customer here; set this address as the policy's verificationUrl
+    POST /callback           the provider reports its verdict here
+
+The provider in this file is simulated, and lets customers approve themselves. Replace the class Provider before real
+customers use it. CASTLE_ADMIN_URLS, CASTLE_ADMIN_TOKEN_FILE and CASTLE_CA work as for exctl; the token needs the
+identity role. Only the Python standard library is required.
+"""
+
+import argparse
+import contextlib
+import http.client
+import json
+import os
+import secrets
+import ssl
+import urllib.parse
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any
+
+BODY_BYTES_MAX = 65_536
+
+
+class Failure(Exception):
+    """Ends a request with an HTTP status and a fixed text."""
+
+    def __init__(self, status: int, text: str) -> None:
+        super().__init__(text)
+        self.status = status
+
+
+class Provider:
+    """The part to adapt. A real provider collects the documents, and stores the customer's id with the check."""
+
+    def __init__(self) -> None:
+        self.checks: dict[str, int] = {}
+
+    def start(self, person: int) -> str:
+        """Opens a check, and returns the HTML that leads the customer to it, such as a link to the provider."""
+        check = secrets.token_urlsafe()
+        self.checks[check] = person
+        return (
+            f'Simulated check of customer {person}.<form method="post" action="callback">'
+            f'<input type="hidden" name="check" value="{check}"><button name="verdict" value="approved">Pass</button> '
+            '<button name="verdict" value="fraud">Report fraud</button></form>')
+
+    def verdict(self, headers: dict[str, str], body: bytes) -> tuple[int, str]:
+        """Returns the customer and verdict of a callback. A real one must first verify the provider's signature."""
+        fields = dict(urllib.parse.parse_qsl(body.decode(errors="replace")))
+        if fields.get("check") not in self.checks:
+            raise Failure(403, "This check is unknown.")
+        return self.checks[fields["check"]], fields.get("verdict", "")
+
+
+def castle(path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Calls the admin API on the first node that serves the request. Every call here is safe to repeat."""
+    token = Path(os.environ["CASTLE_ADMIN_TOKEN_FILE"]).read_text().strip()
+    for url in map(urllib.parse.urlsplit, os.environ["CASTLE_ADMIN_URLS"].replace(",", " ").split()):
+        connection = http.client.HTTPConnection(url.netloc, timeout=15)
+        if url.scheme == "https":
+            context = ssl.create_default_context(cafile=os.environ.get("CASTLE_CA"))
+            connection = http.client.HTTPSConnection(url.netloc, timeout=15, context=context)
+        try:
+            with contextlib.closing(connection):
+                method, data = ("GET", None) if body is None else ("POST", json.dumps(body))
+                connection.request(method, f"/admin/v1/{path}", data, {"Authorization": f"Bearer {token}"})
+                response = connection.getresponse()
+                result: dict[str, Any] = json.load(response)
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            print(f"{url.netloc}: {error}", flush=True)
+            continue
+        if response.status == 200:
+            return result
+        if result.get("code") == "link":
+            raise Failure(403, "This link is invalid or has expired. Open it again from the exchange.")
+        print(f"{url.netloc}: {path}: {result.get('error')}", flush=True)
+    # Providers repeat a callback after this status.
+    raise Failure(503, "The exchange is not available. Try again later.")
+
+
+def apply(person: int, verdict: str, level: int) -> str:
+    """Passes a verdict on to Castle, and returns the text for the customer."""
+    customer = castle(f"people/{person}")
+    if customer["state"] not in ("pending", "active"):
+        return "This account cannot be verified. Contact the exchange."
+    if verdict == "fraud":
+        castle(f"people/{person}/lock", {"note": "identity check"})
+    if verdict != "approved":
+        return "The check was not passed. Contact the exchange."
+    # An operator may have granted a higher level.
+    if customer["level"] < level:
+        castle(f"people/{person}/level", {"level": level, "note": "identity check"})
+    if customer["state"] == "pending":
+        castle(f"people/{person}/unlock", {})
+    return "You are verified. You can return to the exchange."
+
+
+class Handler(BaseHTTPRequestHandler):
+    timeout = 30
+    provider = Provider()
+    level: int
+
+    def route(self) -> str:
+        path, _, query = self.path.partition("?")
+        if (self.command, path) == ("GET", "/verify"):
+            token = dict(urllib.parse.parse_qsl(query)).get("token", "")
+            return self.provider.start(castle("verification", {"token": token[:200]})["person"])
+        if (self.command, path) != ("POST", "/callback"):
+            raise Failure(404, "There is no such page.")
+        length = self.headers.get("Content-Length", "")
+        if not length.isdecimal() or len(length) > 9 or int(length) > BODY_BYTES_MAX:
+            raise Failure(400, f"Content-Length must be at most {BODY_BYTES_MAX}.")
+        return apply(*self.provider.verdict(dict(self.headers), self.rfile.read(int(length))), self.level)
+
+    def do_GET(self) -> None:
+        try:
+            status, html = 200, self.route()
+        except Failure as failure:
+            status, html = failure.status, str(failure)
+        self.send_response(status)
+        self.send_header("Content-Type", "text/html; charset=utf-8")
+        self.send_header("Cache-Control", "no-store")
+        self.send_header("Referrer-Policy", "no-referrer")
+        self.end_headers()
+        self.wfile.write(f'<!doctype html><html lang="en"><title>Identity check</title><p>{html}'.encode())
+
+    def do_POST(self) -> None:
+        self.do_GET()
+
+    def log_message(self, format: str, *args: Any) -> None:
+        """Logs no requests, because their URLs hold tokens."""
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--port", type=int, required=True, help="the port on 127.0.0.1")
+    parser.add_argument("--level", type=int, choices=(1, 2, 3), default=2, help="the level of a passed check (2)")
+    arguments = parser.parse_args()
+    if not os.environ.get("CASTLE_ADMIN_URLS") or not os.access(os.environ.get("CASTLE_ADMIN_TOKEN_FILE", ""), os.R_OK):
+        parser.error("set CASTLE_ADMIN_URLS, and set CASTLE_ADMIN_TOKEN_FILE to a readable file")
+    Handler.level = arguments.level
+    ThreadingHTTPServer(("127.0.0.1", arguments.port), Handler).serve_forever()
+
+
+if __name__ == "__main__":
+    main()
