@@ -16,6 +16,16 @@ func smallFile(_ path: String, what: String, bytesMax: Int) throws(CtlFailure) -
   }
 }
 
+/// Returns the trimmed lines of a text file of up to 4 KiB, without the blank ones.
+func nonBlankLines(of path: String, what: String) throws(CtlFailure) -> [String] {
+  let bytes = try smallFile(path, what: what, bytesMax: 4096)
+  do throws(PlainText.Failure) {
+    return try PlainText(bytes).lines.map { PlainText.trimmed($0) }.filter { !$0.isEmpty }
+  } catch {
+    throw CtlFailure("\(what) \(path), \(error)")
+  }
+}
+
 /// Writes all bytes, continuing after a partial write.
 func writeAll(_ bytes: [UInt8], to descriptor: Int32, _ name: String) throws(CtlFailure) {
   var written = 0

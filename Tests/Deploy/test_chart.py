@@ -39,6 +39,7 @@ EVERYTHING = {
     "restore": {"enabled": True, "toIndex": 12_345_678, "exchange": "0a", "erasedUsers": [7, 10_000_000]},
     "reserves": {"enabled": True, "schedule": "0 3 * * *", "args": ["--wallet-address", "BTC=x"]},
     "connectors": {"ltc": {"existingSecret": "ltc", "settings": CONNECTOR}},
+    "webhooks": {"books": {"url": "https://b.example", "existingSecret": "b", "caSecret": "ca", "types": ["trade"]}},
     "monitoring": {"podMonitor": {"enabled": True, "labels": {"release": "p"}}, "rules": {"enabled": True}}}
 
 
@@ -100,6 +101,7 @@ def test_the_chart_passes_lint_and_the_schemas_of_kubernetes(values: dict[str, A
     ({"restore": {"enabled": True, **STORE, "toTime": "2030-12-31T18:00", "toIndex": 5}}, "are both set"),
     ({"readers": {"autoscaling": {"minReplicas": 9}}}, "readers.autoscaling.minReplicas is 9"),
     ({"connectors": {"ltc": {"existingSecret": "ltc", "settings": {"asset": "LTC"}}}}, "/connectors/ltc/settings"),
+    ({"webhooks": {"books": {"url": "", "existingSecret": "books"}}}, "/webhooks/books/url"),
     ({"connectors": {"eth": ETHEREUM | {"secretKeys": []}}}, "rpc-url"),
     ({"backup": {"existingExchanges": ["0a"]}}, "backup.existingExchanges has '0a'"),
     ({"ingress": {"enabled": True, "host": "a", "controllerNamespace": "b"}, "networkPolicy": {"enabled": False}},

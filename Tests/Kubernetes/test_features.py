@@ -20,6 +20,7 @@ from mail_server import Mailbox
 from object_store import REGION, ObjectStore
 from servers import Prometheus
 from test_tls import Issuer, serial
+from test_webhooks import Receiver
 
 SITE = "https://castle.example"
 MAIL_PASSWORD = "a password with $(SPACES)"
@@ -193,6 +194,20 @@ def test_a_pod_with_tls_drains_and_is_replaced(castle, venue):
     assert b"drained" in follow.communicate(timeout=60)[0]
     castle.exec("/etc/castle/join.py")
     assert castle.ids() == [1, 2, 6]
+
+
+def test_the_webhook_exporter_resumes_in_a_new_pod(castle, venue, anna, tmp_path):
+    with Receiver(tmp_path, SERVERS) as receiver:
+        token = castle.exctl("service", "create", "books", "--role", "reporting")["token"]
+        castle.set_secret("books", {
+            "token": token, "secret": receiver.secret, "ca.crt": receiver.authority.read_text()})
+        castle.upgrade(webhooks={"books": {
+            "url": receiver.url, "existingSecret": "books", "caSecret": "books", "types": ["funds*"]}})
+        eventually(60, "no webhook arrives", receiver.events)
+        castle.kubectl("delete", "pod", "castle-webhook-books-0")
+        castle.exctl("deposit", "anna", "USDT", 1, "--id", "second")
+        eventually(90, "the exporter does not resume", lambda: receiver.events()[-1]["id"] == "second")
+        assert [event["id"] for event in receiver.events()] == ["first", "second"]
 
 
 def test_the_connector_credits_a_deposit(castle, venue):

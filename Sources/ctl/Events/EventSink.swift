@@ -1,7 +1,7 @@
 // EventSink: the interface of event export destinations, and its implementation for files.
 //
-// Invariant: a sink derives its position from its contents, so an export needs no other state.
-// Not here: buckets (EventBucket), topics (EventTopic), fetching events (EventsCommand).
+// Invariant: a sink knows its own position, so an export needs no other state.
+// Not here: buckets (EventBucket), topics (EventTopic), webhooks (EventWebhook), fetching events (EventsCommand).
 
 import Glibc
 import Support

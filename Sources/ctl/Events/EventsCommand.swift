@@ -49,7 +49,8 @@ struct EventsCommand: ParsableCommand {
   struct Export: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "export",
-      abstract: "Export events to a file, S3 or Kafka, resuming after the last exported event.",
+      abstract:
+        "Export events to a file, S3, Kafka or a webhook, resuming after the last exported event.",
       discussion: """
         The first run starts at the oldest retained event. Each page is stored before the next \
         is requested. With --follow, the export retries while nodes, object stores or brokers \
@@ -64,8 +65,11 @@ struct EventsCommand: ParsableCommand {
         later.
 
         For redundancy, several exports can write to the same bucket folder or topic.
+
+        A URL (https://HOST/PATH) receives one signed POST per event, in order and at least once, as Standard \
+        Webhooks specifies. It needs --secret-file and --position-file.
         """)
-    @Option(help: "A file, s3://BUCKET/FOLDER, or kafka://HOST:PORT/TOPIC.")
+    @Option(help: "A file, s3://BUCKET/FOLDER, kafka://HOST:PORT/TOPIC or https://HOST/PATH.")
     var to: String
     @Flag(help: "Keep exporting new events until interrupted.") var follow = false
     @Option(
@@ -76,7 +80,19 @@ struct EventsCommand: ParsableCommand {
         """,
         valueName: "file"))
     var kafkaProperties: String?
+    @OptionGroup var webhook: WebhookOptions
     @OptionGroup var cluster: ClusterOptions
+
+    private var isWebhook: Bool {
+      ["https://", "http://"].contains(where: to.lowercased().hasPrefix)
+    }
+
+    func validate() throws {
+      guard isWebhook || !webhook.isUsed else {
+        throw ValidationError(
+          "--secret-file, --position-file, --type and --receiver-ca need --to https://HOST/PATH")
+      }
+    }
 
     func run() throws {
       let client = try cluster.client()
@@ -109,6 +125,7 @@ struct EventsCommand: ParsableCommand {
     }
 
     private func openSink() throws(CtlFailure) -> any EventSink {
+      if isWebhook { return try EventWebhook(address: to, webhook, retries: follow) }
       if to.hasPrefix("s3://") { return try EventBucket(address: to) }
       if to.hasPrefix("kafka://") {
         return try EventTopic(address: to, properties: kafkaProperties)

@@ -211,6 +211,19 @@ reserves:
 #     resources: {}
 connectors: {}
 
+# Exporters that deliver events as webhooks, by name. For example:
+#
+#   books:
+#     url: https://books.example/castle
+#     # A Secret with the keys token (of a service with the reporting role) and secret (whsec_...).
+#     existingSecret: books
+#     # Optional: the event types, a Secret with the receiver's ca.crt, and the volume for the position.
+#     types: ["customer*", fundsMoved]
+#     caSecret: ""
+#     volume: {size: 1Gi, storageClass: ""}
+#     resources: {}
+webhooks: {}
+
 # These require the Prometheus Operator. Give them the labels that your Prometheus selects.
 monitoring:
   podMonitor: {enabled: false, interval: 15s, labels: {}}
@@ -233,7 +246,7 @@ preflight:
 #   services:
 #     customers: {spec: {type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.0/24]}}
 patches:
-  pods: {all: {}, nodes: {}, readers: {}, backup: {}, restore: {}, reserves: {}, connectors: {}, preflight: {}, test: {}}
+  pods: {all: {}, nodes: {}, readers: {}, backup: {}, restore: {}, reserves: {}, connectors: {}, webhooks: {}, preflight: {}, test: {}}
   services: {customers: {}, fix: {}, nodes: {}, backup: {}}
 
 # Further objects to install with the release.

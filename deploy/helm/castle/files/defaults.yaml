@@ -113,6 +113,7 @@ reserves:
     requests: {cpu: 100m, memory: 512Mi}
     limits: {memory: 4Gi}
 connectors: {}
+webhooks: {}
 monitoring:
   podMonitor: {enabled: false, interval: 15s, labels: {}}
   rules: {enabled: false, labels: {}, runbookUrl: ""}
@@ -121,6 +122,6 @@ preflight:
     requests: {cpu: 10m, memory: 64Mi}
     limits: {cpu: 500m, memory: 256Mi}
 patches:
-  pods: {all: {}, nodes: {}, readers: {}, backup: {}, restore: {}, reserves: {}, connectors: {}, preflight: {}, test: {}}
+  pods: {all: {}, nodes: {}, readers: {}, backup: {}, restore: {}, reserves: {}, connectors: {}, webhooks: {}, preflight: {}, test: {}}
   services: {customers: {}, fix: {}, nodes: {}, backup: {}}
 extraObjects: []

@@ -72,6 +72,19 @@ their file names. `whole` mounts all other keys too.
 {{- prepend ($connector.secretKeys | default list) (ternary "mnemonic" "rpc-cookie" $isEthereum) | join " " -}}
 {{- end -}}
 
+{{/* (list $ NAME): the secrets of a webhook's exporter. Its service token takes the place of the admin token. */}}
+{{- define "castle.webhookSecrets" -}}
+{{- $name := index . 1 -}}
+{{- $webhook := get (first .).Values.webhooks $name -}}
+- value: webhooks.{{ $name }}.existingSecret
+  secret: {{ quote $webhook.existingSecret }}
+  files: {token: admin.token, secret: secret}
+{{ include "castle.adminCA" (first .) }}
+{{- with $webhook.caSecret }}
+- {value: webhooks.{{ $name }}.caSecret, secret: {{ quote . }}, files: {ca.crt: receiver-ca.crt}}
+{{- end }}
+{{- end -}}
+
 {{/* (list ENTRIES IS_OPTIONAL): the volume with the files of some of the entries above. */}}
 {{- define "castle.secretsVolume" -}}
 {{- $isOptional := index . 1 -}}

@@ -21,6 +21,9 @@
 {{- range $key, $_ := .Values.connectors -}}
   {{- $entries = concat $entries (include "castle.connectorSecrets" (list $ $key) | fromYamlArray) -}}
 {{- end -}}
+{{- range $key, $_ := .Values.webhooks -}}
+  {{- $entries = concat $entries (include "castle.webhookSecrets" (list $ $key) | fromYamlArray) -}}
+{{- end -}}
 {{- $references := list -}}
 {{- range $entries -}}
   {{- if not (and $generates (eq .value "existingSecret")) -}}
