@@ -25,7 +25,8 @@ import Support
       """,
     version: ProductVersion.current,
     subcommands: [
-      StatusCommand.self, HealthCommand.self, LeaderCommand.self, MemberCommand.self,
+      StatusCommand.self, HealthCommand.self, ChecklistCommand.self, LeaderCommand.self,
+      MemberCommand.self,
       VerifyCommand.self, AccountCommand.self,
       KeyCommand.self, DepositCommand.self, WithdrawalCommand.self, TransferCommand.self,
       ReversalCommand.self, ConnectorCommand.self, AssetCommand.self, SettingsCommand.self,

@@ -1,6 +1,6 @@
 // ConnectorCommands: the networks, wallets and findings of custody connectors, and the network fees that they book.
 //
-// Not here: creating a connector's token ('exctl service create'), the reserves (ReportCommands).
+// Not here: setting one up (ConnectorSetup), the reserves (ReportCommands).
 
 import ArgumentParser
 import Support
@@ -9,9 +9,9 @@ struct ConnectorCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "connector",
     abstract:
-      "Bind custody connectors to networks, and show their wallets, findings and network fees.",
+      "Set up custody connectors, and show their wallets, findings and network fees.",
     subcommands: [
-      List.self, Bind.self, Unbind.self, Wallets.self, ForgetWallet.self, Findings.self,
+      Setup.self, List.self, Bind.self, Unbind.self, Wallets.self, ForgetWallet.self, Findings.self,
       Dismiss.self, Fees.self, BookFee.self,
     ])
 
@@ -54,7 +54,7 @@ struct ConnectorCommand: ParsableCommand {
     func run() throws { try cluster.show(ConnectorCommand.bind(service, to: [])) }
   }
 
-  private static func bind(_ service: String, to networks: [String]) -> AdminClient.Call {
+  static func bind(_ service: String, to networks: [String]) -> AdminClient.Call {
     .post("custody/connectors") { w in
       w.field("service", service)
       w.key("networks")
