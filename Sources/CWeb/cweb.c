@@ -54,14 +54,20 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/market/book.js"
 }, js_market_candles_js[] = {
 #embed "../../web/js/market/candles.js"
+}, js_market_convert_js[] = {
+#embed "../../web/js/market/convert.js"
 }, js_market_draft_js[] = {
 #embed "../../web/js/market/draft.js"
+}, js_market_exits_js[] = {
+#embed "../../web/js/market/exits.js"
 }, js_market_feed_js[] = {
 #embed "../../web/js/market/feed.js"
 }, js_market_fees_js[] = {
 #embed "../../web/js/market/fees.js"
 }, js_market_history_js[] = {
 #embed "../../web/js/market/history.js"
+}, js_market_holdings_js[] = {
+#embed "../../web/js/market/holdings.js"
 }, js_market_money_js[] = {
 #embed "../../web/js/market/money.js"
 }, js_market_orders_js[] = {
@@ -98,6 +104,10 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/access.js"
 }, js_operator_api_js[] = {
 #embed "../../web/js/operator/api.js"
+}, js_operator_bank_js[] = {
+#embed "../../web/js/operator/bank.js"
+}, js_operator_checklist_js[] = {
+#embed "../../web/js/operator/checklist.js"
 }, js_operator_customer_actions_js[] = {
 #embed "../../web/js/operator/customer-actions.js"
 }, js_operator_customer_js[] = {
@@ -144,6 +154,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/stale.js"
 }, js_operator_state_js[] = {
 #embed "../../web/js/operator/state.js"
+}, js_operator_tabs_js[] = {
+#embed "../../web/js/operator/tabs.js"
 }, js_operator_tiers_js[] = {
 #embed "../../web/js/operator/tiers.js"
 }, js_operator_totals_js[] = {
@@ -166,6 +178,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/pages/balances.js"
 }, js_pages_consent_js[] = {
 #embed "../../web/js/pages/consent.js"
+}, js_pages_convert_js[] = {
+#embed "../../web/js/pages/convert.js"
 }, js_pages_copy_js[] = {
 #embed "../../web/js/pages/copy.js"
 }, js_pages_credentials_js[] = {
@@ -222,6 +236,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/text/messages.js"
 }, js_text_more_js[] = {
 #embed "../../web/js/text/more.js"
+}, js_text_operator_bank_js[] = {
+#embed "../../web/js/text/operator-bank.js"
 }, js_text_operator_desk_js[] = {
 #embed "../../web/js/text/operator-desk.js"
 }, js_text_operator_fields_js[] = {
@@ -254,6 +270,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/views/confirm.js"
 }, js_views_depth_js[] = {
 #embed "../../web/js/views/depth.js"
+}, js_views_exits_js[] = {
+#embed "../../web/js/views/exits.js"
 }, js_views_facts_js[] = {
 #embed "../../web/js/views/facts.js"
 }, js_views_field_js[] = {
@@ -274,6 +292,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/views/messages.js"
 }, js_views_notice_js[] = {
 #embed "../../web/js/views/notice.js"
+}, js_views_options_js[] = {
+#embed "../../web/js/views/options.js"
 }, js_views_orders_js[] = {
 #embed "../../web/js/views/orders.js"
 }, js_views_past_js[] = {
@@ -294,6 +314,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/views/tape.js"
 }, js_views_ticket_js[] = {
 #embed "../../web/js/views/ticket.js"
+}, js_views_verify_js[] = {
+#embed "../../web/js/views/verify.js"
 }, messages_de_json[] = {
 #embed "../../web/messages/de.json"
 }, messages_en_json[] = {
@@ -332,10 +354,13 @@ static const cweb_file files[] = {
   {"js/market/amend.js", js_market_amend_js, sizeof js_market_amend_js},
   {"js/market/book.js", js_market_book_js, sizeof js_market_book_js},
   {"js/market/candles.js", js_market_candles_js, sizeof js_market_candles_js},
+  {"js/market/convert.js", js_market_convert_js, sizeof js_market_convert_js},
   {"js/market/draft.js", js_market_draft_js, sizeof js_market_draft_js},
+  {"js/market/exits.js", js_market_exits_js, sizeof js_market_exits_js},
   {"js/market/feed.js", js_market_feed_js, sizeof js_market_feed_js},
   {"js/market/fees.js", js_market_fees_js, sizeof js_market_fees_js},
   {"js/market/history.js", js_market_history_js, sizeof js_market_history_js},
+  {"js/market/holdings.js", js_market_holdings_js, sizeof js_market_holdings_js},
   {"js/market/money.js", js_market_money_js, sizeof js_market_money_js},
   {"js/market/orders.js", js_market_orders_js, sizeof js_market_orders_js},
   {"js/market/past.js", js_market_past_js, sizeof js_market_past_js},
@@ -354,6 +379,8 @@ static const cweb_file files[] = {
   {"js/operator/accept.js", js_operator_accept_js, sizeof js_operator_accept_js},
   {"js/operator/access.js", js_operator_access_js, sizeof js_operator_access_js},
   {"js/operator/api.js", js_operator_api_js, sizeof js_operator_api_js},
+  {"js/operator/bank.js", js_operator_bank_js, sizeof js_operator_bank_js},
+  {"js/operator/checklist.js", js_operator_checklist_js, sizeof js_operator_checklist_js},
   {"js/operator/customer-actions.js", js_operator_customer_actions_js, sizeof js_operator_customer_actions_js},
   {"js/operator/customer.js", js_operator_customer_js, sizeof js_operator_customer_js},
   {"js/operator/customers.js", js_operator_customers_js, sizeof js_operator_customers_js},
@@ -377,6 +404,7 @@ static const cweb_file files[] = {
   {"js/operator/signin.js", js_operator_signin_js, sizeof js_operator_signin_js},
   {"js/operator/stale.js", js_operator_stale_js, sizeof js_operator_stale_js},
   {"js/operator/state.js", js_operator_state_js, sizeof js_operator_state_js},
+  {"js/operator/tabs.js", js_operator_tabs_js, sizeof js_operator_tabs_js},
   {"js/operator/tiers.js", js_operator_tiers_js, sizeof js_operator_tiers_js},
   {"js/operator/totals.js", js_operator_totals_js, sizeof js_operator_totals_js},
   {"js/operator/trail.js", js_operator_trail_js, sizeof js_operator_trail_js},
@@ -388,6 +416,7 @@ static const cweb_file files[] = {
   {"js/pages/asset.js", js_pages_asset_js, sizeof js_pages_asset_js},
   {"js/pages/balances.js", js_pages_balances_js, sizeof js_pages_balances_js},
   {"js/pages/consent.js", js_pages_consent_js, sizeof js_pages_consent_js},
+  {"js/pages/convert.js", js_pages_convert_js, sizeof js_pages_convert_js},
   {"js/pages/copy.js", js_pages_copy_js, sizeof js_pages_copy_js},
   {"js/pages/credentials.js", js_pages_credentials_js, sizeof js_pages_credentials_js},
   {"js/pages/deposit.js", js_pages_deposit_js, sizeof js_pages_deposit_js},
@@ -416,6 +445,7 @@ static const cweb_file files[] = {
   {"js/pages/withdraw.js", js_pages_withdraw_js, sizeof js_pages_withdraw_js},
   {"js/text/messages.js", js_text_messages_js, sizeof js_text_messages_js},
   {"js/text/more.js", js_text_more_js, sizeof js_text_more_js},
+  {"js/text/operator-bank.js", js_text_operator_bank_js, sizeof js_text_operator_bank_js},
   {"js/text/operator-desk.js", js_text_operator_desk_js, sizeof js_text_operator_desk_js},
   {"js/text/operator-fields.js", js_text_operator_fields_js, sizeof js_text_operator_fields_js},
   {"js/text/operator-schedule.js", js_text_operator_schedule_js, sizeof js_text_operator_schedule_js},
@@ -432,6 +462,7 @@ static const cweb_file files[] = {
   {"js/views/chart.js", js_views_chart_js, sizeof js_views_chart_js},
   {"js/views/confirm.js", js_views_confirm_js, sizeof js_views_confirm_js},
   {"js/views/depth.js", js_views_depth_js, sizeof js_views_depth_js},
+  {"js/views/exits.js", js_views_exits_js, sizeof js_views_exits_js},
   {"js/views/facts.js", js_views_facts_js, sizeof js_views_facts_js},
   {"js/views/field.js", js_views_field_js, sizeof js_views_field_js},
   {"js/views/form.js", js_views_form_js, sizeof js_views_form_js},
@@ -442,6 +473,7 @@ static const cweb_file files[] = {
   {"js/views/market.js", js_views_market_js, sizeof js_views_market_js},
   {"js/views/messages.js", js_views_messages_js, sizeof js_views_messages_js},
   {"js/views/notice.js", js_views_notice_js, sizeof js_views_notice_js},
+  {"js/views/options.js", js_views_options_js, sizeof js_views_options_js},
   {"js/views/orders.js", js_views_orders_js, sizeof js_views_orders_js},
   {"js/views/past.js", js_views_past_js, sizeof js_views_past_js},
   {"js/views/proof.js", js_views_proof_js, sizeof js_views_proof_js},
@@ -452,6 +484,7 @@ static const cweb_file files[] = {
   {"js/views/submit.js", js_views_submit_js, sizeof js_views_submit_js},
   {"js/views/tape.js", js_views_tape_js, sizeof js_views_tape_js},
   {"js/views/ticket.js", js_views_ticket_js, sizeof js_views_ticket_js},
+  {"js/views/verify.js", js_views_verify_js, sizeof js_views_verify_js},
   {"messages/de.json", messages_de_json, sizeof messages_de_json},
   {"messages/en.json", messages_en_json, sizeof messages_en_json},
   {"messages/es.json", messages_es_json, sizeof messages_es_json},

@@ -153,6 +153,7 @@ def test_two_operators_run_the_venue_while_a_node_dies(browser: Browser, cluster
 
     maria.search(f" {COLD.upper()}\n")
     maria.row("customers", "Address").get_by_role("link", name=account).click()
+    maria.page.get_by_role("tab", name="Funding").click()
     expect(maria.row("sent", COLD)).to_contain_text("0.5 BTC")
     maria.press("Show personal data", maria.page)
     maria.confirm("Show personal data")
@@ -417,10 +418,11 @@ def test_every_view_fits_and_is_accessible(browser: Browser, cluster: Cluster) -
             is_whole = not console.dialog.count()
             picture(page, f"console-{width}-{name}-{theme}", animations="disabled", full_page=is_whole)
 
-    for name in ("overview", "customers", f"customers/{account}", "orders", "money", "people", "audit", "settings",
-                 "markets", "reviews"):
+    tabs = [f"customers/{account}/{tab}" for tab in ("balances", "trading", "funding", "access", "audit")]
+    for name in ("overview", "customers", *tabs, "orders", "money", "people", "audit", "settings", "markets",
+                 "reviews"):
         page.evaluate(f"async () => {{ location.hash = '{name}'; await new Promise((go) => onhashchange = go) }}")
-        look("customer" if "/" in name else name)
+        look(name.replace(f"s/{account}/", "-"))
     console.press("Review", console.row("withdrawals", account))
     look("review")
     page.keyboard.press("Escape")

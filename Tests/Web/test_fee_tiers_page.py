@@ -75,7 +75,7 @@ def test_an_operator_sets_tiers_and_a_customer_sees_the_next_one(browser: Browse
         assert not desk.complaints, desk.complaints
         context.close()
 
-        console.page.evaluate(f"location.hash = 'customers/{taker.name}'")
+        console.page.evaluate(f"location.hash = 'customers/{taker.name}/trading'")
         expect(console.page.locator("main .fee-tier")).to_contain_text("6,001 USDT")
         console.go("Markets")
         console.press("Remove tiers", console.page)

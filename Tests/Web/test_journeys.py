@@ -282,7 +282,7 @@ def test_two_operators_invite_a_third_and_approve_ten_withdrawals_in_a_minute(br
     expect(maria.page.locator("dialog code")).to_contain_text(f"{venue.url}#invitation=")
     maria.confirm("Close")
 
-    jonas.page.goto(f"{jonas.page.url.split('#')[0]}#customers/{owner.account}")
+    jonas.page.goto(f"{jonas.page.url.split('#')[0]}#customers/{owner.account}/funding")
     expect(jonas.row("payees", COLD)).to_be_visible()
     jonas.press("Book funds", jonas.page)
     jonas.dialog.get_by_label("Asset").select_option("USDT")

@@ -20,7 +20,7 @@ import { tape } from './views/tape.js';
 import { ticket } from './views/ticket.js';
 
 const { state } = store;
-const PAGES = ['markets', 'trade', 'wallet', 'orders'];
+const PAGES = ['markets', 'trade', 'convert', 'wallet', 'orders'];
 const ALL = [...PAGES, 'settings', 'reserves', 'fees'];
 /** Addresses that open a question: signing up, a forgotten password, and the links that the exchange sends. */
 const DOORS = /^#(signup|recover|invitation|password|email|freeze|openid)(?:=(.*))?$/;
@@ -57,6 +57,7 @@ document.body.replaceChildren(skip, top.element, announced.element, main, footer
  */
 const LATER = {
   markets: async () => (await import('./pages/markets.js')).markets(),
+  convert: async () => (await import('./pages/convert.js')).convert(),
   fees: async () => (await import('./pages/fees.js')).fees(),
   wallet: async () => (await import('./pages/wallet.js')).wallet(),
   orders: async () => (await import('./pages/history.js')).history(),

@@ -24,6 +24,7 @@ import { amountFault, isWorthy, priceFault } from './rules.js';
  * @property {boolean} isPostOnly
  * @property {string} force
  * @property {bigint} shown of an iceberg: the part that others see
+ * @property {(params: Record<string, string>) => ReturnType<typeof requestOf>} [asList] adds the order's exits
  *
  * @typedef {import('./rules.js').Market} Market
  * @typedef {{ field: string, fault: string, value?: bigint }} Fault
@@ -95,7 +96,8 @@ export function requestOf(draft, market, id) {
   if (FIELDS[kind].includes('stop')) params.stopPrice = plain(draft.stop);
   if (kind === 'trail') params.trailingDelta = String(draft.trail);
   if (kind === 'iceberg') params.icebergQty = plain(draft.shown);
-  return { path: '/api/v3/order', params: { ...params, newClientOrderId: id } };
+  params.newClientOrderId = id;
+  return draft.asList?.(params) ?? { path: '/api/v3/order', params };
 }
 
 /**

@@ -1,8 +1,9 @@
 // history: orders and trades of the past over all markets, page by page from the newest on.
 // Not here: what is open now (market/account).
 
+import { units } from '../core/decimal.js';
 import { query } from './account.js';
-import { fillOf, orderOf } from './orders.js';
+import { orderOf } from './orders.js';
 
 /**
  * What is wanted; an empty text means all. Times are milliseconds.
@@ -45,3 +46,20 @@ export const pastOrders = (filter, count, before) => past('orders', orderOf, fil
  * @param {Filter} filter @param {number} count @param {string} [before]
  */
 export const pastFills = (filter, count, before) => past('trades', fillOf, filter, count, before);
+
+/** @param {any} one a trade as a query answers it @returns {Fill} */
+function fillOf(one) {
+  return {
+    id: one.id,
+    order: one.orderId,
+    symbol: one.symbol,
+    side: one.isBuyer ? 'BUY' : 'SELL',
+    price: units(one.price),
+    amount: units(one.qty),
+    total: units(one.quoteQty),
+    fee: units(one.commission),
+    feeAsset: one.commissionAsset,
+    isMaker: one.isMaker,
+    time: one.time,
+  };
+}

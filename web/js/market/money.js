@@ -13,10 +13,10 @@ import { plainLabel } from './uri.js';
 /**
  * @typedef {{ asset: string, network: string, isDefault: boolean, takesDeposits: boolean, takesWithdrawals: boolean,
  *   fee: bigint, min: bigint, max: bigint, step: bigint, confirmations: number, depositMin: bigint, needsTag: boolean,
- *   takesTag: boolean, isEthereum: boolean, allowance: bigint, left: bigint }} Network
+ *   takesTag: boolean, isEthereum: boolean, isBank: boolean, allowance: bigint, left: bigint }} Network
  *   `max` 0: none; `left`: of the `allowance` of 24 hours
  * @typedef {{ number: number, asset: string, network: string, address: string, tag: string, label: string,
- *   usableFrom: number }} Payee times are microseconds
+ *   holder?: string, usableFrom: number }} Payee times are microseconds
  * @typedef {'deposits' | 'withdrawals' | 'transfers'} Kind
  * @typedef {{ id: string, isOut: boolean, time: number, asset: string, amount: bigint, network: string,
  *   address: string, txId: string, state: string, confirmations: number, needed: number,
@@ -93,6 +93,7 @@ export const fetchTerms = reloader(async () => {
     needsTag: one.needsTag,
     takesTag: one.needsTag || one.tagPattern !== '',
     isEthereum: /eip-?55/.test(one.addressFormat),
+    isBank: one.addressFormat === 'iban',
     allowance: units(one.allowance),
     left: units(one.left),
   }));
@@ -120,7 +121,7 @@ const movementOf = (one, isOut) => ({
   network: one.network,
   address: one.address ?? '',
   txId: one.txId ?? '',
-  state: one.state,
+  state: one.state === 'held' && one.levelNeeded ? 'unverified' : one.state,
   confirmations: one.confirmations ?? 0,
   needed: one.needed ?? 0,
 });

@@ -79,23 +79,6 @@ export function reportedOrder(report) {
   };
 }
 
-/** @param {any} one a trade as a query answers it @returns {Fill} */
-export function fillOf(one) {
-  return {
-    id: one.id,
-    order: one.orderId,
-    symbol: one.symbol,
-    side: one.isBuyer ? 'BUY' : 'SELL',
-    price: units(one.price),
-    amount: units(one.qty),
-    total: units(one.quoteQty),
-    fee: units(one.commission),
-    feeAsset: one.commissionAsset,
-    isMaker: one.isMaker,
-    time: one.time,
-  };
-}
-
 /** @param {Order} order */
 export const isOpen = (order) =>
   order.status === 'NEW' || order.status === 'PARTIALLY_FILLED' || order.status === 'PENDING_NEW';

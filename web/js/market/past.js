@@ -5,7 +5,8 @@ import { joinedPages, parsed } from '../core/csv.js';
 import { times, units } from '../core/decimal.js';
 import { now, read } from '../net/cluster.js';
 import { store } from './state.js';
-import { holdings, priceIn, quote } from './worth.js';
+import { quote } from './worth.js';
+import { holdings, priceIn } from './holdings.js';
 
 const DAY = 86_400_000;
 

@@ -25,6 +25,7 @@ import { decimalsOf, floor, times, units } from '../core/decimal.js';
  * @property {number} quoteDecimals of the money itself
  * @property {Set<string>} types
  * @property {boolean} hasPairs one order cancels another
+ * @property {boolean} hasExits an order can place others
  * @property {boolean} hasIcebergs
  * @property {boolean} hasTrails
  * @property {boolean} canAmend
@@ -57,6 +58,7 @@ export function marketOf(one) {
     quoteDecimals: one.quoteAssetPrecision,
     types: new Set(one.orderTypes),
     hasPairs: one.ocoAllowed,
+    hasExits: one.otoAllowed,
     hasIcebergs: one.icebergAllowed,
     hasTrails: one.allowTrailingStop,
     canAmend: one.amendAllowed,

@@ -66,7 +66,7 @@ export async function place(draft, market, onfound) {
     id,
     symbol: market.symbol,
     side: draft.side,
-    type: params.type ?? 'OCO',
+    type: params.type ?? (draft.asList ? 'OTO' : 'OCO'),
     price: draft.price,
     amount: draft.amount,
     time: Date.now(),
@@ -117,14 +117,14 @@ async function send({ url, init, ends }) {
  */
 function find(sent, onfound) {
   const { session } = state;
-  const isPair = sent.type === 'OCO';
-  const params = { ...(isPair ? {} : { symbol: sent.symbol }), origClientOrderId: sent.id };
+  const isList = ['OCO', 'OTO'].includes(sent.type);
+  const params = { ...(isList ? {} : { symbol: sent.symbol }), origClientOrderId: sent.id };
   void reloader(async () => {
     if (!session || session !== state.session) return;
     // Until its window is over, the order can still arrive.
     const isOver = Date.now() > sent.ends + 2000;
     /** @type {Outcome} */
-    const outcome = await query(isPair ? '/api/v3/orderList' : '/api/v3/order', params).then(
+    const outcome = await query(isList ? '/api/v3/orderList' : '/api/v3/order', params).then(
       ({ body }) => ({ result: 'done', body }),
       (error) => {
         if (error.code === -2013 && isOver) return { result: 'refused', error };

@@ -15,6 +15,7 @@ import { confirm, prepare } from './forms.js';
 import { byOffset, card, group, list } from './list.js';
 import { openOrders, orderHistory, trades } from './orders.js';
 import { action, badge, brief, customer, facts, number, sum, untrusted, when, whole } from './parts.js';
+import { tabs } from './tabs.js';
 import { standing } from './tiers.js';
 import { records } from './trail.js';
 import { gross } from './withdrawals.js';
@@ -123,8 +124,8 @@ function shared(load) {
   return () => (running ??= load().finally(() => (running = undefined)));
 }
 
-/** @param {string} name the account, as it is written in a URL */
-export function customerPage(name) {
+/** @param {string} name the account, as it is written in a URL @param {string} [tab] */
+export function customerPage(name, tab) {
   /**
    * The personal data, once the operator has asked for it.
    * @type {any}
@@ -193,23 +194,21 @@ export function customerPage(name) {
     cells: (one) => [when(one.openedAt), when(one.usedAt), one.address ?? w.hidden, untrusted(one.program ?? w.hidden)],
   });
   const { withdrawals, deposits, movements, payees } = fundsHistory(name);
+  const audit = records(w.audit, () => ({ user: name }), ROWS);
   return group(
     'page',
     el('div', { class: 'crumbs' }, el('a', { href: '#customers' }, words.pages.customers), '/', title),
     summary,
-    group('pair', balances, movements),
-    openOrders(name),
-    orderHistory(name),
-    trades(name),
-    withdrawals,
-    deposits,
-    payees,
-    standing(name),
-    keys,
-    sessions,
-    needs(
-      records(w.audit, () => ({ user: name }), ROWS),
-      'viewAudit',
-    ),
+    tabs(`#customers/${name}`, tab, [
+      { name: 'balances', label: w.tabs.balances, part: group('pair', balances, movements) },
+      {
+        name: 'trading',
+        label: w.tabs.trading,
+        part: group('page', openOrders(name), orderHistory(name), trades(name), standing(name)),
+      },
+      { name: 'funding', label: w.tabs.funding, part: group('page', withdrawals, deposits, payees) },
+      { name: 'access', label: w.tabs.access, part: group('page', keys, sessions) },
+      { name: 'audit', label: w.tabs.audit, part: audit, privilege: 'viewAudit' },
+    ]),
   );
 }

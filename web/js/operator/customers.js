@@ -92,12 +92,12 @@ export const prepareSearch = () =>
 
 /**
  * Finds the customer with this account name or id, email address or deposit tag.
- * @param {string} text @returns {Promise<Customer>}
+ * @param {string} text @param {string[]} [kinds] the kinds of match that count @returns {Promise<Customer>}
  */
-export async function identify(text) {
+export async function identify(text, kinds = ['email', 'account', 'tag']) {
   /** @type {Customer[]} */
   const found = (await read('search', { q: text })).customers;
-  const one = found.find(({ matched = '' }) => ['email', 'account', 'tag'].includes(matched));
+  const one = found.find(({ matched = '' }) => kinds.includes(matched));
   if (!one) throw new Refused(404, `no such account: ${text}`);
   return one;
 }

@@ -6,6 +6,7 @@ import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { needs } from './access.js';
 import { read, write } from './api.js';
+import { bookAction } from './bank.js';
 import { identify } from './customers.js';
 import { NOTE, confirm, prepare, tell } from './forms.js';
 import { byOffset, list } from './list.js';
@@ -17,12 +18,13 @@ const w = desk.deposits;
 /**
  * @typedef {{ id: string, state: string, review: string, reason: string, account: string, accountId: number,
  *   asset: string, amount: string, network: string, txId: string, output: number, confirmations: number,
- *   needed: number, seenAt: number }} Deposit
+ *   needed: number, levelNeeded?: number, seenAt: number }} Deposit
  */
 
 /** @param {Deposit} one */
 export function depositState(one) {
   const review = one.state === 'pending' && w.reviews[one.review];
+  if (one.levelNeeded && !['held', 'returning'].includes(one.review)) return badge(w.needsLevel(one.levelNeeded));
   return review ? badge(review) : (w.states[one.state] ?? one.state);
 }
 
@@ -123,9 +125,11 @@ function dismiss(one) {
 }
 
 async function assignUnlisted() {
-  /** @type {{ asset: string, network: string, sharedAddress: string }[]} */
+  /** @type {{ asset: string, network: string, sharedAddress: string, addressFormat: string }[]} */
   const networks = (await read('networks')).networks;
-  const shared = networks.filter((one) => one.sharedAddress).map((one) => `${one.asset} ${one.network}`);
+  const shared = networks
+    .filter((one) => one.sharedAddress && one.addressFormat !== 'iban')
+    .map((one) => `${one.asset} ${one.network}`);
   if (!shared.length) return tell(w.noShared);
   const options = Object.fromEntries(shared.map((pair) => [pair, pair.replace(' ', ', ')]));
   confirm({
@@ -216,6 +220,7 @@ export function pending() {
     name: 'deposits',
     columns: [...words.deposits.columns, `${w.confirmations}>`, words.orders.status, ' >'],
     none: words.deposits.none,
+    tools: bookAction(),
     load: loader(),
     cells: (one) => [
       ...start(one),

@@ -6,6 +6,7 @@ import { words } from '../text/operator.js';
 import { acceptance } from './accept.js';
 import { applyPrivileges, can, needs } from './access.js';
 import { hasTicket, onCode } from './api.js';
+import { checklist } from './checklist.js';
 import { customerPage } from './customer.js';
 import * as customers from './customers.js';
 import * as deposits from './deposits.js';
@@ -46,6 +47,7 @@ const pages = {
     overview.demo(),
     { element: overview.figures(), refresh: watch.figures },
     overview.nodes(),
+    checklist(),
     needs(withdrawals.queue(true), 'viewFunds'),
     markets.markets(true),
     needs(finance.summary(), 'viewFunds'),
@@ -98,15 +100,15 @@ let shown = pages.overview;
 
 const refresh = () => Promise.all([shown.refresh(), watch.queues()]);
 
-/** Shows the page that the URL names: `#markets`, or `#customers/ACCOUNT`. */
+/** Shows the page that the URL names: `#markets`, or `#customers/ACCOUNT/TAB`. */
 function turn() {
   const invitation = /^#invitation(?:=(.*))?$/.exec(location.hash);
   if (invitation) return accept(invitation[1] ?? '');
   if (!state.isIn) return;
   if (!main.isConnected) document.body.replaceChildren(header, warning, main);
-  const [first, account] = location.hash.slice(1).split('/');
+  const [first, account, tab] = location.hash.slice(1).split('/');
   const name = names.find((one) => one === first && can(privilegeOf(one))) ?? 'overview';
-  shown = name === 'customers' && account ? customerPage(account) : pages[name];
+  shown = name === 'customers' && account ? customerPage(account, tab) : pages[name];
   main.replaceChildren(shown.element, toast);
   applyPrivileges();
   links.forEach((link, at) => link.setAttribute('aria-current', names[at] === name ? 'page' : 'false'));

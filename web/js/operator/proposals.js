@@ -88,11 +88,13 @@ export function proposals() {
   }).element;
 }
 
+/** @param {string | undefined} field `NAME=VALUE` */
+export const proposalAbout = (field, all = state.proposals) =>
+  all.find((one) => one.fields.some(({ name, value }) => `${name}=${value}` === field));
+
 /** @param {HTMLElement} mark */
 function paintMark(mark) {
-  const found = state.proposals.find((one) =>
-    one.fields.some(({ name, value }) => `${name}=${value}` === mark.dataset.about),
-  );
+  const found = proposalAbout(mark.dataset.about);
   mark.hidden = !found;
   say(mark, found ? w.mark(found.number) : '');
 }

@@ -3,14 +3,29 @@
 
 import { plain, units } from '../core/decimal.js';
 import { el } from '../core/dom.js';
+import { bank } from '../text/operator-bank.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { can, needs } from './access.js';
 import { read, write } from './api.js';
+import { paymentActions } from './bank.js';
 import { stateOf } from './customers.js';
 import { NOTE, confirm } from './forms.js';
 import { PAGE, byOffset, card, group, list } from './list.js';
-import { action, actions, badge, brief, button, customer, facts, number, sum, when, whole } from './parts.js';
+import {
+  action,
+  actions,
+  badge,
+  brief,
+  button,
+  customer,
+  facts,
+  number,
+  sum,
+  untrusted,
+  when,
+  whole,
+} from './parts.js';
 import { nameOf, proposalMark } from './proposals.js';
 import { store } from './state.js';
 import { records } from './trail.js';
@@ -22,8 +37,8 @@ const r = desk.review;
 /**
  * @typedef {{ id: string, state: string, account: string, accountId: number, asset: string, amount: string,
  *   fee: string, network: string, address: string, tag: string, txId: string, requestedAt: number, agreed: number,
- *   needed: number, approvers?: number[], causes: string[], review: string, reason: string }} Withdrawal
- *   `needed` counts approvals
+ *   needed: number, approvers?: number[], causes: string[], review: string, reason: string, bank?: boolean,
+ *   holder?: string, connector?: number }} Withdrawal `needed` counts approvals
  */
 
 /** @param {Withdrawal} one @returns {string[][]} a label and an explanation for each cause of the review */
@@ -52,6 +67,7 @@ const details = (one) =>
     [r.arrives, sum(one)],
     one.network && [r.network, one.network],
     [r.address, whole(one.address)],
+    one.holder && [bank.holder, untrusted(one.holder)],
     one.tag && [r.tag, whole(one.tag)],
     [r.requested, when(one.requestedAt)],
     one.needed > 1 && [r.approvals, approvals(one)],
@@ -197,6 +213,7 @@ export function payments() {
       desk.withdrawalStates[one.state] ?? one.state,
       actions(
         proposalMark('id', one.id),
+        ...paymentActions(one, () => details(one)),
         one.state === 'sending' &&
           needs(
             action(words.payments.release, () => release(one), true),

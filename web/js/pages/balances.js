@@ -4,7 +4,8 @@
 import { ONE, plain, text } from '../core/decimal.js';
 import { download } from '../core/csv.js';
 import { el, rows, say } from '../core/dom.js';
-import { holdings, quote, usual } from '../market/worth.js';
+import { quote, usual } from '../market/worth.js';
+import { holdings } from '../market/holdings.js';
 import { t } from '../text/more.js';
 import { ifCurrent } from '../views/lists.js';
 import { assetLabel } from './asset.js';

@@ -4,14 +4,16 @@
 import { text } from '../core/decimal.js';
 import { el } from '../core/dom.js';
 import { qr } from '../core/shape.js';
-import { isEthereum, networkName, networks } from '../market/money.js';
+import { isEthereum, money, networkName, networks } from '../market/money.js';
 import { store } from '../market/state.js';
 import { call } from '../net/person.js';
 import { Refused } from '../net/request.js';
 import { t } from '../text/more.js';
 import { rejection } from '../text/problems.js';
-import { choiceField, setOptions } from '../views/field.js';
+import { choiceField } from '../views/field.js';
+import { setOptions } from '../views/form.js';
 import { factList } from '../views/facts.js';
+import { verifyLink } from '../views/verify.js';
 import { copyButton } from './copy.js';
 
 export function deposit() {
@@ -49,8 +51,9 @@ export function deposit() {
       return place.replaceChildren(coin ? el('p', { class: 'soft' }, t('deposit.closed', { asset: coin })) : '');
     }
     const isFinal = one.isEthereum && one.confirmations === 1;
+    const wait = isFinal ? t('deposit.finality') : t('deposit.confirmations', { count: one.confirmations });
     terms.set([
-      [t('deposit.after'), isFinal ? t('deposit.finality') : t('deposit.confirmations', { count: one.confirmations })],
+      [t('deposit.after'), one.isBank ? t('deposit.arrival') : wait],
       [t('deposit.minimum'), one.depositMin ? `${text(one.depositMin)} ${coin}` : '–'],
     ]);
     const { session } = store.state;
@@ -62,7 +65,7 @@ export function deposit() {
       const query = new URLSearchParams({ asset: coin, network: chain });
       const answer = await call('GET', `deposits/address?${query}`);
       if (shown !== `${coin} ${chain}` || owner !== session) return;
-      place.replaceChildren(...addressOf(answer, coin, chain));
+      place.replaceChildren(...(one.isBank ? accountOf(answer, coin) : addressOf(answer, coin, chain)));
     } catch (error) {
       shown = '';
       place.replaceChildren(
@@ -70,6 +73,7 @@ export function deposit() {
           'p',
           { class: 'doubt', role: 'alert' },
           error instanceof Refused ? rejection(error) : t('connection.noResponse'),
+          ...(error instanceof Refused && error.code === 'level' ? [' ', verifyLink(money.state.me)] : []),
         ),
       );
     }
@@ -82,6 +86,14 @@ export function deposit() {
     ...(tag ? [secret(t('transfer.tag'), tag), el('p', { class: 'doubt' }, t('deposit.tagText'))] : []),
     el('p', { class: 'soft' }, t('deposit.only', { asset: coin, network: networkName(chain) })),
     ...(isEthereum(chain) ? [el('p', { class: 'doubt' }, t('deposit.lookalike'))] : []),
+  ];
+
+  /** @param {{ address: string, tag: string }} answer @param {string} coin */
+  const accountOf = ({ address, tag }, coin) => [
+    secret(t('payee.holder'), t('deposit.beneficiary', { name: store.state.about.name })),
+    secret(t('transfer.iban'), address.replace(/.{4}(?=.)/g, '$& ')),
+    secret(t('deposit.reference'), tag),
+    el('p', { class: 'doubt' }, t('deposit.referenceText', { asset: coin })),
   ];
 
   /** @param {string} name @param {string} value */

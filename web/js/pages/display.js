@@ -5,8 +5,7 @@ import { el, say } from '../core/dom.js';
 import { choose, store } from '../market/state.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
-import { setOptions } from '../views/field.js';
-import { tellFailure } from '../views/form.js';
+import { setOptions, tellFailure } from '../views/form.js';
 import { panel } from './panels.js';
 
 const { state } = store;

@@ -5,8 +5,7 @@ import { el, rows } from '../core/dom.js';
 import { minute } from '../core/time.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
-import { textField } from '../views/field.js';
-import { openForm } from '../views/form.js';
+import { openForm, textField } from '../views/form.js';
 import { proofOf } from '../views/proof.js';
 import { line, panel, remove, showOnce } from './panels.js';
 

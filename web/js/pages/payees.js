@@ -9,8 +9,9 @@ import { now } from '../net/cluster.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
 import { ask } from '../views/confirm.js';
-import { choiceField, setOptions, textField } from '../views/field.js';
-import { openForm, tellFailure } from '../views/form.js';
+import { choiceField } from '../views/field.js';
+import { openForm, setOptions, tellFailure, textField } from '../views/form.js';
+import { joined } from '../views/lists.js';
 import { note } from '../views/messages.js';
 import { proofOf } from '../views/proof.js';
 
@@ -84,7 +85,7 @@ export function payees(onadded) {
           el('span', { class: 'soft' }, ` ${one.asset} · ${networkName(one.network)}`),
         ),
         el('button', { class: 'link danger', onclick: () => void remove(one) }, t('form.delete')),
-        el('code', {}, one.tag ? `${one.address} · ${one.tag}` : one.address),
+        el('code', {}, joined(one.address, one.tag, one.holder ?? '')),
         state,
       ),
       {
@@ -120,6 +121,7 @@ export function addPayee(onadded, coin, given) {
   const network = choiceField(t('transfer.network'), [], () => turnTag());
   const address = textField(t('transfer.address'), { autocomplete: 'off', spellcheck: 'false', required: true });
   const tag = textField(t('transfer.tag'), { autocomplete: 'off', spellcheck: 'false' });
+  const holder = textField(t('payee.holder'), { autocomplete: 'name', maxlength: 70, required: true });
   const label = textField(t('form.label'), { autocomplete: 'off', maxlength: 40 });
   const proof = proofOf(money.state.me, false);
   /** @type {Payment | undefined} */
@@ -137,6 +139,8 @@ export function addPayee(onadded, coin, given) {
   }
   function turnTag() {
     const terms = ways.find((one) => one.asset === asset.select.value && one.network === network.select.value);
+    holder.element.hidden = !terms?.isBank;
+    say(address.label, t(terms?.isBank ? 'transfer.iban' : 'transfer.address'));
     tag.element.hidden = !terms?.takesTag;
     tag.input.required = !!terms?.needsTag;
   }
@@ -167,7 +171,7 @@ export function addPayee(onadded, coin, given) {
     title: t('payee.new'),
     text: t('payee.text'),
     body: [asset.element, network.element],
-    fields: [address, tag, label, ...proof.fields],
+    fields: [address, holder, tag, label, ...proof.fields],
     yes: t('payee.add'),
     async send(intent) {
       const body = {
@@ -175,6 +179,7 @@ export function addPayee(onadded, coin, given) {
         network: network.select.value,
         address: address.input.value.trim(),
         ...(tag.element.hidden || !tag.input.value.trim() ? {} : { tag: tag.input.value.trim() }),
+        ...(holder.element.hidden ? {} : { holder: holder.input.value }),
         label: label.input.value.trim(),
         ...proof.values(),
       };
@@ -188,6 +193,7 @@ export function addPayee(onadded, coin, given) {
       void fetchTerms().then(() => onadded(number, body.asset, amount));
     },
     place(error) {
+      if (error.field === 'holder') return holder;
       if (error.field === 'tag' && !tag.element.hidden) return tag;
       return ['input', 'taken'].includes(String(error.code)) ? address : proof.place(error);
     },

@@ -4,8 +4,8 @@
 import { save } from '../core/csv.js';
 import { lines } from '../market/past.js';
 import { t } from '../text/more.js';
-import { choiceField, textField } from '../views/field.js';
-import { openForm } from '../views/form.js';
+import { choiceField } from '../views/field.js';
+import { openForm, textField } from '../views/form.js';
 
 const DAY = 86_400_000;
 

@@ -6,16 +6,16 @@ import { el, say } from '../core/dom.js';
 import { minute } from '../core/time.js';
 import { fetchMovements, fetchTerms, isEthereum, money, most, networkName, networks, reckon } from '../market/money.js';
 import { store } from '../market/state.js';
-import { holdings } from '../market/worth.js';
+import { holdings } from '../market/holdings.js';
 import { call } from '../net/person.js';
 import { t } from '../text/more.js';
 import { factList } from '../views/facts.js';
-import { amountField, choiceField, setOptions, textField } from '../views/field.js';
-import { openForm } from '../views/form.js';
-import { pageLink } from '../views/header.js';
+import { amountField, choiceField } from '../views/field.js';
+import { openForm, setOptions, textField } from '../views/form.js';
 import { ifCurrent } from '../views/lists.js';
 import { note } from '../views/messages.js';
 import { proofOf } from '../views/proof.js';
+import { verifyLink } from '../views/verify.js';
 import { addPayee, brief, readPayment, waitFor } from './payees.js';
 
 const free = (/** @type {string} */ asset) => store.state.balances.get(asset)?.free ?? 0n;
@@ -118,14 +118,13 @@ export function withdraw() {
   function obstacle() {
     const { me } = money.state;
     const [coin, terms, to] = [asset.select.value, termsOf(), chosen()];
-    const support = !!store.state.about.links.support && pageLink('support', t('form.contact'));
     if (!coin) return undefined;
     if (!store.state.hasBalances || store.state.isAccountOld) return [ifCurrent('')];
-    if (me.state === 'pending') return [t('withdraw.pending'), support];
+    if (me.state === 'pending') return [t('withdraw.pending'), verifyLink(me)];
     if (!me.factor) return [t('withdraw.noFactor'), el('a', { href: '#settings/security' }, t('withdraw.addFactor'))];
     if (me.heldUntil) return [t('withdraw.held', { time: minute(me.heldUntil) })];
     if (!terms?.takesWithdrawals) return [t('withdraw.closed', { asset: coin })];
-    if (!terms.allowance) return [t('withdraw.unverified', { level: me.level, asset: coin }), support];
+    if (!terms.allowance) return [t('withdraw.unverified', { level: me.level, asset: coin }), verifyLink(me)];
     if (!terms.left) return [t('withdraw.usedUp', { asset: coin })];
     if (!to) return [t('withdraw.noAddress')];
     return waitFor(to) ? [t('withdraw.early', { time: minute(to.usableFrom) })] : undefined;
@@ -134,6 +133,7 @@ export function withdraw() {
   function paint() {
     const [coin, terms] = [asset.select.value, termsOf()];
     const [reason, remedy] = obstacle() ?? [''];
+    uri.element.hidden = !!termsOf()?.isBank;
     // An unchanged text is kept, so that its link keeps the focus.
     if (doubt.firstChild?.textContent !== reason) doubt.replaceChildren(reason, ...(remedy ? [' ', remedy] : []));
     doubt.hidden = !reason;
@@ -169,10 +169,11 @@ export function withdraw() {
     const proof = proofOf(money.state.me, false);
     // A recovery code cannot authorise a withdrawal.
     const fields = proof.fields.filter((one) => !one.element.hidden);
-    const list = factList(3);
+    const list = factList(4);
     list.set([
       [t('withdraw.arrives'), `${text(arrives, Math.max(2, decimalsOf(arrives)))} ${coin}`],
       [t('transfer.network'), networkName(to.network)],
+      [to.holder ? t('payee.holder') : '', to.holder ?? ''],
       [to.tag && t('transfer.tag'), to.tag],
     ]);
     const warning = t('withdraw.lookalike', { asset: coin, network: networkName(to.network) });

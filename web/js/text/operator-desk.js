@@ -16,6 +16,7 @@ const HOLD_REASONS = {
   discarded: 'Discarded before, and reported again',
   accountClosed: 'The account is closed',
   noTransaction: 'Sent by a contract, so there is no transaction to screen',
+  notCreditable: 'Deposits were off, or a minimum or limit excluded it',
   'screening-unavailable': 'The screening service did not respond',
   'return-failed': 'The return failed',
   'return-cancelled': 'The return was cancelled',
@@ -182,6 +183,7 @@ const customer = {
     columns: ['Added', 'Asset', 'Network', 'Address*', 'Tag', 'Usable from'],
     none: 'No saved addresses.',
   },
+  tabs: { balances: 'Balances', trading: 'Trading', funding: 'Funding', access: 'Access', audit: 'Audit log' },
   balanceList: { title: 'Balances', columns: ['Asset', 'Available>', 'Locked>', 'Total>'], none: 'No balances.' },
   movementList: { title: 'Funds movements', columns: ['Time', 'Amount>', 'Cause*', 'Id'], none: 'No movements.' },
   statement: 'Download statement',
@@ -196,9 +198,9 @@ const customer = {
     none: 'No withdrawals.',
   },
   depositList: {
-    title: 'On-chain deposits',
+    title: 'Deposits by chain or bank',
     columns: ['Seen', 'Amount>', 'Network', 'Transaction*', 'Status'],
-    none: 'No on-chain deposits.',
+    none: 'No such deposits.',
   },
   keyList: {
     title: 'API keys',
@@ -252,6 +254,7 @@ const review = {
 
 const deposits = {
   held: 'Held deposits',
+  needsLevel: /** @param {number} level */ (level) => `Needs verification level ${level}`,
   noneHeld: 'No held deposits.',
   why: 'Held because',
   transaction: 'Transaction',
@@ -405,6 +408,7 @@ const finance = {
   },
 };
 
+const LEVELS = { 0: 'None', 1: '1', 2: '2', 3: '3' };
 const KEEPS = '0 keeps them.';
 const LIMIT = { kind: 'amount', zero: 'No limit' };
 
@@ -424,7 +428,7 @@ const settings = {
     { name: 'confirmations', label: 'Confirmations', kind: 'integer' },
     { name: 'creditMax', label: 'Automatic credit limit', ...LIMIT, hint: 'In 24 hours. 0 means no limit.' },
     { name: 'networkFeeMax', label: 'Network fee limit', ...LIMIT, hint: 'In 24 hours. 0 means no limit.' },
-    { name: 'addressFormat', label: 'Address format', kind: 'word', isOptional: true, hint: 'Such as segwit:bc.' },
+    { name: 'addressFormat', label: 'Address format', kind: 'word', isOptional: true, hint: 'segwit:bc, iban, …' },
     { name: 'addressPattern', label: 'Address pattern', isOptional: true, hint: 'A regular expression.' },
     { name: 'tagPattern', label: 'Tag pattern', isOptional: true, hint: 'A regular expression.' },
     { name: 'sharedAddress', label: 'Shared deposit address', kind: 'word', isOptional: true },
@@ -446,6 +450,9 @@ const settings = {
       { name: 'movementsMax', label: 'Maximum stored funds movements', kind: 'integer' },
       { name: 'keepDays', label: 'Days to keep closed customers', kind: 'integer', hint: KEEPS, zero: 'Forever' },
       { name: 'auditDays', label: 'Days to keep audit records', kind: 'integer', hint: KEEPS, zero: 'Forever' },
+      { name: 'depositLevel', label: 'Verification level for deposits', kind: 'integer', options: LEVELS },
+      { name: 'tradeLevel', label: 'Verification level for trading', kind: 'integer', options: LEVELS },
+      { name: 'verificationUrl', label: 'Verification page', kind: 'word', isOptional: true, hint: 'An https URL.' },
       { name: 'requiresFactor', label: 'Customers need a second factor', kind: 'flag' },
       { name: 'requiresPeople', label: 'Restrict the admin token', kind: 'flag' },
     ]),
@@ -521,7 +528,7 @@ export const desk = {
     requested: 'In review',
     approved: 'Waiting for a wallet',
     sending: 'Sending',
-    sent: 'Broadcast',
+    sent: 'Sent',
     confirmed: 'Confirmed',
     cancelled: 'Cancelled',
     rejected: 'Rejected',

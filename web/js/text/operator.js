@@ -322,6 +322,14 @@ export const words = {
     clearText: /** @param {string} amount @param {string} account */ (amount, account) =>
       `Withdrawals from ${account} can be approved automatically again. This does not debit the ${amount}.`,
   },
+  checklist: {
+    title: 'Go-live checklist',
+    columns: ['Severity', 'Open item*', 'How to settle it*'],
+    none: 'Nothing is open.',
+    again: 'Check again',
+    danger: 'Danger',
+    warning: 'Warning',
+  },
   payments: {
     title: 'Withdrawals in progress',
     columns: ['Requested', 'Customer', 'Amount>', 'To', 'Status'],

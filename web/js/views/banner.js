@@ -1,14 +1,18 @@
-// banner: explains that an account awaits approval, or that a session has ended. It is loaded at the first login.
+// banner: explains that an account awaits approval or verification, or that a session has ended. It is loaded at the
+// first login.
 // Not here: the operators' announcements (views/notice), detecting the end of a session (market/account).
 
 import { el } from '../core/dom.js';
+import { calmly } from '../core/time.js';
 import { isLive, store } from '../market/state.js';
 import { call } from '../net/person.js';
+import { Refused, onAnswer } from '../net/request.js';
 import { t } from '../text/more.js';
 import { pageLink } from './header.js';
 import { note } from './messages.js';
 // A static import, so that the dialog is there even if the page's files are replaced before the session ends.
 import { signin } from './signin.js';
+import { verifyLink } from './verify.js';
 
 const { state, mark } = store;
 /** Milliseconds between two checks of a pending account. */
@@ -26,6 +30,21 @@ let interrupted = [];
 let shown = '';
 /** Whether a lock ended the session. */
 let isLocked = false;
+/** @type {any} the latest response of `GET me` in this session */
+let me = {};
+
+/** Says what the customer's verification level does not allow; empty if nothing. */
+function lack() {
+  if (!state.session) return '';
+  const { level, depositLevel: deposit, tradeLevel: trade } = me;
+  if (deposit === trade) return level < trade ? t('banner.level', { level: trade }) : '';
+  return [
+    level < deposit && t('banner.depositLevel', { level: deposit }),
+    level < trade && t('banner.tradeLevel', { level: trade }),
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
 
 const logIn = () => el('button', { type: 'button', class: 'link', onclick: signin }, t('banner.logIn'));
 
@@ -36,14 +55,16 @@ function dismiss() {
 
 function paint() {
   if (!state.ended) isLocked = false;
-  const reason = isLocked ? 'locked' : state.ended || (state.isPending ? 'pending' : '');
-  if (reason === shown) return;
-  shown = reason;
+  const reason = isLocked ? 'locked' : state.ended || (state.isPending ? 'pending' : lack());
+  if (reason + me.verification === shown) return;
+  shown = reason + me.verification;
   element.hidden = !reason;
   copy.remove();
   if (!reason) return;
+  if (!state.ended) {
+    return element.replaceChildren(el('p', {}, state.isPending ? t('banner.pending') : reason, ' ', verifyLink(me)));
+  }
   const support = state.about.links.support ? pageLink('support', t('form.contact')) : undefined;
-  if (reason === 'pending') return element.replaceChildren(el('p', {}, t('banner.pending'), ' ', support));
   if (reason === 'person') void checkLock();
   element.replaceChildren(
     el('p', {}, t(`banner.${reason}`), ' ', isLocked ? support : logIn()),
@@ -62,22 +83,37 @@ async function checkLock() {
   paint();
 }
 
+/** Reads the customer's state and level. Returns whether that succeeded. */
+async function check() {
+  const own = state.session;
+  // A hidden tab does not poll, so that its session can expire.
+  if (own?.kind !== 'person' || document.hidden || !isLive()) return false;
+  const found = await call('GET', 'me').catch(() => undefined);
+  if (!found || own !== state.session) return false;
+  const [wasPending, lacked] = [state.isPending, lack()];
+  me = found;
+  state.isPending = me.state === 'pending';
+  if ((wasPending || lacked) && !state.isPending && !lack()) {
+    note('good', t(wasPending ? 'banner.approved' : 'banner.verified'), t('banner.approvedText'));
+  }
+  if (wasPending !== state.isPending || lacked !== lack()) mark('account');
+  return true;
+}
+
 /**
  * Follows a customer's state until the account is approved.
  * @param {import('../net/signer.js').Session} own
  */
 async function followApproval(own) {
-  if (own !== state.session) return;
-  // A hidden tab does not poll, so that its session can expire.
-  const me = document.hidden || !isLive() ? undefined : await call('GET', 'me').catch(() => undefined);
-  if (own !== state.session) return;
-  if (me && state.isPending !== (me.state === 'pending')) {
-    state.isPending = !state.isPending;
-    if (!state.isPending) note('good', t('banner.approved'), t('banner.approvedText'));
-    mark('account');
-  }
-  if (!me || state.isPending) setTimeout(followApproval, PAUSE, own);
+  if (own === state.session && (!(await check()) || state.isPending)) setTimeout(followApproval, PAUSE, own);
 }
+
+// An unverified account may hold funds, so only its customer's input extends the session.
+const recheck = calmly(check, 2000);
+for (const type of ['focus', 'pointerdown', 'keydown']) addEventListener(type, () => lack() && recheck());
+onAnswer((answer) => {
+  if (answer.status >= 400 && ['rejected.level', 'error.depositLevel'].includes(new Refused(answer).key)) recheck();
+});
 
 document.querySelector('main')?.before(element);
 new ResizeObserver(() => document.documentElement.style.setProperty('--banner', `${element.offsetHeight}px`)).observe(
@@ -91,6 +127,7 @@ store.on(['account'], () => {
     if (session.name !== owner) for (const dialog of interrupted) dialog.close();
     interrupted = [];
     owner = session.name;
+    me = {};
     if (session.kind === 'person') void followApproval(session);
   }
   paint();

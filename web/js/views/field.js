@@ -105,32 +105,6 @@ export function amountField({ name, step = () => 0n, onchange, extra }) {
 }
 
 /**
- * A field for a text.
- * @param {string} name @param {Record<string, unknown>} properties @param {Node} [extra]
- */
-export function textField(name, properties, extra) {
-  const id = `field-${++count}`;
-  const input = el('input', { id, 'aria-describedby': `${id}-wrong`, ...properties });
-  const wrong = el('span', { class: 'wrong', id: `${id}-wrong`, 'aria-live': 'polite' });
-  const element = el(
-    'div',
-    { class: 'field' },
-    el('span', { class: 'name' }, el('label', { for: id }, name), extra),
-    el('span', { class: 'box' }, input),
-    wrong,
-  );
-  return {
-    element,
-    input,
-    /** @param {string} text */
-    fault(text) {
-      say(wrong, text);
-      input.setAttribute('aria-invalid', String(text !== ''));
-    },
-  };
-}
-
-/**
  * A choice of a few.
  * @param {string} name @param {[string, string][]} options values and texts @param {(value: string) => void} onchange
  * @param {Node} [extra] what stands beside the name
@@ -149,17 +123,4 @@ export function choiceField(name, options, onchange, extra) {
     el('span', { class: 'box' }, select),
   );
   return { element, select };
-}
-
-/**
- * Offers other values, and keeps the choice where it is still there.
- * @param {HTMLSelectElement} select @param {[string, string][]} options @param {string} [wanted]
- */
-export function setOptions(select, options, wanted = select.value) {
-  const texts = options.map(([value, text]) => `${value} ${text}`).join();
-  if (select.dataset.texts !== texts) {
-    select.replaceChildren(...options.map(([value, text]) => el('option', { value }, text)));
-    select.dataset.texts = texts;
-  }
-  if (options.some(([value]) => value === wanted)) select.value = wanted;
 }

@@ -7,8 +7,10 @@ import { t } from '../text/more.js';
 import { rejection } from '../text/problems.js';
 import { WARNING, note } from './messages.js';
 
-/** @typedef {ReturnType<typeof import('./field.js').textField>} Field */
+/** @typedef {ReturnType<typeof textField>} Field */
 /** @typedef {import('../net/request.js').Refused} Refused */
+
+let count = 0;
 
 /** An error that the page itself has found. Its message is shown as it is. */
 export class FormError extends Error {}
@@ -117,4 +119,45 @@ export function openForm({ title, text = '', body = [], fields, yes, send, place
   document.body.append(dialog);
   dialog.showModal();
   return dialog;
+}
+
+/**
+ * A field for a text.
+ * @param {string} name @param {Record<string, unknown>} properties @param {Node} [extra]
+ */
+export function textField(name, properties, extra) {
+  const id = `text-${++count}`;
+  const input = el('input', { id, 'aria-describedby': `${id}-wrong`, ...properties });
+  const label = el('label', { for: id }, name);
+  const wrong = el('span', { class: 'wrong', id: `${id}-wrong`, 'aria-live': 'polite' });
+  const element = el(
+    'div',
+    { class: 'field' },
+    el('span', { class: 'name' }, label, extra),
+    el('span', { class: 'box' }, input),
+    wrong,
+  );
+  return {
+    element,
+    input,
+    label,
+    /** @param {string} text */
+    fault(text) {
+      say(wrong, text);
+      input.setAttribute('aria-invalid', String(text !== ''));
+    },
+  };
+}
+
+/**
+ * Offers other values, and keeps the choice where it is still there.
+ * @param {HTMLSelectElement} select @param {[string, string][]} options @param {string} [wanted]
+ */
+export function setOptions(select, options, wanted = select.value) {
+  const texts = options.map(([value, text]) => `${value} ${text}`).join();
+  if (select.dataset.texts !== texts) {
+    select.replaceChildren(...options.map(([value, text]) => el('option', { value }, text)));
+    select.dataset.texts = texts;
+  }
+  if (options.some(([value]) => value === wanted)) select.value = wanted;
 }

@@ -2,11 +2,12 @@
 // what that does is said before it is done.
 // Not here: candles (views/candles), changing the order (views/change).
 
-import { ONE, floor, fromFloat, units } from '../core/decimal.js';
+import { ONE, floor, fromFloat, text, units } from '../core/decimal.js';
 import { colour } from '../core/dom.js';
 import { store } from '../market/state.js';
-import { canChange } from '../market/trade.js';
+import { canChange, legsOf } from '../market/trade.js';
 import { t } from '../text/more.js';
+import { joined, typeText } from './lists.js';
 import { later } from './messages.js';
 
 const { state } = store;
@@ -14,25 +15,40 @@ const { state } = store;
 const REACH = 5;
 
 /** @typedef {import('../market/orders.js').Order} Order */
-/** @typedef {{ price: bigint, token: string, title: string, order?: Order }} Wanted */
+/** @typedef {{ price: bigint, token: string, title: string, amount?: bigint, order?: Order }} Wanted */
+
+/** @param {Order} order */
+const waits = (order) => order.status === 'PENDING_NEW';
 
 /** @returns {Map<string, Wanted>} */
 function wanted() {
   const symbol = state.market?.symbol;
   /** @type {Map<string, Wanted>} */
   const all = new Map();
+  /**
+   * Orders with the same side, type and price share a line.
+   * @param {string} kind @param {bigint} price @param {Order} order
+   */
+  function add(kind, price, order) {
+    const isPending = waits(order);
+    const isExit = order.list >= 0 && (isPending || !legsOf(order).some(waits));
+    const name = isExit && order.type === 'LIMIT_MAKER' ? t('type.TAKE_PROFIT') : typeText(order);
+    const type = kind === 'stop' ? t('lines.trigger', { type: name }) : name;
+    const key = `${order.side} ${price} ${type} ${isPending}`;
+    const amount = (all.get(key)?.amount ?? 0n) + order.amount - order.filled;
+    const size = [t(`side.${order.side}`), amount && text(amount)].filter(Boolean).join(' ');
+    const title = joined(size, type, isPending && t('lines.pending'));
+    const token = order.side === 'BUY' ? '--buy-button' : '--sell-button';
+    all.set(key, { price, amount, token, title, order: kind === 'price' ? order : undefined });
+  }
   for (const alert of state.choices.alerts) {
     if (alert.symbol !== symbol) continue;
     all.set(`alert ${alert.price}`, { price: units(alert.price), token: '--accent-button', title: t('chart.alert') });
   }
   for (const order of state.orders.values()) {
     if (order.symbol !== symbol) continue;
-    const token = order.side === 'BUY' ? '--buy-button' : '--sell-button';
-    const title = t(`side.${order.side}`);
-    if (order.price) all.set(`${order.side} ${order.price}`, { price: order.price, token, title, order });
-    if (order.stop && !order.isWorking) {
-      all.set(`stop ${order.side} ${order.stop}`, { price: order.stop, token, title: t('ticket.stop') });
-    }
+    if (order.price) add('price', order.price, order);
+    if (order.stop && !order.isWorking) add('stop', order.stop, order);
   }
   return all;
 }

@@ -137,7 +137,7 @@ function openRow(first) {
       );
       say(part, partText(order));
       bar.style.transform = `scaleX(${percent(order) / 100})`;
-      say(cells.total, order.price ? totalText(times(order.price, order.amount), order.symbol) : '–');
+      say(cells.total, order.price && order.amount ? totalText(times(order.price, order.amount), order.symbol) : '–');
       change.hidden = !order.amount || !(canChange(order) || market?.canAmend);
     },
   });

@@ -2,7 +2,7 @@
 // Not here: using a passkey, which net/person does when the code is left empty.
 
 import { t } from '../text/more.js';
-import { textField } from './field.js';
+import { textField } from './form.js';
 
 /** @typedef {import('./form.js').Field} Field @typedef {import('../net/request.js').Refused} Refused */
 

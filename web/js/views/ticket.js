@@ -11,7 +11,8 @@ import { t } from '../text/text.js';
 import { brokenRule } from '../text/problems.js';
 import { confirmOrder, doubtsOf } from './confirm.js';
 import { estimate, fieldName, freeText, marketFacts } from './facts.js';
-import { amountField, choiceField } from './field.js';
+import { amountField } from './field.js';
+import { orderOptions } from './options.js';
 import { slider } from './slider.js';
 import { marketStatus } from './status.js';
 import { lacksPrices, submitButton } from './submit.js';
@@ -77,13 +78,7 @@ export function ticket({ onlogin }) {
     onchange: () => pick(/** @type {Kind} */ (more.value || 'limit')),
   });
   const portion = slider(part);
-  const postOnly = el('input', { type: 'checkbox', onchange: () => reckon() });
-  const force = choiceField(
-    t('ticket.force'),
-    ['GTC', 'IOC', 'FOK'].map((one) => [one, t(`force.${one}`)]),
-    () => reckon(),
-  );
-  const options = el('div', { class: 'ticket-options' }, el('label', {}, postOnly, t('ticket.postOnly')), force.select);
+  const options = orderOptions(reckon);
   const outlook = estimate();
   const button = submitButton(draft, () => followsMarket);
   const form = el(
@@ -94,7 +89,7 @@ export function ticket({ onlogin }) {
     ...NAMES.slice(0, 6).map((name) => fields[name].element),
     portion.element,
     fields.total.element,
-    options,
+    ...options.elements,
     ...outlook.elements,
     ...marketStatus(),
     button.element,
@@ -178,8 +173,7 @@ export function ticket({ onlogin }) {
       amount: value('amount'),
       total: kind === 'market' && basis === 'total' ? value('total') : 0n,
       trail: Number((value('trail') * 100n) / ONE),
-      isPostOnly: kind === 'limit' && postOnly.checked,
-      force: kind === 'iceberg' ? 'GTC' : force.select.value,
+      ...options.values(kind),
       shown: value('shown'),
     };
   }
@@ -223,9 +217,7 @@ export function ticket({ onlogin }) {
     fields.trail.setUnit('%');
     say(spendable, freeText(side === 'BUY' ? market.quote : market.base));
     say(best, side === 'BUY' ? t('ticket.bestBid') : t('ticket.bestAsk'));
-    options.hidden = !['limit', 'stopLimit', 'takeLimit'].includes(kind);
-    /** @type {HTMLElement} */ (postOnly.parentElement).hidden = kind !== 'limit';
-    force.select.hidden = postOnly.checked && kind === 'limit';
+    options.paint(kind, market);
     outlook.update({ ...draft(), amount: fields.amount.value() ?? 0n }, market, price());
   }
 
@@ -249,6 +241,7 @@ export function ticket({ onlogin }) {
       const first = /** @type {typeof NAMES[number]} */ (faults[0].field);
       return fields[FIELDS[kind].includes(first) ? first : 'amount'].input.focus();
     }
+    if (!options.attach(one, market)) return;
     const doubts = doubtsOf(one, market, last());
     if ((doubts.length || (kind === 'market' && state.choices.confirm)) && !(await confirmOrder(one, market, doubts)))
       return;

@@ -1,0 +1,96 @@
+"""A customer deposits and withdraws by bank transfer, and two treasurers handle both in the console."""
+
+from console import Console
+from money import Owner, open_money
+from people import Operator
+from playwright.sync_api import expect
+from test_exctl import exctl
+from test_money import line, log_in
+from test_retail import look
+
+OWN, IBAN, HOLDER = "DE89 3704 0044 0532 0130 00", "GB29NWBK60161331926819", "Zoë <b>Lovelace</b>"
+
+
+def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser, desk, venue):
+    cluster, page = venue.cluster, desk.page
+    open_money(cluster)
+    venue.change("assets", {"name": "EUR"})
+    venue.change("networks", {
+        "asset": "EUR", "network": "SEPA", "addressFormat": "iban", "sharedAddress": OWN, "deposits": True,
+        "withdrawals": True, "default": True, "fee": "1", "step": "0.01", "oneMax": "1000"})
+    venue.change("allowances", {"asset": "EUR", "level": 0, "amount": "1000"})
+    zoe = Owner(cluster, "zoe", venue.clock)
+    *treasurers, support = (
+        Operator(cluster, name, venue.change("people", {"name": name, "roles": roles})["link"], clock=venue.clock)
+        for name, roles in (("ann", ["treasury", "risk", "admin"]), ("ben", ["treasury"]), ("sue", ["support"])))
+    support.login()
+    ann, ben = (Console(browser, cluster).as_operator(one) for one in treasurers)
+    expect(ann.row("checklist", "The admin token can move")).to_contain_text("exctl people require on")
+    venue.change("policy", {"others": 1, "requiresPeople": True})
+    ann.press("Check again", ann.page)
+    expect(ann.row("checklist", "The admin token can move")).to_have_count(0)
+
+    def approve(text):
+        ben.go("Reviews")
+        ben.press("Approve", ben.row("proposals", text))
+        ben.confirm("Approve", code=True)
+
+    log_in(page, zoe)
+    panel, dialog = page.locator(".transfer-form:visible"), page.get_by_role("dialog")
+    page.get_by_role("link", name="Wallet").click()
+    page.get_by_role("tab", name="Deposit").click()
+    panel.get_by_label("Asset").select_option("EUR")
+    expect(panel).to_contain_text(OWN)
+    look(page, "bank-deposit")
+    ann.go("Reviews")
+    ann.press("Book a bank transfer", ann.page)
+    ann.fill(Amount="250,50", transaction_id="in-1", Payment_reference=panel.locator("code").last.inner_text().lower())
+    look(ann.page, "bank-book")
+    ann.press("Review")
+    ann.confirm("Book", code=True)
+    assert [one["asset"] for one in zoe.send("GET", "deposits")["deposits"]] == ["BTC"]
+    approve(f"Book a bank transfer of 250.5 EUR for {zoe.account}")
+    expect(line(page, "+250.5")).to_contain_text("Credited")
+
+    page.get_by_role("button", name="Withdraw EUR").click()
+    panel.get_by_role("button", name="Add address").click()
+    dialog.get_by_label("IBAN").fill(IBAN.replace("19", "91"))
+    dialog.get_by_label("Account holder").fill(HOLDER)
+    dialog.get_by_label("Authenticator code").fill(code := zoe.app.code())
+    dialog.get_by_role("button", name="Add", exact=True).click()
+    expect(dialog).to_contain_text("This is not a valid IBAN.")
+    look(page, "bank-payee")
+    assert zoe.refusal("POST", "payees", {"asset": "EUR", "address": IBAN, "code": code}) == "input"
+    dialog.get_by_label("IBAN").fill("gb29 nwbk 6016 1331 9268 19")
+    dialog.get_by_label("Authenticator code").fill(code)
+    desk.answer()
+    panel.get_by_label("Amount").fill("101")
+    panel.get_by_role("button", name="Continue").click()
+    expect(dialog).to_contain_text(HOLDER)
+    dialog.get_by_label("Authenticator code").fill(zoe.app.code())
+    desk.answer()
+
+    ann.press("Review", ann.row("withdrawals", "EUR"))
+    ann.confirm("Approve", code=True)
+    ann.press("Send", ann.row("payments", "EUR"))
+    ann.confirm("Mark as sent", code=True)
+    ann.press("Send", ann.row("payments", "EUR"))
+    ann.press("Mark as sent")
+    expect(ann.dialog).to_contain_text("Only its proposer should pay.")
+    ann.page.keyboard.press("Escape")
+    approve("sent")
+    ann.press("Confirm", ann.row("payments", "EUR"))
+    for text in (IBAN, HOLDER, "100 EUR"):
+        expect(ann.dialog).to_contain_text(text)
+    ann.fill(transaction_id="out-1")
+    look(ann.page, "bank-confirm")
+    ann.confirm("Confirm", code=True)
+    approve("Confirm")
+    expect(line(page, "−101")).to_contain_text("Completed")
+    assert zoe.send("GET", "withdrawals")["withdrawals"][0]["txId"] == "out-1"
+
+    assert exctl(cluster, "events", "export", "--to", cluster.folder / "events")[0] == 0
+    for text in ((cluster.folder / "events").read_text(), str(support.ask("GET", "withdrawals"))):
+        assert IBAN in text and "Lovelace" not in text
+    ann.close()
+    ben.close()

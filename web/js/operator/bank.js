@@ -1,0 +1,85 @@
+// bank: books incoming bank transfers, and marks outgoing ones as sent, confirmed or failed.
+// Not here: the lists that offer these actions (deposits, withdrawals).
+
+import { bank as w } from '../text/operator-bank.js';
+import { desk } from '../text/operator-desk.js';
+import { needs } from './access.js';
+import { Refused, read, write } from './api.js';
+import { identify } from './customers.js';
+import { NOTE, confirm, prepare, tell } from './forms.js';
+import { action, sum } from './parts.js';
+import { proposalAbout } from './proposals.js';
+
+async function book() {
+  /** @type {{ asset: string, network: string, addressFormat: string, deposits: boolean }[]} */
+  const networks = (await read('networks')).networks;
+  const banks = networks.filter((one) => one.addressFormat === 'iban' && one.deposits);
+  if (!banks.length) return tell(w.noNetwork);
+  const options = Object.fromEntries(banks.map((it) => [`${it.asset} ${it.network}`, `${it.asset}, ${it.network}`]));
+  /** The customer whom the review step has shown. */
+  let account = '';
+  confirm({
+    title: w.book,
+    text: w.bookText,
+    fields: [
+      { name: 'network', label: desk.deposits.assetAndNetwork, options },
+      { name: 'amount', label: desk.review.amount, kind: 'amount', unitFrom: 'network' },
+      { name: 'txId', label: w.txId, kind: 'word' },
+      { name: 'reference', label: w.reference, kind: 'name', isOptional: true },
+      { name: 'account', label: desk.review.customer, hint: w.customerHint, isOptional: true },
+    ],
+    review: 'all',
+    async effect(values) {
+      if (!values.reference === !values.account) throw new Refused(400, w.either);
+      // A reference can look like the name or the id of another account.
+      const one = await (values.reference
+        ? identify(values.reference, ['tag'])
+        : identify(values.account, ['email', 'account']));
+      account = one.account;
+      return w.effect(one.email ? `${account} (${one.email})` : account);
+    },
+    yes: w.bookYes,
+    async change(values) {
+      const [asset, network] = values.network.split(' ');
+      const { amount, txId } = values;
+      const result = await write('deposits/bank', { account, asset, network, amount, txId });
+      return result.proposal ? result : { told: w.results[result.repeated ? 'repeated' : result.state] };
+    },
+  });
+}
+
+export const bookAction = () =>
+  needs(
+    action(w.book, () => prepare(book)),
+    'bookFunds',
+  );
+
+/**
+ * Returns the actions for a withdrawal to a bank account that no connector has claimed.
+ * @param {import('./withdrawals.js').Withdrawal} one @param {() => Node} details
+ */
+export function paymentActions(one, details) {
+  /** @param {keyof typeof w.steps} step @param {import('./forms.js').Spec[]} fields @param {string} privilege */
+  function offer(step, fields, privilege) {
+    const { label, text, yes } = w.steps[step];
+    const isBad = step === 'fail';
+    /** @param {import('./forms.js').Values} values */
+    async function change(values) {
+      if (step === 'sent' && proposalAbout(`id=${one.id}`, (await read('proposals')).proposals)) {
+        throw new Refused(409, w.isProposed);
+      }
+      const result = await write(`withdrawals/${step}`, { id: one.id, ...values });
+      return step === 'sent' && result.repeated ? { told: w.wasSent } : result;
+    }
+    const open = () => confirm({ title: `${label}: ${sum(one)}`, text, body: [details()], fields, yes, isBad, change });
+    return needs(action(label, open, isBad), privilege);
+  }
+
+  if (!one.bank || one.connector) return [];
+  if (one.state === 'approved') return [offer('sent', [], 'settleWithdrawal')];
+  if (one.state !== 'sent') return [];
+  return [
+    offer('confirm', [{ name: 'txId', label: w.txId, kind: 'word' }], 'settleWithdrawal'),
+    offer('fail', [NOTE], 'failWithdrawal'),
+  ];
+}
