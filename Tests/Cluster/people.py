@@ -4,12 +4,14 @@ Not here: what has to hold (test_people).
 """
 
 import base64
+import contextlib
 import hashlib
 import hmac
 import json
 import os
 import pty
 import select
+import signal
 import subprocess
 import time
 
@@ -131,5 +133,6 @@ def type_in(command, environment, folder, answers, seconds=120):
                     os.write(master, (answer(shown) + "\n").encode())
         return process.wait(timeout=10), shown.replace("\r\n", "\n")
     finally:
-        process.kill()
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
         os.close(master)

@@ -6,7 +6,7 @@ import subprocess
 from castle import BUILD, ROOT, SCENARIO_SECONDS, free_ports
 
 # The pages of docs/operating, in the order in which their examples build on each other. funds.md adds the test wallet.
-PAGES = ("tutorial", "funds", "markets", "membership", "upgrades", "backups", "recovery")
+PAGES = ("tutorial", "funds", "bank", "markets", "membership", "upgrades", "backups", "recovery")
 
 
 def commands(folder, pages=PAGES):

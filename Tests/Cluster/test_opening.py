@@ -86,8 +86,7 @@ class Opening:
     def between(self, command):
         """What happens elsewhere before a command."""
         if command == "exctl deposit list --account c4":
-            created = next(screen for typed, screen in self.shown.items() if "--role custody" in typed)
-            token = re.search(r"token +(\S+)", created)[1]
+            token = (self.cluster.folder / "hot-1.token").read_text().strip()
             self.wallet = wallets.connector(self.cluster, token)
             self.wallet.turn()
             self.wallet.chain.add(network="BTC", address=self.ada.address(), tag="", asset="BTC", amount="1.5")

@@ -19,6 +19,7 @@ from mail_server import Mailbox
 from passkey import Passkey
 from people import App, Clock
 from providers import Scripted, flags
+from test_identity import link_of
 from test_openid import visit
 
 ADDRESS = "bc1qar0srrr7xfkvy5l643lydnw9re59gtzzwf5mdq"
@@ -172,6 +173,25 @@ def logins(r):
     r.page(r.customer("eve@example.com"), "DELETE", "me", {"password": PASSWORD})
 
 
+def going_live(r):
+    """A customer is verified and uses a bank account."""
+    una, iban, bank = r.customer("una@example.com"), "DE89370400440532013000", {"asset": "USDT", "network": "SEPA"}
+    kyc = r.admin("POST", "services", {"name": "verifier", "role": "identity"})["token"]
+    r.admin("POST", "policy", {"depositLevel": 0, "tradeLevel": 0, "verificationUrl": "https://kyc.example"})
+    r.record("page", "GET", "verification", None)
+    r.admin("POST", "verification", {"token": link_of(una).split("=")[1]}, kyc)
+    r.admin("POST", "networks", {
+        **bank, "addressFormat": "iban", "sharedAddress": iban, "deposits": True, "withdrawals": True, "dryRun": False})
+    tag = una.send("GET", "deposits/address?asset=USDT&network=SEPA")["tag"]
+    account = r.admin("POST", "deposits/bank", {**bank, "amount": "5", "txId": "1", "reference": tag})["account"]
+    r.admin("POST", "deposits/bank", {**bank, "amount": "5", "txId": "2", "account": account})
+    r.page(una, "POST", "payees", {**bank, "address": iban, "holder": "Una", "password": PASSWORD})
+    r.admin("POST", "backups/verified", {"exchangeId": r.send("GET", "status")[1]["exchangeId"], "index": 1})
+    r.admin("GET", "checklist")
+    assert r.send("GET", "openapi.json")[0] == 200
+    r.record("admin", "GET", "openapi.json", None)
+
+
 def errors(r):
     """The keys of the customer API's errors, and the header of the Binance API's."""
     status, _, text = Browser(r.cluster).raw("POST", "/castle/v1/signup", {"name": "no address"})
@@ -321,7 +341,7 @@ def user_routes():
         with cluster.environment(lambda node: clock.variables(node) | demo), cluster:
             recorder = Recorder(cluster, clock, mailbox, provider, endpoint)
             for scenario in (
-                    configuration, funds, custody, logins, errors, openid, optional_fields, console, administration,
-                    operations):
+                    configuration, funds, custody, logins, errors, openid, optional_fields, console, going_live,
+                    administration, operations):
                 scenario(recorder)
             return recorder.lines
