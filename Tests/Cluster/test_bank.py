@@ -16,7 +16,8 @@ def test_a_transfer_is_credited_once():
             return post("deposits/bank", **{**sent, "txId": transaction, "reference": f" {tag.lower()}", **changes})
 
         network = {"asset": "USDT", "network": "SEPA"}
-        terms = {**network, "addressFormat": "iban", "deposits": True, "default": True, "depositMin": "5"}
+        terms = {**network, "addressFormat": "iban", "deposits": True, "default": True, "depositMin": "5",
+                 "step": "0.01", "exactStep": True}
         for wrong in ("", IBAN[:-1] + "1"):
             assert rejection(post, "networks", **terms, sharedAddress=wrong).status == 400
         post("networks", **terms, sharedAddress=IBAN)
@@ -24,6 +25,7 @@ def test_a_transfer_is_credited_once():
         tag, account = ada.send("GET", "deposits/address?asset=USDT")["tag"], ada.send("GET", "me")["account"]
 
         assert "depositMin" in str(rejection(book, "TX-1", amount="1").body)
+        assert "decimals" in str(rejection(book, "TX-1", amount="10.005").body)
         assert "typo" in str(rejection(book, "TX-1", reference=f"{tag[:-1]}{(int(tag[-1]) + 1) % 10}").body)
         assert [book(typed)["repeated"] for typed in ("TX-1", "tx 1", "TX/1")] == [False, True, True]
         assert rejection(book, "TX-1", amount="101").status == 409

@@ -51,6 +51,11 @@ def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser,
     assert [one["asset"] for one in zoe.send("GET", "deposits")["deposits"]] == ["BTC"]
     approve(f"Book a bank transfer of 250.5 EUR for {zoe.account}")
     expect(line(page, "+250.5")).to_contain_text("Credited")
+    ann.press("Book a bank transfer", ann.page)
+    ann.fill(Amount="250.5", transaction_id="IN/1", Customer=zoe.name)
+    ann.press("Review")
+    ann.confirm("Book")
+    expect(ann.page.locator(".toast")).to_contain_text("already booked")
 
     page.get_by_role("button", name="Withdraw EUR").click()
     panel.get_by_role("button", name="Add address").click()

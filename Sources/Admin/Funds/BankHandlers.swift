@@ -27,12 +27,17 @@ struct BankHandlers: AdminHandlers {
       let (typed, amount) = (try fields.text("txId"), try fields.amount(of: asset))
       guard isPrintable(network.normalised(transaction: typed), 1...CommandCodec.Limit.address)
       else {
-        throw fields.invalid("txId", "must be 1 to 128 printable ASCII characters")
+        throw fields.invalid("txId", "must have 1 to 128 ASCII characters besides separators")
       }
       guard amount >= network.depositMin else {
         throw fields.invalid(
           "amount",
           "is below the network's depositMin; correct it, or return the transfer at the bank")
+      }
+      guard !network.hasExactStep || network.step == 0 || amount % network.step == 0 else {
+        throw fields.invalid(
+          "amount",
+          "has more decimals than the network's step; write it without thousands separators")
       }
       return (network, amount, PastedText.word(typed), try Self.recipient(&fields))
     }
@@ -42,18 +47,44 @@ struct BankHandlers: AdminHandlers {
       transaction: network.normalised(transaction: typed))
     let write = context.write(.money(.bookTransfer(transfer))) { reply, w in
       guard case .deposit(let deposit) = reply else { return }
-      w.field("id", deposit.id)
-      w.field("account", account.name)
-      w.field("state", deposit.state.text)
-      w.field("repeated", deposit.seenAt == 0)
+      Self.write(deposit, account.name, isRepeated: deposit.seenAt == 0, to: &w)
     }
     return .withState { model in
-      guard try model.isDepositBooked(typed) else { return write }
-      return .respond(
-        AdminResponse.error(
-          AdminFailure(
-            409, "\(typed) is the id of a deposit that was booked by hand; do not book it again")))
+      try Self.earlierBooking(transfer, typed: typed, model).map(Action.respond) ?? write
     }
+  }
+
+  /// Responds to a transfer that is already booked. The engine would find that out only after the approvals.
+  private static func earlierBooking(_ transfer: BankTransfer, typed: String, _ model: ReadModel)
+    throws -> Response?
+  {
+    let id = UntaggedDeposit.id(
+      network: transfer.network, transaction: transfer.transaction, output: 0)
+    guard let old = try model.deposit(id) else {
+      let problem = "\(typed) is the id of a deposit that was booked by hand; do not book it again"
+      return try model.isDepositBooked(typed)
+        ? AdminResponse.error(AdminFailure(409, problem)) : nil
+    }
+    let owner = model.catalog.accountName(old.account)
+    guard
+      (old.account, old.asset, old.amount) == (transfer.account, transfer.asset, transfer.amount)
+    else {
+      return AdminResponse.error(
+        AdminFailure(
+          409, "\(typed) is already booked for \(owner), with other details; check the id"))
+    }
+    return AdminResponse.object(at: model.appliedIndex) {
+      write(old, owner, isRepeated: true, to: &$0)
+    }
+  }
+
+  private static func write(
+    _ deposit: Deposit, _ account: String, isRepeated: Bool, to w: inout JSONWriter
+  ) {
+    w.field("id", deposit.id)
+    w.field("account", account)
+    w.field("state", deposit.state.text)
+    w.field("repeated", isRepeated)
   }
 
   /// Returns the name or id of the account that receives the transfer.
