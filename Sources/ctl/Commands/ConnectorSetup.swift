@@ -109,6 +109,9 @@ private struct SetupSteps {
       printError(
         "\(step): exists\(saved == nil ? "; put its token in \(path), or close it and use a new name" : "")\n"
       )
+      if !command.address.isEmpty {
+        printError("  It keeps its first --address; another one needs a new service.\n")
+      }
       return id
     }
     if isProposed(step, "person.add", ["login": service]) { return nil }
@@ -149,7 +152,7 @@ private struct SetupSteps {
       .filter { name in isNew && !terms.contains { $0.name == name } }.map {
         try NetworkSetting("\($0)=on")
       }
-    _ = try send(step, NetworkCommand.set(asset, network, defaults + terms))
+    _ = try send(isNew ? "new \(step)" : step, NetworkCommand.set(asset, network, defaults + terms))
   }
 
   private mutating func bind(_ person: String) throws {
@@ -173,6 +176,7 @@ private struct SetupSteps {
     }
     guard let number = found?["number"]?.integer else { return false }
     wait(step, for: number)
+    printError("  That proposal keeps its values; to change them, reject it first.\n")
     return true
   }
 
@@ -202,6 +206,7 @@ private struct SetupSteps {
       "admin-token-file = \(command.tokenFile)",
     ]
     if let ca = client.caFile { lines.append("admin-ca-file = \(ca)") }
+    if wanted.cell("addressFormat") == "iban" { return lines.joined(separator: "\n") }
     lines +=
       ["journal = \(network.lowercased()).journal"] + (isEthereum ? ["chain = ethereum"] : [])
     let rest =

@@ -136,6 +136,7 @@ final class EventWebhook: EventSink {
       sleep(seconds)
       pause = min(2 * pause, Self.pauseSecondsMax)
     }
+    if pause > 1 { printError("exctl: delivered event \(id)\n") }
   }
 
   /// Signs the request with the current time, and sends it once.
