@@ -40,7 +40,7 @@ class Reader:
         self.go("Sign up")
         self.dialog.get_by_label("Email address").fill("nora@example.com")
         self.press("Send link")
-        self.press("Close")
+        expect(self.dialog).to_contain_text("Check your email")
         page.goto(until(30, mail.read_text, lambda: re.search(r"\S+#signup=\S+", mail.read_text()))[0])
         page.get_by_role("textbox", name="New password").fill(PASSWORD)
         self.desk.answer()
@@ -85,7 +85,7 @@ def test_the_go_live_page_leads_to_a_customer_who_deposits_converts_and_withdraw
     script = commands(tmp_path, ("tutorial", "go-live"))
     script = script[:script.index(INSTALLED)] + INSTALLED + script[script.index(". ../../demo/"):]
     script = re.sub(r"(?m)^(exctl|eth)(.* )(LINK|NUMBER|ADDRESS|ID)\b", r"read -rp '\3: '\n\1\2$REPLY", script)
-    script = script.replace("../../demo", f"{ROOT}/demo")
+    script = script.replace("../../", f"{ROOT}/")
     script = script.replace("getnewaddress\n", "getnewaddress; read -p 'Next: '\n")
     reader = Reader(context.new_page(), re.search(r"public-url = (\S+)", script)[1] + "/", tmp_path)
     plug_in_authenticator(reader.page)

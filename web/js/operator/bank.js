@@ -71,7 +71,8 @@ export function paymentActions(one, details) {
       const result = await write(`withdrawals/${step}`, { id: one.id, ...values });
       return step === 'sent' && result.repeated ? { told: w.wasSent } : result;
     }
-    const open = () => confirm({ title: `${label}: ${sum(one)}`, text, body: [details()], fields, yes, isBad, change });
+    const title = isBad ? label : `${label}: ${sum(one)}`;
+    const open = () => confirm({ title, text, body: [details()], fields, yes, isBad, change });
     return needs(action(label, open, isBad), privilege);
   }
 

@@ -150,7 +150,8 @@ export function marketChoice(onchange, all) {
   const made = choice(words.orders.market, {});
   made.select.addEventListener('change', onchange);
   const fill = () => {
-    const names = [...(all ? [''] : []), ...store.state.markets.map((market) => market.name)];
+    const markets = [...store.state.markets].sort((a, b) => +(a.status === 'BREAK') - +(b.status === 'BREAK'));
+    const names = [...(all ? [''] : []), ...markets.map((market) => market.name)];
     rows(made.select, names, String, (value) => el('option', { value }, value ? marketName(value) : all));
   };
   return { ...made, fill };

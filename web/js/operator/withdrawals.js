@@ -210,7 +210,7 @@ export function payments() {
       customer(one.account, one.accountId),
       gross(one),
       el('span', {}, one.network && `${one.network}, `, brief(one.address)),
-      desk.withdrawalStates[one.state] ?? one.state,
+      one.bank && one.state === 'approved' ? bank.ready : (desk.withdrawalStates[one.state] ?? one.state),
       actions(
         proposalMark('id', one.id),
         ...paymentActions(one, () => details(one)),

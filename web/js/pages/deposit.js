@@ -57,7 +57,8 @@ export function deposit() {
       [t('deposit.minimum'), one.depositMin ? `${text(one.depositMin)} ${coin}` : '–'],
     ]);
     const { session } = store.state;
-    if (shown === `${coin} ${chain}` && owner === session) return;
+    const { level, depositLevel } = money.state.me;
+    if (shown === `${coin} ${chain}` && owner === session && !(level < depositLevel)) return;
     owner = session;
     shown = `${coin} ${chain}`;
     place.replaceChildren();

@@ -131,4 +131,10 @@ const DOORS = {
 };
 
 /** @param {string} name @param {string} [token] */
-export const openDoor = (name, token = '') => void DOORS[name](decodeURIComponent(token));
+export function openDoor(name, token = '') {
+  // The link may be opened in the tab that still asks the customer to check their email.
+  for (const dialog of document.querySelectorAll('dialog')) {
+    if (dialog.getAttribute('aria-label') === t('signup.checkMail')) dialog.close();
+  }
+  void DOORS[name](decodeURIComponent(token));
+}

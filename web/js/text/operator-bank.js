@@ -18,6 +18,7 @@ export const bank = {
     pending: 'The transfer is booked, and waits for a review or a verification level.',
     repeated: 'This transfer was already booked. Nothing has changed.',
   },
+  ready: 'Ready to send',
   isProposed: 'A proposal about this withdrawal is open. Only its proposer should pay.',
   wasSent: 'This withdrawal was already marked as sent. Check the audit log before you pay it.',
   steps: {

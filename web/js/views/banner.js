@@ -113,6 +113,7 @@ const recheck = calmly(check, 2000);
 for (const type of ['focus', 'pointerdown', 'keydown']) addEventListener(type, () => lack() && recheck());
 onAnswer((answer) => {
   if (answer.status >= 400 && ['rejected.level', 'error.depositLevel'].includes(new Refused(answer).key)) recheck();
+  if (!lack() && answer.body?.deposits?.some?.((/** @type {any} */ one) => one.levelNeeded)) recheck();
 });
 
 document.querySelector('main')?.before(element);

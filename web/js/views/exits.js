@@ -61,7 +61,9 @@ export function attach(entry, market) {
   const wrong = fields.filter((field, at) => {
     const price = prices[at];
     if (price === undefined) return true;
-    const fault = price ? faultOf(price, at === 1, entry, market) : profit || loss || at ? '' : t('exits.missing');
+    // A typed 0 is a mistake, not an omitted exit.
+    const isTyped = field.input.value.trim() !== '';
+    const fault = isTyped ? faultOf(price, at === 1, entry, market) : profit || loss || at ? '' : t('exits.missing');
     field.fault(fault);
     return fault;
   });
