@@ -1,4 +1,4 @@
-// Checklist: what is still open before customers can use the exchange, from its state and the nodes' status reports.
+// Checklist: finds unfinished go-live tasks by checking the replicated state and each node's status report.
 //
 // Invariant: a node that could not be checked counts as a danger.
 // Not here: networks, allowances, connectors and markets (Checklist+Funds), the cluster's health (exctl health).

@@ -1,4 +1,4 @@
-// PositionFile: stores the last exported event for a destination that cannot be asked for it.
+// PositionFile: stores the sequence number of the last exported event, so that a webhook export can resume.
 //
 // Invariant: one process uses the file at a time, because two would deliver events out of order.
 
