@@ -130,6 +130,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/main.js"
 }, js_operator_markets_js[] = {
 #embed "../../web/js/operator/markets.js"
+}, js_operator_networks_js[] = {
+#embed "../../web/js/operator/networks.js"
 }, js_operator_notice_js[] = {
 #embed "../../web/js/operator/notice.js"
 }, js_operator_operators_js[] = {
@@ -392,6 +394,7 @@ static const cweb_file files[] = {
   {"js/operator/list.js", js_operator_list_js, sizeof js_operator_list_js},
   {"js/operator/main.js", js_operator_main_js, sizeof js_operator_main_js},
   {"js/operator/markets.js", js_operator_markets_js, sizeof js_operator_markets_js},
+  {"js/operator/networks.js", js_operator_networks_js, sizeof js_operator_networks_js},
   {"js/operator/notice.js", js_operator_notice_js, sizeof js_operator_notice_js},
   {"js/operator/operators.js", js_operator_operators_js, sizeof js_operator_operators_js},
   {"js/operator/orders.js", js_operator_orders_js, sizeof js_operator_orders_js},

@@ -34,7 +34,14 @@ def test_a_transfer_is_credited_once():
         post("deposits/assign", **sent, account=account, txId="TX-2")
         assert book("TX-2")["repeated"]
         post("deposits", account=account, asset="USDT", amount="100", id="TX-3")
-        assert rejection(book, "TX-3").status == 409
+        for typed in ("TX-3", "tx 3"):
+            refused = rejection(book, typed)
+            assert refused.status == 409 and "booked by hand" in str(refused.body)
+        reported = post("custody/deposits", **sent, txId="tx_3", address=IBAN, tag=tag, confirmations=1)
+        assert reported["state"] == "pending"
+        assert rejection(post, "deposits/assign", **sent, account=account, txId="tx/3").status == 409
+        for typed in ("tx-1", "TX-2"):
+            assert rejection(post, "deposits", account=account, asset="USDT", amount="100", id=typed).status == 409
         post("policy", depositLevel=2)
         assert [(one["state"], one["repeated"]) for one in map(book, "44")] == [("pending", False), ("pending", True)]
         post("policy", depositLevel=0)

@@ -358,6 +358,31 @@ def test_an_old_deposit_that_waits_for_a_level_is_no_finding(custody):
     custody.check()
 
 
+def test_a_level_does_not_credit_a_deposit_that_was_returned_before_a_restore(custody, tmp_path):
+    anna = custody.account("anna")
+    custody.post("policy", depositLevel=2)
+    returned, kept = custody.node.pay(custody.addresses[anna], 3), custody.deposit(anna, 5)
+    custody.node.mine(CONFIRMATIONS)
+    for txid in (returned, kept):
+        custody.wait_deposit(txid, confirmations=CONFIRMATIONS)
+    ids = {one["txId"]: one["id"] for one in custody.listed("custody/deposits")}
+    custody.back_up(tmp_path / "backup")
+    custody.post("deposits/hold", id=ids[returned])
+    paid = custody.post("deposits/return", id=ids[returned], address=custody.node.address())["withdrawal"]
+    custody.mine_until("the return is not paid", lambda: custody.withdrawal(paid)["state"] == "confirmed")
+    custody.connector.kill()
+    custody.restore(tmp_path / "backup")
+    custody.post("people/anna@example.com/level", level=2)
+    assert custody.balance(anna) == 0
+    custody.wait_deposit(kept, reason="restored")
+    assert f"exctl deposit return {ids[returned]}" in "".join(findings(custody).values())
+    custody.post("networks", asset=ASSET, network=ASSET, creditMax="4")
+    custody.post("deposits/release", id=ids[kept])
+    custody.wait_deposit(kept, reason="creditMax")
+    custody.post("deposits/release", id=ids[kept])
+    assert custody.balance(anna) == 5
+
+
 # -- Nothing covers a theft.
 
 

@@ -48,6 +48,20 @@ struct BankTransferTests {
     #expect(venue.world.balance(0, World.base).free == before + 50)
   }
 
+  @Test(arguments: [false, true])
+  func `a manual deposit and a transfer do not share an id`(restarts: Bool) throws {
+    func manual(_ id: String) -> Rejection? {
+      venue.world.run(
+        .deposit(ManualMovement(account: World.account(0), asset: World.base, amount: 50, id: id))
+      ).rejection
+    }
+    #expect(manual("tx-1") == nil && venue.world.run(Self.book("TX2", 50)).rejection == nil)
+    venue.world.collect()
+    if restarts { venue.world.exchange = try Exchange(loading: venue.world.rows) }
+    #expect(venue.world.run(Self.book("TX1", 50)).rejection == .fundsIDReused)
+    #expect([manual("tx/2"), manual("tx/3")] == [.depositReported, nil])
+  }
+
   @Test func `only treasury books, and only on a bank network`() throws {
     for user in [ApprovalVenue.support, ApprovalVenue.connector, ApprovalVenue.customer] {
       #expect(try venue.send(Self.book("T", 50), as: user).rejection != nil)

@@ -49,12 +49,15 @@ class Console:
     def press(self, name: str, within: Locator | Page | None = None) -> None:
         (within or self.dialog).get_by_role("button", name=name, exact=True).click()
 
-    def confirm(self, name: str, code: bool = False) -> None:
+    def submit(self, name: str, code: bool = False) -> None:
         self.press(name)
         if code:
             prompt = self.page.get_by_role("dialog", name="Verification")
             prompt.get_by_label("Code").fill(self.codes.pop())
             self.press("Continue", prompt)
+
+    def confirm(self, name: str, code: bool = False) -> None:
+        self.submit(name, code)
         dialogs = self.page.locator("dialog")
         until(30, dialogs.all_inner_texts, lambda: not dialogs.count())
 

@@ -72,6 +72,7 @@ def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser,
     panel.get_by_label("Amount").fill("101")
     panel.get_by_role("button", name="Continue").click()
     expect(dialog).to_contain_text(HOLDER)
+    look(page, "bank-withdrawal")
     dialog.get_by_label("Authenticator code").fill(zoe.app.code())
     desk.answer()
 
@@ -80,8 +81,8 @@ def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser,
     ann.press("Send", ann.row("payments", "EUR"))
     ann.confirm("Mark as sent", code=True)
     ann.press("Send", ann.row("payments", "EUR"))
-    ann.press("Mark as sent")
-    expect(ann.dialog).to_contain_text("Only its proposer should pay.")
+    ann.submit("Mark as sent", code=True)
+    expect(ann.dialog).to_contain_text("only that operator should pay it")
     ann.page.keyboard.press("Escape")
     approve("sent")
     ann.press("Confirm", ann.row("payments", "EUR"))

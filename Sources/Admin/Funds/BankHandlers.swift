@@ -45,13 +45,27 @@ struct BankHandlers: AdminHandlers {
     let transfer = BankTransfer(
       account: account.id, asset: network.asset, amount: amount, network: network.name,
       transaction: network.normalised(transaction: typed))
-    let write = context.write(.money(.bookTransfer(transfer))) { reply, w in
-      guard case .deposit(let deposit) = reply else { return }
-      Self.write(deposit, account.name, isRepeated: deposit.seenAt == 0, to: &w)
-    }
     return .withState { model in
-      try Self.earlierBooking(transfer, typed: typed, model).map(Action.respond) ?? write
+      try Self.earlierBooking(transfer, typed: typed, model).map(Action.respond)
+        ?? submit(transfer, to: account.name)
     }
+  }
+
+  func submit(_ transfer: BankTransfer, to account: String) -> Action {
+    let conflict = AdminFailure(
+      409,
+      "\(transfer.transaction) is the id of a deposit that was booked by hand; do not book it again"
+    )
+    return context.submit(
+      .money(.bookTransfer(transfer)),
+      rejected: { $0 == .fundsIDReused ? .respond(AdminResponse.error(conflict)) : nil },
+      then: { reply, index in
+        guard case .deposit(let deposit) = reply else { return .respond(AdminResponse.unreadable) }
+        return .respond(
+          AdminResponse.object(at: index) {
+            Self.write(deposit, account, isRepeated: deposit.seenAt == 0, to: &$0)
+          })
+      })
   }
 
   /// Responds to a transfer that is already booked. The engine would find that out only after the approvals.
@@ -60,11 +74,7 @@ struct BankHandlers: AdminHandlers {
   {
     let id = UntaggedDeposit.id(
       network: transfer.network, transaction: transfer.transaction, output: 0)
-    guard let old = try model.deposit(id) else {
-      let problem = "\(typed) is the id of a deposit that was booked by hand; do not book it again"
-      return try model.isDepositBooked(typed)
-        ? AdminResponse.error(AdminFailure(409, problem)) : nil
-    }
+    guard let old = try model.deposit(id) else { return nil }
     let owner = model.catalog.accountName(old.account)
     guard
       (old.account, old.asset, old.amount) == (transfer.account, transfer.asset, transfer.amount)

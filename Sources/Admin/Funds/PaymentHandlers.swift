@@ -123,7 +123,13 @@ struct PaymentHandlers: AdminHandlers {
   }
 
   private static func conflict(_ payment: ReportPayment) -> AdminFailure {
-    AdminFailure(
+    if payment.transaction.isEmpty {
+      return AdminFailure(
+        409,
+        "an operator has already sent withdrawal \(payment.id), or proposed to; only that operator should pay it"
+      )
+    }
+    return AdminFailure(
       409,
       "withdrawal \(payment.id) was already sent in another transaction than \(payment.transaction); "
         + "do not pay it again. Check both transactions on the chain, and report a fee bump with 'replaces'"

@@ -65,7 +65,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
     // Earlier versions do not recognise a connector's later report of the same output.
     try context.require(behaviour: Behaviour.chainCustody, "a deposit cannot be assigned")
     try context.requireFreshCatalog()
-    let (name, asset, amount, ids, evenIfDismissed) = try context.readBody {
+    let (name, terms, amount, bankID, ids, evenIfDismissed) = try context.readBody {
       fields throws(AdminFailure) in
       let (asset, network) = (try context.asset(in: &fields), try fields.networkName())
       guard let terms = context.catalog.network(asset.id, network) else {
@@ -82,12 +82,13 @@ struct UntaggedDepositHandlers: AdminHandlers {
         UntaggedDeposit.id(network: network, transaction: $0, output: output)
       }
       return (
-        try fields.accountName("account"), asset, try fields.amount(of: asset), ids,
+        try fields.accountName("account"), terms, try fields.amount(of: asset),
+        terms.isBank && output == 0 ? transaction : nil, ids,
         try fields.optionalFlag("evenIfDismissed") ?? false
       )
     }
     let account = try context.account(name)
-    let funds = ManualMovement(account: account.id, asset: asset.id, amount: amount, id: ids[0])
+    let funds = ManualMovement(account: account.id, asset: terms.asset, amount: amount, id: ids[0])
     return Action.withState { model in
       if let known = try ids.compactMap({ try model.deposit($0) }).first {
         let owner = model.catalog.accountName(known.account)
@@ -100,6 +101,13 @@ struct UntaggedDepositHandlers: AdminHandlers {
       {
         return .respond(AdminResponse.error(conflict))
       }
+      // A manual movement would keep only a hash, in which the engine cannot recognise other spellings of the id.
+      if let bankID {
+        let transfer = BankTransfer(
+          account: account.id, asset: terms.asset, amount: amount, network: terms.name,
+          transaction: bankID)
+        return BankHandlers(context: context).submit(transfer, to: account.name)
+      }
       if let level = model.catalog.directory.missingDepositLevel(account.id, at: context.time),
         try !model.isDepositBooked(funds.id)
       {
@@ -107,23 +115,27 @@ struct UntaggedDepositHandlers: AdminHandlers {
           "deposits need verification level \(level); assign this one when \(account.name) has reached it"
         return .respond(AdminResponse.error(AdminFailure(409, problem, code: "level")))
       }
-      let assigned = AdminFailure(409, "txId was already assigned to another account or amount")
-      return context.submit(
-        .deposit(funds),
-        rejected: { $0 == .fundsIDReused ? .respond(AdminResponse.error(assigned)) : nil },
-        then: { reply, index in
-          guard case .funds(_, let repeated) = reply else {
-            return .respond(AdminResponse.unreadable)
-          }
-          let response = Response.json { w in
-            w.object { w in
-              w.field("id", funds.id)
-              w.field("account", account.name)
-              w.field("repeated", repeated)
-            }
-          }
-          return .respond(AdminResponse.at(index, response))
-        })
+      return submit(funds, to: account.name)
     }
+  }
+
+  private func submit(_ funds: ManualMovement, to account: String) -> Action {
+    let assigned = AdminFailure(409, "txId was already assigned to another account or amount")
+    return context.submit(
+      .deposit(funds),
+      rejected: { $0 == .fundsIDReused ? .respond(AdminResponse.error(assigned)) : nil },
+      then: { reply, index in
+        guard case .funds(_, let repeated) = reply else {
+          return .respond(AdminResponse.unreadable)
+        }
+        let response = Response.json { w in
+          w.object { w in
+            w.field("id", funds.id)
+            w.field("account", account)
+            w.field("repeated", repeated)
+          }
+        }
+        return .respond(AdminResponse.at(index, response))
+      })
   }
 }

@@ -89,7 +89,7 @@ extension Rejection {
         code: "review")
     case .depositReported:
       AdminFailure(
-        409, "a connector has reported this transaction for the account; see 'exctl deposit list'")
+        409, "this transaction is already reported for the account; see 'exctl deposit list'")
     case .walletUnknown: AdminFailure(404, "no such wallet; see 'exctl connector wallets'")
     case .addressNotUnused:
       AdminFailure(

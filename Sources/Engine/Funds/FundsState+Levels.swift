@@ -6,6 +6,8 @@
 import Schema
 
 extension FundsState {
+  static let restoreHold = Review(.held, reason: "restored")
+
   func lacksLevel(
     _ deposit: Deposit, _ stamp: Int64, _ users: borrowing UserState,
     _ shared: borrowing SharedState
@@ -27,6 +29,13 @@ extension FundsState {
     case .setPolicy: customer = nil
     default: return []
     }
+    return depositsAwaitingLevel(of: customer, stamp, users, shared)
+  }
+
+  private func depositsAwaitingLevel(
+    of customer: UserID?, _ stamp: Int64, _ users: borrowing UserState,
+    _ shared: borrowing SharedState
+  ) -> [String] {
     var found: [Deposit] = []
     for deposit in deposits.all
     where deposit.isConfirmed && lacksLevel(deposit, stamp, users, shared) {
@@ -49,6 +58,20 @@ extension FundsState {
       var deposit = old
       deposit.updatedAt = stamp
       creditOrHold(deposit, old, users, symbols, &shared, &events)
+    }
+  }
+
+  /// Holds the waiting deposits. Entries that a restore has lost may have returned them to their senders.
+  mutating func holdWaitingDeposits(
+    _ stamp: Int64, _ users: borrowing UserState, _ symbols: borrowing SymbolTable,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) {
+    for id in depositsAwaitingLevel(of: nil, stamp, users, shared) {
+      guard let old = deposits[id], !old.review.isHeld else { continue }
+      var deposit = old
+      (deposit.review, deposit.updatedAt) = (Self.restoreHold, stamp)
+      store(deposit, insteadOf: old, &shared, &events)
+      recordHold(deposit, was: old.review, .node, symbols, &shared, &events)
     }
   }
 

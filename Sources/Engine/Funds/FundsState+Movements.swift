@@ -30,6 +30,7 @@ extension FundsState {
     {
       throw .depositReported
     }
+    guard !isBankTransfer(deposit, shared) else { throw .depositReported }
     try shared.checkFeature(.deposits)
     let issued = -shared.ledger.free(AccountTable.custody, deposit.asset)
     guard deposit.amount <= Amounts.amountMax - issued || shared.injector.has(.issueUnbounded)
@@ -40,6 +41,7 @@ extension FundsState {
     shared.ledger.transfer(
       deposit.asset, from: AccountTable.custody, to: account, amount: deposit.amount)
     book(.deposit, deposit.id, record, &shared)
+    movements.addManualDeposit(deposit.id, deposit.asset)
     emitMovement(deposit.account, deposit.asset, deposit.amount, deposit.id, stamp, &events)
     if deposit.account == .fees { collectArrears(deposit.asset, stamp, &shared, &events) }
     shared.reportBalances(&events)

@@ -26,7 +26,7 @@ extension FundsState {
     // The wait for a level is not a review state, so it neither replaces nor ends any review.
     defer { if lacksLevel(deposit, stamp, users, shared) { deposit.state = .pending } }
     guard deposit.review.state != .released else { return }
-    if isBookedByHand(deposit) {
+    if isBookedByHand(deposit, network, shared) {
       deposit.review = Review(.held, reason: "bookedByHand")
     } else if custody.wasDiscarded(deposit) {
       deposit.review = Review(.held, reason: "discarded")
@@ -63,7 +63,14 @@ extension FundsState {
   }
 
   /// Returns whether an operator has booked a deposit under this deposit's transaction id.
-  private func isBookedByHand(_ deposit: Deposit) -> Bool {
+  private func isBookedByHand(
+    _ deposit: Deposit, _ network: Network, _ shared: borrowing SharedState
+  ) -> Bool {
+    if network.isBank, shared.isAt(Behaviour.identityChecks),
+      movements.hasManualDeposit(bankID: deposit.transaction, deposit.asset)
+    {
+      return true
+    }
     let plain = TransactionID.normalised(deposit.transaction)
     let spellings = [deposit.transaction, plain, plain.uppercased(), "0x" + plain]
     for id in spellings where movements.contains(.deposit, id) { return true }
@@ -106,6 +113,10 @@ extension FundsState {
     case (.release, .held), (.release, .released):
       try checkOnlyCopy(old)
       deposit.review.state = .released
+      // The operator has only ruled out a return, so screening and limits still apply.
+      if old.review == Self.restoreHold, shared.isAt(Behaviour.identityChecks) {
+        deposit.review = .unreviewed
+      }
       deposit = try reconsider(deposit, old, actor, users, symbols, &shared, &events)
       if deposit.state == .pending, old.review.state == .released { return old.unchanged }
     case (.merge, .held):

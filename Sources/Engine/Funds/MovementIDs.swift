@@ -22,6 +22,8 @@ enum MovementLookup {
 struct MovementIDs: ~Copyable {
   // The low three bits of each content fingerprint hold a withdrawal's final state, or 0.
   private var contents = FingerprintMap()
+  /// The assets and ids of manual deposits, with each id normalised like a bank's.
+  private var manualDeposits = FingerprintMap()
 
   var count: Int { contents.count }
 
@@ -62,6 +64,20 @@ struct MovementIDs: ~Copyable {
     // Re-encode older row versions, so that equal records have equal fingerprints.
     let row = row.first == FundsRecord.version ? row : record.row
     contents.set(Self.fingerprint(kind, id), Self.fingerprint(row: row))
+    if kind == .deposit { addManualDeposit(id, record.asset) }
+  }
+
+  mutating func addManualDeposit(_ id: String, _ asset: AssetID) {
+    manualDeposits.set(Self.fingerprint(bankID: id, asset), 1)
+  }
+
+  /// Returns whether a manual deposit of the asset has any spelling of this bank transaction id.
+  func hasManualDeposit(bankID id: String, _ asset: AssetID) -> Bool {
+    manualDeposits[Self.fingerprint(bankID: id, asset)] != nil
+  }
+
+  private static func fingerprint(bankID id: String, _ asset: AssetID) -> UInt64 {
+    fingerprint(.deposit, TransactionID.normalised(bankID: id)) ^ UInt64(asset.value)
   }
 
   /// Records a withdrawal's final state.

@@ -41,6 +41,9 @@ extension UserState {
     var w = ByteWriter(capacity: 256)
     CommandCodec.encode(inner: command, into: &w)
     guard w.count <= Proposal.commandMax else { throw .invalidDefinition }
+    if shared.isAt(Behaviour.identityChecks) {
+      try funds.checkNoRepeat(proposing: command, proposals.all, stamp)
+    }
     while let old = proposals.all.first, old.end <= stamp { end(proposal: 0, &shared) }
     guard proposals.all.count < Proposal.countMax else { throw .limitReached }
     // This command's audit record will have the next number.

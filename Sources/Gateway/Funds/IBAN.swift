@@ -39,8 +39,8 @@ extension Network {
   /// Returns an IBAN in its electronic form, and any other address unchanged.
   package func normalised(address: String) -> String { isBank ? IBAN.normalised(address) : address }
 
-  /// Returns a bank's transaction id without case and separators, because people type it. Others are unchanged.
+  /// Returns a bank's transaction id without case and separators. Others are unchanged.
   package func normalised(transaction: String) -> String {
-    isBank ? PastedText.name(transaction) : transaction
+    isBank ? TransactionID.normalised(bankID: PastedText.word(transaction)) : transaction
   }
 }

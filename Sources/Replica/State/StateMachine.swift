@@ -148,6 +148,11 @@ public struct StateMachine: ~Copyable {
         throw ApplyFault(entry.index, "the configuration cannot be decoded (\(error))")
       }
       events.begin(index: entry.index.value, stamp: marker.stamp)
+      // Only a new cluster begins a term with a configuration. The lineage is no sign, because a forced cluster also
+      // writes it into earlier entries, whose effect must not change.
+      if entry.term > marker.applied.term {
+        exchange.resumeAfterRestore(stamp: marker.stamp, &events)
+      }
     case .command:
       let payload: EntryPayload
       do throws(EntryPayload.Fault) {

@@ -1,4 +1,4 @@
-// TransactionID: compares blockchain transaction ids regardless of how a wallet spells them.
+// TransactionID: compares transaction ids regardless of how a wallet or a person spells them.
 
 /// Operations on the text of a transaction id.
 public enum TransactionID {
@@ -9,5 +9,11 @@ public enum TransactionID {
     let digits = lower.dropFirst(lower.starts(with: "0x".utf8) ? 2 : 0)
     let isHex = digits.allSatisfy { (0x30...0x39).contains($0) || (0x61...0x66).contains($0) }
     return isHex && !digits.isEmpty ? String(decoding: digits, as: UTF8.self) : id
+  }
+
+  /// Returns a bank's id in upper case and without `-`, `_` and `/`, because people type it.
+  package static func normalised(bankID id: String) -> String {
+    let kept = id.utf8.filter { !"-_/".utf8.contains($0) }
+    return String(decoding: kept.map { (0x61...0x7A).contains($0) ? $0 - 0x20 : $0 }, as: UTF8.self)
   }
 }

@@ -4,25 +4,22 @@
 import { bank as w } from '../text/operator-bank.js';
 import { desk } from '../text/operator-desk.js';
 import { needs } from './access.js';
-import { Refused, read, write } from './api.js';
+import { Refused, write } from './api.js';
 import { identify } from './customers.js';
 import { NOTE, confirm, prepare, tell } from './forms.js';
+import { networkField } from './networks.js';
 import { action, sum } from './parts.js';
-import { proposalAbout } from './proposals.js';
 
 async function book() {
-  /** @type {{ asset: string, network: string, addressFormat: string, deposits: boolean }[]} */
-  const networks = (await read('networks')).networks;
-  const banks = networks.filter((one) => one.addressFormat === 'iban' && one.deposits);
-  if (!banks.length) return tell(w.noNetwork);
-  const options = Object.fromEntries(banks.map((it) => [`${it.asset} ${it.network}`, `${it.asset}, ${it.network}`]));
+  const bank = await networkField((one) => one.addressFormat === 'iban' && one.deposits);
+  if (!bank) return tell(w.noNetwork);
   /** The customer whom the review step has shown. */
   let account = '';
   confirm({
     title: w.book,
     text: w.bookText,
     fields: [
-      { name: 'network', label: desk.deposits.assetAndNetwork, options },
+      bank,
       { name: 'amount', label: desk.review.amount, kind: 'amount', unitFrom: 'network' },
       { name: 'txId', label: w.txId, kind: 'word' },
       { name: 'reference', label: w.reference, kind: 'name', isOptional: true },
@@ -65,9 +62,6 @@ export function paymentActions(one, details) {
     const isBad = step === 'fail';
     /** @param {import('./forms.js').Values} values */
     async function change(values) {
-      if (step === 'sent' && proposalAbout(`id=${one.id}`, (await read('proposals')).proposals)) {
-        throw new Refused(409, w.isProposed);
-      }
       const result = await write(`withdrawals/${step}`, { id: one.id, ...values });
       return step === 'sent' && result.repeated ? { told: w.wasSent } : result;
     }

@@ -5,11 +5,12 @@ import { el } from '../core/dom.js';
 import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { needs } from './access.js';
-import { read, write } from './api.js';
+import { write } from './api.js';
 import { bookAction } from './bank.js';
 import { identify } from './customers.js';
 import { NOTE, confirm, prepare, tell } from './forms.js';
 import { byOffset, list } from './list.js';
+import { networkField } from './networks.js';
 import { action, actions, badge, brief, customer, facts, sum, when, whole } from './parts.js';
 import { proposalMark } from './proposals.js';
 
@@ -125,18 +126,13 @@ function dismiss(one) {
 }
 
 async function assignUnlisted() {
-  /** @type {{ asset: string, network: string, sharedAddress: string, addressFormat: string }[]} */
-  const networks = (await read('networks')).networks;
-  const shared = networks
-    .filter((one) => one.sharedAddress && one.addressFormat !== 'iban')
-    .map((one) => `${one.asset} ${one.network}`);
-  if (!shared.length) return tell(w.noShared);
-  const options = Object.fromEntries(shared.map((pair) => [pair, pair.replace(' ', ', ')]));
+  const shared = await networkField((one) => !!one.sharedAddress && one.addressFormat !== 'iban');
+  if (!shared) return tell(w.noShared);
   confirm({
     title: w.unlisted,
     text: w.unlistedText,
     fields: [
-      { name: 'network', label: w.assetAndNetwork, options },
+      shared,
       OWNER,
       { name: 'txId', label: w.transaction, kind: 'word' },
       { name: 'output', label: w.output, kind: 'integer', value: 0 },

@@ -89,8 +89,8 @@ export function proposals() {
 }
 
 /** @param {string | undefined} field `NAME=VALUE` */
-export const proposalAbout = (field, all = state.proposals) =>
-  all.find((one) => one.fields.some(({ name, value }) => `${name}=${value}` === field));
+const proposalAbout = (field) =>
+  state.proposals.find((one) => one.fields.some(({ name, value }) => `${name}=${value}` === field));
 
 /** @param {HTMLElement} mark */
 function paintMark(mark) {

@@ -19,7 +19,6 @@ export const bank = {
     repeated: 'This transfer was already booked. Nothing has changed.',
   },
   ready: 'Ready to send',
-  isProposed: 'A proposal about this withdrawal is open. Only its proposer should pay.',
   wasSent: 'This withdrawal was already marked as sent. Check the audit log before you pay it.',
   steps: {
     sent: {

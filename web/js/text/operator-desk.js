@@ -17,6 +17,7 @@ const HOLD_REASONS = {
   accountClosed: 'The account is closed',
   noTransaction: 'Sent by a contract, so there is no transaction to screen',
   notCreditable: 'Deposits were off, or a minimum or limit excluded it',
+  restored: 'It may have been returned before the restore',
   'screening-unavailable': 'The screening service did not respond',
   'return-failed': 'The return failed',
   'return-cancelled': 'The return was cancelled',
