@@ -23,7 +23,7 @@ extension CustomerCall {
       w.field("confirmations", entry.deposit?.confirmations ?? 0)
       w.field("needed", entry.deposit?.needed ?? 0)
       let pending = entry.deposit?.state == .pending ? entry.deposit : nil
-      let level = pending.flatMap { catalog.directory.missingDepositLevel($0.account, at: time) }
+      let level = pending.flatMap { catalog.directory.missingLevel(of: $0, at: time) }
       let isHeld = pending.map { $0.review.isHeld || $0.isConfirmed && level != nil } ?? false
       w.field("levelNeeded", optional: level)
       w.field("state", isHeld ? "held" : "\(entry.deposit?.state ?? .credited)")

@@ -144,9 +144,7 @@ extension Directory {
   /// Returns the verification level that the account's deposits wait for, or `nil` if its owner has that level.
   package func missingDepositLevel(_ id: AccountID, at time: Int64) -> UInt8? {
     let checks = policy.identityChecks
-    guard checks.depositLevel > 0, let account = account(id),
-      let owner = user(owning: account.parent == .operator ? id : account.parent)
-    else { return nil }
+    guard checks.depositLevel > 0, let owner = ownerOrInvitee(of: id) else { return nil }
     return checks.blocksDeposits(of: owner, at: time) ? checks.depositLevel : nil
   }
 
@@ -160,8 +158,12 @@ extension Directory {
 
   /// Returns the user who owns the account or its parent; `nil` until the invitation is accepted.
   package func owner(of id: AccountID) -> User? {
-    if let user = user(owning: id) { return user.state == .invited ? nil : user }
+    ownerOrInvitee(of: id).flatMap { $0.state == .invited ? nil : $0 }
+  }
+
+  private func ownerOrInvitee(of id: AccountID) -> User? {
+    if let user = user(owning: id) { return user }
     guard let parent = account(id)?.parent, parent != .operator else { return nil }
-    return owner(of: parent)
+    return user(owning: parent)
   }
 }

@@ -134,7 +134,7 @@ const DOORS = {
 export function openDoor(name, token = '') {
   // The link may be opened in the tab that still asks the customer to check their email.
   for (const dialog of document.querySelectorAll('dialog')) {
-    if (dialog.getAttribute('aria-label') === t('signup.checkMail')) dialog.close();
+    if ('notice' in dialog.dataset) dialog.close();
   }
   void DOORS[name](decodeURIComponent(token));
 }

@@ -4,6 +4,7 @@
 
 import { el } from '../core/dom.js';
 import { calmly } from '../core/time.js';
+import { money } from '../market/money.js';
 import { isLive, store } from '../market/state.js';
 import { call } from '../net/person.js';
 import { Refused, onAnswer } from '../net/request.js';
@@ -30,13 +31,13 @@ let interrupted = [];
 let shown = '';
 /** Whether a lock ended the session. */
 let isLocked = false;
-/** @type {any} the latest response of `GET me` in this session */
-let me = {};
+/** The previous result of `lack`. */
+let lacked = '';
 
-/** Says what the customer's verification level does not allow; empty if nothing. */
+/** Names the features that need a higher verification level, or returns an empty string. */
 function lack() {
   if (!state.session) return '';
-  const { level, depositLevel: deposit, tradeLevel: trade } = me;
+  const { level, depositLevel: deposit, tradeLevel: trade } = money.state.me;
   if (deposit === trade) return level < trade ? t('banner.level', { level: trade }) : '';
   return [
     level < deposit && t('banner.depositLevel', { level: deposit }),
@@ -54,6 +55,7 @@ function dismiss() {
 }
 
 function paint() {
+  const { me } = money.state;
   if (!state.ended) isLocked = false;
   const reason = isLocked ? 'locked' : state.ended || (state.isPending ? 'pending' : lack());
   if (reason + me.verification === shown) return;
@@ -90,14 +92,22 @@ async function check() {
   if (own?.kind !== 'person' || document.hidden || !isLive()) return false;
   const found = await call('GET', 'me').catch(() => undefined);
   if (!found || own !== state.session) return false;
-  const [wasPending, lacked] = [state.isPending, lack()];
-  me = found;
-  state.isPending = me.state === 'pending';
-  if ((wasPending || lacked) && !state.isPending && !lack()) {
+  money.state.me = found;
+  update();
+  return true;
+}
+
+/** Shows a change of the customer's state or level. */
+function update() {
+  const wasPending = state.isPending;
+  if (!state.session || !money.state.me.state) return;
+  state.isPending = money.state.me.state === 'pending';
+  if (wasPending === state.isPending && lacked === lack()) return;
+  lacked = lack();
+  if (!state.isPending && !lacked) {
     note('good', t(wasPending ? 'banner.approved' : 'banner.verified'), t('banner.approvedText'));
   }
-  if (wasPending !== state.isPending || lacked !== lack()) mark('account');
-  return true;
+  mark('account');
 }
 
 /**
@@ -113,8 +123,9 @@ const recheck = calmly(check, 2000);
 for (const type of ['focus', 'pointerdown', 'keydown']) addEventListener(type, () => lack() && recheck());
 onAnswer((answer) => {
   if (answer.status >= 400 && ['rejected.level', 'error.depositLevel'].includes(new Refused(answer).key)) recheck();
-  if (!lack() && answer.body?.deposits?.some?.((/** @type {any} */ one) => one.levelNeeded)) recheck();
 });
+money.on(['terms'], update);
+money.on(['movements'], () => !lack() && money.state.movements.some((one) => one.state === 'unverified') && recheck());
 
 document.querySelector('main')?.before(element);
 new ResizeObserver(() => document.documentElement.style.setProperty('--banner', `${element.offsetHeight}px`)).observe(
@@ -128,7 +139,7 @@ store.on(['account'], () => {
     if (session.name !== owner) for (const dialog of interrupted) dialog.close();
     interrupted = [];
     owner = session.name;
-    me = {};
+    lacked = '';
     if (session.kind === 'person') void followApproval(session);
   }
   paint();

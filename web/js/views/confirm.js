@@ -101,6 +101,7 @@ export function ask({ title, body, yes = t('common.close'), tone = '', isNotice 
       'dialog',
       {
         class: 'confirm',
+        'data-notice': isNotice,
         'aria-label': title,
         onclose: () => {
           resolve(dialog.returnValue === 'yes');
