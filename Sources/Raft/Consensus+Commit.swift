@@ -21,6 +21,7 @@ extension Consensus {
     var done = 0
     while done < emitted.pendingWrites.count, emitted.pendingWrites[done].sequence <= sequence {
       durableIndex = max(durableIndex, emitted.pendingWrites[done].last)
+      emitted.syncTicks = Int(now - emitted.pendingWrites[done].tick)
       done += 1
     }
     emitted.pendingWrites.removeFirst(done)

@@ -106,6 +106,9 @@ extension Consensus {
     election.timeout = (2 + Int(jitter.next() % 5)) * max(1, settings.electionTicks / 40)
   }
 
+  /// The time to allow for a vote's two syncs, and for one that is already in progress.
+  private var voteTicks: Int { min(3 * emitted.syncTicks, settings.electionTicks) }
+
   /// Increments the term and requests votes. The requests are sent once this node's own vote is
   /// durable.
   mutating func startElection(transfer: Bool, _ out: inout Output) {
@@ -116,6 +119,7 @@ extension Consensus {
     election.votes.removeAll()
     election.fastAttempts = hurried
     shortenTimeout()
+    if hurried > 0 { election.timeout += voteTicks }
     election.sequence = emitted.lastSequence + 1
     for peer in otherVoters {
       let request = message(.voteRequest(last: log.last, transfer: transfer), to: peer)
@@ -196,7 +200,7 @@ extension Consensus {
     if election.fastAttempts > 0, role == .follower {
       hit(.campaignHeldForAnother)
       election.elapsed = 0  // Delay this node's campaign in favour of the other one.
-      election.timeout = max(election.timeout, 6)
+      election.timeout = max(election.timeout, 6 + voteTicks)
     }
     out.messages.append(
       Message(

@@ -26,6 +26,8 @@ extension Consensus {
     var persistedSequence: UInt64 = 0
     var hardStateSequence: UInt64 = 0
     var pendingWrites: [PendingWrite] = []
+    /// The ticks that the latest durable write took.
+    var syncTicks = 0
     var role: RoleChange
     var commit: LogIndex
     var compactable = LogIndex.zero

@@ -221,6 +221,30 @@ private func entryID(_ term: UInt64, _ index: UInt64) -> EntryID {
     #expect(cluster[2].term == term + 1)
   }
 
+  @Test(arguments: [1, 4, 8, 12])
+  func `a failover on slow disks takes one term`(syncTicks: Int) {
+    let cluster = clusterWithSilenceLimit()
+    func sync(_ ids: [UInt64]) {
+      for _ in 0..<syncTicks {
+        cluster.exchange()
+        for id in ids { cluster.tick(id) }
+      }
+      for id in ids { cluster.persist(id) }
+      cluster.heldDisks = [NodeID(2), NodeID(3)]
+    }
+    let term = cluster[2].term
+    cluster.heldDisks = [NodeID(2), NodeID(3)]
+    cluster.propose(1)
+    for _ in 0..<2 { sync([1, 2, 3]) }
+    cluster.exchange()
+    cluster.crash(1)
+    cluster.peerLost(2, 1)
+    cluster.peerLost(3, 1)
+    for _ in 0..<5 { sync([2, 3]) }
+    #expect(cluster.role(2) == .leader || cluster.role(3) == .leader)
+    #expect(cluster[2].term == term + 1)
+  }
+
   @Test func `silence that only one follower notices starts no election, however often`() {
     let cluster = clusterWithSilenceLimit()
     let term = cluster[2].term
