@@ -2,7 +2,7 @@
 //
 //   event loops -> core        submissions, reads
 //   core        -> disk        log writes, compaction    disk -> core       persisted
-//   core        -> publisher   batches, queries          publisher -> core  stored, replies to retries
+//   core        -> publisher   batches, queries          publisher -> core  replies to retries
 //   core        -> helper      log fetches               helper -> core     fetched, flushed
 //                                                        watch -> core      space
 //   core        -> boots       peers' boots              boots -> core      older
@@ -18,6 +18,7 @@ import Market
 import Raft
 import Replica
 import Schema
+import Synchronization
 import Wire
 
 /// A read for the publisher to execute.
@@ -66,7 +67,6 @@ enum CoreEvent: Sendable {
   /// The log writes up to this one are durable, so the messages that waited for them can be sent.
   case persisted(UInt64, messages: [Outgoing])
   indirect case fetched(LogFetched)
-  case stored(UInt64)
   /// The result of an `OutcomeRead`.
   case outcomeRead(Completion)
   case flushed(UInt64)
@@ -157,6 +157,10 @@ enum MailEvent: Sendable {
 final class NodeQueues: Sendable {
   /// The core thread's inbox. Its capacity applies to clients and peers; other threads only reply to its requests.
   let core = CoreInbox(capacity: 65_536)
+  /// The last log index whose rows the publisher has stored, at least in memory.
+  let publishedIndex = Atomic<UInt64>(0)
+  /// Whether the publisher must wake the core thread when `publishedIndex` advances.
+  let coreWaits = Atomic(false)
   let disk = Inbox<DiskEvent>(capacity: 65_536)
   /// The publisher's inbox. Its capacity applies to public queries.
   let publisher = Inbox<PublisherEvent>(capacity: 16_384)

@@ -101,6 +101,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private func iterate() {
     guard let stopped = running else { return }
     queues.core.take(into: &batch)
+    followPublisher()
     let now = moment()
     if (shared.requests.slowMicroseconds > 0 || shared.tracer != nil) != (stages != nil) {
       stages = stages == nil ? StageClock() : nil
@@ -126,6 +127,9 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       resetCatchUpIfUnsound()
       showStatus(now)
     }
+    // Read the index after setting the flag, so that no wake-up is lost.
+    queues.coreWaits.store(coordinator.isBacklogFull, ordering: .sequentiallyConsistent)
+    followPublisher()
     if stopping {
       running = nil
       queues.core.close()
@@ -134,6 +138,10 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       // Do not wait for a tick while committed entries remain to be applied, as in a long replay.
       queues.core.post(.resume)
     }
+  }
+
+  private func followPublisher() {
+    coordinator.stored(upTo: queues.publishedIndex.load(ordering: .sequentiallyConsistent))
   }
 
   private func tick(_ now: Moment) {
@@ -210,7 +218,6 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       peers.send(messages)
       coordinator.logPersisted(sequence, now, &effects)
     case .fetched(let fetched): coordinator.logFetched(fetched, now, &effects)
-    case .stored(let index): coordinator.stored(upTo: index)
     case .outcomeRead(let completion): coordinator.outcomeRead(completion, &effects)
     case .flushed(let index): coordinator.flushed(upTo: index, &effects)
     case .space(let isLow): note(spaceIsLow: isLow)

@@ -94,8 +94,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       batch.removeAll(keepingCapacity: true)
       let stored = goOn(&outgoing.updates, stopping: stopping)
       try? rowCorrupter?.corruptIfTriggered(state)
+      if let stored { report(stored: stored) }
       followCommits()
-      if let stored { queues.core.post(.stored(stored)) }
       if stored != nil, shared.servesMarketData.load(ordering: .relaxed) { checkSecret() }
       outgoing.publish(&streams, model)
       for kind in QueryBacklog.Class.allCases where !backlog.isEmpty {
@@ -106,6 +106,11 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       if stopping { return }
       measureDebt()
     }
+  }
+
+  private func report(stored index: UInt64) {
+    queues.publishedIndex.store(index, ordering: .sequentiallyConsistent)
+    if queues.coreWaits.load(ordering: .sequentiallyConsistent) { queues.core.post(.resume) }
   }
 
   /// Publishes the compaction debt, at most once per `pollInterval`. The core thread slows admission

@@ -27,6 +27,9 @@ extension Coordinator {
   /// Reports that the store has written all rows up to `index`, which may unblock `apply`.
   public mutating func stored(upTo index: UInt64) { applied.stored(upTo: index) }
 
+  /// Whether `apply` is paused by its backlog. Otherwise `stored(upTo:)` can wait for the next iteration.
+  public var isBacklogFull: Bool { !applied.hasCapacity }
+
   /// Reports a completed flush of the store. `index` must have been read before the flush started.
   public mutating func flushed(upTo index: UInt64, _ effects: inout Effects) {
     retention.flushed(upTo: min(index, applied.stored))
