@@ -3,6 +3,7 @@
 import Gateway
 import NIOCore
 import NIOEmbedded
+import NIOHTTP1
 import Testing
 
 @testable import exnode
@@ -115,6 +116,32 @@ private final class RecordingService: HTTPService, @unchecked Sendable {  // one
       }
     }
     #expect(service.requests.isEmpty)
+  }
+
+  @Test func `a response has the bytes that NIO's encoder writes`() throws {
+    let date = "Fri, 01 Jan 2027 00:00:00 GMT"
+    for status in 200..<600 {
+      let body = status == 204 || status == 304 ? "" : "{}"
+      let headers: HTTPHeaders = [
+        "Date": date, "X-Name": "Zoë", "Content-Length": "2", "Connection": "keep-alive",
+      ]
+      let head = HTTPResponseHead(
+        version: .http1_1, status: .init(statusCode: status), headers: headers)
+      let channel = EmbeddedChannel(handler: HTTPResponseEncoder())
+      try channel.writeOutbound(HTTPServerResponsePart.head(head))
+      let response = HTTPResponse(status: status, headers: [("X-Name", "Zoë")], body: utf8(body))
+      #expect(
+        try String(buffer: response.encoded(date: date, keepAlive: true)) == string(channel.sent())
+          + body)
+    }
+  }
+
+  @Test func `a header value cannot add a header`() {
+    let response = HTTPResponse(
+      status: 302, headers: [("Location", "/\r\nSet-Cookie: a")], body: [])
+    #expect(
+      String(buffer: response.encoded(date: "", keepAlive: true)).contains(
+        "\r\nLocation: /  Set-Cookie: a\r\n"))
   }
 
   @Test func `HEAD is handled as GET and its response has no body`() throws {

@@ -22,8 +22,8 @@ protocol HTTPService: AnyObject, Sendable {
 /// The last handler of an HTTP pipeline.
 final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, ResponseSink {
   typealias InboundIn = HTTPServerRequestPart
-  typealias OutboundIn = HTTPServerResponsePart
-  typealias OutboundOut = HTTPServerResponsePart
+  typealias OutboundIn = ByteBuffer
+  typealias OutboundOut = ByteBuffer
 
   private enum Reading {
     case idle
@@ -198,8 +198,8 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
         return reject(417)
       }
       if slots.isEmpty, let context {
-        let response = HTTPResponseHead(version: .http1_1, status: .continue)
-        context.writeAndFlush(Self.wrapOutboundOut(.head(response)), promise: nil)
+        let response = ByteBuffer(string: "HTTP/1.1 100 Continue\r\n\r\n")
+        context.writeAndFlush(Self.wrapOutboundOut(response), promise: nil)
       }
     }
     reading = .body(head, [])
@@ -297,13 +297,11 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     of address: String
   ) {
     guard let context, let gate else { return }
-    var head = HTTPResponseHead(version: .http1_1, status: .switchingProtocols)
-    head.headers.add(name: "Upgrade", value: "websocket")
-    head.headers.add(name: "Connection", value: "Upgrade")
-    head.headers.add(name: "Sec-WebSocket-Accept", value: accepted.accept)
-    context.writeAndFlush(Self.wrapOutboundOut(.head(head)), promise: nil)
+    let head =
+      "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+      + "Sec-WebSocket-Accept: \(accepted.accept)\r\n\r\n"
+    context.writeAndFlush(Self.wrapOutboundOut(ByteBuffer(string: head)), promise: nil)
     let pipeline = context.pipeline.syncOperations
-    _ = pipeline.removeHandler(upgradeContext.encoder)
     let socket = WebSocketConnection(accepted, loop: loop, address: address)
     do {
       try pipeline.addHandler(socket, position: .after(self))
@@ -382,32 +380,19 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     if let record = slot.record { loop.requests.record(record, response.status) }
     // During shutdown or after a half-close, close the connection with its last response.
     let keepAlive = slot.keepAlive && (isBusy || !loop.isDraining && !isInputClosed)
-    var head = HTTPResponseHead(
-      version: .http1_1, status: HTTPResponseStatus(statusCode: response.status))
-    head.headers.reserveCapacity(response.headers.count + 3)
-    head.headers.add(name: "Date", value: loop.clock.header)
-    for (name, value) in response.headers { head.headers.add(name: name, value: value) }
-    if response.status != 304 {
-      head.headers.add(name: "Content-Length", value: String(response.body.count))
-    }
-    head.headers.add(name: "Connection", value: keepAlive ? "keep-alive" : "close")
-    context.write(Self.wrapOutboundOut(.head(head)), promise: nil)
-    if !slot.omitBody && !response.body.isEmpty {
-      var buffer = context.channel.allocator.buffer(capacity: response.body.count)
-      buffer.writeBytes(response.body)
-      context.write(Self.wrapOutboundOut(.body(.byteBuffer(buffer))), promise: nil)
-    }
+    let bytes = response.encoded(
+      date: loop.clock.header, keepAlive: keepAlive, omitBody: slot.omitBody)
     needsFlush = true
     guard keepAlive else {
       stopReading()
       slots.removeAll()
       let channel = context.channel
-      context.writeAndFlush(Self.wrapOutboundOut(.end(nil))).whenComplete { _ in
+      context.writeAndFlush(Self.wrapOutboundOut(bytes)).whenComplete { _ in
         LingeringClose.close(channel)
       }
       return
     }
-    context.write(Self.wrapOutboundOut(.end(nil)), promise: nil)
+    context.write(Self.wrapOutboundOut(bytes), promise: nil)
   }
 
   /// Sends what was written since the last flush.

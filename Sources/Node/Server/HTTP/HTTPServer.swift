@@ -10,7 +10,6 @@
 import Gateway
 import Glibc
 import NIOCore
-import NIOHTTP1
 import NIOPosix
 import Support
 import Wire
@@ -42,7 +41,6 @@ struct HTTPServer {
   /// The objects needed to upgrade a connection to a WebSocket.
   struct UpgradeContext {
     let upgrade: WebSocketUpgrade
-    let encoder: HTTPResponseEncoder
     let decoder: ByteToMessageHandler<RequestDecoder>
   }
 
@@ -126,7 +124,6 @@ struct HTTPServer {
       service: options.service, site: options.site, loop: loop, permit: permit)
     let gate = BackpressureGate(connection)
     connection.gate = gate
-    let encoder = HTTPResponseEncoder()
     let decoder = ByteToMessageHandler(
       RequestDecoder { [weak connection] in connection?.consumeDecoderStop() ?? false })
     let pipeline = channel.pipeline.syncOperations
@@ -143,10 +140,9 @@ struct HTTPServer {
       try pipeline.addHandler(TLSGate { certificate.context })
     }
     if let upgrade {
-      connection.upgradeContext = UpgradeContext(
-        upgrade: upgrade, encoder: encoder, decoder: decoder)
+      connection.upgradeContext = UpgradeContext(upgrade: upgrade, decoder: decoder)
     }
-    try pipeline.addHandlers([gate, encoder, decoder, connection])
+    try pipeline.addHandlers([gate, decoder, connection])
   }
 
   /// The bound address, with the actual port if 0 was requested.

@@ -49,12 +49,9 @@ final class OverLimitResponder: Sendable {
       guard !hasResponded else { return }
       hasResponded = true
       let response = HTTPResponse(ServiceResponse.tooManyConnections)
-      var text =
-        "HTTP/1.1 429 Too Many Requests\r\nDate: \(CivilTime.header(SystemClock.wall()))\r\n"
-      for (name, value) in response.headers { text += "\(name): \(value)\r\n" }
-      text += "Content-Length: \(response.body.count)\r\nConnection: close\r\n\r\n"
+      let bytes = response.encoded(date: CivilTime.header(SystemClock.wall()), keepAlive: false)
       let channel = context.channel
-      context.writeAndFlush(wrapOutboundOut(ByteBuffer(bytes: Array(text.utf8) + response.body)))
+      context.writeAndFlush(wrapOutboundOut(bytes))
         .whenComplete { _ in LingeringClose.close(channel) }
     }
   }
