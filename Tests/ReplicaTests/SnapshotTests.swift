@@ -61,8 +61,9 @@ import Testing
     #expect(Set(hashes).count == 1)
   }
 
-  @Test func `a node with a damaged store serves until a peer's has arrived`() throws {
-    let world = try World.serving(104, Self.settings())
+  @Test(arguments: 101...104 as ClosedRange<UInt64>)
+  func `a node with a damaged store serves until a peer's has arrived`(seed: UInt64) throws {
+    let world = try World.serving(seed, Self.settings())
     world.trade(100)
     let node = try #require(world.nodes.first { $0 !== world.leader })
     node.boot?.coordinator.replaceStore()

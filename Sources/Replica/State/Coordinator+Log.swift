@@ -45,10 +45,13 @@ extension Coordinator {
   mutating func reportCompaction(_ effects: inout Effects) {
     // A replacement for a damaged store can be older than that store, and then needs the log after it.
     guard !needsState, !(client.isReplacingStore && client.hasBegun) else { return }
+    // Until the transfer begins, the log is retained as for a lagging member. Otherwise its start could overtake every
+    // snapshot that a peer creates.
+    let compactable = client.isReplacingStore ? .zero : consensus.compactable
     // When disk space is low, stop retaining the log for a snapshot transfer. Otherwise one slow
     // member could block all writes.
     let limit = retention.compactionLimit(
-      compactable: consensus.compactable, applied: machine.marker.applied.index,
+      compactable: compactable, applied: machine.marker.applied.index,
       installing: client.installing,
       enforcesLimit: health.isSpaceLow || !consensus.keepsLogForSnapshot)
     if let limit { effects.compactUpTo = limit }
