@@ -300,8 +300,14 @@ extension Consensus {
       truncate(after: append.previous.index)
     }
     appendMissing(append.entries)
+    let before = (verified: following.verified, commit: commit)
     following.verified = max(following.verified, append.previous.index + append.entries.count)
     advanceFollower(to: append.commit, compactable: append.compactable)
+    // A commit notice needs no response, because these entries were acknowledged before. If that acknowledgement was
+    // lost, the leader repeats the empty append, which then does not advance the commit index.
+    if append.entries.isEmpty, following.verified == before.verified, commit > before.commit {
+      return
+    }
     acknowledge(following.verified, to: from, &out)
   }
 

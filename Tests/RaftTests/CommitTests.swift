@@ -50,6 +50,21 @@ import Testing
     #expect(cluster.pool.filter { $0.from == NodeID(2) }.map(\.body) == [accepted, accepted])
   }
 
+  @Test func `a commit notice is not acknowledged, but its repetition is`() {
+    let cluster = TestCluster.withLeader()
+    let entry = cluster.propose(1)
+    cluster.deliver(1, to: 2)
+    cluster.deliver(2, to: 1)
+    let notices = cluster.pool.filter { $0.to == NodeID(2) }
+    #expect(notices.count == 1)
+    cluster.deliver(1, to: 2)
+    #expect(cluster.commit(2) == entry?.index.value)
+    #expect(!cluster.pool.contains { $0.from == NodeID(2) })
+    for notice in notices { cluster.inject(notice) }
+    let accepted = Message.Body.appendResponse(.accepted(match: entry?.index ?? .zero))
+    #expect(cluster.pool.filter { $0.from == NodeID(2) }.map(\.body) == [accepted])
+  }
+
   @Test func `the log is compacted only up to the index that every voter has`() {
     let cluster = TestCluster.withLeader()
     cluster.tick(1, 2)
