@@ -165,10 +165,17 @@ public protocol DiskFile: AnyObject, Sendable {
   /// polluting the page cache. Offsets must be multiples of 4096. Unsynced writes may not be
   /// visible.
   func onDevice() throws(StorageError) -> any DiskFile
+
+  /// Returns a handle for a writer that syncs after each write. Offsets and sizes must be multiples of 4096. Its `sync`
+  /// covers only its own writes.
+  func forDurableWrites() -> any DiskFile
 }
 
 extension DiskFile {
   public func beginWriteOut(at offset: Int, count: Int) {}
+
+  /// The default implementation returns the same handle.
+  public func forDurableWrites() -> any DiskFile { self }
 
   /// The default implementation evicts the file from the page cache and returns the same handle.
   public func onDevice() throws(StorageError) -> any DiskFile {

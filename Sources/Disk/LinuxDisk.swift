@@ -326,6 +326,8 @@ private final class LinuxFile: DiskFile {
     try evictFromCache()
     return self
   }
+
+  func forDurableWrites() -> any DiskFile { LinuxDurableFile(self, reopening: descriptor) ?? self }
 }
 
 private final class LinuxLock: DiskLock {

@@ -28,5 +28,7 @@ public enum StorageBug: String, CaseIterable, Sendable {
 
 extension Disk {
   /// The default injector, which injects no bug. Real disks use it.
-  public var injector: BugInjector<StorageBug> { BugInjector() }
+  public var injector: BugInjector<StorageBug> { noBug }
 }
+
+private let noBug = BugInjector<StorageBug>()

@@ -92,6 +92,37 @@ import Testing
     #expect(refused == nil)
   }
 
+  @Test
+  func `durable writes replace cached bytes, continue after a short write, and report errors`()
+    throws
+  {
+    let bytes = (0..<128 << 10).map { UInt8(truncatingIfNeeded: $0 % 251) }
+    let path = place.file("log")
+    let file = try disk.createZeroed(path, count: 1 << 20)
+    let descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC)
+    defer { close(descriptor) }
+    func failing(_ code: Int32) -> LinuxDurableFile? {
+      LinuxDurableFile(file, reopening: descriptor) { _, _, _, _ in
+        errno = code
+        return -1
+      }
+    }
+    let short = LinuxDurableFile(file, reopening: descriptor) { pwrite($0, $1, min($2, 8192), $3) }
+    // An in-memory file system may have no device.
+    let writers: [any DiskFile] =
+      [file.forDurableWrites()] + [short, failing(EINVAL)].compactMap { $0 }
+    for (number, writer) in writers.enumerated() {
+      let offset = 4096 + number * bytes.count
+      #expect(try file.read(at: offset, count: bytes.count).allSatisfy { $0 == 0 })
+      try writer.write(bytes, at: offset)
+      try writer.sync()
+      #expect(try file.read(at: offset, count: bytes.count) == bytes)
+    }
+    guard let broken = failing(EIO) else { return }
+    let error = #expect(throws: StorageError.self) { try broken.write(bytes, at: 0) }
+    #expect(error?.code == EIO)
+  }
+
   @Test func `a hard link is the same file under a second name`() throws {
     let file = try disk.create(place.file("one"))
     try file.write([1], at: 0)

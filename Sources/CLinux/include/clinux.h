@@ -3,6 +3,7 @@
 #ifndef CLINUX_H
 #define CLINUX_H
 
+#include <semaphore.h>
 #include <stdint.h>
 
 /// Opens a non-blocking, close-on-exec eventfd with the counter 0. Returns -1 and sets errno on failure.
@@ -11,11 +12,17 @@ int cl_eventfd(void);
 /// Names the calling thread (at most 15 bytes), for top and core files.
 void cl_name_thread(const char *name);
 
+/// Like sem_wait, but fails with ETIMEDOUT when the monotonic clock reaches `microseconds`.
+int cl_wait_until(sem_t *semaphore, int64_t microseconds);
+
 /// Opens a file for writing with O_DIRECT. Returns -1 and sets errno on failure.
 int cl_open_direct(const char *path);
 
 /// Reopens a descriptor's file for reading with O_DIRECT. Returns -1 and sets errno on failure.
 int cl_reopen_direct(int descriptor);
+
+/// Reopens a descriptor's file for writing with O_DIRECT and O_DSYNC. Returns -1 and sets errno on failure.
+int cl_reopen_durable(int descriptor);
 
 /// Starts writeback of a file range without waiting for it. Returns -1 and sets errno on failure.
 int cl_begin_write_out(int descriptor, int64_t offset, int64_t count);

@@ -4,12 +4,15 @@
 // items at once, in order.
 // Not here: the message types (CoreEvents).
 
+import CLinux
 import Glibc
 
-/// A queue with many senders and one receiver. Nothing spins: the receiver sleeps on a condition variable.
+/// A queue with many senders and one receiver. Nothing spins: the receiver sleeps on a semaphore, because waking
+/// from a condition variable takes one more system call.
 final class Inbox<Item: Sendable>: @unchecked Sendable {  // every member is guarded by `mutex`
-  private var mutex = UnsafeMutablePointer<pthread_mutex_t>.allocate(capacity: 1)
-  private var condition = UnsafeMutablePointer<pthread_cond_t>.allocate(capacity: 1)
+  private let mutex = UnsafeMutablePointer<pthread_mutex_t>.allocate(capacity: 1)
+  /// A sender posts when it clears `waiting`. A post that comes after a timeout only causes another check.
+  private let wakeUp = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
   private var items: [Item] = []
   private var waiting = false
   private let capacity: Int
@@ -18,17 +21,13 @@ final class Inbox<Item: Sendable>: @unchecked Sendable {  // every member is gua
   init(capacity: Int) {
     self.capacity = capacity
     pthread_mutex_init(mutex, nil)
-    var attributes = pthread_condattr_t()
-    pthread_condattr_init(&attributes)
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC)
-    pthread_cond_init(condition, &attributes)
-    pthread_condattr_destroy(&attributes)
+    sem_init(wakeUp, 0, 0)
   }
 
   deinit {
-    pthread_cond_destroy(condition)
+    sem_destroy(wakeUp)
     pthread_mutex_destroy(mutex)
-    condition.deallocate()
+    wakeUp.deallocate()
     mutex.deallocate()
   }
 
@@ -79,13 +78,11 @@ final class Inbox<Item: Sendable>: @unchecked Sendable {  // every member is gua
     pthread_mutex_lock(mutex)
     while items.isEmpty {
       waiting = true
-      if let deadline {
-        var time = timespec(
-          tv_sec: Int(deadline / 1_000_000), tv_nsec: Int(deadline % 1_000_000) * 1000)
-        if pthread_cond_timedwait(condition, mutex, &time) == ETIMEDOUT { break }
-      } else {
-        pthread_cond_wait(condition, mutex)
-      }
+      pthread_mutex_unlock(mutex)
+      let result = deadline.map { cl_wait_until(wakeUp, $0) } ?? sem_wait(wakeUp)
+      let isLate = result != 0 && errno == ETIMEDOUT
+      pthread_mutex_lock(mutex)
+      if isLate { break }
     }
     waiting = false
     swap(&items, &batch)
@@ -96,6 +93,6 @@ final class Inbox<Item: Sendable>: @unchecked Sendable {  // every member is gua
     let wake = waiting
     waiting = false
     pthread_mutex_unlock(mutex)
-    if wake { pthread_cond_signal(condition) }
+    if wake { sem_post(wakeUp) }
   }
 }

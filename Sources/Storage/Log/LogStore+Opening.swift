@@ -133,7 +133,7 @@ extension LogStore {
     }
     writer.withLock { writer in
       if let last = intact.last {
-        writer.file = kept.last?.file
+        writer.file = found.damage == nil ? kept.last?.file.forDurableWrites() : nil
         writer.logFile = last.number
         writer.fileBlocks = Int(last.head.blocks)
       }

@@ -12,7 +12,7 @@ import Wire
 
 /// A group under construction.
 private struct PendingGroup {
-  var payload = ByteWriter(capacity: 16 << 10)
+  var payload = ByteWriter(capacity: 512)
   var changes: [Change] = []
   /// The entries in this group that have not been truncated, in order.
   var entries: [EntryID] = []
@@ -293,8 +293,9 @@ extension LogStore {
     let encoded = LogGroup.encode(
       payload.bytes, header: header, blocksMin: LogFormat.headBlocks)
     // Sync the head separately, so that recovery can distinguish a torn head from a torn group.
-    try persist(encoded.bytes, spare.file, at: 0)
-    writer.file = spare.file
+    let file = spare.file.forDurableWrites()
+    try persist(encoded.bytes, file, at: 0)
+    writer.file = file
     writer.logFile = spare.number
     writer.fileBlocks = spare.blocks
     writer.nextBlock = LogFormat.headBlocks
