@@ -4,6 +4,7 @@
 
 import COpenSSL
 import Synchronization
+import Wire
 
 /// Cryptographic randomness.
 public enum Random {
@@ -17,17 +18,23 @@ public enum Random {
     }
   }
 
-  /// Like `bytes`, but from a stock in memory, because a call to libcrypto takes over a microsecond.
-  /// Use it for ids, never for secrets.
-  public static func idBytes(_ count: Int) -> [UInt8] {
+  /// Calls `body` with `count` random bytes from a stock in memory, because a call to libcrypto takes over a
+  /// microsecond. Use it for ids, never for secrets.
+  package static func withIDBytes<Result: Sendable>(
+    _ count: Int, _ body: (UnsafeRawBufferPointer) -> Result
+  ) -> Result {
     stock.withLock { stock in
-      if stock.count < count { stock = bytes(max(count, 4096)) }
-      defer { stock.removeLast(count) }
-      return Array(stock.suffix(count))
+      if stock.left < count {
+        stock.bytes = bytes(max(count, 4096))
+        stock.left = stock.bytes.count
+      }
+      stock.left -= count
+      let taken = stock.left..<stock.left + count
+      return stock.bytes.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[taken])) }
     }
   }
 
-  private static let stock = Mutex<[UInt8]>([])
+  private static let stock = Mutex<(bytes: [UInt8], left: Int)>(([], 0))
 
   /// Returns `count` characters chosen uniformly from `[A-Za-z0-9]`.
   public static func alphanumeric(_ count: Int) -> String {
@@ -38,18 +45,26 @@ public enum Random {
   public static func u64() -> UInt64 { bytes(8).reduce(0) { $0 << 8 | UInt64($1) } }
 
   /// Like `alphanumeric`, but returns bytes.
-  public static func letters(_ count: Int, from bytes: (Int) -> [UInt8] = bytes) -> [UInt8] {
-    var letters: [UInt8] = []
-    letters.reserveCapacity(count)
-    while letters.count < count {
-      // Discard bytes of 248 (62 * 4) and above, which would bias the result.
-      for byte in bytes(count + count / 8 + 1) where byte < 248 && letters.count < count {
-        letters.append(alphabet[Int(byte % 62)])
+  public static func letters(_ count: Int) -> [UInt8] {
+    Packer.bytes(count) { packer in
+      while packer.count < count {
+        bytes(count).withUnsafeBytes { packer.letters($0, upTo: count) }
       }
     }
-    return letters
   }
 
-  private static let alphabet = Array(
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789".utf8)
+  /// Appends `count` letters like `letters`, but from the stock for ids.
+  package static func idLetters(_ count: Int, into packer: inout Packer) {
+    let end = packer.count + count
+    while packer.count < end { withIDBytes(end - packer.count) { packer.letters($0, upTo: end) } }
+  }
+}
+
+extension Packer {
+  /// Appends a letter or digit for each usable random byte, until the packer holds `end` bytes.
+  fileprivate mutating func letters(_ random: UnsafeRawBufferPointer, upTo end: Int) {
+    let alphabet: StaticString = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+    // Discard bytes of 248 (62 * 4) and above, which would bias the result.
+    for byte in random where byte < 248 && count < end { u8(alphabet.utf8Start[Int(byte % 62)]) }
+  }
 }

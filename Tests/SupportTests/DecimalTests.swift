@@ -25,6 +25,34 @@ import Wire
     }
   }
 
+  @Test func `prints the same digits as the standard library at every scale`() {
+    var random = SeededRandom(5)
+    let powers = (0...18).map { exponent in
+      (0..<exponent).reduce(Int64(1)) { power, _ in power * 10 }
+    }
+    let edges = powers.flatMap { [$0 - 1, $0, $0 + 1, -$0] } + [.max, .min]
+    let samples = (0..<300).map { _ in
+      Int64(truncatingIfNeeded: random.next()) >> (random.next() % 64)
+    }
+    for units in edges + samples {
+      for scale in 0...20 {
+        let digits = String(repeating: "0", count: scale + 1) + String(units.magnitude)
+        let whole = digits.dropLast(scale).drop { $0 == "0" }
+        for decimals in [0, 2, 8, 18] {
+          let fraction = (digits.suffix(scale) + String(repeating: "0", count: decimals)).prefix(
+            decimals)
+          let expected =
+            (units < 0 ? "-" : "") + (whole.isEmpty ? "0" : whole)
+            + (decimals > 0 ? "." + fraction : "")
+          #expect(Decimal.text(units, scale: scale, decimals: decimals) == expected)
+        }
+      }
+    }
+    for half in 0..<10_000 as Range<Int64> {
+      #expect(Decimal.text(half * 10_001, scale: 0, decimals: 0) == String(half * 10_001))
+    }
+  }
+
   @Test func `printed amounts parse to the same integer`() throws {
     var generator = SeededRandom(11)
     for round in 0..<5000 {

@@ -13,7 +13,7 @@ import Testing
         var text = [UInt8](repeating: filler, count: 19)
         text[position] = byte
         let expected = byte < 0x20 || byte == 0x22 || byte == 0x5C ? position : 19
-        let found = text.withUnsafeBytes { JSONParser.firstSpecial(in: $0, from: 0) }
+        let found = text.withUnsafeBytes { $0.position(from: 0, where: JSONParser.isSpecial) }
         if found != expected { wrong.append([Int(byte), position]) }
       }
     }

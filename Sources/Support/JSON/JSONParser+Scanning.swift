@@ -3,6 +3,8 @@
 // Invariant: a skipped value is well-formed JSON, but its keys and UTF-8 are not checked.
 // Not here: objects, strings and numbers (JSONValue).
 
+import Wire
+
 extension JSONParser {
   /// Advances from an array's opening bracket, or from the end of a value, to the next element.
   /// Returns `false` at the end of the array.
@@ -48,33 +50,31 @@ extension JSONParser {
 
   /// Advances past a string that has no escapes, and returns the position of its contents. Returns
   /// `nil` and stays in place if the string has an escape or is malformed.
+  @inlinable @inline(__always)
   package mutating func plainString() -> Range<Int>? {
     let start = offset + 1
-    let end = bytes.withUnsafeBytes { Self.firstSpecial(in: $0, from: start) }
+    let end = bytes.withUnsafeBytes {
+      $0.position(from: min(start, $0.count), where: Self.isSpecial)
+    }
     guard end < bytes.count, bytes[end] == UInt8(ascii: "\"") else { return nil }
     offset = end + 1
     return start..<end
   }
 
-  /// Returns the position of the first quote, backslash or control character, or else the end.
-  static func firstSpecial(in text: UnsafeRawBufferPointer, from start: Int) -> Int {
-    let ones: UInt64 = 0x0101_0101_0101_0101
-    var position = start
-    // Subtracting sets the high bit of each byte that is below the limit, and may set those of later bytes.
-    while position + 8 <= text.count {
-      let word = UInt64(littleEndian: text.loadUnaligned(fromByteOffset: position, as: UInt64.self))
-      let (quotes, backslashes) = (word ^ (ones &* 0x22), word ^ (ones &* 0x5C))
-      let below = (quotes &- ones) | (backslashes &- ones) | (word &- ones &* 0x20)
-      let found = below & ~word & (ones &* 0x80)
-      if found != 0 { return position + found.trailingZeroBitCount / 8 }
-      position += 8
-    }
-    while position < text.count, text[position] >= 0x20, text[position] != 0x22,
-      text[position] != 0x5C
-    {
-      position += 1
-    }
-    return position
+  /// Advances past a string, and returns the position of its contents in `text`, which starts with the parser's bytes.
+  /// Appends them if they need decoding. The caller must validate them as UTF-8.
+  @inlinable @inline(__always)
+  package mutating func string(in text: inout [UInt8]) throws(JSONValue.Failure) -> Range<Int> {
+    if let plain = plainString() { return plain }
+    let start = text.count
+    try string(into: &text)
+    return start..<text.count
+  }
+
+  /// Tests for quotes, backslashes and control characters.
+  @inlinable @inline(__always) static func isSpecial(_ word: ByteWord) -> UInt64 {
+    // Flipping this bit moves the quote directly above the control characters.
+    word.flipping(0x02).below(0x21) | word.equal(ascii: "\\")
   }
 
   private mutating func skipString() throws(JSONValue.Failure) {

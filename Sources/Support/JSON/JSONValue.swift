@@ -81,7 +81,7 @@ public indirect enum JSONValue: Hashable, Sendable {
 @usableFromInline
 package struct JSONParser {
   @usableFromInline package let bytes: [UInt8]
-  @usableFromInline package internal(set) var offset = 0
+  @usableFromInline package var offset = 0
   fileprivate var keysMax = 256
 
   package init(bytes: [UInt8]) { self.bytes = bytes }
@@ -89,12 +89,16 @@ package struct JSONParser {
   @inlinable
   package var next: UInt8? { offset < bytes.count ? bytes[offset] : nil }
 
+  @usableFromInline
   package func failure(_ reason: String) -> JSONValue.Failure {
     .init(offset: offset, reason: reason)
   }
 
+  @inlinable @inline(__always)
   package mutating func skipSpace() {
-    while let byte = next, byte == 0x20 || byte == 0x09 || byte == 0x0A || byte == 0x0D {
+    while let byte = next, byte <= 0x20,
+      byte == 0x20 || byte == 0x09 || byte == 0x0A || byte == 0x0D
+    {
       offset += 1
     }
   }
@@ -115,7 +119,7 @@ package struct JSONParser {
     case UInt8(ascii: "n"):
       try literal("null")
       return .null
-    default: return .number(try number())
+    default: return .number(String(decoding: bytes[try number()], as: UTF8.self))
     }
   }
 
@@ -141,6 +145,7 @@ package struct JSONParser {
 
   /// Advances from an object's opening brace, or from the end of a value, to the next member's name.
   /// Returns `false` at the end of the object.
+  @inlinable @inline(__always)
   package mutating func member(first: Bool) throws(JSONValue.Failure) -> Bool {
     if first { offset += 1 }
     skipSpace()
@@ -158,6 +163,7 @@ package struct JSONParser {
   }
 
   /// Skips the colon between a member's name and its value.
+  @inlinable @inline(__always)
   package mutating func colon() throws(JSONValue.Failure) {
     skipSpace()
     guard next == UInt8(ascii: ":") else { throw failure("expected `:`") }
@@ -188,7 +194,8 @@ package struct JSONParser {
     }
   }
 
-  mutating func number() throws(JSONValue.Failure) -> String {
+  /// Advances past a number, and returns its position.
+  mutating func number() throws(JSONValue.Failure) -> Range<Int> {
     let start = offset
     func digit(_ byte: UInt8?) -> Bool { byte.map { $0 >= 0x30 && $0 <= 0x39 } ?? false }
     if next == UInt8(ascii: "-") { offset += 1 }
@@ -209,7 +216,7 @@ package struct JSONParser {
       guard digit(next) else { throw failure("invalid number") }
       while digit(next) { offset += 1 }
     }
-    return String(decoding: bytes[start..<offset], as: UTF8.self)
+    return start..<offset
   }
 
   package mutating func string() throws(JSONValue.Failure) -> String {
@@ -226,6 +233,7 @@ package struct JSONParser {
   }
 
   /// Appends a string's decoded bytes. The caller must validate them as UTF-8.
+  @usableFromInline
   package mutating func string(into text: inout [UInt8]) throws(JSONValue.Failure) {
     offset += 1
     while true {

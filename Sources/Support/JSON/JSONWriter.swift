@@ -17,12 +17,6 @@ public struct JSONWriter: Sendable {
   /// A copy of the JSON so far.
   public var bytes: [UInt8] { buffer[0..<buffer.count] }
 
-  /// Starts again, and keeps the capacity.
-  package mutating func removeAll() {
-    buffer.removeAll()
-    needsComma = false
-  }
-
   // MARK: Structure
 
   /// Writes an object whose members `body` writes.
@@ -47,7 +41,7 @@ public struct JSONWriter: Sendable {
   public mutating func key(_ name: StaticString) {
     token(atMost: name.utf8CodeUnitCount + 3) { packer in
       packer.u8(Self.quote)
-      packer.raw(UnsafeRawBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount))
+      packer.literal(name)
       packer.u8(Self.quote)
       packer.u8(UInt8(ascii: ":"))
     }
@@ -79,21 +73,14 @@ public struct JSONWriter: Sendable {
   public mutating func string(utf8: [UInt8]) { utf8.withUnsafeBytes { string(utf8: $0) } }
 
   package mutating func string(utf8: UnsafeRawBufferPointer) {
-    let isPlain = JSONParser.firstSpecial(in: utf8, from: 0) == utf8.count
-    let escapes = isPlain ? 0 : utf8.count(where: Self.needsEscape)
-    token(atMost: utf8.count + 5 * escapes + 2) { packer in
-      packer.u8(Self.quote)
-      if escapes == 0 { packer.raw(utf8) } else { for byte in utf8 { Self.escape(byte, &packer) } }
-      packer.u8(Self.quote)
-    }
+    let special = utf8.position(where: JSONParser.isSpecial)
+    token(atMost: special + Packer.quotedBytesMax(utf8.count - special)) { $0.quoted(utf8: utf8) }
   }
 
   /// Writes `units` of 10^-scale as a decimal string with `decimals` digits after the point (Binance prints 8).
   public mutating func decimal(_ units: Int64, scale: Int, decimals: Int = 8) {
-    token(atMost: Decimal.bytesMax(decimals: decimals) + 2) { packer in
-      packer.u8(Self.quote)
-      Decimal.write(units, scale: scale, decimals: decimals, to: &packer)
-      packer.u8(Self.quote)
+    token(atMost: Decimal.bytesMax(decimals: decimals) + 2) {
+      $0.quoted(decimal: units, scale: scale, decimals: decimals)
     }
   }
 
@@ -108,6 +95,11 @@ public struct JSONWriter: Sendable {
   /// Appends already encoded JSON.
   public mutating func raw(_ json: [UInt8]) {
     token(atMost: json.count) { packer in json.withUnsafeBytes { packer.raw($0) } }
+  }
+
+  /// Appends a value of at most `count` bytes, which `body` encodes.
+  package mutating func value(atMost count: Int, _ body: (inout Packer) -> Void) {
+    token(atMost: count, body)
   }
 
   // MARK: Key and value in one call
@@ -171,15 +163,11 @@ public struct JSONWriter: Sendable {
 
   @usableFromInline
   mutating func int64(_ value: Int64) {
-    token(atMost: Decimal.bytesMax(decimals: 0)) {
-      Decimal.write(value, scale: 0, decimals: 0, to: &$0)
-    }
+    token(atMost: Decimal.bytesMax(decimals: 0)) { $0.number(value) }
   }
 
   private mutating func literal(_ text: StaticString) {
-    token(atMost: text.utf8CodeUnitCount) {
-      $0.raw(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
-    }
+    token(atMost: text.utf8CodeUnitCount) { $0.literal(text) }
   }
 
   /// Writes a comma if one is due, and then the at most `count` bytes that `body` writes.
@@ -191,17 +179,5 @@ public struct JSONWriter: Sendable {
       body(&packer)
     }
     needsComma = true
-  }
-
-  @inline(__always)
-  private static func needsEscape(_ byte: UInt8) -> Bool {
-    byte < 0x20 || byte == quote || byte == UInt8(ascii: "\\")
-  }
-
-  private static func escape(_ byte: UInt8, _ packer: inout Packer) {
-    guard needsEscape(byte) else { return packer.u8(byte) }
-    packer.u8(UInt8(ascii: "\\"))
-    guard byte < 0x20 else { return packer.u8(byte) }
-    for digit in ("u00" + Hex.encode(byte)).utf8 { packer.u8(digit) }
   }
 }

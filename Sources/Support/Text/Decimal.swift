@@ -81,31 +81,64 @@ public enum Decimal {
     }
   }
 
-  /// Returns the length of the longest text: a sign, 19 digits, the point and the decimals.
-  static func bytesMax(decimals: Int) -> Int { 21 + decimals }
+  /// Returns the space that `write` needs: a sign, 19 digits, the point, the decimals, and the rest of a word.
+  package static func bytesMax(decimals: Int) -> Int { 28 + decimals }
 
   /// Like `text`, but writes to a buffer that has space for `bytesMax(decimals:)` bytes.
   static func write(_ units: Int64, scale: Int, decimals: Int, to packer: inout Packer) {
     if units < 0 { packer.u8(UInt8(ascii: "-")) }
-    var rest = units.magnitude
-    var digits = 0
-    var power: UInt64 = 1
-    while digits < 19, power <= rest { (digits, power) = (digits + 1, power &* 10) }
-    let whole = max(1, digits - scale)
-    let count = decimals > 0 ? whole + 1 + decimals : whole
-    for _ in 0..<max(0, scale - decimals) { rest /= 10 }
-    packer.block(atMost: count) { memory in
-      let text = memory.initializeMemory(as: UInt8.self, repeating: UInt8(ascii: "0"), count: count)
-      if decimals > 0 { text[whole] = UInt8(ascii: ".") }
-      // Fill in the digits from right to left, skipping the point.
-      var position = whole + min(scale, decimals)
-      while rest > 0 {
-        if position == whole { position -= 1 }
-        text[position] |= UInt8(truncatingIfNeeded: rest % 10)
-        rest /= 10
-        position -= 1
-      }
-      return count
+    let (whole, fraction) = units.magnitude.quotientAndRemainder(dividingBy: power(scale))
+    packer.digits(whole)
+    guard decimals > 0 else { return }
+    packer.u8(UInt8(ascii: "."))
+    let shown = min(scale, decimals)
+    if shown > 0 {
+      packer.digits(shown == scale ? fraction : fraction / power(scale - shown), atLeast: shown)
+    }
+    if shown < decimals { packer.digits(0, atLeast: decimals - shown) }
+  }
+
+  /// Returns 10^exponent, or a number above every amount if that is larger.
+  @inline(__always) private static func power(_ exponent: Int) -> UInt64 {
+    guard exponent != 8 else { return 100_000_000 }
+    return (0..<min(exponent, 19)).reduce(1) { power, _ in power * 10 }
+  }
+}
+
+extension Packer {
+  /// Appends a number in decimal. Needs space for `Decimal.bytesMax(decimals: 0)` bytes.
+  @usableFromInline
+  package mutating func number(_ value: Int64) {
+    if value < 0 { u8(UInt8(ascii: "-")) }
+    digits(value.magnitude)
+  }
+
+  /// Appends at least `width` digits, padded with zeros. Needs space for seven more bytes than it appends.
+  @inline(__always)
+  package mutating func digits(_ value: UInt64, atLeast width: Int = 1) {
+    guard value >= 100_000_000 || width > 8 else { return group(value, atLeast: width) }
+    longDigits(value, atLeast: width)
+  }
+
+  private mutating func longDigits(_ value: UInt64, atLeast width: Int) {
+    digits(value / 100_000_000, atLeast: max(1, width - 8))
+    group(value % 100_000_000, atLeast: 8)
+  }
+
+  /// Appends a number of at most eight digits.
+  @inline(__always) private mutating func group(_ value: UInt64, atLeast width: Int) {
+    // Splits the number into two halves, four pairs and eight digits, with the first digit in the lowest byte.
+    let high = (value &* 109_951_163) >> 40
+    let halves = high | (value &- high &* 10_000) << 32
+    let hundreds = (halves &* 10_486) >> 20 & 0x7F_0000_007F
+    let pairs = hundreds | (halves &- hundreds &* 100) << 16
+    let tens = (pairs &* 103) >> 10 & 0x000F_000F_000F_000F
+    let word = tens | (pairs &- tens &* 10) << 8
+    let omitted = min(word.trailingZeroBitCount &>> 3, 8 &- width)
+    block(atMost: 8) { memory in
+      let text = (word | 0x3030_3030_3030_3030) &>> UInt64(truncatingIfNeeded: 8 &* omitted)
+      memory.storeBytes(of: text.littleEndian, as: UInt64.self)
+      return 8 &- omitted
     }
   }
 }

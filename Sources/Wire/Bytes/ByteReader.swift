@@ -52,9 +52,14 @@ public struct ByteReader: Sendable {
 
   /// Reads the next `count` bytes.
   public mutating func raw(_ count: Int) throws(WireError) -> [UInt8] {
+    Array(try slice(count))
+  }
+
+  /// Like `raw`, but the result shares the reader's memory.
+  public mutating func slice(_ count: Int) throws(WireError) -> ArraySlice<UInt8> {
     guard count >= 0, count <= left else { throw .truncated(needed: count, left: left) }
     defer { position += count }
-    return Array(bytes[position..<position + count])
+    return bytes[position..<position + count]
   }
 
   /// Reads bytes with a 16-bit length prefix. Throws if the length exceeds `limit`.

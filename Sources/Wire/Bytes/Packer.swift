@@ -24,12 +24,9 @@ public struct Packer {
   /// Returns an array of the bytes that `body` writes, which must not exceed `capacity`.
   @inlinable
   public static func bytes(_ capacity: Int, _ body: (inout Packer) -> Void) -> [UInt8] {
-    [UInt8](unsafeUninitializedCapacity: capacity) { buffer, count in
-      guard let start = UnsafeMutableRawPointer(buffer.baseAddress) else { return }
-      var packer = Packer(memory: start, capacity: capacity)
-      body(&packer)
-      count = packer.written
-    }
+    var bytes: [UInt8] = []
+    bytes.pack(atMost: capacity, body)
+    return bytes
   }
 
   @inlinable public mutating func u8(_ value: UInt8) { store(value) }
@@ -54,6 +51,43 @@ public struct Packer {
     written += bytes.count
   }
 
+  /// Appends a constant. Inlining reduces the copy to a few stores.
+  @inlinable @inline(__always)
+  public mutating func literal(_ text: StaticString) {
+    let count = text.utf8CodeUnitCount
+    precondition(written + count <= capacity, "packer capacity exceeded")
+    (memory + written).copyMemory(from: text.utf8Start, byteCount: count)
+    written &+= count
+  }
+
+  /// Appends the bytes that `body` writes, after a prefix that depends on their number, such as a length.
+  ///
+  /// The prefix is first written for `expectedBytes`, and must not exceed 64 bytes. The body is moved only if the real
+  /// prefix has another size.
+  @inlinable @inline(__always)
+  public mutating func prefixed(
+    expectedBytes: Int, prefix: (_ bodyBytes: Int, inout Packer) -> Void,
+    body: (inout Packer) -> Void
+  ) {
+    let start = written
+    prefix(expectedBytes, &self)
+    let bodyStart = written
+    body(&self)
+    let count = written - bodyStart
+    guard count != expectedBytes else { return }
+    withUnsafeTemporaryAllocation(byteCount: 64, alignment: 8) { buffer in
+      guard let scratch = buffer.baseAddress else { return }
+      var head = Packer(memory: scratch, capacity: buffer.count)
+      prefix(count, &head)
+      written = start + head.written + count
+      precondition(written <= capacity, "packer capacity exceeded")
+      if start + head.written != bodyStart {
+        (memory + start + head.written).copyMemory(from: memory + bodyStart, byteCount: count)
+      }
+      (memory + start).copyMemory(from: scratch, byteCount: head.written)
+    }
+  }
+
   /// Lets `body` write up to `limit` bytes directly, with a single bounds check. `body` returns the
   /// number of bytes it wrote.
   @inlinable @inline(__always)
@@ -75,5 +109,20 @@ public struct Packer {
     precondition(written + MemoryLayout<T>.size <= capacity, "packer capacity exceeded")
     memory.storeBytes(of: value, toByteOffset: written, as: T.self)
     written += MemoryLayout<T>.size
+  }
+}
+
+extension [UInt8] {
+  /// Calls `body` to append at most `capacity` bytes.
+  @inlinable @inline(__always)
+  public mutating func pack(atMost capacity: Int, _ body: (inout Packer) -> Void) {
+    append(addingCapacity: capacity) { space in
+      space.withUnsafeMutableBufferPointer { buffer, count in
+        guard let start = UnsafeMutableRawPointer(buffer.baseAddress) else { return }
+        var packer = Packer(memory: start, capacity: capacity)
+        body(&packer)
+        count = packer.written
+      }
+    }
   }
 }

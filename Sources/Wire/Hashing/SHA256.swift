@@ -43,7 +43,7 @@ public struct SHA256: Sendable {
 
   /// Calls `body` with the digest of the input so far, without allocating.
   @inline(__always)
-  func withDigest<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+  package func withDigest<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
     var copy = state
     var digest: (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
     return withUnsafeMutableBytes(of: &digest) {
@@ -83,24 +83,26 @@ public struct HMACKey: Sendable {
   /// Returns the 32-byte HMAC of the concatenated `parts`.
   public func sign(_ parts: ArraySlice<UInt8>...) -> [UInt8] { sign(parts) }
 
-  package func sign(_ parts: [ArraySlice<UInt8>]) -> [UInt8] { hasher(parts).finish() }
+  package func sign(_ parts: [ArraySlice<UInt8>]) -> [UInt8] {
+    hasher { for part in parts { $0.update(part) } }.finish()
+  }
 
-  /// Returns whether `hex` (upper or lower case) is the HMAC of `parts`. The comparison runs in
+  /// Returns whether `hex` (upper or lower case) is the HMAC of `text`. The comparison runs in
   /// constant time.
-  package func verifies(hex: ArraySlice<UInt8>, _ parts: [ArraySlice<UInt8>]) -> Bool {
+  package func verifies(hex: ArraySlice<UInt8>, _ text: ArraySlice<UInt8>) -> Bool {
     guard hex.count == 64 else { return false }
     return withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { claimed in
       hex.withUnsafeBufferPointer { Hex.decode($0, into: claimed) }
-        && hasher(parts).withDigest {
+        && hasher { $0.update(text) }.withDigest {
           CRYPTO_memcmp(claimed.baseAddress, $0.baseAddress, $0.count) == 0
         }
     }
   }
 
-  /// Returns the outer hash, whose digest is the HMAC of `parts`.
-  private func hasher(_ parts: [ArraySlice<UInt8>]) -> SHA256 {
+  /// Returns the outer hash, whose digest is the HMAC of the bytes that `add` hashes.
+  @inline(__always) private func hasher(_ add: (inout SHA256) -> Void) -> SHA256 {
     var inner = self.inner
-    for part in parts { inner.update(part) }
+    add(&inner)
     var outer = self.outer
     outer.update(digestOf: inner)
     return outer
@@ -112,5 +114,19 @@ public enum ConstantTime {
   /// Returns whether `a` and `b` are equal. The running time depends only on their lengths.
   public static func equal(_ a: [UInt8], _ b: [UInt8]) -> Bool {
     a.count == b.count && CRYPTO_memcmp(a, b, a.count) == 0
+  }
+
+  /// Like `equal`, for borrowed bytes. It compares whole words, which is several times faster.
+  package static func equal(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Bool {
+    guard a.count == b.count else { return false }
+    let words = a.count & ~7
+    var differences: UInt64 = 0
+    for at in stride(from: 0, to: words, by: 8) {
+      differences |=
+        a.loadUnaligned(fromByteOffset: at, as: UInt64.self)
+        ^ b.loadUnaligned(fromByteOffset: at, as: UInt64.self)
+    }
+    for at in words..<a.count { differences |= UInt64(a[at] ^ b[at]) }
+    return differences == 0
   }
 }

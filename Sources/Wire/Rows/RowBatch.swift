@@ -149,6 +149,24 @@ public struct RowBatch: Sendable {
     }
   }
 
+  /// Calls `body` with each change in order, like `withChange`.
+  @inlinable @inline(__always)
+  public func forEachChange(_ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer?) -> Void) {
+    packed.withBytes(0..<packed.count) { bytes in
+      guard let base = bytes.baseAddress else { return }
+      for mark in marks {
+        let (key, keyCount, valueCount) = (
+          base + mark.start, Int(mark.keyCount), Int(mark.valueCount)
+        )
+        precondition(
+          mark.start + keyCount + max(0, valueCount) <= bytes.count, "mark out of bounds")
+        body(
+          UnsafeRawBufferPointer(start: key, count: keyCount),
+          valueCount < 0 ? nil : UnsafeRawBufferPointer(start: key + keyCount, count: valueCount))
+      }
+    }
+  }
+
   /// A collection view of a batch's changes.
   public struct Changes: RandomAccessCollection, Sendable {
     fileprivate let batch: RowBatch

@@ -178,13 +178,15 @@ public enum RowHash {
     public mutating func mix(_ bytes: [UInt8]) { bytes.withUnsafeBytes { mix($0) } }
 
     public mutating func mix(_ bytes: UnsafeRawBufferPointer) {
-      mix(UInt64(bytes.count))
-      var i = 0
-      while i + 8 <= bytes.count {
-        mix(UInt64(bigEndian: bytes.loadUnaligned(fromByteOffset: i, as: UInt64.self)))
-        i += 8
+      // A local copy stays in registers.
+      var state = self
+      state.mix(UInt64(bytes.count))
+      for word in 0..<bytes.count / 8 {
+        state.mix(
+          UInt64(bigEndian: bytes.loadUnaligned(fromByteOffset: 8 &* word, as: UInt64.self)))
       }
-      mix(bytes[i...].reduce(0) { $0 << 8 | UInt64($1) })
+      state.mix(bytes[(bytes.count & ~7)...].reduce(0) { $0 << 8 | UInt64($1) })
+      self = state
     }
 
     /// Returns the hash of the input so far. It is never zero.

@@ -20,13 +20,15 @@ public struct DistinctNumbers: Equatable, Sendable {
   ///
   /// - Complexity: amortised O(1).
   @discardableResult public mutating func insert(_ number: Int64) -> Int {
+    let known = slots.isEmpty ? -1 : Int(slots[find(number)])
+    return known >= 0 ? known : add(number)
+  }
+
+  @inline(never) private mutating func add(_ number: Int64) -> Int {
     if slots.count <= 2 * (numbers.count + 1) { grow() }
-    let slot = find(number)
-    if slots[slot] < 0 {
-      slots[slot] = Int32(numbers.count)
-      numbers.append(number)
-    }
-    return Int(slots[slot])
+    slots[find(number)] = Int32(numbers.count)
+    numbers.append(number)
+    return numbers.count - 1
   }
 
   /// Removes all members and keeps the capacity.
