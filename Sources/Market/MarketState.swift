@@ -47,7 +47,7 @@ public struct MarketState {
     positions[symbol].flatMap { symbols[$0].runningCandle(interval) }
   }
 
-  /// Applies a batch of events, appending changed rows to `rows` and stream updates to `updates`.
+  /// Applies a batch of events, appending history rows to `rows` and stream updates to `updates`.
   ///
   /// - Complexity: O(events), and O(log levels) for each changed level.
   public mutating func fold(
@@ -64,8 +64,12 @@ public struct MarketState {
       endLevels(updates: &updates)
       self.events.end(into: &rows)
     }
-    if !events.isEmpty { self.events.store(into: &rows) }
     history.store(into: &rows)
+  }
+
+  /// Appends the rows that are rewritten often, if they have changed since the last call.
+  public mutating func collectChangingRows(into rows: inout RowBatch) {
+    events.store(into: &rows)
     fees.store(into: &rows)
     for position in symbols.indices { symbols[position].store(into: &rows) }
   }
@@ -146,7 +150,7 @@ public struct MarketState {
     _ trade: Trade, into rows: inout RowBatch, updates: inout [MarketUpdate]
   ) {
     guard let position = position(trade.symbol) else { return }
-    symbols[position].apply(trade, behaviour: behaviour, into: &rows)
+    let record = symbols[position].apply(trade, behaviour: behaviour, into: &rows)
     history.traded(trade, into: &rows)
     fees.note(trade, into: &rows)
     if var pending = aggregate, pending.position == position, pending.taker == trade.taker.id,
@@ -165,7 +169,7 @@ public struct MarketState {
           buyerIsMaker: trade.buyerIsMaker))
       symbols[position].nextAggregate += 1
     }
-    updates.append(.trade(trade))
+    updates.append(.trade(trade.symbol, record))
     deadline = min(deadline, symbols[position].deadline)
   }
 

@@ -170,7 +170,7 @@ public struct AveragePrice: Hashable, Sendable {
 
 /// An update for market data streams. Updates are ordered like the events that caused them.
 public enum MarketUpdate: Hashable, Sendable {
-  indirect case trade(Trade)
+  case trade(SymbolID, TradeRecord)
   case aggregateTrade(AggregateTrade)
   /// Sent after each command that changes a best price or its quantity.
   case bookTicker(BookTicker)
@@ -183,7 +183,7 @@ public enum MarketUpdate: Hashable, Sendable {
   /// The affected symbol; `nil` if the update applies to all symbols.
   public var symbol: SymbolID? {
     switch self {
-    case .trade(let trade): trade.symbol
+    case .trade(let symbol, _): symbol
     case .aggregateTrade(let trade): trade.symbol
     case .bookTicker(let top): top.symbol
     case .depth(let diff): diff.symbol

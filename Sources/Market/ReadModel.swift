@@ -1,7 +1,7 @@
 // ReadModel: the state that queries read on the publisher thread.
 //
 // Invariant: memory and stored rows are at the same log index when a query runs, because the
-// publisher stores each batch before it serves queries.
+// publisher stores each batch and the changing rows before it serves queries.
 // Not here: JSON (the API layer), waiting for a read index (Replica), the queries (the ReadModel
 // extensions).
 
@@ -47,6 +47,15 @@ public final class ReadModel {
   public func fold(
     _ events: EventBatch, into batch: inout RowBatch, updates: inout [MarketUpdate]
   ) -> Bool {
+    defer { collectChangingRows(into: &batch) }
+    return foldHistory(events, into: &batch, updates: &updates)
+  }
+
+  /// Like `fold`, but omits the rows that nearly every batch rewrites, such as price levels and running candles. Store
+  /// the result of `collectChangingRows` before a query, and with the last batch of a commit.
+  public func foldHistory(
+    _ events: EventBatch, into batch: inout RowBatch, updates: inout [MarketUpdate]
+  ) -> Bool {
     var changed = false
     var unread = 0
     for position in events.infrequentPositions {
@@ -59,7 +68,6 @@ public final class ReadModel {
       if case .people(.recorded) = event { removeOldRecords(into: &batch) }
     }
     operatorRows.note(events, unread..<events.count, behaviour: catalog.behaviour, into: &batch)
-    operatorRows.store(into: &batch)
     market.fold(events, into: &batch, updates: &updates)
     for entry in events.entries {
       if entry.stamp / DepthWindow.length > stamp / DepthWindow.length {
@@ -69,6 +77,12 @@ public final class ReadModel {
       stamp = entry.stamp
     }
     return changed
+  }
+
+  /// Appends the rows that `foldHistory` has omitted since the last call.
+  public func collectChangingRows(into batch: inout RowBatch) {
+    operatorRows.store(into: &batch)
+    market.collectChangingRows(into: &batch)
   }
 
   /// Expires the oldest day of events to free space. Returns `false` if no day precedes the current

@@ -21,7 +21,7 @@ struct SymbolMarket {
   var recent = Ring<TradeRecord>(capacity: recentTradesMax)
   /// The id of the next aggregate trade.
   var nextAggregate: Int64 = 1
-  private var candles = CandleCache.all
+  private var candles = SymbolCandles()
   var day = RollingDay()
   /// The next end time of a candle or depth window; `Int64.max` if none is open.
   private(set) var deadline = Int64.max
@@ -48,16 +48,11 @@ struct SymbolMarket {
       symbol: id, updateID: depth.lastUpdateID, bid: depth.best(.buy), ask: depth.best(.sell))
   }
 
-  func runningCandle(_ interval: Interval) -> Candle? {
-    candles[Int(interval.rawValue) - 1].running
-  }
+  func runningCandle(_ interval: Interval) -> Candle? { candles.running(interval) }
 
   /// Returns the candle that opened at `openTime`, if it is in memory.
   func candle(_ interval: Interval, openTime: Int64, offset: Int64) -> Candle? {
-    // If the boundaries are the same in both time zones, only the UTC candle is kept.
-    let own = candles.last { $0.interval == interval && ($0.offset == offset || $0.offset == 0) }
-    guard let own, interval.start(of: openTime, offset: own.offset) == openTime else { return nil }
-    return own.candle(openTime)
+    candles.candle(interval, openTime: openTime, offset: offset)
   }
 
   // MARK: Applying events
@@ -71,9 +66,8 @@ struct SymbolMarket {
     if window.isPending, stamp >= window.end {
       updates.append(.depth(window.close(id, depth)))
     }
-    for at in candles.indices where stamp >= candles[at].end {
-      if candlesAreDirty { put(candles[at], into: &rows) }
-      candles[at].close()
+    if stamp >= candles.end {
+      for run in candles.close(at: stamp) where candlesAreDirty { put(run, into: &rows) }
     }
     findDeadline()
   }
@@ -88,7 +82,7 @@ struct SymbolMarket {
   }
 
   /// Applies a trade. Call `advance` with its entry's timestamp first.
-  mutating func apply(_ trade: Trade, behaviour: UInt32, into rows: inout RowBatch) {
+  mutating func apply(_ trade: Trade, behaviour: UInt32, into rows: inout RowBatch) -> TradeRecord {
     storesWideVolumes = behaviour >= Behaviour.wideVolumes
     touch(trade.stamp)
     let record = TradeRecord(
@@ -98,9 +92,9 @@ struct SymbolMarket {
     rows.put(record) { $0.key(MarketRows.tradePrefix, id, trade.id.value) }
     day.add(trade)
     candlesAreDirty = true
-    var opened = false
-    for at in candles.indices where candles[at].add(trade) { opened = true }
-    if opened { findDeadline() }
+    candles.add(trade)
+    deadline = min(deadline, candles.end)
+    return record
   }
 
   /// Returns the best bid and ask if they have changed since they were last published.
@@ -117,8 +111,7 @@ struct SymbolMarket {
   }
 
   private mutating func findDeadline() {
-    deadline = window.isPending ? window.end : Int64.max
-    for candle in candles { deadline = min(deadline, candle.end) }
+    deadline = min(window.isPending ? window.end : Int64.max, candles.end)
   }
 
   // MARK: Rows
@@ -165,7 +158,7 @@ struct SymbolMarket {
     dirtyLevels.removeAll()
     guard candlesAreDirty else { return }
     candlesAreDirty = false
-    for run in candles { put(run, into: &rows) }
+    for run in candles.current() { put(run, into: &rows) }
   }
 
   /// Rebuilds a symbol's market data from its rows.
@@ -182,7 +175,7 @@ struct SymbolMarket {
     reportedTop = top
     for record in try Self.lastTrades(of: id, rows) { recent.append(record) }
     if let lastTrade = recent.last {
-      try restoreCandles(lastTrade: lastTrade.time, rows)
+      candles = try SymbolCandles(of: id, lastTrade: lastTrade.time, at: lastStamp, rows)
       try restoreDay(lastTrade: lastTrade.time, rows)
     }
     findDeadline()
@@ -217,20 +210,6 @@ struct SymbolMarket {
     }
     let unbroken = newest.enumerated().prefix { $1.id.value == newest[0].id.value - Int64($0) }
     return unbroken.reversed().map(\.element)
-  }
-
-  /// Restores the candles that contain the last trade, unless they were already closed.
-  private mutating func restoreCandles(lastTrade: Int64, _ rows: any RowReader) throws {
-    for at in candles.indices {
-      let (interval, offset) = (candles[at].interval, candles[at].offset)
-      let start = interval.start(of: lastTrade, offset: offset)
-      let end = interval.end(of: start, offset: offset)
-      guard lastStamp < end else { continue }
-      var candle = Candle(flatAt: 0, openTime: start)
-      let parts = try CandleParts(rows, id, interval, offset: offset)
-      for part in try parts.read(cuts: [start, end]) { candle.add(part) }
-      candles[at].begin(candle)
-    }
   }
 
   private mutating func restoreDay(lastTrade: Int64, _ rows: any RowReader) throws {

@@ -91,6 +91,7 @@ private final class CountingRows: RowReader {
       var batch = RowBatch()
       var updates: [MarketUpdate] = []
       state.fold(events, into: &batch, updates: &updates)
+      state.collectChangingRows(into: &batch)
       rows.write(batch)
     }
     run(definitions)

@@ -189,7 +189,7 @@ struct Venue: ~Copyable {
     _ = venue.run([place(bob, .buy, 602 * whole, 4 * whole, "b1")])
     let told = venue.publisher.updates[before...].map { update in
       switch update {
-      case .trade(let trade): "trade \(trade.id.value) \(trade.price / whole)"
+      case .trade(_, let trade): "trade \(trade.id.value) \(trade.price / whole)"
       case .aggregateTrade(let trade): "aggregate \(trade.id) of \(trade.quantity / whole)"
       case .bookTicker(let top): "top \(top.bid.price / whole) \(top.ask.price / whole)"
       default: "\(update)"

@@ -93,6 +93,35 @@ import Wire
     #expect(left == whole.rows.rows.map { RowChange(key: $0.key, value: $0.value) })
   }
 
+  @Test(arguments: [20_000, 700_000, 40_000_000, 3_000_000_000] as [Int64])
+  func `changing rows are the same whenever they are collected`(step: Int64) throws {
+    var random = SeededRandom(UInt64(step))
+    var venue = ReferenceExchange(seed: 35, start: Self.start, step: step)
+    var definitions = Fixture.definitions(stamp: Self.start)
+    var settings = ExchangeSettings()
+    settings.behaviour = Behaviour.newest
+    definitions.append(.settingsChanged(settings))
+    let (eager, lazy) = (try Publisher(), try Publisher())
+    for publisher in [eager, lazy] { _ = publisher.run(definitions) }
+    var (eagerCount, lazyCount) = (0, 0)
+    for batch in 1...300 {
+      let events = venue.run(entries: 1 + Int(random.below(3)))
+      var (all, some) = (RowBatch(), RowBatch())
+      var (expected, updates) = ([MarketUpdate](), [MarketUpdate]())
+      _ = eager.model.fold(events, into: &all, updates: &expected)
+      _ = lazy.model.foldHistory(events, into: &some, updates: &updates)
+      #expect(updates == expected, "batch \(batch)")
+      let collects = batch == 300 || random.below(30) == 0
+      if collects { lazy.model.collectChangingRows(into: &some) }
+      eager.rows.write(all)
+      lazy.rows.write(some)
+      (eagerCount, lazyCount) = (eagerCount + all.count, lazyCount + some.count)
+      guard collects else { continue }
+      #expect(lazy.rows.rows.elementsEqual(eager.rows.rows, by: ==), "batch \(batch)")
+    }
+    #expect(lazyCount < eagerCount)
+  }
+
   @Test func `a depth window closes only at the first entry timestamp after its end`() throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: 1_000_000))
@@ -191,6 +220,7 @@ import Wire
     var batch = RowBatch()
     var updates: [MarketUpdate] = []
     state.fold(events, into: &batch, updates: &updates)
+    state.collectChangingRows(into: &batch)
     rows.write(batch)
     return updates
   }

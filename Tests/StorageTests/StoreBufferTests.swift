@@ -39,6 +39,35 @@ import Wire
     #expect(try rows(store) == rows(model))
   }
 
+  @Test func `every way to end a buffer commits the held rows with it`() throws {
+    let folder = TemporaryDirectory()
+    var options = StateStoreOptions()
+    options.bufferBytes = 64 << 10
+    let store = try StateStore.open(path: folder.path + "/rows", options: options)
+    defer { store.close() }
+    let buffer = StoreBuffer(store, writtenUpTo: 0)
+    var held: UInt8 = 0
+    buffer.heldRows = { $0.put([0x41], [held]) }
+    var large = RowBatch()
+    large.put([0x40], [UInt8](repeating: 1, count: options.bufferBytes))
+    let endings: [() throws -> Void] = [
+      { buffer.seal() }, { try buffer.writeOut() }, { buffer.remove([([0x50], [0x51])]) },
+      { _ = try buffer.pin(from: [0x42], upTo: [0x43]) },
+      { try buffer.write(large, upTo: buffer.waitingIndex) },
+    ]
+    for end in endings {
+      held += 1
+      try buffer.write(RowBatch(), upTo: UInt64(held))
+      #expect(try buffer.row([0x41]) != [held])
+      try end()
+      while try buffer.sealed.commitNext() {}
+      #expect(try store.row([0x41]) == [held] && buffer.writtenIndex == UInt64(held))
+    }
+    held += 1
+    buffer.addHeldRows()
+    #expect(try buffer.row([0x41]) == [held] && store.row([0x41]) != [held])
+  }
+
   @Test(arguments: [0, 1, 2] as [UInt8])
   func `rows of the engine's second range survive a restart beside every version of segment files`(
     version: UInt8

@@ -28,7 +28,7 @@ struct StreamPayload {
     _ update: MarketUpdate, _ kind: StreamName.Kind, _ unit: TimeUnit
   ) -> [UInt8]? {
     switch (update, kind) {
-    case (.trade(let trade), .trade): render(trade, unit)
+    case (.trade(_, let trade), .trade): render(trade, unit)
     case (.aggregateTrade(let trade), .aggregateTrade): render(trade, unit)
     case (.bookTicker(let top), .bookTicker): render(top)
     case (.depth(let diff), .depth): render(diff, unit)
@@ -51,13 +51,13 @@ struct StreamPayload {
 
   // MARK: Trades
 
-  private func render(_ trade: Trade, _ unit: TimeUnit) -> [UInt8] {
+  private func render(_ trade: TradeRecord, _ unit: TimeUnit) -> [UInt8] {
     object {
-      head("trade", trade.stamp, unit, &$0)
+      head("trade", trade.time, unit, &$0)
       $0.field("t", trade.id.value)
       $0.field("p", decimal: trade.price, scale: quote)
       $0.field("q", decimal: trade.quantity, scale: base)
-      $0.time("T", trade.stamp, unit)
+      $0.time("T", trade.time, unit)
       $0.field("m", trade.buyerIsMaker)
       $0.field("M", true)
     }

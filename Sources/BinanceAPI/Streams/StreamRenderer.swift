@@ -1,7 +1,8 @@
 // StreamRenderer: renders each market update once for all subscribers of a stream.
 //
 // Invariants: closed candles are sent for every second of log time that elapses; tickers, averages and
-// open candles are sent once per batch, because `model` reflects only the end of the batch.
+// open candles are sent once per batch, because `model` reflects only the end of the batch; stored rows
+// are read only after a second has ended, and the publisher relies on that.
 // Not here: field order (StreamPayload), delivery (Node), the `/stream` wrapper (StreamMessage).
 
 import Market

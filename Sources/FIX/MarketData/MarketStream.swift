@@ -59,7 +59,7 @@ final class MarketStream {
   /// Writes a MarketDataIncrementalRefresh if the update belongs to this stream.
   func write(_ update: MarketUpdate, _ writer: inout FIXWriter) {
     switch (kind, update) {
-    case (.trades, .trade(let trade)): write(trade, &writer)
+    case (.trades, .trade(_, let trade)): write(trade, &writer)
     case (.bestPrices, .bookTicker(let top)):
       guard let updateID, top.updateID > updateID else { return }
       let changes = [change(.buy, best.bid, top.bid), change(.sell, best.ask, top.ask)]
@@ -74,7 +74,7 @@ final class MarketStream {
     }
   }
 
-  private func write(_ trade: Trade, _ writer: inout FIXWriter) {
+  private func write(_ trade: TradeRecord, _ writer: inout FIXWriter) {
     writer.message("X") {
       $0.text(.mdReqID, request)
       $0.code(.noMDEntries, "1")
@@ -83,7 +83,7 @@ final class MarketStream {
       $0.decimal(.mdEntrySize, trade.quantity, scale: symbol.base)
       $0.code(.mdEntryType, "2")
       $0.text(.symbol, symbol.name)
-      $0.time(.transactTime, trade.stamp)
+      $0.time(.transactTime, trade.time)
       $0.int(.tradeID, trade.id.value)
       $0.code(.aggressorSide, trade.buyerIsMaker ? "2" : "1")
     }

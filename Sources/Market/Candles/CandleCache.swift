@@ -2,7 +2,7 @@
 //
 // Invariants: `running` contains the last trade; there are no trades between `latest` and
 // `running`.
-// Not here: deciding when a period ends (SymbolMarket), older candles (ReadModel+Candles).
+// Not here: deciding when a period ends (SymbolCandles), older candles (ReadModel+Candles).
 
 import Schema
 
@@ -29,15 +29,14 @@ struct CandleCache {
     (self.interval, self.offset) = (interval, offset)
   }
 
-  /// Adds the next trade. Returns whether it opened a new candle.
-  mutating func add(_ trade: Trade) -> Bool {
-    guard running == nil else {
-      running?.add(trade)
-      return false
-    }
+  /// Adds the next trade.
+  mutating func add(_ trade: Trade) {
+    guard running?.add(trade) == nil else { return }
     begin(Candle(first: trade, openTime: interval.start(of: trade.stamp, offset: offset)))
-    return true
   }
+
+  /// Adds later trades of the current candle.
+  mutating func add(_ part: Candle) { running?.add(part) }
 
   /// Closes the current candle.
   mutating func close() {

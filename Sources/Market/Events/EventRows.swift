@@ -58,6 +58,8 @@ struct EventRows {
   /// The first retained day, set if older rows have expired since the last `takeExpired`.
   private var expired: Day?
 
+  /// Whether `days` or `next` has changed since it was written.
+  private var isExtentNew = false
   private var entry: (index: UInt64, stamp: Int64) = (0, 0)
   private var bytes = PackedBytes()
   private var changedAccounts: [ChangedAccount] = []
@@ -128,7 +130,7 @@ struct EventRows {
       days.append(Day(number: today, first: entry.index))
     }
     if old > 0 { expired = days.first ?? Day(number: today, first: entry.index) }
-    next = entry.index + 1
+    (next, isExtentNew) = (entry.index + 1, true)
   }
 
   mutating func note(_ event: Event) {
@@ -213,10 +215,10 @@ struct EventRows {
     }
   }
 
-  /// Finishes an applied batch by writing the account index and the event log's extent.
+  /// Writes the changes to the account index and to the event log's extent.
   mutating func store(into rows: inout RowBatch) {
     storeChangedAccounts(into: &rows)
-    guard daysMax > 0 else { return }
+    guard daysMax > 0, exchange(&isExtentNew, with: false) else { return }
     var value = MarketRows.start(capacity: 128)
     value.u64(next)
     for day in days {
@@ -230,7 +232,7 @@ struct EventRows {
   mutating func expireOldestDay(into rows: inout RowBatch) -> Bool {
     guard days.count > 1 else { return false }
     days.removeFirst()
-    expired = days.first
+    (expired, isExtentNew) = (days.first, true)
     store(into: &rows)
     return true
   }

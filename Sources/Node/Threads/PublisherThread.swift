@@ -36,6 +36,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private var backlog = QueryBacklog()
   /// The read model's rows of the current batch. Kept for its capacity.
   private var marketRows = RowBatch()
+  /// The log's time when the read model began to hold back rows; `nil` if it has none.
+  private var heldSince: Int64?
   /// The number of commits after which the waiting snapshots can be created.
   private var snapshotAt: Int?
   /// Whether a flush was requested and its buffer is not yet sealed.
@@ -48,6 +50,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   /// The time that a class of queries gets before the next class or batch, in microseconds.
   private static let queryTurn: Int64 = 2000
+  private static let queryClasses = QueryBacklog.Class.allCases
   /// The polling interval while the disk is full or compaction lags, in microseconds.
   private static let pollInterval: Int64 = 100_000
 
@@ -69,6 +72,10 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   func run() {
     let threads = SegmentThreads(state.sealed, queues: queues, shared: shared)
     state.onSeal = threads.wake
+    state.heldRows = { [model, shared] rows in
+      model.collectChangingRows(into: &rows)
+      shared.metrics.rowsStored.add(UInt64(rows.count))
+    }
     threads.run(during: serve)
   }
 
@@ -97,8 +104,9 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       if let stored { report(stored: stored) }
       followCommits()
       if stored != nil, shared.servesMarketData.load(ordering: .relaxed) { checkSecret() }
+      addHeldRowsIfNeeded()
       outgoing.publish(&streams, model)
-      for kind in QueryBacklog.Class.allCases where !backlog.isEmpty {
+      for kind in Self.queryClasses where !backlog.isEmpty {
         execute(kind, until: stopping ? .max : SystemClock.monotonic() + Self.queryTurn, &outgoing)
         outgoing.deliver()
       }
@@ -106,6 +114,15 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       if stopping { return }
       measureDebt()
     }
+  }
+
+  /// Stores the read model's changing rows before they can be read: by a query, or by the streams after a second has
+  /// ended.
+  private func addHeldRowsIfNeeded() {
+    guard let since = heldSince, !backlog.isEmpty || model.stamp / 1_000_000 != since / 1_000_000
+    else { return }
+    heldSince = nil
+    state.addHeldRows()
   }
 
   private func report(stored index: UInt64) {
@@ -276,7 +293,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   private func store(_ applied: AppliedBatch, _ updates: inout [MarketUpdate]) {
     marketRows.removeAll()
-    let changed = model.fold(applied.events, into: &marketRows, updates: &updates)
+    heldSince = heldSince ?? model.stamp
+    let changed = model.foldHistory(applied.events, into: &marketRows, updates: &updates)
     state.segmentVersion = Behaviour.segmentVersion(at: model.catalog.behaviour)
     write(applied.rows, upTo: applied.lastIndex, since: applied.events.entries.first?.stamp ?? 0)
     if applied.isComparisonPoint { pinHistory(at: applied.lastIndex) }

@@ -13,8 +13,8 @@ enum RecordSort {
     var record: RowRecord
   }
 
-  /// A byte in which keys differ, and the number of its low bits that include the differences.
-  private typealias Field = (position: Int, bits: UInt64)
+  /// A byte in which keys differ, and the number and the mask of its low bits that include the differences.
+  private typealias Field = (position: Int, bits: UInt64, mask: UInt8)
   private typealias Items = UnsafeMutableBufferPointer<Item>
 
   /// Fewer items are sorted by comparing their keys.
@@ -47,8 +47,8 @@ enum RecordSort {
     for place in items.indices {
       let key = items[place].record.key
       var code: UInt64 = 0
-      for (position, bits) in fields {
-        code = code &<< bits | UInt64(position < key.count ? key[position] : 0) & (1 &<< bits &- 1)
+      for (position, bits, mask) in fields {
+        code = code &<< bits | UInt64(position < key.count ? key[position] & mask : 0)
       }
       items[place].code = code
       (isSorted, previous) = (isSorted && code >= previous, code)
@@ -71,25 +71,31 @@ enum RecordSort {
   private static func differences(_ items: Items, from offset: Int) -> (
     fields: [Field], longest: Int
   ) {
-    func window(_ key: RawBytes) -> SIMD4<UInt64> {
-      SIMD4(
-        key.word(at: offset), key.word(at: offset + 8), key.word(at: offset + 16),
-        key.word(at: offset + 24))
+    @inline(__always) func window(_ key: RawBytes) -> (UInt64, UInt64, UInt64, UInt64) {
+      (
+        key.word(at: offset), key.word(at: offset &+ 8), key.word(at: offset &+ 16),
+        key.word(at: offset &+ 24)
+      )
     }
     let first = window(items[0].record.key)
-    var (differing, longest) = (SIMD4<UInt64>.zero, 0)
+    var (sum, longest) = ((UInt64(0), UInt64(0), UInt64(0), UInt64(0)), 0)
     for item in items {
       let key = item.record.key
-      differing |= window(key) ^ first
+      let own = window(key)
+      sum = (
+        sum.0 | (own.0 ^ first.0), sum.1 | (own.1 ^ first.1), sum.2 | (own.2 ^ first.2),
+        sum.3 | (own.3 ^ first.3)
+      )
       longest = max(longest, key.count)
     }
+    let differing = SIMD4(sum.0, sum.1, sum.2, sum.3)
     var (fields, total): ([Field], UInt64) = ([], 0)
     for byte in 0..<windowBytes {
       let changes = UInt8(truncatingIfNeeded: differing[byte / 8] >> UInt64(56 - byte % 8 * 8))
       let bits = UInt64(8 - changes.leadingZeroBitCount)
       total += bits
       guard total <= codeBitsMax else { break }
-      if bits > 0 { fields.append((offset + byte, bits)) }
+      if bits > 0 { fields.append((offset + byte, bits, .max >> changes.leadingZeroBitCount)) }
     }
     return (fields, longest)
   }

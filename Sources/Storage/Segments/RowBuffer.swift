@@ -17,6 +17,7 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
     var free = UnsafeMutableRawBufferPointer(start: nil, count: 0)
     /// Whether rows often change again soon, as balances and open orders do.
     var isRewritten = true
+    var isHistory = false
   }
 
   /// The position of the last record of a recently changed key.
@@ -57,6 +58,7 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
   init() {
     kinds.initialize(repeating: Kind(), count: 256)
     for kind in FileSeries.writtenOnce { kinds[Int(kind)].isRewritten = false }
+    for kind in FileSeries.history.kinds { kinds[Int(kind)].isHistory = true }
     recent.initialize(repeating: Recent(), count: 1 << Int(Self.recentBits))
   }
 
@@ -76,12 +78,10 @@ final class RowBuffer: @unchecked Sendable {  // only `runs` changes after it is
   /// - Complexity: O(1) per change.
   func add(_ rows: RowBatch, since: Int64 = 0, at stamp: Int64) {
     var (hasHistory, added) = (false, 0)
-    for position in 0..<rows.count {
-      rows.withChange(at: position) { key, value in
-        let kind = key.first ?? 0
-        if !hasHistory { hasHistory = FileSeries.history.overlaps(kind, kind) }
-        added += put(key, value, kinds + Int(kind))
-      }
+    rows.forEachChange { key, value in
+      let kind = kinds + Int(key.first ?? 0)
+      hasHistory = hasHistory || kind.pointee.isHistory
+      added += put(key, value, kind)
     }
     bytes += added
     guard hasHistory else { return }

@@ -27,6 +27,11 @@ struct RowRecord {
     memory.storeBytes(of: UInt16(key.count).littleEndian, as: UInt16.self)
     let count = value.map { UInt32($0.count) } ?? .max
     memory.storeBytes(of: count.littleEndian, toByteOffset: 2, as: UInt32.self)
+    // In a batch or a block, the value follows its key.
+    if let start = key.baseAddress, let value, value.baseAddress == start + key.count {
+      memcpy(memory + headerBytes, start, key.count + value.count)
+      return RowRecord(base: memory)
+    }
     if let start = key.baseAddress { memcpy(memory + headerBytes, start, key.count) }
     if let value, let start = value.baseAddress {
       memcpy(memory + headerBytes + key.count, start, value.count)
@@ -52,14 +57,14 @@ struct RowRecord {
 extension RawBytes {
   /// Returns the eight bytes at `offset` as a big-endian number. Bytes beyond the end are zeros.
   @inline(__always) func word(at offset: Int) -> UInt64 {
-    let left = count - offset
+    let left = count &- offset
     guard left > 0, let start = baseAddress else { return 0 }
     if left >= 8 { return start.loadUnaligned(fromByteOffset: offset, as: UInt64.self).bigEndian }
     let last =
       count >= 8
-      ? start.loadUnaligned(fromByteOffset: count - 8, as: UInt64.self).bigEndian
+      ? start.loadUnaligned(fromByteOffset: count &- 8, as: UInt64.self).bigEndian
       : reduce(0) { $0 << 8 | UInt64($1) }
-    return last &<< UInt64(64 - 8 * left)
+    return last &<< UInt64(truncatingIfNeeded: 64 &- 8 &* left)
   }
 }
 

@@ -4,7 +4,7 @@
 // value has to reach the store. History is written once, sorted, in large files.
 //
 // Invariants:
-//   * a read sees every change, and never causes a commit
+//   * a read sees every change except the `heldRows`, and never causes a commit
 //   * each buffer contains all changes up to one log index, and buffers are committed in order,
 //     so the store is always consistent
 //   * a buffer is committed only once the Raft log is durable up to its index (`allowCommits`)
@@ -97,6 +97,9 @@ public final class StoreBuffer: RowReader {
   /// Tells another thread to commit `sealed` and to maintain the segment files. If it is `nil`,
   /// `write` does both.
   public var onSeal: (() -> Void)?
+  /// Appends the changes up to `waitingIndex` that the writer has held back, because later ones may replace them. It
+  /// must not use this buffer.
+  public var heldRows: ((inout RowBatch) -> Void)?
   /// The version of the segment files that every node of the cluster can read, or 0 if some cannot
   /// read any. A store never returns to an earlier version.
   public var segmentVersion: UInt8 = 0
@@ -155,10 +158,18 @@ public final class StoreBuffer: RowReader {
     while bytes > Self.sealedMax * limit, try sealed.commitNext() {}
   }
 
+  /// Makes the `heldRows` readable. Ending a buffer does this too.
+  public func addHeldRows() {
+    var rows = RowBatch()
+    heldRows?(&rows)
+    active.add(rows, since: active.firstStamp, at: active.stamp)
+  }
+
   /// Ends the current buffer without waiting for its commit.
   ///
   /// - Returns: the value of `sealed.commits` at which all changes so far are in the store.
   @discardableResult public func seal() -> Int {
+    addHeldRows()
     guard !active.isEmpty || waitingIndex > sealedIndex else { return seals }
     let buffer = active
     (buffer.index, buffer.segmentVersion) = (waitingIndex, segmentVersion)
