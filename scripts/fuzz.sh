@@ -75,7 +75,7 @@ case $target in
     for name in Engine Market Reserves; do room $name; done
     for name in Replica Gateway BinanceAPI FIX; do room $name "${watched[@]}"; done
     link Tests/GatewayTests/Parser{Fuzz,Fuzz+FIX,Seeds}.swift Tests/GatewayTests/Fixtures/SigningKey.swift \
-      Tests/GatewayTests/ReferenceWebSocketRequest.swift Tests/Fuzz/ParserTarget.swift
+      Tests/GatewayTests/Reference{Form,WebSocketRequest}.swift Tests/Fuzz/ParserTarget.swift
     export CASTLE_SEEDS=$out/corpus
     ;;
   sockets)

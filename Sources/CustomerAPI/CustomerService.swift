@@ -98,9 +98,8 @@ public struct CustomerService: Sendable {
       // Visitors are told apart by the link in the body, or else by their sign-in at the provider.
       key += cookies.openID(headers) ?? ""
     }
-    return RequestID(
-      bytes: SignedBytes(request, under: key).requestID(
-        key: session.value, method: request.method, path: request.path))
+    return SignedBytes(request, under: key).requestID(
+      key: session.value, method: request.method, path: request.path)
   }
 }
 

@@ -21,7 +21,8 @@ public struct Catalog: Sendable {
     var assets: [AssetInfo] = []
     var networks: [Network] = []
     var symbolAt: [SymbolID: Int] = [:]
-    var symbolNamed: [String: Int] = [:]
+    /// The names of `symbols`, which never change.
+    var symbolNames = NameIndex()
     var assetNamed: [String: Int] = [:]
     var commissions: [Terms: Commission] = [:]
     /// The accounts that have a commission override on each symbol.
@@ -121,7 +122,12 @@ public struct Catalog: Sendable {
   }
   /// The symbol with this name, in upper case as stored.
   public func symbol(named name: String) -> SymbolInfo? {
-    shared.contents.symbolNamed[name].map { symbols[$0] }
+    var name = name
+    return name.withUTF8 { position(ofSymbol: UnsafeRawBufferPointer($0)) }.map { symbols[$0] }
+  }
+  /// The position in `symbols` of the symbol with this name. Reading it there saves copies of a large value.
+  package func position(ofSymbol name: UnsafeRawBufferPointer) -> Int? {
+    shared.contents.symbolNames.position(of: name)
   }
   /// The asset with this id.
   public func asset(_ id: AssetID) -> AssetInfo? { assets.asset(id) }
@@ -143,7 +149,9 @@ public struct Catalog: Sendable {
   /// Returns the number of decimal places in the symbol's prices, or 8 if its quote asset is unknown.
   public func quoteScale(_ symbol: SymbolInfo) -> Int { scale(symbol.quote) }
 
-  private func scale(_ id: AssetID) -> Int { asset(id).map { Int($0.scale) } ?? 8 }
+  private func scale(_ id: AssetID) -> Int {
+    assets.position(of: id).map { Int(assets[$0].scale) } ?? 8
+  }
 
   /// Returns the MAX_ASSET limits of the symbol's assets.
   package func assetLimits(_ symbol: SymbolInfo) -> AssetLimits {
@@ -218,8 +226,7 @@ extension Catalog.Contents {
 
   fileprivate mutating func put(symbol: SymbolInfo) {
     let at = Self.place(symbol, at: symbolAt[symbol.id], in: &symbols)
-    symbolAt[symbol.id] = at
-    symbolNamed[symbol.name] = at
+    if symbolAt.updateValue(at, forKey: symbol.id) == nil { symbolNames.append(symbol.name) }
   }
 
   /// Ids come from counters, so a new entry belongs at the end; rows are read in id order too.

@@ -24,17 +24,6 @@ public struct Moment: Hashable, Sendable {
   }
 }
 
-/// A write from a local client. It gets exactly one `Completion` with the same ticket.
-public struct Submission: Sendable {
-  public var ticket: UInt64
-  public var request: Request
-
-  public init(ticket: UInt64, request: Request) {
-    self.ticket = ticket
-    self.request = request
-  }
-}
-
 /// The results of committed entries, ready to be published. They may reach the disk only once
 /// `Effects.commitUpTo` covers them.
 public struct AppliedBatch: Sendable {

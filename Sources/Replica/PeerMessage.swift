@@ -79,9 +79,9 @@ public struct PeerMessage: Sendable {
     /// ones.
     public var number: UInt32
     /// The requests, encoded by `CommandCodec`.
-    public var requests: [[UInt8]]
+    public var requests: [ArraySlice<UInt8>]
 
-    public init(boot: UInt64, epoch: UInt32, number: UInt32, requests: [[UInt8]]) {
+    public init(boot: UInt64, epoch: UInt32, number: UInt32, requests: [ArraySlice<UInt8>]) {
       self.boot = boot
       self.epoch = epoch
       self.number = number
@@ -115,7 +115,10 @@ public enum PeerCodec {
       writer.u32(body.epoch)
       writer.u32(body.number)
       writer.u32(UInt32(body.requests.count))
-      for request in body.requests { writer.blob32(request) }
+      for request in body.requests {
+        writer.u32(UInt32(request.count))
+        writer.raw(slice: request)
+      }
     case .handshake(let body):
       writer.u8(3)
       writer.i64(message.wall)
@@ -220,9 +223,15 @@ public enum PeerCodec {
     guard number < UInt32.max else { throw .invalid("forward number") }
     let count = Int(try reader.u32())
     guard count <= forwardCountMax else { throw .tooLong(length: count, limit: forwardCountMax) }
-    var requests: [[UInt8]] = []
+    var requests: [ArraySlice<UInt8>] = []
     requests.reserveCapacity(min(count, reader.left / 4))
-    for _ in 0..<count { requests.append(try reader.blob32(limit: requestBytesMax)) }
+    for _ in 0..<count {
+      let length = Int(try reader.u32())
+      guard length <= requestBytesMax else {
+        throw .tooLong(length: length, limit: requestBytesMax)
+      }
+      requests.append(try reader.slice(length))
+    }
     return PeerMessage.Forward(boot: boot, epoch: epoch, number: number, requests: requests)
   }
 }

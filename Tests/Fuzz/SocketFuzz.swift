@@ -1,4 +1,4 @@
-// SocketFuzz: a libFuzzer target for HTTP request heads, peer frames and the peer handshake.
+// SocketFuzz: a libFuzzer target for HTTP request heads and the peer handshake.
 //
 // An accepted request must not change how the next one is parsed, however the bytes are split.
 // Built by scripts/fuzz.sh together with the Node files that it tests; not part of the package.

@@ -58,43 +58,31 @@ enum ParserFuzz {
 
   // MARK: HTTP
 
-  /// Parameters survive re-encoding.
+  /// A query and a body, separated by a line break, parse as in the reference, or fail with the same error.
   @Sendable static func query(_ input: [UInt8]) throws {
-    guard let sent = try? Parameters(query: input) else { return }
-    func parts(_ parameters: Parameters) -> [ArraySlice<UInt8>] {
-      parameters.pairs.flatMap { [parameters.text[$0.name], parameters.text[$0.value]] }
+    let forms = input.split(separator: 10, maxSplits: 1, omittingEmptySubsequences: false)
+    let (query, body) = (Array(forms[0]), Array(forms.dropFirst().joined()))
+    let reference = Result { () throws(APIError) in
+      try ReferenceForm(query: query, body: body).pairs
     }
-    var written: [UInt8] = []
-    for pair in sent.pairs {
-      escape(sent.text[pair.name], into: &written)
-      written.append(UInt8(ascii: "="))
-      escape(sent.text[pair.value], into: &written)
-      written.append(UInt8(ascii: "&"))
+    let parsed = Result { () throws(APIError) in
+      try Parameters(query: query, body: body).sortedPairs
     }
-    let again = try Parameters(query: written)
     try require(
-      parts(again).elementsEqual(parts(sent), by: ==), "other parameters when written again")
+      parsed == reference.map(sorted), "other parameters or another error than the reference")
   }
 
-  private static let digits = Array("0123456789ABCDEF".utf8)
-
-  private static func escape(_ text: ArraySlice<UInt8>, into written: inout [UInt8]) {
-    for byte in text {
-      written.append(UInt8(ascii: "%"))
-      written.append(digits[Int(byte >> 4)])
-      written.append(digits[Int(byte & 15)])
-    }
+  private static func sorted(_ pairs: [(name: [UInt8], value: [UInt8])]) -> [[[UInt8]]] {
+    pairs.sorted { $0.name.lexicographicallyPrecedes($1.name) }.map { [$0.name, $0.value] }
   }
 
   /// A signature covers every byte except its own parameter. A public key survives re-encoding.
   @Sendable static func signature(_ input: [UInt8]) throws {
     let signed = SignedBytes(query: input, body: [])
-    let left = signed.parts.reduce(0) { $0 + $1.count }
-    let pair = signed.signature.map { "signature=".utf8.count + $0.count } ?? 0
-    try require((0...1).contains(input.count - left - pair), "bytes that no signature covers")
-    try require(
-      input.starts(with: signed.parts[0]) && input.suffix(signed.parts[1].count) == signed.parts[1],
-      "signed bytes that were not sent")
+    var pairs = input.split(separator: UInt8(ascii: "&"), omittingEmptySubsequences: false)
+    let pair = pairs.firstIndex { $0.starts(with: "signature=".utf8) }.map { pairs.remove(at: $0) }
+    try require(signed.signature == pair?.dropFirst("signature=".utf8.count), "another signature")
+    try require(signed.text.elementsEqual(pairs.joined(separator: "&".utf8)), "other signed bytes")
     if let bytes = Base64.decode(input) {
       try require(Base64.decode(Base64.encode(bytes).utf8) == bytes, "other bytes in Base64")
     }
@@ -109,7 +97,7 @@ enum ParserFuzz {
     guard let choice = input.first else { return }
     let route = FuzzVenue.routes[Int(choice) % FuzzVenue.routes.count]
     var query = Array("timestamp=\(FuzzVenue.time / 1000)&".utf8) + input.dropFirst()
-    let code = FuzzVenue.signer.sign(SignedBytes(query: query, body: []).parts)
+    let code = FuzzVenue.signer.sign(SignedBytes(query: query, body: []).text)
     query += Array("&signature=".utf8) + Hex.encode(code).utf8
     let limiter = RateLimiter()
     let action = FuzzVenue.rest.handle(
@@ -189,9 +177,11 @@ enum ParserFuzz {
     try check(action)
     var response = Response(body: Array("{}".utf8))
     if case .respond(let own) = action { response = own }
-    let text = session.end(number, response, at: FuzzVenue.time, used: 1, weightMax: 6000) ?? []
+    let text =
+      session.end(number, response, at: FuzzVenue.time, used: 1, weightMax: 6000)?.bytes ?? []
     try require(
-      try JSONValue.parse(text)["id"] == JSONValue.parse(request.id), "an answer with another id")
+      try JSONValue.parse(text)["id"] == JSONValue.parse(request.echoedID),
+      "an answer with another id")
   }
 
   /// The parser agrees with the reference, also on which of several errors wins.
@@ -200,9 +190,11 @@ enum ParserFuzz {
   {
     try require(request.parseError == reference.error, "another error than the reference")
     try require(
-      request.id == reference.id && request.method == reference.method, "another id or method")
+      request.echoedID == reference.id && request.method == reference.method, "another id or method"
+    )
     try require(request.signedText() == reference.signedText, "another signed text")
-    for name in ["apiKey", "signature", "symbol", "side", "timeUnit", "timestamp"] as [StaticString]
+    for name in ["apiKey", "signature", "symbol", "side", "timeUnit", "timestamp"]
+      as [ParameterName]
     {
       try require(
         request.value(name).map(Array.init) == reference.value("\(name)"), "another \(name)")
@@ -210,8 +202,7 @@ enum ParserFuzz {
     let own = request.parameters(.millisecond, now: 0)
     let transport = ["apiKey", "returnRateLimits", "timeUnit"].map { Array($0.utf8) }
     try require(
-      own.pairs.map { [Array(own.text[$0.name]), Array(own.text[$0.value])] }
-        == reference.pairs.filter { !transport.contains($0.name) }.map { [$0.name, $0.value] },
+      own.sortedPairs == sorted(reference.pairs.filter { !transport.contains($0.name) }),
       "other parameters")
   }
 
@@ -257,7 +248,9 @@ enum ParserFuzz {
     let whole = messages(bytes, size: bytes.count + 1)
     try require(messages(bytes, size: size) == whole, "other messages in pieces of \(size)")
     for case .text(let text) in whole {
-      let frame = ServerFrame.head(.text, text.count)
+      let frame = Packer.bytes(ServerFrame.headBytesMax) {
+        ServerFrame.writeHead(.text, text.count, to: &$0)
+      }
       // Client frames must be masked. A zero mask leaves the payload unchanged.
       let masked = [frame[0], frame[1] | 0x80] + frame[2...] + [0, 0, 0, 0] + text
       try require(
@@ -347,4 +340,17 @@ enum FuzzVenue {
     for event in events { _ = catalog.fold(event) }
     return catalog
   }()
+}
+
+extension Parameters {
+  /// The name and value of each parameter, sorted by name.
+  fileprivate var sortedPairs: [[[UInt8]]] {
+    var pairs: [[[UInt8]]] = []
+    table.forEachSorted { pairs.append([Array($0), Array($1)]) }
+    return pairs
+  }
+}
+
+extension WebSocketRequest {
+  fileprivate var echoedID: [UInt8] { id.isEmpty ? Array("null".utf8) : Array(id) }
 }

@@ -69,6 +69,8 @@ extension ParserFuzz {
   private static let queries = [
     "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.01&price=60000.00&timestamp=1",
     "symbols=%5B%22BTCUSDT%22%5D&limit=+5&&x", "timestamp=1&signature=a0b1&recvWindow=5000",
+    "price=1&x=1&s%69de=2\nside=1&x=2&x=3&type=4&y=5",
+    (0..<63).map { "p\($0)" }.joined(separator: "&") + "&price\np1",
   ]
   private static let signatures = [
     "MCowBQYDK2VwAyEA11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo=",
@@ -85,6 +87,7 @@ extension ParserFuzz {
     #"{"id":"a-1","method":"order.place","params":{"symbol":"BTCUSDT","side":"SELL","type":"MARKET","#
       + #""quantity":"0.01","apiKey":"K","timestamp":1790000000000,"signature":"00"}}"#,
     #"{"method":"SUBSCRIBE","params":["btcusdt@trade","btcusdt@kline_1m@+08:00"],"id":1}"#,
+    #"{"\u0069d":"\n","method":"v3\/p\u0069ng","par\u0061ms":{"s\u0069de":"\u0042UY","\/":"\/"}}"#,
     #"{"method":"SET_PROPERTY","params":["combined",true],"id":null}"#,
     #"[1,-0.5e+3,"\ud83d\ude00\n\u0000",{"a":{},"b":[null,true,false]}]"#,
     #"{"id":1,"method":"v3/depth","params":{"symbol":"BTCUSDT","limit":5,"returnRateLimits":false}}"#,

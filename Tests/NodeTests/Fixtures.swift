@@ -1,5 +1,6 @@
 // Fixtures: settings from text, temporary files and in-memory channels for the Node tests.
 
+import Gateway
 import Glibc
 import NIOCore
 import NIOEmbedded
@@ -88,4 +89,10 @@ extension EmbeddedChannel {
     while let buffer = try readInbound(as: ByteBuffer.self) { bytes += buffer.readableBytesView }
     return bytes
   }
+}
+
+extension HTTPResponse {
+  var body: [UInt8] { content.bytes }
+
+  func header(_ name: String) -> String? { headers.first { $0.0 == name }?.1 }
 }

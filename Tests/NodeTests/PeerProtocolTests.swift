@@ -11,17 +11,15 @@ import Testing
 
 @Suite struct PeerFrameTests {
   private func frame(_ payload: [UInt8]) -> [UInt8] {
-    var buffer = ByteBuffer()
-    PeerFrame.append(payload, to: &buffer)
-    return Array(buffer.readableBytesView)
+    Array(PeerFrame.around(payload).readableBytesView)
   }
 
   private func decode(_ reads: [[UInt8]]) throws -> [[UInt8]] {
     var payloads: [[UInt8]] = []
-    try withChannel { channel in
-      try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(PeerFrameDecoder()))
-      for bytes in reads { try channel.receive(bytes) }
-      while let payload = try channel.readInbound(as: [UInt8].self) { payloads.append(payload) }
+    var reader = PeerFrameReader()
+    for bytes in reads {
+      reader.append(ByteBuffer(bytes: bytes))
+      while let payload = try reader.next() { payloads.append(payload) }
     }
     return payloads
   }

@@ -85,11 +85,13 @@ import Testing
 
   @Test func `a late result does not complete the request that has taken its place`() {
     var table = TicketTable<String>()
-    let (first, second) = (table.insert("first"), table.insert("second"))
+    let (first, second) = (table.insert("first", until: 1), table.insert("second", until: 3))
     #expect(table.remove(first) == "first")
-    let third = table.insert("third")
-    #expect(table.remove(first) == nil && table.remove(.max) == nil && table.count == 2)
-    #expect(table.tickets { _ in true } == [second, third])
+    let third = table.insert("third", until: 2)
+    #expect(table.remove(first) == nil && table.remove(.max) == nil)
+    #expect(
+      table.tickets(dueBefore: 4) == [second, third] && table.tickets(dueBefore: 3) == [third])
+    #expect(table.remove(third) == "third" && table.remove(0) == nil)
   }
 
   @Test func `the scrubber passes over a store of any size within a week`() {

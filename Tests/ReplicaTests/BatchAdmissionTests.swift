@@ -36,7 +36,7 @@ import Testing
     let header = CommandHeader(
       requestID: RequestID(0, 0, 0, 1), key: KeyID(1), timestamp: 0, deadline: 0)
     let request = Request(header: header, command: Self.batch(cancels: 4, orders: 16))
-    _ = pending.add(1, request, of: Self.account, since: 0, bytes: request.encoded)
+    _ = pending.add(Submission(ticket: 1, request: request), of: Self.account, since: 0)
     let backlog = pending.backlog(of: Self.account)
     #expect(backlog.total == 20 && backlog.own == 20 && backlog.ownCancels == 0)
     pending.remove(header.requestID) { _ in }

@@ -32,11 +32,28 @@ import Wire
     return tickets
   }
 
+  @Test func `submissions share a buffer, and each holds exactly its own request`() {
+    var buffer = SubmissionBuffer()
+    var tooLong = Self.request(2)
+    tooLong.command = .revokeKey(RevokeKey(apiKey: String(repeating: "k", count: 65)))
+    for round in 0..<2 as Range<UInt64> {
+      let requests = [Self.request(round), tooLong, Self.request(3)]
+      for (ticket, request) in requests.enumerated() {
+        buffer.append(request, ticket: UInt64(ticket))
+      }
+      let taken = buffer.take()
+      #expect(buffer.isEmpty == true)
+      #expect(taken.map(\.ticket) == [0, 1, 2] && taken.map(\.isValid) == [true, false, true])
+      #expect(taken.map { Array($0.bytes) } == requests.map(\.encoded))
+    }
+  }
+
   @Test func `pending writes are dispatched once, in order, and again in order after a rewind`() {
     var table = PendingTable(limit: 100)
     for number in 1...6 as ClosedRange<UInt64> {
       #expect(
-        table.add(number, Self.request(number), of: .operator, since: 0, bytes: [1])
+        table.add(
+          Submission(ticket: number, request: Self.request(number)), of: .operator, since: 0)
           == .new)
     }
     #expect(Self.dispatched(&table, 4) == [1, 2, 3, 4])
@@ -51,11 +68,15 @@ import Wire
 
   @Test func `a repeated request shares one item, and all its tickets are answered`() {
     var table = PendingTable(limit: 3)
-    #expect(table.add(1, Self.request(9), of: .operator, since: 0, bytes: [1]) == .new)
     #expect(
-      table.add(2, Self.request(9), of: .operator, since: 0, bytes: [1]) == .attached)
-    #expect(table.add(3, Self.request(8), of: .operator, since: 0, bytes: [1]) == .new)
-    #expect(table.add(4, Self.request(7), of: .operator, since: 0, bytes: [1]) == .full)
+      table.add(Submission(ticket: 1, request: Self.request(9)), of: .operator, since: 0) == .new)
+    #expect(
+      table.add(Submission(ticket: 2, request: Self.request(9)), of: .operator, since: 0)
+        == .attached)
+    #expect(
+      table.add(Submission(ticket: 3, request: Self.request(8)), of: .operator, since: 0) == .new)
+    #expect(
+      table.add(Submission(ticket: 4, request: Self.request(7)), of: .operator, since: 0) == .full)
     #expect(table.count == 2)
     #expect(Self.removed(&table, RequestID(0, 0, 0, 9)) == [1, 2])
     #expect(Self.removed(&table, RequestID(0, 0, 0, 9)) == [])
@@ -65,8 +86,10 @@ import Wire
   @Test func `pending writes expire strictly after their deadline, and age by their first ticket`()
   {
     var table = PendingTable(limit: 10)
-    _ = table.add(1, Self.request(1, deadline: 50), of: .operator, since: 5, bytes: [])
-    _ = table.add(2, Self.request(2, deadline: 60), of: .operator, since: 6, bytes: [])
+    _ = table.add(
+      Submission(ticket: 1, request: Self.request(1, deadline: 50)), of: .operator, since: 5)
+    _ = table.add(
+      Submission(ticket: 2, request: Self.request(2, deadline: 60)), of: .operator, since: 6)
     #expect(table.expired(at: 50) == [])
     #expect(table.expired(at: 51) == [RequestID(0, 0, 0, 1)])
     #expect(table.older(than: 6) == [RequestID(0, 0, 0, 1)])
@@ -82,7 +105,8 @@ import Wire
       switch random.below(10) {
       case 0..<5:
         next += 1
-        _ = table.add(next, Self.request(next), of: .operator, since: 0, bytes: [])
+        _ = table.add(
+          Submission(ticket: next, request: Self.request(next)), of: .operator, since: 0)
         list.append((next, false))
       case 5..<8:
         guard !list.isEmpty else { continue }

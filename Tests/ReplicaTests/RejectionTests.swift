@@ -9,8 +9,11 @@ import Testing
 @testable import Simulator
 
 @Suite struct RejectionTests {
-  private static func submission(_ ticket: UInt64, _ number: UInt64) -> Submission {
+  private static func submission(_ ticket: UInt64, _ number: UInt64, _ command: Command? = nil)
+    -> Submission
+  {
     var request = QueueTests.request(number)
+    request.command = command ?? request.command
     request.header.deadline = SimNode.wallStart + 60_000_000
     return Submission(ticket: ticket, request: request)
   }
@@ -65,8 +68,8 @@ import Testing
     for _ in 0..<200 where !node.ready { turn() }
     let isReady = node.ready
     #expect(isReady)
-    var long = Self.submission(1, 7)
-    long.request.command = .revokeKey(RevokeKey(apiKey: String(repeating: "k", count: 200)))
+    let long = Self.submission(
+      1, 7, .revokeKey(RevokeKey(apiKey: String(repeating: "k", count: 200))))
     node.submit([long], now, &effects)
     for _ in 0..<20 { turn() }
     #expect(effects.completions.map(\.outcome) == [.overloaded])
@@ -76,11 +79,12 @@ import Testing
   @Test func `a key that needs a newer behaviour version is rejected with the reason`() throws {
     var node = try HandshakeTests.coordinator()
     var effects = Effects()
-    var early = Self.submission(1, 7)
-    early.request.command = .createKey(
-      CreateKey(
-        account: AccountID(1001), permissions: [], apiKey: "k", sealedSecret: [],
-        terms: KeyTerms(label: "x")))
+    let early = Self.submission(
+      1, 7,
+      .createKey(
+        CreateKey(
+          account: AccountID(1001), permissions: [], apiKey: "k", sealedSecret: [],
+          terms: KeyTerms(label: "x"))))
     node.submit([early], HandshakeTests.now, &effects)
     let needed = Behaviour.publicKeys
     let reason =

@@ -45,11 +45,13 @@ import Wire
 
   static func apply(
     _ machine: inout StateMachine, _ entry: Entry
-  ) throws -> [AppliedOutcome] {
+  ) throws -> [Reply] {
     var events = EventBatch()
     var outcomes = AppliedOutcomes()
     try machine.apply(entry, &events, &outcomes)
-    return (0..<outcomes.count).map { outcomes.outcome($0) }
+    return (0..<outcomes.count).compactMap {
+      if case .reply(let reply, _, _) = outcomes.outcome($0) { reply } else { nil }
+    }
   }
 
   /// Stores the changed rows and reads the outcome of `request` from them, as for a retry.
@@ -72,7 +74,7 @@ import Wire
       &machine, Self.entry(3, stamp: Self.stamp + 9, [Self.request(1, asset: "OTHER")]))
     #expect(second.isEmpty)
     let stored = try Self.stored(Self.request(1), &machine)
-    #expect(stored == .reply(first[0].reply, index: 2, stamp: Self.stamp + 5))
+    #expect(stored == .reply(first[0], index: 2, stamp: Self.stamp + 5))
     #expect(machine.duplicatesServed == 1)
   }
 
@@ -84,15 +86,15 @@ import Wire
     let later = try Self.apply(&machine, Self.entry(3, stamp: Self.stamp + 9_000_000, [request]))
     #expect(later.isEmpty)
     let stored = try Self.stored(request, &machine)
-    #expect(stored == .reply(first[0].reply, index: 2, stamp: Self.stamp + 100))
-    #expect(first.first?.reply != .rejected(.deadlinePassed))
+    #expect(stored == .reply(first[0], index: 2, stamp: Self.stamp + 100))
+    #expect(first.first != .rejected(.deadlinePassed))
   }
 
   @Test func `a request past its deadline is rejected, and the rejection is recorded`() throws {
     var machine = try Self.machine()
     let request = Self.request(1, deadline: Self.stamp + 99)
     let outcomes = try Self.apply(&machine, Self.entry(2, stamp: Self.stamp + 100, [request]))
-    #expect(outcomes.map(\.reply) == [.rejected(.deadlinePassed)])
+    #expect(outcomes == [.rejected(.deadlinePassed)])
     #expect(machine.outcomeRow(of: request.header.requestID) != nil)
   }
 
@@ -108,9 +110,9 @@ import Wire
           Self.request(2, timestamp: stamp + 1_000_000, asset: "B"),
           Self.request(3, timestamp: Int64.max, asset: "C"),
         ]))
-    #expect(outcomes[0].reply != .rejected(.timestampAhead))
-    #expect(outcomes[1].reply == .rejected(.timestampAhead))
-    #expect(outcomes[2].reply == .rejected(.timestampAhead))
+    #expect(outcomes[0] != .rejected(.timestampAhead))
+    #expect(outcomes[1] == .rejected(.timestampAhead))
+    #expect(outcomes[2] == .rejected(.timestampAhead))
   }
 
   @Test func `an undecodable entry faults and changes nothing`() throws {
@@ -164,8 +166,8 @@ import Wire
     #expect(loaded.marker == machine.marker)
     #expect(try StateSummary(recounting: store).marker == machine.marker)
     let next = Self.entry(41, stamp: Self.stamp + 99_000_000, [Self.request(7), Self.request(999)])
-    let here = try Self.apply(&machine, next).map(\.reply)
-    #expect(try Self.apply(&loaded, next).map(\.reply) == here)
+    let here = try Self.apply(&machine, next)
+    #expect(try Self.apply(&loaded, next) == here)
     var (a, b) = (RowBatch(), RowBatch())
     machine.collectRows(into: &a)
     loaded.collectRows(into: &b)
@@ -205,7 +207,7 @@ import Wire
         requestID: RequestID(9, 9, 9, 9), key: .admin, timestamp: 0, deadline: Int64.max),
       command: .genesis(GenesisMark(clusterID: "other", hash: [UInt8](repeating: 1, count: 32))))
     let outcomes = try Self.apply(&machine, Self.entry(2, stamp: Self.stamp, [mark]))
-    #expect(outcomes.map(\.reply) == [.rejected(.genesisRepeated)])
+    #expect(outcomes == [.rejected(.genesisRepeated)])
     #expect(machine.marker.genesisHash == Venue.genesisHash)
   }
 }

@@ -18,7 +18,7 @@ enum Deduplication: Sendable {
   /// Identical requests are always treated as retries.
   case always
   /// Identical requests are treated as retries if they include one of these parameters.
-  case ifAnySent([StaticString])
+  case ifAnySent([ParameterName])
 
   /// Returns whether a second request with these parameters is a retry.
   func isDeduplicated(_ parameters: Parameters) -> Bool {

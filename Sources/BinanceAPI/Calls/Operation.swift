@@ -52,7 +52,7 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
 }
 
 /// An endpoint with its security level, weight and parameters.
-public struct Operation: Sendable {
+public final class Operation: Sendable {
   /// The authentication that a request requires.
   public enum Security: Sendable {
     case none
@@ -97,24 +97,52 @@ public struct Operation: Sendable {
   /// The base request weight. `Weight` adjusts it for endpoints whose weight depends on the parameters.
   public let weight: Int
   /// Every parameter that Binance lists, without timestamp, recvWindow and signature.
-  public let parameters: [StaticString]
+  public let parameters: [ParameterName]
   /// Whether unknown parameters are rejected. As at Binance, only the trading API does so.
   let isStrict: Bool
 
-  public var security: Security {
-    switch access {
-    case .open, .market, .unsupported, .retired: .none
-    case .key: .key
-    case .userData: .userData
-    case .trade: .trade
-    }
+  /// The transport's names for the operation, from which request ids are derived: for HTTP, the method and the path.
+  let method: String
+  let name: String
+  public let security: Security
+  let deduplication: Deduplication
+  private let mandatory: ParameterSet
+  private let known: ParameterSet
+
+  init(
+    _ endpoint: Endpoint, _ access: Access, method: String = "", name: String, weight: Int,
+    parameters: [ParameterName] = [], isStrict: Bool = true
+  ) {
+    (self.endpoint, self.access, self.method, self.name) = (endpoint, access, method, name)
+    (self.weight, self.parameters, self.isStrict) = (weight, parameters, isStrict)
+    security =
+      switch access {
+      case .open, .market, .unsupported, .retired: .none
+      case .key: .key
+      case .userData: .userData
+      case .trade: .trade
+      }
+    (deduplication, mandatory) = (endpoint.deduplication, ParameterSet(endpoint.mandatory))
+    known = ParameterSet(
+      parameters + (security == .none ? [] : [.timestamp, .receiveWindow, .signature]))
+  }
+
+  /// Returns the same operation for a transport without HTTP methods.
+  func named(_ name: String) -> Operation {
+    Operation(
+      endpoint, access, name: name, weight: weight, parameters: parameters, isStrict: isStrict)
+  }
+
+  /// Rejects missing mandatory parameters (-1102), then unknown ones.
+  func checkNames(of parameters: Parameters) throws(APIError) {
+    try parameters.checkNames(mandatory: mandatory, known: known)
   }
 }
 
 extension Endpoint {
   /// The parameters that are always required, in the order in which Binance checks them. The
   /// parsers check those that depend on the order type.
-  var mandatory: [StaticString] {
+  var mandatory: [ParameterName] {
     switch self {
     case .depth, .trades, .historicalTrades, .aggTrades, .avgPrice, .cancelOrder, .cancelOpenOrders,
       .cancelOrderList, .queryOrder, .allOrders, .myTrades, .accountCommission, .preventedMatches,
@@ -141,7 +169,7 @@ extension Endpoint {
     }
   }
 
-  private static let working: [StaticString] = [
+  private static let working: [ParameterName] = [
     "symbol", "workingType", "workingSide", "workingQuantity",
   ]
 
@@ -154,13 +182,5 @@ extension Endpoint {
       true
     default: false
     }
-  }
-}
-
-extension Parameters {
-  /// Rejects missing mandatory parameters (-1102), then unknown ones.
-  func checkNames(_ operation: Operation) throws(APIError) {
-    for name in operation.endpoint.mandatory where !has(name) { throw .missing(name) }
-    try checkNames(known: operation.parameters, signed: operation.security != .none)
   }
 }

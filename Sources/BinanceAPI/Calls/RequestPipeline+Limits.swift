@@ -22,7 +22,7 @@ extension RequestPipeline {
     let rejection: @Sendable () -> Action = {
       .respond(.error(limiter.rejection(weight, group, at: time) ?? ErrorCode.overloaded))
     }
-    guard let cancels = call.cancels, let account = try? key(call, catalog)?.account,
+    guard let cancels = call.cancels, let account = try? key(call, catalog)?.info.account,
       limiter.affords(cancels, account, spending: false, at: time)
     else { return rejection() }
     // A session needs no signature check, so a stranger at its address cannot lock it out.

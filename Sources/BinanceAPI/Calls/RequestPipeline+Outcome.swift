@@ -1,9 +1,7 @@
 // RequestPipeline+Outcome: turns an authenticated handler's result into an action, and its outcome into a
 // response. Assigns request ids to writes.
 //
-// Invariant: an endpoint that costs no request weight on success is still charged its weight on
-// failure.
-// Not here: request checks (RequestPipeline), error codes (ErrorCode).
+// Not here: request checks (RequestPipeline), the responses to failed writes (WriteRenderer).
 
 import Gateway
 import Market
@@ -44,28 +42,39 @@ extension RequestPipeline {
             }
             return try response(model)
           }))
+    case .order(let command, let kind, let format):
+      let errors = WriteErrors(kind, caller.account.limits, weight: failureWeight)
+      return .write(
+        Self.request(command, call, bytes, window, caller.key.id, behaviour),
+        renderer: WriteRenderer(format, errors))
     case .write(let command, let kind, let success):
-      // Generated once per request: if the leader fails, the node resubmits under the same id.
-      let isDeduplicated = call.isDeduplicated
-      let id =
-        isDeduplicated
-        ? bytes.requestID(key: caller.key.id.value, method: call.method, path: call.name)
-        : Random.idBytes(32)
-      var header = CommandHeader(
-        requestID: RequestID(bytes: id), key: caller.key.id, timestamp: window.timestamp,
-        deadline: window.deadline)
-      if command.isMassCancel, !call.hasOwnID, behaviour >= Behaviour.repeatedCancels {
-        header.requestID = header.requestID.attempt(Random.u64())
-      }
-      let limits = caller.account.limits
-      var request = Request(header: header, command: command)
-      request.mayBeRetry = isDeduplicated
-      let render: @Sendable (WriteOutcome) -> Response = { outcome in
-        Self.render(outcome, kind: kind, limits: limits, failureWeight: failureWeight, success)
-      }
+      let request = Self.request(command, call, bytes, window, caller.key.id, behaviour)
+      let errors = WriteErrors(kind, caller.account.limits, weight: failureWeight)
+      let render: @Sendable (WriteOutcome) -> Response = { errors.response(to: $0, success) }
       guard case .withdrawal(let pay) = kind else { return .write(request, render: render) }
       return .submit(request) { outcome in Self.explain(outcome, pay, render(outcome)) }
     }
+  }
+
+  /// Gives a command its request id. This happens once per request: if the leader fails, the node resubmits the command
+  /// under the same id.
+  private static func request(
+    _ command: Command, _ call: Call, _ bytes: SignedBytes, _ window: RequestWindow, _ key: KeyID,
+    _ behaviour: UInt32
+  ) -> Request {
+    let isDeduplicated = call.isDeduplicated
+    var id =
+      isDeduplicated
+      ? bytes.requestID(key: key.value, method: call.operation.method, path: call.operation.name)
+      : Random.withIDBytes(32, RequestID.init(raw:))
+    if command.isMassCancel, !call.hasOwnID, behaviour >= Behaviour.repeatedCancels {
+      id = id.attempt(Random.u64())
+    }
+    let header = CommandHeader(
+      requestID: id, key: key, timestamp: window.timestamp, deadline: window.deadline)
+    var request = Request(header: header, command: command)
+    request.mayBeRetry = isDeduplicated
+    return request
   }
 
   /// Returns the action that builds a response from the proof of liabilities.
@@ -93,35 +102,6 @@ extension RequestPipeline {
         response.index = result.index
         return .respond(response)
       }, failure: result)
-  }
-
-  static func render(
-    _ outcome: WriteOutcome, kind: RequestKind, limits: OrderLimits, failureWeight: Int,
-    _ success: (Reply) -> Response?
-  ) -> Response {
-    var response: Response
-    switch outcome {
-    case .reply(.rejected(let rejection), let index, let stamp):
-      response = .error(ErrorCode.error(rejection, kind: kind, limits: limits, stamp: stamp))
-      response.index = index
-    case .reply(let reply, let index, _):
-      if var done = success(reply) {
-        // One half of a cancel-replace may have failed.
-        if done.status != 200 { done.weight = failureWeight }
-        done.index = index
-        done.limits = limits
-        return done
-      }
-      response = .error(ErrorCode.unknown)
-    case .expired: response = .error(ErrorCode.expired)
-    case .unknown: response = .error(ErrorCode.unknown)
-    case .overloaded: response = .error(ErrorCode.overloaded)
-    // Occurs only for operator commands.
-    case .refused: response = .error(.notSupported)
-    case .noLeader: response = .error(ErrorCode.noLeader)
-    }
-    response.weight = failureWeight
-    return response
   }
 
   /// Adds the applied log index to a read's response.

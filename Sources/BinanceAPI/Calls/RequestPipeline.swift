@@ -10,16 +10,14 @@
 import Gateway
 import Market
 import Schema
+import Wire
 
 /// A parsed request that has not been validated or authenticated.
 struct Call {
   let operation: Operation
-  /// The transport's name for the operation; for HTTP, the method and path.
-  let method: String
-  let name: String
   let parameters: Parameters
   /// The request's API key. A session that has logged on needs none.
-  let apiKey: String?
+  let apiKey: ArraySlice<UInt8>?
   let credential: RequestCredential
   /// Whether this is a FIX order entry message. Each has its own request id, and its session limits its rate.
   var isSessionMessage = false
@@ -33,7 +31,7 @@ struct Call {
   /// idempotency key.
   var isDeduplicated: Bool {
     if case .cookie(_, let bytes) = credential { return bytes != nil }
-    return operation.endpoint.deduplication.isDeduplicated(parameters)
+    return operation.deduplication.isDeduplicated(parameters)
   }
 }
 
@@ -94,36 +92,36 @@ struct RequestPipeline: Sendable {
     _ call: Call, _ address: ClientAddress, _ catalog: Catalog, _ secrets: SecretBox,
     failureWeight: Int
   ) throws(APIError) -> Action? {
-    let (operation, parameters) = (call.operation, call.parameters)
+    let operation = call.operation
     switch operation.access {
     case .unsupported: throw .notSupported
     case .retired: throw .retired
     case .open(let handler):
-      if operation.isStrict { try parameters.checkNames(operation) }
-      return try unsigned(try handler(parameters, catalog, settings))
+      if operation.isStrict { try operation.checkNames(of: call.parameters) }
+      return try unsigned(try handler(call.parameters, catalog, settings))
     case .market(let handler):
-      if operation.isStrict { try parameters.checkNames(operation) }
-      return Self.indexed(try handler(parameters, catalog))
+      if operation.isStrict { try operation.checkNames(of: call.parameters) }
+      return Self.indexed(try handler(call.parameters, catalog))
     case .key(let handler):
       guard let caller = try caller(call, address, catalog) else { return nil }
-      try parameters.checkNames(operation)
-      return try handler(parameters, caller, secrets)
+      try operation.checkNames(of: call.parameters)
+      return try handler(call.parameters, caller, secrets)
     case .userData(let handler), .trade(let handler):
       guard let caller = try caller(call, address, catalog) else { return nil }
+      let use = Self.sessionUse(call, catalog)
       let action = try signed(call, handler, catalog, caller, secrets, failureWeight: failureWeight)
-      return Self.refreshingSession(before: action, call, catalog)
+      guard let use else { return action }
+      return .submit(use) { _ in action }
     }
   }
 
-  /// Updates the last-used time of a browser's session first, if that is due.
-  private static func refreshingSession(before action: Action, _ call: Call, _ catalog: Catalog)
-    -> Action
-  {
+  /// Returns the request that updates the last-used time of a browser's session, if that is due.
+  private static func sessionUse(_ call: Call, _ catalog: Catalog) -> Request? {
     guard case .cookie(let token, _) = call.credential,
       let session = catalog.directory.session(token.session),
       session.isStale(at: call.parameters.now)
-    else { return action }
-    return .submit(session.id.use(at: call.parameters.now)) { _ in action }
+    else { return nil }
+    return session.id.use(at: call.parameters.now)
   }
 
   /// Returns the key's owner, or `nil` if this node does not know the key.
@@ -131,78 +129,63 @@ struct RequestPipeline: Sendable {
     _ call: Call, _ address: ClientAddress, _ catalog: Catalog
   ) throws(APIError) -> Caller? {
     guard let key = try key(call, catalog) else { return nil }
-    guard key.isActive(at: call.parameters.now), key.allows(address.ip),
-      let account = catalog.directory.account(key.account)
+    guard key.info.isActive(at: call.parameters.now), key.info.allows(address.ip),
+      let account = catalog.directory.account(key.info.account)
     else { throw .keyRejected }
     if call.operation.security == .trade {
-      guard key.permissions.contains(.trade), account.permissions.contains(.trade) else {
+      guard key.info.permissions.contains(.trade), account.permissions.contains(.trade) else {
         throw .keyRejected
       }
     }
-    return Caller(account: account, key: key, networkNames: settings.networkNames)
+    return Caller(account: account, sharedKey: key, networkNames: settings.networkNames)
   }
 
-  func key(_ call: Call, _ catalog: Catalog) throws(APIError) -> KeyInfo? {
+  func key(_ call: Call, _ catalog: Catalog) throws(APIError) -> SharedKey? {
     switch call.credential {
-    case .session(let id, _): return catalog.directory.credential(id)
+    case .session(let id, _): return catalog.directory.credential(id).map(SharedKey.init)
     case .cookie(let token, _):
       guard let session = catalog.directory.session(token.session) else { return nil }
       guard token.matches(session) else { throw .keyRejected }
-      return catalog.directory.credential(session.id)
+      return catalog.directory.credential(session.id).map(SharedKey.init)
     case .anonymous, .signature: break
     }
     guard let name = call.apiKey, Self.isKeyFormat(name) else { throw .keyFormat }
     return catalog.directory.key(named: name)
   }
 
-  private static func isKeyFormat(_ key: String) -> Bool {
-    var key = key
-    // Counting has no data-dependent branch, unlike `allSatisfy`, and is several times faster.
-    return key.withUTF8 { bytes in
-      let valid = bytes.count {
-        (($0 | 0x20) &- UInt8(ascii: "a") < 26) != ($0 &- UInt8(ascii: "0") < 10)
-      }
-      return bytes.count == 64 && valid == 64
-    }
+  private static func isKeyFormat(_ key: ArraySlice<UInt8>) -> Bool {
+    key.count == 64 && !key.withUnsafeBytes { $0.hasByte { ByteWord.all ^ $0.alphanumeric } }
   }
 
   private func signed(
     _ call: Call, _ handler: Operation.SignedHandler, _ catalog: Catalog, _ caller: Caller,
     _ secrets: SecretBox, failureWeight: Int
   ) throws(APIError) -> Action {
-    let (operation, parameters) = (call.operation, call.parameters)
+    let (operation, now) = (call.operation, call.parameters.now)
     let window =
-      caller.key.id.isSession && !parameters.has("timestamp")
-      ? RequestWindow(from: parameters.now) : try RequestWindow(parameters)
-    let (bytes, signature) = try Self.proof(call)
-    if operation.isStrict { try parameters.checkNames(operation) }
-    var deferredError: APIError?
-    var result: HandlerResult?
+      caller.key.id.isSession && !call.parameters.has(.timestamp)
+      ? RequestWindow(from: now) : try RequestWindow(call.parameters)
+    let bytes = try Self.proof(call)
+    if operation.isStrict { try operation.checkNames(of: call.parameters) }
+    let result: HandlerResult
     do throws(APIError) {
-      result = try handler(parameters, catalog, caller)
+      result = try handler(call.parameters, catalog, caller)
     } catch {
       if error.isParameterError { throw error }
-      deferredError = error
+      result = .respond(Self.errorResponse(error, failureWeight))
     }
-    if case .write? = result {
-      try window.checkWrite(at: parameters.now)
-    } else {
-      try window.check(at: parameters.now)
-    }
+    if result.isWrite { try window.checkWrite(at: now) } else { try window.check(at: now) }
     let isHMAC = caller.key.terms.kind == .hmac
-    if let signature, isHMAC {
-      guard let key = secrets.signer(caller.key.sealedSecret),
-        key.verifies(hex: signature, bytes.parts)
-      else { throw .signature }
-    }
-    let then =
-      result.map {
-        action(
-          $0, call, bytes, window, caller, behaviour: catalog.behaviour,
-          failureWeight: failureWeight)
+    if isHMAC, let signature = bytes.signature {
+      guard secrets.signer(caller.key.sealedSecret)?.verifies(hex: signature, bytes.text) == true
+      else {
+        throw .signature
       }
-      ?? .respond(Self.errorResponse(deferredError ?? .unexpected, failureWeight))
-    guard let signature, !isHMAC else { return then }
+    }
+    let then = action(
+      result, call, bytes, window, caller, behaviour: catalog.behaviour,
+      failureWeight: failureWeight)
+    guard !isHMAC, let signature = bytes.signature else { return then }
     let claim = PublicSignature(signature, over: bytes, by: caller.key.terms, secrets.publicKeys)
     guard let claim else { throw .signature }
     return .offload(
@@ -211,18 +194,16 @@ struct RequestPipeline: Sendable {
       failure: .error(call.isDeduplicated ? ErrorCode.unknown : ErrorCode.overloaded))
   }
 
-  /// Returns the bytes that identify the request, and the signature if one is required.
-  private static func proof(
-    _ call: Call
-  ) throws(APIError) -> (SignedBytes, signature: ArraySlice<UInt8>?) {
+  /// Returns the bytes that identify the request. They have a signature if, and only if, one is required.
+  private static func proof(_ call: Call) throws(APIError) -> SignedBytes {
     switch call.credential {
-    case .session(_, let bytes): return (bytes, nil)
-    case .cookie(_, let bytes): return (bytes ?? SignedBytes(parts: [], signature: nil), nil)
+    case .session(_, let bytes): return SignedBytes(text: bytes.text, signature: nil)
+    case .cookie(_, let bytes): return SignedBytes(text: bytes?.text ?? [], signature: nil)
     case .anonymous: throw .missing("signature")
     case .signature(let bytes):
       guard let signature = bytes.signature else { throw .missing("signature") }
       if signature.isEmpty { throw .empty("signature") }
-      return (bytes, signature)
+      return bytes
     }
   }
 
@@ -233,7 +214,7 @@ struct RequestPipeline: Sendable {
     case .read(let linearizable, let response):
       return Self.indexed(.read(linearizable: linearizable, render: Self.catchingErrors(response)))
     case .readProof(let response): return readProof(response)
-    case .write, .readState, .steps: throw .unexpected
+    case .write, .order, .readState, .steps: throw .unexpected
     }
   }
 }

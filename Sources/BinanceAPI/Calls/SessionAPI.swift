@@ -10,7 +10,7 @@ import Schema
 /// Turns the requests of authenticated sessions into actions. Safe to share.
 package struct SessionAPI: Sendable {
   private static let operations = Dictionary(
-    RouteTable.all.map { ($0.operation.endpoint, $0.operation) },
+    RouteTable.all.map { ($0.operation.endpoint, $0.operation.named("")) },
     uniquingKeysWith: { first, _ in first })
 
   private let pipeline = RequestPipeline(settings: GatewaySettings())
@@ -42,10 +42,9 @@ package struct SessionAPI: Sendable {
       return .constant("{}")
     }
     let operation = Operation(
-      endpoint: .session, access: needsTrade ? .trade(handler) : .userData(handler), weight: 2,
-      parameters: [], isStrict: true)
+      .session, needsTrade ? .trade(handler) : .userData(handler), name: "", weight: 2)
     let call = Call(
-      operation: operation, method: "", name: "", parameters: parameters, apiKey: apiKey,
+      operation: operation, parameters: parameters, apiKey: Array(apiKey.utf8)[...],
       credential: .signature(signed))
     return pipeline.action(
       from: address, at: parameters.now, catalog: catalog, secrets: secrets, limiter: limiter,
@@ -67,8 +66,8 @@ package struct SessionAPI: Sendable {
     ) { () throws(APIError) in
       guard let operation = Self.operations[endpoint] else { throw .notSupported }
       return Call(
-        operation: operation, method: "", name: "", parameters: parameters, apiKey: nil,
-        credential: .session(key, SignedBytes(parts: [identity[...]], signature: nil)),
+        operation: operation, parameters: parameters, apiKey: nil,
+        credential: .session(key, SignedBytes(text: identity[...], signature: nil)),
         isSessionMessage: operation.security == .trade)
     }
   }

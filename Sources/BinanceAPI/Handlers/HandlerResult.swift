@@ -13,9 +13,11 @@ import Schema
 /// The account and key that signed a request.
 struct Caller: Sendable {
   var account: AccountInfo
-  var key: KeyInfo
+  var sharedKey: SharedKey
   /// The names under which the account sees networks.
   var networkNames: NetworkNames
+
+  @inline(__always) var key: KeyInfo { sharedKey.info }
 }
 
 /// A handler's result. RequestPipeline adds signature verification, headers and error handling.
@@ -31,6 +33,15 @@ enum HandlerResult: Sendable {
   /// Submits a command. `success` renders a successful reply, or returns `nil` if the reply does
   /// not match the command.
   case write(Command, kind: RequestKind, success: @Sendable (Reply) -> Response?)
+  /// Like `write`, for a single new order or cancel.
+  case order(Command, kind: RequestKind, OrderFormat)
+
+  var isWrite: Bool {
+    switch self {
+    case .write, .order: true
+    default: false
+    }
+  }
 }
 
 extension HandlerResult {

@@ -123,7 +123,7 @@ enum HistoryQueries {
   }
 
   private static func word<Value>(
-    _ name: StaticString, _ parameters: Parameters, _ read: (String) -> Value?
+    _ name: ParameterName, _ parameters: Parameters, _ read: (String) -> Value?
   ) throws(APIError) -> Value? {
     guard let text = try parameters.word(name) else { return nil }
     guard let value = read(PlainText.trimmed(text)) else { throw .invalid(name) }

@@ -18,7 +18,7 @@ enum OrderBatches {
     let response = BatchResponse(
       batch: new.batch, responseTypes: new.responseTypes,
       json: OrderJSON(new.symbol, catalog, parameters.timeUnit), group: caller.account.tradeGroup,
-      assets: CommissionAssets(catalog), limits: caller.account.limits)
+      limits: caller.account.limits)
     return .write(.batchOrders(new.batch), kind: .cancel) { reply in
       guard case .batch(let cancels, let orders) = reply else { return nil }
       return response.render(cancels, orders)
@@ -28,7 +28,7 @@ enum OrderBatches {
   /// Returns the weight of a request that fails as a whole: 1 for each item. The parameters need
   /// not be valid.
   static func failureWeight(_ parameters: Parameters) -> Int {
-    func count(_ name: StaticString) -> Int {
+    func count(_ name: ParameterName) -> Int {
       guard let array = try? parameters.bytes(name) else { return 0 }
       // Counting without a branch or an overflow check lets the compiler vectorise the loop.
       let objects = array.withUnsafeBufferPointer {
@@ -47,7 +47,6 @@ private struct BatchResponse: Sendable {
   let responseTypes: [ResponseType]
   let json: OrderJSON
   let group: TradeGroupID
-  let assets: CommissionAssets
   let limits: OrderLimits
 
   /// Returns the response, or `nil` if the replies do not match the batch.
@@ -83,7 +82,7 @@ private struct BatchResponse: Sendable {
             case .placed(let placed):
               counts = placed.counts
               json.placed(
-                placed, responseTypes[at], group: group, commissionAsset: assets.find, into: &writer
+                placed, responseTypes[at], group: group, into: &writer
               )
             case .rejected(let reason):
               fail(reason, .order(batch.orders[at].type, batch.orders[at].conditional), &writer)

@@ -20,7 +20,7 @@ enum OrderChanges {
     let new = replace.newOrder
     let result = ReplaceResponse(
       orders: OrderJSON(new.symbol, catalog, parameters.timeUnit), response: new.responseType,
-      group: caller.account.tradeGroup, assets: CommissionAssets(catalog), placing: new.kind,
+      group: caller.account.tradeGroup, placing: new.kind,
       mode: replace.mode, limits: caller.account.limits, now: parameters.now)
     return .write(replace.command, kind: .cancelReplace) { reply in
       guard case .replaced(let replaced) = reply else { return nil }
@@ -59,7 +59,6 @@ private struct ReplaceResponse: Sendable {
   let orders: OrderJSON
   let response: ResponseType
   let group: TradeGroupID
-  let assets: CommissionAssets
   let placing: RequestKind
   let mode: ReplaceMode
   let limits: OrderLimits
@@ -128,7 +127,7 @@ private struct ReplaceResponse: Sendable {
       switch replaced.order {
       case .placed(let placed):
         orders.placed(
-          placed, response, group: group, commissionAsset: assets.find, into: &$0)
+          placed, response, group: group, into: &$0)
       case .failed where isAttempted: Self.error(orderError, into: &$0)
       case .failed, .notAttempted: $0.null()
       }

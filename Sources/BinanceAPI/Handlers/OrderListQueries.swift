@@ -124,8 +124,11 @@ enum OrderListQueries {
       $0.field("tradeGroupId", match.group.value)
       $0.field("selfTradePreventionMode", match.mode.text)
       $0.field("price", decimal: match.price, scale: orders.quoteScale)
-      orders.preventedQuantities(
-        taker: match.takerQuantity, maker: match.makerQuantity, into: &$0)
+      for (name, quantity) in OrderJSON.preventedQuantities(
+        match.takerQuantity, match.makerQuantity)
+      {
+        $0.field(name, decimal: quantity, scale: orders.baseScale)
+      }
       $0.time("transactTime", match.time, orders.unit)
     }
   }

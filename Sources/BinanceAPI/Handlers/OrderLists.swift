@@ -27,12 +27,11 @@ enum OrderLists {
     -> HandlerResult
   {
     let json = OrderListJSON(new.symbol, catalog, parameters.timeUnit)
-    let assets = CommissionAssets(catalog)
     let responseType = new.responseType
     return .write(new.command, kind: .list(new.list.kind)) { reply in
       guard case .listPlaced(let placed) = reply else { return nil }
       var response = Response.json(capacity: 2048 + 160 * placed.fills.count) {
-        json.placed(placed, responseType, commissionAsset: assets.find, into: &$0)
+        json.placed(placed, responseType, into: &$0)
       }
       response.counts = placed.counts
       return response

@@ -13,19 +13,10 @@ enum Orders {
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> HandlerResult {
     let new = try CommandBuilder(parameters, catalog, account: caller.account.id).placeOrder()
-    let json = OrderJSON(new.symbol, catalog, parameters.timeUnit)
-    let assets = CommissionAssets(catalog)
-    let group = caller.account.tradeGroup
-    let responseType = new.responseType
-    return .write(new.command, kind: new.kind) { reply in
-      guard case .placed(let placed) = reply else { return nil }
-      var writer = JSONWriter(capacity: 512 + 160 * placed.fills.count)
-      json.placed(
-        placed, responseType, group: group, commissionAsset: assets.find, into: &writer)
-      var response = Response(body: writer.bytes)
-      response.counts = placed.counts
-      return response
-    }
+    let format = OrderFormat(
+      placing: new.responseType, group: caller.account.tradeGroup,
+      OrderJSON(new.symbol, catalog, parameters.timeUnit))
+    return .order(new.command, kind: new.kind, format)
   }
 
   static func test(
@@ -72,16 +63,7 @@ enum Orders {
   ) throws(APIError) -> HandlerResult {
     let cancel = try CommandBuilder(parameters, catalog, account: caller.account.id).cancelOrder()
     let json = OrderJSON(cancel.symbol, catalog, parameters.timeUnit)
-    return .write(cancel.command, kind: .cancel) { reply in
-      switch reply {
-      case .cancelled(let cancelled): return .json { json.cancelled(cancelled, into: &$0) }
-      case .cancelledList(let cancelled):
-        return .json(capacity: 2048) {
-          OrderListJSON(json).cancelled(cancelled.list, cancelled.orders, into: &$0)
-        }
-      default: return nil
-      }
-    }
+    return .order(cancel.command, kind: .cancel, OrderFormat(cancelling: json))
   }
 
   static func cancelAll(
@@ -132,16 +114,6 @@ enum Orders {
       OrderListJSON(json).cancelled(list, reports[id] ?? [], into: &writer)
     }
   }
-}
-
-/// The assets in which commission may be charged. Includes all assets, because the discount asset
-/// may change before the order is applied.
-struct CommissionAssets: Sendable {
-  private let assets: [AssetInfo]
-
-  init(_ catalog: Catalog) { assets = catalog.assets }
-
-  func find(_ id: AssetID) -> AssetInfo? { assets.asset(id) }
 }
 
 /// Binance's `discount` object: whether commission can be paid in the discount asset, and the

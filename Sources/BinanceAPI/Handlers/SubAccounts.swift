@@ -83,7 +83,7 @@ enum SubAccounts {
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> HandlerResult {
     try requireMain(caller)
-    for name: StaticString in ["fromAccountType", "toAccountType"] {
+    for name: ParameterName in ["fromAccountType", "toAccountType"] {
       guard let type = try parameters.word(name) else { throw .missing(name) }
       guard type == "SPOT" else { throw .invalid(name) }
     }

@@ -100,7 +100,7 @@ enum Wallet {
   /// Returns the asset that a parameter names, ignoring case, or `nil` if it is absent or blank. Throws -1130 for an
   /// unknown asset.
   static func asset(
-    _ name: StaticString, _ parameters: Parameters, _ catalog: Catalog
+    _ name: ParameterName, _ parameters: Parameters, _ catalog: Catalog
   ) throws(APIError) -> AssetInfo? {
     guard let text = parameters.filter(name)?.uppercased() else { return nil }
     guard let asset = catalog.asset(named: text) else { throw .invalid(name) }

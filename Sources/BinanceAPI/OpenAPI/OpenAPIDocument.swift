@@ -108,7 +108,7 @@ enum OpenAPIDocument {
   }
 
   private static func parameter(
-    _ name: StaticString, of operation: Operation, into json: inout JSONWriter
+    _ name: ParameterName, of operation: Operation, into json: inout JSONWriter
   ) {
     let isNeeded = operation.endpoint.mandatory.contains { "\($0)" == "\(name)" }
     json.object {

@@ -6,7 +6,7 @@ import Gateway
 import Market
 
 /// The REST API. Stateless and safe to share.
-public struct RESTAPI: Sendable {
+public final class RESTAPI: Sendable {
   private let routes = RouteTable.router
   private let pipeline: RequestPipeline
   /// Authenticates browsers by session cookie; `nil` if logins are disabled.
@@ -81,8 +81,8 @@ public struct RESTAPI: Sendable {
       timeUnit: try TimeUnit(named: request.timeUnit), now: time)
     parameters.ignoresSymbolCase = request.path.hasPrefix(HTTPRequest.castlePrefix)
     return Call(
-      operation: route.operation, method: route.method, name: route.path, parameters: parameters,
-      apiKey: request.apiKey,
+      operation: route.operation, parameters: parameters,
+      apiKey: request.apiKey.map { Array($0.utf8)[...] },
       credential: try credential(request, route.operation))
   }
 
@@ -111,12 +111,6 @@ public struct RESTAPI: Sendable {
   public func finish(
     _ result: Response, address: ClientAddress, time: Int64, limiter: RateLimiter
   ) -> HTTPResponse {
-    let used = String(limiter.charge(result.weight, address.group, at: time))
-    var response = HTTPResponse(result)
-    if let identity = result.error?.identity { response.headers.append(identity.header) }
-    // Send both Binance's old header and its current one, because clients may read either.
-    response.headers.append(("X-MBX-USED-WEIGHT", used))
-    response.headers.append(("X-MBX-USED-WEIGHT-1M", used))
-    return response
+    HTTPResponse(result, usedWeight: limiter.charge(result.weight, address.group, at: time))
   }
 }

@@ -12,12 +12,12 @@ public struct Route: RouteRow {
 
   init(
     _ method: String, _ path: String, _ endpoint: Endpoint, _ access: Operation.Access,
-    weight: Int = 1, _ parameters: [StaticString] = []
+    weight: Int = 1, _ parameters: [ParameterName] = []
   ) {
     self.method = method
     self.path = path
     operation = Operation(
-      endpoint: endpoint, access: access, weight: weight, parameters: parameters,
+      endpoint, access, method: method, name: path, weight: weight, parameters: parameters,
       isStrict: path.hasPrefix("/api/") || path.hasPrefix("/castle/"))
   }
 }

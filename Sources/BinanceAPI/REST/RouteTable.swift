@@ -72,7 +72,7 @@ private let market: [Route] = [
     .market(ExecutionRules.calculation), weight: 2, ["symbol", "symbolStatus"]),
 ]
 
-private let candleParameters: [StaticString] = [
+private let candleParameters: [ParameterName] = [
   "symbol", "interval", "startTime", "endTime", "timeZone", "limit",
 ]
 
@@ -99,13 +99,13 @@ private let trading: [Route] = [
     ["symbol", "orderId", "origClientOrderId", "newClientOrderId", "newQty"]),
 ]
 
-private let listParameters: [StaticString] = [
+private let listParameters: [ParameterName] = [
   "symbol", "listClientOrderId", "newOrderRespType", "selfTradePreventionMode",
 ]
-private let workingParameters: [StaticString] =
+private let workingParameters: [ParameterName] =
   listParameters + ["workingSide", "workingQuantity", "pendingSide", "pendingQuantity"]
   + LegNames.working.plain
-private let pendingPairParameters: [StaticString] =
+private let pendingPairParameters: [ParameterName] =
   workingParameters + LegNames.pendingAbove.all + LegNames.pendingBelow.all
 
 private let lists: [Route] = [
@@ -188,7 +188,7 @@ private let listenKeys: [Route] = ["/api/v3/userDataStream", "/api/v1/userDataSt
   ]
 }
 
-private let historyParameters: [StaticString] = [
+private let historyParameters: [ParameterName] = [
   "coin", "status", "startTime", "endTime", "offset", "limit",
 ]
 
@@ -244,8 +244,8 @@ private let sapi: [Route] = [
   Route("GET", "/sapi/v1/asset/assetDetail", .assetDetail, .userData(Wallet.details), ["asset"]),
 ]
 
-private let transferParameters: [StaticString] = ["asset", "amount", "clientTranId"]
-private let transferHistoryParameters: [StaticString] = [
+private let transferParameters: [ParameterName] = ["asset", "amount", "clientTranId"]
+private let transferHistoryParameters: [ParameterName] = [
   "asset", "startTime", "endTime", "page", "limit",
 ]
 
@@ -303,7 +303,7 @@ private let absentHistories: [Route] = [
   empty("[]", ["margin/myTrades"]),
 ].flatMap { $0 }
 
-private let pastParameters: [StaticString] = [
+private let pastParameters: [ParameterName] = [
   "symbol", "side", "startTime", "endTime", "before", "limit",
 ]
 

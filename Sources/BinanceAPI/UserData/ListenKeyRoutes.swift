@@ -55,9 +55,7 @@ enum ListenKeyRoutes {
     return .write(Request(header: header, command: command)) { outcome in
       // At older behaviour versions, listen keys cannot be revoked and only expire.
       if case .refused = outcome { return done }
-      return RequestPipeline.render(outcome, kind: .setting, limits: .standard, failureWeight: 0) {
-        _ in done
-      }
+      return WriteErrors(.setting, .standard, weight: 0).response(to: outcome) { _ in done }
     }
   }
 

@@ -6,46 +6,42 @@
 
 import Gateway
 import Market
+import Wire
 
 /// Finds the operation of a method.
 struct MethodTable: Sendable {
   static let standard = MethodTable(RouteTable.all)
 
-  /// All methods by name.
-  let operations: [String: Operation]
+  /// All methods.
+  let operations: [Operation]
+  private let names: NameIndex
 
   init(_ routes: [Route]) {
-    var operations = Self.sessionMethods
-    for route in routes {
-      for (name, endpoint) in Self.restMethods where endpoint == route.operation.endpoint {
-        operations[name] = route.operation
-      }
+    let shared = Self.restMethods.compactMap { name, endpoint in
+      routes.last { $0.operation.endpoint == endpoint }?.operation.named(name)
     }
-    for name in Self.unsupported {
-      operations[name] = Operation(
-        endpoint: .unsupported, access: .unsupported, weight: 1, parameters: [], isStrict: false)
+    let unsupported = Self.unsupported.map {
+      Operation(.unsupported, .unsupported, name: $0, weight: 1, isStrict: false)
     }
-    self.operations = operations
+    operations = Self.sessionMethods + shared + unsupported
+    names = NameIndex(operations.map(\.name))
   }
 
-  /// - Throws: -1135 for an unknown method.
-  func operation(_ method: String) throws(APIError) -> Operation {
-    guard let operation = operations[method] else {
-      throw .invalidJSON("method", "the name of a method")
-    }
-    return operation
+  /// Returns the operation of a method, or `nil` if it is unknown.
+  subscript(method: UnsafeRawBufferPointer) -> Operation? {
+    names.position(of: method).map { operations[$0] }
   }
 
   /// Methods about the connection itself. The session replaces their empty responses.
-  private static let sessionMethods: [String: Operation] = [
-    "session.logon": session(.session, .userData(logOn)), "session.status": session(),
-    "session.logout": session(),
-    "session.subscriptions": session(),
-    "userDataStream.subscribe.signature": session(
-      .userStream, .userData({ _, _, _ in .constant("{}") }), ["after"]),
+  private static let sessionMethods = [
+    session("session.logon", .session, .userData(logOn)), session("session.status"),
+    session("session.logout"), session("session.subscriptions"),
+    session(
+      "userDataStream.subscribe.signature", .userStream, .userData({ _, _, _ in .constant("{}") }),
+      ["after"]),
     // After a logon, no signature or timestamp is needed.
-    "userDataStream.subscribe": session(.userStream, .constant("{}"), ["after"]),
-    "userDataStream.unsubscribe": session(.userStream, .constant("{}"), ["subscriptionId"]),
+    session("userDataStream.subscribe", .userStream, .constant("{}"), ["after"]),
+    session("userDataStream.unsubscribe", .userStream, .constant("{}"), ["subscriptionId"]),
   ]
 
   private static func logOn(_: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
@@ -56,11 +52,10 @@ struct MethodTable: Sendable {
   }
 
   private static func session(
-    _ endpoint: Endpoint = .session, _ access: Operation.Access = .constant("{}"),
-    _ parameters: [StaticString] = []
+    _ name: String, _ endpoint: Endpoint = .session, _ access: Operation.Access = .constant("{}"),
+    _ parameters: [ParameterName] = []
   ) -> Operation {
-    Operation(
-      endpoint: endpoint, access: access, weight: 2, parameters: parameters, isStrict: true)
+    Operation(endpoint, access, name: name, weight: 2, parameters: parameters)
   }
 
   private static let restMethods: [(String, Endpoint)] = [

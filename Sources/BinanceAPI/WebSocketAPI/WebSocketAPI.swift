@@ -19,11 +19,10 @@ public struct WebSocketSender: Sendable {
 }
 
 /// The WebSocket API. Stateless and safe to share.
-public struct WebSocketAPI: Sendable {
+public final class WebSocketAPI: Sendable {
   /// The request weight of opening a connection.
   public static let connectionWeight = 2
 
-  private let methods = MethodTable.standard
   private let pipeline: RequestPipeline
   private let cookies: CookieAuthenticator?
 
@@ -65,12 +64,14 @@ public struct WebSocketAPI: Sendable {
     _ request: WebSocketRequest, _ sender: WebSocketSender, _ catalog: Catalog, _ time: Int64
   ) throws(APIError) -> Call {
     if let parseError = request.parseError { throw parseError }
-    let operation = try methods.operation(request.method)
-    let own = request.text("timeUnit")
+    guard let operation = request.operation else {
+      throw .invalidJSON("method", "the name of a method")
+    }
+    let own = request.text(.timeUnit)
     let unit = own == nil ? sender.unit : try TimeUnit(named: own)
     return Call(
-      operation: operation, method: "", name: request.method,
-      parameters: request.parameters(unit, now: time), apiKey: request.apiKey,
+      operation: operation, parameters: request.parameters(unit, now: time),
+      apiKey: request.value(.apiKey),
       credential: credential(request, operation, sender, catalog))
   }
 
@@ -81,9 +82,8 @@ public struct WebSocketAPI: Sendable {
     _ catalog: Catalog
   ) -> RequestCredential {
     if operation.security == .none { return .anonymous }
-    let bytes = SignedBytes(
-      parts: [request.signedText()[...]], signature: request.value("signature"))
-    guard operation.endpoint != .session, request.value("apiKey") == nil, bytes.signature == nil
+    let bytes = SignedBytes(text: request.signedText()[...], signature: request.value(.signature))
+    guard bytes.signature == nil, operation.endpoint != .session, request.value(.apiKey) == nil
     else { return .signature(bytes) }
     guard let apiKey = sender.apiKey else {
       return sender.user.map { .cookie($0, nil) } ?? .signature(bytes)

@@ -7,6 +7,7 @@
 import Gateway
 import Schema
 import Support
+import Wire
 
 /// The state of a connection. Times are cluster time in microseconds.
 public struct WebSocketAPISession: Sendable {
@@ -14,15 +15,17 @@ public struct WebSocketAPISession: Sendable {
   static let pendingMax = 1024
 
   private enum Kind {
-    case other, status, logout
+    case status, logout
     case logon(apiKey: String)
     case userData(UserDataRequest)
   }
 
-  private struct PendingRequest {
-    var id: [UInt8]
-    var kind: Kind
-    var showsLimits: Bool
+  /// A slot for a pending request.
+  private struct Slot {
+    var isPending = false
+    var showsLimits = false
+    /// JSON text of the id. The next request reuses its memory.
+    var id: [UInt8] = []
   }
 
   private struct Logon {
@@ -36,15 +39,16 @@ public struct WebSocketAPISession: Sendable {
   private let connectedSince: Int64
   private let showsLimits: Bool
   private let unit: TimeUnit
-  private let address: ClientAddress
+  /// The client's address.
+  public let address: ClientAddress
   private var logon: Logon?
   private let user: SessionToken?
   /// Pending requests by number. Numbers are reused after the response.
-  private var pendingRequests: [PendingRequest?] = []
+  private var slots: [Slot] = []
+  /// The pending requests that concern the session itself, by number.
+  private var ownRequests: [UInt64: Kind] = [:]
   private var free: [Int] = []
   private var isLoggingOn = false
-  /// The buffer of the last short response. It is `nil` while a response is written.
-  private var spare: JSONWriter?
 
   /// True if an upgrade of this path belongs to the WebSocket API.
   public static func serves(path: String) -> Bool { path == "/ws-api/v3" || path == "/ws-api/v3/" }
@@ -67,10 +71,10 @@ public struct WebSocketAPISession: Sendable {
   }
 
   /// Whether any requests are pending.
-  public var isBusy: Bool { free.count < pendingRequests.count }
+  public var isBusy: Bool { free.count < slots.count }
 
   /// Whether reading further messages must pause.
-  public var isFull: Bool { isLoggingOn || pendingRequests.count - free.count >= Self.pendingMax }
+  public var isFull: Bool { isLoggingOn || slots.count - free.count >= Self.pendingMax }
 
   /// The current context for checking requests.
   public var sender: WebSocketSender {
@@ -79,37 +83,42 @@ public struct WebSocketAPISession: Sendable {
 
   /// Records a pending request and returns its number.
   public mutating func begin(_ request: WebSocketRequest) -> UInt64 {
-    let kind: Kind
+    let number = free.popLast() ?? slots.count
+    if number == slots.count { slots.append(Slot()) }
+    slots[number].isPending = true
+    slots[number].showsLimits =
+      request.text(.returnRateLimits).map { $0.lowercased() != "false" } ?? showsLimits
+    slots[number].id.removeAll(keepingCapacity: true)
+    request.id.withUnsafeBytes { id in slots[number].id.pack(atMost: id.count) { $0.raw(id) } }
+    if let endpoint = request.operation?.endpoint, endpoint == .session || endpoint == .userStream {
+      ownRequests[UInt64(number)] = beginOwn(request)
+    }
+    return UInt64(number)
+  }
+
+  private mutating func beginOwn(_ request: WebSocketRequest) -> Kind? {
     switch request.method {
     case "session.logon":
       isLoggingOn = true
-      kind = .logon(apiKey: request.apiKey ?? "")
-    case "session.status": kind = .status
-    case "session.logout": kind = .logout
+      return .logon(apiKey: request.apiKey ?? "")
+    case "session.status": return .status
+    case "session.logout": return .logout
     default:
       let listener = logon.map { .key($0.apiKey) } ?? user.map { UserDataListener.user($0) }
-      kind = UserDataRequest(request, loggedOn: listener).map { .userData($0) } ?? .other
+      return UserDataRequest(request, loggedOn: listener).map { .userData($0) }
     }
-    let requested = request.text("returnRateLimits").map { $0.lowercased() != "false" }
-    let entry = PendingRequest(id: request.id, kind: kind, showsLimits: requested ?? showsLimits)
-    if let number = free.popLast() {
-      pendingRequests[number] = entry
-      return UInt64(number)
-    }
-    pendingRequests.append(entry)
-    return UInt64(pendingRequests.count - 1)
   }
+
+  /// Whether any pending request concerns the session itself, and may therefore imply a user data change.
+  public var hasOwnRequests: Bool { !ownRequests.isEmpty }
 
   /// Returns the user data change that a pending request implies, if any.
   public func userData(_ number: UInt64) -> UserDataRequest? {
-    guard number < UInt64(pendingRequests.count), let entry = pendingRequests[Int(number)] else {
-      return nil
-    }
-    switch entry.kind {
-    case .userData(let request): return request
-    case .logout: return .endLogon
-    case .logon(let apiKey): return apiKey == logon?.apiKey ? nil : .endLogon
-    case .other, .status: return nil
+    switch ownRequests[number] {
+    case .userData(let request): request
+    case .logout: .endLogon
+    case .logon(let apiKey): apiKey == logon?.apiKey ? nil : .endLogon
+    case .status, nil: nil
     }
   }
 
@@ -120,42 +129,30 @@ public struct WebSocketAPISession: Sendable {
   ///   - weightMax: the weight limit per minute.
   public mutating func end(
     _ number: UInt64, _ response: Response, at time: Int64, used: Int, weightMax: Int
-  ) -> [UInt8]? {
-    guard number < UInt64(pendingRequests.count), let entry = pendingRequests[Int(number)] else {
+  ) -> WebSocketResponse? {
+    guard number < UInt64(slots.count), case let at = Int(number), slots[at].isPending else {
       return nil
     }
-    pendingRequests[Int(number)] = nil
-    free.append(Int(number))
-    let result = updateLogon(entry.kind, response, at: time)
-    var json = spare.take() ?? JSONWriter(capacity: result.count + 320)
-    json.removeAll()
-    defer { if result.count < 1024 { spare = json } }
-    json.object {
-      $0.key("id")
-      $0.raw(entry.id)
-      $0.field("status", response.status)
-      $0.key(response.status == 200 ? "result" : "error")
-      $0.raw(result)
-      guard entry.showsLimits else { return }
-      $0.key("rateLimits")
-      $0.array { Self.write(response, used: used, weightMax: weightMax, into: &$0) }
-    }
-    return json.bytes
+    slots[at].isPending = false
+    free.append(at)
+    let own =
+      hasOwnRequests
+      ? ownRequests.removeValue(forKey: number).flatMap { endOwn($0, response.status, at: time) }
+      : nil
+    var message = WebSocketResponse(
+      id: slots[at].id, status: response.status,
+      body: own.map { .bytes($0) } ?? Self.body(response, at: time))
+    guard slots[at].showsLimits else { return message }
+    message.weight = (used, weightMax)
+    message.orders = response.counts.map { ($0, response.limits) }
+    return message
   }
 
   /// Ends a logon whose key was revoked or has expired, and returns Binance's notice of that.
   public mutating func revokeLogon() -> [UInt8] {
     logon = nil
     let error = Response.error(.notLoggedOn)
-    var json = JSONWriter(capacity: 160)
-    json.object {
-      $0.key("id")
-      $0.null()
-      $0.field("status", error.status)
-      $0.key("error")
-      $0.raw(error.body)
-    }
-    return json.bytes
+    return WebSocketResponse(id: [], status: error.status, body: error.content).bytes
   }
 
   /// Returns the notice sent before the server shuts down. `time` is in microseconds since 1970.
@@ -165,16 +162,17 @@ public struct WebSocketAPISession: Sendable {
 
   // MARK: Session methods
 
-  private mutating func updateLogon(_ kind: Kind, _ response: Response, at time: Int64) -> [UInt8] {
+  /// Applies the result of a session method. Returns the session's status if that is its response.
+  private mutating func endOwn(_ kind: Kind, _ status: Int, at time: Int64) -> [UInt8]? {
     if case .logon = kind { isLoggingOn = false }
-    guard response.status == 200 else { return Self.error(response, at: time) }
+    guard status == 200 else { return nil }
     switch kind {
-    case .other, .userData: return response.body
+    case .userData: return nil
     case .status: break
     case .logout: logon = nil
     case .logon(let apiKey): logon = Logon(apiKey: apiKey, since: time)
     }
-    return status(at: time)
+    return self.status(at: time)
   }
 
   private func status(at time: Int64) -> [UInt8] {
@@ -194,37 +192,16 @@ public struct WebSocketAPISession: Sendable {
 
   // MARK: Forms
 
-  /// Returns the error body, adding `retryAfter` if the client must wait.
-  private static func error(_ response: Response, at time: Int64) -> [UInt8] {
-    guard let seconds = response.retryAfter, response.body.last == UInt8(ascii: "}") else {
-      return response.body
-    }
+  /// Returns the response's body, adding `retryAfter` to an error if the client must wait.
+  private static func body(_ response: Response, at time: Int64) -> ResponseBody {
+    guard response.status != 200, let seconds = response.retryAfter, case let body = response.body,
+      body.last == UInt8(ascii: "}")
+    else { return response.content }
     let now = time / 1000
     let times = "\"serverTime\":\(now),\"retryAfter\":\(now + seconds * 1000)}}"
     // Only a cancel-replace error ends with an object, which is its existing `data`.
-    let hasData = response.body.suffix(2).elementsEqual("}}".utf8)
-    return response.body.dropLast(hasData ? 2 : 1) + (hasData ? "," : ",\"data\":{").utf8
-      + times.utf8
-  }
-
-  private static func write(
-    _ response: Response, used: Int, weightMax: Int, into json: inout JSONWriter
-  ) {
-    func limit(
-      _ type: String, _ interval: String, _ number: Int, _ most: Int, _ count: Int
-    ) {
-      json.object {
-        $0.field("rateLimitType", type)
-        $0.field("interval", interval)
-        $0.field("intervalNum", number)
-        $0.field("limit", most)
-        $0.field("count", count)
-      }
-    }
-    if let counts = response.counts {
-      limit("ORDERS", "SECOND", 10, Int(response.limits.per10Seconds), Int(counts.in10Seconds))
-      limit("ORDERS", "DAY", 1, Int(response.limits.perDay), Int(counts.inDay))
-    }
-    limit("REQUEST_WEIGHT", "MINUTE", 1, weightMax, used)
+    let hasData = body.suffix(2).elementsEqual("}}".utf8)
+    return .bytes(
+      body.dropLast(hasData ? 2 : 1) + (hasData ? "," : ",\"data\":{").utf8 + times.utf8)
   }
 }

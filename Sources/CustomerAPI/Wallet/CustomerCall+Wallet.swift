@@ -22,7 +22,7 @@ extension CustomerCall {
 
   /// Returns an integer query parameter, or `nil` if absent.
   static func integer(
-    _ name: StaticString, _ parameters: Parameters
+    _ name: ParameterName, _ parameters: Parameters
   ) throws(UserError) -> Int64? {
     do throws(APIError) { return try parameters.integer(name) } catch {
       throw .input(.notWhole(name.description))

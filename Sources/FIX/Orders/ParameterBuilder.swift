@@ -9,13 +9,11 @@ import Gateway
 struct ParameterBuilder {
   /// Prefixes the names added next, for a leg of a list: `price` becomes `abovePrice`.
   var prefix: StaticString = ""
-  private var text: [UInt8] = []
-  private var pairs: [Parameters.Pair] = []
+  private var table = ParameterTable.Builder(text: [])
 
   init(_ message: Fields) {
-    text.reserveCapacity(message.bytes.count + 256)
-    text += message.bytes
-    pairs.reserveCapacity(12)
+    table.text.reserveCapacity(message.bytes.count + 256)
+    table.text += message.bytes
   }
 
   /// Adds a field's value, if the field is present.
@@ -35,15 +33,15 @@ struct ParameterBuilder {
 
   /// Adds a constant.
   mutating func add(_ name: StaticString, word: StaticString) {
-    let start = text.count
+    let start = table.text.count
     append(word)
-    add(name, at: start..<text.count)
+    add(name, at: start..<table.text.count)
   }
 
   mutating func add(_ name: StaticString, text value: String) {
-    let start = text.count
-    text += value.utf8
-    add(name, at: start..<text.count)
+    let start = table.text.count
+    table.text += value.utf8
+    add(name, at: start..<table.text.count)
   }
 
   /// Returns the parameters with the request's time window. The window starts at SendingTime if
@@ -56,28 +54,28 @@ struct ParameterBuilder {
       // Smaller timestamps would be read as milliseconds. This one is in 1973, so still expired.
       timestamp = max(sent, 100_000_000_000_000)
     }
-    let start = text.count
+    let start = table.text.count
     let width = Digits.count(timestamp.magnitude)
-    text.append(contentsOf: repeatElement(0, count: width))
-    text.withUnsafeMutableBufferPointer {
+    table.text.append(contentsOf: repeatElement(0, count: width))
+    table.text.withUnsafeMutableBufferPointer {
       guard let memory = $0.baseAddress else { return }
       Digits.write(timestamp.magnitude, width: width, to: memory + start)
     }
-    add("timestamp", at: start..<text.count)
+    add("timestamp", at: start..<table.text.count)
     add("recvWindow", message, .recvWindow)
-    return Parameters(text: text, pairs: pairs, timeUnit: .microsecond, now: now)
+    return Parameters(table.take(), timeUnit: .microsecond, now: now)
   }
 
   private mutating func add(_ name: StaticString, at value: Range<Int>) {
-    let start = text.count
+    let start = table.text.count
     append(prefix)
     append(name)
-    if prefix.utf8CodeUnitCount > 0 { text[start + prefix.utf8CodeUnitCount] &= ~0x20 }
-    pairs.append(Parameters.Pair(name: start..<text.count, value: value, in: text))
+    if prefix.utf8CodeUnitCount > 0 { table.text[start + prefix.utf8CodeUnitCount] &= ~0x20 }
+    table.insert(name: start..<table.text.count, value: value)
   }
 
   private mutating func append(_ word: StaticString) {
-    text += UnsafeBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount)
+    table.text += UnsafeBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount)
   }
 }
 

@@ -68,7 +68,7 @@ struct Logon {
   var signed: SignedBytes {
     let tags: [FIXTag] = [.msgType, .senderCompID, .targetCompID, .msgSeqNum, .sendingTime]
     let text = Array(tags.compactMap { request.fields[$0] }.joined(separator: [Byte.soh]))
-    return SignedBytes(parts: [text[...]], signature: request.fields[.rawData])
+    return SignedBytes(text: text[...], signature: request.fields[.rawData])
   }
 }
 

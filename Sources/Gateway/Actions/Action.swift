@@ -10,7 +10,7 @@ public enum Action: Sendable {
   /// Responds without reading replicated state.
   case respond(Response)
   /// Submits the command and responds with the rendered outcome.
-  case write(Request, render: @Sendable (WriteOutcome) -> Response)
+  case write(Request, renderer: WriteRenderer)
   /// Builds the response on the publisher thread. If `linearizable`, first waits for a read index
   /// obtained for this request.
   case read(linearizable: Bool, render: @Sendable (ReadModel) -> Response)
@@ -45,6 +45,13 @@ public enum WorkQueue: CaseIterable, Sendable {
 }
 
 extension Action {
+  /// Submits the command and responds with the result of `render`.
+  public static func write(
+    _ request: Request, render: @escaping @Sendable (WriteOutcome) -> Response
+  ) -> Action {
+    .write(request, renderer: WriteRenderer(render))
+  }
+
   /// Returns this action with `change` applied to its final response, including errors.
   package func mapResponse(_ change: @escaping @Sendable (Response) -> Response) -> Action {
     switch self {

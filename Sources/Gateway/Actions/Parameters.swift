@@ -1,7 +1,8 @@
 // Parameters: a request's named values, validated as they are read.
 //
 // Invariants: names are unique; sizes and counts are bounded.
-// Not here: decoding (QueryString), signatures (Auth), valid combinations (the handlers).
+// Not here: storing them (ParameterTable), decoding (QueryString), signatures (Auth), valid combinations
+// (the handlers).
 
 import Market
 import Schema
@@ -15,50 +16,7 @@ public struct Parameters: Sendable {
   /// The maximum number of parameters.
   @inlinable public static var pairsMax: Int { 64 }
 
-  /// The positions of one name and its value in the decoded text.
-  @usableFromInline
-  package struct Pair: Sendable {
-    @usableFromInline package let name: Range<Int>
-    @usableFromInline package let value: Range<Int>
-    /// Tells most names apart without reading them.
-    @usableFromInline let tag: Int
-
-    @inlinable
-    package init(name: Range<Int>, value: Range<Int>, in text: [UInt8]) {
-      self.name = name
-      self.value = value
-      tag =
-        name.isEmpty ? 0 : Self.tag(name.count, text[name.lowerBound], text[name.upperBound - 1])
-    }
-
-    @inlinable @inline(__always)
-    static func tag(_ count: Int, _ first: UInt8, _ last: UInt8) -> Int {
-      count &<< 16 | Int(first) &<< 8 | Int(last)
-    }
-
-    /// Returns whether the name in `text` is `expected`.
-    @inlinable @inline(__always)
-    package func isNamed(_ expected: StaticString, in text: [UInt8]) -> Bool {
-      let (start, count) = (expected.utf8Start, expected.utf8CodeUnitCount)
-      guard tag == (count == 0 ? 0 : Self.tag(count, start[0], start[count &- 1])) else {
-        return false
-      }
-      return text.withUnsafeBufferPointer { text in
-        precondition(name.lowerBound >= 0 && name.upperBound <= text.count, "name out of bounds")
-        return (0..<count).allSatisfy { text[name.lowerBound &+ $0] == start[$0] }
-      }
-    }
-
-    /// Returns whether two pairs of `text` have the same name.
-    @inlinable @inline(__always)
-    package func hasSameName(as other: Pair, in text: [UInt8]) -> Bool {
-      tag == other.tag && text[name] == text[other.name]
-    }
-  }
-
-  /// The bytes that `pairs` refer to.
-  var text: [UInt8] = []
-  var pairs: [Pair] = []
+  var table: ParameterTable
   /// Whether symbol names are case-insensitive, as they are outside the Binance API.
   package var ignoresSymbolCase = false
   /// The unit of times in the response.
@@ -66,31 +24,41 @@ public struct Parameters: Sendable {
   /// Cluster time at which the request was read, microseconds.
   public let now: Int64
 
-  /// Creates parameters that a transport has already decoded. Names must be unique.
-  package init(text: [UInt8], pairs: [Pair], timeUnit: TimeUnit, now: Int64) {
-    self.text = text
-    self.pairs = pairs
+  /// Creates parameters that a transport has already decoded.
+  package init(_ table: ParameterTable, timeUnit: TimeUnit, now: Int64) {
+    self.table = table
     self.timeUnit = timeUnit
     self.now = now
   }
 
   /// How many parameters were sent.
-  public var count: Int { pairs.count }
+  public var count: Int { table.count }
 
   // MARK: Reading
 
   /// True if `name` was sent, even if empty.
-  public func has(_ name: StaticString) -> Bool { find(name) != nil }
+  public func has(_ name: ParameterName) -> Bool { table.range(of: name) != nil }
 
   /// The decoded bytes of `name`, or `nil` if it was not sent.
-  public func bytes(_ name: StaticString) throws(APIError) -> ArraySlice<UInt8>? {
-    guard let pair = find(name) else { return nil }
-    if pair.value.isEmpty { throw .empty(name) }
-    return text[pair.value]
+  public func bytes(_ name: ParameterName) throws(APIError) -> ArraySlice<UInt8>? {
+    try read(name) { _, range throws(APIError) in table.text[range] }
+  }
+
+  /// Parses the borrowed bytes of `name`, which are also at `range` in the text. Returns `nil` if it was not sent.
+  @inline(__always)
+  func read<Value>(
+    _ name: ParameterName,
+    _ parse: (UnsafeRawBufferPointer, _ range: Range<Int>) throws(APIError) -> Value
+  ) throws(APIError) -> Value? {
+    guard let range = table.range(of: name) else { return nil }
+    if range.isEmpty { throw .empty(name) }
+    return try table.text.withUnsafeBufferPointer { text throws(APIError) in
+      try parse(UnsafeRawBufferPointer(text).part(range), range)
+    }
   }
 
   /// The decoded text of `name`, or `nil` if it was not sent.
-  public func text(_ name: StaticString) throws(APIError) -> String? {
+  public func text(_ name: ParameterName) throws(APIError) -> String? {
     guard let bytes = try bytes(name) else { return nil }
     guard let valid = bytes.withUnsafeBufferPointer({ String(validUTF8: $0) }) else {
       throw .illegalCharacters
@@ -99,31 +67,46 @@ public struct Parameters: Sendable {
   }
 
   /// Returns an optional filter without surrounding white space, or `nil` if it is absent or blank. Accepts any value.
-  package func filter(_ name: StaticString) -> String? {
-    guard let pair = find(name) else { return nil }
-    let value = PlainText.trimmed(String(decoding: text[pair.value], as: UTF8.self))
+  package func filter(_ name: ParameterName) -> String? {
+    guard let bytes = table[name] else { return nil }
+    let value = PlainText.trimmed(String(decoding: bytes, as: UTF8.self))
     return value.isEmpty ? nil : value
   }
 
   /// Returns an enumerated value in upper case, or `nil` if absent. Binance accepts any case.
-  public func word(_ name: StaticString) throws(APIError) -> String? {
+  public func word(_ name: ParameterName) throws(APIError) -> String? {
     guard let text = try text(name) else { return nil }
     // Unicode case mapping is slow, and clients nearly always send upper case.
     return text.utf8.allSatisfy { $0 < UInt8(ascii: "a") } ? text : text.uppercased()
+  }
+
+  /// Like `word`, for a value that must be one of `spellings`.
+  @inline(__always)
+  func choice<Value>(
+    _ name: ParameterName, among spellings: Spellings<Value>,
+    else unknown: @autoclosure () -> APIError
+  ) throws(APIError) -> Value? {
+    guard let exact = try read(name, { bytes, _ throws(APIError) in spellings[bytes] }) else {
+      return nil
+    }
+    if let exact { return exact }
+    guard let text = try word(name), let value = spellings[text] else { throw unknown() }
+    return value
   }
 
   /// A whole number of up to 20 digits, `nil` if not sent.
   ///
   /// - Throws: -1100 for anything but digits, -1130 outside of `range`.
   public func integer(
-    _ name: StaticString, in range: ClosedRange<Int64> = 0...Int64.max
+    _ name: ParameterName, in range: ClosedRange<Int64> = 0...Int64.max
   ) throws(APIError) -> Int64? {
-    guard let bytes = try bytes(name) else { return nil }
-    guard bytes.count <= 20, let value = Self.digits(bytes) else {
-      throw .illegal(name, range: "^[0-9]{1,20}$")
+    try read(name) { bytes, _ throws(APIError) in
+      guard bytes.count <= 20, let value = Self.digits(bytes) else {
+        throw .illegal(name, range: "^[0-9]{1,20}$")
+      }
+      guard let value, range.contains(value) else { throw .invalid(name) }
+      return value
     }
-    guard let value, range.contains(value) else { throw .invalid(name) }
-    return value
   }
 
   /// Returns the `limit` parameter, capped at `most`, or `standard` if it is absent.
@@ -134,13 +117,13 @@ public struct Parameters: Sendable {
 
   /// A `startTime` or `endTime` in microseconds; the client sends milliseconds or microseconds.
   /// Clamped to 2017-01-01 and ten seconds from now, as Binance does.
-  public func time(_ name: StaticString) throws(APIError) -> Int64? {
+  public func time(_ name: ParameterName) throws(APIError) -> Int64? {
     guard let value = try integer(name) else { return nil }
     return min(max(RequestWindow.microseconds(value), RequestWindow.earliest), now + 10_000_000)
   }
 
   /// Parses `true` or `false`, ignoring case.
-  public func flag(_ name: StaticString) throws(APIError) -> Bool? {
+  public func flag(_ name: ParameterName) throws(APIError) -> Bool? {
     switch try text(name)?.lowercased() {
     case nil: return nil
     case "true": return true
@@ -152,15 +135,16 @@ public struct Parameters: Sendable {
   /// Returns an amount in units of 10^-scale, or `nil` if absent.
   ///
   /// - Throws: -1100 if malformed, -1111 if too precise, -1108 if it exceeds 63 bits.
-  public func decimal(_ name: StaticString, scale: UInt8) throws(APIError) -> Int64? {
-    guard let bytes = try bytes(name) else { return nil }
-    do {
-      return try Decimal.parse(bytes, scale: Int(scale))
-    } catch {
-      switch error {
-      case .malformed: throw .illegal(name, range: "^([0-9]{1,20})(\\.[0-9]{1,20})?$")
-      case .tooPrecise: throw .tooPrecise(name)
-      case .overflow: throw .overflowed(name)
+  public func decimal(_ name: ParameterName, scale: UInt8) throws(APIError) -> Int64? {
+    try read(name) { bytes, _ throws(APIError) in
+      do throws(Decimal.Failure) {
+        return try Decimal.parse(bytes, scale: Int(scale))
+      } catch {
+        switch error {
+        case .malformed: throw .illegal(name, range: "^([0-9]{1,20})(\\.[0-9]{1,20})?$")
+        case .tooPrecise: throw .tooPrecise(name)
+        case .overflow: throw .overflowed(name)
+        }
       }
     }
   }
@@ -171,16 +155,21 @@ public struct Parameters: Sendable {
   ///
   /// - Throws: -1100 for invalid characters (including lower case), -1121 for an unknown symbol.
   public func symbolIfSent(_ catalog: Catalog) throws(APIError) -> SymbolInfo? {
-    guard let sent = try text("symbol") else { return nil }
-    let name = ignoresSymbolCase ? PastedText.name(sent) : sent
-    guard Self.isSymbolName(name) else { throw .illegal("symbol", range: Self.symbolRange) }
-    guard let symbol = catalog.symbol(named: name) else { throw .invalidSymbol }
-    return symbol
+    has(.symbol) ? try symbol(catalog) : nil
   }
 
   /// Looks up the `symbol` parameter. Throws -1102 if it is absent.
   public func symbol(_ catalog: Catalog) throws(APIError) -> SymbolInfo {
-    guard let symbol = try symbolIfSent(catalog) else { throw .missing("symbol") }
+    // Every listed name is valid, so only other spellings need the checks below.
+    if case let position?? = try read(
+      .symbol, { name, _ throws(APIError) in catalog.position(ofSymbol: name) })
+    {
+      return catalog.symbols[position]
+    }
+    guard let sent = try text(.symbol) else { throw .missing(.symbol) }
+    let name = ignoresSymbolCase ? PastedText.name(sent) : sent
+    guard Self.isSymbolName(name) else { throw .illegal(.symbol, range: Self.symbolRange) }
+    guard let symbol = catalog.symbol(named: name) else { throw .invalidSymbol }
     return symbol
   }
 
@@ -198,7 +187,7 @@ public struct Parameters: Sendable {
   }
 
   /// Parses a non-empty JSON array of strings, or returns `nil` if absent. Otherwise throws -1100.
-  public func nameList(_ name: StaticString) throws(APIError) -> [String]? {
+  public func nameList(_ name: ParameterName) throws(APIError) -> [String]? {
     guard let bytes = try bytes(name) else { return nil }
     let malformed = APIError.illegal(name, range: Self.symbolListRange)
     guard let parsed = try? JSONValue.parse(Array(bytes), depthMax: 2),
@@ -241,30 +230,21 @@ public struct Parameters: Sendable {
 
   // MARK: Names
 
-  /// Rejects unknown parameters: with -1101 if there are more parameters than the operation has,
-  /// and otherwise with -1104. If `signed`, the three signing parameters are also known.
-  package func checkNames(known: [StaticString], signed: Bool) throws(APIError) {
-    let read = pairs.count { pair in
-      known.contains { pair.isNamed($0, in: text) } || (signed && isSigning(pair))
+  /// Rejects missing mandatory parameters with -1102. Then rejects unknown ones: with -1101 if there are more
+  /// parameters than `known` has, and otherwise with -1104.
+  package func checkNames(mandatory: ParameterSet, known: ParameterSet) throws(APIError) {
+    if table.count(in: mandatory) < mandatory.names.count {
+      for name in mandatory.names where !has(name) { throw .missing(name) }
     }
-    guard read < pairs.count else { return }
-    let most = known.count + (signed ? 3 : 0)
-    if pairs.count > most { throw .tooMany(expected: most, received: pairs.count) }
-    throw .unreadParameters(read: read, sent: pairs.count)
-  }
-
-  private func find(_ name: StaticString) -> Pair? {
-    pairs.first { $0.isNamed(name, in: text) }
-  }
-
-  private func isSigning(_ pair: Pair) -> Bool {
-    pair.isNamed("timestamp", in: text) || pair.isNamed("recvWindow", in: text)
-      || pair.isNamed("signature", in: text)
+    let read = table.count(in: known)
+    guard read < count else { return }
+    if count > known.names.count { throw .tooMany(expected: known.names.count, received: count) }
+    throw .unreadParameters(read: read, sent: count)
   }
 
   /// Parses a decimal integer. Returns `nil` if it contains non-digits, and `.some(nil)` on
   /// overflow.
-  private static func digits(_ bytes: ArraySlice<UInt8>) -> Int64?? {
+  private static func digits(_ bytes: UnsafeRawBufferPointer) -> Int64?? {
     var value: Int64 = 0
     var overflow = false
     for byte in bytes {

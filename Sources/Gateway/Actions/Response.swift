@@ -4,13 +4,43 @@
 
 import Schema
 import Support
+import Wire
+
+/// The body of a response.
+public enum ResponseBody: Sendable {
+  case bytes([UInt8])
+  /// An order, which is rendered only when it is written.
+  case order(OrderBody)
+
+  /// The size of the body, or the usual size of an order.
+  public var expectedBytes: Int { if case .bytes(let bytes) = self { bytes.count } else { 500 } }
+
+  /// The space that `write` needs.
+  public var bytesMax: Int {
+    switch self {
+    case .bytes(let bytes): bytes.count
+    case .order(let order): order.bytesMax
+    }
+  }
+
+  public var bytes: [UInt8] {
+    if case .bytes(let bytes) = self { bytes } else { Packer.bytes(bytesMax, write) }
+  }
+
+  public func write(to packer: inout Packer) {
+    switch self {
+    case .bytes(let bytes): bytes.withUnsafeBytes { packer.raw($0) }
+    case .order(let order): order.write(to: &packer)
+    }
+  }
+}
 
 /// A response that any transport can send.
 public struct Response: Sendable {
   /// The HTTP status code. Other transports report it too.
   public var status: Int
   /// The result or error, as JSON unless `type` specifies otherwise.
-  public var body: [UInt8]
+  public var content: ResponseBody
   /// The media type of `body`. Errors always have the JSON type, because binance-sdk does not parse them otherwise.
   public var type = "application/json;charset=UTF-8"
   /// The account's order counts, included in responses to new orders.
@@ -36,9 +66,21 @@ public struct Response: Sendable {
     return error
   }
 
+  /// The rendered `content`.
+  public var body: [UInt8] {
+    get { content.bytes }
+    set { content = .bytes(newValue) }
+  }
+
   public init(status: Int = 200, body: [UInt8]) {
     self.status = status
-    self.body = body
+    content = .bytes(body)
+  }
+
+  init(order: OrderBody) {
+    status = 200
+    content = .order(order)
+    counts = order.counts
   }
 
   /// Returns a response with the JSON body that `write` produces.

@@ -99,7 +99,7 @@ public struct PublicSignature: Sendable {
     guard let signature = Self.unescaped(sent).flatMap(Base64.decode) else { return nil }
     self.init(
       keys: keys, kind: terms.kind, publicKey: terms.publicKey,
-      message: bytes.parts.reduce(into: []) { $0 += $1 }, signature: signature)
+      message: Array(bytes.text), signature: signature)
   }
 
   init(

@@ -22,9 +22,9 @@ public struct RequestWindow: Equatable, Sendable {
   ///
   /// - Throws: -1102 without a timestamp, -1100, -1105, -1111, -1131 for malformed ones.
   package init(_ parameters: Parameters) throws(APIError) {
-    guard let sent = try parameters.integer("timestamp") else { throw .missing("timestamp") }
+    guard let sent = try parameters.integer(.timestamp) else { throw .missing("timestamp") }
     timestamp = Self.microseconds(sent)
-    let window = try parameters.decimal("recvWindow", scale: 3) ?? Self.defaultWindow
+    let window = try parameters.decimal(.receiveWindow, scale: 3) ?? Self.defaultWindow
     guard window <= Self.longestWindow else { throw .receiveWindowTooLong }
     let (end, overflow) = timestamp.addingReportingOverflow(window)
     guard !overflow else { throw .invalid("timestamp") }

@@ -25,7 +25,14 @@ public final class SecretBox: Sendable {
   /// Public keys are not secret, but are cached in the same way.
   package let publicKeys = PublicKeys()
   /// Decrypted keys, by the end of their authentication tag, which is cheaper to hash than all bytes.
-  private let signers = Mutex<[UInt64: (sealed: [UInt8], key: HMACKey)]>([:])
+  private let signers = Mutex<[UInt64: Signer]>([:])
+
+  private final class Signer: Sendable {
+    let sealed: [UInt8]
+    let key: HMACKey
+
+    init(_ sealed: [UInt8], _ key: HMACKey) { (self.sealed, self.key) = (sealed, key) }
+  }
 
   /// Derives a fixed encryption key from `clusterKey`, which must have at least 16 bytes.
   public init(clusterKey: [UInt8]) {
@@ -96,7 +103,7 @@ public final class SecretBox: Sendable {
     let signer = HMACKey(secret: secret)
     signers.withLock { cache in
       if cache.count >= Self.keysMax { cache.removeAll() }
-      cache[tag] = (sealed, signer)
+      cache[tag] = Signer(sealed, signer)
     }
     return signer
   }

@@ -21,58 +21,64 @@ package enum RequestCredential {
 
 /// A request's signature and the bytes it covers.
 package struct SignedBytes {
-  /// The parts to hash, in order.
-  package let parts: [ArraySlice<UInt8>]
+  package let text: ArraySlice<UInt8>
   /// The value of `signature` as sent (the query's, if both have one), or `nil`.
   package let signature: ArraySlice<UInt8>?
 
   /// Wraps bytes that a transport has assembled.
-  package init(parts: [ArraySlice<UInt8>], signature: ArraySlice<UInt8>?) {
-    self.parts = parts
+  package init(text: ArraySlice<UInt8>, signature: ArraySlice<UInt8>?) {
+    self.text = text
     self.signature = signature
   }
 
   package init(query: [UInt8], body: [UInt8]) {
-    let first = Self.cut(query)
-    let second = Self.cut(body)
-    parts = [first.before, first.after, second.before, second.after]
-    signature = first.signature ?? second.signature
+    guard !body.isEmpty else {
+      self.init(form: query)
+      return
+    }
+    let (first, second) = (Self(form: query), Self(form: body))
+    self.init(text: first.text + second.text, signature: first.signature ?? second.signature)
   }
 
   /// Identifies a browser request by its contents and idempotency key.
   package init(_ request: HTTPRequest, under name: String) {
-    parts = [request.query[...], request.body[...], Array(name.utf8)[...]]
-    signature = nil
+    self.init(text: (request.query + request.body + name.utf8)[...], signature: nil)
   }
 
-  private static let name = Array("signature=".utf8)
-
-  /// Splits `raw` around its signature pair, dropping the `&` that joined it.
-  private static func cut(
-    _ raw: [UInt8]
-  ) -> (before: ArraySlice<UInt8>, after: ArraySlice<UInt8>, signature: ArraySlice<UInt8>?) {
-    var start = 0
-    while start < raw.count {
-      let end = raw[start...].firstIndex(of: UInt8(ascii: "&")) ?? raw.count
-      if raw[start..<end].starts(with: name) {
-        let value = raw[(start + name.count)..<end]
-        if start == 0 { return ([], raw[min(end + 1, raw.count)...], value) }
-        return (raw[..<(start - 1)], raw[end...], value)
+  /// Removes the first signature pair from a form, with the `&` that joined it.
+  private init(form: [UInt8]) {
+    let name = ("signature=" as StaticString).bytes
+    let pair = form.withUnsafeBytes { raw -> Range<Int>? in
+      var start = 0
+      while start < raw.count {
+        let end = raw.position(from: start) { $0.equal(ascii: "&") }
+        if raw.part(start..<end).starts(with: name) { return start..<end }
+        start = end + 1
       }
-      start = end + 1
+      return nil
     }
-    return (raw[...], [], nil)
+    signature = pair.map { form[$0].dropFirst(name.count) }
+    guard let pair else {
+      text = form[...]
+      return
+    }
+    if pair.lowerBound == 0 {
+      text = form[pair.upperBound...].dropFirst()
+    } else {
+      let before = form[..<(pair.lowerBound - 1)]
+      text = pair.upperBound == form.count ? before : before + form[pair.upperBound...]
+    }
   }
 
   /// Returns the id used to detect retries (`Deduplication`): the SHA-256 of the key, method, path and
   /// signed bytes. Length prefixes keep the fields distinct.
-  package func requestID(key: UInt64, method: String, path: String) -> [UInt8] {
+  package func requestID(key: UInt64, method: String, path: String) -> RequestID {
     var hash = SHA256()
     hash.update(key)
     hash.update(UInt64(method.utf8.count) << 32 | UInt64(path.utf8.count))
     hash.update(text: method)
     hash.update(text: path)
-    for part in parts { hash.update(part) }
-    return hash.finish()
+    hash.update(text)
+    return hash.withDigest(RequestID.init(raw:))
   }
 }

@@ -35,7 +35,7 @@ public struct APIError: Error, Equatable, Sendable {
   }
 
   /// Creates an HTTP 400 error about a parameter.
-  init(_ code: Int, about name: StaticString, isMissing: Bool = false, _ message: String) {
+  init(_ code: Int, about name: ParameterName, isMissing: Bool = false, _ message: String) {
     self.init(400, code, message)
     parameter = Parameter(name: name.description, isMissing: isMissing)
   }
@@ -104,57 +104,58 @@ extension APIError {
   package static let illegalCharacters = APIError(
     400, -1100, "Illegal characters found in a parameter.")
 
-  package static func illegal(_ name: StaticString, range: String) -> APIError {
+  package static func illegal(_ name: ParameterName, range: String) -> APIError {
     APIError(
       -1100, about: name,
       "Illegal characters found in parameter '\(name)'; legal range is '\(range)'.")
   }
 
-  package static func missing(_ name: StaticString) -> APIError {
+  package static func missing(_ name: ParameterName) -> APIError {
     APIError(
       -1102, about: name, isMissing: true,
       "Mandatory parameter '\(name)' was not sent, was empty/null, or malformed.")
   }
 
-  package static func missing(_ one: StaticString, or other: StaticString) -> APIError {
+  package static func missing(_ one: ParameterName, or other: ParameterName) -> APIError {
     APIError(
       -1102, about: one, isMissing: true,
       "Param '\(one)' or '\(other)' must be sent, but both were empty/null!")
   }
 
-  package static func empty(_ name: StaticString) -> APIError {
+  package static func empty(_ name: ParameterName) -> APIError {
     APIError(-1105, about: name, "Parameter '\(name)' was empty.")
   }
 
-  package static func notRequired(_ name: StaticString) -> APIError {
+  package static func notRequired(_ name: ParameterName) -> APIError {
     APIError(-1106, about: name, "Parameter '\(name)' sent when not required.")
   }
 
-  static func overflowed(_ name: StaticString) -> APIError {
+  static func overflowed(_ name: ParameterName) -> APIError {
     APIError(-1108, about: name, "Parameter '\(name)' overflowed.")
   }
 
-  static func tooPrecise(_ name: StaticString) -> APIError {
+  static func tooPrecise(_ name: ParameterName) -> APIError {
     APIError(-1111, about: name, "Parameter '\(name)' has too much precision.")
   }
 
-  package static func invalid(_ name: StaticString) -> APIError {
+  package static func invalid(_ name: ParameterName) -> APIError {
     APIError(-1130, about: name, "Data sent for parameter '\(name)' is not valid.")
   }
 
-  package static func invalid(_ name: StaticString, reason: String, status: Int = 400) -> APIError {
+  package static func invalid(_ name: ParameterName, reason: String, status: Int = 400) -> APIError
+  {
     var error = APIError(
       status, -1130, "Data sent for parameter '\(name)' is not valid: \(reason).")
     error.parameter = Parameter(name: name.description, reason: reason)
     return error
   }
 
-  package static func tooLargeValue(_ name: StaticString, most: Int64) -> APIError {
+  package static func tooLargeValue(_ name: ParameterName, most: Int64) -> APIError {
     APIError(
       -1102, about: name, "'\(name)' contains unexpected value. Cannot be greater than \(most).")
   }
 
-  package static func together(_ one: StaticString, _ other: StaticString) -> APIError {
+  package static func together(_ one: ParameterName, _ other: ParameterName) -> APIError {
     APIError(
       -1128, about: one, "Fields [\(one), \(other)] must be sent together or omitted entirely.")
   }

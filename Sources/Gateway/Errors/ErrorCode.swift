@@ -65,7 +65,7 @@ package enum RequestKind: Sendable {
   /// A change to an account setting.
   case setting
   /// A withdrawal.
-  case withdrawal(PayOut)
+  indirect case withdrawal(PayOut)
   /// A request for a deposit address.
   case address
   /// A transfer among a main account and its sub-accounts.
@@ -93,13 +93,13 @@ extension APIError {
   package static let pendingMustBeSell = APIError(
     400, -1223, "Pending orders in an OPO list must be asks.")
 
-  package static func icebergNeedsGTC(_ name: StaticString) -> APIError {
+  package static func icebergNeedsGTC(_ name: ParameterName) -> APIError {
     APIError(
       -1160, about: name,
       "Parameter '\(name)' is not supported if aboveTimeInForce/belowTimeInForce is not GTC.")
   }
 
-  package static func pendingNotRequired(_ name: StaticString) -> APIError {
+  package static func pendingNotRequired(_ name: ParameterName) -> APIError {
     APIError(400, -1225, "Pending orders should not include the '\(name)' tag.")
   }
 

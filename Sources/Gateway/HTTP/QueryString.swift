@@ -12,59 +12,62 @@ extension Parameters {
   public init(
     query: [UInt8], body: [UInt8] = [], timeUnit: TimeUnit = .millisecond, now: Int64 = 0
   ) throws(APIError) {
-    self.timeUnit = timeUnit
-    self.now = now
     guard query.count + body.count <= Self.bytesMax else { throw .tooLarge }
-    pairs.reserveCapacity(16)
-    try add(query, known: 0)
-    try add(body, known: pairs.count)
+    var table = ParameterTable.Builder(text: body.isEmpty ? query : query + body)
+    try table.addForm(query, at: 0)
+    if !body.isEmpty { try table.addForm(body, at: query.count) }
+    self.init(table.take(), timeUnit: timeUnit, now: now)
   }
+}
 
-  private mutating func add(_ raw: [UInt8], known: Int) throws(APIError) {
-    let offset = text.count
-    if text.isEmpty { text = raw } else { text += raw }
-    var start = 0
-    while start < raw.count {
-      let end = raw[start...].firstIndex(of: UInt8(ascii: "&")) ?? raw.count
-      defer { start = end + 1 }
-      if start == end { continue }
-      let equals = raw[start..<end].firstIndex(of: UInt8(ascii: "=")) ?? end
-      let name = try decode(raw, start..<equals, offset)
-      let value = try decode(raw, min(equals + 1, end)..<end, offset)
-      let pair = Pair(name: name, value: value, in: text)
-      if let twin = pairs.firstIndex(where: { $0.hasSameName(as: pair, in: text) }) {
-        if twin >= known { throw .duplicateParameter }
-        continue
+extension ParameterTable.Builder {
+  /// Adds the pairs of a form, which `text` holds at `offset`. Ignores those whose names an earlier form has.
+  fileprivate mutating func addForm(_ form: [UInt8], at offset: Int) throws(APIError) {
+    // The numbers of this form's parameters.
+    var own: UInt128 = 0
+    try form.withUnsafeBufferPointer { form throws(APIError) in
+      let raw = UnsafeRawBufferPointer(form)
+      let isPlain = !raw.hasByte(where: Self.isEscape)
+      var start = 0
+      while start < raw.count {
+        let end = raw.position(from: start) { $0.equal(ascii: "&") }
+        defer { start = end + 1 }
+        if start == end { continue }
+        let equals = raw.position(from: start) { $0.equal(ascii: "=") | $0.equal(ascii: "&") }
+        var (name, value) = (
+          offset + start..<offset + equals, offset + min(equals + 1, end)..<offset + end
+        )
+        if !isPlain { (name, value) = (try decode(name), try decode(value)) }
+        switch insert(name: name, value: value) {
+        case .added(let number): own |= 1 &<< UInt128(truncatingIfNeeded: number)
+        case .duplicate(let number): if own >> number & 1 != 0 { throw .duplicateParameter }
+        case .full: throw .tooLarge
+        }
       }
-      guard pairs.count < Self.pairsMax else { throw .tooLarge }
-      pairs.append(pair)
     }
   }
 
-  /// Returns the position in `text` of the decoded `range` of `encoded`, which `text` holds at
-  /// `offset`. Only a range with escapes needs a decoded copy.
-  private mutating func decode(
-    _ encoded: [UInt8], _ range: Range<Int>, _ offset: Int
-  ) throws(APIError) -> Range<Int> {
-    let raw = encoded[range]
-    guard raw.contains(where: { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") }) else {
-      return offset + range.lowerBound..<offset + range.upperBound
+  @inline(__always) private static func isEscape(_ word: ByteWord) -> UInt64 {
+    word.equal(ascii: "%") | word.equal(ascii: "+")
+  }
+
+  /// Returns the position of the decoded form of a range of `text`. Only a range with escapes needs a copy.
+  private mutating func decode(_ range: Range<Int>) throws(APIError) -> Range<Int> {
+    guard text.withUnsafeBytes({ $0.part(range).hasByte(where: Self.isEscape) }) else {
+      return range
     }
     let start = text.count
-    var i = raw.startIndex
-    while i < raw.endIndex {
-      switch raw[i] {
+    var i = range.lowerBound
+    while i < range.upperBound {
+      switch text[i] {
       case UInt8(ascii: "%"):
-        guard i + 2 < raw.endIndex, let high = Hex.value(raw[i + 1]),
-          let low = Hex.value(raw[i + 2])
+        guard i + 2 < range.upperBound, let high = Hex.value(text[i + 1]),
+          let low = Hex.value(text[i + 2])
         else { throw .illegalCharacters }
         text.append(high << 4 | low)
         i += 3
-      case UInt8(ascii: "+"):
-        text.append(UInt8(ascii: " "))
-        i += 1
-      default:
-        text.append(raw[i])
+      case let byte:
+        text.append(byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
         i += 1
       }
     }

@@ -72,6 +72,16 @@ public final class RateLimiter: Sendable {
     // Active addresses move to `recent`. When it is full, it replaces `previous`.
     var recent: [String: Usage] = [:]
     var previous: [String: Usage] = [:]
+    /// The last address that was found in `recent`. Requests and responses come in runs from one connection.
+    var last: (address: String, index: [String: Usage].Index)?
+
+    /// Returns the position of an address in `recent`.
+    mutating func find(_ address: String) -> [String: Usage].Index? {
+      if let last, last.address == address { return last.index }
+      // After a miss, the caller inserts the address, which invalidates all positions.
+      last = recent.index(forKey: address).map { (address, $0) }
+      return last?.index
+    }
 
     /// Returns the usage of an address that is not in `recent`, and makes space for it there.
     mutating func recall(_ address: String) -> Usage {
@@ -204,7 +214,7 @@ public final class RateLimiter: Sendable {
     _ address: String, at time: Int64, _ body: (inout Usage, GatewaySettings) -> Result
   ) -> Result {
     state.withLock { state in
-      let index = state.recent.index(forKey: address)
+      let index = state.find(address)
       var usage = index.map { state.recent.values[$0] } ?? state.recall(address)
       usage.advance(to: time)
       let result = body(&usage, state.settings)

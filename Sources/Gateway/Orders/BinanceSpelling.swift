@@ -3,17 +3,31 @@
 // Not here: their meaning (Schema/Values/Terms).
 
 import Schema
+import Wire
+
+/// Finds the cases of an enumeration by their strings.
+struct Spellings<Value: CaseIterable & Sendable>: Sendable {
+  private let values = Array(Value.allCases)
+  private let index: NameIndex
+
+  init(_ text: (Value) -> String) { index = NameIndex(Value.allCases.map(text)) }
+
+  subscript(bytes: UnsafeRawBufferPointer) -> Value? {
+    index.position(of: bytes).map { values[$0] }
+  }
+
+  subscript(text: String) -> Value? { Array(text.utf8).withUnsafeBytes { self[$0] } }
+}
 
 extension Side {
   /// The string that represents this value in Binance's API.
   package var text: String { self == .buy ? "BUY" : "SELL" }
 
+  static let spellings = Spellings<Self>(\.text)
+
   package init?(text: String) {
-    switch text {
-    case "BUY": self = .buy
-    case "SELL": self = .sell
-    default: return nil
-    }
+    guard let side = Self.spellings[text] else { return nil }
+    self = side
   }
 }
 
@@ -31,13 +45,7 @@ extension OrderType {
     }
   }
 
-  package init?(text: String) {
-    guard let type = Self.all.first(where: { $0.text == text }) else { return nil }
-    self = type
-  }
-
-  /// `allCases` allocates with each call.
-  private static let all = allCases
+  static let spellings = Spellings<Self>(\.text)
 
   /// Whether orders of this type have a limit price.
   package var hasLimitPrice: Bool {
@@ -76,14 +84,7 @@ extension TimeInForce {
     }
   }
 
-  package init?(text: String) {
-    switch text {
-    case "GTC": self = .gtc
-    case "IOC": self = .ioc
-    case "FOK": self = .fok
-    default: return nil
-    }
-  }
+  static let spellings = Spellings<Self>(\.text)
 }
 
 extension OrderStatus {
@@ -137,8 +138,10 @@ extension SelfTradePrevention {
     }
   }
 
+  static let spellings = Spellings<Self>(\.text)
+
   package init?(text: String) {
-    guard let mode = Self.allCases.first(where: { $0.text == text }) else { return nil }
+    guard let mode = Self.spellings[text] else { return nil }
     self = mode
   }
 }

@@ -16,6 +16,9 @@ package struct NewBatch: Sendable {
 }
 
 extension CommandBuilder {
+  private static let orderNames = ParameterSet(orderParameters)
+  private static let cancelNames = ParameterSet(cancelParameters)
+
   package func batchOrders() throws(APIError) -> NewBatch {
     let symbol = try parameters.symbol(catalog)
     let responseType = try parser.responseType()
@@ -23,16 +26,16 @@ extension CommandBuilder {
     // As in a mass cancel, the cancels share one generated id.
     let cancelID =
       cancelsAll || parameters.has("cancels") ? OrderParser.generateClientOrderID() : .empty
-    let cancels = try items("cancels", Self.cancelParameters, symbol) { item throws(APIError) in
+    let cancels = try items("cancels", Self.cancelNames, symbol) { item throws(APIError) in
       try item.cancel(
         OrderReference(item.parameters), on: symbol,
-        id: item.parameters.clientOrderID("newClientOrderId") ?? cancelID)
+        id: item.parameters.clientOrderID(.newClientOrderID) ?? cancelID)
     }
     var responseTypes: [ResponseType] = []
     responseTypes.reserveCapacity(BatchOrders.itemsMax)
-    let orders = try items("batchOrders", Self.orderParameters, symbol) { item throws(APIError) in
+    let orders = try items("batchOrders", Self.orderNames, symbol) { item throws(APIError) in
       // Retries are always deduplicated, which is only safe if the client names its orders.
-      guard item.parameters.has("newClientOrderId") else { throw .missing("newClientOrderId") }
+      guard item.parameters.has(.newClientOrderID) else { throw .missing("newClientOrderId") }
       let (order, type) = try item.parser.order(on: symbol, responseType: responseType)
       responseTypes.append(type)
       return order
@@ -49,12 +52,12 @@ extension CommandBuilder {
 
   /// Parses each object in the JSON array `name`. `parse` receives a builder for its parameters.
   private func items<Item>(
-    _ name: StaticString, _ known: [StaticString], _ symbol: SymbolInfo,
+    _ name: ParameterName, _ known: ParameterSet, _ symbol: SymbolInfo,
     _ parse: (CommandBuilder) throws(APIError) -> Item
   ) throws(APIError) -> [Item] {
     guard let array = try parameters.bytes(name) else { return [] }
     var item = self
-    guard var reader = ItemReader(array, known: known, into: &item.parser.parameters) else {
+    guard var reader = ItemReader(array, known: known) else {
       throw .notAnArray(name)
     }
     var items: [Item] = []
@@ -88,7 +91,7 @@ extension APIError {
       + "Send single orders until the exchange has been upgraded."
   ).because(.version)
 
-  fileprivate static func notAnArray(_ name: StaticString) -> APIError {
+  fileprivate static func notAnArray(_ name: ParameterName) -> APIError {
     APIError(400, -1130, "Parameter '\(name)' must be a JSON array of objects.")
   }
 

@@ -35,10 +35,10 @@ package struct CountdownChange: Sendable {
 @usableFromInline
 package struct CommandBuilder {
   /// The parameters of a new order and of a cancel, alone or as items of a batch.
-  package static let orderParameters: [StaticString] =
+  package static let orderParameters: [ParameterName] =
     ["symbol", "side", "quantity", "quoteOrderQty", "newOrderRespType", "selfTradePreventionMode"]
     + LegNames.order.all
-  package static let cancelParameters: [StaticString] = [
+  package static let cancelParameters: [ParameterName] = [
     "symbol", "orderId", "origClientOrderId", "newClientOrderId", "cancelRestrictions",
   ]
 
@@ -60,7 +60,7 @@ package struct CommandBuilder {
   package func cancelOrder() throws(APIError) -> SymbolCommand {
     let symbol = try parameters.symbol(catalog)
     let cancel = try cancel(
-      OrderReference(parameters), on: symbol, id: parser.newClientOrderID("newClientOrderId"))
+      OrderReference(parameters), on: symbol, id: parser.newClientOrderID(.newClientOrderID))
     return SymbolCommand(command: .cancelOrder(cancel), symbol: symbol)
   }
 
@@ -78,7 +78,7 @@ package struct CommandBuilder {
       account: account, symbol: symbol.id, orderID: order.id,
       originalClientOrderID: order.clientID ?? .empty,
       quantity: try parser.quantity("newQty", symbol),
-      clientOrderID: try parser.newClientOrderID("newClientOrderId"))
+      clientOrderID: try parser.newClientOrderID(.newClientOrderID))
     return SymbolCommand(command: .amendOrder(amend), symbol: symbol)
   }
 
@@ -125,7 +125,7 @@ package struct CommandBuilder {
     let list = try OrderListReference(parameters, clientID: "listClientOrderId")
     let cancel = CancelOrderList(
       account: account, symbol: symbol.id, list: list.id, clientListID: list.clientID ?? .empty,
-      cancelClientOrderID: try parser.newClientOrderID("newClientOrderId"))
+      cancelClientOrderID: try parser.newClientOrderID(.newClientOrderID))
     return SymbolCommand(command: .cancelOrderList(cancel), symbol: symbol)
   }
 
@@ -143,7 +143,7 @@ package struct CommandBuilder {
   }
 
   private func restriction() throws(APIError) -> CancelRestriction {
-    switch try parameters.word("cancelRestrictions") {
+    switch try parameters.word(.cancelRestrictions) {
     case nil: .none
     case "ONLY_NEW": .onlyNew
     case "ONLY_PARTIALLY_FILLED": .onlyPartiallyFilled

@@ -1,24 +1,27 @@
 // ItemReader: reads a parameter that holds a JSON array of flat objects, one object at a time.
 //
 // Each object becomes `Parameters`, so the parsers of single requests can read it. Its names and
-// values refer to the array's text, so an object without escapes needs no allocation.
+// values refer to the array's text.
 // Invariant: an object's names are known and unique.
 // Not here: the meaning of the values (CommandBuilder+Batch).
 
 import Support
+import Wire
 
 /// A cursor over the objects in a JSON array.
 struct ItemReader {
-  private let known: [StaticString]
+  private let known: ParameterSet
   private var json: JSONParser
+  private var table: ParameterTable.Builder
   private var isFirst = true
 
-  /// Starts to read `array`, whose objects may have the names in `known` (at most 64). Prepares
-  /// `item` to receive them. Returns `nil` if the text does not start an array.
-  init?(_ array: ArraySlice<UInt8>, known: [StaticString], into item: inout Parameters) {
+  /// Starts to read `array`, whose objects may have the names in `known`, which must all have columns.
+  /// Returns `nil` if the text does not start an array.
+  init?(_ array: ArraySlice<UInt8>, known: ParameterSet) {
+    precondition(known.others.isEmpty, "an item's names must have columns")
     self.known = known
-    item.text = Array(array)
-    json = JSONParser(bytes: item.text)
+    table = ParameterTable.Builder(text: Array(array))
+    json = JSONParser(bytes: table.text)
     json.skipSpace()
     guard json.next == UInt8(ascii: "[") else { return nil }
   }
@@ -41,51 +44,40 @@ struct ItemReader {
     guard json.next == UInt8(ascii: "{") else {
       throw .malformed(json.failure("expected an object"))
     }
-    item.pairs.removeAll(keepingCapacity: true)
-    var seen: UInt64 = 0
-    while let (name, value) = try member(first: seen == 0, &item.text) {
-      guard let number = number(of: name, in: item.text) else {
-        throw .unknownName(item.text[name])
+    var seen: UInt32 = 0
+    while let (range, value) = try member(first: seen == 0) {
+      guard let column = table.text.withUnsafeBytes({ ParameterName.column(of: $0.part(range)) }),
+        known.columns >> column & 1 != 0
+      else {
+        throw .unknownName(table.text[range])
       }
-      guard seen & (1 << number) == 0 else { throw .repeatedName(known[number]) }
-      seen |= 1 << number
-      if let value { item.pairs.append(Parameters.Pair(name: name, value: value, in: item.text)) }
+      guard seen >> column & 1 == 0 else { throw .repeatedName(ParameterName.columns[Int(column)]) }
+      seen |= 1 << column
+      if let value { table.set(column, value) }
     }
+    item.table = table.take()
   }
 
-  /// Returns the positions in `text` of the next name and value, or `nil` at the end of the object.
+  /// Returns the positions in the text of the next name and value, or `nil` at the end of the object.
   /// The value is `nil` for null, which counts as absent.
   private mutating func member(
-    first: Bool, _ text: inout [UInt8]
+    first: Bool
   ) throws(APIError) -> (Range<Int>, Range<Int>?)? {
     do throws(JSONValue.Failure) {
       guard try json.member(first: first) else { return nil }
-      let name = try string(&text)
+      let name = try json.string(in: &table.text)
       try json.colon()
       let start = json.offset
       switch json.next {
-      case UInt8(ascii: "\""): return (name, try string(&text))
+      case UInt8(ascii: "\""): return (name, try json.string(in: &table.text))
       case UInt8(ascii: "{"), UInt8(ascii: "["): throw json.failure("expected a string or a number")
       default:
         try json.skipValue(depth: 1)
-        return (name, text[start] == UInt8(ascii: "n") ? nil : start..<json.offset)
+        return (name, table.text[start] == UInt8(ascii: "n") ? nil : start..<json.offset)
       }
     } catch {
       throw .malformed(error)
     }
-  }
-
-  /// Returns the position of a string's contents in `text`. Appends them if they need decoding.
-  private mutating func string(_ text: inout [UInt8]) throws(JSONValue.Failure) -> Range<Int> {
-    if let plain = json.plainString() { return plain }
-    let start = text.count
-    try json.string(into: &text)
-    return start..<text.count
-  }
-
-  private func number(of name: Range<Int>, in text: [UInt8]) -> Int? {
-    let pair = Parameters.Pair(name: name, value: name, in: text)
-    return known.firstIndex { pair.isNamed($0, in: text) }
   }
 }
 

@@ -5,21 +5,21 @@
 
 /// The parameter names of one order.
 package struct LegNames: Sendable {
-  let type: StaticString
-  package let clientOrderID: StaticString
-  let iceberg: StaticString
-  let price: StaticString
-  let stopPrice: StaticString
-  let trailingDelta: StaticString
-  let timeInForce: StaticString
-  let strategyID: StaticString
-  let strategyType: StaticString
-  let pegPrice: StaticString
-  let pegOffsetType: StaticString
-  let pegOffsetValue: StaticString
+  let type: ParameterName
+  package let clientOrderID: ParameterName
+  let iceberg: ParameterName
+  let price: ParameterName
+  let stopPrice: ParameterName
+  let trailingDelta: ParameterName
+  let timeInForce: ParameterName
+  let strategyID: ParameterName
+  let strategyType: ParameterName
+  let pegPrice: ParameterName
+  let pegOffsetType: ParameterName
+  let pegOffsetValue: ParameterName
 
   /// The parameters of an order without a stop, for the route table.
-  package var plain: [StaticString] {
+  package var plain: [ParameterName] {
     [
       type, clientOrderID, iceberg, price, timeInForce, strategyID, strategyType, pegPrice,
       pegOffsetType, pegOffsetValue,
@@ -27,7 +27,7 @@ package struct LegNames: Sendable {
   }
 
   /// All parameters, for the route table.
-  package var all: [StaticString] {
+  package var all: [ParameterName] {
     plain + [stopPrice, trailingDelta]
   }
 

@@ -19,7 +19,7 @@ package struct OrderListJSON: Sendable {
 
   /// Writes a new list with its orders.
   package func placed(
-    _ placed: ListPlaced, _ response: ResponseType, commissionAsset: (AssetID) -> AssetInfo?,
+    _ placed: ListPlaced, _ response: ResponseType,
     into json: inout JSONWriter
   ) {
     let list = placed.list.stopFirst { id in placed.orders.first { $0.id == id }?.side }
@@ -34,7 +34,7 @@ package struct OrderListJSON: Sendable {
           let report = Placed(
             order: order, fills: isFirst ? placed.fills : [], counts: placed.counts,
             preventions: isFirst ? placed.preventions : [])
-          orders.placed(report, response, commissionAsset: commissionAsset, into: &$0)
+          orders.placed(report, response, into: &$0)
         }
       }
     }

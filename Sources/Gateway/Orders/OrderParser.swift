@@ -7,6 +7,7 @@
 import Market
 import Schema
 import Support
+import Wire
 
 /// A parsed new order.
 package struct NewOrder: Sendable {
@@ -49,7 +50,7 @@ struct OrderParser {
   func order(
     on symbol: SymbolInfo, responseType standard: ResponseType? = nil
   ) throws(APIError) -> (PlaceOrder, ResponseType) {
-    let side = try side("side")
+    let side = try side(.side)
     let type = try type(.order)
     let response =
       try responseType() ?? standard ?? (type == .limit || type == .market ? .full : .ack)
@@ -58,7 +59,7 @@ struct OrderParser {
     var order = PlaceOrder(
       account: account, symbol: symbol.id, side: side, type: type, timeInForce: timeInForce,
       quantity: amounts.quantity, quoteOrderQuantity: amounts.quote, price: amounts.price,
-      clientOrderID: try newClientOrderID("newClientOrderId"))
+      clientOrderID: try newClientOrderID(.newClientOrderID))
     try addStrategy(.order, to: &order)
     order.conditional = try conditionalTerms(.order, order, symbol, inList: false)
     order.selfTradePrevention = try selfTradePrevention()
@@ -89,7 +90,7 @@ struct OrderParser {
   // MARK: Single parameters
 
   /// Returns the client's id, or generates one.
-  func newClientOrderID(_ name: StaticString) throws(APIError) -> ShortText {
+  func newClientOrderID(_ name: ParameterName) throws(APIError) -> ShortText {
     try parameters.clientOrderID(name) ?? Self.generateClientOrderID()
   }
 
@@ -98,24 +99,34 @@ struct OrderParser {
   /// It starts with `x`, because nautilus_trader mistakes a cancel id starting with `O` for one of
   /// its own orders.
   static func generateClientOrderID() -> ShortText {
-    guard let id = ShortText([UInt8(ascii: "x")] + Random.letters(21, from: Random.idBytes)) else {
-      preconditionFailure("22 alphanumerics fit a client order id")
+    let id = withUnsafeTemporaryAllocation(byteCount: 22, alignment: 1) { text -> ShortText? in
+      guard let memory = text.baseAddress else { return nil }
+      var packer = Packer(memory: memory, capacity: text.count)
+      packer.u8(UInt8(ascii: "x"))
+      Random.idLetters(21, into: &packer)
+      return ShortText(UnsafeRawBufferPointer(text))
     }
+    guard let id else { preconditionFailure("22 alphanumerics fit a client order id") }
     return id
   }
 
-  func side(_ name: StaticString) throws(APIError) -> Side {
-    guard let side = Side(text: try mandatory(name)) else { throw .invalidSide }
+  func side(_ name: ParameterName) throws(APIError) -> Side {
+    guard let side = try parameters.choice(name, among: Side.spellings, else: .invalidSide) else {
+      throw .missing(name)
+    }
     return side
   }
 
   func type(_ names: LegNames) throws(APIError) -> OrderType {
-    guard let type = OrderType(text: try mandatory(names.type)) else { throw .invalidOrderType }
+    guard
+      let type = try parameters.choice(
+        names.type, among: OrderType.spellings, else: .invalidOrderType)
+    else { throw .missing(names.type) }
     return type
   }
 
   /// Parses a required, positive quantity in base units.
-  func quantity(_ name: StaticString, _ symbol: SymbolInfo) throws(APIError) -> Int64 {
+  func quantity(_ name: ParameterName, _ symbol: SymbolInfo) throws(APIError) -> Int64 {
     let scale = UInt8(catalog.baseScale(symbol))
     guard let quantity = try parameters.decimal(name, scale: scale) else { throw .missing(name) }
     guard quantity > 0 else { throw ErrorCode.error(.priceTimesQuantityZero) }
@@ -124,26 +135,14 @@ struct OrderParser {
 
   /// Parses `newOrderRespType`, or returns `nil` if absent.
   func responseType() throws(APIError) -> ResponseType? {
-    switch try parameters.word("newOrderRespType") {
-    case nil: nil
-    case "ACK": .ack
-    case "RESULT": .result
-    case "FULL": .full
-    default: throw .invalid("newOrderRespType")
-    }
-  }
-
-  private func mandatory(_ name: StaticString) throws(APIError) -> String {
-    guard let text = try parameters.word(name) else { throw .missing(name) }
-    return text
+    try parameters.choice(
+      .newOrderResponseType, among: ResponseType.spellings, else: .invalid(.newOrderResponseType))
   }
 
   private func selfTradePrevention() throws(APIError) -> SelfTradePrevention? {
-    guard let text = try parameters.word("selfTradePreventionMode") else { return nil }
-    guard let mode = SelfTradePrevention(text: text) else {
-      throw .invalid("selfTradePreventionMode")
-    }
-    return mode
+    try parameters.choice(
+      .selfTradePreventionMode, among: SelfTradePrevention.spellings,
+      else: .invalid(.selfTradePreventionMode))
   }
 
   private func addStrategy(_ names: LegNames, to order: inout PlaceOrder) throws(APIError) {
@@ -158,14 +157,16 @@ struct OrderParser {
   private func timeInForce(
     _ names: LegNames, _ type: OrderType
   ) throws(APIError) -> TimeInForce {
-    let text = try parameters.word(names.timeInForce)
+    let name = names.timeInForce
     switch type {
     case .limit, .stopLossLimit, .takeProfitLimit:
-      guard let text else { throw .missing(names.timeInForce) }
-      guard let value = TimeInForce(text: text) else { throw .invalidTimeInForce }
+      guard
+        let value = try parameters.choice(
+          name, among: TimeInForce.spellings, else: .invalidTimeInForce)
+      else { throw .missing(name) }
       return value
     case .market, .limitMaker, .stopLoss, .takeProfit:
-      guard text == nil else { throw .notRequired(names.timeInForce) }
+      guard try parameters.text(name) == nil else { throw .notRequired(name) }
       return .gtc
     }
   }
@@ -179,9 +180,9 @@ struct OrderParser {
   private func amounts(_ type: OrderType, _ symbol: SymbolInfo) throws(APIError) -> Amounts {
     let base = UInt8(catalog.baseScale(symbol))
     let quote = UInt8(catalog.quoteScale(symbol))
-    let quantity = try parameters.decimal("quantity", scale: base)
-    let spend = try parameters.decimal("quoteOrderQty", scale: quote)
-    let price = try parameters.decimal("price", scale: quote)
+    let quantity = try parameters.decimal(.quantity, scale: base)
+    let spend = try parameters.decimal(.quoteOrderQuantity, scale: quote)
+    let price = try parameters.decimal(.price, scale: quote)
     var result: Amounts
     switch type {
     case .market:
@@ -247,6 +248,10 @@ struct OrderParser {
   }
 
   private func addPeg(_ names: LegNames, to terms: inout ConditionalTerms) throws(APIError) {
+    guard
+      parameters.has(names.pegPrice) || parameters.has(names.pegOffsetType)
+        || parameters.has(names.pegOffsetValue)
+    else { return }
     let price = try parameters.word(names.pegPrice)
     let offsetType = try parameters.word(names.pegOffsetType)
     let offset = try parameters.integer(names.pegOffsetValue)

@@ -1,6 +1,7 @@
 // OrderReference: the parameters that identify an existing order or order list.
 
 import Schema
+import Wire
 
 /// Identifies an order by id, client order id or both.
 package struct OrderReference: Sendable {
@@ -9,8 +10,8 @@ package struct OrderReference: Sendable {
 
   /// - Throws: -1102 if neither parameter was sent.
   package init(
-    _ parameters: Parameters, id idName: StaticString = "orderId",
-    clientID clientIDName: StaticString = "origClientOrderId"
+    _ parameters: Parameters, id idName: ParameterName = .orderID,
+    clientID clientIDName: ParameterName = .originalClientOrderID
   ) throws(APIError) {
     id = try parameters.integer(idName).map { OrderID($0) }
     clientID = try parameters.clientOrderID(clientIDName)
@@ -26,7 +27,7 @@ package struct OrderListReference: Sendable {
   /// Reads the list's id and client id. The name of the client id parameter varies by endpoint.
   ///
   /// - Throws: -1102 if neither parameter was sent.
-  package init(_ parameters: Parameters, clientID clientIDName: StaticString) throws(APIError) {
+  package init(_ parameters: Parameters, clientID clientIDName: ParameterName) throws(APIError) {
     id = try parameters.integer("orderListId").map { OrderListID($0) }
     clientID = try parameters.clientOrderID(clientIDName)
     if id == nil, clientID == nil { throw .missing("orderListId", or: clientIDName) }
@@ -35,20 +36,16 @@ package struct OrderListReference: Sendable {
 
 extension Parameters {
   /// Parses a client order id, or returns `nil` if absent.
-  func clientOrderID(_ name: StaticString) throws(APIError) -> ShortText? {
-    guard let bytes = try self.bytes(name) else { return nil }
-    guard bytes.allSatisfy(Self.isClientOrderIDByte), let id = ShortText(bytes) else {
-      throw .illegal(name, range: "^[a-zA-Z0-9-_]{1,36}$")
+  func clientOrderID(_ name: ParameterName) throws(APIError) -> ShortText? {
+    try read(name) { bytes, _ throws(APIError) in
+      guard !bytes.hasByte(where: Self.isIllegalInID), let id = ShortText(bytes) else {
+        throw .illegal(name, range: "^[a-zA-Z0-9-_]{1,36}$")
+      }
+      return id
     }
-    return id
   }
 
-  private static func isClientOrderIDByte(_ byte: UInt8) -> Bool {
-    switch byte {
-    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-      UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"):
-      true
-    default: false
-    }
+  @inline(__always) private static func isIllegalInID(_ word: ByteWord) -> UInt64 {
+    ByteWord.all ^ (word.alphanumeric | word.equal(ascii: "-") | word.equal(ascii: "_"))
   }
 }

@@ -4,6 +4,8 @@
 // all input after a protocol error is ignored.
 // Not here: sockets (Node), outgoing frames (ServerFrame), handling messages (the sessions).
 
+import Wire
+
 /// Parses a connection's bytes into messages.
 public struct FrameReader: Sendable {
   /// The maximum size of a message, across all fragments.
@@ -107,21 +109,20 @@ public struct FrameReader: Sendable {
 
   /// The payload after the four bytes of its mask, eight bytes at a time.
   private func unmasked(at mask: Int, count: Int) -> [UInt8] {
-    bytes.withUnsafeBytes { source in
-      let key = UInt64(source.loadUnaligned(fromByteOffset: mask, as: UInt32.self))
-      let wide = key << 32 | key
-      return [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-        let raw = UnsafeMutableRawBufferPointer(buffer)
-        filled = count
-        var at = 0
-        while at + 8 <= count {
-          let word = source.loadUnaligned(fromByteOffset: mask + 4 + at, as: UInt64.self)
-          raw.storeBytes(of: word ^ wide, toByteOffset: at, as: UInt64.self)
-          at += 8
-        }
-        while at < count {
-          raw[at] = source[mask + 4 + at] ^ source[mask + at & 3]
-          at += 1
+    bytes.withUnsafeBytes { all in
+      let source = all.part(mask..<mask + 4 + count)
+      let key = UInt64(source.loadUnaligned(as: UInt32.self)) &* 0x1_0000_0001
+      return Packer.bytes(count) { packer in
+        packer.block(atMost: count) { payload in
+          for word in 0..<count / 8 {
+            let masked = source.loadUnaligned(fromByteOffset: 4 &+ 8 &* word, as: UInt64.self)
+            payload.storeBytes(of: masked ^ key, toByteOffset: 8 &* word, as: UInt64.self)
+          }
+          for at in count & ~7..<count {
+            payload.storeBytes(
+              of: source[4 + at] ^ source[at & 3], toByteOffset: at, as: UInt8.self)
+          }
+          return count
         }
       }
     }

@@ -16,27 +16,17 @@ public enum ServerFrame {
     case pong = 0x8A
   }
 
-  /// Returns the header for a payload of `count` bytes. Frames are never masked or fragmented.
-  public static func head(_ kind: Kind, _ count: Int) -> [UInt8] {
-    var head: [UInt8] = []
-    withHead(kind, count) { head += $0 }
-    return head
-  }
+  /// The size of the longest header.
+  public static let headBytesMax = 10
 
-  /// Like `head`, without allocating.
-  public static func withHead(_ kind: Kind, _ count: Int, _ body: (UnsafeRawBufferPointer) -> Void)
-  {
-    withUnsafeTemporaryAllocation(byteCount: 10, alignment: 1) { buffer in
-      guard let memory = buffer.baseAddress else { return }
-      var packer = Packer(memory: memory, capacity: buffer.count)
-      packer.u8(kind.rawValue)
-      packer.u8(count < 126 ? UInt8(count) : count < 65_536 ? 126 : 127)
-      if count >= 65_536 {
-        packer.u64(UInt64(count))
-      } else if count >= 126 {
-        packer.u16(UInt16(count))
-      }
-      body(UnsafeRawBufferPointer(start: memory, count: packer.count))
+  /// Writes the header for a payload of `count` bytes. Frames are never masked or fragmented.
+  public static func writeHead(_ kind: Kind, _ count: Int, to packer: inout Packer) {
+    packer.u8(kind.rawValue)
+    packer.u8(count < 126 ? UInt8(count) : count < 65_536 ? 126 : 127)
+    if count >= 65_536 {
+      packer.u64(UInt64(count))
+    } else if count >= 126 {
+      packer.u16(UInt16(count))
     }
   }
 

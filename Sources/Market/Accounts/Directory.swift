@@ -47,10 +47,13 @@ public final class Directory: Sendable {
   public func key(_ id: KeyID) -> KeyInfo? { register.key(id) }
 
   /// Returns the key with this `X-MBX-APIKEY` value, even if it is revoked.
-  public func key(named apiKey: String) -> KeyInfo? {
-    register.key(named: apiKey).flatMap {
-      $0.id.value <= newestKey.load(ordering: .acquiring) ? $0 : nil
-    }
+  public func key(named apiKey: String) -> KeyInfo? { key(named: Array(apiKey.utf8)[...])?.info }
+
+  package func key(named apiKey: ArraySlice<UInt8>) -> SharedKey? {
+    guard let key = register.key(named: apiKey),
+      key.info.id.value <= newestKey.load(ordering: .acquiring)
+    else { return nil }
+    return key
   }
 
   /// Returns up to `limit` accounts in id order, starting after `after` if it is given.

@@ -48,7 +48,7 @@ struct StageClock {
   private var received: [UInt64: (request: RequestID, at: Int64, isLeader: Bool)] = [:]
 
   mutating func begin(_ submission: Submission, at now: Int64, isLeader: Bool) {
-    received[submission.ticket] = (submission.request.header.requestID, now, isLeader)
+    received[submission.ticket] = (submission.header.requestID, now, isLeader)
   }
 
   /// Records the log's progress at the end of an iteration.

@@ -86,10 +86,12 @@ final class RequestLog: Sendable {
   }
 
   /// Records an order if it was slow.
-  func recordIfSlow(_ stages: OrderStages, _ outcome: WriteOutcome, since start: Int64) {
+  func recordIfSlow(
+    _ stages: OrderStages, _ outcome: @autoclosure () -> WriteOutcome, since start: Int64
+  ) {
     let end = SystemClock.monotonic()
     guard isSlow(end - start) else { return }
-    let slow = SlowOrder(stages: stages, order: outcome.placedOrder, start: start, end: end)
+    let slow = SlowOrder(stages: stages, order: outcome().placedOrder, start: start, end: end)
     if !queue.offer(.slow(slow)) { lost.add() }
   }
 }

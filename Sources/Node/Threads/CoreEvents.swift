@@ -92,12 +92,25 @@ enum CoreEvent: Sendable {
   case stop
 }
 
-extension Request {
-  /// Whether the request may use the queue capacity that is reserved for cancels and operators.
-  var mayUseReserve: Bool { header.key == .admin || WriteClass(command).isCancel }
+/// A write on its way to the core thread, before or after it is encoded.
+protocol QueuedWrite {
+  var header: CommandHeader { get }
+  var kind: WriteClass { get }
+  var mayBeRetry: Bool { get }
+}
 
-  /// The outcome if the request does not reach the core thread, which alone can rule out an earlier execution.
+extension QueuedWrite {
+  /// Whether the write may use the queue capacity that is reserved for cancels and operators.
+  var mayUseReserve: Bool { header.key == .admin || kind.isCancel }
+
+  /// The outcome if the write does not reach the core thread, which alone can rule out an earlier execution.
   var outcomeIfUnqueued: Outcome { mayBeRetry ? .unknown : .overloaded }
+}
+
+extension Submission: QueuedWrite {}
+
+extension Request: QueuedWrite {
+  var kind: WriteClass { WriteClass(command) }
 }
 
 /// Work for the disk thread.

@@ -275,7 +275,9 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     // An admin request can complete in an iteration that has no other effects.
     guard !effects.isEmpty || deliveries.contains(where: { !$0.isEmpty }) else { return }
     if !effects.writes.isEmpty { queues.disk.post(contentsOf: effects.writes.map { .write($0) }) }
-    peers.send(effects.messages)
+    // A waiting client goes before the commit notices.
+    let hasReplies = !effects.completions.isEmpty
+    if !hasReplies { peers.send(effects.messages) }
     if let index = effects.commitUpTo { sealed.allowCommits(upTo: index) }
     if let index = effects.compactUpTo { queues.disk.post(.compact(index)) }
     if effects.suspectCleared { queues.disk.post(.clearSuspect) }
@@ -314,6 +316,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       loop.deliver(deliveries[index])
       deliveries[index].removeAll(keepingCapacity: true)
     }
+    if hasReplies { peers.send(effects.messages) }
     effects.removeAll()
   }
 

@@ -52,7 +52,8 @@ struct BootstrapEntries {
   /// Returns the genesis commands with the behaviour version capped at `newest`.
   func commands(upTo newest: UInt32) -> [[UInt8]] {
     commands.map { bytes in
-      guard var request = Request(encoded: bytes), case .setBehaviour(let set) = request.command,
+      guard var request = Request(encoded: bytes[...]),
+        case .setBehaviour(let set) = request.command,
         set.version > newest
       else { return bytes }
       request.command = .setBehaviour(SetBehaviour(version: newest))

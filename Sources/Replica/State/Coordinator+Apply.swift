@@ -67,7 +67,7 @@ extension Coordinator {
       let request = batch.outcomes.request(position)
       queue.applied(request)
       if request.sharedID != nil, pending.contains(request),
-        case let reply = batch.outcomes.outcome(position).reply,
+        case .reply(let reply, _, _) = batch.outcomes.outcome(position),
         [.done, .rejected(.deadlinePassed)].contains(reply),
         retry(attempt: request, isExpired: reply != .done, &effects)
       {
@@ -106,10 +106,7 @@ extension Coordinator {
       let item = pending.item(id)
     else { return false }
     // An attempt that never ran must not report success while orders are open.
-    var reader = ByteReader(item.bytes)
-    if isExpired,
-      (try? CommandCodec.decode(&reader)).map({ machine.wouldCancel($0.command) }) ?? true
-    {
+    if isExpired, Request(encoded: item.bytes).map({ machine.wouldCancel($0.command) }) ?? true {
       complete(id, .unknown, &effects)
       return true
     }

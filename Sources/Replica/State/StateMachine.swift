@@ -361,13 +361,8 @@ public struct StateMachine: ~Copyable {
 
   /// Decodes a request as `apply` would. Returns `nil` unless the bytes are exactly one valid
   /// request.
-  mutating func decode(_ bytes: [UInt8]) -> Request? {
-    requests.removeAll()
-    let isValid = bytes.withUnsafeBytes { all in
-      var reader = RawReader(all)
-      return (try? requests.decode(&reader)) != nil && reader.left == 0
-    }
-    return isValid ? requests[0] : nil
+  mutating func decode(_ bytes: ArraySlice<UInt8>) -> Request? {
+    requests.replace(withOnly: bytes) ? requests[0] : nil
   }
 
   /// Returns whether the outcome of a request with this deadline would still be retained.

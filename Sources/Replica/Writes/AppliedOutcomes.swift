@@ -8,15 +8,6 @@
 import Schema
 import Wire
 
-/// The decoded outcome of one request.
-struct AppliedOutcome {
-  var request: RequestID
-  var reply: Reply
-  /// The index of the entry that executed the request.
-  var index: UInt64
-  var stamp: Int64
-}
-
 /// The outcomes of an applied batch. Duplicates have none, because a node answers its waiting clients
 /// when it applies the first copy.
 package struct AppliedOutcomes: Sendable {
@@ -49,11 +40,20 @@ package struct AppliedOutcomes: Sendable {
   func index(_ position: Int) -> UInt64 { items[position].index }
 
   /// Decodes the outcome at `position`.
-  func outcome(_ position: Int) -> AppliedOutcome {
+  func outcome(_ position: Int) -> Outcome {
     let item = items[position]
-    return AppliedOutcome(
-      request: item.request, reply: Self.decode(bytes[item.start..<item.end], at: item.stamp),
-      index: item.index, stamp: item.stamp)
+    return .reply(
+      reply(in: item.start..<item.end, at: item.stamp), index: item.index, stamp: item.stamp)
+  }
+
+  /// Calls `body` with the encoded reply at `position`.
+  @inline(__always) func withReply<Result>(at position: Int, _ body: (EncodedReply) -> Result)
+    -> Result
+  {
+    let item = items[position]
+    return bytes.withBytes(item.start..<item.end) {
+      body(EncodedReply(bytes: $0, index: item.index, stamp: item.stamp))
+    }
   }
 
   package mutating func removeAll() {
@@ -70,7 +70,7 @@ package struct AppliedOutcomes: Sendable {
 
   /// Decodes the most recent reply, which begins at `start`. `stamp` is its entry's timestamp.
   func reply(from start: Int, at stamp: Int64) -> Reply {
-    Self.decode(bytes[start..<bytes.count], at: stamp)
+    reply(in: start..<bytes.count, at: stamp)
   }
 
   /// Calls `body` with the bytes of the most recent reply, which begins at `start`.
@@ -80,9 +80,9 @@ package struct AppliedOutcomes: Sendable {
   }
 
   /// Decodes a recorded reply. `stamp` is its entry's timestamp.
-  private static func decode(_ bytes: [UInt8], at stamp: Int64) -> Reply {
+  private func reply(in range: Range<Int>, at stamp: Int64) -> Reply {
     do throws(WireError) {
-      return try ReplyCodec.decode(bytes, at: stamp)
+      return try ReplyCodec.decode(bytes[range], at: stamp)
     } catch {
       preconditionFailure("a recorded reply cannot be decoded: \(error)")
     }

@@ -52,10 +52,15 @@ public struct Completion: Sendable {
   /// The outcome. Each access to a reply decodes it.
   public var outcome: Outcome {
     switch source {
-    case .decided(let outcome): return outcome
-    case .applied(let batch, let position):
-      let applied = batch.outcomes.outcome(position)
-      return .reply(applied.reply, index: applied.index, stamp: applied.stamp)
+    case .decided(let outcome): outcome
+    case .applied(let batch, let position): batch.outcomes.outcome(position)
+    }
+  }
+
+  /// Calls `body` with the outcome if it is a reply that has not been decoded.
+  public func withEncodedReply(_ body: (EncodedReply) -> Void) {
+    if case .applied(let batch, let position) = source {
+      batch.outcomes.withReply(at: position, body)
     }
   }
 

@@ -24,7 +24,7 @@ extension Coordinator {
       let id = RequestID(bytes: SHA256.of("\(secret) \(deadline)".utf8))
       guard machine.outcomeRow(of: id) == nil else { continue }
       let header = CommandHeader(requestID: id, key: .edge, timestamp: 0, deadline: deadline)
-      _ = queue.add(id, Request(header: header, command: .uncross(uncross)).encoded)
+      _ = queue.add(id, Request(header: header, command: .uncross(uncross)).encoded[...])
     }
   }
 }

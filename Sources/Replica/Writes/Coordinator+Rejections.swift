@@ -28,9 +28,9 @@ struct HeldRejections {
 extension Coordinator {
   /// Holds the rejection of a write that may be a retry. Returns the outcome instead if it cannot be held.
   mutating func holdRejection(of submission: Submission, _ now: Moment) -> Outcome? {
-    guard submission.request.mayBeRetry, !injector.has(.shedsRetries) else { return .overloaded }
+    guard submission.mayBeRetry, !injector.has(.shedsRetries) else { return .overloaded }
     guard mayServe, rejections.reads.add(submission.ticket, now.monotonic) else { return .unknown }
-    rejections.headers[submission.ticket] = submission.request.header
+    rejections.headers[submission.ticket] = submission.header
     return nil
   }
 

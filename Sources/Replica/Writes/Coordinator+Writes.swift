@@ -39,50 +39,43 @@ extension Coordinator {
   /// The deadline is logged unchanged. All copies of a request must share one deadline, or the
   /// rejection of one copy could be forgotten while another can still execute.
   private mutating func admit(_ submission: Submission, _ now: Moment) -> Outcome? {
-    let request = submission.request
-    let id = request.header.requestID
-    let account = machine.account(of: request.header.key)
+    let (header, id) = (submission.header, submission.header.requestID)
+    let account = machine.account(of: header.key)
     if let row = machine.outcomeRow(of: id) {
       // An unusable state may have recorded the wrong outcome.
       guard !needsState else { return .unknown }
-      if machine.marker.stamp > request.header.deadline, injector.has(.deadlineBeforeDuplicates) {
+      if machine.marker.stamp > header.deadline, injector.has(.deadlineBeforeDuplicates) {
         return .expired(index: machine.marker.applied.index.value)
       }
       let read = OutcomeRead(ticket: submission.ticket, request: id, row: row)
       return pending.retries.add(read, of: account, since: now.monotonic) ? nil : .unknown
     }
-    guard !request.isLookup else { return .refused("no reply is stored for this request") }
+    guard !submission.isLookup else { return .refused("no reply is stored for this request") }
     let isPending = pending.contains(id)
     // If the deadline is older than the outcome retention, an earlier copy may have been executed.
     // Reporting the request as expired would wrongly imply that it was not.
-    guard isPending || machine.remembers(deadline: request.header.deadline) else {
-      return .unknown
-    }
-    guard request.command.behaviour <= machine.behaviourVersion else {
-      let needed = request.command.behaviour
+    guard isPending || machine.remembers(deadline: header.deadline) else { return .unknown }
+    guard submission.behaviour <= machine.behaviourVersion else {
+      let needed = submission.behaviour
       return .refused(
         "this request needs behaviour version \(needed); run 'exctl settings behaviour \(needed)'")
     }
     // A duplicate of an in-flight request joins it. It must never be rejected as overloaded, which
     // would promise that it was not executed.
     let isRepetition = isPending || queue.isInFlight(id)
-    // An undecodable command would permanently halt `apply` on every node. This check catches
-    // anything that the gateway's field limits miss. The leader checks forwarded writes too
-    // (`take`).
-    let bytes = request.encoded
-    guard isPending || (acceptsWrites && machine.decode(bytes) == request) else {
+    // The leader validates forwarded writes too (`take`).
+    guard isPending || (acceptsWrites && submission.isValid) else {
       return isRepetition ? .unknown : holdRejection(of: submission, now)
     }
     let write = WriteThrottle.Write(
-      account: account, kind: .init(request.command, from: account), weight: request.command.weight)
+      account: account, kind: submission.kind.sent(by: account), weight: submission.weight)
     guard hasCapacity(for: write, isRepetition: isRepetition) else {
       load.shed[write.kind, default: 0] += 1
       return isRepetition ? .unknown : holdRejection(of: submission, now)
     }
-    let added = pending.add(
-      submission.ticket, request, of: account, since: now.monotonic, bytes: bytes)
-    if added == .new, case .setBehaviour(let set) = request.command {
-      let raise = BehaviourGate.Raise(request: id, version: set.version)
+    let added = pending.add(submission, of: account, since: now.monotonic)
+    if added == .new, let version = submission.raisesTo {
+      let raise = BehaviourGate.Raise(request: id, version: version)
       gate.add(own: raise) { pending.contains($0) }
     }
     guard added == .full else { return nil }
@@ -192,10 +185,10 @@ extension Coordinator {
     RequestID(id.words.0, id.words.1, ~id.words.2, id.words.3)
   }
 
-  private static func renamed(_ bytes: [UInt8]) -> [UInt8] {
+  private static func renamed(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     guard var request = Request(encoded: bytes) else { return bytes }
     request.header.requestID = renamed(request.header.requestID)
-    return request.encoded
+    return request.encoded[...]
   }
 
   /// Whether the queued requests should be proposed now, rather than wait for more to join them.
@@ -211,7 +204,7 @@ extension Coordinator {
       let batch = queue.batch(
         countMax: settings.commandsPerEntryMax, bytesMax: settings.bytesPerEntryMax)
       let stamp = nextStamp(now)
-      let payload = EntryPayload.encode(stamp: stamp, requests: Array(batch))
+      let payload = EntryPayload.encode(stamp: stamp, slices: batch)
       guard consensus.propose(payload, .command, &output) != nil else { return }
       stamps.last = stamp
       queue.drop(batch.count)
@@ -282,7 +275,7 @@ extension Coordinator {
   private mutating func forwardOnce(
     to leader: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
-    var requests: [[UInt8]] = []
+    var requests: [ArraySlice<UInt8>] = []
     var bytes = 0
     let bytesMax = settings.bytesPerEntryMax
     pending.dispatch(now.monotonic) { item in
@@ -318,7 +311,7 @@ extension Coordinator {
   }
 
   private mutating func enqueue(
-    _ requests: [[UInt8]], from peer: NodeID, _ now: Moment, _ effects: inout Effects
+    _ requests: [ArraySlice<UInt8>], from peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
     for bytes in requests {
       guard let request = machine.decode(bytes) else { continue }

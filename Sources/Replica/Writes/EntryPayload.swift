@@ -47,6 +47,15 @@ public struct EntryPayload: Sendable {
   public static func encode(
     stamp: Int64, behaviour: UInt16 = 1, requests: [[UInt8]], systemEntries: [SystemEntry] = []
   ) -> [UInt8] {
+    encode(
+      stamp: stamp, behaviour: behaviour, slices: requests.map { $0[...] }[...],
+      systemEntries: systemEntries)
+  }
+
+  static func encode(
+    stamp: Int64, behaviour: UInt16 = 1, slices requests: ArraySlice<ArraySlice<UInt8>>,
+    systemEntries: [SystemEntry] = []
+  ) -> [UInt8] {
     precondition(requests.count <= commandsMax, "an entry holds too many requests")
     precondition(
       systemEntries.count <= SystemEntry.countMax, "an entry holds too many system entries")
@@ -58,7 +67,7 @@ public struct EntryPayload: Sendable {
     writer.u16(behaviour)
     writer.i64(stamp)
     writer.u32(UInt32(requests.count))
-    for request in requests { writer.raw(request) }
+    for request in requests { writer.raw(slice: request) }
     guard !systemEntries.isEmpty else { return writer.bytes }
     writer.u16(UInt16(systemEntries.count))
     for entry in systemEntries { entry.encode(into: &writer) }
@@ -199,8 +208,8 @@ extension Request {
   }
 
   /// Decodes a request, or returns `nil` unless the bytes are exactly one valid request.
-  init?(encoded bytes: [UInt8]) {
-    var reader = ByteReader(bytes)
+  init?(encoded bytes: ArraySlice<UInt8>) {
+    var reader = ByteReader(Array(bytes))
     guard let request = try? CommandCodec.decode(&reader), reader.left == 0 else { return nil }
     self = request
   }

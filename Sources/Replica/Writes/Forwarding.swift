@@ -44,7 +44,7 @@ struct Forwarding {
   var needsEpoch: Bool { number > .max / 2 }
 
   /// Returns the next message to the leader, containing `requests`.
-  mutating func message(_ requests: [[UInt8]]) -> PeerMessage.Forward {
+  mutating func message(_ requests: [ArraySlice<UInt8>]) -> PeerMessage.Forward {
     if restarts {
       restarts = false
       epoch &+= 1

@@ -18,7 +18,7 @@ struct PendingTable: ~Copyable {
     var account: AccountID
     var isCancel: Bool
     var weight: Int
-    var bytes: [UInt8]
+    var bytes: ArraySlice<UInt8>
     var deadline: Int64
     var ticket: UInt64
     /// The tickets of later copies. Kept apart from the first, so that most items need no array.
@@ -73,12 +73,9 @@ struct PendingTable: ~Copyable {
 
   func item(_ id: RequestID) -> Item? { slots[id].flatMap { items[$0 - first] } }
 
-  /// Attaches a ticket to the pending item for the same request, or appends a new item with the
-  /// encoded request `bytes`.
-  mutating func add(
-    _ ticket: UInt64, _ request: Request, of account: AccountID, since: Int64, bytes: [UInt8]
-  ) -> Added {
-    let id = request.header.requestID
+  /// Attaches a ticket to the pending item for the same request, or appends a new item.
+  mutating func add(_ submission: Submission, of account: AccountID, since: Int64) -> Added {
+    let (id, ticket) = (submission.header.requestID, submission.ticket)
     guard tickets < limit else { return .full }
     if let slot = slots[id],
       let (owner, isCancel, weight) = items[slot - first].map({
@@ -89,15 +86,13 @@ struct PendingTable: ~Copyable {
       items[slot - first]?.laterTickets.append(ticket)
       return .attached
     }
-    let isCancel = WriteClass(request.command).isCancel
-    let weight = request.command.weight
+    let (isCancel, weight) = (submission.kind.isCancel, submission.weight)
     count(1, of: account, isCancel: isCancel, weight: weight)
     slots.insert(id, first + items.count)
     items.append(
       Item(
-        id: id, account: account, isCancel: isCancel, weight: weight, bytes: bytes,
-        deadline: request.header.deadline,
-        ticket: ticket, since: since, dispatchedAt: nil))
+        id: id, account: account, isCancel: isCancel, weight: weight, bytes: submission.bytes,
+        deadline: submission.header.deadline, ticket: ticket, since: since, dispatchedAt: nil))
     return .new
   }
 

@@ -10,7 +10,7 @@ import Schema
 struct ProposalQueue: ~Copyable {
   let countMax: Int
   let bytesMax: Int
-  private var queued: [[UInt8]] = []
+  private var queued: [ArraySlice<UInt8>] = []
   private var head = 0
   private var bytes = 0
   private var inFlight: RequestMap
@@ -30,7 +30,7 @@ struct ProposalQueue: ~Copyable {
   func isInFlight(_ id: RequestID) -> Bool { inFlight[id] != nil }
 
   /// Appends a request unless it is already in flight. Returns `false` if the queue is full.
-  mutating func add(_ id: RequestID, _ request: [UInt8]) -> Bool {
+  mutating func add(_ id: RequestID, _ request: ArraySlice<UInt8>) -> Bool {
     if isInFlight(id) { return true }
     guard count < countMax, bytes + request.count <= bytesMax else { return false }
     inFlight.insert(id)
@@ -41,7 +41,7 @@ struct ProposalQueue: ~Copyable {
 
   /// Returns the first requests that fit both limits, and at least one if the queue is not empty.
   /// They stay queued until `drop` is called.
-  func batch(countMax: Int, bytesMax: Int) -> ArraySlice<[UInt8]> {
+  func batch(countMax: Int, bytesMax: Int) -> ArraySlice<ArraySlice<UInt8>> {
     var end = head
     var size = 0
     while end < queued.count, end - head < countMax {

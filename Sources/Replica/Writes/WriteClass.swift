@@ -20,8 +20,11 @@ public enum WriteClass: String, CaseIterable, Sendable {
 
   /// Classifies a command that `account` sent.
   public init(_ command: Command, from account: AccountID) {
-    self = account == .operator ? .operator : Self(command)
+    self = Self(command).sent(by: account)
   }
+
+  /// Returns the class of the same write from `account`.
+  func sent(by account: AccountID) -> WriteClass { account == .operator ? .operator : self }
 
   /// Classifies a command that a customer sent.
   public init(_ command: Command) {

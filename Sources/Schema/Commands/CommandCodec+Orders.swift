@@ -29,20 +29,21 @@ extension CommandCodec {
 
   static func encode(_ order: PlaceOrder, into writer: inout ByteWriter) {
     let conditional = order.conditional != .none
-    writer.u64(order.account.value)
-    writer.u32(order.symbol.value)
-    writer.u8(order.side.rawValue)
-    writer.u8(order.type.rawValue)
-    writer.u8(order.timeInForce.rawValue)
-    writer.i64(order.quantity)
-    writer.i64(order.quoteOrderQuantity)
-    writer.i64(order.price)
-    order.clientOrderID.encode(into: &writer)
-    writer.u8(
-      (order.selfTradePrevention == nil ? 0 : givesMode) | (conditional ? isConditional : 0))
-    if let mode = order.selfTradePrevention { writer.u8(mode.rawValue) }
-    writer.i64(order.strategyID)
-    writer.i64(order.strategyType)
+    writer.pack(atMost: 57 + ShortText.bytesMax) {
+      $0.u64(order.account.value)
+      $0.u32(order.symbol.value)
+      $0.u8(order.side.rawValue)
+      $0.u8(order.type.rawValue)
+      $0.u8(order.timeInForce.rawValue)
+      $0.i64(order.quantity)
+      $0.i64(order.quoteOrderQuantity)
+      $0.i64(order.price)
+      $0.text(order.clientOrderID)
+      $0.u8((order.selfTradePrevention == nil ? 0 : givesMode) | (conditional ? isConditional : 0))
+      if let mode = order.selfTradePrevention { $0.u8(mode.rawValue) }
+      $0.i64(order.strategyID)
+      $0.i64(order.strategyType)
+    }
     if conditional { encode(order.conditional, into: &writer) }
   }
 

@@ -62,21 +62,35 @@ public enum CommandCodec {
 
   /// Appends one framed request.
   public static func encode(_ request: Request, into writer: inout ByteWriter) {
-    let (kind, body) = request.command.parts
-    writer.u16(kind.rawValue)
-    writer.u16(version(of: request.command, body, kind))
-    let lengthOffset = writer.count
-    writer.u32(0)
-    let id = request.header.requestID.words
-    writer.u64(id.0)
-    writer.u64(id.1)
-    writer.u64(id.2)
-    writer.u64(id.3)
-    writer.u64(request.header.key.value)
-    writer.i64(request.header.timestamp)
-    writer.i64(request.header.deadline)
-    encodeBody(request.command, body, into: &writer)
+    let lengthOffset = writer.count + 4
+    if case .placeOrder(let order) = request.command {
+      encodeHead(request.header, .placeOrder, CommandKind.placeOrder.newestVersion, into: &writer)
+      encode(order, into: &writer)
+    } else {
+      let (kind, body) = request.command.parts
+      encodeHead(request.header, kind, version(of: request.command, body, kind), into: &writer)
+      encodeBody(request.command, body, into: &writer)
+    }
     writer.patch32(at: lengthOffset, UInt32(writer.count - lengthOffset - 4))
+  }
+
+  /// Appends the start of a frame, with a length of zero.
+  private static func encodeHead(
+    _ header: CommandHeader, _ kind: CommandKind, _ layout: UInt16, into writer: inout ByteWriter
+  ) {
+    writer.pack(atMost: 64) {
+      $0.u16(kind.rawValue)
+      $0.u16(layout)
+      $0.u32(0)
+      let id = header.requestID.words
+      $0.u64(id.0)
+      $0.u64(id.1)
+      $0.u64(id.2)
+      $0.u64(id.3)
+      $0.u64(header.key.value)
+      $0.i64(header.timestamp)
+      $0.i64(header.deadline)
+    }
   }
 
   /// Reads one framed request and advances the reader.

@@ -87,7 +87,7 @@ extension ReplyCodec {
     try r.borrowing { raw throws(WireError) in try trades(&raw) }
   }
 
-  private static func trades(_ r: inout RawReader) throws(WireError) -> Trades {
+  static func trades(_ r: inout RawReader) throws(WireError) -> Trades {
     var numbers = NumberLengths(UInt64(try r.u16()))
     var trades = Trades(
       OrderCounts(in10Seconds: try numbers.short(&r), inDay: try numbers.short(&r)), [], [])

@@ -9,6 +9,18 @@
 
 import Wire
 
+/// A reply in the buffer of its batch, which the reader must not keep.
+public struct EncodedReply {
+  package let bytes: UnsafeRawBufferPointer
+  /// The index and the timestamp of the entry that executed the request.
+  package let index: UInt64
+  package let stamp: Int64
+
+  package init(bytes: UnsafeRawBufferPointer, index: UInt64, stamp: Int64) {
+    (self.bytes, self.index, self.stamp) = (bytes, index, stamp)
+  }
+}
+
 /// Encodes and decodes replies.
 public enum ReplyCodec {
   /// The maximum size of an encoded reply, in bytes. No reply exceeds it, because `Exchange` limits
@@ -164,6 +176,18 @@ public enum ReplyCodec {
     return reply
   }
 
+  /// Reads a new order in place. Returns `nil` for any other reply.
+  package static func placed(in bytes: UnsafeRawBufferPointer, at stamp: Int64) -> Placed? {
+    var reader = RawReader(bytes)
+    return (try? reader.u8()) == Tag.placed.rawValue ? try? placed(&reader, stamp) : nil
+  }
+
+  /// Reads a cancelled order in place. Returns `nil` for any other reply.
+  package static func cancelled(in bytes: UnsafeRawBufferPointer, at stamp: Int64) -> Cancelled? {
+    var reader = RawReader(bytes)
+    return (try? reader.u8()) == Tag.cancelled.rawValue ? try? cancelled(&reader, stamp) : nil
+  }
+
   private static func decode(
     _ r: inout ByteReader, _ stamp: Int64, isItem: Bool = false
   ) throws(WireError) -> Reply {
@@ -234,6 +258,10 @@ public enum ReplyCodec {
   }
 
   static func placed(_ r: inout ByteReader, _ stamp: Int64) throws(WireError) -> Placed {
+    try r.borrowing { raw throws(WireError) in try placed(&raw, stamp) }
+  }
+
+  private static func placed(_ r: inout RawReader, _ stamp: Int64) throws(WireError) -> Placed {
     let order = try OrderViewCodec.decode(&r, at: stamp)
     let trades = try trades(&r)
     return Placed(
@@ -246,6 +274,11 @@ public enum ReplyCodec {
   }
 
   static func cancelled(_ r: inout ByteReader, _ stamp: Int64) throws(WireError) -> Cancelled {
+    try r.borrowing { raw throws(WireError) in try cancelled(&raw, stamp) }
+  }
+
+  private static func cancelled(_ r: inout RawReader, _ stamp: Int64) throws(WireError) -> Cancelled
+  {
     Cancelled(
       order: try OrderViewCodec.decode(&r, at: stamp),
       cancelClientOrderID: try ShortText.decode(&r))

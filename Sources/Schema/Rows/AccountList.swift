@@ -20,7 +20,7 @@ struct AccountList: ~Copyable {
   /// The sub-accounts of each account that has any, in id order.
   private(set) var subAccounts: [AccountID: [AccountID]] = [:]
   private var recentAccounts = RecentRows<AccountInfo>()
-  private var recentKeys = RecentRows<KeyInfo>()
+  private var recentKeys = RecentRows<SharedKey>()
 
   // MARK: Lookups
 
@@ -49,14 +49,15 @@ struct AccountList: ~Copyable {
 
   mutating func key(_ id: KeyID) -> KeyInfo? {
     guard let index = keys.index(of: id.value) else { return nil }
-    return recentKey(at: index)
+    return recentKey(at: index).info
   }
 
-  mutating func key(named name: String) -> KeyInfo? {
+  mutating func key(named name: UnsafeRawBufferPointer) -> SharedKey? {
     var probe = keyNamed.probe(Self.hash(name))
     while let at = keyNamed.next(&probe) {
       let found = recentKey(at: Int(at))
-      if found.apiKey == name { return found }
+      var own = found.info.apiKey
+      if own.withUTF8({ ConstantTime.equal(UnsafeRawBufferPointer($0), name) }) { return found }
     }
     return nil
   }
@@ -82,8 +83,13 @@ struct AccountList: ~Copyable {
   func row(of key: KeyID) -> [UInt8]? { keys.index(of: key.value).map { keys[$0] } }
 
   private static func hash(_ name: String) -> UInt64 {
-    var (name, state) = (name, RowHash.State())
-    name.withUTF8 { state.mix(UnsafeRawBufferPointer($0)) }
+    var name = name
+    return name.withUTF8 { hash(UnsafeRawBufferPointer($0)) }
+  }
+
+  private static func hash(_ name: UnsafeRawBufferPointer) -> UInt64 {
+    var state = RowHash.State()
+    state.mix(name)
     return UInt64(truncatingIfNeeded: state.finish())
   }
 
@@ -95,11 +101,11 @@ struct AccountList: ~Copyable {
     return info
   }
 
-  private mutating func recentKey(at index: Int) -> KeyInfo {
+  private mutating func recentKey(at index: Int) -> SharedKey {
     if let recent = recentKeys[index] { return recent }
-    let info = key(at: index)
-    recentKeys[index] = info
-    return info
+    let key = SharedKey(key(at: index))
+    recentKeys[index] = key
+    return key
   }
 
   private func key(at index: Int) -> KeyInfo {

@@ -9,6 +9,13 @@
 
 import Synchronization
 
+/// An API key that a request can pass on without copying its strings and arrays.
+package final class SharedKey: Sendable {
+  package let info: KeyInfo
+
+  package init(_ info: KeyInfo) { self.info = info }
+}
+
 /// A thread-safe store of accounts and API keys. Each method holds the lock only briefly.
 public final class AccountRegister: Sendable {
   private static let partMax = 64
@@ -46,7 +53,11 @@ public final class AccountRegister: Sendable {
   public func key(_ id: KeyID) -> KeyInfo? { list.withLock { $0.key(id) } }
 
   /// Returns the key with this API key string, even if it is revoked.
-  public func key(named apiKey: String) -> KeyInfo? { list.withLock { $0.key(named: apiKey) } }
+  public func key(named apiKey: String) -> KeyInfo? { key(named: Array(apiKey.utf8)[...])?.info }
+
+  package func key(named apiKey: ArraySlice<UInt8>) -> SharedKey? {
+    list.withLock { list in apiKey.withUnsafeBytes { list.key(named: $0) } }
+  }
 
   /// Returns all keys of the account in id order, including revoked ones.
   ///

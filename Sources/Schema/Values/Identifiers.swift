@@ -99,10 +99,12 @@ public struct RequestID: Hashable, Sendable {
   public init(_ a: UInt64, _ b: UInt64, _ c: UInt64, _ d: UInt64) { words = (a, b, c, d) }
 
   /// Creates an id from 32 big-endian bytes, such as a SHA-256 hash. Traps on any other length.
-  public init(bytes: [UInt8]) {
+  public init(bytes: [UInt8]) { self = bytes.withUnsafeBytes(Self.init(raw:)) }
+
+  package init(raw bytes: UnsafeRawBufferPointer) {
     precondition(bytes.count == 32, "a request id must have 32 bytes")
     func word(_ i: Int) -> UInt64 {
-      bytes.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: i, as: UInt64.self).bigEndian }
+      bytes.loadUnaligned(fromByteOffset: i, as: UInt64.self).bigEndian
     }
     words = (word(0), word(8), word(16), word(24))
   }

@@ -46,7 +46,7 @@ public enum OrderViewCodec {
     try reader.borrowing { raw throws(WireError) in try decode(&raw, at: stamp) }
   }
 
-  private static func decode(
+  static func decode(
     _ reader: inout RawReader, at stamp: Int64
   ) throws(WireError) -> OrderView {
     guard try reader.u8() == version else { throw .invalid("order version") }

@@ -3,6 +3,8 @@
 // Invariants: bytes past `count` are zero, and all others are printable ASCII (0x21 to 0x7E).
 // Not here: the characters allowed in a particular field (Gateway checks Binance's ranges).
 
+import Wire
+
 /// An immutable inline text of at most 36 printable ASCII characters.
 public struct ShortText: Hashable, Sendable {
   /// The maximum length in bytes, equal to Binance's limit for client order ids.
@@ -32,7 +34,11 @@ public struct ShortText: Hashable, Sendable {
 
   /// A non-generic `init(_:)`. The generic version costs 3 microseconds per call across modules.
   @usableFromInline init?(bytes: UnsafeBufferPointer<UInt8>) {
-    guard bytes.count <= Self.countMax, bytes.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
+    guard bytes.count <= Self.countMax,
+      !UnsafeRawBufferPointer(bytes).hasByte(where: {
+        $0.below(0x21) | ByteWord.all ^ $0.below(0x7F)
+      })
+    else {
       return nil
     }
     self.init(unchecked: bytes)

@@ -99,7 +99,7 @@ private final class NoRows: RowReader {
       Issue.record("not a write: \(action)")
       throw CancellationError()
     }
-    return (request, render)
+    return (request, render.callAsFunction)
   }
 
   func error(_ response: Response) throws -> String {

@@ -42,8 +42,8 @@ import Testing
 
   @Test func `every released route and WebSocket API method accepts its parameters`() throws {
     try check("route", RouteTable.all.map { ("\($0.method) \($0.path)", $0.operation) })
-    let served = MethodTable.standard.operations.filter { $0.value.endpoint != .unsupported }
-    try check("method", served.map { ($0.key, $0.value) })
+    let served = MethodTable.standard.operations.filter { $0.endpoint != .unsupported }
+    try check("method", served.map { ($0.name, $0) })
   }
 
   @Test func `every released stream name is served`() throws {

@@ -80,7 +80,7 @@ import Wire
       var query = Array("timestamp=\(RESTFixture.timestamp)&".utf8) + Self.text(&generator)
       query += Array("&signature=".utf8)
       let bytes = SignedBytes(query: query, body: [])
-      query += Array(Hex.encode(signer.sign(bytes.parts)).utf8)
+      query += Array(Hex.encode(signer.sign(bytes.text)).utf8)
       let action = fixture.handle(
         HTTPRequest(
           method: route.method, path: route.path, query: query, apiKey: RESTFixture.apiKey))
@@ -99,8 +99,7 @@ import Wire
     var generator = SeededRandom(7)
     for round in 0..<500 {
       let query = Self.text(&generator)
-      let parts = SignedBytes(query: query, body: []).parts
-      let joined = parts.flatMap { Array($0) }
+      let joined = Array(SignedBytes(query: query, body: []).text)
       #expect(joined.count <= query.count, "seed 7, round \(round)")
       let text = String(decoding: query, as: UTF8.self)
       if !text.contains("signature=") { #expect(joined == query, "seed 7, round \(round)") }

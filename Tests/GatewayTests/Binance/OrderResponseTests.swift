@@ -2,6 +2,7 @@
 
 import Market
 import Schema
+import Support
 import Testing
 
 @testable import Gateway
@@ -31,6 +32,48 @@ import Testing
       commissionAsset: RESTFixture.btc.id,
       trade: TradeID(57)),
   ]
+
+  @Test func `the longest order fits the space that each format reserves`() throws {
+    let id = try #require(ShortText(String(repeating: "\"", count: ShortText.countMax)))
+    var order = Self.view(
+      status: .expiredInMatch, type: .takeProfitLimit, reason: .executionRulePriceRangeExceeded)
+    (order.clientOrderID, order.id, order.selfTradePrevention) = (id, OrderID(.min), .expireTaker)
+    for field in [
+      \OrderView.quantity, \.quoteOrderQuantity, \.executed, \.executedQuote, \.createdAt,
+      \.updatedAt, \.strategyID,
+      \.strategyType, \.extras.sentPrice, \.extras.trailingSince, \.extras.prevented,
+      \.extras.terms.stopPrice,
+      \.extras.terms.icebergQuantity,
+    ] {
+      order[keyPath: field] = .min
+    }
+    (order.price, order.workingAt, order.extras.list) = (.max, .max, OrderListID(.min))
+    (order.extras.preventedMatch, order.extras.terms.trailingDelta) = (PreventedMatchID(.min), .max)
+    (order.extras.terms.peg, order.extras.terms.pegLevels) = (.primary, .max)
+    let fill = Fill(
+      price: .min, quantity: .min, commission: .min, commissionAsset: RESTFixture.btc.id,
+      trade: TradeID(.min))
+    let prevention = Prevention(
+      id: PreventedMatchID(.min), maker: OrderID(.min), price: .min, makerQuantity: .min,
+      takerQuantity: .min)
+    let placed = Placed(
+      order: order, fills: Array(repeating: fill, count: 50),
+      counts: OrderCounts(in10Seconds: 0, inDay: 0),
+      preventions: Array(repeating: prevention, count: 50))
+    var alone = placed
+    (alone.fills, alone.preventions) = ([], [])
+    let format = OrderJSON(RESTFixture.btcusdt, Catalog(), .microsecond)
+    var json = JSONWriter()
+    json.array {
+      for reply in [placed, alone] {
+        format.placed(reply, .full, group: TradeGroupID(7), into: &$0)
+      }
+      format.cancelled(Cancelled(order: order, cancelClientOrderID: id), into: &$0)
+      format.queried(order, into: &$0)
+    }
+    let written = try JSONValue.parse(json.bytes).elements ?? []
+    #expect(written.map { $0["clientOrderId"]?.text } == Array(repeating: id.string, count: 4))
+  }
 
   static func reply(_ view: OrderView = view(), fills: [Fill] = fills) -> WriteOutcome {
     .reply(

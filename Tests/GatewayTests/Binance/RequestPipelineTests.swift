@@ -46,9 +46,9 @@ import Testing
       let bytes = SignedBytes(
         query: Array("\(texts.signed)&signature=\(signature)".utf8), body: [])
       return Call(
-        operation: operation, method: "", name: "order.place",
+        operation: operation.named("order.place"),
         parameters: try Parameters(query: Array(texts.parameters.utf8), now: time),
-        apiKey: session == nil ? RESTFixture.apiKey : nil,
+        apiKey: session == nil ? Array(RESTFixture.apiKey.utf8)[...] : nil,
         credential: session.map { .session($0, bytes) } ?? .signature(bytes))
     }
   }

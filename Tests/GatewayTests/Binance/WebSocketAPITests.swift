@@ -38,7 +38,7 @@ struct APIConnection {
 
   mutating func end(_ number: UInt64, _ response: Response) -> String {
     let text = session.end(number, response, at: fixture.time, used: 7, weightMax: 6000)
-    return text.map { String(decoding: $0, as: UTF8.self) } ?? "nothing"
+    return text.map { String(decoding: $0.bytes, as: UTF8.self) } ?? "nothing"
   }
 
   /// Returns the response to a message that needs no further steps.
@@ -113,6 +113,13 @@ struct APIConnection {
     #expect(
       connection.call(text)
         == "{\"id\":\(id),\"status\":400,\"error\":{\"code\":-1135,\"msg\":\"\(message)\"}}")
+  }
+
+  @Test func `a method may contain escapes`() throws {
+    var connection = try APIConnection("returnRateLimits=false")
+    let (action, number) = connection.take(#"{"id":1,"method":"v3\/p\u0069ng"}"#)
+    guard case .respond(let response) = action else { throw FuzzFinding("no response") }
+    #expect(connection.end(number, response) == #"{"id":1,"status":200,"result":{}}"#)
   }
 
   @Test func `the documented order is placed, whatever the order of its parameters`() throws {
@@ -200,7 +207,7 @@ struct APIConnection {
   @Test func `every method has the same response and weight as its REST route`() throws {
     let model = try RESTFixture().model(MarketScene.history)
     let routes = RouteTable.all
-    let methods = MethodTable.standard.operations.sorted { $0.key < $1.key }
+    let methods = MethodTable.standard.operations.map { ($0.name, $0) }
     var compared = 0
     let own: [Endpoint] = [.session, .userStream, .unsupported]
     for (name, operation) in methods where !own.contains(operation.endpoint) {

@@ -181,3 +181,14 @@ extension Response {
     return "\(status) \(code) \(message)"
   }
 }
+
+extension HTTPResponse {
+  var body: [UInt8] { content.bytes }
+
+  /// The value of a header as it is sent, or `nil`.
+  func header(_ name: String) -> String? {
+    let lines = String(decoding: Packer.bytes(headerBytesMax, writeHeaders), as: UTF8.self).split(
+      separator: "\r\n")
+    return lines.first { $0.hasPrefix(name + ": ") }.map { String($0.dropFirst(name.count + 2)) }
+  }
+}

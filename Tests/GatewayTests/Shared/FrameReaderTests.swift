@@ -114,9 +114,12 @@ import Wire
   }
 
   @Test func `frame headers use the shortest length encoding`() {
-    #expect(ServerFrame.head(.text, 125) == [0x81, 125])
-    #expect(ServerFrame.head(.text, 126) == [0x81, 126, 0, 126])
-    #expect(ServerFrame.head(.text, 65_536) == [0x81, 127, 0, 0, 0, 0, 0, 1, 0, 0])
+    func head(_ count: Int) -> [UInt8] {
+      Packer.bytes(ServerFrame.headBytesMax) { ServerFrame.writeHead(.text, count, to: &$0) }
+    }
+    #expect(head(125) == [0x81, 125])
+    #expect(head(126) == [0x81, 126, 0, 126])
+    #expect(head(65_536) == [0x81, 127, 0, 0, 0, 0, 0, 1, 0, 0])
     #expect(ServerFrame.closing(1008, String(repeating: "x", count: 200)).count == 125)
   }
 }

@@ -20,16 +20,7 @@ struct ActionRunner: Sendable {
   ) {
     switch action {
     case .respond(let response): slot.send(response)
-    case .write(let command, let render):
-      guard let ticket = loop.issue(.write(slot, render), mayUseReserve: command.mayUseReserve)
-      else {
-        return loop.finishWrite(slot, render(WriteOutcome(command.outcomeIfUnqueued)))
-      }
-      metrics.submitted.add()
-      if loop.requests.isOn {
-        slot.connection.setRequestID(slot.number, command.header.requestID)
-      }
-      loop.submit(Submission(ticket: ticket, request: command), to: queues.core)
+    case .write(let command, let renderer): write(command, renderer, slot, on: loop)
     case .read(let linearizable, let render):
       startRead(render, linearizable, .read(slot), slot, on: loop)
     case .barrier:
@@ -37,6 +28,19 @@ struct ActionRunner: Sendable {
     case .submit, .readState, .mail, .offload:
       runStep(action, slot, on: loop, retry: retry)
     }
+  }
+
+  /// Submits a write and responds through `slot`.
+  func write(
+    _ command: Request, _ renderer: WriteRenderer, _ slot: ResponseSlot, on loop: LoopState
+  ) {
+    guard let ticket = loop.issue(.write(slot, renderer), mayUseReserve: command.mayUseReserve)
+    else {
+      return loop.finishWrite(slot, renderer(WriteOutcome(command.outcomeIfUnqueued)))
+    }
+    metrics.submitted.add()
+    if loop.requests.isOn { slot.connection.setRequestID(slot.number, command.header.requestID) }
+    loop.submit(command, ticket: ticket, to: queues.core)
   }
 
   /// Runs one step of a multi-step action, then the action that it yields.
@@ -54,7 +58,7 @@ struct ActionRunner: Sendable {
         return resume(then(WriteOutcome(command.outcomeIfUnqueued)))
       }
       metrics.submitted.add()
-      loop.submit(Submission(ticket: ticket, request: command), to: queues.core)
+      loop.submit(command, ticket: ticket, to: queues.core)
     case .readState(let then, let failure):
       let waiting = LoopState.Waiting.step(slot, resume, failure: failure)
       guard let ticket = loop.issue(waiting) else { return slot.send(failure) }
@@ -117,7 +121,7 @@ struct ActionRunner: Sendable {
     guard let ticket = loop.issue(.submit(resume), mayUseReserve: true) else {
       return slot.send(ServiceResponse.overloaded)
     }
-    loop.submit(Submission(ticket: ticket, request: record), to: queues.core)
+    loop.submit(record, ticket: ticket, to: queues.core)
   }
 
   private func startRead(

@@ -83,10 +83,8 @@ final class ClientService: HTTPService {
       request, catalog: catalog, secrets: secrets, time: time, limiter: limiter, isRetry: isRetry)
     run(
       action, slot, on: loop, isCaughtUp: servesMarketData,
-      mayBeRetry: apis.api.mayBeRetry(request, time: time)
-    ) { [self] in
-      handle(request, slot, on: loop, isRetry: true)
-    }
+      mayBeRetry: apis.api.mayBeRetry(request, time: time),
+      retry: { [self] in handle(request, slot, on: loop, isRetry: true) })
   }
 
   /// Serves `/castle/v1/`.
@@ -101,10 +99,8 @@ final class ClientService: HTTPService {
       request, catalog: catalog, secrets: secrets, time: shared.clusterTime, limiter: limiter,
       loginAttempts: loginAttempts, isRetry: isRetry)
     run(
-      action, slot, on: loop, isCaughtUp: true, mayBeRetry: request.browser?.idempotencyKey != nil
-    ) { [self] in
-      handleCustomer(request, slot, on: loop, isRetry: true)
-    }
+      action, slot, on: loop, isCaughtUp: true, mayBeRetry: request.browser?.idempotencyKey != nil,
+      retry: { [self] in handleCustomer(request, slot, on: loop, isRetry: true) })
   }
 
   // MARK: User data
@@ -163,19 +159,16 @@ final class ClientService: HTTPService {
       isRetry: isRetry)
     run(
       action, slot, on: loop, isCaughtUp: servesMarketData,
-      mayBeRetry: apis.webSocketAPI.mayBeRetry(request, of: sender, catalog: catalog, time: time)
-    ) { [self] in
-      handle(request, of: sender, slot, on: loop, isRetry: true)
-    }
+      mayBeRetry: apis.webSocketAPI.mayBeRetry(request, of: sender, catalog: catalog, time: time),
+      retry: { [self] in handle(request, of: sender, slot, on: loop, isRetry: true) })
   }
 
   /// Formats a response message. Returns `nil` if the request already has a response.
   func finish(
     _ response: Response, _ number: UInt64, of session: inout WebSocketAPISession
-  ) -> [UInt8]? {
+  ) -> WebSocketResponse? {
     let time = shared.clusterTime
-    let address = session.sender.address.group
-    let used = limiter.charge(response.weight, address, at: time)
+    let used = limiter.charge(response.weight, session.address.group, at: time)
     return session.end(
       number, response, at: time, used: used, weightMax: apis.settings.weightPerMinute)
   }
@@ -183,6 +176,19 @@ final class ClientService: HTTPService {
   /// Runs an action. If this node's state stops a write that may be a retry, the outcome is unknown,
   /// because another node may have executed it.
   private func run(
+    _ action: consuming Action, _ slot: ResponseSlot, on loop: LoopState, isCaughtUp: Bool,
+    mayBeRetry: @autoclosure () -> Bool, retry: @autoclosure () -> () -> Void
+  ) {
+    switch consume action {
+    // The closure would copy the whole request, and a write never needs it.
+    case .write(let request, let renderer): runner.write(request, renderer, slot, on: loop)
+    case let other:
+      runOther(
+        other, slot, on: loop, isCaughtUp: isCaughtUp, mayBeRetry: mayBeRetry(), retry: retry())
+    }
+  }
+
+  private func runOther(
     _ action: Action, _ slot: ResponseSlot, on loop: LoopState, isCaughtUp: Bool,
     mayBeRetry: @autoclosure () -> Bool, retry: @escaping () -> Void
   ) {

@@ -41,7 +41,7 @@ enum Compression {
   static func compress(
     _ response: HTTPResponse, for headers: HTTPHeaders, on loop: any EventLoop
   ) -> EventLoopFuture<HTTPResponse>? {
-    guard response.body.count >= bytesMin, acceptsGzip(headers) else { return nil }
+    guard response.content.expectedBytes >= bytesMin, acceptsGzip(headers) else { return nil }
     guard waiting.add(1, ordering: .relaxed).newValue <= pendingMax else {
       waiting.subtract(1, ordering: .relaxed)
       return nil
@@ -60,9 +60,11 @@ enum Compression {
   }
 
   private static func compressed(_ response: HTTPResponse) -> HTTPResponse {
-    let body = compress(response.body, effort: 1)
+    let body = compress(response.content.bytes, effort: 1)
     if body.isEmpty { return response }
-    let headers = [("Content-Encoding", "gzip"), ("Vary", "Accept-Encoding")]
-    return HTTPResponse(status: response.status, headers: response.headers + headers, body: body)
+    var compressed = response
+    compressed.content = .bytes(body)
+    compressed.headers += [("Content-Encoding", "gzip"), ("Vary", "Accept-Encoding")]
+    return compressed
   }
 }

@@ -45,7 +45,6 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     var headers: HTTPHeaders?
     /// The client's address.
     var sender: ClientAddress
-    var response: HTTPResponse?
     /// The request's access log record; `nil` if the access log is off.
     var record: AccessRecord?
   }
@@ -67,6 +66,8 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   private var reading = Reading.idle
   private var slots = CircularBuffer<Slot>()
   private var firstSlot: UInt64 = 0
+  /// The responses that wait for an earlier one, by request number.
+  private var early: [UInt64: HTTPResponse] = [:]
   private var parked = CircularBuffer<Input>()
   /// Counts this connection towards its address's limit; `nil` on the admin port.
   private let permit: ConnectionPermit?
@@ -228,9 +229,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     reading = .idle
     requestStart = nil
     let headers = head.headers
-    let question = head.uri.utf8.firstIndex(of: UInt8(ascii: "?"))
-    let path = question.map { String(head.uri[..<$0]) } ?? head.uri
-    let query = question.map { Array(head.uri.utf8[$0...].dropFirst()) } ?? []
+    let (path, query) = HTTPHeadCheck.split(target: head.uri)
     let sender = sender(headers)
     var rejection: Response?
     // Any request may be an upgrade, because clients reuse idle connections for WebSockets.
@@ -349,9 +348,9 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   /// Accepts the service's response to request `number`.
   func respond(_ number: UInt64, _ response: Response) {
     guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
-    let slot = slots[offset: Int(number - firstSlot)]
-    let response = service.finish(response, address: slot.sender)
-    guard let headers = slot.headers,
+    let offset = Int(number - firstSlot)
+    let response = service.finish(response, address: slots[offset: offset].sender)
+    guard let headers = slots[offset: offset].headers,
       let compressed = Compression.compress(response, for: headers, on: loop.loop)
     else { return complete(number, response) }
     compressed.assumeIsolated().whenComplete { [self] in
@@ -362,19 +361,23 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   /// Stores a response and sends it once all earlier ones have been sent.
   private func complete(_ number: UInt64, _ response: HTTPResponse) {
     guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
-    slots[offset: Int(number - firstSlot)].response = response
-    while let first = slots.first, let response = first.response {
-      slots.removeFirst()
-      firstSlot += 1
-      write(response, first)
-      if !first.keepAlive { break }
+    guard number == firstSlot else {
+      early[number] = response
+      return
+    }
+    var keepsAlive = writeFirst(response)
+    while keepsAlive, !early.isEmpty, let next = early.removeValue(forKey: firstSlot) {
+      keepsAlive = writeFirst(next)
     }
     if !isReading { loop.flushLater(self) }
     resume()
   }
 
-  private func write(_ response: HTTPResponse, _ slot: Slot) {
-    guard let context else { return }
+  /// Writes the response to the oldest request. Returns whether the connection stays open.
+  private func writeFirst(_ response: HTTPResponse) -> Bool {
+    let slot = slots.removeFirst()
+    firstSlot += 1
+    guard let context else { return slot.keepAlive }
     lastActive = SystemClock.monotonic()
     loop.metrics.count(status: response.status)
     if let record = slot.record { loop.requests.record(record, response.status) }
@@ -386,13 +389,15 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     guard keepAlive else {
       stopReading()
       slots.removeAll()
+      early.removeAll()
       let channel = context.channel
       context.writeAndFlush(Self.wrapOutboundOut(bytes)).whenComplete { _ in
         LingeringClose.close(channel)
       }
-      return
+      return false
     }
     context.write(Self.wrapOutboundOut(bytes), promise: nil)
+    return true
   }
 
   /// Sends what was written since the last flush.

@@ -6,6 +6,7 @@
 
 import NIOCore
 import NIOHTTP1
+import Wire
 
 /// HTTP size limits and timeouts.
 enum HTTPLimits {
@@ -47,6 +48,20 @@ enum HTTPHeadCheck {
     return (rest[end...].hasPrefix("/") ? "" : "/") + rest[end...]
   }
 
+  /// Splits a target at its first question mark.
+  static func split(target: String) -> (path: String, query: [UInt8]) {
+    var target = target
+    return target.withUTF8 { text in
+      let bytes = UnsafeRawBufferPointer(text)
+      let end = bytes.position { $0.equal(ascii: "?") }
+      let query = bytes.part(min(end + 1, bytes.count)..<bytes.count)
+      return (
+        String(decoding: bytes.part(0..<end), as: UTF8.self),
+        Packer.bytes(query.count) { $0.raw(query) }
+      )
+    }
+  }
+
   /// Returns whether NIO's decoder is certain to treat the request as an upgrade and stop.
   static func stopsDecoder(_ head: HTTPRequestHead) -> Bool {
     guard head.headers["upgrade"].contains(where: { $0.contains { $0 != " " && $0 != "\t" } })
@@ -66,12 +81,14 @@ enum HTTPHeadCheck {
     // The decoder would stop and expect a tunnel. Services check all other methods.
     if head.method == .CONNECT { return .notImplemented }
     for (name, value) in head.headers {
-      guard !name.isEmpty, !value.utf8.contains(where: { ($0 < 0x20 && $0 != 0x09) || $0 == 0x7F })
+      guard !name.isEmpty,
+        !value.hasByte(where: { $0.below(0x20) & ~$0.equal(0x09) | $0.equal(0x7F) })
       else { return .badRequest }
     }
     let hosts = head.headers["host"].count
     guard hosts == 1 || (hosts == 0 && head.version == .http1_0) else { return .badRequest }
-    guard head.uri.hasPrefix("/"), head.uri.utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7F }) else {
+    guard head.uri.hasPrefix("/"), !head.uri.hasByte(where: { $0.below(0x21) | $0.equal(0x7F) })
+    else {
       return .badRequest
     }
     return bodyRejection(of: head)
@@ -92,5 +109,12 @@ enum HTTPHeadCheck {
       length.utf8.allSatisfy({ (0x30...0x39).contains($0) }), let bytes = Int(length)
     else { return .badRequest }
     return bytes > HTTPLimits.bodyBytes ? .payloadTooLarge : nil
+  }
+}
+
+extension String {
+  @inline(__always) fileprivate func hasByte(where test: (ByteWord) -> UInt64) -> Bool {
+    var text = self
+    return text.withUTF8 { UnsafeRawBufferPointer($0).hasByte(where: test) }
   }
 }

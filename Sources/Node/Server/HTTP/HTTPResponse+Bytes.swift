@@ -1,11 +1,11 @@
 // Writes an HTTP/1.1 response into one buffer, at a fraction of the cost of NIO's encoder.
 //
-// Invariant: no header value can end its line.
-// Not here: the order of responses (HTTPConnection).
+// Not here: the APIs' headers (Gateway's HTTPResponse), the order of responses (HTTPConnection).
 
 import Gateway
 import NIOCore
 import NIOHTTP1
+import Support
 import Wire
 
 extension HTTPResponse {
@@ -14,53 +14,48 @@ extension HTTPResponse {
 
   /// Returns the head and, unless `omitBody` is set, the body.
   func encoded(date: String, keepAlive: Bool, omitBody: Bool = false) -> ByteBuffer {
-    let hasContent = status != 204 && status != 304
-    let content = hasContent && !omitBody ? body : []
-    var capacity = Self.fixedBytesMax + content.count
-    for (name, value) in headers { capacity += name.utf8.count + value.utf8.count + 4 }
+    let capacity = Self.fixedBytesMax + headerBytesMax + (omitBody ? 0 : content.bytesMax)
     var buffer = ByteBufferAllocator().buffer(capacity: capacity)
-    buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: capacity) { space in
-      guard let memory = space.baseAddress else { preconditionFailure("a buffer has an address") }
-      var packer = Packer(memory: memory, capacity: space.count)
+    buffer.pack(atMost: capacity) { packer in
       packer.literal("HTTP/1.1 ")
-      packer.text(String(status))
+      packer.number(Int64(status))
       packer.literal(" ")
-      packer.text(HTTPResponseStatus(statusCode: status).reasonPhrase)
-      packer.header("Date", date)
-      for (name, value) in headers { packer.header(name, value) }
-      if hasContent { packer.header("Content-Length", String(body.count)) }
-      packer.literal(
-        keepAlive ? "\r\nConnection: keep-alive\r\n\r\n" : "\r\nConnection: close\r\n\r\n")
-      content.withUnsafeBytes { packer.raw($0) }
-      return packer.count
+      packer.headerText(HTTPResponseStatus(statusCode: status).reasonPhrase)
+      packer.literal("\r\nDate: ")
+      packer.headerText(date)
+      writeHeaders(to: &packer)
+      guard status != 204, status != 304 else { return packer.endHead(keepAlive: keepAlive) }
+      packer.literal("\r\nContent-Length: ")
+      func endHead(_ length: Int, _ packer: inout Packer) {
+        packer.number(Int64(length))
+        packer.endHead(keepAlive: keepAlive)
+      }
+      guard !omitBody else { return endHead(content.bytes.count, &packer) }
+      packer.prefixed(
+        expectedBytes: content.expectedBytes, prefix: endHead, body: content.write)
     }
     return buffer
   }
 }
 
 extension Packer {
-  /// Ends the current line and writes a header.
-  fileprivate mutating func header(_ name: String, _ value: String) {
-    literal("\r\n")
-    text(name)
-    literal(": ")
-    text(value)
+  fileprivate mutating func endHead(keepAlive: Bool) {
+    if keepAlive {
+      literal("\r\nConnection: keep-alive\r\n\r\n")
+    } else {
+      literal("\r\nConnection: close\r\n\r\n")
+    }
   }
+}
 
-  fileprivate mutating func literal(_ text: StaticString) {
-    raw(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
-  }
-
-  /// Writes text, with a space in place of each control character.
-  fileprivate mutating func text(_ text: String) {
-    var text = text
-    text.withUTF8 { bytes in
-      block(atMost: bytes.count) { memory in
-        for at in bytes.indices {
-          memory.storeBytes(of: max(bytes[at], 0x20), toByteOffset: at, as: UInt8.self)
-        }
-        return bytes.count
-      }
+extension ByteBuffer {
+  /// Calls `body` to append at most `capacity` bytes.
+  @inline(__always) mutating func pack(atMost capacity: Int, _ body: (inout Packer) -> Void) {
+    writeWithUnsafeMutableBytes(minimumWritableBytes: capacity) { space in
+      guard let memory = space.baseAddress else { preconditionFailure("a buffer has an address") }
+      var packer = Packer(memory: memory, capacity: space.count)
+      body(&packer)
+      return packer.count
     }
   }
 }

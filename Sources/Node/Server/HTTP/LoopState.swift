@@ -68,7 +68,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   /// Describes how a pending request continues when its result arrives.
   enum Waiting {
-    case write(ResponseSlot, @Sendable (WriteOutcome) -> Response)
+    case write(ResponseSlot, WriteRenderer)
     case read(ResponseSlot)
     /// Retries the request after the barrier.
     case barrier(ResponseSlot, () -> Void)
@@ -88,13 +88,14 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// The stages of the write whose outcome is delivered next, if the slow order log or tracing is on.
   private var stages: OrderStages?
   private let index: UInt64
-  private var waiting = TicketTable<(until: Int64, continuation: Waiting)>()
+  private var waiting = TicketTable<Waiting>()
   private var connections: [ObjectIdentifier: HTTPConnection] = [:]
   private var dirty: [any ResponseSink] = []
   private var flushScheduled = false
   /// This iteration's writes and other events for the core thread.
-  private var submissions: [Submission] = []
+  private var submissions = SubmissionBuffer()
   private var offers: [CoreEvent] = []
+  private var offersScheduled = false
   private let draining = Atomic<Bool>(false)
   private let openCount = Atomic<Int>(0)
   private let waitingCount = Atomic<Int>(0)
@@ -168,24 +169,23 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   /// Registers a pending request and returns its ticket, or `nil` if too many are pending.
   func issue(
-    _ continuation: Waiting, timeout: Int64 = requestTimeout,
+    _ continuation: consuming Waiting, timeout: Int64 = requestTimeout,
     mayUseReserve: @autoclosure () -> Bool = false
   ) -> UInt64? {
+    let count = pendingRequests
     guard
-      waiting.count < Self.ticketsMax
-        || waiting.count < Self.ticketsMax + Self.ticketsReserved && mayUseReserve()
+      count < Self.ticketsMax || count < Self.ticketsMax + Self.ticketsReserved && mayUseReserve()
     else { return nil }
-    let ticket =
-      waiting.insert((SystemClock.monotonic() + timeout, continuation)) << Self.indexBits | index
-    waitingCount.store(waiting.count, ordering: .relaxed)
-    return ticket
+    waitingCount.store(count + 1, ordering: .relaxed)
+    return waiting.insert(continuation, until: SystemClock.monotonic() + timeout) << Self.indexBits
+      | index
   }
 
   /// Batches writes for the core thread until the end of this iteration, so that pipelined orders
   /// share a log entry and a wake-up.
-  func submit(_ submission: Submission, to core: CoreInbox) {
+  func submit(_ request: Request, ticket: UInt64, to core: CoreInbox) {
     scheduleOffers(to: core)
-    submissions.append(submission)
+    submissions.append(request, ticket: ticket)
   }
 
   /// Like `submit`, for a read or a control request.
@@ -195,12 +195,12 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   }
 
   private func scheduleOffers(to core: CoreInbox) {
-    guard offers.isEmpty, submissions.isEmpty else { return }
+    guard !offersScheduled else { return }
+    offersScheduled = true
     loop.execute { [self] in
-      let events = offers + (submissions.isEmpty ? [] : [.submit(submissions)])
-      let count = submissions.count
-      (offers, submissions) = ([], [])
-      submissions.reserveCapacity(count)
+      offersScheduled = false
+      var events = exchange(&offers, with: [])
+      if !submissions.isEmpty { events.append(.submit(submissions.take())) }
       for event in events[core.offer(contentsOf: events)...] { rejectUnqueued(event, core) }
     }
   }
@@ -210,11 +210,10 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   private func rejectUnqueued(_ event: CoreEvent, _ core: CoreInbox) {
     switch event {
     case .submit(let writes):
-      let reserved = writes.filter(\.request.mayUseReserve)
+      let reserved = writes.filter(\.mayUseReserve)
       if !reserved.isEmpty { core.post(.submit(reserved)) }
-      for write in writes where !write.request.mayUseReserve {
-        let outcome = write.request.outcomeIfUnqueued
-        complete(.completion(Completion(ticket: write.ticket, outcome: outcome)))
+      for write in writes where !write.mayUseReserve {
+        complete(.completion(Completion(ticket: write.ticket, outcome: write.outcomeIfUnqueued)))
       }
     case .read(let query): complete(.response(query.ticket, ServiceResponse.overloaded))
     default: core.post(event)
@@ -288,21 +287,35 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
       return
     }
     defer { stages = nil }
-    guard let (_, continuation) = waiting.remove(delivery.ticket >> Self.indexBits) else { return }
-    waitingCount.store(waiting.count, ordering: .relaxed)
+    guard let continuation = waiting.remove(delivery.ticket >> Self.indexBits) else { return }
+    waitingCount.store(pendingRequests - 1, ordering: .relaxed)
+    guard case .completion(let completion) = delivery else { return resume(continuation, delivery) }
+    switch consume continuation {
+    case .write(let slot, let renderer): completeWrite(slot, renderer, completion)
+    case .submit(let resume): resume(WriteOutcome(completion.outcome))
+    case let other: fail(other)
+    }
+  }
+
+  private func completeWrite(
+    _ slot: ResponseSlot, _ renderer: WriteRenderer, _ completion: Completion
+  ) {
+    var outcome: WriteOutcome { WriteOutcome(completion.outcome) }
+    let stages = stages
+    var response: Response?
+    completion.withEncodedReply { response = renderer.response(to: $0) }
+    finishWrite(slot, response.take() ?? renderer(outcome), stages, order: outcome.placedOrder)
+    if let stages { requests.recordIfSlow(stages, outcome, since: slot.start) }
+  }
+
+  private func resume(_ continuation: Waiting, _ delivery: Delivery) {
     switch (continuation, delivery) {
-    case (.write(let slot, let render), .completion(let completion)):
-      let (stages, outcome) = (stages, WriteOutcome(completion.outcome))
-      finishWrite(slot, render(outcome), stages, order: outcome.placedOrder)
-      if let stages { requests.recordIfSlow(stages, outcome, since: slot.start) }
     case (.write(let slot, _), .response(_, let response)): finishWrite(slot, response, stages)
     case (.read(let slot), .response(_, let response)): slot.send(response)
     case (.barrier(let slot, _), .response(_, let response)): slot.send(response)
     case (.control(let slot), .control(_, let outcome)): slot.send(AdminAPI.response(outcome))
     case (.control(let slot), .response(_, let response)): slot.send(response)
     case (.barrier(_, let retry), .barrier): retry()
-    case (.submit(let resume), .completion(let completion)):
-      resume(WriteOutcome(completion.outcome))
     case (.submit(let resume), .response): resume(.overloaded)
     case (.step(_, let resume, _), .next(_, let action)): resume(action)
     case (.mail(let resume), .mailed(_, let receipt)): resume(receipt)
@@ -356,24 +369,25 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
         connection.close()
       }
     }
-    failPending { $0 < now }
+    failPending(dueBefore: now)
     streams.sweep(now: now)
     fix.sweep(now: now)
     flushDirty()
   }
 
-  /// Fails the pending requests whose deadline matches, oldest first.
-  private func failPending(where isLate: (_ until: Int64) -> Bool) {
-    for ticket in waiting.tickets(where: { isLate($0.until) }) {
-      if let (_, continuation) = waiting.remove(ticket) { fail(continuation) }
+  /// Fails the pending requests whose deadline is before `time`, oldest first.
+  private func failPending(dueBefore time: Int64) {
+    for ticket in waiting.tickets(dueBefore: time) {
+      guard let continuation = waiting.remove(ticket) else { continue }
+      waitingCount.store(pendingRequests - 1, ordering: .relaxed)
+      fail(continuation)
     }
-    waitingCount.store(waiting.count, ordering: .relaxed)
   }
 
   /// Fails all pending requests with an unknown outcome, at the end of a shutdown.
   func failPendingRequests() {
     loop.execute { [self] in
-      self.failPending { _ in true }
+      self.failPending(dueBefore: .max)
       self.flushDirty()
     }
   }

@@ -49,7 +49,7 @@ struct PeerContext: Sendable {
 
 /// The accepting end: challenges, verifies, then delivers every frame to the core.
 final class AcceptedPeer: ChannelInboundHandler {
-  typealias InboundIn = [UInt8]
+  typealias InboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
 
   private enum State {
@@ -60,16 +60,15 @@ final class AcceptedPeer: ChannelInboundHandler {
   }
 
   private let peers: PeerContext
-  private let decoder: PeerFrameDecoder
+  private var frames = PeerFrameReader()
   private let connection: UInt64
   private weak var network: PeerNetwork?
   private let nonce: [UInt8]
   private var state = State.challenged
   private var timeout: Scheduled<Void>?
 
-  init(_ peers: PeerContext, decoder: PeerFrameDecoder, connection: UInt64, network: PeerNetwork) {
+  init(_ peers: PeerContext, connection: UInt64, network: PeerNetwork) {
     self.peers = peers
-    self.decoder = decoder
     self.connection = connection
     self.network = network
     nonce = PeerHandshake.nonce(offersTLS: peers.tls != nil)
@@ -84,7 +83,15 @@ final class AcceptedPeer: ChannelInboundHandler {
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    let payload = Self.unwrapInboundIn(data)
+    frames.append(Self.unwrapInboundIn(data))
+    do {
+      while let payload = try frames.next() { receive(payload, context) }
+    } catch {
+      fail(error, context)
+    }
+  }
+
+  private func receive(_ payload: [UInt8], _ context: ChannelHandlerContext) {
     switch state {
     case .challenged: verify(payload, context)
     case .open(let node, .consensus): peers.hooks.receive(node, connection, payload)
@@ -156,7 +163,7 @@ final class AcceptedPeer: ChannelInboundHandler {
     }
     if let reason { return reject(reason, call, context) }
     timeout?.cancel()
-    decoder.limit = PeerFrame.payloadBytesMax
+    frames.limit = PeerFrame.payloadBytesMax
     state = .open(call.from, introduction.lane)
     switch introduction.lane {
     case .consensus:
@@ -200,15 +207,13 @@ final class AcceptedPeer: ChannelInboundHandler {
   }
 
   private func send(_ payload: [UInt8], _ context: ChannelHandlerContext) {
-    var buffer = context.channel.allocator.buffer(capacity: payload.count + PeerFrame.headerBytes)
-    PeerFrame.append(payload, to: &buffer)
-    context.writeAndFlush(Self.wrapOutboundOut(buffer), promise: nil)
+    context.writeAndFlush(Self.wrapOutboundOut(PeerFrame.around(payload)), promise: nil)
   }
 }
 
 /// The dialling end: starts TLS if offered, responds to the challenge, and then only sends.
 final class DialledPeer: ChannelInboundHandler {
-  typealias InboundIn = [UInt8]
+  typealias InboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
 
   private enum State {
@@ -225,6 +230,7 @@ final class DialledPeer: ChannelInboundHandler {
   private let lane: PeerLane
   private let secret: PeerSecret
   private weak var link: PeerLink?
+  private var frames = PeerFrameReader()
   private var state = State.waiting
   private var timeout: Scheduled<Void>?
 
@@ -246,8 +252,9 @@ final class DialledPeer: ChannelInboundHandler {
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    frames.append(Self.unwrapInboundIn(data))
     do {
-      try advance(Self.unwrapInboundIn(data), context)
+      while let payload = try frames.next() { try advance(payload, context) }
     } catch {
       fail(error, context)
     }
@@ -318,9 +325,7 @@ final class DialledPeer: ChannelInboundHandler {
       fingerprint: fingerprint, from: peers.id, to: to.id, handshake: link.introduction.encoded,
       secret: secret)
     state = .called(nonces: call.nonces)
-    var buffer = context.channel.allocator.buffer(capacity: call.bytes.count + 8)
-    PeerFrame.append(call.bytes, to: &buffer)
-    context.writeAndFlush(Self.wrapOutboundOut(buffer), promise: nil)
+    context.writeAndFlush(Self.wrapOutboundOut(PeerFrame.around(call.bytes)), promise: nil)
   }
 
   private func finish(

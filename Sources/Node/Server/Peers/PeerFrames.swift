@@ -19,40 +19,56 @@ enum PeerFrame {
   static let handshakeBytesMax = 72 << 10
   static let headerBytes = 8
 
-  /// Appends a frame around `payload`.
-  static func append(_ payload: [UInt8], to buffer: inout ByteBuffer) {
+  /// Appends a frame around the payload that `encode` appends.
+  static func append(to writer: inout ByteWriter, _ encode: (inout ByteWriter) -> Void) {
+    let start = writer.count
+    writer.u64(0)
+    encode(&writer)
+    let payload = start + headerBytes..<writer.count
     precondition(payload.count <= payloadBytesMax, "a peer message exceeds 4 MiB")
-    buffer.writeInteger(UInt32(payload.count))
-    buffer.writeInteger(CRC32C.of(payload))
-    buffer.writeBytes(payload)
+    writer.patch32(at: start, UInt32(payload.count))
+    writer.patch32(at: start + 4, CRC32C.of(writer.bytes, in: payload))
+  }
+
+  /// Returns the frame of one payload.
+  static func around(_ payload: [UInt8]) -> ByteBuffer {
+    var writer = ByteWriter(capacity: headerBytes + payload.count)
+    append(to: &writer) { $0.raw(payload) }
+    return ByteBuffer(bytes: writer.bytes)
   }
 }
 
-/// Splits the byte stream into frames. `limit` is raised once the peer is authenticated.
-final class PeerFrameDecoder: ByteToMessageDecoder {
-  typealias InboundOut = [UInt8]
-
+/// Splits a byte stream into frames. A decoder in the pipeline would cost as much as decrypting a small frame.
+struct PeerFrameReader {
+  /// The size limit of a payload. It is raised once the peer is authenticated.
   var limit = PeerFrame.handshakeBytesMax
+  /// The bytes that have not been consumed, if any.
+  private var buffer: ByteBuffer?
 
-  func decode(
-    context: ChannelHandlerContext, buffer: inout ByteBuffer
-  ) throws -> DecodingState {
-    guard
-      let length = buffer.getInteger(at: buffer.readerIndex, as: UInt32.self),
-      let checksum = buffer.getInteger(at: buffer.readerIndex + 4, as: UInt32.self)
-    else { return .needMoreData }
+  /// Adds received bytes.
+  mutating func append(_ bytes: ByteBuffer) {
+    guard var rest = buffer.take() else {
+      buffer = bytes
+      return
+    }
+    rest.discardReadBytes()
+    rest.writeImmutableBuffer(bytes)
+    buffer = rest
+  }
+
+  /// Returns the next payload, or `nil` if more bytes are needed.
+  mutating func next() throws(PeerError) -> [UInt8]? {
+    guard var rest = buffer.take() else { return nil }
+    defer { if rest.readableBytes > 0 { buffer = rest } }
+    guard let header = rest.getInteger(at: rest.readerIndex, as: UInt64.self) else { return nil }
+    let (length, checksum) = (Int(header >> 32), UInt32(truncatingIfNeeded: header))
     guard length <= limit else {
       throw PeerError("a frame of \(length) bytes exceeds the limit of \(limit)")
     }
-    guard buffer.readableBytes >= PeerFrame.headerBytes + Int(length) else { return .needMoreData }
-    buffer.moveReaderIndex(forwardBy: PeerFrame.headerBytes)
-    guard let payload = buffer.readBytes(length: Int(length)) else { return .needMoreData }
+    guard let payload = rest.getBytes(at: rest.readerIndex + PeerFrame.headerBytes, length: length)
+    else { return nil }
     guard CRC32C.of(payload) == checksum else { throw PeerError("frame checksum mismatch") }
-    context.fireChannelRead(Self.wrapInboundOut(payload))
-    return .continue
+    rest.moveReaderIndex(forwardBy: PeerFrame.headerBytes + length)
+    return payload
   }
-
-  func decodeLast(
-    context: ChannelHandlerContext, buffer: inout ByteBuffer, seenEOF: Bool
-  ) throws -> DecodingState { .needMoreData }
 }

@@ -31,7 +31,6 @@ final class PeerLink {
   private unowned let network: PeerNetwork
   private var channel: (any Channel)?
   private var attempt: (any Channel)?
-  private var buffered = 0
   private var dropped = 0
   private var backoff = PeerLink.backoffMin
   private static let heldMax = 8
@@ -81,10 +80,8 @@ final class PeerLink {
         channel.eventLoop.makeCompletedFuture {
           let link = bound.value
           link.attempt = channel
-          try channel.pipeline.syncOperations.addHandlers([
-            ByteToMessageHandler(PeerFrameDecoder()),
-            DialledPeer(peers, to: peer, lane: lane, secret: secret, link: link),
-          ])
+          try channel.pipeline.syncOperations.addHandler(
+            DialledPeer(peers, to: peer, lane: lane, secret: secret, link: link))
         }
       }
       .connect(host: peer.address.host, port: peer.address.port)
@@ -153,32 +150,33 @@ final class PeerLink {
 
   /// Sends the messages addressed to this peer and lane.
   func send(_ messages: [Outgoing]) {
-    guard messages.contains(where: { $0.to == peer.id && $0.message.lane == lane }) else { return }
+    let id = peer.id
+    let own = messages.indices.lazy.filter { [lane] in
+      messages[$0].to == id && messages[$0].message.lane == lane
+    }
+    guard !own.isEmpty else { return }
     guard let channel else {
       guard lane == .bulk else { return }
       // Hold a few messages until connected. The sender limits how many are in flight.
-      let mine = messages.filter { $0.to == peer.id && $0.message.lane == lane }
-      held.append(contentsOf: mine.prefix(Self.heldMax - min(held.count, Self.heldMax)))
+      held += own.prefix(Self.heldMax - min(held.count, Self.heldMax)).map { messages[$0] }
       if !isDialling { dial() }
       return
     }
-    var buffer = channel.allocator.buffer(capacity: 512)
+    // A writable channel has buffered at most 64 KiB.
+    let buffered =
+      channel.isWritable ? 0 : (try? channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
     var writer = ByteWriter(capacity: 512)
-    for outgoing in messages where outgoing.to == peer.id && outgoing.message.lane == lane {
-      guard buffered + buffer.readableBytes <= bufferedBytesMax else {
+    for position in own {
+      guard buffered + writer.count <= bufferedBytesMax else {
         drop()
         continue
       }
-      writer.removeAll()
-      PeerCodec.encode(outgoing.message, into: &writer)
-      PeerFrame.append(writer.bytes, to: &buffer)
+      PeerFrame.append(to: &writer) { PeerCodec.encode(messages[position].message, into: &$0) }
       context.metrics.peerMessages.sent.add()
     }
-    let size = buffer.readableBytes
-    guard size > 0 else { return }
-    buffered += size
-    let bound = NIOLoopBound(self, eventLoop: network.loop)
-    channel.writeAndFlush(buffer).whenComplete { _ in bound.value.buffered -= size }
+    guard writer.count > 0 else { return }
+    channel.pipeline.syncOperations.writeAndFlush(
+      NIOAny(ByteBuffer(bytes: writer.bytes)), promise: nil)
   }
 
   private func drop() {

@@ -68,15 +68,13 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   private func accept(_ channel: any Channel) throws {
     if pending.count >= Self.pendingMax { pending.removeFirst().close(promise: nil) }
     pending.append(channel)
-    let decoder = PeerFrameDecoder()
-    let handler = AcceptedPeer(
-      context, decoder: decoder, connection: nextConnection, network: self)
+    let handler = AcceptedPeer(context, connection: nextConnection, network: self)
     nextConnection += 1
     let pipeline = channel.pipeline.syncOperations
     if let tls = context.tls {
       try pipeline.addHandler(TLSGate(allowsPlaintext: true) { tls.certificate.accepting })
     }
-    try pipeline.addHandlers([ByteToMessageHandler(decoder), handler])
+    try pipeline.addHandler(handler)
   }
 
   /// Starts dialling. Thread-safe.
@@ -152,6 +150,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     guard !messages.isEmpty else { return }
     guard loop.inEventLoop else { return loop.execute { [self] in send(messages) } }
     for link in links.values { link.send(messages) }
+    guard messages.indices.contains(where: { messages[$0].message.isBulk }) else { return }
     for link in bulkLinks.values { link.send(messages) }
   }
 

@@ -37,7 +37,7 @@ final class WebSocketAPISocket: WebSocketSession {
     // Read the sender first, so that a request under a revoked logon fails with -2015 instead of a
     // missing key error.
     let sender = session.sender
-    checkLogon(on: connection)
+    if sender.apiKey != nil { checkLogon(on: connection) }
     let number = session.begin(request)
     if connection.loop.requests.isOn { records[number] = accessRecord(request) }
     var slot = ResponseSlot(
@@ -73,17 +73,20 @@ final class WebSocketAPISocket: WebSocketSession {
     }
     // This node may have applied the revocation only while the request waited for the log.
     if response.status == 401 { checkLogon(on: connection) }
+    guard session.hasOwnRequests else { return send(response, number, on: connection) }
     var response = response
     if response.status == 200, let request = session.userData(number) {
       response = client.execute(request, users, unit: session.sender.unit, on: connection)
     }
-    if let record = records.removeValue(forKey: number) {
+    session.hasUserData = !users.numbers.isEmpty
+    send(response, number, on: connection)
+  }
+
+  private func send(_ response: Response, _ number: UInt64, on connection: WebSocketConnection) {
+    if !records.isEmpty, let record = records.removeValue(forKey: number) {
       connection.loop.requests.record(record, response.status)
     }
-    session.hasUserData = !users.numbers.isEmpty
-    if let text = client.finish(response, number, of: &session) {
-      connection.send(text)
-    }
+    if let message = client.finish(response, number, of: &session) { connection.send(message) }
   }
 
   func frame(of message: StreamFrames, on connection: WebSocketConnection) -> ByteBuffer? {

@@ -10,6 +10,7 @@ import BinanceAPI
 import Gateway
 import NIOCore
 import Schema
+import Wire
 
 /// Limits of WebSocket connections. Times in microseconds.
 enum WebSocketLimits {
@@ -57,6 +58,8 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   private var reader = FrameReader()
   private var isProcessing = false
   private var isReadPending = false
+  /// Whether a pause has held back a message or a read.
+  private var isStalled = false
   private let opened = SystemClock.monotonic()
   private var lastPing: Int64
   private var lastPong: Int64
@@ -169,7 +172,8 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
       if isClosing { closed(message) } else { process(message) }
     }
     isProcessing = false
-    guard isReadPending, !isPaused, let context else { return }
+    isStalled = isPaused
+    guard isReadPending, !isStalled, let context else { return }
     isReadPending = false
     context.read()
   }
@@ -205,7 +209,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   /// Reads from the socket only while reading is not paused.
   func read(context: ChannelHandlerContext) {
-    if isPaused { isReadPending = true } else { context.read() }
+    if isPaused { (isReadPending, isStalled) = (true, true) } else { context.read() }
   }
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
@@ -223,7 +227,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     if case .leaving(let reason) = state, !session.isBusy {
       return close(CloseCode.goingAway, reason)
     }
-    processMessages()
+    if isStalled { processMessages() }
   }
 
   func setRequestID(_ number: UInt64, _ request: RequestID) {
@@ -232,6 +236,17 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   /// Sends a text message.
   func send(_ text: [UInt8]) { write(.text, text) }
+
+  /// Renders a response into the outgoing buffer.
+  func send(_ response: WebSocketResponse) {
+    write { buffer in
+      buffer.pack(atMost: ServerFrame.headBytesMax + response.bytesMax) {
+        $0.prefixed(
+          expectedBytes: response.expectedBytes,
+          prefix: { ServerFrame.writeHead(.text, $0, to: &$1) }, body: response.write)
+      }
+    }
+  }
 
   /// Sends a frame shared with other connections. Disconnects the client if its buffer is full.
   func deliver(_ frame: ByteBuffer) {
@@ -255,10 +270,13 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   }
 
   private func write(_ kind: ServerFrame.Kind, _ payload: [UInt8]) {
+    write { $0.writeFrame(kind, payload) }
+  }
+
+  @inline(__always) private func write(_ frame: (inout ByteBuffer) -> Void) {
     guard !isClosing else { return }
     if outgoing.capacity == 0 { outgoing.reserveCapacity(min(lastWriteBytes, 64 << 10)) }
-    ServerFrame.withHead(kind, payload.count) { _ = outgoing.writeBytes($0) }
-    outgoing.writeBytes(payload)
+    frame(&outgoing)
     flushLater()
   }
 
@@ -335,12 +353,20 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   private func finish(_ payload: [UInt8], _ next: @escaping @Sendable (any Channel) -> Void) {
     guard let context else { return }
-    outgoing.writeBytes(ServerFrame.head(.close, payload.count))
-    outgoing.writeBytes(payload)
+    outgoing.writeFrame(.close, payload)
     let channel = context.channel
     context.writeAndFlush(Self.wrapOutboundOut(outgoing)).whenComplete { _ in next(channel) }
     outgoing = ByteBuffer()
     // Close anyway if the client does not read or respond.
     context.eventLoop.scheduleTask(in: .seconds(1)) { channel.close(promise: nil) }
+  }
+}
+
+extension ByteBuffer {
+  mutating func writeFrame(_ kind: ServerFrame.Kind, _ payload: [UInt8]) {
+    pack(atMost: ServerFrame.headBytesMax + payload.count) { packer in
+      ServerFrame.writeHead(kind, payload.count, to: &packer)
+      payload.withUnsafeBytes { packer.raw($0) }
+    }
   }
 }

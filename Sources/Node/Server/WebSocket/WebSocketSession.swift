@@ -49,10 +49,8 @@ final class StreamFrames {
   init(_ message: StreamMessage) { self.message = message }
 
   static func frame(_ text: [UInt8]) -> ByteBuffer {
-    let head = ServerFrame.head(.text, text.count)
-    var frame = ByteBufferAllocator().buffer(capacity: head.count + text.count)
-    frame.writeBytes(head)
-    frame.writeBytes(text)
+    var frame = ByteBufferAllocator().buffer(capacity: ServerFrame.headBytesMax + text.count)
+    frame.writeFrame(.text, text)
     return frame
   }
 }
