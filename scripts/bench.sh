@@ -9,8 +9,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/last-release.sh
 
 standard=(load rate batch failover stop freeze pipelined wide mixed depth queries fix sockets streams tls logins repair
-  history engine raft size steady)
-sustained=(pipelined rest light wide mixed depth queries fix)
+  history engine raft size steady instructions)
+with_nodes=(pipelined rest light wide mixed depth queries fix instructions)
 parts=${PARTS:-${standard[*]}}
 root=${BENCH_DIR:-data/bench}
 exbench=${CASTLE_BUILD:-.build/release}/exbench
@@ -35,6 +35,11 @@ part() {
       need_last_release >&2
       python3 -B scripts/bench-compare.py "$CASTLE_RELEASE" --data-dir "$dir" --rounds "${ROUNDS:-3}" \
         ${DURATION:+--long-seconds "$DURATION"}
+      ;;
+    instructions)
+      need_packages valgrind >&2
+      # shellcheck disable=SC2086 # NODES are several.
+      python3 -B scripts/instructions.py --data-dir "$dir" ${NODES:+--nodes $NODES}
       ;;
     raft) "$exbench" raft ;;
     # The first round also pays for memory that the machine has not handed out before.
@@ -76,8 +81,8 @@ part() {
 known="${standard[*]} rest light match replay compare"
 for name in $parts; do
   [[ " $known " == *" $name "* ]] || die "unknown benchmark '$name'; expected one of: $known"
-  [[ -z ${NODES:-} || " ${sustained[*]} " == *" $name "* ]] ||
-    die "benchmark '$name' does not support NODES; set PARTS to some of: ${sustained[*]}"
+  [[ -z ${NODES:-} || " ${with_nodes[*]} " == *" $name "* ]] ||
+    die "benchmark '$name' does not support NODES; set PARTS to some of: ${with_nodes[*]}"
 done
 need_build_packages python3
 [[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh >&2

@@ -32,6 +32,7 @@ install_tools() {
   for part in "${parts[@]}"; do
     case $part in
       lint) need_linters ;;
+      swift) [[ $selection == quick ]] || need_packages valgrind ;;
       cluster) need_python && need_minio && need_packages litecoind ;;
       web) need_python && need_browser && scripts/web-assets.sh ;;
       releases) need_python && need_packages litecoind ;;
@@ -50,11 +51,18 @@ python_tests() { # python_tests DIRECTORY WORKERS
   .venv/bin/python3 -m pytest "${pytest_options[@]}" "${workers[@]}" "${files[@]}"
 }
 
+# The recorded counts are those of x86-64.
+count_instructions() {
+  [[ $(uname -m) == x86_64 ]] || { echo "skipped because the processor is not x86-64" && return; }
+  python3 -B scripts/instructions.py --check --data-dir .build
+}
+
 run_suite() {
   local pair
   case $1 in
     *Tests) suite "$1" swift_tests .build/release "^$1\\." ;;
     allocations | lint | site) suite "$1" "scripts/$1.sh" ;;
+    instructions) suite instructions count_instructions ;;
     javascript) suite javascript scripts/web.sh modules ;;
     sim) suite sim scripts/sim.sh ci "$selection" ;;
     # These tests mostly wait, so there are more workers than cores.
@@ -116,6 +124,7 @@ test_modules() {
     suite build-tests scripts/build.sh all
     ! grep -qsx build-tests "$suite_failures" || return 0
     for name in $(swift_targets) allocations; do run_suite "$name"; done
+    [[ $selection == quick ]] || run_suite instructions
   fi
   for name in $(selected packages sim); do run_suite "$name"; done
 }
