@@ -36,7 +36,7 @@ public struct ShortText: Hashable, Sendable {
   @usableFromInline init?(bytes: UnsafeBufferPointer<UInt8>) {
     guard bytes.count <= Self.countMax,
       !UnsafeRawBufferPointer(bytes).hasByte(where: {
-        $0.below(0x21) | ByteWord.all ^ $0.below(0x7F)
+        $0.below(0x21) | (ByteWord.all ^ $0.below(0x7F))
       })
     else {
       return nil

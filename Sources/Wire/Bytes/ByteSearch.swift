@@ -33,7 +33,7 @@ public struct ByteWord {
   /// Tests for ASCII letters and digits.
   @inlinable @inline(__always) public var alphanumeric: UInt64 {
     let lower = ByteWord(bits | Self.ones &* 0x20)
-    return lower.below(0x7B) ^ lower.below(0x61) | below(0x3A) ^ below(0x30)
+    return (lower.below(0x7B) ^ lower.below(0x61)) | (below(0x3A) ^ below(0x30))
   }
 }
 
