@@ -81,9 +81,7 @@ private struct BatchResponse: Sendable {
             switch reply {
             case .placed(let placed):
               counts = placed.counts
-              json.placed(
-                placed, responseTypes[at], group: group, into: &writer
-              )
+              json.placed(placed, responseTypes[at], group: group, into: &writer)
             case .rejected(let reason):
               fail(reason, .order(batch.orders[at].type, batch.orders[at].conditional), &writer)
             default: writer.null()

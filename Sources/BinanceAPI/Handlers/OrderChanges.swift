@@ -125,9 +125,7 @@ private struct ReplaceResponse: Sendable {
       }
       $0.key("newOrderResponse")
       switch replaced.order {
-      case .placed(let placed):
-        orders.placed(
-          placed, response, group: group, into: &$0)
+      case .placed(let placed): orders.placed(placed, response, group: group, into: &$0)
       case .failed where isAttempted: Self.error(orderError, into: &$0)
       case .failed, .notAttempted: $0.null()
       }

@@ -18,10 +18,7 @@ package struct OrderListJSON: Sendable {
   }
 
   /// Writes a new list with its orders.
-  package func placed(
-    _ placed: ListPlaced, _ response: ResponseType,
-    into json: inout JSONWriter
-  ) {
+  package func placed(_ placed: ListPlaced, _ response: ResponseType, into json: inout JSONWriter) {
     let list = placed.list.stopFirst { id in placed.orders.first { $0.id == id }?.side }
     json.object {
       fields(list, into: &$0)
