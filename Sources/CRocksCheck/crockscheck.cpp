@@ -2,9 +2,11 @@
 
 #include <rocksdb/db.h>
 #include <rocksdb/listener.h>
+#include <rocksdb/sst_file_manager.h>
 #include <rocksdb/sst_file_reader.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <chrono>
@@ -51,6 +53,16 @@ class RoomFirst final : public rocksdb::EventListener {
     std::atomic<bool> ended_{false};
 };
 
+/// Raises the nice value of each thread that compacts. RocksDB's own settings offer only the lowest priorities, at which
+/// a busy node would never compact.
+class Yielding final : public rocksdb::EventListener {
+  public:
+    void OnCompactionBegin(rocksdb::DB *, const rocksdb::CompactionJobInfo &) override {
+        // On Linux, `nice` applies to the calling thread. If it fails, the priority stays the same.
+        [[maybe_unused]] static thread_local const int value = nice(5);
+    }
+};
+
 }  // namespace
 
 struct cr_room {
@@ -61,6 +73,18 @@ struct cr_room {
 static rocksdb::Options &unwrap(void *options) { return *static_cast<rocksdb::Options *>(options); }
 
 void cr_no_notes(void *options) { unwrap(options).info_log = std::make_shared<NoNotes>(); }
+
+void cr_free_gradually(void *options, uint64_t step, int64_t bytes_per_second) {
+    // RocksDB deletes at once while its trash exceeds this multiple of the live tables. One compaction of a small
+    // database replaces more than its size.
+    const double trash_ratio = 16;
+    unwrap(options).sst_file_manager.reset(rocksdb::NewSstFileManager(
+        rocksdb::Env::Default(), nullptr, "", bytes_per_second, true, nullptr, trash_ratio, step));
+}
+
+void cr_lower_compaction_priority(void *options) {
+    unwrap(options).listeners.push_back(std::make_shared<Yielding>());
+}
 
 cr_room *cr_room_create(void *options, const char *path, uint64_t spare) {
     auto *room = new cr_room{std::make_shared<RoomFirst>(path, spare)};

@@ -38,9 +38,12 @@ public protocol Disk: AnyObject, Sendable {
   func remove(_ path: String) throws(StorageError)
 
   /// Unlinks a file and, if that was its last link, frees its space gradually (seconds per GiB). A
-  /// file system mounted with `discard` trims freed blocks at its next journal commit, so freeing a
-  /// large file at once would stall syncs of all files.
+  /// file system mounted with `discard` trims the freed blocks, so freeing a large file at once would
+  /// stall syncs of all files. A reader that still has the file open sees it shrink.
   func removeGradually(_ path: String) throws(StorageError)
+
+  /// Like `removeGradually`, but syncs the directory before the file shrinks. After a crash, the file is whole or gone.
+  func removeDurably(_ path: String) throws(StorageError)
 
   /// Renames a file within its directory, replacing the target.
   func rename(_ path: String, to target: String) throws(StorageError)
@@ -71,6 +74,12 @@ extension Disk {
 
   /// The default implementation removes the file at once.
   public func removeGradually(_ path: String) throws(StorageError) { try remove(path) }
+
+  /// The default implementation removes the file at once.
+  public func removeDurably(_ path: String) throws(StorageError) {
+    try remove(path)
+    try syncDirectory(DiskPath.parent(of: path) ?? ".")
+  }
 
   /// The default implementation creates the file, allocates its space and syncs it once.
   public func createZeroed(

@@ -5,7 +5,6 @@
 
 import CLinux
 import Glibc
-import Synchronization
 
 /// The local file system.
 public final class LinuxDisk: Disk {
@@ -113,53 +112,17 @@ public final class LinuxDisk: Disk {
     guard unlink(path) == 0 else { throw StorageError(path, "cannot remove", code: errno) }
   }
 
-  /// The bytes freed per step and the pause between steps in microseconds, which give 256 MiB/s. At
-  /// this rate log syncs are unaffected, whereas freeing 900 MiB at once delays them by 50 ms.
-  private static let bytesFreedPerStep = 16 << 20
-  private static let freePause = 62_500
-  private static let backgroundBytesMin = 256 << 20
-  /// Held while a background thread frees a file, so that the rate holds for all of them together.
-  private static let freeing = Mutex(())
-
   public func removeGradually(_ path: String) throws(StorageError) {
-    let descriptor = Glibc.open(path, O_WRONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return try remove(path) }
-    do { try remove(path) } catch {
-      close(descriptor)
-      throw error
-    }
-    let isLarge = lseek(descriptor, 0, SEEK_END) > Self.backgroundBytesMin
-    if !(freesInBackground && isLarge && Self.freeInBackground(descriptor)) {
-      Self.free(descriptor)
-    }
+    let file = RemovedFile(opening: path)
+    try remove(path)
+    file?.free(mayReturnEarly: freesInBackground)
   }
 
-  /// Starts a thread that frees the file. Returns `false` if that fails.
-  private static func freeInBackground(_ descriptor: Int32) -> Bool {
-    var thread = pthread_t()
-    let code = pthread_create(
-      &thread, nil,
-      { argument in
-        LinuxDisk.freeing.withLock { _ in LinuxDisk.free(Int32(Int(bitPattern: argument))) }
-        return nil
-      }, UnsafeMutableRawPointer(bitPattern: Int(descriptor)))
-    if code == 0 { pthread_detach(thread) }
-    return code == 0
-  }
-
-  /// Truncates a removed file in steps, and closes it.
-  private static func free(_ descriptor: Int32) {
-    defer { close(descriptor) }
-    var status = stat()
-    // Do not truncate a file that still has a link, such as one shared with a snapshot.
-    guard fstat(descriptor, &status) == 0, status.st_nlink == 0 else { return }
-    var size = Int(status.st_size)
-    while size > 0 {
-      let freed = min(size, Self.bytesFreedPerStep)
-      size -= freed
-      guard ftruncate(descriptor, off_t(size)) == 0 else { return }  // closing it frees the rest
-      usleep(UInt32(Self.freePause * freed / Self.bytesFreedPerStep))
-    }
+  public func removeDurably(_ path: String) throws(StorageError) {
+    let file = RemovedFile(opening: path)
+    try remove(path)
+    try syncDirectory(DiskPath.parent(of: path) ?? ".")
+    file?.free(mayReturnEarly: freesInBackground)
   }
 
   public func rename(_ path: String, to target: String) throws(StorageError) {

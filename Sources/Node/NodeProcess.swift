@@ -187,6 +187,7 @@ struct NodeThreads {
   private let disk: WorkerThread
   private let publisher: WorkerThread
   private let helper: WorkerThread
+  private let compactor: WorkerThread
   private let watch: WorkerThread
   private let snapshots: WorkerThread
   private let boots: WorkerThread
@@ -216,6 +217,7 @@ struct NodeThreads {
       secretCheck: secretCheck)
     let helper = HelperThread(
       store: files.log, state: files.state, queues: queues, shared: shared, loops: loops)
+    let compactor = LogCompactor(store: files.log, queues: queues, shared: shared)
     let snapshots = SnapshotThread(
       files: files, peers: peers, queues: queues, shared: shared, loops: loops, history: history)
     let boots = BootThread(file: files.boots, queues: queues, shared: shared)
@@ -226,7 +228,8 @@ struct NodeThreads {
     return NodeThreads(
       core: core.start(), sealed: buffer.sealed, disk: .start("disk") { disk.run() },
       publisher: .start("publisher") { publisher.run() },
-      helper: .start("helper") { helper.run() }, watch: .start("watch") { watch.run() },
+      helper: .start("helper") { helper.run() }, compactor: .start("compactor") { compactor.run() },
+      watch: .start("watch") { watch.run() },
       snapshots: .start("snapshots") { snapshots.run() }, boots: .start("boots") { boots.run() },
       workers: queues.workers.start(shared.metrics),
       mail: (.start("mail") { mail.run() }, mail), log: .start("log") { log.run() },
@@ -258,6 +261,8 @@ struct NodeThreads {
     if !shared.logWaits.load(ordering: .relaxed) { sealed.allowCommits(upTo: .max) }
     queues.helper.post(.stop)
     helper.join()
+    queues.compactor.post(.stop)
+    compactor.join()
     queues.publisher.post(.stop)
     publisher.join()
     // Pinned rows must be released before the store is closed.

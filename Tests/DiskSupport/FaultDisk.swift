@@ -34,6 +34,10 @@ public final class FaultDisk: Disk {
     public var capacity: Int?
     /// Called during each sync, outside the lock, to simulate a hanging disk.
     public var onSync: (@Sendable () -> Void)?
+    /// Called before each removal, outside the lock.
+    public var onRemove: (@Sendable () -> Void)?
+    /// Called before each read, outside the lock.
+    public var onRead: (@Sendable () -> Void)?
     /// Injected bugs that turn syncs into no-ops.
     public var ignoresSync = false
     public var ignoresDirectorySync = false
@@ -189,6 +193,7 @@ public final class FaultDisk: Disk {
   }
 
   public func remove(_ path: String) throws(StorageError) {
+    state.withLock { $0.faults.onRemove }?()
     try change(path) { state in
       state.names[path] = nil
       state.pending.append(.unlink(path))

@@ -21,7 +21,8 @@ final class FaultFile: DiskFile {
   }
 
   func read(at offset: Int, count: Int) throws(StorageError) -> [UInt8] {
-    try disk.state.withLock { (state) throws(StorageError) in
+    disk.state.withLock { $0.faults.onRead }?()
+    return try disk.state.withLock { (state) throws(StorageError) in
       let content = state.contents[id]
       let end = min(offset + count, content.current.count)
       guard offset < end else { return [] }

@@ -1,4 +1,4 @@
-// GradualRemovalTests: a large file is freed in the background, unless it has another link.
+// GradualRemovalTests: a removed file is freed in steps, unless it has another link.
 
 import Disk
 import Glibc
@@ -22,5 +22,13 @@ import Testing
     #expect(try !disk.exists(path) && !disk.exists(link))
     for _ in 0..<6000 where lseek(descriptor, 0, SEEK_END) > 0 { usleep(10_000) }
     #expect(lseek(descriptor, 0, SEEK_END) == 0)
+  }
+
+  @Test func `a durable removal frees the file before it returns`() throws {
+    let path = folder.file("log")
+    let file = try LinuxDisk().createZeroed(path, count: 5 << 20)
+    try LinuxDisk().removeDurably(path)
+    #expect(try !LinuxDisk().exists(path) && file.size() == 0)
+    #expect(throws: StorageError.self) { try LinuxDisk().removeDurably(path) }
   }
 }

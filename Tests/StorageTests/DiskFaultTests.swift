@@ -90,6 +90,44 @@ import Testing
     #expect(store.bounds.last.index == LogIndex(2))
   }
 
+  @Test func `the log accepts writes while a compaction waits for the disk`() throws {
+    let disk = FaultDisk()
+    let (store, _) = try LogRepairTests.open(disk)
+    try LogRepairTests.write(store, 30)
+    let last = store.bounds.last.index
+    store.stateIsDurable(upTo: last)
+    var faults = FaultDisk.Faults()
+    faults.onRemove = { try? LogRepairTests.write(store) }
+    disk.setFaults(faults)
+    #expect(try store.compact(upTo: last, filesMax: 1))
+    #expect(store.bounds.base != .zero && store.bounds.last.index > last)
+    let found = try LogRun.reopen(disk.after(.power))
+    #expect(found.base == store.bounds.base && found.last == store.bounds.last)
+  }
+
+  @Test(arguments: [false, true])
+  func `a file that a compaction frees during a read is not corrupt`(isScrub: Bool) throws {
+    let (disk, _, report) = try LogRepairTests.makeLog()
+    let (store, _) = try LogRepairTests.open(disk)
+    let last = store.bounds.last.index
+    store.stateIsDurable(upTo: last)
+    var faults = FaultDisk.Faults()
+    faults.onRead = {
+      disk.setFaults(FaultDisk.Faults())
+      disk.damage(report.logFiles[0].file) { $0.removeAll() }
+      _ = try? store.compact(upTo: last, filesMax: 1)
+    }
+    disk.setFaults(faults)
+    if isScrub {
+      var cursor = LogScrubCursor()
+      #expect(store.scrub(&cursor, bytes: 1 << 20).isEmpty)
+    } else {
+      #expect(throws: StorageError.self) { try store.read(after: .zero, bytesMax: 1) }
+    }
+    #expect(store.bounds.base != .zero)
+    try LogRepairTests.write(store)
+  }
+
   @Test func `a rolled-back disk opens normally, because only peers can detect it`() throws {
     let disk = FaultDisk()
     let (store, _) = try LogRepairTests.open(disk)

@@ -62,6 +62,33 @@ import Wire
     #expect(try LinuxDisk().list(path).filter { $0.hasPrefix("LOG") } == [])
   }
 
+  @Test func `a replaced table is freed in steps, unless it has another link`() throws {
+    let (directory, disk) = (TemporaryDirectory(), LinuxDisk())
+    let path = directory.file("state")
+    func files(_ ending: String) throws -> [String] {
+      try disk.list(path).filter { $0.hasSuffix(ending) }.map { DiskPath.join(path, $0) }
+    }
+    let store = try StateStore.open(path: path)
+    defer { store.close() }
+    var random = SeededRandom(1)
+    for _ in 0..<2 {
+      var batch = RowBatch()
+      for key in 0..<50 as Range<UInt8> {
+        batch.put([1, key], (0..<100_000).map { _ in UInt8(truncatingIfNeeded: random.next()) })
+      }
+      try store.write(batch)
+      try store.flush()
+    }
+    let tables = try files(".sst").map { try disk.open($0, writable: false) }
+    let sizes = try tables.map { try $0.size() }
+    try #require(tables.count == 2)
+    try disk.link(tables[0].path, to: directory.file("snapshot"))
+    store.compact()
+    for _ in 0..<3000 where try files(".trash") != [] { usleep(10_000) }
+    #expect(try files(".trash") == [] && files(".sst").count == 1)
+    #expect(try tables[0].size() == sizes[0] && tables[1].size() <= RemovedFile.bytesPerStep)
+  }
+
   @Test(arguments: [UInt64(1), 2, 3])
   func `the store and the in-memory model return the same results`(seed: UInt64) throws {
     let directory = TemporaryDirectory()

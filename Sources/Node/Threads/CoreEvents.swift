@@ -1,7 +1,8 @@
 // The messages exchanged between the node's threads.
 //
 //   event loops -> core        submissions, reads
-//   core        -> disk        log writes, compaction    disk -> core       persisted
+//   core        -> disk        log writes                disk -> core       persisted
+//   core        -> compactor   log compaction            compactor -> core  compacted
 //   core        -> publisher   batches, queries          publisher -> core  replies to retries
 //   core        -> helper      log fetches               helper -> core     fetched, flushed
 //                                                        watch -> core      space
@@ -116,7 +117,6 @@ extension Request: QueuedWrite {
 /// Work for the disk thread.
 enum DiskEvent: Sendable {
   case write(LogWrite)
-  case compact(LogIndex)
   /// The suspect log has recovered all entries that it may have lost.
   case clearSuspect
   case stop
@@ -178,6 +178,7 @@ final class NodeQueues: Sendable {
   /// The publisher's inbox. Its capacity applies to public queries.
   let publisher = Inbox<PublisherEvent>(capacity: 16_384)
   let helper = Inbox<HelperEvent>(capacity: 1024)
+  let compactor = Inbox<CompactorEvent>(capacity: 1)
   let snapshots = Inbox<SnapshotEvent>(capacity: 1024)
   let watch = Inbox<WatchEvent>(capacity: 1)
   /// The boot thread's inbox. The number of pending handshakes bounds its size.

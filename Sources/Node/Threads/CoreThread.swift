@@ -279,7 +279,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     let hasReplies = !effects.completions.isEmpty
     if !hasReplies { peers.send(effects.messages) }
     if let index = effects.commitUpTo { sealed.allowCommits(upTo: index) }
-    if let index = effects.compactUpTo { queues.disk.post(.compact(index)) }
+    if let index = effects.compactUpTo { queues.compactor.post(.compact(upTo: index)) }
     if effects.suspectCleared { queues.disk.post(.clearSuspect) }
     keepBoots()
     if let reason = effects.rebuild {

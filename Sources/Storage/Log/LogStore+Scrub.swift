@@ -57,7 +57,9 @@ extension LogStore {
     }
     let blocks = cursor.block..<min(cursor.block + wanted, next.blocksUsed)
     cursor.block = blocks.upperBound
-    return check(next.file, next.number, blocks)
+    let corruptions = check(next.file, next.number, blocks)
+    // A file that was compacted meanwhile has shrunk.
+    return index.withLock { $0.logFiles.contains { $0.number == next.number } } ? corruptions : []
   }
 
   private func check(

@@ -178,9 +178,9 @@ public final class LogStore: Sendable {
   /// state (`stateIsDurable`) and outside the trailing window. Keeps the active file, and
   /// ensures that the new base is an entry of the durable state.
   ///
-  /// Call this from the writing thread. Each removal waits for the disk and blocks writes.
-  /// Thousands of files can be due after a follower's long absence, so remove only a few per
-  /// call.
+  /// Call this from one thread at a time. Writes continue meanwhile. A concurrent read of a removed file can fail,
+  /// but only after `bounds` shows the new base. Thousands of files can be due after a follower's long absence, so
+  /// remove only a few per call.
   ///
   /// - Returns: whether more files can be removed.
   @discardableResult
@@ -188,26 +188,25 @@ public final class LogStore: Sendable {
     upTo position: LogIndex, filesMax: Int = .max
   ) throws(StorageError) -> Bool {
     precondition(filesMax > 0, "filesMax must be positive")
-    var isMore = false
-    try guarded { (writer) throws(StorageError) in
+    var removable: (numbers: [UInt64], isMore: Bool) = ([], false)
+    try guarded { writer in
       let durable = LogIndex(stateIndex.load(ordering: .acquiring))
-      let removable = index.withLock { index -> [UInt64] in
+      index.withLock { index in
         let position = min(position, durable, windowStart(index.map))
-        let (numbers, more) = removableFiles(index, upTo: position, writer, filesMax)
-        isMore = more
-        if let last = numbers.last {
-          index.map.removeFiles(below: last + 1)
-          index.logFiles.removeAll { $0.number <= last }
-        }
-        return numbers
-      }
-      // Sync after each removal, so that a crash cannot leave a gap.
-      for number in removable {
-        try disk.remove(path(number))
-        try disk.syncDirectory(directory)
+        removable = removableFiles(index, upTo: position, writer, filesMax)
+        guard let last = removable.numbers.last else { return }
+        index.map.removeFiles(below: last + 1)
+        index.logFiles.removeAll { $0.number <= last }
       }
     }
-    return isMore
+    do throws(StorageError) {
+      // Sync after each removal, so that a crash cannot leave a gap.
+      for number in removable.numbers { try disk.removeDurably(path(number)) }
+    } catch {
+      writer.withLock { $0.failure = $0.failure ?? error }
+      throw error
+    }
+    return removable.isMore
   }
 
   /// Returns about `filesMax` of the oldest removable files, and whether more remain.

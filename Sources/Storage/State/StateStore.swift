@@ -108,6 +108,9 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     let cache = RocksSettings.makeCache(bytes: options.cacheBytes)
     let settings = RocksSettings.make(options, cache: cache)
     defer { rocksdb_options_destroy(settings) }
+    cr_free_gradually(
+      UnsafeMutableRawPointer(settings), UInt64(RemovedFile.bytesPerStep),
+      Int64(RemovedFile.bytesPerSecond))
     let room = cr_room_create(
       UnsafeMutableRawPointer(settings), path, UInt64(options.spareBytes))
     var failure: UnsafeMutablePointer<CChar>?
