@@ -18,7 +18,9 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from sustained import LIFTED_LIMITS, Load, QuietCustomer, Record, disk_bytes, enable_fix, running, summarise, url
+from sustained import (
+    LIFTED_LIMITS, Load, QuietCustomer, Record, SyncLoop, disk_bytes, enable_fix, exctl, processes, running, summarise,
+    url, written_mib)
 
 # isort: split
 from castle import BUILD, ROOT, Cluster, Customer, Unanswered, connection_to, exchange
@@ -31,7 +33,7 @@ class Bench:
         self.nodes, self.seconds, self.settings = nodes, seconds, settings
 
     @contextlib.contextmanager
-    def load(self, *options: object, fix: bool = False) -> Iterator[tuple[Load, QuietCustomer]]:
+    def load(self, *options: object, fix: bool = False, seconds: int = 0) -> Iterator[tuple[Load, QuietCustomer]]:
         """Starts a cluster, a quiet customer and a load. The files are kept if the body fails."""
         folder = pathlib.Path(tempfile.mkdtemp(prefix="sustained-", dir=self.settings.data_dir))
         cluster = Cluster(folder=folder, extra=LIFTED_LIMITS, own_session=False)
@@ -41,7 +43,7 @@ class Bench:
         try:
             with running(cluster):
                 quiet = QuietCustomer(cluster)
-                with Load(cluster, ["--seconds", self.seconds, *options]) as load:
+                with Load(cluster, ["--seconds", seconds or self.seconds, *options]) as load:
                     load.wait_started()
                     yield load, quiet
         except Exception:
@@ -57,8 +59,9 @@ class Bench:
         """Six WebSocket API connections with 256 requests in flight on each, beside a quiet customer."""
         interval = 60 if self.seconds >= 120 else max(1, self.seconds // 5)
         with self.load("--interval", interval, "--accounts", self.settings.accounts) as (load, quiet):
-            with quiet:
+            with quiet, SyncLoop(load.cluster.folder) as syncs:
                 result = figures(load)
+            longest = sorted(quiet.calls, key=lambda call: -call.seconds)[:5]
             rows = [summarise(load.samples[at:at + interval]) for at in range(1, self.seconds + 1, interval)]
             first, last = summarise(load.samples[1:interval + 1]), summarise(load.samples[-interval:])
             cluster, placed = load.cluster, max(1, load.wait()["placed"])
@@ -67,6 +70,8 @@ class Bench:
                 "lastToFirst": ratio(last["perSecond"], first["perSecond"]),
                 "perSecondByInterval": [row["perSecond"] for row in rows],
                 "memoryMiBByInterval": [row["memoryMiB"] for row in rows], "quiet": quiet.report(),
+                "longestWaits": [{"ms": round(1000 * one.seconds), "syncMs": syncs.longest_ms(one)} for one in longest],
+                "syncLoop": syncs.report(),
                 "newest500Ms": newest_orders_ms(load), "orders": placed,
                 "stateBytesPerOrder": disk_bytes(*(cluster.folder / "node1").glob("state*")) // placed,
                 "bytesPerOrderWithLogAndSnapshots": disk_bytes(cluster.folder / "node1") // placed}
@@ -81,6 +86,29 @@ class Bench:
     def light(self) -> Record:
         """500 REST requests per second."""
         return self.measure("--rest", "--connections", 64, "--window", 1, "--rate", 500)
+
+    def background(self) -> Record:
+        """500 REST requests per second after the pipelined load, beside commits, merges, snapshots and backups."""
+        with self.load(seconds=self.seconds // 2 + 1) as (fill, _):
+            fill.wait()
+            cluster = fill.cluster
+
+            def written() -> list[float]:
+                return [sum(written_mib(node.pid, name) for node in processes(cluster)) for name in ("commit", "merge")]
+
+            options = "--seconds", self.seconds, "--rest", "--connections", 64, "--window", 1, "--rate", 500
+            with Load(cluster, options) as load, concurrent.futures.ThreadPoolExecutor() as pool:
+                load.wait_started()
+                before = written()
+                with SyncLoop(cluster.folder) as syncs:
+                    snapshots, backup = pool.submit(take_snapshots, load, self.seconds / 12), pool.submit(back_up, load)
+                    result = figures(load)
+                commits, merges = (round(end - start, 1) for start, end in zip(before, written(), strict=True))
+                if not merges:
+                    raise RuntimeError("no merge ran during the load; raise DURATION")
+                return result | {
+                    "commitMiB": commits, "mergeMiB": merges, "snapshots": snapshots.result(), **backup.result(),
+                    "syncLoop": syncs.report()}
 
     def fix(self) -> Record:
         """FIX against the WebSocket API at full load, and against REST at 500 requests per second.
@@ -156,7 +184,7 @@ class Bench:
 PARTS: dict[str, tuple[Callable[[Bench], Record], int]] = {
     "pipelined": (Bench.pipelined, 600), "rest": (Bench.rest, 10), "light": (Bench.light, 20),
     "wide": (Bench.wide, 10), "mixed": (Bench.mixed, 20), "queries": (Bench.queries, 10), "fix": (Bench.fix, 8),
-    "depth": (Bench.depth, 20)}
+    "depth": (Bench.depth, 20), "background": (Bench.background, 120)}
 
 
 def ratio(value: float, base: float) -> float | None:
@@ -172,12 +200,34 @@ def figures(load: Load) -> Record:
     def micros(name: str) -> float:
         return float(round((seconds[-1][name] - first[name]) / max(1, executed) * 1e6, 1))
 
-    kept = ("emptySeconds", "shed", "failed", "unanswered", "firstError", "p50ms", "p99ms", "maxms", "place", "depth")
+    kept = (
+        "emptySeconds", "shed", "failed", "unanswered", "firstError", "p50ms", "p99ms", "p999ms", "maxms", "place",
+        "depth")
     return {
         "perSecond": round(executed / len(seconds)), "readsPerSecond": round(reads / len(seconds)),
         "serverMicros": micros("serverCpuSeconds"), "clientMicros": micros("clientCpuSeconds"),
         "peakMemoryMiB": max(one["memoryMiB"] for one in seconds),
         **{name: totals[name] for name in kept if name in totals}}
+
+
+def take_snapshots(load: Load, interval: float) -> int:
+    """Takes a snapshot on each node once per interval until the load ends, and returns their number.
+
+    A snapshot commits the node's row buffer, and every eighth commit starts a merge.
+    """
+    count = 0
+    while load.reader.is_alive():
+        load.cluster.admin("POST", "/admin/v1/snapshots", node=count % load.cluster.count, timeout=120)
+        count += 1
+        load.reader.join(interval / load.cluster.count)
+    return count
+
+
+def back_up(load: Load) -> Record:
+    """Copies a snapshot and the log to the nodes' disk."""
+    folder, began = load.cluster.folder / "backup", time.monotonic()
+    exctl(load.cluster, "backup", "once", "--to", folder)
+    return {"backupMiB": disk_bytes(folder) >> 20, "backupSeconds": round(time.monotonic() - began, 1)}
 
 
 def all_orders(connection: http.client.HTTPConnection, customer: Customer, **parameters: object) -> float:

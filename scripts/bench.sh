@@ -8,9 +8,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/progress.sh
 . scripts/last-release.sh
 
-standard=(load rate batch failover stop freeze pipelined wide mixed depth queries fix sockets streams tls logins repair
-  history engine raft size steady instructions)
-with_nodes=(pipelined rest light wide mixed depth queries fix instructions)
+standard=(load rate batch failover stop freeze pipelined background wide mixed depth queries fix sockets streams tls
+  logins repair history engine raft size steady instructions)
+with_nodes=(pipelined background rest light wide mixed depth queries fix instructions)
 parts=${PARTS:-${standard[*]}}
 root=${BENCH_DIR:-data/bench}
 exbench=${CASTLE_BUILD:-.build/release}/exbench

@@ -24,7 +24,8 @@ from soak_chain import ChainTraffic, EthereumTraffic
 from soak_chart import chart
 from soak_checks import Kill, election_problems, load_problems, quiet_problems, stalled_seconds
 from sustained import (
-    LIFTED_LIMITS, Load, QuietCustomer, Record, disk_bytes, environment, processes, running, stop, summarise, url)
+    LIFTED_LIMITS, Load, QuietCustomer, Record, disk_bytes, environment, exctl, processes, running, stop, summarise,
+    url)
 
 # isort: split
 from castle import BUILD, ROOT, Cluster, Customer
@@ -137,12 +138,7 @@ class Soak:
             self.say(f"{name} ({time.time() - began:.0f} s): {json.dumps(self.results[name])}")
 
     def exctl(self, *arguments: object) -> str:
-        done = subprocess.run(
-            list(map(str, [BUILD / "exctl", *arguments])), env=environment(self.cluster), stdin=subprocess.DEVNULL,
-            capture_output=True, text=True, timeout=1200)
-        if done.returncode != 0:
-            raise RuntimeError(f"exctl {arguments[0]} failed: {done.stderr.strip()[-500:]}")
-        return done.stdout
+        return exctl(self.cluster, *arguments)
 
     # -- the run
 

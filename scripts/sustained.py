@@ -88,6 +88,25 @@ def usage(pid: int) -> tuple[float, int]:
     return ticks / os.sysconf("SC_CLK_TCK"), pages * os.sysconf("SC_PAGESIZE") >> 20
 
 
+def written_mib(pid: int, thread: str) -> float:
+    """Returns how much the threads of a process with the given name have written to the disk."""
+    total = 0
+    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):  # The thread may have ended.
+            if (task / "comm").read_text().strip() == thread:
+                total += int(dict(line.split(": ") for line in (task / "io").read_text().splitlines())["write_bytes"])
+    return total / (1 << 20)
+
+
+def exctl(cluster: Cluster, *arguments: object) -> str:
+    done = subprocess.run(
+        list(map(str, [BUILD / "exctl", *arguments])), env=environment(cluster), stdin=subprocess.DEVNULL,
+        capture_output=True, text=True, timeout=1200)
+    if done.returncode != 0:
+        raise RuntimeError(f"exctl {arguments[0]} failed: {done.stderr.strip()[-500:]}")
+    return done.stdout
+
+
 class Load:
     """A run of `exbench sustain`. Adds the nodes' CPU time and memory to each sample and saves it in samples.jsonl."""
 
@@ -176,12 +195,49 @@ def summarise(samples: Sequence[Record]) -> Record:
 
 @dataclasses.dataclass
 class Call:
-    """A request of the quiet customer. `outcome` is "ok", "unanswered" or the error code."""
+    """A sync, or a request of the quiet customer. `outcome` is "ok", "unanswered" or the error code."""
 
     kind: str
     time: float
     seconds: float
     outcome: str
+
+
+class SyncLoop:
+    """Overwrites and syncs one block every 10 ms, to show when the disk stalls for any process."""
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        self.calls: list[Call] = []
+        self._path = folder / "sync-loop"
+        self._stop = threading.Event()
+        self._thread = threading.Thread(target=self._run, daemon=True)
+
+    def __enter__(self) -> "SyncLoop":
+        self._thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._stop.set()
+        self._thread.join()
+
+    def _run(self) -> None:
+        with open(self._path, "wb", buffering=0) as file:
+            while not self._stop.wait(0.01):
+                began = time.time()
+                os.pwrite(file.fileno(), bytes(4096), 0)
+                os.fdatasync(file.fileno())
+                self.calls.append(Call("sync", began, time.time() - began, "ok"))
+
+    def longest_ms(self, during: Call) -> int:
+        """Returns the longest sync that overlaps a call."""
+        end = during.time + during.seconds
+        overlapping = (one.seconds for one in self.calls if one.time < end and one.time + one.seconds > during.time)
+        return round(1000 * max(overlapping, default=0))
+
+    def report(self) -> Record:
+        times = sorted(1000 * call.seconds for call in self.calls)
+        shares = {"p50ms": 0.5, "p99ms": 0.99, "p999ms": 0.999, "maxms": 1}
+        return {name: round(times[int(share * (len(times) - 1))], 1) for name, share in shares.items()}
 
 
 class QuietCustomer:

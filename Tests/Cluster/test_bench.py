@@ -16,7 +16,7 @@ sys.path.insert(0, str(ROOT / "scripts"))
 from soak_chart import chart
 from soak_checks import Kill, election_problems, load_problems, quiet_problems
 from soak_events import check_events, page_name
-from sustained import LIFTED_LIMITS, Call, Load, enable_fix, summarise, url
+from sustained import LIFTED_LIMITS, Call, Load, SyncLoop, enable_fix, summarise, url
 
 DATA = ROOT.parent / "shared" / "data"
 
@@ -151,6 +151,13 @@ def test_a_sustained_load_records_the_orders_that_the_node_has(load):
     assert totals["reads"] > 0 and totals["userEvents"] > 0
     assert found["orders"] == totals["placed"] and found["cancels"] > 0 and found["unacknowledged"] == 0
     assert [sample["second"] for sample in load.samples] == [0, 1, 2, 3]
+
+
+def test_a_long_wait_is_shown_with_the_longest_sync_that_overlaps_it(tmp_path):
+    syncs = SyncLoop(tmp_path)
+    syncs.calls = [Call("sync", *times, "ok") for times in [(1, 0.9), (1.95, 0.2), (2.2, 0.1), (3, 0.8)]]
+    assert syncs.longest_ms(Call("order", 2, 0.5, "ok")) == 200
+    assert syncs.longest_ms(Call("order", 5, 0.5, "ok")) == 0
 
 
 def test_a_sustained_load_over_rest_has_no_failures():

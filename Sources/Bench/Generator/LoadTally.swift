@@ -67,14 +67,15 @@ extension Histogram<UInt32> {
   /// Returns a percentile of microseconds in milliseconds.
   func milliseconds(_ percentile: Double) -> Double { Double(valueAtPercentile(percentile)) / 1000 }
 
-  /// The median, 99th percentile and maximum of microseconds, as members of a JSON object.
+  /// The percentiles and the maximum of microseconds, as members of a JSON object.
   var percentileFields: String {
-    #""p50ms":\#(milliseconds(50)),"p99ms":\#(milliseconds(99)),"maxms":\#(Double(max) / 1000)"#
+    #""p50ms":\#(milliseconds(50)),"p99ms":\#(milliseconds(99)),"p999ms":\#(milliseconds(99.9)),"#
+      + #""maxms":\#(Double(max) / 1000)"#
   }
 }
 
 extension JSONWriter {
-  /// Writes the median, 99th percentile and maximum of a histogram of microseconds.
+  /// Writes the percentiles and the maximum of a histogram of microseconds.
   mutating func percentiles(of histogram: Histogram<UInt32>) {
     raw(Array(histogram.percentileFields.utf8))
   }

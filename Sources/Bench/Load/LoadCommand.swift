@@ -82,7 +82,7 @@ struct LoadCommand: ParsableCommand {
       let (latency, total) = (round.run.latency, round.run.total)
       return """
         {"ordersPerSecond":\(rounded(round.run.rate)),\(latency.percentileFields),\
-        "p90ms":\(latency.milliseconds(90)),"p999ms":\(latency.milliseconds(99.9)),\
+        "p90ms":\(latency.milliseconds(90)),\
         "placed":\(total.placed),"fills":\(total.fills),\
         "cancelled":\(total.cancelled),"cancelledTooLate":\(total.cancelledTooLate),\
         "cpuSecondsPer1000":\(json(round.cpuPer1000)),"syncsPer1000":\(json(round.syncsPer1000))}
