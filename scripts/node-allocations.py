@@ -14,7 +14,7 @@ from sustained import LIFTED_LIMITS, Load, running
 # isort: split
 from castle import Cluster
 
-ALLOCATIONS_MAX, REFERENCES_MAX = 32, 420
+ALLOCATIONS_MAX, REFERENCES_MAX = 8, 270
 # The counters of one thread in heapcounter.c.
 COUNTERS = 8
 
