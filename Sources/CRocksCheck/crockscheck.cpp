@@ -6,7 +6,6 @@
 #include <rocksdb/sst_file_reader.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include <atomic>
 #include <chrono>
@@ -53,16 +52,6 @@ class RoomFirst final : public rocksdb::EventListener {
     std::atomic<bool> ended_{false};
 };
 
-/// Raises the nice value of each thread that compacts. RocksDB's own settings offer only the lowest priorities, at which
-/// a busy node would never compact.
-class Yielding final : public rocksdb::EventListener {
-  public:
-    void OnCompactionBegin(rocksdb::DB *, const rocksdb::CompactionJobInfo &) override {
-        // On Linux, `nice` applies to the calling thread. If it fails, the priority stays the same.
-        [[maybe_unused]] static thread_local const int value = nice(5);
-    }
-};
-
 }  // namespace
 
 struct cr_room {
@@ -80,10 +69,6 @@ void cr_free_gradually(void *options, uint64_t step, int64_t bytes_per_second) {
     const double trash_ratio = 16;
     unwrap(options).sst_file_manager.reset(rocksdb::NewSstFileManager(
         rocksdb::Env::Default(), nullptr, "", bytes_per_second, true, nullptr, trash_ratio, step));
-}
-
-void cr_lower_compaction_priority(void *options) {
-    unwrap(options).listeners.push_back(std::make_shared<Yielding>());
 }
 
 cr_room *cr_room_create(void *options, const char *path, uint64_t spare) {

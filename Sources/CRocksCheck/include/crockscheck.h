@@ -27,9 +27,6 @@ void cr_no_notes(void *options);
 /// Makes a background thread free obsolete tables in steps of `step` bytes, at the given rate.
 void cr_free_gradually(void *options, uint64_t step, int64_t bytes_per_second);
 
-/// Gives a compaction a third of the CPU time of another busy thread.
-void cr_lower_compaction_priority(void *options);
-
 /// Delays a database's compactions while disk space is insufficient.
 typedef struct cr_room cr_room;
 

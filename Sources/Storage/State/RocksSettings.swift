@@ -40,7 +40,6 @@ enum RocksSettings {
     setTables(settings, cache: cache)
     // Background work shares two cores with the order path, so allow one flush and one compaction.
     rocksdb_options_set_max_background_jobs(settings, 2)
-    cr_lower_compaction_priority(UnsafeMutableRawPointer(settings))
     rocksdb_options_set_bytes_per_sync(settings, 1 << 20)
     // Disable RocksDB's info log. Calls return their own errors and earlier background errors.
     cr_no_notes(UnsafeMutableRawPointer(settings))
