@@ -89,12 +89,12 @@ def usage(pid: int) -> tuple[float, int]:
 
 
 def written_mib(pid: int, thread: str) -> float:
-    """Returns how much the threads of a process with the given name have written to the disk."""
+    """Returns how much the threads of a process with the given name have written."""
     total = 0
     for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
         with contextlib.suppress(OSError):  # The thread may have ended.
             if (task / "comm").read_text().strip() == thread:
-                total += int(dict(line.split(": ") for line in (task / "io").read_text().splitlines())["write_bytes"])
+                total += int(dict(line.split(": ") for line in (task / "io").read_text().splitlines())["wchar"])
     return total / (1 << 20)
 
 
