@@ -84,6 +84,14 @@ for name in $parts; do
   [[ -z ${NODES:-} || " ${with_nodes[*]} " == *" $name "* ]] ||
     die "benchmark '$name' does not support NODES; set PARTS to some of: ${with_nodes[*]}"
 done
+for name in DURATION ROUNDS; do
+  [[ ${!name:-1} =~ ^[1-9][0-9]*$ ]] || die "$name is '${!name}'; set it to a positive whole number"
+done
+[[ " $parts " != *" background "* ]] || ((${DURATION:-30} >= 30)) ||
+  die "DURATION is $DURATION, which is too short for a merge in the part 'background'; set it to at least 30"
+for name in ${NODES:-}; do
+  [[ -x $name/exnode ]] || die "'$name' contains no exnode; set NODES to directories of built programs"
+done
 need_build_packages python3
 [[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh >&2
 mkdir -p "$root"

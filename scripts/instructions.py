@@ -131,6 +131,8 @@ def figures(profile: Profile, load: Bursts, top: int) -> dict[str, object]:
             if thread == owner and re.match(pattern, plain[callee]) and not re.match(pattern, plain[caller]))
     counts["sha256"] = per_request("eventLoops", profile.hashing)
     counts["request"] -= counts["sha256"]
+    if load.is_rest:
+        del counts["commits"]
     result: dict[str, object] = {
         "instructions": round(total), "systemCalls": round(profile.system_calls / load.requests / load.count, 1),
         **{name: round(count) for name, count in counts.items()}}
