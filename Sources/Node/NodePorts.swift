@@ -64,7 +64,7 @@ struct NodePorts {
     let features = HTTPServer.ClientFeatures(
       connections: addresses, upgrade: WebSocketUpgrade(client: client, shared: shared))
     let admin = AdminService(
-      api: api, secrets: secrets, shared: shared, queues: queues,
+      api: api, secrets: secrets, state: files.state, shared: shared, queues: queues,
       facts: NodeInfo(
         settings: settings, clusterID: venue, genesisHash: files.directory.genesisHash,
         clientAddress: settings.clientListen.description), loops: loops, peers: peers,

@@ -75,8 +75,11 @@ def test_damage_that_no_peer_can_repair_fails_only_its_queries():
         for node in range(3):
             damage_orders(cluster, node, 30)
         cluster.serve(0, 1, 2)
-        assert [orders_or_none(customer, node) for node in range(3)] == [None] * 3
-        until(30, "no alert", lambda: all(cluster.metrics(node)["castle_store_damaged"] for node in range(3)))
+        for node in range(3):
+            assert orders_or_none(customer, node) is None
+            # The failed query itself raises the alert, without waiting for a background check.
+            metrics = cluster.metrics(node)
+            assert (metrics["castle_store_damaged"], metrics["castle_faults"]) == (1, 1)
         for command in (["health"], ["verify", "--history"], ["snapshot", "save"]):
             assert exctl(cluster, *command)[0] == FAILED
         customer.order("BTCUSDT", "BUY", quantity="0.001", price="20000")

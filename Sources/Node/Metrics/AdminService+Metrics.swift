@@ -80,18 +80,19 @@ extension AdminService {
   }
 
   private var storeGauges: [(name: String, help: String, value: String)] {
-    [
+    let findings = storeFindings
+    return [
       (
         "funds_audit_problems", "Problems that the last funds audit found.",
-        "\(shared.findings.withLock { $0.auditProblems.count })"
+        "\(findings.auditProblems.count)"
       ),
       (
         "store_damaged", "1 while a file of the state store is lost or damaged.",
-        shared.findings.withLock { $0.damage != nil || $0.isStoreUnusable } ? "1" : "0"
+        findings.damage != nil || findings.isStoreUnusable ? "1" : "0"
       ),
       (
         "archive_lost_objects", "Objects of the history archive that are missing or corrupt.",
-        "\(shared.findings.withLock { $0.lostObjects })"
+        "\(findings.lostObjects)"
       ),
       (
         "backup_damaged", "1 while a backup process reports a lost or corrupt file.",

@@ -10,6 +10,7 @@ import Glibc
 import Raft
 import Replica
 import Schema
+import Storage
 import Support
 import Synchronization
 
@@ -30,6 +31,7 @@ final class AdminService: HTTPService {
   private let explicitSettings: Mutex<[NodeSetting]>
   let proxies: Mutex<TrustedProxies>
   private let secrets: SecretBox
+  private let state: StateStore
   let shared: NodeShared
   let queues: NodeQueues
   private let runner: ActionRunner
@@ -42,13 +44,14 @@ final class AdminService: HTTPService {
   private let demo = Drills.demo()
 
   init(
-    api: AdminAPI, secrets: SecretBox, shared: NodeShared, queues: NodeQueues, facts: NodeInfo,
-    loops: [LoopState], peers: PeerNetwork, certificate: CertificateReloader?
+    api: AdminAPI, secrets: SecretBox, state: StateStore, shared: NodeShared, queues: NodeQueues,
+    facts: NodeInfo, loops: [LoopState], peers: PeerNetwork, certificate: CertificateReloader?
   ) {
     self.api = Mutex(api)
     explicitSettings = Mutex(facts.settings.explicitSettings)
     proxies = Mutex(facts.settings.trustedProxies)
     self.secrets = secrets
+    self.state = state
     self.shared = shared
     self.queues = queues
     runner = ActionRunner(queues: queues, metrics: shared.metrics)
@@ -157,12 +160,13 @@ final class AdminService: HTTPService {
     return replica
   }
 
+  var storeFindings: StoreFindings { shared.findings.withLock { $0 }.including(state) }
+
   /// The faults and warnings that the threads outside the replica have found.
   var problems: NodeProblems {
     var problems = NodeProblems()
-    (problems.storeFaults, problems.lostArchiveObjects) = shared.findings.withLock {
-      ($0.faults, $0.lostObjects)
-    }
+    let findings = storeFindings
+    (problems.storeFaults, problems.lostArchiveObjects) = (findings.faults, findings.lostObjects)
     problems.clientFaults = [shared.bans.fault(at: shared.clusterTime)].compactMap { $0 }
     problems.warnings =
       [shared.bans.warning, shared.backup.withLock { $0.damage }].compactMap { $0 }

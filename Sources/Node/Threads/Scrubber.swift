@@ -79,8 +79,6 @@ struct Scrubber {
     if members.contains(where: { $0.id != status.id }) {
       guard let damage = state.stateDamage, !isReplacing else { return }
       isReplacing = true
-      // The periodic checks would let the health check pass for up to one more interval.
-      shared.findings.withLock { $0.damage = damage.description }
       shared.log.error("the state store is damaged (\(damage)); fetching a peer's to replace it")
       queues.core.post(.replaceStore)
     } else if log.bounds.base == .zero {

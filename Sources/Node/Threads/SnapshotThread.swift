@@ -143,7 +143,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       digests?.step()
       archiveChecks?.step()
       if let name = repairer?.step() { removeSnapshots(containing: name) }
-      checks?.showDamage()
+      checks?.logDamage()
       if SystemClock.monotonic() >= scrubAt {
         scrub()
         checks?.step()
@@ -250,8 +250,6 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       loops[LoopState.index(of: ticket)].deliver([.response(ticket, response)])
     } catch {
       if let damage = error.damage { files.state.noteIfShared(damage) }
-      // The client's next request for the status must already show the damage.
-      checks?.showDamage()
       respond(ticket, .ended(.refused(error.reason)))
     }
   }

@@ -10,7 +10,7 @@ import Storage
 /// The results of the latest checks.
 struct StoreFindings: Sendable {
   /// Why a file of the store is missing or corrupt.
-  var damage: String?
+  var damage: StorageError?
   /// Whether the node started without its store. The replica reports that fault itself.
   var isStoreUnusable = false
   /// Why archived history cannot be read, with the remedy.
@@ -20,6 +20,13 @@ struct StoreFindings: Sendable {
   var auditProblems: [String] = []
   /// When the last funds audit finished, in microseconds since 1970, or 0.
   var auditedAt: Int64 = 0
+
+  /// Returns the findings with the corruption that any reader of the store has found up to now.
+  func including(_ state: StateStore) -> StoreFindings {
+    var findings = self
+    findings.damage = state.damage ?? damage
+    return findings
+  }
 
   /// One line for each fault, with its remedy.
   var faults: [String] {
@@ -45,8 +52,7 @@ struct StoreChecks {
   private let queues: NodeQueues
   private let shared: NodeShared
   private var steps = 0
-  /// Why the last check of the files failed.
-  private var lostFile: StorageError?
+  private var loggedDamage: String?
 
   init(files: NodeFiles, queues: NodeQueues, shared: NodeShared) {
     (directory, state, self.queues, self.shared) = (files.directory, files.state, queues, shared)
@@ -63,8 +69,11 @@ struct StoreChecks {
 
   /// Restores lost files, and throws if one cannot be restored.
   mutating func checkFiles() throws(StorageError) {
-    defer { showDamage() }
-    lostFile = nil
+    var lostFile: StorageError?
+    defer {
+      shared.findings.withLock { $0.damage = lostFile }
+      logDamage()
+    }
     do {
       for path in try state.checkFiles() {
         shared.log.warning("\(path) was deleted or replaced, and has been restored")
@@ -81,14 +90,11 @@ struct StoreChecks {
     }
   }
 
-  /// Publishes the store's current damage, and logs it if it is new.
-  func showDamage() {
-    let text = (state.damage ?? lostFile)?.description
-    let isNew = shared.findings.withLock { findings in
-      defer { findings.damage = text }
-      return findings.damage != text
-    }
-    if isNew, let text { shared.log.error("the state store is damaged: \(text)") }
+  /// Logs the store's damage if it is new.
+  mutating func logDamage() {
+    let text = shared.findings.withLock { $0 }.including(state).damage?.description
+    if let text, text != loggedDamage { shared.log.error("the state store is damaged: \(text)") }
+    loggedDamage = text
   }
 
   private func audit() {
