@@ -25,6 +25,9 @@ from sustained import (
 # isort: split
 from castle import BUILD, ROOT, Cluster, Customer, Unanswered, connection_to, exchange
 
+ONE_IN_FLIGHT = ("--connections", 64, "--window", 1)
+LIGHT = (*ONE_IN_FLIGHT, "--rate", 500)
+
 
 class Bench:
     """The benchmarks for one directory of binaries."""
@@ -81,11 +84,11 @@ class Bench:
 
     def rest(self) -> Record:
         """64 REST connections with one request in flight on each."""
-        return self.measure("--rest", "--connections", 64, "--window", 1)
+        return self.measure("--rest", *ONE_IN_FLIGHT)
 
     def light(self) -> Record:
         """500 REST requests per second."""
-        return self.measure("--rest", "--connections", 64, "--window", 1, "--rate", 500)
+        return self.measure("--rest", *LIGHT)
 
     def background(self) -> Record:
         """500 REST requests per second after the pipelined load, beside commits, merges, snapshots and backups."""
@@ -96,7 +99,7 @@ class Bench:
             def written() -> list[float]:
                 return [sum(written_mib(node.pid, name) for node in processes(cluster)) for name in ("commit", "merge")]
 
-            options = "--seconds", self.seconds, "--rest", "--connections", 64, "--window", 1, "--rate", 500
+            options = "--seconds", self.seconds, "--rest", *LIGHT
             with Load(cluster, options) as load, concurrent.futures.ThreadPoolExecutor() as pool:
                 load.wait_started()
                 before = written()
@@ -116,7 +119,7 @@ class Bench:
         A FIX session belongs to one account, so every load has one account per connection. By default FIX also
         reports each fill to both sides; with acknowledgements only, it sends one response per request.
         """
-        light = ("--pin-accounts", "--connections", 64, "--window", 1, "--rate", 500)
+        light = ("--pin-accounts", *LIGHT)
         loads = {
             "webSocket": self.measure("--pin-accounts"), "fix": self.measure(fix=True),
             "fixAcks": self.measure("--fix-acks", fix=True), "restAt500": self.measure("--rest", *light),
@@ -306,7 +309,7 @@ def main() -> None:
     settings = parser.parse_args()
     for nodes in settings.nodes:
         if not (nodes / "exnode").exists():
-            parser.error(f"{nodes} contains no exnode")
+            parser.error(f"{nodes} contains no exnode; name a directory of built programs")
     settings.data_dir.mkdir(parents=True, exist_ok=True)
     part, seconds = PARTS[settings.part]
     seconds = settings.seconds or seconds

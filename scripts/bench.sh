@@ -89,9 +89,6 @@ for name in DURATION ROUNDS; do
 done
 [[ " $parts " != *" background "* ]] || ((${DURATION:-30} >= 30)) ||
   die "DURATION is $DURATION, which is too short for a merge in the part 'background'; set it to at least 30"
-for name in ${NODES:-}; do
-  [[ -x $name/exnode ]] || die "'$name' contains no exnode; set NODES to directories of built programs"
-done
 need_build_packages python3
 [[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh >&2
 mkdir -p "$root"

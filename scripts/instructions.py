@@ -170,7 +170,7 @@ def main() -> int:
     settings = parser.parse_args()
     for nodes in settings.nodes:
         if not (nodes / "exnode").exists():
-            parser.error(f"{nodes} contains no exnode")
+            parser.error(f"{nodes} contains no exnode; name a directory of built programs")
     if not shutil.which("valgrind"):
         parser.error("valgrind is not installed; install it, or run make bench PARTS=instructions")
     settings.data_dir.mkdir(parents=True, exist_ok=True)

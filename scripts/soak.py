@@ -137,9 +137,6 @@ class Soak:
             self.results[name] = body()
             self.say(f"{name} ({time.time() - began:.0f} s): {json.dumps(self.results[name])}")
 
-    def exctl(self, *arguments: object) -> str:
-        return exctl(self.cluster, *arguments)
-
     # -- the run
 
     def run(self) -> None:
@@ -327,7 +324,7 @@ class Soak:
         return {f"{service.name}Exits": service.exits for service in self.services}
 
     def check_hashes(self) -> Record:
-        found = json.loads(self.exctl("verify", "--wait", 300, "-o", "json"))
+        found = json.loads(exctl(self.cluster, "verify", "--wait", 300, "-o", "json"))
         hashes = {node["stateHash"] for node in found["hashes"]}
         if len(hashes) != 1 or len(found["hashes"]) != 3:
             raise RuntimeError(f"the nodes differ: {found}")
@@ -350,11 +347,11 @@ class Soak:
         """Restores the backup to the index of the compared hashes, starts it, and checks the orders there too."""
         expected = self.results["state hashes"]
         # Archives the last seconds of the log. No snapshot is due, so the restore uses one taken under load.
-        self.exctl("backup", "once", "--to", BACKUPS, "--every", "1d")
+        exctl(self.cluster, "backup", "once", "--to", BACKUPS, "--every", "1d")
         restored = self.make_cluster("restored", 1)
         shutil.copy(self.cluster.folder / "cluster.secret", restored.folder)
-        found = json.loads(self.exctl(
-            "snapshot", "restore", BACKUPS, "--data-dir", restored.folder / "node1", "--id", 1,
+        found = json.loads(exctl(
+            self.cluster, "snapshot", "restore", BACKUPS, "--data-dir", restored.folder / "node1", "--id", 1,
             "--to-index", expected["index"], "-o", "json"))
         if found["stateHash"] != expected["stateHash"]:
             raise RuntimeError(f"the restored state hash is {found['stateHash']}; expected {expected['stateHash']}")
@@ -362,7 +359,7 @@ class Soak:
             return {"stateHash": found["stateHash"], **self.order_check(restored, 0)()}
 
     def check_export(self) -> Record:
-        self.exctl("events", "export", "--to", EVENTS)
+        exctl(self.cluster, "events", "export", "--to", EVENTS)
         if self.event_check.poll() is not None:
             # A gap fails the second check as well, but a failed request to the bucket does not.
             self.start_event_check()
