@@ -1,5 +1,6 @@
 """A node that cannot start says why in one line and ends with a code other than zero."""
 
+import concurrent.futures
 import os
 import secrets
 import shutil
@@ -77,6 +78,18 @@ def test_a_port_in_use(stopped):
         taken.listen()
         code, text = run(stopped.arguments(0))
     assert code != 0 and str(stopped.client_ports[0]) in text.splitlines()[-1]
+
+
+def test_a_failed_start_never_aborts(stopped, tmp_path):
+    """The exit races with the event loop that closes the store, so this takes many starts on busy cores."""
+    def start(number):
+        folder = tmp_path / str(number)
+        code, text = run(stopped.arguments(0, **{"--data-dir": folder}))
+        shutil.rmtree(folder)
+        assert code == 1 and "cannot open the admin port" in text, text
+
+    with socket.create_server(("127.0.0.1", stopped.admin_ports[0])), concurrent.futures.ThreadPoolExecutor(6) as pool:
+        list(pool.map(start, range(150)))
 
 
 def test_a_readable_secret_file_is_refused(stopped, tmp_path):
