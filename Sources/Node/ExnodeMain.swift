@@ -100,7 +100,7 @@ struct ExnodeMain {
   private static func fail(_ reason: String, code: Int32) -> Never {
     let line = Array("exnode: \(LogLine.escaped(reason))\n".utf8)
     write(2, line, line.count)
-    // After a failed start, an event loop may still be closing the store. `exit` would destroy RocksDB's globals under it.
+    // An event loop may still be closing the store, and `exit` would destroy RocksDB's globals under it.
     _exit(code)
   }
 }
