@@ -147,13 +147,21 @@ struct CustomerCall: Sendable {
         return explainEnd(of: token.session)
       }
       try api.site.check(request.method, headers, token)
+      let run: @Sendable (AuthenticatedUser) throws -> Action = { caller in
+        do {
+          return try handler(self, caller, arguments)
+        } catch UserError.unknown(let object) where !isRetry && [.asset, .network].contains(object)
+        {
+          // An operator may have just added it.
+          return .barrier
+        }
+      }
       // Credentials are checked against the user's version, which this node's catalog may not have yet.
       let action = replaying(route) {
         try route.isAttempt
           ? readState(caller) { _, user in
-            let current = AuthenticatedUser(session: caller.session, user: user, token: token)
-            return try handler(self, current, arguments)
-          } : handler(self, caller, arguments)
+            try run(AuthenticatedUser(session: caller.session, user: user, token: token))
+          } : run(caller)
       }
       guard !route.isPolled, caller.session.isStale(at: time) else { return action }
       return .submit(caller.use(at: time)) { _ in action }

@@ -129,6 +129,21 @@ import Testing
 
   // MARK: Deposits
 
+  @Test(arguments: [("NEW", "BTC"), ("BTC", "NEW")])
+  func `an asset or network is unknown only after the node has caught up`(
+    asset: String, network: String
+  ) {
+    let body = #"{"asset":"\#(asset)","network":"\#(network)","address":"1first","code":"123456"}"#
+    // The fixture returns the status 0 for a barrier.
+    for (isRetry, status) in [(false, 0), (true, 404)] {
+      let address = funds.customers.send(
+        "GET", "deposits/address", query: "asset=\(asset)&network=\(network)", by: funds.ada,
+        isRetry: isRetry)
+      let payee = funds.customers.send("POST", "payees", body, by: funds.ada, isRetry: isRetry)
+      #expect([address.status, payee.status] == [status, status])
+    }
+  }
+
   @Test func `an account keeps its deposit address, and a deposit is credited once confirmed`()
     throws
   {
