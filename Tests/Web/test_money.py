@@ -227,6 +227,42 @@ def test_nobody_is_shut_out_of_wallet_and_settings(
     assert not findings, "\n".join(findings)
 
 
+@pytest.fixture(scope="module")
+def no_litecoin_addresses(venue: Venue, owner: Owner) -> None:
+    venue.change("assets", {"name": "LTC"})
+    venue.change("networks", {
+        "asset": "LTC", "network": "LTC", "deposits": True, "default": True, "confirmations": 2,
+        "addressPattern": "ltc1[a-z0-9]{20,60}"})
+    venue.cluster.wait_shown()
+
+
+@pytest.mark.usefixtures("no_litecoin_addresses")
+@pytest.mark.parametrize("order", [("LTC", "BTC"), ("BTC", "LTC")], ids="-".join)
+def test_a_late_rejection_for_another_asset_does_not_hide_the_deposit_address(
+    wallet: Page, owner: Owner, order: tuple[str, str]
+) -> None:
+    panel = wallet.locator(".transfer-form:visible")
+    wallet.get_by_role("tab", name="Deposit").click()
+    panel.get_by_label("Asset").select_option("LTC")
+    expect(panel.get_by_role("alert")).to_contain_text("No deposit address is available.")
+    panel.get_by_label("Asset").select_option("BTC")
+    expect(panel.locator("code")).to_have_count(1)
+
+    held = {}
+    wallet.route("**/deposits/address?*", lambda route: held.setdefault(route.request.url[-3:], route))
+    for asset in ("LTC", "BTC"):
+        panel.get_by_label("Asset").select_option(asset)
+    # Playwright runs route handlers only during one of its calls.
+    until(30, "the page did not request both addresses", lambda: wallet.title() and len(held) == 2)
+    for asset in order:
+        held[asset].continue_()
+        held[asset].request.response().finished()
+        # The page has handled the response by the time that another request returns.
+        wallet.evaluate("fetch('/api/v3/ping').then(() => {})")
+    expect(panel.locator("code")).to_have_text(owner.send("GET", "deposits/address?asset=BTC")["address"])
+    expect(panel.get_by_role("alert")).to_have_count(0)
+
+
 def test_who_logs_in_next_sees_nothing_of_who_was_there_before(wallet: Page, owner: Owner, venue: Venue) -> None:
     wallet.get_by_role("button", name="Deposit BTC").click()
     panel = wallet.get_by_label("Deposit and withdraw", exact=True).first

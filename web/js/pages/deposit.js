@@ -27,6 +27,8 @@ export function deposit() {
   let shown = '';
   /** @type {import('../net/signer.js').Session | undefined} */
   let owner;
+  /** Counts the changes of `place`, so that the response to an earlier request is ignored. */
+  let round = 0;
   const open = () => networks().filter((one) => one.takesDeposits);
 
   /** Offers the networks of the chosen asset. */
@@ -48,6 +50,7 @@ export function deposit() {
     network.element.hidden = terms.element.hidden = !one;
     if (!one) {
       shown = '';
+      round += 1;
       return place.replaceChildren(coin ? el('p', { class: 'soft' }, t('deposit.closed', { asset: coin })) : '');
     }
     const isFinal = one.isEthereum && one.confirmations === 1;
@@ -61,13 +64,15 @@ export function deposit() {
     if (shown === `${coin} ${chain}` && owner === session && !(level < depositLevel)) return;
     owner = session;
     shown = `${coin} ${chain}`;
+    const own = (round += 1);
     place.replaceChildren();
     try {
       const query = new URLSearchParams({ asset: coin, network: chain });
       const answer = await call('GET', `deposits/address?${query}`);
-      if (shown !== `${coin} ${chain}` || owner !== session) return;
+      if (own !== round) return;
       place.replaceChildren(...(one.isBank ? accountOf(answer, coin) : addressOf(answer, coin, chain)));
     } catch (error) {
+      if (own !== round) return;
       shown = '';
       place.replaceChildren(
         el(
