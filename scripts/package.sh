@@ -15,21 +15,6 @@ export SOURCE_DATE_EPOCH
 maintainer="${DEBFULLNAME:-$(git log -1 --format=%an)} <${DEBEMAIL:-$(git log -1 --format=%ae)}>"
 architecture=$(dpkg --print-architecture)
 
-# The licence of Castle, and of what is in folder $1 besides.
-write_licences() {
-  local library package
-  cat deploy/deb/copyright
-  printf '\n\n======== Apache-2.0 ========\n\n'
-  cat LICENSE
-  for library in "$1"/*.so*; do
-    package=$(dpkg -S "*/$(basename "$library")" 2>/dev/null | head -n 1 | cut -d: -f1) || continue
-    [[ -z $package ]] || echo "$package"
-  done | sort -u | while read -r package; do
-    printf '\n\n======== %s ========\n\n' "$package"
-    cat "/usr/share/doc/$package/copyright"
-  done
-}
-
 # What Debian wants in /usr/share/doc, below $1.
 write_documents() {
   local folder=$1/usr/share/doc/castle
@@ -92,7 +77,7 @@ make_archive() {
   local name=castle-$version-linux-$architecture
   CASTLE_ALONE=yes DESTDIR=$tree PREFIX=/$name scripts/install.sh
   rm -r "$tree/$name/lib/systemd"
-  write_licences "$tree/$name/lib/castle" >"$tree/$name/LICENCES"
+  scripts/licences.sh "$tree/$name/lib/castle" >"$tree/$name/LICENCES"
   tar --create --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$tree" "$name" |
     xz -3 -T0 >"dist/$name.tar.xz"
 }
