@@ -62,9 +62,7 @@ struct NodeFiles {
     do {
       if let damage = directory.stateCorruption { throw damage }
       state = try openStore(directory.statePath, reserve, settings.history.storeOptions)
-      let summary = try StateSummary(of: state)
-      try checkBehaviourVersion(summary.behaviourVersion)
-      marker = summary.marker
+      marker = try StateSummary(of: state, newestBehaviour: Drills.newestBehaviour()).marker
     } catch let error as StorageError where error.isFull {
       throw error
     } catch let error as BinaryTooOld {
@@ -84,12 +82,6 @@ struct NodeFiles {
     return NodeFiles(
       directory: directory, log: store, recovered: recovered, state: state, marker: marker,
       storeCorruption: storeCorruption, oldConfiguration: nil, reserve: reserve, boots: boots)
-  }
-
-  /// Rejects a state that requires a newer binary.
-  private static func checkBehaviourVersion(_ behaviour: UInt32) throws(BinaryTooOld) {
-    let newest = Drills.newestBehaviour()
-    guard behaviour <= newest else { throw BinaryTooOld(behaviour: behaviour, newest: newest) }
   }
 
   /// Opens the log, repairs any corruption, and aligns it with an installed snapshot. `marker` is

@@ -151,10 +151,13 @@ public struct BinaryTooOld: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// Creates the error for a state at version `behaviour` and a binary that supports up to
   /// `newest`.
-  public init(behaviour: UInt32, newest: UInt32) {
+  public init(
+    behaviour: UInt32, newest: UInt32, subject: String = "the state of this node",
+    program: String = "exnode"
+  ) {
     description =
-      "the state of this node is at behaviour version \(behaviour), but this binary supports"
-      + " only up to \(newest): upgrade exnode"
+      "\(subject) is at behaviour version \(behaviour), but this binary supports"
+      + " only up to \(newest): upgrade \(program)"
   }
 }
 

@@ -5,15 +5,32 @@
 
 import Disk
 import Replica
+import Schema
 import Storage
 import Wire
 
 enum StateReading {
+  /// Rejects the state of a newer release. Call it before reading the state, which would appear to be corrupt.
+  static func requireSupported(_ behaviour: UInt32, of name: String) throws(CtlFailure) {
+    if let error = tooOld(for: behaviour, of: name) { throw CtlFailure(error.description) }
+  }
+
+  private static func tooOld(for behaviour: UInt32, of name: String) -> BinaryTooOld? {
+    guard behaviour > Behaviour.newest else { return nil }
+    return BinaryTooOld(
+      behaviour: behaviour, newest: Behaviour.newest, subject: name, program: "exctl")
+  }
+
   /// Reads all rows of the state in a directory.
   ///
-  /// - Throws: a one-line error if the rows are unreadable or inconsistent.
+  /// - Throws: `BinaryTooOld`, or a one-line error if the rows are unreadable or inconsistent.
   static func contents(_ path: String) throws -> SnapshotContents {
-    try StateStore.withReadOnly(path: path) { try contents($0) }
+    try StateStore.withReadOnly(path: path) {
+      if let error = tooOld(for: try StateSummary.behaviourVersion(of: $0), of: path) {
+        throw error
+      }
+      return SnapshotContents(try StateSummary(recounting: $0))
+    }
   }
 
   /// Like `contents`, but also returns the asset totals and the time of the state, and audits the
@@ -39,10 +56,6 @@ enum StateReading {
     guard problems.isEmpty else {
       throw StorageError(path, "the funds audit failed: \(problems.joined(separator: "; "))")
     }
-  }
-
-  private static func contents(_ rows: any RowReader) throws -> SnapshotContents {
-    SnapshotContents(try StateSummary(recounting: rows))
   }
 }
 

@@ -13,18 +13,24 @@ public struct StateSummary: Hashable, Sendable {
   public var behaviourVersion: UInt32
 
   /// Reads the summary without verifying the state hash.
-  public init(of rows: any RowReader) throws {
-    try self.init(AppliedMarker.load(rows) ?? .initial, rows)
+  ///
+  /// - Throws: `BinaryTooOld` if the rows' behaviour version is above `newestBehaviour`.
+  public init(of rows: any RowReader, newestBehaviour: UInt32 = Behaviour.newest) throws {
+    behaviourVersion = try Self.behaviourVersion(of: rows)
+    guard behaviourVersion <= newestBehaviour else {
+      throw BinaryTooOld(behaviour: behaviourVersion, newest: newestBehaviour)
+    }
+    marker = try AppliedMarker.load(rows) ?? .initial
   }
 
   /// Reads the summary and verifies the state hash by rehashing all rows, without loading the
   /// state.
   ///
   /// - Throws: `ReplicaError` or an error from `rows` if they are unreadable or do not match the
-  ///   hash.
+  ///   hash. `BinaryTooOld` if they need a newer binary, which may hash other rows.
   /// - Complexity: O(state rows). History rows are not read.
   public init(recounting rows: any RowReader) throws {
-    let marker = try AppliedMarker.load(rows) ?? .initial
+    try self.init(of: rows)
     var hash = try Exchange.stateHash(of: rows) &+ marker.logicalHash
     try rows.scan(prefix: OutcomeRows.prefix) { key, value in
       hash &+= RowHash.of(key: key, value: value)
@@ -34,17 +40,14 @@ public struct StateSummary: Hashable, Sendable {
       hash &+= RowHash.of(key: ReplicaRows.agreementKey, value: table)
     }
     try marker.require(hash)
-    try self.init(marker, rows)
   }
 
-  private init(_ marker: AppliedMarker, _ rows: any RowReader) throws {
-    self.marker = marker
-    behaviourVersion = try Self.behaviourVersion(of: rows)
-  }
-
-  /// Reads the active behaviour version from the stored settings.
-  static func behaviourVersion(of rows: any RowReader) throws -> UInt32 {
-    try rows.row(EngineRows.settingsKey).map { try EngineRows.decodeSettings(value: $0).behaviour }
-      ?? Behaviour.first
+  /// Reads the active behaviour version from the stored settings, even if a newer release wrote them. Every
+  /// version of that row must therefore begin with this field.
+  package static func behaviourVersion(of rows: any RowReader) throws -> UInt32 {
+    guard let settings = try rows.row(EngineRows.settingsKey) else { return Behaviour.first }
+    var reader = ByteReader(settings)
+    _ = try reader.u8()
+    return try reader.u32()
   }
 }

@@ -45,9 +45,18 @@ struct Replay: ~Copyable {
 
   mutating func apply(_ entry: Entry) throws {
     try requireOwn(entry)
-    try machine.apply(entry, &events, &outcomes)
+    try applyInMemory(entry)
     let isLong = machine.commandsApplied - commandsStored >= Self.commandsPerRun
     if machine.endsBatch || isLong { try store() }
+  }
+
+  private mutating func applyInMemory(_ entry: Entry) throws(CtlFailure) {
+    do throws(ApplyFault) {
+      try machine.apply(entry, &events, &outcomes)
+    } catch {
+      let problem = error.description.replacing("upgrade exnode", with: "upgrade exctl")
+      throw CtlFailure("cannot replay the log entry \(entry.index): \(problem)")
+    }
   }
 
   /// Throws if an entry names a member with another incarnation. Release 0.3 could archive the log of another cluster
@@ -105,7 +114,7 @@ struct Replay: ~Copyable {
 
   /// Applies an entry in memory only, to find the users that it erases. Call it after `finish`.
   mutating func findErasures(_ entry: Entry, erased: inout [UserID]) throws {
-    try machine.apply(entry, &events, &outcomes)
+    try applyInMemory(entry)
     for case .people(.personChanged(let user)) in events.events where user.state == .erased {
       erased.append(user.id)
     }

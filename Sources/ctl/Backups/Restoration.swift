@@ -46,6 +46,11 @@ struct Restoration {
 
   mutating func run(snapshot: String) throws {
     erasureGap = "a single snapshot has no log"
+    // SnapshotRestore reports an unreadable manifest.
+    let file = DiskPath.join(snapshot, BackupSnapshot.manifestName)
+    if let manifest = try? SnapshotStore.readManifest(file) {
+      try StateReading.requireSupported(manifest.contents.behaviour, of: snapshot)
+    }
     do throws(StorageError) {
       exchange = try SnapshotRestore.restore(
         from: snapshot, to: path, node: node, incarnation: Random.u64() | 1,
@@ -78,6 +83,7 @@ struct Restoration {
     sourceExchange = source.exchange
     erasureGap = plan.successor.map { "the later backup of exchange \($0) is not read" }
     let manifest = try source.manifest(in: destination)
+    try StateReading.requireSupported(manifest.contents.behaviour, of: source.folder)
     func read(_ file: String, _ offset: Int, _ count: Int) throws(StorageError) -> [UInt8] {
       let name = "\(source.folder)/\(file)"
       do throws(CtlFailure) {

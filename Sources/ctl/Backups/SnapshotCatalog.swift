@@ -121,6 +121,7 @@ extension SnapshotCatalog.Item {
   /// Checks every file against the manifest and recomputes the state hash. A snapshot in a bucket
   /// or tar file is first copied to a temporary folder under `scratch`.
   func check(scratch: String) throws(CtlFailure) -> Finding {
+    try StateReading.requireSupported(manifest.contents.behaviour, of: name)
     switch source {
     case .files(let store, let snapshot): return Self.check(store, snapshot)
     case .destination(let destination, let folder):
@@ -152,6 +153,7 @@ extension SnapshotCatalog.Item {
   /// Passes the snapshot's directory to `body`. A snapshot in a bucket or tar file is first copied
   /// to a temporary folder under `scratch`.
   func withDirectory<Value>(scratch: String, _ body: (String) throws -> Value) throws -> Value {
+    try StateReading.requireSupported(manifest.contents.behaviour, of: name)
     guard case .destination(let destination, let folder) = source else { return try body(name) }
     return try withScratchFolder(in: scratch) { copy in
       try LinuxDisk().makeDirectory(copy)
