@@ -3,6 +3,8 @@
 import itertools
 import json
 
+from castle import until
+
 # These values depend on the binary or the current time, not on the stored data.
 MOVING = {"newestLevel", "serverTime", "updateTime"}
 # Releases up to 0.4 showed the largest 64-bit integer for a disabled maximum.
@@ -41,6 +43,7 @@ def api_differences(release, questions):
     cluster, wrong = release.cluster, []
     for question, (place, node) in itertools.product(questions, enumerate(cluster.processes)):
         found = cluster.call("GET", question["path"], question["as"], place, **question["parameters"])
+        found = found.decode() if isinstance(found, bytes) else found
         name = f"node {node}: {question['path']} {question['parameters']} as {question['as']}"
         wrong += differences(found, question["answer"], name, loose=not release.users)
     return wrong
@@ -71,3 +74,8 @@ def prefix_differences(text, wanted, place):
 
 def assert_none(wrong):
     assert not wrong, f"{len(wrong)} differences:\n" + "\n".join(wrong[:50])
+
+
+def wait_for(find, wanted):
+    """Waits until the result of `find` has no differences from `wanted`."""
+    until(60, lambda: "\n".join(differences(find(), wanted, "result")), lambda: not differences(find(), wanted), 0.1)

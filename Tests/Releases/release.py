@@ -5,36 +5,55 @@ Not here: running the nodes (stored), comparing responses (comparison).
 
 import collections
 import contextlib
+import functools
 import hashlib
 import json
 import pathlib
 import shutil
+import subprocess
 import tarfile
 import tempfile
+from decimal import Decimal
+
+import pytest
 
 from browser import Browser
 from castle import ROOT, exchange, stored
 from object_store import ObjectStore
-from passkey import Passkey
+from passkey import FLAG, Passkey
 from people import App
 from stored import StoredCluster, private_key
 
 HOUR, DAY = 3600, 86_400
 RELEASES = sorted(path.parent.name for path in pathlib.Path(__file__).parent.glob("*/expected.json"))
-RELEASES_WITH_USERS = [name for name in RELEASES if name != "e1fb382"]
-RELEASES_SINCE_0_3 = [name for name in RELEASES_WITH_USERS if name != "fe94dda"]
-RELEASES_SINCE_0_4 = [name for name in RELEASES_SINCE_0_3 if name != "12c14f2"]
+# The data sets that have each feature. A newer one need not repeat the features of an older one.
+FEATURES = {feature: names for names, features in {
+    ("fe94dda", "12c14f2", "f5d4145", "b500a80"): ("users",),
+    ("12c14f2", "f5d4145", "b500a80"): ("short-lived state", "reports", "openid"),
+    ("12c14f2", "f5d4145"): ("batches", "rebates", "proposed key", "deposit reviews", "open payment"),
+    ("f5d4145", "b500a80"): ("passkeys", "bucket", "continuous backup"),
+    ("f5d4145",): ("countdowns", "branding and proof", "random id", "discarded deposits", "archived batch"),
+    ("b500a80",): (
+        "auctions", "links", "verified passkeys", "bank transfers", "webhooks", "ethereum", "evacuation",
+        "restored cluster"),
+}.items() for feature in features}
 # The nodes' setting, in the data that has history in a bucket.
 ARCHIVE = ("--history-archive", "s3://venue/history")
-# The only node of a second cluster, which was created at the newest behaviour version of its release.
-FRESH_NODE = 7
+# The only node of a second cluster: the one with a random id, or the restored one.
+SECOND_CLUSTER = 7
+TREASURER = "treasury-1"
 
 # The users of each data set by their purpose, as keys of "people" in expected.json.
 Names = collections.namedtuple("Names", "admin auditor with_factor without_factor erased locked")
+USUAL_NAMES = Names("admin-1", "auditor-1", "secure", "plain", "erased", ["locked"])
 NAMES = {
     "fe94dda": Names("ann", "cleo", "ada", "bob", "eve", ["lou"]),
-    **dict.fromkeys(
-        RELEASES_SINCE_0_3, Names("admin-1", "auditor-1", "secure", "plain", "erased", ["locked", "reversed"]))}
+    **dict.fromkeys(FEATURES["deposit reviews"], USUAL_NAMES._replace(locked=["locked", "reversed"]))}
+
+
+def each_release_with(feature):
+    """Runs a test on every data set that has the feature."""
+    return pytest.mark.parametrize("release", FEATURES[feature], indirect=True)
 
 
 def read_expected(source):
@@ -57,14 +76,27 @@ def read_expected(source):
     return expected
 
 
+def copy_data(source, target):
+    subprocess.run(["cp", "--archive", "--sparse=always", f"{source}/data", target], check=True)
+
+
+@functools.cache
+def original(source):
+    """Unpacks an archive once per process. Most of a log file is zeros, so a sparse copy is much faster."""
+    kept = tempfile.TemporaryDirectory(prefix="castle-", dir=ROOT / ".build")
+    with tempfile.TemporaryDirectory(dir=kept.name) as full, tarfile.open(source / "data.tar.xz") as archive:
+        archive.extractall(full, filter="data")
+        copy_data(full, kept.name)
+    return kept
+
+
 @contextlib.contextmanager
 def unpacked(name):
     """Yields a `Release` whose nodes do not run yet."""
     source = pathlib.Path(__file__).with_name(name)
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="castle-", dir=ROOT / ".build"))
     try:
-        with tarfile.open(source / "data.tar.xz") as archive:
-            archive.extractall(scratch, filter="data")
+        copy_data(original(source).name, scratch)
         release = Release(name, read_expected(source), scratch / "data")
         with release.servers, release.cluster:
             yield release
@@ -78,7 +110,7 @@ class Release:
     def __init__(self, name, expected, folder):
         self.name, self.expected, self.folder = name, expected, folder
         self.users = expected.get("people", {})
-        self.names = NAMES[name] if self.users else None
+        self.names = NAMES.get(name, USUAL_NAMES) if self.users else None
         self.nodes = sorted(int(path.stem.removeprefix("node")) for path in folder.glob("node[1-4].conf"))
         self.servers = contextlib.ExitStack()
         self.cluster = StoredCluster(folder, self.nodes)
@@ -88,6 +120,9 @@ class Release:
             who: App(user["factor"], self.cluster.clock) for who, user in self.users.items() if "factor" in user}
         for who, step in expected.get("steps", {}).items():
             self.apps[who].last = step
+
+    def has(self, feature):
+        return self.name in FEATURES[feature]
 
     def start(self, *nodes, seconds_later=HOUR, **settings):
         """Starts these nodes, or all stored ones. Their clocks show `seconds_later` after the recording on any date."""
@@ -143,14 +178,30 @@ class Release:
             self.browsers[who] = Browser(self.cluster)
             assert self.browsers[who].send("POST", "login", self.credentials(who))["account"]
 
-    def signed(self, name, options, port, uses=1):
+    def signed(self, name, options, port, uses=1, may_verify=True):
         """Returns the headers with a stored passkey's response, after `uses` more uses than were recorded."""
         recorded = self.expected["passkeys"][name]
         seed = hashlib.sha256(f"castle passkey {name}".encode()).digest()
         key = private_key(recorded["algorithm"], seed)
         passkey = Passkey(recorded["algorithm"], f"http://localhost:{port}", key, hashlib.sha256(seed).digest())
         passkey.counter = recorded["counter"] and recorded["counter"] + uses
-        return passkey.sign({**options, "allowCredentials": [{"type": "public-key", "id": passkey.id}]})[0]
+        flags = FLAG.UP | FLAG.UV if may_verify and recorded.get("verifies") else FLAG.UP
+        return passkey.sign({**options, "allowCredentials": [{"type": "public-key", "id": passkey.id}]}, flags=flags)[0]
+
+    def approve_with_passkey(self, proposal):
+        path, auditor, port = f"proposals/{proposal}/approve", self.names.auditor, self.cluster.admin_ports[0]
+        headers = self.signed("console", self.send(auditor, "POST", path, {})[1]["passkey"], port)
+        headers["Authorization"] = f"Bearer {self.tokens[auditor]}"
+        status, _, answer = exchange(port, "POST", f"/admin/v1/{path}", b"{}", headers)
+        assert status == 200, answer
+
+    def free(self, who, asset):
+        """Returns a free balance of the account that has the API key `who`."""
+        balances = self.cluster.call("GET", "/api/v3/account", who)["balances"]
+        return sum(Decimal(entry["free"]) for entry in balances if entry["asset"] == asset)
+
+    def set_level(self, who, level):
+        self.admin("identity", "POST", f"people/{self.users[who]['person']}/level", {"level": level})
 
     def log_in_with(self, name, node=0, uses=1):
         """Logs the owner of a stored passkey in, in a new browser. Returns the error code, or None."""

@@ -1,10 +1,12 @@
-"""Runs the private Litecoin chain and the connector that are part of a release's stored data."""
+"""Runs the private chains and the connectors that are part of a release's stored data."""
 
 import contextlib
 import shutil
 
 from chain import Connector
 from chain_node import ChainNode
+from ethereum_chain import VISITOR, Chain, Node, Provider, Wallet, decode, new_chain
+from evm_wallet import contract_address
 
 # The chain was mined at this time. With a later clock, litecoind would consider itself out of date.
 CHAIN_TIME = "-mocktime=1700000000"
@@ -12,22 +14,54 @@ CHAIN_TIME = "-mocktime=1700000000"
 REPLACEMENTS = "-mempoolreplacement=1"
 
 
+class StoredConnector(Connector):
+    """A connector with a stored configuration file. Only its ports differ from the recording."""
+
+    def __init__(self, release, node, config):
+        super().__init__(release.cluster, node, token="")
+        ports = {name.replace("_", "-"): self.settings[name] for name in ("admin_urls", "rpc_url", "metrics_listen")}
+        self.config = release.folder / config
+        self.settings = dict(line.split(" = ") for line in self.config.read_text().splitlines())
+        self.network = self.settings["network"]
+        self.configure(**ports)
+
+    def chain_settings(self, node):
+        return {}
+
+
+class StoredEthereum(Chain):
+    """The Ethereum test chain with the stored blocks, which deploy the token and the contract wallet."""
+
+    def __init__(self, blocks):
+        Node.__init__(self, new_chain(VISITOR.address), finality=2)
+        for timestamp, *transactions in map(str.split, blocks.read_text().splitlines()):
+            self.mine(only=list(map(decode, transactions)), timestamp=int(timestamp))
+        self.world, self.provider = Wallet(self.serve), Provider(self)
+        self.token, self.contract = map(contract_address, (0, 1))
+        self.port = self.provider.server_port
+
+
 @contextlib.contextmanager
-def stored_chain(release, is_running=True):
-    """Starts the stored chain node and connector, and yields both. Only their ports differ from the recording.
+def stored_ethereum(release):
+    """Starts the stored Ethereum chain and its connector, and yields both."""
+    node = StoredEthereum(release.folder / "eth.blocks")
+    with node.provider, contextlib.closing(StoredConnector(release, node, "eth.conf")) as connector:
+        assert node.blocks[-1].hash.hex() == release.expected["ethereum"]["head"], "the test chain builds other blocks"
+        connector.start()
+        yield node, connector
+
+
+@contextlib.contextmanager
+def stored_chain(release, is_running=True, config="connector.conf"):
+    """Starts the stored Litecoin node and connector, and yields both.
 
     Unless `is_running`, the connector is only configured.
     """
     assert shutil.which("litecoind"), "litecoind is missing; run: apt-get install litecoind"
     node = ChainNode(release.folder)
     node.folder = release.folder / "chain"
-    connector = Connector(release.cluster, node, release.tokens["chain-1"])
     node.cookie = node.folder / "regtest" / ".cookie"
-    ports = {
-        name.replace("_", "-"): connector.settings[name] for name in ("admin_urls", "rpc_url", "metrics_listen")}
-    connector.config = release.folder / "connector.conf"
-    connector.settings = dict(line.split(" = ") for line in connector.config.read_text().splitlines())
-    connector.configure(**ports)
+    connector = StoredConnector(release, node, config)
     try:
         node.start(CHAIN_TIME, REPLACEMENTS, catch_up=False)
         assert node.call("getnetworkinfo")["networkactive"] is False

@@ -1,15 +1,19 @@
 """The current binaries must open the data of every release, return the recorded responses, and continue from there.
 
 Each folder beside this file holds the data directories of one release and the responses that the release gave.
-Not here: short-lived state (test_stored_recent), custody (test_stored_custody), OpenID (test_stored_openid),
-the features of later releases (test_stored_features).
+Not here: continuing to use a particular feature (the other test_stored files).
 """
+
+import re
 
 import pytest
 
 from browser import Browser
+from castle import exchange
 from comparison import api_differences, assert_none, differences, prefix_differences, response_differences
-from release import ARCHIVE, DAY, HOUR, RELEASES, RELEASES_SINCE_0_3, RELEASES_WITH_USERS
+from release import ARCHIVE, DAY, FEATURES, HOUR, RELEASES, each_release_with
+from stored_markets import wait_for_end_of_halt
+from test_webhooks import Receiver
 
 # The symbol, price and quantity of buy orders that rest in the stored books.
 BIDS = [("BTCUSDT", "50000", "0.001"), ("SOLUSDT", "140", "1")]
@@ -30,8 +34,10 @@ def check_logins(release):
     operators = [who for who, user in release.users.items() if "roles" in user]
     for who in (*operators, names.with_factor, names.without_factor):
         release.log_in(who)
-    if "passkeys" in release.expected:
+    if release.has("passkeys"):
         assert release.log_in_with("phone", node=1) is None
+    for who in sorted({page["as"] for page in release.expected["pages"]} - release.browsers.keys()):
+        release.log_in(who)
     assert cluster.exctl("account", "list").returncode == 1, "the admin token has regained its rights"
     wrong_password = {**release.credentials(names.without_factor), "password": "not the password at all"}
     for body in (wrong_password, *map(release.credentials, (names.erased, *names.locked))):
@@ -53,13 +59,24 @@ def log_differences(release):
     return wrong
 
 
+def check_webhooks_resume(release):
+    release.use_exctl_as("reports")
+    with Receiver(release.folder) as receiver:
+        release.cluster.run(
+            "events", "export", "--to", receiver.url, "--receiver-ca", str(receiver.authority), "--type", "customer*",
+            "--secret-file", "webhook.secret", "--position-file", "webhook.position", node=1)
+    delivered = receiver.events((release.folder / "webhook.secret").read_text().strip())
+    events = [event for event in release.expected["events"] if event["type"].startswith("customer")]
+    assert_none(differences(delivered, events[release.expected["delivered"]:], "webhooks"))
+
+
 def check_order_ids_continue(release):
     recorded = [
         order for question in release.expected["answers"]
         if question["path"] in ("/api/v3/allOrders", "/api/v3/openOrders") for order in question["answer"]]
     # Both keys belong to one account. The signer's is an Ed25519 key.
     who = "signer" if "signer" in release.expected["keys"] else "maker"
-    for symbol, price, quantity in BIDS if release.name in RELEASES_SINCE_0_3 else BIDS[:1]:
+    for symbol, price, quantity in BIDS if release.has("batches") else BIDS[:1]:
         order = release.cluster.call(
             "POST", "/api/v3/order", who, symbol=symbol, side="BUY", type="LIMIT", timeInForce="GTC", price=price,
             quantity=quantity)
@@ -69,7 +86,7 @@ def check_order_ids_continue(release):
 @pytest.mark.parametrize(("release", "seconds_later"), [
     *(pytest.param(name, HOUR, id=name) for name in RELEASES),
     # By then, sessions, closed order ids and fee volumes have expired.
-    *(pytest.param(name, 400 * DAY, id=f"{name}-after-400-days") for name in RELEASES_SINCE_0_3),
+    *(pytest.param(name, 400 * DAY, id=f"{name}-after-400-days") for name in FEATURES["short-lived state"]),
 ], indirect=["release"])
 def test_stored_data_answers_as_its_release_did(release, seconds_later):
     cluster, expected = release.cluster, release.expected
@@ -85,8 +102,13 @@ def test_stored_data_answers_as_its_release_did(release, seconds_later):
     if release.users:
         check_logins(release)
     assert_none(response_differences(release, expected))
+    if release.has("bucket"):
+        metrics = exchange(cluster.admin_ports[0], "GET", "/metrics")[2]
+        assert re.search(rb"^castle_history_fetches_total [1-9]", metrics, re.M), "no query has read the bucket"
     if release.users:
         assert_none(log_differences(release))
+    if release.has("webhooks"):
+        check_webhooks_resume(release)
 
     check_order_ids_continue(release)
     if "connector" in expected:
@@ -109,6 +131,10 @@ def test_a_stored_snapshot_begins_a_cluster_that_trades(release):
     listed = {one["directory"]: one for one in cluster.ctl("snapshot", "status", "node1")}
     assert_none(differences(listed.get(snapshot["directory"]), snapshot, "snapshot"))
     release.restore(snapshot["directory"])
+    if release.has("auctions"):
+        # This snapshot was taken after the responses were recorded, during a volatility halt.
+        assert_none(api_differences(release, expected["answers"]))
+        wait_for_end_of_halt(cluster)
 
     def trades():
         return cluster.call("GET", "/api/v3/historicalTrades", symbol="ETHUSDT", fromId=1, limit=1000)
@@ -125,20 +151,20 @@ def test_a_stored_snapshot_begins_a_cluster_that_trades(release):
     assert trades()[len(before)]["id"] == before[-1]["id"] + 1
 
 
-@pytest.mark.parametrize("release", RELEASES_SINCE_0_3, indirect=True)
+@each_release_with("reports")
 def test_a_stored_snapshot_yields_the_recorded_accounting_reports(release):
     expected = release.expected
     release.serve_bucket()
     for report, options in (("balances", ()), ("journal", ("--from", "2020-01-01"))):
         file = release.folder / f"{report}.csv"
         release.cluster.run(
-            "report", report, *options, *(ARCHIVE if release.cluster.variables else ()),
+            "report", report, *options, *(ARCHIVE if release.has("bucket") else ()),
             "--snapshot", expected["snapshot"]["directory"], "--file", file.name)
         assert file.read_text(encoding="utf-8").splitlines() == expected["accounting"][report]
 
 
 @pytest.mark.parametrize("point", ["stateHash", "beforeErasure"])
-@pytest.mark.parametrize("release", RELEASES_WITH_USERS, indirect=True)
+@each_release_with("users")
 def test_a_stored_backup_restores_to_the_recorded_state(release, point):
     cluster, expected, names = release.cluster, release.expected, release.names
     assert_none(differences(cluster.ctl("snapshot", "verify", "backups"), expected["backup"], "backup"))
@@ -146,6 +172,8 @@ def test_a_stored_backup_restores_to_the_recorded_state(release, point):
     if point == "stateHash":
         # A restored exchange has a new id, so it does not serve the old proof of liabilities.
         assert_none(api_differences(release, [one for one in expected["answers"] if "reserves" not in one["path"]]))
+        if release.has("auctions"):
+            wait_for_end_of_halt(cluster)
     release.log_in(names.with_factor)
     release.log_in(names.admin)
     release.use_exctl_as(names.admin)

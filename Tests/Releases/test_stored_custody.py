@@ -3,16 +3,14 @@
 import hashlib
 from decimal import Decimal
 
-import pytest
-
-from castle import until
-from release import RELEASES_SINCE_0_3, RELEASES_SINCE_0_4
-from stored_chain import stored_chain
-
-TREASURER = "treasury-1"
+from castle import free_ports, until
+from comparison import assert_none, differences, wait_for
+from contract import is_ready
+from release import HOUR, SECOND_CLUSTER, TREASURER, each_release_with
+from stored_chain import stored_chain, stored_ethereum
 
 
-@pytest.mark.parametrize("release", RELEASES_SINCE_0_3, indirect=True)
+@each_release_with("deposit reviews")
 def test_stored_deposits_and_withdrawals_continue(release):
     cluster, deposits, admin = release.cluster, release.expected["deposits"], release.names.admin
     release.start()
@@ -42,7 +40,7 @@ def test_stored_deposits_and_withdrawals_continue(release):
 
     for name in ("credited", "merged", "returned", "above creditMax"):
         assert report_again(name) == deposits[name]["id"]
-    if release.name in RELEASES_SINCE_0_4:
+    if release.has("discarded deposits"):
         again = report_again("discarded")
         listed = cluster.ctl("deposit", "list", "--review", "held")["deposits"]
         assert [one["reason"] for one in listed if one["id"] == again] == ["discarded"]
@@ -54,7 +52,7 @@ def test_stored_deposits_and_withdrawals_continue(release):
     assert cluster.ctl("verify")["equal"] is True
 
 
-@pytest.mark.parametrize("release", RELEASES_SINCE_0_3, indirect=True)
+@each_release_with("open payment")
 def test_the_connector_finishes_its_open_payment_without_paying_again(release):
     payment = release.expected["payment"]
     # Release 0.3 paid one withdrawal at a time, and stored no findings.
@@ -87,7 +85,7 @@ def test_the_connector_finishes_its_open_payment_without_paying_again(release):
     assert release.cluster.ctl("verify")["equal"] is True
 
 
-@pytest.mark.parametrize("release", RELEASES_SINCE_0_4, indirect=True)
+@each_release_with("archived batch")
 def test_the_archive_of_the_journal_knows_a_batch_that_a_restored_exchange_does_not(release):
     archived = release.expected["payment"]["archived"]
     release.restore("backups", "--to-index", str(archived["index"]))
@@ -95,3 +93,86 @@ def test_the_archive_of_the_journal_knows_a_batch_that_a_restored_exchange_does_
         findings = [line for line in connector.run("reconcile")[1].splitlines() if line.startswith("finding: ")]
     assert any("chain-paid" in line for line in findings), findings
     assert not any(archived["txId"] in line for line in findings), findings
+
+
+def lasting_findings(release, service, network):
+    listed = release.admin(service, "GET", f"custody/findings?network={network}")["findings"]
+    return sorted(one["id"] for one in listed if not one["id"].startswith("failure:"))
+
+
+@each_release_with("evacuation")
+def test_an_evacuated_connector_stays_stopped_and_keeps_its_findings(release):
+    # They are older than the blocks that the connector still reads, so only its journal has them.
+    findings = release.expected["litecoin"]["findings"]
+    release.start()
+    with stored_chain(release, is_running=False) as (_, connector):
+        connector.start()
+        # The stop is a finding too.
+        wait_for(connector.metrics, {"findings": Decimal(len(findings) + 1)})
+        code, output = connector.run("resume")
+        assert code == 0, output
+        wait_for(connector.metrics, {"findings": Decimal(len(findings))})
+    assert lasting_findings(release, "chain-1", "LTC") == findings
+    assert release.cluster.ctl("verify")["equal"] is True
+
+
+@each_release_with("ethereum")
+def test_the_ethereum_connector_continues_from_the_copy_of_its_journal(release):
+    recorded, journal = release.expected["ethereum"], release.folder / "eth.journal"
+    lost = journal.read_bytes()
+    journal.unlink()
+    release.cluster.run("backup", "restore-journal", journal.name, "--name", "eth", "--from", "backups")
+    assert journal.read_bytes() == lost
+    release.start()
+    for who in (TREASURER, release.names.auditor, "secure"):
+        release.log_in(who)
+    release.set_level("waiting", 2)
+
+    def deposits_from_contracts():
+        listed = release.browsers["secure"].send("GET", "deposits")["deposits"]
+        return sorted(one["txId"][-2:] for one in listed if one["asset"] == "XETH" and "-" in one["txId"])
+
+    with stored_ethereum(release) as (node, connector):
+        # The pool has lost this payment, which must be signed to the same bytes again.
+        wait_for(lambda: [f"0x{tx.hash.hex()}" for tx in [*node.pool.values()]], [recorded["open"]["eth-open"]["txId"]])
+        node.pay_by_contract(recorded["addresses"]["secure"], 10**16)
+        node.finalize()
+        for name, payment in recorded["open"].items():
+            wait_for(lambda name=name: release.admin("eth-1", "GET", f"withdrawals?id={name}")["withdrawals"],
+                     [{"state": "confirmed", "txId": payment["txId"]}])
+        wait_for(deposits_from_contracts, ["-0", "-1"])
+        node.finalize()
+        wait_for(connector.metrics, {"chain_height": Decimal(node.final)})
+        for name, payment in recorded["open"].items():
+            payee = "0x" + hashlib.sha256(name.encode()).hexdigest()[:40]
+            assert node.world.balance(node.token if payment["isToken"] else None, payee) == payment["units"]
+        assert lasting_findings(release, "eth-1", "EVM") == recorded["findings"]
+        connector.kill()
+
+        # Only reconcile reads the journal's archive.
+        failed = release.admin(TREASURER, "POST", "withdrawals/fail", {"id": "eth-reverted"}, with_code=True)
+        release.approve_with_passkey(failed["proposal"])
+        accepted = [f"--accept={name}" for name in (*recorded["findings"], "XUSD") if not name.startswith("reverted")]
+        code, output = connector.run("reconcile", *accepted)
+        assert code == 0, output
+    assert release.free("waiting", "XUSD") == 40
+    assert release.cluster.ctl("verify")["equal"] is True
+
+
+@each_release_with("restored cluster")
+def test_a_restored_cluster_remembers_its_holds_and_its_lost_archive(release):
+    cluster = release.cluster
+    # No bucket answers, so only the store knows the loss. The node gets ready, but not healthy.
+    cluster.variables = {
+        "AWS_ENDPOINT_URL": f"http://127.0.0.1:{free_ports(1)[0]}", "AWS_REGION": "us-east-1",
+        "AWS_ACCESS_KEY_ID": "unused", "AWS_SECRET_ACCESS_KEY": "unused"}
+    cluster.join(SECOND_CLUSTER)
+    cluster.set_time(release.expected["ended"] // 1000 + HOUR)
+    cluster.start(SECOND_CLUSTER)
+    until(60, (release.folder / f"node{SECOND_CLUSTER}.log").read_text, lambda: is_ready(cluster.admin_ports[0]))
+    found = {
+        "status": release.admin("token", "GET", "status"),
+        "deposits": release.admin("eth-1", "GET", "custody/deposits?network=EVM")}
+    assert_none(differences(found, release.expected["restored"], "restored cluster"))
+    with stored_chain(release, is_running=False, config="restored.conf") as (_, connector):
+        assert "restore:" in connector.run("reconcile")[1]

@@ -1,22 +1,22 @@
-"""The stored data that exists since release 0.4: passkeys, countdowns, branding, continuous backups and exchange ids.
+"""Stored passkeys, transfers, countdowns, branding, backups and exchange ids stay usable.
 
 Not here: the recorded responses, including those from history in a bucket (test_stored).
 """
 
+import json
 import re
-
-import pytest
+from decimal import Decimal
 
 from castle import exchange, flip, until
 from comparison import assert_none, differences
-from release import DAY, FRESH_NODE, RELEASES_SINCE_0_4
-
-pytestmark = pytest.mark.parametrize("release", RELEASES_SINCE_0_4, indirect=True)
+from release import DAY, SECOND_CLUSTER, TREASURER, each_release_with
+from test_passkeys import challenge
 
 # The options with which the stored backups were made. Others would take a new snapshot, or delete the old ones.
 SCHEDULE = ("--every", "3650d", "--keep", "7300d")
 
 
+@each_release_with("passkeys")
 def test_stored_passkeys_log_in_and_approve(release):
     release.start(seconds_later=1)
     assert release.log_in_with("Schlüssel", uses=-1) == "passkey", "a copy whose counter is behind logged in"
@@ -26,15 +26,48 @@ def test_stored_passkeys_log_in_and_approve(release):
     for name in ("phone", "laptop"):
         assert release.log_in_with(name, node=2) is None, name
 
-    key, port = release.expected["keys"]["proposed"], release.cluster.admin_ports[0]
-    path, auditor = f"proposals/{key['proposal']}/approve", release.names.auditor
-    headers = release.signed("console", release.send(auditor, "POST", path, {})[1]["passkey"], port)
-    headers["Authorization"] = f"Bearer {release.tokens[auditor]}"
-    status, _, answer = exchange(port, "POST", f"/admin/v1/{path}", b"{}", headers)
-    assert status == 200, answer
-    assert release.cluster.call("GET", "/api/v3/account", "proposed").get("uid") == key["accountId"]
+    if release.has("verified passkeys"):
+        check_user_verification(release)
+    if release.has("proposed key"):
+        key = release.expected["keys"]["proposed"]
+        release.approve_with_passkey(key["proposal"])
+        assert release.cluster.call("GET", "/api/v3/account", "proposed").get("uid") == key["accountId"]
 
 
+def check_user_verification(release):
+    """A touch suffices only for a passkey that has never verified its user."""
+    browser, body = release.browsers["keyed"], {"password": release.users["keyed"]["password"]}
+    browser.send("GET", "me")
+    for name, key in (("phone", "error.passkeyUnverified"), ("token", "error.passkeyUnverified"), ("laptop", None)):
+        options = challenge(browser, "passkeys/start", body)
+        headers = release.signed(name, options, release.expected["ports"][0], may_verify=False)
+        status, _, text = browser.raw("POST", "/castle/v1/passkeys/start", body, headers=headers)
+        assert (status == 200, json.loads(text).get("key")) == (key is None, key), name
+
+
+@each_release_with("bank transfers")
+def test_stored_transfers_are_credited_once(release):
+    release.start(seconds_later=1)
+    before = release.free("secure", "CHF")
+    release.approve_with_passkey(release.expected["proposal"])
+    # It was booked as 2027/tx-0001.
+    assert release.admin(TREASURER, "POST", "deposits/bank", {
+        "asset": "CHF", "network": "SEPA", "amount": "5000.55", "txId": "2027 TX 0001",
+        "reference": release.users["secure"]["reference"]}, with_code=True)["repeated"] is True
+    assert release.free("secure", "CHF") == before + Decimal("77.07")
+
+    release.set_level("waiting", 2)
+    assert release.free("waiting", "CHF") == Decimal("250.05")
+
+    repeated = release.cluster.call(
+        "POST", "/sapi/v1/sub-account/universalTransfer", "main", toEmail="branch", fromAccountType="SPOT",
+        toAccountType="SPOT", asset="USDT", amount="12.5", clientTranId="once")
+    assert_none(differences(repeated, release.expected["transfer"], "transfer"))
+    assert release.free("main", "USDT") == Decimal("87.5")
+    assert release.cluster.ctl("verify")["equal"] is True
+
+
+@each_release_with("countdowns")
 def test_stored_countdowns_run_on_and_cancel_their_orders(release):
     cluster = release.cluster
 
@@ -50,6 +83,7 @@ def test_stored_countdowns_run_on_and_cancel_their_orders(release):
         until(30, lambda: str(states()), lambda wanted=wanted: states() == wanted)
 
 
+@each_release_with("branding and proof")
 def test_the_branding_is_shown_and_a_damaged_proof_is_not(release):
     release.start(1, 2)
     cluster = release.cluster
@@ -69,6 +103,7 @@ def test_the_branding_is_shown_and_a_damaged_proof_is_not(release):
     assert cluster.call("GET", "/castle/v1/reserves/proof", "taker").get("code") == -1001
 
 
+@each_release_with("continuous backup")
 def test_the_stored_backup_continues_without_a_gap(release):
     cluster = release.cluster
     release.start()
@@ -86,6 +121,7 @@ def last_index(verified):
     return point["index"]
 
 
+@each_release_with("random id")
 def test_a_cluster_with_a_random_id_keeps_it_and_restores(release):
     cluster, fresh = release.cluster, release.expected["fresh"]
 
@@ -97,8 +133,8 @@ def test_a_cluster_with_a_random_id_keeps_it_and_restores(release):
         assert_none(differences(found, fresh["answers"], "second cluster"))
 
     assert_none(differences(cluster.ctl("snapshot", "verify", "fresh-backups"), fresh["backup"], "backup"))
-    cluster.join(FRESH_NODE)
-    release.start(FRESH_NODE)
+    cluster.join(SECOND_CLUSTER)
+    release.start(SECOND_CLUSTER)
     assert cluster.ctl("status")[0]["exchangeId"] == fresh["exchangeId"]
     check_answers()
     cluster.run("backup", "once", "--to", "fresh-backups", *SCHEDULE)

@@ -8,7 +8,7 @@ import pytest
 from browser import Browser
 from castle import until
 from providers import CLIENT, SECRET, Scripted
-from release import RELEASES_SINCE_0_3, unpacked
+from release import FEATURES, unpacked
 from test_openid import verified
 
 # The issuer is part of each stored identity, so its port cannot change.
@@ -35,7 +35,7 @@ class StoredIssuer(Scripted):
         return super().respond(path.replace("/.well-known/", "/tenant/.well-known/"), authorization, form)
 
 
-@pytest.mark.parametrize("name", RELEASES_SINCE_0_3)
+@pytest.mark.parametrize("name", FEATURES["openid"])
 def test_stored_identities_log_in_through_the_provider(name):
     # The provider listens first, so that no node is given its port.
     with StoredIssuer() as provider, unpacked(name) as release:

@@ -3,12 +3,13 @@
 The nodes start with their clocks set back to the moment at which the data was recorded.
 """
 
-import pytest
+import json
 
-from browser import Browser
+from browser import PASSWORD, Browser
 from castle import exchange
 from comparison import assert_none, differences, response_differences
-from release import RELEASES_SINCE_0_3
+from release import TREASURER, each_release_with
+from stored_markets import check_changed_markets, check_halts, check_schedules
 
 DUPLICATE_ORDER = -2010
 
@@ -33,9 +34,9 @@ def check_sessions_and_fee_tiers(release):
     assert_none(response_differences(release, release.expected["recent"]))
 
 
-def check_closed_order_ids(cluster):
+def check_closed_order_ids(release):
     def place(name):
-        return cluster.call(
+        return release.cluster.call(
             "POST", "/api/v3/order", "maker", symbol="SOLUSDT", side="BUY", type="LIMIT_MAKER", price="140",
             quantity="1", newClientOrderId=name)
 
@@ -47,8 +48,9 @@ def check_closed_order_ids(cluster):
         assert place(name).get("clientOrderId") == name
 
 
-def check_rebate(cluster):
+def check_rebate(release):
     """A stored resting order earns the rebate that applied when it was placed."""
+    cluster = release.cluster
     order = cluster.call("POST", "/api/v3/order", "taker", symbol="SOLUSDT", side="BUY", type="MARKET", quantity="1")
     trade, = cluster.call("GET", "/api/v3/myTrades", "maker", symbol="SOLUSDT", limit=1)
     assert trade["id"] == order["fills"][-1]["tradeId"]
@@ -62,13 +64,28 @@ def check_open_proposal(release):
     assert release.cluster.call("GET", "/api/v3/account", "proposed").get("uid") == key["accountId"]
 
 
-@pytest.mark.parametrize("release", RELEASES_SINCE_0_3, indirect=True)
+def check_links(release):
+    links = release.expected["links"]
+    found = release.admin("identity", "POST", "verification", {"token": links["verification"]})
+    assert (found["person"], found["level"]) == (release.users["waiting"]["person"], 1)
+    release.admin(release.names.admin, "POST", f"people/{TREASURER}/lock", {}, with_code=True)
+    for name, key in (("revoked", "error.linkRevoked"), ("valid", None), ("issuerLeaves", "error.linkRevoked")):
+        body = {"token": links[name], "password": PASSWORD}
+        status, _, text = Browser(release.cluster).raw("POST", "/castle/v1/signup/confirm", body)
+        assert (status == 200, json.loads(text).get("key")) == (key is None, key), name
+
+
+@each_release_with("short-lived state")
 def test_short_lived_state_continues_at_the_time_of_the_stop(release):
     release.start(seconds_later=1)
     # The retries come first, because their signatures are valid for one minute.
     check_retries(release)
     check_sessions_and_fee_tiers(release)
-    check_closed_order_ids(release.cluster)
-    check_rebate(release.cluster)
-    check_open_proposal(release)
+    # The schedules come last, because they move the clocks by days.
+    for feature, check in (
+            ("batches", check_closed_order_ids), ("rebates", check_rebate), ("proposed key", check_open_proposal),
+            ("auctions", check_halts), ("auctions", check_changed_markets), ("links", check_links),
+            ("auctions", check_schedules)):
+        if release.has(feature):
+            check(release)
     assert release.cluster.ctl("verify", "--history")["equal"] is True
