@@ -179,7 +179,7 @@ def test_rest(twins):
     def send(side, request):
         links[side].request(*request)
         response = links[side].getresponse()
-        head = "".join(f"{name}: {value}\n" for name, value in response.getheaders() if name != "X-Castle-Error")
+        head = "".join(f"{name}: {value}\n" for name, value in response.getheaders())
         return f"{response.status}\n{head}{response.read().decode()}"
 
     for _ in range(REQUESTS):
@@ -222,8 +222,8 @@ def test_websocket_api(twins):
                 f'"params":{generator.rarely(members(pairs), "null", "[]", members(pairs).replace(":", " : "))}']
             generator.shuffle(parts)
             text = "{" + ",".join(generator.rarely(parts, parts[1:], parts + parts[:1])) + "}"
-            # No method has a T. An escape in the method would crash release 0.4.
-            text = generator.rarely(text, text[:generator.randrange(len(text))], text.replace("T", "\\u0054"))
+            escaped = text.replace("T", "\\u0054"), text.replace("o", "\\u006f")
+            text = generator.rarely(text, text[:generator.randrange(len(text))], *escaped)
             responses.append(compare(send, text))
     check_variety(responses, r'"code":(-\d+)', 20)
 

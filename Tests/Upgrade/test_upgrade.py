@@ -24,9 +24,16 @@ from test_handover import Crowd
 from test_passkeys import challenge
 
 RELEASE = pathlib.Path(os.environ["CASTLE_RELEASE"])
-# The behaviour versions that introduced passkeys, and revoked links and user verification.
-PASSKEYS, REVOKED_ACCESS = 14, 15
+# The behaviour versions that introduced passkeys, revoked links and user verification, auctions, and bank transfers.
+PASSKEYS, REVOKED_ACCESS, AUCTIONS, BANKS = 14, 15, 17, 18
 REQUIRE_LEVEL = ["people", "policy", "depositLevel=2", "tradeLevel=2"]
+# Commands with the behaviour version that each needs. None affects the customers of the test.
+GATED = [
+    (AUCTIONS, ["symbol", "auction", "IDLEUSDT", "--duration", "1h"]),
+    (AUCTIONS, ["symbol", "filters", "IDLEUSDT", "volatilityBand=5%"]),
+    (BANKS, ["people", "policy", "tradeLevel=2"]),
+    (BANKS, ["service", "create", "books", "--role", "reporting"]),
+    (BANKS, ["network", "set", "USDT", "SEPA", "addressFormat=iban"])]
 # How each withdrawal of the operator's day goes on after the request.
 ENDS = [["approve", "sent", "confirm"], ["approve", "fail"], ["reject"], ["cancel"]]
 
@@ -179,7 +186,7 @@ class Listing:
             self.order(side, 10**10, "0.001")
         self.volume += 10**11
 
-    def use_the_new_rules(self):
+    def use_auctions(self):
         self.trade()
         ok(self.cluster, "symbol", "filters", "OLDUSDT", "tickSize=0.00005", "minQuantity=100")
         ok(self.cluster, "symbol", "auction", "OLDUSDT", "--duration", "2s")
@@ -212,6 +219,8 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
     operator = Operator(cluster)
     level = ok(cluster, "settings")["level"]
     listing = Listing(cluster)
+    cluster.admin("POST", "/admin/v1/assets", {"name": "IDLE"})
+    ok(cluster, "symbol", "add", "IDLEUSDT", "--base", "IDLE", "--quote", "USDT", "--tick-size=1", "--step-size=1")
     with Crowd(cluster) as crowd, Connector(cluster) as connector:
         operator.start()
         links = {name: invite(cluster, f"{name}@example.com") for name in ("early", "kept", "replaced")}
@@ -220,11 +229,11 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
         # The old binary must be able to read whatever these requests store.
         reissue(cluster, "early@example.com")
         listing.trade()
-        for words in (["auction", "OLDUSDT"], ["filters", "OLDUSDT", "volatilityBand=5%"]):
-            assert "behaviour" in refused(cluster, "symbol", *words)
-        for words in (REQUIRE_LEVEL, ["service", "create", "books", "--role", "reporting"],
-                      ["network", "set", "USDT", "SEPA", "addressFormat=iban"]):
-            assert "behaviour" in refused(cluster, *words)
+        for needed, words in GATED:
+            if level < needed:
+                assert "behaviour" in refused(cluster, *words)
+            else:
+                ok(cluster, *words)
         ok(cluster, "person", "level", "ada@example.com", "1")
         ok(cluster, "backup", "once", "--to", cluster.folder / "backup")
         ok(cluster, "snapshot", "verify", cluster.folder / "backup", "--record")
@@ -244,7 +253,7 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
         assert not takes_a_touch(connector.owner, passkey or add_passkey(connector.owner))
         links["new"] = reissue(cluster, "replaced@example.com")
         ok(cluster, *REQUIRE_LEVEL)
-        listing.use_the_new_rules()
+        listing.use_auctions()
         crowd.goes_on(1000)
         operator.stop = True
         operator.join(timeout=20)
