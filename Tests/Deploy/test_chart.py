@@ -263,3 +263,10 @@ def test_the_eks_values_need_a_certificate_and_span_zones() -> None:
     other_port = render({"service": {"port": 8443, "annotations": http}}, *eks)
     assert one(other_port, "Service")["spec"]["ports"][0]["name"] == http[prefix + "ssl-ports"]
     assert http[prefix + "attributes"] == fix[prefix + "attributes"] == "load_balancing.cross_zone.enabled=true"
+
+
+def test_the_upgrade_steps_keep_tls_on_all_ports_behind_an_ingress() -> None:
+    values = {key: EVERYTHING[key] for key in ("fix", "ingress", "trustedProxies")} | {"tls": {"existingSecret": "tls"}}
+    setting, = re.findall(r"`(tls\.ports): (\w+)`", (ROOT / "docs" / "operating" / "upgrades.md").read_text())
+    default, kept = (one(render(values, *flags), "Service") for flags in ((), ("--set", "=".join(setting))))
+    assert [service["spec"]["ports"][0]["port"] for service in (default, kept)] == [80, 443]
