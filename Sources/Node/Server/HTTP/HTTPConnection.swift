@@ -74,7 +74,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   /// The client's address.
   var address = ClientAddress("")
   private var mayBeProxy = true
-  private var needsFlush = false
+  private var unflushedBytes = 0
   private var isReadPending = false
   private var isReading = false
   private var isResuming = false
@@ -369,6 +369,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     while keepsAlive, !early.isEmpty, let next = early.removeValue(forKey: firstSlot) {
       keepsAlive = writeFirst(next)
     }
+    if unflushedBytes >= HTTPLimits.unflushedBytes { flushIfNeeded() }
     if !isReading { loop.flushLater(self) }
     resume()
   }
@@ -385,7 +386,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     let keepAlive = slot.keepAlive && (isBusy || !loop.isDraining && !isInputClosed)
     let bytes = response.encoded(
       date: loop.clock.header, keepAlive: keepAlive, omitBody: slot.omitBody)
-    needsFlush = true
+    unflushedBytes += bytes.readableBytes
     guard keepAlive else {
       stopReading()
       slots.removeAll()
@@ -402,8 +403,8 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   /// Sends what was written since the last flush.
   func flushIfNeeded() {
-    guard needsFlush else { return }
-    needsFlush = false
+    guard unflushedBytes > 0 else { return }
+    unflushedBytes = 0
     context?.flush()
   }
 
@@ -442,7 +443,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       wasPaused = false
       if requestStart != nil { requestStart = SystemClock.monotonic() }
     }
-    if needsFlush { loop.flushLater(self) }
+    if unflushedBytes > 0 { loop.flushLater(self) }
     guard isReadPending, !isPaused, gate?.isEmpty != false, let context else { return }
     isReadPending = false
     context.read()

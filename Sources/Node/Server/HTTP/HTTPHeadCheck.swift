@@ -16,6 +16,9 @@ enum HTTPLimits {
   static let bodyBytes = 64 << 10
   /// The number of pending requests at which a connection stops reading.
   static let pipelined = 64
+  /// The output at which a connection flushes before it handles more input. Backpressure does not
+  /// count bytes that still wait in the TLS handler or in a WebSocket's own buffer.
+  static let unflushedBytes = 256 << 10
   static let connections = 20_000
   /// Additional connections reserved for the admin port.
   static let operatorConnections = 128

@@ -170,6 +170,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     isProcessing = true
     while !isPaused, let message = reader.next() {
       if isClosing { closed(message) } else { process(message) }
+      if outgoing.readableBytes >= HTTPLimits.unflushedBytes { flushIfNeeded() }
     }
     isProcessing = false
     isStalled = isPaused
@@ -304,6 +305,8 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   /// Subscribes to a stream. At the subscription limit, closes the connection and returns `false`.
   @discardableResult func subscribe(_ key: StreamKey) -> Bool {
+    // The hub has already removed a closing connection, so it would never release the subscription.
+    guard !isClosing else { return false }
     if loop.streams.subscribe(self, key) { return true }
     disconnect(CloseCode.tryAgainLater, "Too many subscriptions")
     return false
