@@ -31,6 +31,7 @@ import Testing
   @Test(arguments: [
     ("id = 0", "'0' is not a node id (a positive integer)"),
     ("id = one", "'one' is not a node id (a positive integer)"),
+    ("admin-token-file =", "the path is empty"),
     ("admin-listen = 7081", "'7081' is not host:port"),
     ("priority = 256", "'256' is not a number from 0 to 255"),
     ("priority = -1", "'-1' is not a number from 0 to 255"),

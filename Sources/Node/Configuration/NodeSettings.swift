@@ -193,8 +193,11 @@ struct NodeSettings {
   }
 
   private static func adminToken(_ sources: SettingSources) throws(SettingError) -> [UInt8] {
-    let file = try required(.adminTokenFile, sources, orElse: "")
-    guard !file.text.isEmpty else { return [] }
+    if sources.isPartial, sources[.adminTokenFile] == nil { return [] }
+    let file = try required(.adminTokenFile, sources)
+    guard !file.text.isEmpty else {
+      throw file.invalid("the path is empty; name the file that contains the admin token")
+    }
     let token = try file.reading { path throws(SettingError) in
       try SmallFile.readToken(path, what: "admin token file")
     }
