@@ -25,6 +25,13 @@ import Testing
     return string(site?.response(to: head, path: path)?.body ?? [])
   }
 
+  @Test func `an overlong key in a message file is not copied for each key below it`() throws {
+    let key = String(repeating: "k", count: 1000)
+    let web = try settings(["messages-de.json": #"{"\#(key)": {"a": "1", "b": "2", "c": "3"}}"#])
+    #expect(web.branding.errors.isEmpty)
+    #expect(web.branding.warnings.count { $0.hasSuffix("there is no such message") } == 1)
+  }
+
   @Test func `the directory reaches the site and the console, and a single setting overrides it`()
     throws
   {

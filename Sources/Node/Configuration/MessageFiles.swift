@@ -13,6 +13,8 @@ struct MessageFiles {
   static let builtIn = MessageFiles.all(in: EmbeddedFiles.all)
   /// The plural categories of Unicode CLDR. English uses `one` and `other`.
   private static let plurals: Set<Substring> = ["zero", "one", "two", "few", "many", "other"]
+  /// No message has a longer key.
+  private static let keyBytesMax = 256
 
   private(set) var byLanguage = builtIn
   private(set) var warnings: [String] = []
@@ -116,6 +118,9 @@ struct MessageFiles {
     var unread = [(key: "", value: root)]
     while let (key, value) = unread.popLast() {
       switch value {
+      case .object where key.utf8.count > keyBytesMax:
+        // Every nested key would copy this one. It counts as a single unknown message instead.
+        messages[key] = ""
       case .object(let fields):
         unread += fields.map { (key.isEmpty ? $0.name : "\(key).\($0.name)", $0.value) }
       case .string(let text) where text.unicodeScalars.allSatisfy(PlainText.isBlank): break
