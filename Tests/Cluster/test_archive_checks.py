@@ -174,6 +174,23 @@ def test_the_metadata_shows_an_overwritten_object(archive):
     archive.wait_healthy()
 
 
+def test_a_store_may_report_any_size(archive):
+    downloads = []
+
+    def huge_and_corrupt(request):
+        if not request.path.endswith(tuple(archive.objects)):
+            return archive.store.forward(request)
+        if request.command == "GET":
+            downloads.append(request.path)
+        return 200, b"corrupt", {"Content-Length": 2**63 - 1}
+
+    with stand_in(huge_and_corrupt) as url:
+        archive.restart(0, AWS_ENDPOINT_URL=url)
+        until(30, lambda: f"no second download: {archive.cluster.log(0)[-2000:]}", lambda: len(downloads) > 1)
+    archive.restart(0)
+    archive.wait_healthy()
+
+
 def test_a_node_whose_objects_are_lost_gets_the_state_of_a_peer():
     with ObjectStore() as store:
         cluster = Cluster(extra=[*UNLIMITED, *MOVING])

@@ -93,7 +93,8 @@ struct ArchiveInspection {
       // The sample prefers objects whose metadata proves nothing.
       let isSampled = hash == nil ? allowance > 0 : allowance >= Self.allowanceMax
       if !isCorrupt, downloads || isSampled {
-        allowance -= bytes
+        // The store can report any size.
+        allowance -= min(bytes, 2 * Self.allowanceMax)
         isCorrupt = try bucket.get(key).map { SHA256.of($0) } != block.hash
       }
       guard isCorrupt else { return nil }
