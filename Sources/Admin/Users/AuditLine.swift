@@ -70,7 +70,7 @@ public struct AuditCheck {
       let record = try? AuditCodec.decode(body + hash)
     else { throw Fault(description: "\(location) is not an audit record") }
     if let last {
-      guard record.number == last.number + 1 else {
+      guard last.number < .max, record.number == last.number + 1 else {
         throw Fault(
           description:
             "\(location) is record \(record.number), but the previous line is record \(last.number); "

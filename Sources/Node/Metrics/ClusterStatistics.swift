@@ -36,6 +36,10 @@ final class ClusterStatistics: Sendable {
 
   func record(_ statusReport: NodeStatusReport, from node: NodeID) {
     let now = SystemClock.wall()
+    // A peer can report any numbers, and these two are used in arithmetic.
+    var statusReport = statusReport
+    statusReport.connections = min(statusReport.connections, UInt64(UInt32.max))
+    statusReport.restorableTime = max(statusReport.restorableTime, 0)
     memory.withLock { $0.statusReport[node] = (statusReport, now) }
   }
 

@@ -16,21 +16,22 @@ final class CertificateReloader: Sendable {
   private static let interval: Int64 = 1_000_000
 
   /// The `stat` results of both files, used to detect changes.
-  private struct FileState: Equatable {
+  struct FileState: Equatable {
     private var numbers: [Int] = []
 
     init(_ files: TLSFiles) {
       for path in [files.certificate, files.key] {
         var status = stat()
-        guard stat(path, &status) == 0 else {
-          numbers.append(-1)
-          continue
-        }
-        numbers += [
-          Int(status.st_ino), Int(status.st_size), Int(status.st_mtim.tv_sec),
-          Int(status.st_mtim.tv_nsec), Int(status.st_mode), Int(status.st_uid),
-        ]
+        numbers += stat(path, &status) == 0 ? Self.numbers(of: status) : [-1]
       }
+    }
+
+    /// Network and overlay file systems use all 64 bits of an inode number.
+    static func numbers(of status: stat) -> [Int] {
+      [
+        Int(truncatingIfNeeded: status.st_ino), Int(status.st_size), Int(status.st_mtim.tv_sec),
+        Int(status.st_mtim.tv_nsec), Int(status.st_mode), Int(status.st_uid),
+      ]
     }
   }
 
