@@ -24,7 +24,7 @@ from contract_library import library  # noqa: E402
 from contract_lines import LIST, fields, keys, metrics  # noqa: E402
 from contract_settings import (  # noqa: E402
     NAMES, PATHS, connector_settings, environment_variables, error_keys, spellings)
-from contract_stored import stored_cluster  # noqa: E402
+from contract_stored import stored_auctions_and_transfers, stored_cluster  # noqa: E402
 from contract_trading import trading_interfaces  # noqa: E402
 from contract_users import user_routes  # noqa: E402
 
@@ -204,8 +204,9 @@ PROBES = {
     error_keys: ("error",),
     library: ("library",),
     new_cluster: ("admin", "metric"),
-    user_routes: ("admin", "page", "screening"),
+    user_routes: ("admin", "page", "screening", "output", "service"),
     stored_cluster: ("admin", "page", "metric", "event", "output"),
+    stored_auctions_and_transfers: ("admin", "page", "metric", "event", "output", "response"),
     trading_interfaces: ("fix", "message", "response"),
     benchmark_results: ("bench",),
     deployment_files: ("alert", "terraform", "kustomize", "make", "path", "variable"),

@@ -1,6 +1,6 @@
 """Probes the interfaces that need varied data: lists, events, the JSON output of exctl and the connector's metrics.
 
-The cluster runs on the stored data of release 0.4, which has rows of every kind.
+The clusters run on the stored data of releases 0.4 and 0.5, which together have rows of every kind.
 """
 
 import json
@@ -9,14 +9,15 @@ import urllib.parse
 from castle import exchange, until
 from contract_lines import metrics, with_keys
 from release import ARCHIVE, unpacked
-from stored_chain import stored_chain
+from stored_chain import stored_chain, stored_ethereum
+from test_webhooks import Receiver
 
 # Admin routes that list rows, each with a query that finds some, and with the query parameters to probe.
 # A parameter without a value is sent with an invalid one.
 ADMIN = {
     "accounts/{account}/fee-tier": "",
-    "accounts/{account}/statement": "days from to",
-    "accounts/{account}/transfers": "limit",
+    "accounts/{account}/statement": "days from to format",
+    "accounts/{account}/transfers": "limit before",
     "accounts/{account}?limit=10": "offset limit",
     "allowances?limit=10": "offset limit",
     "assets?limit=10": "offset limit",
@@ -39,7 +40,7 @@ ADMIN = {
     "customers/{account}/orders?symbol=BTCUSDT": "symbol before limit",
     "customers/{account}/trades?symbol=BTCUSDT": "symbol before limit",
     "customers/{account}/withdrawals": "before limit",
-    "deposits": "account state review limit",
+    "deposits": "account state review limit or",
     "deposits/queue?review=held": "review offset limit",
     "deposits/untagged": "offset limit",
     "events?limit=1": "from after limit",
@@ -59,7 +60,14 @@ ADMIN = {
     "withdrawals/queue?stage=payment": ""}
 PAGE = {
     "activity": "before limit", "deposits": "before limit", "deposits/address?asset=BTC": "asset network",
-    "networks": "", "rates": "", "statement": "from to", "wallet": "quote", "withdrawals": "before limit"}
+    "networks": "", "rates": "", "statement": "from to format", "wallet": "quote",
+    "withdrawals": "before limit"}
+# Signed routes whose responses have more keys than their OpenAPI description, with their parameters.
+SIGNED = {
+    **{f"/sapi/v1/{path}": {} for path in (
+        "account/apiRestrictions", "sub-account/list", "sub-account/universalTransfer", "fiat/orders",
+        "convert/tradeFlow", "asset/dribblet", "asset/assetDividend")},
+    "/sapi/v3/sub-account/assets": {"email": "branch"}}
 
 # Subcommands whose JSON is not simply a response of the admin API.
 EXCTL = {
@@ -89,7 +97,7 @@ def routes(kind, table, get):
                 yield f"{route} ?{name}"
 
 
-def lists(release):
+def lists(release, admin_routes, page_routes):
     account, browser = release.users["secure"]["account"], release.browsers["secure"]
 
     def admin(target):
@@ -100,8 +108,22 @@ def lists(release):
         return status, json.loads(text) if "json" in headers["Content-Type"] else text
 
     until(30, "the search index stays incomplete", lambda: admin("search?q=secure@example.com")[1]["complete"])
-    yield from routes("admin", ADMIN, admin)
-    yield from routes("page", PAGE, page)
+    yield from routes("admin", admin_routes, admin)
+    yield from routes("page", page_routes, page)
+
+
+def events(cluster):
+    for line in cluster.run("events", "tail", "--from", "oldest", "--once", node=1).splitlines():
+        event = json.loads(line)
+        yield from with_keys(f"event {event['type']}", event)
+
+
+def webhooks(cluster):
+    with Receiver(cluster.folder) as receiver:
+        cluster.run(*map(str, receiver.arguments), "--type", "customerErased", node=1)
+    body, headers = receiver.accepted[0]
+    yield from with_keys("output webhook", json.loads(body))
+    yield from (f"output webhook header {name}" for name in headers if name.startswith("webhook-"))
 
 
 def exctl_output(release):
@@ -110,9 +132,7 @@ def exctl_output(release):
     audit = cluster.run("audit", "export")
     (release.folder / "audit.jsonl").write_text(audit, encoding="utf-8")
     yield from with_keys("output exctl audit export", [json.loads(line) for line in audit.splitlines()])
-    for line in cluster.run("events", "tail", "--from", "oldest", "--once", node=1).splitlines():
-        event = json.loads(line)
-        yield from with_keys(f"event {event['type']}", event)
+    yield from events(cluster)
     restored = cluster.ctl("snapshot", "restore", "backups", "--data-dir", "node9", "--id", "9")
     yield from with_keys("output exctl snapshot restore", restored)
     for command, options in EXCTL.items():
@@ -135,8 +155,35 @@ def stored_cluster():
         release.start()
         for who in (release.names.admin, release.names.auditor, "secure"):
             release.log_in(who)
-        yield from lists(release)
+        yield from lists(release, ADMIN, PAGE)
         yield from exctl_output(release)
         yield from metrics(until(60, "the node has not counted the holdings", lambda: funds_metrics(release.cluster)))
         with stored_chain(release) as (_, connector):
+            yield from metrics(sample_names(connector.port))
+
+
+def stored_auctions_and_transfers():
+    """Probes the keys that only auctions, bank transfers, sub-accounts, identity checks and Ethereum have."""
+    with unpacked("b500a80") as release:
+        cluster = release.cluster
+        release.start()
+        for who in (release.names.admin, "secure"):
+            release.log_in(who)
+        yield from lists(
+            release, dict.fromkeys([*ADMIN, "customers/{account}/payees", "symbols", "symbols/CALLUSDT", "policy"], ""),
+            dict.fromkeys(
+                ("deposits", "deposits/address?asset=CHF", "me", "networks", "payees", "remainders", "venue", "wallet",
+                 "withdrawals"), ""))
+        for path, parameters in SIGNED.items():
+            response = cluster.call("GET", path, "main", **parameters)
+            assert "msg" not in response, response
+            yield from with_keys(f"response GET {path}", response)
+        release.use_exctl_as("reports")
+        yield from events(cluster)
+        yield from webhooks(cluster)
+        for verb, file, direction in (("journal", "eth.journal", "--to"), ("restore-journal", "copy", "--from")):
+            output = cluster.ctl("backup", verb, file, "--name", "eth", direction, "backups")
+            yield from with_keys(f"output exctl backup {verb}", output)
+        with stored_ethereum(release) as (_, connector):
+            until(60, connector.log, lambda: connector.metrics().get("chain_height"))
             yield from metrics(sample_names(connector.port))

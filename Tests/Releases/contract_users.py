@@ -15,10 +15,12 @@ from browser import PASSWORD, Browser
 from castle import Cluster, exchange, until
 from contract_custody import custody, screening_endpoint
 from contract_lines import fields, only_fields, with_keys
+from contract_trading import schema_keys
 from mail_server import Mailbox
 from passkey import Passkey
 from people import App, Clock
 from providers import Scripted, flags
+from test_exctl import ok
 from test_identity import link_of
 from test_openid import visit
 
@@ -170,7 +172,10 @@ def logins(r):
     r.page(bob, "POST", "email/confirm", {"token": r.mailbox.token("robert@example.com", "email")})
     link = re.search(r"/#freeze=(\S+)", r.mailbox.to(name, "/#freeze=")[-1])[1]
     r.page(Browser(r.cluster), "POST", "freeze", {"token": link})
-    r.page(r.customer("eve@example.com"), "DELETE", "me", {"password": PASSWORD})
+    eve = r.customer("eve@example.com")
+    dust = {"account": eve.send("GET", "me")["account"], "asset": "BTC", "amount": "0.00000001", "id": "dust"}
+    r.admin("POST", "deposits", dust)
+    r.page(eve, "DELETE", "me", {"password": PASSWORD, "forfeit": r.page(eve, "GET", "remainders")["forfeit"]})
 
 
 def going_live(r):
@@ -181,15 +186,32 @@ def going_live(r):
     r.record("page", "GET", "verification", None)
     r.admin("POST", "verification", {"token": link_of(una).split("=")[1]}, kyc)
     r.admin("POST", "networks", {
-        **bank, "addressFormat": "iban", "sharedAddress": iban, "deposits": True, "withdrawals": True, "dryRun": False})
+        **bank, "addressFormat": "iban", "sharedAddress": iban, "deposits": True, "withdrawals": True, "dryRun": False,
+        "step": "0.01", "exactStep": True})
     tag = una.send("GET", "deposits/address?asset=USDT&network=SEPA")["tag"]
     account = r.admin("POST", "deposits/bank", {**bank, "amount": "5", "txId": "1", "reference": tag})["account"]
     r.admin("POST", "deposits/bank", {**bank, "amount": "5", "txId": "2", "account": account})
     r.page(una, "POST", "payees", {**bank, "address": iban, "holder": "Una", "password": PASSWORD})
     r.admin("POST", "backups/verified", {"exchangeId": r.send("GET", "status")[1]["exchangeId"], "index": 1})
     r.admin("GET", "checklist")
-    assert r.send("GET", "openapi.json")[0] == 200
+    r.lines.update(service_lines(r.send("GET", "openapi.json")[1]))
     r.record("admin", "GET", "openapi.json", None)
+    r.lines |= with_keys("output exctl connector setup", ok(
+        r.cluster, "connector", "setup", "USDT", "EVM", "--token-file", r.cluster.folder / "evm.token", "fee=1",
+        "min=10", "confirmations=1", "addressFormat=eip55", "--service", "evm"))
+
+
+def service_lines(document):
+    """Yields the names in the OpenAPI description for services, from which they generate clients."""
+    for path, operations in document["paths"].items():
+        for method, operation in operations.items():
+            route = f"service {method.upper()} {path}"
+            yield f"{route} {operation['operationId']}"
+            yield from (f"{route} ?{one['name']}" for one in operation.get("parameters", []) if one["in"] == "query")
+            for content in operation.get("requestBody", {}).get("content", {}).values():
+                yield from (f"{route} <- {key}" for key in schema_keys(document, content["schema"]))
+    for name, schema in document["components"]["schemas"].items():
+        yield from (f"service schema {name}: {key}" for key in schema_keys(document, schema))
 
 
 def errors(r):
@@ -241,7 +263,10 @@ def optional_fields(r):
     for body in ({"standard": rates, "tax": rates, "special": rates}, {"none": True}):
         r.admin("POST", "symbols/{symbol}/commission", body, symbol="ETHBTC")
     r.admin("POST", "symbols/{symbol}/filters", {"volatilityBand": "0.01", "dryRun": True}, symbol="ETHBTC")
-    r.admin("POST", "symbols/{symbol}/auction", {"seconds": 600}, symbol="ETHBTC")
+    planned = {"at": "2998-01-01", "seconds": 600}
+    r.admin("POST", "symbols", {"name": "BTCETH", "base": "BTC", "quote": "ETH", **steps, "auction": planned})
+    for body in (planned, {"seconds": 600}):
+        r.admin("POST", "symbols/{symbol}/auction", body, symbol="ETHBTC")
     for body in ({"at": "2999-01-01"}, {"cancel": True}, {}, {"after": 0}):
         r.admin("POST", "symbols/{symbol}/delist", body, symbol="ETHBTC")
 
@@ -313,6 +338,7 @@ def operations(r):
     r.admin("GET", "nodes")
     status = r.admin("GET", "status")
     r.admin("POST", "log/archived", {"exchangeId": status["exchangeId"], "index": 1, "time": 1})
+    r.admin("POST", "log/archived", {"exchangeId": status["exchangeId"], "index": 1, "snapshotDue": 1, "damage": "x"})
     r.admin("POST", "verify/history")
     request = {"index": r.admin("POST", "verify")["index"]}
     for state in ("ready", "done"):
