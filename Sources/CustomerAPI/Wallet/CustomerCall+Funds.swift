@@ -97,7 +97,7 @@ extension CustomerCall {
       throw .input(InputError(error))
     }
     guard let name = names.asset else { throw .input(.missingParameter("asset")) }
-    let (asset, network) = try terms(of: name, over: names.network)
+    let (asset, network) = try catalog.terms(of: name, over: names.network)
     guard network.takesDeposits else {
       throw .funds(.depositsClosed(asset, api.networkNames[network.name]))
     }
@@ -154,7 +154,7 @@ extension CustomerCall {
         throw UserError.unknown(.address)
       }
       let asset =
-        try name.map { try terms(of: $0, over: payee.network).0 }
+        try name.map { try model.catalog.terms(of: $0, over: payee.network).0 }
         ?? model.catalog.asset(payee.asset)
       guard let asset else { throw UserError.unknown(.asset) }
       let pay = PayOut(

@@ -98,7 +98,7 @@ extension CustomerCall {
   func addPayee(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let (network, address, tag, label, holder, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
-      let (_, network) = try terms(
+      let (_, network) = try catalog.terms(
         of: try fields.text("asset"), over: try fields.optionalText("network"))
       return (
         network, network.normalised(address: PastedText.word(try fields.text("address"))),
@@ -143,16 +143,18 @@ extension CustomerCall {
       Self.done
     }
   }
+}
 
+extension Catalog {
   /// Looks up an asset and network from user input, defaulting to the asset's default network.
   func terms(
     of asset: String, over network: String?
   ) throws(UserError) -> (AssetInfo, Network) {
-    guard let asset = catalog.asset(named: PastedText.word(asset).uppercased()) else {
+    guard let asset = self.asset(named: PastedText.word(asset).uppercased()) else {
       throw .unknown(.asset)
     }
     let name = network.map { PastedText.word($0).uppercased() }
-    guard let network = catalog.network(asset.id, name?.isEmpty == true ? nil : name) else {
+    guard let network = self.network(asset.id, name?.isEmpty == true ? nil : name) else {
       throw .unknown(.network)
     }
     return (asset, network)

@@ -144,6 +144,21 @@ import Testing
     }
   }
 
+  @Test func `a withdrawal finds an asset that the node's catalog does not have yet`() throws {
+    let payee = try funds.payee()
+    let lagging = funds.venue.model.catalog
+    let token = try #require(lagging.asset(named: "USDT")?.id)
+    try funds.set { $0.asset = token }
+    try funds.venue.administer(
+      .money(.setAllowances([Allowance(asset: token, level: 0, amount: 100_000_000)])))
+    try funds.venue.administer(
+      .deposit(ManualMovement(account: funds.account, asset: token, amount: 100_000_000, id: "t")))
+    let body = #"{"payee":\#(payee),"asset":"USDT","amount":"0.5","code":"\#(funds.code())"}"#
+    let response = funds.customers.send(
+      "POST", "withdrawals", body, by: funds.ada, isRetry: false, catalog: lagging)
+    #expect(response.status == 200, "\(response.text)")
+  }
+
   @Test func `an account keeps its deposit address, and a deposit is credited once confirmed`()
     throws
   {
