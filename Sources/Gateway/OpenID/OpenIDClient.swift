@@ -119,7 +119,7 @@ public final class OpenIDClient: Sendable {
       if !identity.isEmailVerified, let url = endpoints.userInfo,
         let access = tokens["access_token"]?.text
       {
-        addEmail(to: &identity, ProviderRequest(url: url, authorization: "Bearer \(access)"))
+        addEmail(to: &identity, from: url, accessToken: access)
       }
       return identity
     } catch {
@@ -256,9 +256,15 @@ public final class OpenIDClient: Sendable {
 
   /// Asks the UserInfo endpoint for an address that the ID token omits. Only a sign-up needs one, so a failure does
   /// not stop the login.
-  private func addEmail(to identity: inout ProviderIdentity, _ request: ProviderRequest) {
+  private func addEmail(
+    to identity: inout ProviderIdentity, from url: ProviderURL, accessToken: String
+  ) {
     do throws(ProviderFailure) {
-      let claims = try fetch(request)
+      // A line break would add headers to the request.
+      guard accessToken.utf8.allSatisfy({ $0 >= 0x20 }) else {
+        throw .rejected("the access token for \(url) has a control character; check the provider")
+      }
+      let claims = try fetch(ProviderRequest(url: url, authorization: "Bearer \(accessToken)"))
       if claims["sub"]?.text == identity.subject { identity.readEmail(claims) }
     } catch {
       report(error)

@@ -254,4 +254,27 @@ private enum EchoProvider {
     #expect(post("keys", by: ada) == "password")
     #expect(customers.send("DELETE", "openid/link", Self.password, by: ada).status == 200)
   }
+
+  @Test(arguments: [("plain", ["Bearer plain"]), (#"a\r\nX-Other: b"#, [])])
+  func `an access token with a line break is not sent in a header`(token: String, sent: [String])
+    throws
+  {
+    let headers = Mutex<[String]>([])
+    let added = #","access_token":"\#(token)","userinfo_endpoint":"\#(EchoProvider.issuer)/u"}"#
+    let client = OpenIDClient(
+      try Self.registration(),
+      send: { request in
+        if request.url.target == "/u" {
+          headers.withLock { $0.append(request.authorization ?? "") }
+        }
+        let body = String(EchoProvider.respond(to: request).dropLast()) + added
+        return .success((status: 200, body: Array(body.utf8)))
+      }, report: { _ in })
+    let attempt = OpenIDAttempt(for: .edge, at: 0)
+    let claims = """
+      {"iss":"\(EchoProvider.issuer)","aud":"c","sub":"ada","iat":0,"exp":60,"nonce":"\(attempt.nonce)"}
+      """
+    #expect(try client.redeem(EchoProvider.token(claims), for: attempt, at: 0).subject == "ada")
+    #expect(headers.withLock { $0 } == sent)
+  }
 }
