@@ -254,6 +254,16 @@ def test_another_address_is_told_to_both(cluster, mailbox):
     assert Browser(cluster).login("new@example.com")
 
 
+def test_the_longest_address_changes_with_a_user_agent_that_needs_escaping(cluster, mailbox):
+    old, new = (f"{letter * 64}@{'d' * 60}.{'e' * 60}.{'f' * 59}.example" for letter in "on")
+    headers = {"User-Agent": "\\" * 80}
+    browser = customer(cluster, old)
+    browser.send("POST", "email", {"name": new, "password": PASSWORD}, headers=headers)
+    assert browser.send("POST", "email/confirm", {"token": mailbox.token(new, "email")}, headers=headers) == {}
+    mailbox.to(old, "Your login email address was changed")
+    assert Browser(cluster).send("POST", "login", {"name": new, "password": PASSWORD}, headers=headers)["account"]
+
+
 def test_after_a_change_of_leader_notices_go_on_under_the_same_names(cluster, mailbox):
     browser = customer(cluster, "leader@example.com")
 

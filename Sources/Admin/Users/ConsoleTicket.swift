@@ -27,8 +27,8 @@ enum ConsoleTicket {
     for token: some StringProtocol, _ secrets: SecretBox, at time: Int64
   ) -> (key: String, cookie: String) {
     let key = Random.bytes(keyBytes)
-    let inner = SecretBox(clusterKey: key).seal(unbounded: Array("\(time + life) \(token)".utf8))
-    let outer = secrets.seal(unbounded: inner)
+    let inner = SecretBox(clusterKey: key).seal(Array("\(time + life) \(token)".utf8))
+    let outer = secrets.seal(inner)
     return (Base64URL.encode(key), "\(cookieName(key))=\(Base64URL.encode(outer))")
   }
 

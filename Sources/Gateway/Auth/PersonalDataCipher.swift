@@ -30,7 +30,7 @@ public struct PersonalDataCipher: Sendable {
   public func seal(_ profile: Profile) -> [UInt8] { box.seal(profile.bytes) }
   public func seal(_ device: Device) -> [UInt8] { box.seal(device.bytes) }
 
-  /// Encrypts a customer's label of at most 171 bytes.
+  /// Encrypts a customer's label.
   public func seal(text: String) -> [UInt8] { box.seal(Array(text.utf8)) }
   /// Decrypts a label, or returns an empty string on failure.
   public func text(_ sealed: [UInt8]) -> String {
@@ -45,7 +45,7 @@ public struct PersonalDataCipher: Sendable {
 /// A user's personal details and preferences.
 public struct Profile: Hashable, Sendable {
   /// The maximum size of `bytes`: `UserSecrets.profileMax` less the encryption overhead.
-  package static let bytesMax = UserSecrets.profileMax - 29
+  package static let bytesMax = UserSecrets.profileMax - SecretBox.overhead
   /// The login name. For customers this is an email address.
   public var login: String
   /// The display name.
@@ -93,6 +93,7 @@ public struct Device: Hashable, Sendable {
   public var isNew = false
 
   private static let programMax = 80
+  private static let bytesMax = AuditNote.sealedMax - SecretBox.overhead
 
   public init(address: String, program: String) {
     self.address = String(decoding: address.utf8.prefix(45), as: UTF8.self)
@@ -114,7 +115,14 @@ public struct Device: Hashable, Sendable {
     isNew = fields["new"] == "yes"
   }
 
+  /// The encoded fields. Escaping can double the user agent, which is shortened if the record would not fit.
   package var bytes: [UInt8] {
+    let whole = encoded(program: program)
+    let excess = whole.count - Self.bytesMax
+    return excess > 0 ? encoded(program: String(program.dropLast(excess))) : whole
+  }
+
+  private func encoded(program: String) -> [UInt8] {
     SealedFields.write([
       ("address", address), ("program", program), ("login", formerLogin),
       ("new", isNew ? "yes" : ""),

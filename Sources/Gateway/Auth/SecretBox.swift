@@ -17,6 +17,8 @@ import Wire
 public final class SecretBox: Sendable {
   private static let nonceCount = 12
   private static let tagCount = 16
+  /// The number of bytes that encryption adds to a value without a fingerprint.
+  static let overhead = 1 + nonceCount + tagCount
   private static let keysMax = 65_536
 
   private let keys: [[UInt8]]
@@ -54,15 +56,9 @@ public final class SecretBox: Sendable {
     return hash.finish()
   }
 
-  /// Encrypts up to 451 bytes with a random nonce. If `isKept`, the result may have to survive a
-  /// rotation, and includes the cluster secret's fingerprint.
+  /// Encrypts `secret` with a random nonce. If `isKept`, the result may have to survive a rotation, and
+  /// includes the cluster secret's fingerprint. A command that stores the result checks its size.
   public func seal(_ secret: [UInt8], isKept: Bool = true) -> [UInt8] {
-    precondition(secret.count <= 451, "secrets have at most 451 bytes")
-    return seal(unbounded: secret, isKept: isKept)
-  }
-
-  /// Like `seal(_:isKept:)`, for a value that does not have to fit in a row.
-  package func seal(unbounded secret: [UInt8], isKept: Bool = true) -> [UInt8] {
     let nonce = Random.bytes(Self.nonceCount)
     let (index, isNamed) = secrets?.present ?? (0, false)
     guard let sealed = Self.encrypt(secret, key: keys[index], nonce: nonce) else {

@@ -46,7 +46,7 @@ package struct OpenIDAttempt: Sendable {
     w.u64(session.value)
     w.raw(seed)
     identity?.encode(into: &w)
-    return Base64URL.encode(vault.openID.seal(unbounded: w.bytes, isKept: false))
+    return Base64URL.encode(vault.openID.seal(w.bytes, isKept: false))
   }
 
   var state: String { derived("state") }

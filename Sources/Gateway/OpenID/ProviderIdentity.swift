@@ -88,7 +88,7 @@ extension NewIdentity {
     identity.encode(into: &writer)
     self.init(
       proof: IdentityProof(identity: vault.hash(of: identity), startedAt: startedAt),
-      secret: secret, sealed: seal.box.seal(unbounded: writer.bytes))
+      secret: secret, sealed: seal.box.seal(writer.bytes))
   }
 }
 

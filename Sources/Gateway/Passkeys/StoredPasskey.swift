@@ -30,7 +30,7 @@ extension PersonalDataCipher {
     ] {
       w.blob16(part)
     }
-    return box.seal(unbounded: w.bytes)
+    return box.seal(w.bytes)
   }
 
   fileprivate func passkey(_ sealed: [UInt8]) throws(WireError) -> PasskeyDetails {

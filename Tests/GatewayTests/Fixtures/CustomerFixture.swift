@@ -17,6 +17,7 @@ final class TestBrowser {
   var address = "203.0.113.7"
   var idempotencyKey: String?
   var languages: String?
+  var program = "Test/1"
 
   var headers: BrowserHeaders {
     BrowserHeaders(
@@ -24,7 +25,7 @@ final class TestBrowser {
         cookies.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: "; ")
       ],
       csrf: csrf, origin: "http://127.0.0.1:8081", host: "127.0.0.1:8081",
-      fetchSite: "same-origin", idempotencyKey: idempotencyKey, program: "Test/1")
+      fetchSite: "same-origin", idempotencyKey: idempotencyKey, program: program)
   }
 
   func take(_ response: Response) {
