@@ -144,3 +144,13 @@ def test_one_connection_too_many_reads_429(port):
     finally:
         for link in links:
             link.close()
+
+
+def test_a_long_run_of_combining_marks_does_not_hang_the_node(port):
+    name = "a" + "\u0301" * 15_000 + "\u0316" * 15_000
+    body = json.dumps({name: 1, **{f"k{n}": 1 for n in range(250)}}, ensure_ascii=False).encode()
+    head = f"POST /castle/v1/login HTTP/1.1\r\nHost: x\r\nX-Castle-CSRF: none\r\nContent-Length: {len(body)}\r\n\r\n"
+    # Connections of earlier tests may still count towards the limit of 127.0.0.1.
+    with socket.create_connection(("127.0.0.1", port), 10, ("127.0.0.9", 0)) as link:
+        link.sendall(head.encode() + body)
+        assert json.loads(Answers(link).next()[2])["key"] == "error.fieldMissing"

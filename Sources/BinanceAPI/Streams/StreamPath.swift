@@ -6,6 +6,7 @@
 // Not here: parsing the names (StreamName).
 
 import Gateway
+import Support
 import Wire
 
 struct StreamPath {
@@ -71,6 +72,6 @@ struct StreamPath {
         at += 1
       }
     }
-    return String(validating: bytes, as: UTF8.self)
+    return String(validating: bytes, as: UTF8.self)?.boundingMarks()
   }
 }

@@ -40,7 +40,9 @@ public struct WebSocketRequest: Sendable {
   var id: ArraySlice<UInt8> { table.text[idRange] }
 
   /// The method without its optional `v3/` prefix. Empty if it could not be parsed.
-  public var method: String { String(decoding: table.text[methodRange], as: UTF8.self) }
+  public var method: String {
+    String(decoding: table.text[methodRange], as: UTF8.self).boundingMarks()
+  }
 
   /// The request's own API key, if any.
   public var apiKey: String? { text(.apiKey) }
@@ -50,7 +52,7 @@ public struct WebSocketRequest: Sendable {
 
   /// Returns a parameter as text.
   func text(_ name: ParameterName) -> String? {
-    table[name].map { String(decoding: $0, as: UTF8.self) }
+    table[name].map { String(decoding: $0, as: UTF8.self).boundingMarks() }
   }
 
   /// Returns the operation's parameters, excluding those that the transport handles.

@@ -4,6 +4,8 @@
 // message can still be read.
 // Not here: framing (FIXReader), the fields that each message type allows (Layout).
 
+import Support
+
 /// A tag and the position of its value.
 public struct FIXField: Sendable {
   public let tag: FIXTag
@@ -97,5 +99,5 @@ extension ArraySlice<UInt8> {
     return isZero ? dropFirst() : self
   }
 
-  var string: String { String(decoding: self, as: UTF8.self) }
+  var string: String { String(decoding: self, as: UTF8.self).boundingMarks() }
 }

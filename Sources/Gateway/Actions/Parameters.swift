@@ -63,13 +63,13 @@ public struct Parameters: Sendable {
     guard let valid = bytes.withUnsafeBufferPointer({ String(validUTF8: $0) }) else {
       throw .illegalCharacters
     }
-    return valid
+    return valid.boundingMarks()
   }
 
   /// Returns an optional filter without surrounding white space, or `nil` if it is absent or blank. Accepts any value.
   package func filter(_ name: ParameterName) -> String? {
     guard let bytes = table[name] else { return nil }
-    let value = PlainText.trimmed(String(decoding: bytes, as: UTF8.self))
+    let value = PlainText.trimmed(String(decoding: bytes, as: UTF8.self).boundingMarks())
     return value.isEmpty ? nil : value
   }
 

@@ -4,6 +4,7 @@
 // duplicate keys are rejected, because CTAP 2 forbids them.
 // Not here: the meaning of the values (AuthenticatorData).
 
+import Support
 import Wire
 
 /// A decoded CBOR value.
@@ -38,7 +39,7 @@ indirect enum CBOR: Hashable, Sendable {
     case 3:
       let bytes = try r.raw(Self.length(argument, r.left))
       guard let text = String(validating: bytes, as: UTF8.self) else { throw .invalid("CBOR text") }
-      self = .text(text)
+      self = .text(text.boundingMarks())
     case 4:
       var items: [CBOR] = []
       for _ in 0..<(try Self.length(argument, r.left)) {

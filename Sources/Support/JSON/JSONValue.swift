@@ -131,9 +131,15 @@ package struct JSONParser {
 
   mutating func object(depth: Int) throws(JSONValue.Failure) -> JSONValue {
     var fields: [JSONValue.Field] = []
+    // Each comparison normalises a name that is not ASCII, so a set replaces the search from the first such name.
+    var names: Set<String>?
     while try member(first: fields.isEmpty) {
       let name = try string()
-      guard fields.count >= 256 || !fields.contains(where: { $0.name == name }) else {
+      if names == nil, name.utf8.contains(where: { $0 >= 0x80 }) { names = Set(fields.map(\.name)) }
+      guard
+        fields.count >= 256
+          || names?.insert(name).inserted ?? !fields.contains(where: { $0.name == name })
+      else {
         throw failure("duplicate key")
       }
       guard fields.count < keysMax else { throw failure("too many keys") }
@@ -229,7 +235,7 @@ package struct JSONParser {
       valid = text.withUnsafeBufferPointer { String(validUTF8: $0) }
     }
     guard let valid else { throw failure("invalid UTF-8") }
-    return valid
+    return valid.boundingMarks()
   }
 
   /// Appends a string's decoded bytes. The caller must validate them as UTF-8.
