@@ -17,6 +17,9 @@ public enum CommandCodec {
   public enum Limit {
     /// Account names and cluster ids.
     public static let name = 64
+    /// Stored account names. The engine extends a generated name until it is unique, at most to one byte more than
+    /// any name that a command can carry.
+    static let storedName = name + 1
     /// API keys.
     public static let apiKey = 64
     /// Encrypted secrets.

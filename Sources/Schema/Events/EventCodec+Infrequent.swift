@@ -166,7 +166,7 @@ extension SymbolInfo: Record {
 extension AccountInfo: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
-      id: c.field(v?.id), name: c.text(v?.name, limit: Limit.name),
+      id: c.field(v?.id), name: c.text(v?.name, limit: Limit.storedName),
       permissions: c.field(v?.permissions), limits: c.field(v?.limits),
       createdAt: c.field(v?.createdAt), tradeGroup: c.field(v?.tradeGroup),
       parent: c.field(v?.parent), usesDiscount: c.field(v?.usesDiscount))

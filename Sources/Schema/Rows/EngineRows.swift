@@ -136,7 +136,7 @@ public enum EngineRows {
     var v = ByteReader(value)
     let version = try v.rowVersion(upTo: 4)
     var info = AccountInfo(
-      id: id, name: try v.text(limit: CommandCodec.Limit.name), permissions: try v.read(),
+      id: id, name: try v.text(limit: Limit.storedName), permissions: try v.read(),
       limits: try v.read(), createdAt: try v.i64())
     if version >= 2 { info.tradeGroup = TradeGroupID(try v.i64()) }
     if version >= 3 { info.parent = AccountID(try v.u64()) }
