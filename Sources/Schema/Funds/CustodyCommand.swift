@@ -80,25 +80,25 @@ extension CustodyCommand: BinaryCodable {
     case .bookFee(let body): w.tagged(Tag.bookFee, body)
     case .takeFeeAddress(let network):
       w.tagged(Tag.takeFeeAddress)
-      w.text(network)
+      w.text(clamping: network)
     case .reportWallet(let body): w.tagged(Tag.reportWallet, body)
     case .removeWallet(let asset, let network, let wallet):
       w.tagged(Tag.removeWallet, asset)
-      w.text(network)
-      w.text(wallet)
+      w.text(clamping: network)
+      w.text(clamping: wallet)
     case .retireAddresses(let body): w.tagged(Tag.retireAddresses, body)
     case .bind(let body): w.tagged(Tag.bind, body)
     case .reviewDeposit(let body): w.tagged(Tag.reviewDeposit, body)
     case .screen(let item, let passes, let reason):
       w.tagged(Tag.screen, item, passes)
-      w.text(reason)
+      w.text(clamping: reason)
     case .reportFinding(let body): w.tagged(Tag.reportFinding, body)
     case .removeFinding(let network, let id):
       w.tagged(Tag.removeFinding)
-      for text in [network, id] { w.text(text) }
+      for text in [network, id] { w.text(clamping: text) }
     case .dismissFinding(let network, let id, let note):
       w.tagged(Tag.dismissFinding)
-      for text in [network, id, note] { w.text(text) }
+      for text in [network, id, note] { w.text(clamping: text) }
     }
   }
 

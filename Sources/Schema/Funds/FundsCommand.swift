@@ -114,7 +114,7 @@ extension FundsCommand: BinaryCodable {
     case .addAddresses(let body): w.tagged(Tag.addAddresses, body)
     case .takeAddress(let account, let network):
       w.tagged(Tag.takeAddress, account)
-      w.text(network)
+      w.text(clamping: network)
     case .reportDeposit(let body): w.tagged(Tag.reportDeposit, body)
     case .reportHolding(let asset, let amount): w.tagged(Tag.reportHolding, asset, amount)
     case .addPayee(let body):
@@ -124,15 +124,15 @@ extension FundsCommand: BinaryCodable {
     case .payOut(let body): w.tagged(body.clientID.isEmpty ? Tag.payOut : .payOutWithClientID, body)
     case .claim(let id):
       w.tagged(Tag.claim)
-      w.text(id)
+      w.text(clamping: id)
     case .release(let id, let note):
       w.tagged(Tag.release)
-      w.text(id)
-      w.text(note)
+      w.text(clamping: id)
+      w.text(clamping: note)
     case .clearReversal(let id, let note):
       w.tagged(Tag.clearReversal)
-      w.text(id)
-      w.text(note)
+      w.text(clamping: id)
+      w.text(clamping: note)
     }
   }
 

@@ -57,14 +57,14 @@ struct FieldCoder {
   /// Writes or reads a UTF-8 string of at most `limit` bytes, with a 16-bit length.
   mutating func text(_ value: String?, limit: Int) throws(WireError) -> String {
     guard let value else { return try reader.text(limit: limit) }
-    writer.text(value)
+    writer.text(clamping: value)
     return value
   }
 
   /// Writes or reads at most `limit` bytes, with a 16-bit length.
   mutating func bytes(_ value: [UInt8]?, limit: Int) throws(WireError) -> [UInt8] {
     guard let value else { return try reader.blob16(limit: limit) }
-    writer.blob16(value)
+    writer.blob16(clamping: value)
     return value
   }
 
@@ -82,7 +82,7 @@ struct FieldCoder {
   {
     if let values {
       writer.u8(UInt8(clamping: values.count))
-      for value in values { writer.text(value) }
+      for value in values { writer.text(clamping: value) }
       return values
     }
     var texts: [String] = []

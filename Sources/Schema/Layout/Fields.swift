@@ -14,6 +14,15 @@ extension ByteWriter {
     for value in values { value.encode(into: &self) }
   }
 
+  /// Writes a command's text with a 16-bit length, like `blob16(clamping:)`.
+  mutating func text(clamping value: String) { blob16(clamping: value.utf8) }
+
+  /// Writes a command's bytes with a 16-bit length. A clamped length exceeds every field's limit, so decoding fails.
+  mutating func blob16(clamping value: some Collection<UInt8>) {
+    u16(UInt16(clamping: value.count))
+    raw(value)
+  }
+
   /// Writes an 8-bit count followed by the elements.
   mutating func list(_ values: [some BinaryCodable]) {
     u8(UInt8(clamping: values.count))

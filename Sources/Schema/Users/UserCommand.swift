@@ -116,7 +116,7 @@ extension UserCommand: BinaryCodable {
     case .setPerson(let body): w.tagged(body.layoutVersion == 1 ? Tag.setPerson : .forfeit, body)
     case .setProfile(let user, let profile):
       w.tagged(Tag.setProfile, user)
-      w.blob16(profile)
+      w.blob16(clamping: profile)
     case .erasePerson(let user): w.tagged(Tag.erasePerson, user)
     case .setPolicy(let policy):
       w.tagged(policy.layoutVersion == 1 ? Tag.setPolicy : .setPolicyWithChecks, policy)

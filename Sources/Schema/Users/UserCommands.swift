@@ -328,8 +328,8 @@ extension SetCredentials.Change: BinaryCodable {
     case .codes(let secrets): w.tagged(Tag.codes, secrets)
     case .name(let name, let profile, let before):
       w.tagged(Tag.name, name)
-      w.blob16(profile)
-      w.blob16(before)
+      w.blob16(clamping: profile)
+      w.blob16(clamping: before)
     case .addPasskey(let secrets, let new):
       w.tagged(new.isUserVerified ? Tag.addVerifiedPasskey : .addPasskey, secrets, new)
     case .removePasskey(let secrets, let number): w.tagged(Tag.removePasskey, secrets, number)
