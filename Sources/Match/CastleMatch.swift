@@ -74,7 +74,9 @@ private struct Driver: ~Copyable {
     _ id: UInt64, _ sequence: UInt64, _ side: UInt8, _ price: Int64, _ quantity: UInt32,
     rests: Bool
   ) -> UInt32 {
-    guard quantity > 0, price >= BareBook.priceMin else { return quantity }
+    guard quantity > 0, price >= BareBook.priceMin, price <= BareBook.priceMax else {
+      return quantity
+    }
     let done = book.place(
       id, isBuy: side == 0, price: price, quantity: Int64(quantity), rests: rests)
     for position in 0..<done.fills {

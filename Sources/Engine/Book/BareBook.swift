@@ -3,7 +3,7 @@
 //
 // It wraps the exchange's own levels, order slab and maker selection, so its results apply to the
 // real book.
-// Invariants: prices are at least `priceMin`, and quantities are positive.
+// Invariants: prices are from `priceMin` to `priceMax`, and quantities are positive.
 // Not here: filters, holds, fees, client order ids (Exchange).
 
 import Schema
@@ -14,6 +14,8 @@ import Wire
 public struct BareBook: ~Copyable {
   /// The lowest supported price.
   public static let priceMin: Int64 = -(1 << 22) + 1
+  /// The highest supported price.
+  package static let priceMax: Int64 = .max - (1 << 22)
 
   /// A trade from the most recent `place` call, at the maker's price.
   public struct Fill {
@@ -46,7 +48,9 @@ public struct BareBook: ~Copyable {
   public mutating func place(
     _ id: UInt64, isBuy: Bool, price: Int64, quantity: Int64, rests: Bool
   ) -> (left: Int64, fills: Int) {
-    precondition(price >= Self.priceMin && quantity > 0, "the price or quantity is out of range")
+    precondition(
+      price >= Self.priceMin && price <= Self.priceMax && quantity > 0,
+      "the price or quantity is out of range")
     fills.removeAll()
     let side: Side = isBuy ? .buy : .sell
     let limit = price - Self.priceMin + 1
@@ -96,7 +100,7 @@ public struct BareBook: ~Copyable {
 
   /// Returns the total remaining quantity of one side's orders at `price`.
   public func depth(isBuy: Bool, at price: Int64) -> Int64 {
-    guard price >= Self.priceMin else { return 0 }
+    guard price >= Self.priceMin, price <= Self.priceMax else { return 0 }
     let level = book.levels.find(
       isBuy ? state.bids : state.asks, tick: UInt64(price - Self.priceMin + 1))
     return level < 0 ? 0 : book.levels[level].quantity

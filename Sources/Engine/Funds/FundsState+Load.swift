@@ -29,6 +29,7 @@ extension FundsState {
       let address = try EngineRows.decodeAddress(key: key, value: value)
       let isOwned = shared.takesDeposits(address.account)
       guard isOwned || [.operator, .custody, .retired].contains(address.account),
+        address.address.utf8.count <= CommandCodec.Limit.address,
         addresses.owner(address.network, address.address) == nil,
         !isOwned || addresses.address(of: address.account, address.network) == nil
       else { throw .invalid("address row") }

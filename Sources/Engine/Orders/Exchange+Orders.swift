@@ -131,10 +131,10 @@ extension Exchange {
   ) throws(Rejection) {
     let counts = shared.accounts.states[account].windows.counts(at: stamp)
     let limits = shared.accounts.states[account].limits
-    guard counts.in10Seconds + orders <= limits.per10Seconds else {
+    guard Int(counts.in10Seconds) + Int(orders) <= Int(limits.per10Seconds) else {
       throw .tooManyOrders10Seconds
     }
-    guard counts.inDay + orders <= limits.perDay else { throw .tooManyOrdersDay }
+    guard Int(counts.inDay) + Int(orders) <= Int(limits.perDay) else { throw .tooManyOrdersDay }
     guard rests else { return }
     let open = shared.accounts.openOrderList(account, symbol).count
     let filter = symbols.states[symbol].filters.maxOpenOrders

@@ -82,6 +82,7 @@ extension Exchange {
     try each(rows, RowKind.symbol) { exchange, key, value, hash throws(WireError) in
       let info = try EngineRows.decodeSymbol(key: key, value: value)
       guard info.id == exchange.symbols.nextSymbol, info.filters.isValid,
+        exchange.symbols.infos.count < SymbolTable.symbolsMax,
         (0...Amounts.rateMax).contains(info.makerRate),
         (0...Amounts.rateMax).contains(info.takerRate),
         exchange.symbols.asset(info.base) != nil, exchange.symbols.asset(info.quote) != nil
