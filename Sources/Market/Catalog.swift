@@ -67,6 +67,7 @@ public struct Catalog: Sendable {
   public init(rows: any RowReader, accounts: AccountRegister? = nil) throws {
     var contents = Contents()
     for asset in try rows.collect(prefix: EngineRows.assetPrefix, EngineRows.decodeAsset) {
+      guard asset.scale <= Amounts.scaleMax else { throw WireError.invalid("asset row") }
       contents.put(asset: asset)
     }
     for symbol in try rows.collect(prefix: EngineRows.symbolPrefix, EngineRows.decodeSymbol) {

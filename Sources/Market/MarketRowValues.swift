@@ -36,10 +36,10 @@ extension TradeRecord: PackedRowValue {
   init(key: [UInt8], value: [UInt8]) throws(WireError) {
     id = TradeID(try MarketRows.number(key, at: MarketRows.afterSymbol))
     var reader = try MarketRows.open(value)
-    price = try reader.i64()
-    quantity = try reader.i64()
-    quoteQuantity = try reader.i64()
-    time = try reader.i64()
+    price = try reader.i64(in: .tradePrices)
+    quantity = try reader.i64(in: .amounts)
+    quoteQuantity = try reader.i64(in: .amounts)
+    time = try reader.i64(in: .counters)
     buyerIsMaker = try reader.bool()
     try reader.finish()
   }
@@ -60,11 +60,11 @@ extension AggregateTrade: PackedRowValue {
     self.symbol = symbol
     id = try MarketRows.number(key, at: MarketRows.afterSymbol)
     var reader = try MarketRows.open(value)
-    price = try reader.i64()
-    quantity = try reader.i64()
+    price = try reader.i64(in: .tradePrices)
+    quantity = try reader.i64(in: .amounts)
     firstTrade = TradeID(try reader.i64())
     lastTrade = TradeID(try reader.i64())
-    time = try reader.i64()
+    time = try reader.i64(in: .counters)
     buyerIsMaker = try reader.bool()
     try reader.finish()
   }
@@ -100,16 +100,16 @@ extension Candle: PackedRowValue {
     func sum() throws(WireError) -> Int128 {
       try version == 2 ? Int128(bitPattern: reader.u128()) : Int128(reader.i64())
     }
-    open = try reader.i64()
-    high = try reader.i64()
-    low = try reader.i64()
-    close = try reader.i64()
+    open = try reader.i64(in: .amounts)
+    high = try reader.i64(in: .amounts)
+    low = try reader.i64(in: .amounts)
+    close = try reader.i64(in: .amounts)
     volume = try sum()
     quoteVolume = try sum()
     takerBuyVolume = try sum()
     takerBuyQuoteVolume = try sum()
-    firstTrade = try reader.i64()
-    lastTrade = try reader.i64()
+    firstTrade = try reader.i64(in: .countersOrNone)
+    lastTrade = try reader.i64(in: .countersOrNone)
     try reader.finish()
   }
 }
@@ -136,12 +136,12 @@ extension AccountTrade: PackedRowValue {
     isBuyer = side == .buy
     var (reader, version) = try MarketRows.openVersioned(value)
     order = OrderID(try reader.i64())
-    price = try reader.i64()
-    quantity = try reader.i64()
-    quoteQuantity = try reader.i64()
-    commission = try reader.i64()
+    price = try reader.i64(in: .tradePrices)
+    quantity = try reader.i64(in: .amounts)
+    quoteQuantity = try reader.i64(in: .amounts)
+    commission = try reader.i64(in: .signedAmounts)
     commissionAsset = AssetID(try reader.u32())
-    time = try reader.i64()
+    time = try reader.i64(in: .counters)
     isMaker = try reader.bool()
     if version == 2 { list = OrderListID(try reader.i64()) }
     try reader.finish()
@@ -173,10 +173,10 @@ extension AccountPreventedMatch {
       throw .invalid("self-trade prevention")
     }
     self.mode = mode
-    price = try reader.i64()
+    price = try reader.i64(in: .tradePrices)
     takerQuantity = try reader.i64()
     makerQuantity = try reader.i64()
-    time = try reader.i64()
+    time = try reader.i64(in: .counters)
     try reader.finish()
   }
 }
@@ -203,7 +203,7 @@ extension AccountAmendment {
     newClientOrderID = try ShortText.decode(&reader)
     originalQuantity = try reader.i64()
     newQuantity = try reader.i64()
-    time = try reader.i64()
+    time = try reader.i64(in: .counters)
     try reader.finish()
   }
 }
@@ -225,9 +225,28 @@ extension Transfer {
     ordinal = try fields.u32()
     var reader = try MarketRows.open(value)
     asset = AssetID(try reader.u32())
-    amount = try reader.i64()
+    amount = try reader.i64(in: .signedAmounts)
     id = try reader.text()
-    time = try reader.i64()
+    time = try reader.i64(in: .counters)
     try reader.finish()
+  }
+}
+
+/// The valid ranges of stored numbers. The state hash does not cover Market's rows, so their decoders reject
+/// numbers that would overflow later.
+extension ClosedRange<Int64> {
+  /// Ids, log indexes and times.
+  static var counters: Self { 0...1 << 62 }
+  static var countersOrNone: Self { -1...counters.upperBound }
+  static var tradePrices: Self { 1...Int64.max }
+  static var amounts: Self { 0...Int64.max }
+  static var signedAmounts: Self { -Int64.max...Int64.max }
+}
+
+extension ByteReader {
+  mutating func i64(in range: ClosedRange<Int64>) throws(WireError) -> Int64 {
+    let value = try i64()
+    guard range.contains(value) else { throw .invalid("number out of range in a market row") }
+    return value
   }
 }

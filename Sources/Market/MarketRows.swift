@@ -197,12 +197,14 @@ enum MarketRows {
   }
 
   /// Decodes the 8-byte number at `offset` in a key.
-  static func number(_ key: [UInt8], at offset: Int) throws(WireError) -> Int64 {
+  static func number(
+    _ key: [UInt8], at offset: Int, in range: ClosedRange<Int64> = .counters
+  ) throws(WireError) -> Int64 {
     guard offset + 8 <= key.count else {
       throw .truncated(needed: offset + 8, left: key.count)
     }
     var reader = ByteReader(key, in: offset..<offset + 8)
-    return try reader.i64()
+    return try reader.i64(in: range)
   }
 
   /// Decodes the symbol from a key that starts with (account, symbol).

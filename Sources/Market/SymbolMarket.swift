@@ -168,7 +168,7 @@ struct SymbolMarket {
     var reader = try MarketRows.open(value)
     lastStamp = try reader.i64()
     let lastUpdateID = try reader.i64()
-    nextAggregate = try reader.i64()
+    nextAggregate = try reader.i64(in: .counters)
     window = try DepthWindow(from: &reader)
     try reader.finish()
     depth = Depth(levels: try Self.levels(of: id, rows), lastUpdateID: lastUpdateID)
@@ -187,7 +187,8 @@ struct SymbolMarket {
     try rows.collect(prefix: MarketRows.key(MarketRows.levelPrefix, symbol).bytes) {
       key, value throws(WireError) in
       var reader = try MarketRows.open(value)
-      let name = LevelKey(raw: try MarketRows.number(key, at: MarketRows.afterSymbol))
+      let name = LevelKey(
+        raw: try MarketRows.number(key, at: MarketRows.afterSymbol, in: .signedAmounts))
       return (name, try reader.i64())
     }
   }

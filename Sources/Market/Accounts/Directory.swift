@@ -145,7 +145,12 @@ public final class Directory: Sendable {
       try rows.each(EngineRows.accountPrefix, EngineRows.decodeAccount) { put($0) }
       try rows.each(keys, EngineRows.decodeKey) { put($0) }
     }
-    try rows.each(EngineRows.userPrefix, EngineRows.decodeUser) { fold(.personChanged($0)) }
+    var users: UInt64 = 0
+    try rows.each(EngineRows.userPrefix, EngineRows.decodeUser) { user throws(WireError) in
+      users += 1
+      guard user.id.value == users else { throw .invalid("person row") }
+      fold(.personChanged(user))
+    }
     try rows.each(EngineRows.sessionPrefix, EngineRows.decodeSession) { fold(.sessionChanged($0)) }
     if let policy = try rows.row(EngineRows.policyKey) {
       fold(.policyChanged(try EngineRows.decodePolicy(value: policy)))

@@ -95,6 +95,7 @@ extension ReadModel {
     var reader = try MarketRows.open(value)
     let list = try OrderListCodec.decode(&reader)
     try reader.finish()
+    guard list.legs.count == list.kind.legCount else { throw .invalid("order list legs") }
     return list
   }
 }

@@ -78,12 +78,12 @@ extension RowReader {
   /// Decodes all rows whose key starts with `prefix`, one after another.
   func each<Value>(
     _ prefix: [UInt8], _ decode: (_ key: [UInt8], _ value: [UInt8]) throws(WireError) -> Value,
-    _ body: (Value) -> Void
+    _ body: (Value) throws(WireError) -> Void
   ) throws {
     var failure: WireError?
     try scan(prefix: prefix) { key, value in
       do throws(WireError) {
-        body(try decode(key, value))
+        try body(decode(key, value))
         return true
       } catch {
         failure = error

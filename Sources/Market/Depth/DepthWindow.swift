@@ -67,7 +67,7 @@ public struct DepthWindow: Equatable, Sendable {
   }
 
   init(from reader: inout ByteReader) throws(WireError) {
-    number = try reader.i64()
+    number = try reader.i64(in: 0...Int64.max / Self.length - 1)
     firstUpdateID = try reader.i64()
     _ = try reader.bool()
     let count = Int(try reader.u32())
@@ -75,7 +75,9 @@ public struct DepthWindow: Equatable, Sendable {
       throw .truncated(needed: count * 8, left: reader.left)
     }
     for position in 0..<count {
-      guard changed.insert(try reader.i64()) == position else { throw .invalid("window level") }
+      guard changed.insert(try reader.i64(in: .signedAmounts)) == position else {
+        throw .invalid("window level")
+      }
     }
   }
 }

@@ -49,7 +49,8 @@ extension ReadModel {
       var from = prefix
       from.u64(start / EventRows.blockLength)
       try fill(&page, from: from.bytes, upTo: RowKey.after(prefix.bytes)) { page, key, value in
-        let block = UInt64(bitPattern: try MarketRows.number(key, at: prefix.count))
+        let blocks = 0...Int64.max / Int64(EventRows.blockLength)
+        let block = UInt64(try MarketRows.number(key, at: prefix.count, in: blocks))
         var reader = try MarketRows.open(value)
         var entries = try reader.u64()
         while entries != 0, !page.isFull {

@@ -33,7 +33,8 @@ public struct PastBalances {
       do {
         let balance = try EngineRows.decodeBalance(key: key, value: value)
         let name = Name(account: balance.account, asset: balance.asset)
-        var amount = balance.free + balance.locked
+        var (amount, overflow) = balance.free.addingReportingOverflow(balance.locked)
+        guard !overflow else { throw WireError.invalid("balance row") }
         while let (other, change) = changed.first, other <= name {
           changed.removeFirst()
           if other == name {

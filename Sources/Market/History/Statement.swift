@@ -189,11 +189,11 @@ public struct StatementReader: Sendable {
     var (openings, closings): ([Statement.Line], [Statement.Line]) = ([], [])
     for asset in catalog.assets.map(\.id) {
       let now = balances[asset] ?? 0
-      let opening = now - (changes[asset] ?? 0)
-      let closing = now - (later[asset] ?? 0)
+      let opening = now &- (changes[asset] ?? 0)
+      let closing = now &- (later[asset] ?? 0)
       guard opening != 0 || closing != 0 || changes[asset] != nil else { continue }
       openings.append(Statement.Line(time: from, kind: .opening, asset: asset, amount: opening))
-      closings.append(Statement.Line(time: to, kind: .closing, asset: asset, amount: 0 - closing))
+      closings.append(Statement.Line(time: to, kind: .closing, asset: asset, amount: 0 &- closing))
     }
     if isFirst { page.lines = openings + page.lines }
     if page.next == nil { page.lines += closings }
