@@ -39,7 +39,8 @@ extension Withdrawal {
     let transactions = try json.strings(at: "replaced") + [json.string(at: "txId")]
     self.init(
       order: order, state: state, transactions: transactions.filter { !$0.isEmpty },
-      asset: try json.string(at: "asset"), output: json["output"]?.integer)
+      asset: try json.string(at: "asset"),
+      output: json["output"]?.integer == nil ? nil : try json.smallCount(at: "output"))
   }
 }
 
@@ -74,18 +75,22 @@ extension CastleClient {
   private func pages<Item>(_ path: String, _ name: String, _ read: (JSONValue) throws -> Item?)
     throws -> [Item]
   {
-    var (found, after): ([Item], String?) = ([], nil)
+    var (found, after, cursors): ([Item], String?, Set<String?>) = ([], nil, [])
     repeat {
       let cursor = after.map { [("after", $0)] } ?? []
       let page = try get(path, [("network", settings.network)] + cursor)
       found += try page.list(at: name).filter { $0["asset"] == nil || isOurs($0) }.compactMap(read)
       after = page["next"]?.text
+      guard cursors.insert(after).inserted else {
+        throw CustodyError(
+          "Castle repeats a page of \(path); check any proxy in admin-urls", .paused(.castle))
+      }
     } while after != nil
     return found
   }
 
   /// Returns the confirmations after which a transaction is final on this network.
-  func confirmationsNeeded() throws -> Int64 { try terms().int(at: "confirmations") }
+  func confirmationsNeeded() throws -> Int64 { try terms().smallCount(at: "confirmations") }
 
   /// Returns whether withdrawals are switched on, for both the network and the exchange.
   func areWithdrawalsOpen(of name: String? = nil) throws -> Bool {
@@ -227,7 +232,7 @@ extension CastleClient {
 
   func unusedAddresses() throws -> Int64 {
     try get("custody/addresses").list(at: "stock").first { $0["network"] == network }?
-      .int(at: "unused") ?? 0
+      .smallCount(at: "unused") ?? 0
   }
 
   /// Returns the network's deposit addresses. The unused ones, which are the newest, come last.

@@ -84,7 +84,7 @@ struct Spend: Equatable {
   /// The outputs by index, without change.
   var transfers: [Int64: Transfer]
 
-  var total: Int64 { transfers.values.reduce(0) { $0 + $1.amount } }
+  var total: Int64 { Amount.sum(transfers.values.map(\.amount)) }
 }
 
 /// The transactions of a wallet since a cursor.

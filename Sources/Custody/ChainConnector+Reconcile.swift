@@ -64,9 +64,11 @@ extension ChainConnector {
     for reserve in try castle.reserves() {
       let asset = try reserve.string(at: "asset")
       let covered =
-        try reserve.amount(at: "held") + reserve.amount(at: "arrears")
-        + max(inFlight, reserve.amount(at: "inFlight"))
-      let missing = try reserve.amount(at: "owed") + reserve.amount(at: "uncredited") - covered
+        try ["held", "arrears"].map(reserve.signedAmount) + [
+          max(inFlight, reserve.signedAmount(at: "inFlight"))
+        ]
+      let owed = try ["owed", "uncredited"].map(reserve.signedAmount)
+      let missing = Amount.sum(owed + covered.map(-))
       guard missing > 0 else { continue }
       note(
         .shortfall, asset, part: Amount.text(missing),

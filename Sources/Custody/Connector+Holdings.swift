@@ -73,24 +73,24 @@ extension Connector {
     func pendingFee(_ spend: Spend) -> Int64 {
       spend.confirmations < needed && !bookedFees.contains(spend.transaction) ? spend.fee : 0
     }
-    var hot = Holding(
-      wallet: .hot, amount: (snapshot.balances[.hot] ?? 0) - unowed(in: snapshot.hot))
+    var (held, inFlight) = ([snapshot.balances[.hot] ?? 0, -unowed(in: snapshot.hot)], [Int64]())
     for spend in snapshot.hot.spends {
       let orders = journal.state.payments(of: spend.transaction).map(\.order)
-      if !orders.isEmpty { hot.amount += pendingFee(spend) }
+      if !orders.isEmpty { held.append(pendingFee(spend)) }
       for order in orders {
-        if order.isSweep, spend.confirmations == 0 { hot.amount += spend.total }
+        if order.isSweep, spend.confirmations == 0 { held.append(spend.total) }
         if !order.isInternal, journal.state.openIDs.contains(order.id) {
-          hot.inFlight += order.transfer.amount
+          inFlight.append(order.transfer.amount)
         }
       }
     }
+    var hot = Holding(wallet: .hot, amount: Amount.sum(held), inFlight: Amount.sum(inFlight))
     // A sweep may have taken the coins that do not count.
     let swept = max(0, -hot.amount)
     hot.amount += swept
     guard var cold = snapshot.balances[.cold] else { return [hot] }
     for refill in snapshot.refills {
-      cold += pendingFee(refill) + (refill.confirmations == 0 ? refill.total : 0)
+      cold = Amount.sum([cold, pendingFee(refill), refill.confirmations == 0 ? refill.total : 0])
     }
     return [hot, Holding(wallet: .cold, amount: max(0, cold - swept))]
   }
@@ -113,7 +113,6 @@ extension Connector {
       case .settled: return false
       }
     }
-    return (waiting.map(\.transfer.amount) + journal.state.findings.values.map(\.unowed))
-      .reduce(0, +)
+    return Amount.sum(waiting.map(\.transfer.amount) + journal.state.findings.values.map(\.unowed))
   }
 }

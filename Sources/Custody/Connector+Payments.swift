@@ -199,7 +199,7 @@ extension Connector {
 extension PaymentOrder {
   /// The remedy for a confirmed withdrawal whose transaction is gone.
   var unpaidRemedy: String {
-    "\(Connector.refundRemedy), which ends with this booking: credit \(Amount.text(transfer.amount + fee)) to "
+    "\(Connector.refundRemedy), which ends with this booking: credit \(Amount.text(debit)) to "
       + "account \(account)"
   }
 }

@@ -108,7 +108,8 @@ extension Connector {
       try versions.map { max($0.fee, try chain.mempoolFees(of: $0.id) ?? 0) }.max() ?? 0
     // The size allowance is generous, so the kept coins may be enough even if no other is free.
     if !orders.contains(where: \.takesRest) {
-      inputs += coins.select(orders.total + displaced, outputs: orders.count, keeping: inputs) ?? []
+      let amount = Amount.sum([orders.total, displaced])
+      inputs += coins.select(amount, outputs: orders.count, keeping: inputs) ?? []
     }
     let replacement = try chain.sign(
       Draft(

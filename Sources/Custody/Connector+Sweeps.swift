@@ -13,12 +13,12 @@ extension Connector {
       !journal.state.open.contains(where: \.order.isSweep)
     else { return }
     let (balance, coins) = (try chain.balance(.hot, evicted: []) - unfunded, try spendableCoins())
+    guard balance > cold.hotMax else { return }
     let capacity = coins.capacity(outputs: 1)
     let transfer = Transfer(address: cold.address, amount: min(balance - cold.hotTarget, capacity))
     // Coins that are not spendable yet are swept later, rather than in many small transactions.
     let isFull = coins.coins.count > coins.inputsMax(outputs: 1)
-    guard balance > cold.hotMax, isFull || 2 * transfer.amount >= cold.hotMax - cold.hotTarget
-    else { return }
+    guard isFull || 2 * Int128(transfer.amount) >= cold.hotMax - cold.hotTarget else { return }
     let order = PaymentOrder(id: PaymentOrder.sweepPrefix, transfer: transfer)
     try start(order, sign([order], from: coins))
   }

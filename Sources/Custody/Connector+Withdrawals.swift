@@ -221,7 +221,7 @@ extension Connector {
 }
 
 extension [PaymentOrder] {
-  var total: Int64 { reduce(0) { $0 + $1.transfer.amount } }
+  var total: Int64 { Amount.sum(map(\.transfer.amount)) }
 }
 
 extension Settings {

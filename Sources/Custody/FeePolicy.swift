@@ -20,6 +20,7 @@ struct FeePolicy: Equatable {
   /// Returns the rate for replacing a transaction that has waited for `blocks`, or `nil` if it is
   /// too early or the rate is at its maximum.
   func bumpedRate(from old: Int64, estimate: Int64, after blocks: Int64) -> Int64? {
+    guard old < rateMax else { return nil }
     let new = rate(estimate: max(estimate, old + max(Self.stepMin, old / 4)))
     return blocks >= bumpBlocks && new >= old + Self.stepMin ? new : nil
   }

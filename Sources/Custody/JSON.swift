@@ -1,6 +1,7 @@
 // JSON: builds JSON values, and reads required fields with errors that name them.
 //
-// Invariant: amounts are converted between text and integers without floating point.
+// Invariants: amounts are converted between text and integers without floating point; the difference of two amounts, or
+// of two integers, that are read here cannot overflow.
 
 import Support
 
@@ -14,9 +15,17 @@ enum Amount {
   static func parse(_ text: some StringProtocol) -> Int64? {
     try? Decimal.parse(text.utf8, scale: scale)
   }
+
+  /// Adds amounts from the chain node or Castle, whose number and size have no bound. The result saturates.
+  static func sum(_ amounts: [Int64]) -> Int64 {
+    Int64(clamping: amounts.reduce(Int128(0)) { $0 + Int128($1) })
+  }
 }
 
 extension JSONValue {
+  /// The limit of a height, a nonce or another count.
+  static let countLimit: Int64 = 1 << 62
+
   static func fields(_ fields: KeyValuePairs<String, JSONValue>) -> JSONValue {
     .object(fields.map { Field(name: $0.key, value: $0.value) })
   }
@@ -50,17 +59,32 @@ extension JSONValue {
   }
 
   func string(at name: String) throws -> String { try require(self[name]?.text, name) }
-  func int(at name: String) throws -> Int64 { try require(self[name]?.integer, name) }
   func list(at name: String) throws -> [JSONValue] { try require(self[name]?.elements, name) }
   func amount(at name: String) throws -> Int64 { try require(self[name]?.units, name) }
+  func signedAmount(at name: String) throws -> Int64 { try require(self[name]?.signedUnits, name) }
   func isTrue(_ name: String) -> Bool { self[name] == .bool(true) }
+
+  func int(at name: String, in range: Range<Int64> = -countLimit..<countLimit) throws -> Int64 {
+    let value = try require(self[name]?.integer, name)
+    guard range.contains(value) else {
+      throw CustodyError(
+        "the JSON field '\(name)' is \(value); expected \(range.lowerBound) to \(range.upperBound - 1)"
+      )
+    }
+    return value
+  }
+
+  /// Reads an integer of 32 bits that is not negative.
+  func smallCount(at name: String) throws -> Int64 { try int(at: name, in: 0..<1 << 32) }
 
   func strings(at name: String) throws -> [String] {
     try list(at: name).map { try require($0.text, name) }
   }
 
-  /// The amount in a number or a string, which may be negative.
-  var units: Int64? {
+  /// The amount in a number or a string, unless it is negative.
+  var units: Int64? { signedUnits.flatMap { $0 < 0 ? nil : $0 } }
+
+  var signedUnits: Int64? {
     switch self {
     case .number(let text), .string(let text):
       text.hasPrefix("-") ? Amount.parse(text.dropFirst()).map { -$0 } : Amount.parse(text)

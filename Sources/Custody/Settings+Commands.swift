@@ -87,8 +87,7 @@ extension Settings {
     let coins = try chain.coins() + chain.inputs(of: evicted, .hot)
     let sent = fees.evacuation(
       of: coins, estimate: try chain.feeRate(blocks: Connector.evacuationBlocks))
-    let small =
-      coins.reduce(0) { $0 + $1.amount } - sent.batches.joined().reduce(0) { $0 + $1.amount }
+    let small = Amount.sum(coins.map(\.amount)) - Amount.sum(sent.batches.joined().map(\.amount))
     return max(0, balance - small)
   }
 }

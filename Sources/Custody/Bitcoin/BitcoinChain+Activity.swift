@@ -11,12 +11,12 @@ extension BitcoinChain {
     let result = try rpc.call("getbalance", .string("*"), depth, wallet: name(of: wallet))
     guard let units = result.units else { throw CustodyError("getbalance returned no amount") }
     // The wallet counts neither the inputs nor the change of an evicted transaction.
-    return try inputs(of: evicted, wallet).reduce(units) { $0 + $1.amount }
+    return try Amount.sum([units] + inputs(of: evicted, wallet).map(\.amount))
   }
 
   func incoming() throws -> Int64 {
     let own = try rpc.call("getbalances", wallet: hot)["mine"] ?? .null
-    return try own.amount(at: "untrusted_pending") + own.amount(at: "immature")
+    return try Amount.sum(["untrusted_pending", "immature"].map(own.amount))
   }
 
   func inputs(of evicted: [Spend], _ wallet: Wallet) throws -> [Coin] {
@@ -87,7 +87,7 @@ struct ActivityReader {
     let (id, output) = (try entry.string(at: "txid"), try entry.int(at: "vout"))
     let depth = try entry.int(at: "confirmations")
     let transfer = Transfer(
-      address: entry["address"]?.text ?? "", amount: abs(try entry.amount(at: "amount")))
+      address: entry["address"]?.text ?? "", amount: abs(try entry.signedAmount(at: "amount")))
     if depth == 0, waiting[id] == nil { waiting[id] = try isInMempool(id) }
     let isAlive = depth > 0 || (depth == 0 && waiting[id] == true)
     switch category {
@@ -101,7 +101,7 @@ struct ActivityReader {
         spends[index].transfers[output] = transfer
       } else if isAlive || depth < 0 || !entry.isTrue("abandoned") {
         // The sign is wrong if the wallet does not know all inputs.
-        let fee = max(0, try -entry.amount(at: "fee"))
+        let fee = max(0, try -entry.signedAmount(at: "fee"))
         indexes[id] = spends.count
         spends.append(
           Spend(transaction: id, confirmations: depth, fee: fee, transfers: [output: transfer]))

@@ -25,12 +25,13 @@ extension BitcoinChain {
   }
 
   func recorded(_ transaction: String) throws -> RecordedTransaction? {
-    guard let entry = try walletRecord(transaction, .hot), let change = entry["fee"]?.units else {
+    guard let entry = try walletRecord(transaction, .hot), let change = entry["fee"]?.signedUnits
+    else {
       return nil
     }
     var (record, size) = try decode(entry.string(at: "hex"))
     record.transaction.fee = max(0, -change)
-    record.transaction.feeRate = (record.transaction.fee + size - 1) / size
+    record.transaction.feeRate = Amount.sum([record.transaction.fee, size - 1]) / size
     return record
   }
 
@@ -64,7 +65,7 @@ extension BitcoinChain {
     }
     return (
       RecordedTransaction(transaction: transaction, outputs: outputs),
-      max(1, try decoded.int(at: "vsize"))
+      max(1, try decoded.smallCount(at: "vsize"))
     )
   }
 

@@ -22,14 +22,14 @@ extension BitcoinChain {
     var outputs = try fixed.map(\.transfer).map {
       (script: $0 == .marker ? Self.markerScript : try payable($0.address), amount: $0.amount)
     }
-    let rest = outputs.reduce(draft.inputs.reduce(0) { $0 + $1.amount }) { $0 - $1.amount }
+    let rest = Amount.sum(draft.inputs.map(\.amount) + outputs.map { -$0.amount })
     let change = draft.orders.first(where: \.takesRest)?.transfer.address ?? draft.change
     let place = Int(Random.u64() % UInt64(outputs.count + 1))
     outputs.insert((try payable(change), max(0, rest)), at: place)
     // A second signature can be one byte longer than the first.
     let size = try sign(draft.inputs, outputs).size + Int64(draft.inputs.count)
     var fee = try Self.fee(draft, size: size)
-    let hasChange = rest - fee >= Coin.amountMin
+    let hasChange = rest >= fee + Coin.amountMin
     guard hasChange || (rest >= fee && fixed.total > 0) else {
       throw CustodyError("the hot wallet has too few confirmed coins")
     }
@@ -54,7 +54,7 @@ extension BitcoinChain {
 
   private static func fee(_ draft: Draft, size: Int64) throws -> Int64 {
     // A replacement pays for the transactions that it displaces, and for its own size at 1 sat/vB.
-    let least = draft.displacedFee + size
+    let least = Amount.sum([draft.displacedFee, size])
     guard least <= draft.feeMax else { throw capError(draft) }
     return min(max(draft.feeRate * size, least), draft.feeMax)
   }

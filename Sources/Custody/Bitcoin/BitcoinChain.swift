@@ -32,7 +32,7 @@ final class BitcoinChain: Chain {
 
   func tip() throws -> ChainTip {
     let info = try rpc.call("getblockchaininfo")
-    let (chain, height) = (try info.string(at: "chain"), try info.int(at: "blocks"))
+    let (chain, height) = (try info.string(at: "chain"), try info.smallCount(at: "blocks"))
     guard chain == name else {
       throw CustodyError(
         "the chain node is on the chain '\(chain)', but the configuration says '\(name)'",
@@ -66,7 +66,7 @@ final class BitcoinChain: Chain {
   }
 
   func keyPoolSize() throws -> Int64 {
-    try rpc.call("getwalletinfo", wallet: hot).int(at: "keypoolsize")
+    try rpc.call("getwalletinfo", wallet: hot).smallCount(at: "keypoolsize")
   }
 
   func isChange(_ address: String) throws -> Bool {
@@ -141,7 +141,7 @@ final class BitcoinChain: Chain {
     // A node without fee history returns no `feerate`.
     let estimate = try rpc.call("estimatesmartfee", .int(blocks))["feerate"]?.units ?? 0
     let floor = try rpc.call("getmempoolinfo").amount(at: "mempoolminfee")
-    return (max(estimate, floor) + 999) / 1_000
+    return Amount.sum([max(estimate, floor), 999]) / 1_000
   }
 
   func text(_ result: JSONValue) throws -> String {

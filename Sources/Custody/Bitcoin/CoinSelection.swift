@@ -33,12 +33,12 @@ struct CoinSelection {
 
   /// Returns the largest total that one transaction can pay in this many payments.
   func capacity(outputs: Int) -> Int64 {
-    max(0, coins.prefix(inputsMax(outputs: outputs)).reduce(-baseFee(outputs)) { $0 + value($1) })
+    max(0, Amount.sum(coins.prefix(inputsMax(outputs: outputs)).map(value)) - baseFee(outputs))
   }
 
   /// Returns the coins to add to `kept` in order to pay `amount`, or `nil` if there are too few.
   func select(_ amount: Int64, outputs: Int, keeping kept: [Coin] = []) -> [Coin]? {
-    var missing = kept.reduce(amount + baseFee(outputs)) { $0 - value($1) }
+    var missing = Amount.sum([amount, baseFee(outputs)] + kept.map { -value($0) })
     var (chosen, rest): ([Coin], _) = ([], coins.filter { !kept.contains($0) }[...])
     while missing > 0 {
       guard let largest = rest.first, kept.count + chosen.count < inputsMax(outputs: outputs) else {

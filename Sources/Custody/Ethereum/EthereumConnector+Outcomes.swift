@@ -116,7 +116,7 @@ extension EthereumConnector {
       note(
         .unpaid, id,
         "\(problem), but it is confirmed in Castle; unless another wallet has paid it, credit "
-          + "\(Amount.text(order.transfer.amount + order.fee)) \(payment.asset) to account \(order.account)"
+          + "\(Amount.text(order.debit)) \(payment.asset) to account \(order.account)"
       )
     }
   }

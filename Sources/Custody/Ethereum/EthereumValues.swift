@@ -121,7 +121,7 @@ extension JSONValue {
   }
 
   /// A quantity so small that two can be multiplied: a height, a nonce, an amount of gas or its price.
-  var count: Int64? { quantity.flatMap { $0 < 1 << 62 ? Int64($0) : nil } }
+  var count: Int64? { quantity.flatMap { $0 < Self.countLimit ? Int64($0) : nil } }
 
   func data(at name: String) throws -> [UInt8] { try require(self[name]?.data, name) }
   func quantity(at name: String) throws -> Wei { try require(self[name]?.quantity, name) }

@@ -22,6 +22,8 @@ struct PaymentOrder: Equatable {
   var isInternal: Bool { isSweep || isConsolidation }
   /// Whether it receives all inputs less the fee, instead of a fixed amount.
   var takesRest: Bool { isInternal && transfer.amount == 0 && transfer != .marker }
+  /// The sum that Castle takes from the account.
+  var debit: Int64 { Amount.sum([transfer.amount, fee]) }
   /// The payment's name in messages.
   var name: String { isInternal ? id : "withdrawal \(id)" }
 }
@@ -132,7 +134,9 @@ enum JournalRecord: Equatable {
       self = try .header(asset: text("asset"), network: text("network"), genesis: text("genesis"))
     case "archive":
       self = try .archive(
-        .init(bytes: Int(json.int(at: "bytes")), lines: Int(json.int(at: "lines"))))
+        .init(
+          bytes: Int(json.int(at: "bytes", in: 0..<JSONValue.countLimit)),
+          lines: Int(json.smallCount(at: "lines"))))
     case "exchange": self = try .exchange(text("id"))
     case "position":
       let tip = try ChainTip(
@@ -192,7 +196,8 @@ extension SignedTransaction {
     try self.init(
       id: json.string(at: "txId"), bytes: json.string(at: "bytes"),
       inputs: json.strings(at: "inputs"),
-      outputs: [:], fee: json.amount(at: "fee"), feeRate: json.int(at: "feeRate"),
+      outputs: [:], fee: json.signedAmount(at: "fee"),
+      feeRate: json.require(json["feeRate"]?.integer, "feeRate"),
       change: json["change"]?.text ?? "", height: json.int(at: "height"))
     for payment in json["payments"]?.elements ?? [json] {
       outputs[try payment.string(at: "id")] = try payment.int(at: "output")

@@ -37,7 +37,8 @@ extension EthereumRecord {
   init(_ json: JSONValue) throws {
     try self.init(
       position: json["position"].map(BlockID.init),
-      addressCount: Int(json["addressCount"]?.integer ?? 0),
+      addressCount: json["addressCount"] == nil
+        ? 0 : Int(json.int(at: "addressCount", in: 0..<Int64(ExtendedKey.hardened))),
       tokens: json.items("tokens").compactMap(\.text),
       entries: json.items("entries").map(ChainEntry.init),
       payments: json.items("payments").map(NoncePayment.init),
@@ -65,11 +66,12 @@ extension ChainAccount {
 
   fileprivate init(_ json: JSONValue) throws {
     try self.init(
-      nonce: json.int(at: "nonce"), contractDeposits: json.int(at: "contractDeposits"),
+      nonce: json.smallCount(at: "nonce"), contractDeposits: json.int(at: "contractDeposits"),
       needsAudit: json.isTrue("needsAudit"))
     for one in json.items("balances") {
       try balances[one.string(at: "asset")] = Balance(
-        amount: one.wei(at: "amount"), missing: one.wei(at: "missing"),
+        amount: one.wei(at: "amount", in: -Wei.storedMax...Wei.storedMax),
+        missing: one.wei(at: "missing"),
         isFrozen: one.isTrue("frozen"))
     }
   }
@@ -148,10 +150,16 @@ extension NoncePayment {
       since: json.int(at: "since"))
     offer = try json["offer"].map {
       try GasOffer(
-        gas: $0.int(at: "gas"), price: $0.wei(at: "price"), tip: $0.wei(at: "tip"),
+        gas: $0.int(at: "gas", in: 1..<1 << 26), price: $0.wei(at: "price", in: 0...Wei.limit),
+        tip: $0.wei(at: "tip", in: 0...Wei.limit),
         height: $0.int(at: "height"))
     }
   }
+}
+
+extension Wei {
+  /// The largest balance in the journal: the sum of 16 million transfers of `limit`.
+  fileprivate static let storedMax = limit << 24
 }
 
 extension JSONValue {
@@ -166,6 +174,10 @@ extension JSONValue {
   }
 
   fileprivate static func wei(_ amount: Wei) -> JSONValue { .string(String(amount)) }
-  fileprivate func wei(at name: String) throws -> Wei { try require(Wei(string(at: name)), name) }
+  fileprivate func wei(at name: String, in range: ClosedRange<Wei> = 0...Wei.storedMax) throws
+    -> Wei
+  {
+    try require(Wei(string(at: name)).flatMap { range.contains($0) ? $0 : nil }, name)
+  }
   fileprivate func items(_ name: String) -> [JSONValue] { self[name]?.elements ?? [] }
 }
