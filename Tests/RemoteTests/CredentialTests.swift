@@ -107,4 +107,10 @@ import Testing
     #expect(host.requests.last?.target == "/latest/meta-data/iam/security-credentials/node")
     #expect(host.requests.allSatisfy { !$0.allowsProxy })
   }
+
+  @Test func `a chain of source profiles is bounded`() {
+    let profiles = (0..<70).map { "[profile p\($0)]\nrole_arn = r\nsource_profile = p\($0 + 1)\n" }
+    let host = FakeHost(["AWS_PROFILE": "p0"], files: ["/home/.aws/config": profiles.joined()])
+    #expect(failure { try makeProvider(host) }?.description.contains("shorten the chain") == true)
+  }
 }

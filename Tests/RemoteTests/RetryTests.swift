@@ -85,4 +85,15 @@ import Testing
     #expect(try bucket.list(prefix: "").map(\.key) == ["a", "b"])
     #expect(host.requests.last?.target == "/venue?continuation-token=a%2Fb%3D&list-type=2&prefix=")
   }
+
+  @Test func `a listing whose continuation tokens form a cycle is an error`() throws {
+    func page(_ token: String) -> Outcome {
+      .status(
+        200,
+        "<IsTruncated>true</IsTruncated><NextContinuationToken>\(token)</NextContinuationToken>")
+    }
+    let (bucket, _) = try makeBucket(page("a"), page("b"), page("a"), .status(200))
+    #expect(
+      failure { try bucket.list(prefix: "") }?.description.contains("continuation token") == true)
+  }
 }

@@ -33,6 +33,9 @@ indirect enum CredentialSource: Hashable, Sendable {
   case container(NodeURL, target: String)
   case instanceRole(NodeURL)
 
+  /// Bounds the recursion through `source_profile`.
+  private static let chainedProfilesMax = 64
+
   static let remedy =
     "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, select a profile with AWS_PROFILE, or attach a role"
 
@@ -92,6 +95,11 @@ indirect enum CredentialSource: Hashable, Sendable {
     if let ownKeys, !visited.isEmpty { return ownKeys }
     guard !visited.contains(name) else {
       throw BucketFailure("source_profile leads back to profile '\(name)'; remove the cycle")
+    }
+    guard visited.count < chainedProfilesMax else {
+      throw BucketFailure(
+        "source_profile leads through more than \(chainedProfilesMax) profiles to '\(name)'; shorten the chain"
+      )
     }
     guard let arn = settings["role_arn"] else {
       if let ownKeys { return ownKeys }

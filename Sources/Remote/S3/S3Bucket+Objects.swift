@@ -77,6 +77,7 @@ extension S3Bucket {
   public func list(prefix: String) throws(BucketFailure) -> [(key: String, bytes: Int)] {
     var objects: [(key: String, bytes: Int)] = []
     var token: String?
+    var usedTokens: Set<String> = []
     while true {
       var request = Request(method: "GET", query: [("list-type", "2"), ("prefix", prefix)])
       if let token { request.query.append(("continuation-token", token)) }
@@ -87,8 +88,9 @@ extension S3Bucket {
       objects += zip(keys, sizes).map { (key: $0, bytes: $1) }
       guard XMLText.values("IsTruncated", in: response.body) == ["true"] else { break }
       let next = XMLText.values("NextContinuationToken", in: response.body).first
-      guard next != nil, next != token else {
-        throw BucketFailure("the listing of '\(prefix)' is truncated without a continuation token")
+      guard let next, usedTokens.insert(next).inserted else {
+        throw BucketFailure(
+          "the listing of '\(prefix)' is truncated without a new continuation token")
       }
       token = next
     }
