@@ -21,6 +21,8 @@ struct ProofDirectory: Sendable {
     /// Lower levels are recomputed from the leaves, which halves the file.
     static let lowestLevel = 4
     static let depths = 6...32
+    /// The most leaves over which one balance is split.
+    static let accountSharesMax = 3
 
     var asset: String
     var scale: Int

@@ -59,6 +59,7 @@ public struct ProofFile {
       while share < tree.shares {
         let (position, owner) = try leaf(tree, share: share)
         guard owner == account.value else { break }
+        guard paths.count < Tree.accountSharesMax else { throw WireError.invalid("leaf position") }
         paths.append(try path(tree, position))
         share += 1
       }

@@ -74,7 +74,7 @@ package struct ProofWriter<Generator: RandomNumberGenerator> {
       let hasThird = draw(below: UInt64(balances.count - number)) < thirds
       if hasThird { thirds -= 1 }
       var rest = balance.amount
-      for sharesLeft in (1...(hasThird ? 3 : 2)).reversed() {
+      for sharesLeft in (1...(hasThird ? Tree.accountSharesMax : 2)).reversed() {
         let share = sharesLeft == 1 ? rest : Int64(draw(below: UInt64(rest) + 1))
         rest -= share
         // One step of a Fisher-Yates shuffle.

@@ -75,7 +75,7 @@ enum Terminal {
   /// terminals.
   static func qrCode(of rows: [String]) -> String {
     let border = 2
-    let width = (rows.first?.count ?? 0) + 2 * border
+    let width = (rows.map(\.count).min() ?? 0) + 2 * border
     let empty = [Bool](repeating: true, count: width)
     let margin = [Bool](repeating: true, count: border)
     var squares = rows.map { margin + $0.map { $0 == "0" } + margin }

@@ -6,5 +6,6 @@ import Glibc
 
 enum BackupDrill {
   /// The interval that replaces the usual ones, if the variable is set.
-  static let seconds = getenv("EXCTL_DRILL_CHECK_SECONDS").flatMap { Int(String(cString: $0)) }
+  static let seconds = getenv("EXCTL_DRILL_CHECK_SECONDS").flatMap { Int32(String(cString: $0)) }
+    .map(Int.init)
 }

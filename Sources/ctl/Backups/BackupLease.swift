@@ -32,10 +32,10 @@ final class BackupLease {
   func acquire(now: Int) throws(CtlFailure) -> Bool {
     var (count, earlier) = (1, [String]())
     for file in try destination.list(prefix) {
-      guard let number = Int(file.name.dropFirst(prefix.count)) else { continue }
+      guard let number = Int(file.name.dropFirst(prefix.count)), number < .max else { continue }
       let text = String(decoding: try destination.read(file.name) ?? [], as: UTF8.self)
       // A lease without a readable time has just been released or renewed.
-      if !written.contains(file.name), let since = Int(text), now - since < Self.storedSeconds {
+      if !written.contains(file.name), let since = Int(text), since > now - Self.storedSeconds {
         return false
       }
       count = max(count, number + 1)

@@ -28,7 +28,7 @@ struct BackupOwnership {
     self.exchange = exchange
     isUnique = status["genesisHash"]?.text?.hasPrefix(exchange) == false
     members = (status["members"]?.elements ?? []).compactMap { member in
-      guard let id = member["id"]?.integer.flatMap({ UInt64(exactly: $0) }),
+      guard let id = member["id"]?.unsigned,
         let incarnation = member["incarnation"]?.text.flatMap({ UInt64($0, radix: 16) })
       else { return nil }
       return Member(id: NodeID(id), incarnation: incarnation)

@@ -137,7 +137,7 @@ struct BackupScheduler {
   /// Throws if the newest snapshot may refer to archived history that is lost.
   func requireArchivedHistory() throws(CtlFailure) {
     let statuses = StatusPoll(client).statuses
-    let source = statuses.filter { $0["id"]?.integer.map { UInt64($0) } == newest?.node }
+    let source = statuses.filter { $0["id"]?.unsigned == newest?.node }
     for status in source.isEmpty ? statuses : source
     where status["lostArchiveObjects"]?.integer ?? 0 > 0 {
       throw CtlFailure(

@@ -44,7 +44,7 @@ struct BackupSnapshot: Hashable {
     let parts = name.split(separator: "/", omittingEmptySubsequences: false)
     let words = (parts.last ?? "").split(separator: "-", omittingEmptySubsequences: false)
     guard parts.count == 2, words.count == 4, words[0] == "snapshot", words[3].first == "n",
-      let index = UInt64(words[1]), let node = UInt64(words[3].dropFirst())
+      let index = UInt64(words[1]), index <= Int64.max, let node = UInt64(words[3].dropFirst())
     else { return nil }
     exchange = String(parts[0])
     self.index = index

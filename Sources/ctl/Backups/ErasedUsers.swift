@@ -27,7 +27,7 @@ struct ErasedUsers {
         )
       }
       guard action == "person.erase" else { return }
-      guard let user = record["about"]?.integer.flatMap({ UInt64(exactly: $0) }) else {
+      guard let user = record["about"]?.unsigned else {
         throw CtlFailure("\(file), line \(lineNumber): expected a user number in the field 'about'")
       }
       users.append(UserID(user))

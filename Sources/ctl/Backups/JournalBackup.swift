@@ -76,6 +76,7 @@ struct JournalBackup {
     for offset in stride(from: 0, to: copy.file.bytes, by: BucketDestination.partBytes) {
       let chunk =
         try destination.read(copy.file.name, at: offset, count: BucketDestination.partBytes) ?? []
+      if chunk.isEmpty { break }
       checksum = chunk.withUnsafeBytes { CRC32C.of($0, seed: checksum) }
       try output.append(chunk)
     }

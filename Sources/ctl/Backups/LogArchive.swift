@@ -307,7 +307,10 @@ struct LogArchive {
   func files() throws(CtlFailure) -> [File] {
     try destination.list(prefix).compactMap { file in
       let numbers = file.name.dropFirst(prefix.count).split(separator: "-").map { UInt64($0) }
-      guard let first = numbers.first ?? nil, numbers.count <= 2 else { return nil }
+      // Names have no checksum, so a stray file must not supply an index that no entry can have.
+      guard let first = numbers.first ?? nil, first > 0, numbers.count <= 2,
+        numbers.allSatisfy({ $0 ?? 0 <= Int64.max })
+      else { return nil }
       return File(name: file.name, first: first, last: numbers.dropFirst().first ?? nil)
     }
   }

@@ -98,14 +98,14 @@ struct SnapshotDownload {
     do { created = try client.send(.post("snapshots", isIdempotent: false) { _ in }) } catch {
       throw nodeFailure(error)
     }
-    guard let snapshot = created["snapshot"]?.integer, let node = created["node"]?.integer else {
+    guard let snapshot = created["snapshot"]?.unsigned, let node = created["node"]?.unsigned else {
       throw nodeFailure(
         CtlFailure(
           "\(client.urls[0]): this node's version does not support snapshot downloads; upgrade it"))
     }
-    (number, start) = (UInt64(snapshot), HTTPClientRequest.now())
+    (number, start) = (snapshot, HTTPClientRequest.now())
     client.seconds = min(client.seconds, Self.chunkSeconds)
-    return UInt64(node)
+    return node
   }
 
   private mutating func run(_ onProgress: (UInt64) throws(CtlFailure) -> Void) throws(CtlFailure)

@@ -77,7 +77,7 @@ struct HistoryComparison {
   }
 
   private static func rowCount(_ response: JSONValue) -> Int64 {
-    parts(response).reduce(0) { $0 + ($1["rows"]?.integer ?? 0) }
+    parts(response).reduce(0) { $0 &+ ($1["rows"]?.integer ?? 0) }
   }
 
   /// The names of the parts in which the nodes differ.

@@ -112,7 +112,7 @@ struct KeyCommand: ParsableCommand {
             $0.field("key", key)
             $0.field("person", user)
           })
-        moved += part["moved"]?.integer ?? 0
+        moved &+= part["moved"]?.integer ?? 0
         for name in lost.keys { lost[name]? += part[name]?.elements ?? [] }
         key = part["key"]?.integer ?? key
         user = part["person"]?.integer ?? user

@@ -75,7 +75,7 @@ struct LeaderTransfer: ParsableCommand {
     let end = HTTPClientRequest.now() + client.seconds
     while HTTPClientRequest.now() < end {
       if let new = StatusPoll(client).leader,
-        to.map({ new.status["id"]?.integer == Int64($0) }) ?? (new.status["id"]?.integer != id)
+        to.map({ new.status["id"]?.unsigned == $0 }) ?? (new.status["id"]?.integer != id)
       {
         return StatusPoll.show(new, cluster.printing)
       }

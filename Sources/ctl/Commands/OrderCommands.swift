@@ -85,7 +85,7 @@ struct OrderCommand: ParsableCommand {
             w.field("account", account)
             if let symbol = filter.symbol { w.field("symbol", symbol) }
           })
-        count += response["cancelled"]?.integer ?? 0
+        count &+= response["cancelled"]?.integer ?? 0
       }
       let response = JSONValue.object([.init("cancelled", .number("\(count)"))])
       filter.cluster.printing.show(response) {

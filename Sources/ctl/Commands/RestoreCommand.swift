@@ -59,6 +59,10 @@ extension SnapshotCommand {
 
     func validate() throws {
       guard id > 0 else { throw ValidationError("--id must be above 0") }
+      guard !NodeID(id).isReader else {
+        throw ValidationError(
+          "--id \(id) is reserved for read replicas; use a small number such as 1")
+      }
       guard toIndex == nil || toTime == nil else {
         throw ValidationError("--to-index cannot be combined with --to-time")
       }

@@ -41,4 +41,7 @@ extension JSONValue {
 
   /// The strings in an array.
   var texts: [String] { elements?.compactMap(\.text) ?? [] }
+
+  /// The integer, if it is from 0 to `Int64.max`.
+  var unsigned: UInt64? { integer.flatMap { UInt64(exactly: $0) } }
 }

@@ -58,7 +58,7 @@ extension SymbolCommand {
       repeat {
         if next != nil { usleep(50_000) }
         let step = try client.send(.post(path) { w in if let next { w.field("after", next) } })
-        count += step["cancelled"]?.integer ?? 0
+        count &+= step["cancelled"]?.integer ?? 0
         next = step["next"]?.integer
       } while next != nil
       cluster.printing.show(

@@ -18,7 +18,7 @@ protocol EventSink: AnyObject {
 /// Returns the sequence number of the last event in `lines`, or `nil` if there is none.
 func eventNumber(_ lines: some BidirectionalCollection<UInt8>) -> String? {
   guard let line = lines.split(separator: UInt8(ascii: "\n")).last else { return nil }
-  return (try? JSONValue.parse(Array(line)))?["sequence"]?.text
+  return (try? JSONValue.parse(Array(line), bytesMax: line.count))?["sequence"]?.text
 }
 
 /// An append-only file of events, one per line.
@@ -34,9 +34,13 @@ final class EventFile: EventSink {
     descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw CtlFailure(errnoAt: path) }
     let end = lseek(descriptor, 0, SEEK_END)
+    guard end >= 0 else {
+      throw CtlFailure(
+        "\(path) is not a regular file; to write to a pipe or a terminal, use 'exctl events tail'")
+    }
     let start = max(0, end - Self.lineBytesMax)
     var tail = [UInt8](repeating: 0, count: Int(end - start))
-    guard end >= 0, pread(descriptor, &tail, tail.count, start) == tail.count else {
+    guard pread(descriptor, &tail, tail.count, start) == tail.count else {
       throw CtlFailure(errnoAt: path)
     }
     let completeBytes = (tail.lastIndex(of: UInt8(ascii: "\n")) ?? -1) + 1

@@ -40,7 +40,7 @@ struct EventsCommand: ParsableCommand {
       case "oldest": return ""
       case let number?: return "&from=\(escaped(number))"
       case nil:
-        let applied = try client.send(.get("status"))["appliedIndex"]?.integer ?? 0
+        let applied = try client.send(.get("status"))["appliedIndex"]?.unsigned ?? 0
         return "&from=\(applied + 1)-0"
       }
     }
@@ -149,8 +149,15 @@ struct EventPages {
   /// Returns the next page, which is empty if there are no new events.
   mutating func next() throws(CtlFailure) -> [UInt8] {
     let position = last.map { "&after=\(escaped($0))" } ?? start
-    let lines = try client.rawResponse(.get("events?limit=1000\(position)")).0.body
-    last = eventNumber(lines) ?? last
-    return lines
+    let (response, url) = try client.rawResponse(.get("events?limit=1000\(position)"))
+    if response.body.isEmpty { return [] }
+    // An export would otherwise store this page again and again.
+    guard let newest = eventNumber(response.body), newest != last else {
+      throw CtlFailure(
+        "\(url): the response is not the next page of events; check --admin-urls and any proxy",
+        isTransient: true)
+    }
+    last = newest
+    return response.body
   }
 }

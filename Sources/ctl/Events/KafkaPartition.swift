@@ -40,7 +40,7 @@ final class KafkaPartition {
     library = try KafkaLibrary()
     (self.brokers, self.name, self.properties) = (brokers, name, properties)
     client = try open(KafkaLibrary.producer)
-    topic = name.withCString { library.topicNew(client, $0, nil) }
+    topic = try openTopic(client)
   }
 
   deinit {
@@ -78,6 +78,15 @@ final class KafkaPartition {
       throw CtlFailure("Kafka: \(Self.string(reason))")
     }
     return client
+  }
+
+  private func openTopic(_ client: OpaquePointer?) throws(CtlFailure) -> OpaquePointer {
+    guard let topic = library.topicNew(client, name, nil) else {
+      throw CtlFailure(
+        "topic \(name): \(library.errorText(library.lastError())); check its name and --kafka-properties"
+      )
+    }
+    return topic
   }
 
   private static func string(_ text: [CChar]) -> String {
@@ -120,11 +129,9 @@ final class KafkaPartition {
   /// Returns the message just before the offset `end`.
   func newest(before end: Int64) throws(CtlFailure) -> [UInt8] {
     let reader = try open(KafkaLibrary.consumer)
-    let topic = library.topicNew(reader, name, nil)
-    defer {
-      library.topicDestroy(topic)
-      library.destroy(reader)
-    }
+    defer { library.destroy(reader) }
+    let topic = try openTopic(reader)
+    defer { library.topicDestroy(topic) }
     guard library.consumeStart(topic, Self.partition, end - 1) == 0 else {
       throw failure(library.lastError())
     }
@@ -165,6 +172,6 @@ final class KafkaPartition {
       guard HTTPClientRequest.now() < since + Self.timeoutSeconds else { throw failure(error) }
     }
     guard reports.error == 0 else { throw failure(reports.error) }
-    return reports.offset + 1
+    return reports.offset &+ 1
   }
 }

@@ -75,7 +75,7 @@ struct StatusPoll {
     let members = (leader?.status ?? statuses.first)?["members"]?.elements ?? []
     let seen = statuses.map { $0["id"]?.integer }
     return members.compactMap { $0["id"]?.integer }
-      .filter { !seen.contains($0) && !NodeID(UInt64($0)).isReader }
+      .filter { !seen.contains($0) && !NodeID(UInt64(clamping: $0)).isReader }
   }
 
   /// Throws if no node returned its status.

@@ -27,7 +27,7 @@ struct UnreachableMember {
   /// - Parameter otherLeads: whether a node that responded is the leader.
   private init?(_ node: JSONValue, now: Int64, otherLeads: Bool) {
     guard case .object(var fields) = node else { return nil }
-    let silence = node["lastSeen"]?.integer.map { max(0, now - $0) / 1_000_000 }
+    let silence = node["lastSeen"]?.integer.map { max(0, now &- $0) / 1_000_000 }
     let isDeposed = otherLeads && node["leader"] == .bool(true)
     let isStale = isDeposed || (silence ?? .max) > Self.silentSecondsMax
     // A stale report must not show the member as leader or ready.
