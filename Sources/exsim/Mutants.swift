@@ -34,7 +34,7 @@ enum Mutants {
       // Run a few seeds even for bugs that the simulator is not expected to catch.
       if bug.isForScenarios || bug.isOptional {
         let first = own.seeds.lowerBound
-        own.seeds = first...min(own.seeds.upperBound, first + 39)
+        own.seeds = first...first + min(own.seeds.upperBound - first, 39)
       }
       let result = runUntilCaught(own)
       Console.out(line(bug, result))
@@ -74,7 +74,7 @@ enum Mutants {
       result.cpuNanoseconds += cpu
       early[report.seed] = report
       while let report = early.removeValue(forKey: next) {
-        next += 1
+        next &+= 1
         result.injector += report.tally.injector
         if result.caught == nil {
           result.seeds += 1
@@ -104,10 +104,11 @@ enum Mutants {
   private static func clean(
     _ arguments: Arguments, _ focus: [FaultKind], _ count: UInt64
   ) -> Int {
+    guard count > 0 else { return 0 }
     var own = arguments
     own.plant = nil
     own.focus = focus
-    own.seeds = arguments.seeds.lowerBound...arguments.seeds.lowerBound + count - 1
+    own.seeds = arguments.seeds.lowerBound...arguments.seeds.lowerBound + (count - 1)
     var failed = 0
     var workers = Workers(arguments: own, chunk: 10)
     workers.run { report, _ in

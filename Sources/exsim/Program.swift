@@ -50,7 +50,7 @@ enum Program {
     if arguments.trace { return try runWithTrace(arguments) }
     var statistics = Statistics()
     var told = 0
-    let progress = SeedCounter(total: arguments.seeds.count)
+    let progress = SeedCounter(arguments.seeds)
     var workers = Workers(arguments: arguments, chunk: 20)
     workers.run { report, cpu in
       statistics.add(report, cpuNanoseconds: cpu)
@@ -126,11 +126,11 @@ enum Program {
 /// Shows progress on standard error: as one updating line on a terminal, otherwise as periodic
 /// lines.
 final class SeedCounter {
-  private let total: Int
+  private let total: UInt128
   private let isTerminal = isatty(2) == 1
   private var shownAt = time(nil)
 
-  init(total: Int) { self.total = total }
+  init(_ seeds: ClosedRange<UInt64>) { total = UInt128(seeds.upperBound - seeds.lowerBound) + 1 }
 
   func show(_ statistics: Statistics) {
     guard isTerminal || time(nil) >= shownAt + 10 else { return }

@@ -58,7 +58,7 @@ struct Workers {
 
   private mutating func next() -> ClosedRange<UInt64>? {
     guard let range = waiting.popLast() else { return nil }
-    let end = min(range.upperBound, range.lowerBound + chunk - 1)
+    let end = range.lowerBound + min(range.upperBound - range.lowerBound, chunk - 1)
     if end < range.upperBound { waiting.append(end + 1...range.upperBound) }
     return range.lowerBound...end
   }

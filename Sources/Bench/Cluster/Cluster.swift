@@ -51,7 +51,7 @@ final class Cluster {
     return NodeState(
       id: Int(json["id"]?.integer ?? 0), role: json["role"]?.text ?? "",
       leader: json["leader"]?.integer.map { Int($0) },
-      appliedIndex: UInt64(json["appliedIndex"]?.integer ?? 0),
+      appliedIndex: UInt64(clamping: json["appliedIndex"]?.integer ?? 0),
       stateHash: json["stateHash"]?.text ?? "", ready: json["ready"] == .bool(true))
   }
 

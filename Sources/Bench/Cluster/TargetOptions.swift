@@ -45,6 +45,11 @@ struct TargetOptions: ParsableArguments {
     }
     guard let admins = (adminUrls ?? environment("CASTLE_ADMIN_URLS")).flatMap({ NodeURL.list($0) })
     else { throw BenchError("no admin URLs specified; pass --admin-urls or set CASTLE_ADMIN_URLS") }
+    guard admins.count >= clients.count else {
+      throw BenchError(
+        "--urls has \(clients.count) nodes, but --admin-urls has \(admins.count); list the same nodes in both"
+      )
+    }
     guard let file = adminTokenFile ?? environment("CASTLE_ADMIN_TOKEN_FILE"),
       let bytes = readFile(file)
     else { throw BenchError("no readable admin token file; pass --admin-token-file") }

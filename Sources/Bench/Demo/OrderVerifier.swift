@@ -100,7 +100,7 @@ struct OrderVerifier {
       let ids = orders.compactMap { $0["orderId"]?.integer }
       let shown = Set(ids)
       node.missing.removeAll { shown.contains($0) }
-      from = ids.count < Self.page ? nil : ids.last.map { $0 + 1 }
+      from = ids.count < Self.page ? nil : ids.last.map { $0 &+ 1 }
     }
     return true
   }

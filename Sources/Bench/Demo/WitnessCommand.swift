@@ -27,9 +27,7 @@ struct WitnessCommand: ParsableCommand {
   var output: String
 
   func validate() throws {
-    guard (1...100).contains(rate) else {
-      throw ValidationError("--rate must be 1 to 100, not \(rate)")
-    }
+    try require("rate", rate, in: 1...100)
   }
 
   func run() throws {
@@ -48,9 +46,9 @@ struct WitnessCommand: ParsableCommand {
     var verifier = OrderVerifier(signer: signer, symbol: symbol, clients: clients)
     while true {
       for _ in 0..<rate {
-        let start = wallMilliseconds()
+        let end = monotonicSeconds() + 1 / Double(rate)
         verifier.place()
-        usleep(UInt32(max(0, 1000 / Int64(rate) - (wallMilliseconds() - start))) * 1000)
+        usleep(UInt32(max(0, end - monotonicSeconds()) * 1e6))
       }
       verifier.count()
       try write(verifier.json)

@@ -17,9 +17,7 @@ struct AuctionCommand: ParsableCommand {
   private static let second: Int64 = 1_000_000
 
   func validate() throws {
-    guard (1...100_000).contains(prices) else {
-      throw ValidationError("--prices must be 1 to 100000, not \(prices)")
-    }
+    try require("prices", prices, in: 1...100_000)
   }
 
   func run() {

@@ -44,10 +44,11 @@ struct EngineCommand: ParsableCommand {
   }
 
   func validate() throws {
-    guard commands > 0, (1...4096).contains(batch), rounds > 0, pace > 0 else {
-      throw ValidationError(
-        "--batch must be 1 to 4096; --commands, --rounds and --pace must be positive")
-    }
+    try require("commands", commands, in: 1...countMax)
+    try require("batch", batch, in: 1...4096)
+    try require("rounds", rounds, in: 1...countMax)
+    // The whole run must fit the range of timestamps.
+    try require("pace", pace, in: 1...(1 << 57) / Int64(commands))
   }
 
   func run() throws {

@@ -37,11 +37,10 @@ struct HistoryCommand: ParsableCommand {
   var writeOnly = false
 
   func validate() throws {
-    guard accounts > 0, days > 0, orders >= 2 * days else {
-      throw ValidationError(
-        "--accounts and --days must be positive, and --orders at least twice --days")
-    }
-    guard eventDays >= 0 else { throw ValidationError("--event-days must not be negative") }
+    try require("accounts", accounts, in: 1...countMax)
+    try require("days", days, in: 1...1_000_000)
+    try require("orders", orders, in: 2 * days...countMax)
+    try require("event-days", eventDays, in: 0...1_000_000)
   }
 
   func run() throws {

@@ -32,13 +32,10 @@ struct SizeCommand: ParsableCommand {
   var snapshots: String?
 
   func validate() throws {
-    guard (0...accounts).contains(users) else {
-      throw ValidationError("--persons must be between 0 and --accounts")
-    }
-    guard accounts > 0, (1...9_000).contains(symbols), orders >= 0 else {
-      throw ValidationError(
-        "--accounts must be positive, --symbols 1 to 9000 and --orders at least 0")
-    }
+    try require("accounts", accounts, in: 1...countMax)
+    try require("persons", users, in: 0...accounts)
+    try require("symbols", symbols, in: 1...9_000)
+    try require("orders", orders, in: 0...countMax)
   }
 
   func run() throws {
@@ -72,6 +69,11 @@ struct SteadyCommand: ParsableCommand {
 
   @Option(help: "Number of open orders.")
   var open = 100_000
+
+  func validate() throws {
+    try require("commands", commands, in: 10...countMax)
+    try require("open", open, in: 1...100_000_000)
+  }
 
   func run() throws {
     var run = try EngineRun(SteadyFlow(open: open), preload: open)

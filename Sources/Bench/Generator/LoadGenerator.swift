@@ -119,7 +119,7 @@ final class LoadGenerator: @unchecked Sendable {  // confined to its event loop 
       var scanner = ByteScanner(message)
       guard scanner.skip(past: "depthUpdate") else { return }
       let first = scanner.number(after: "\"U\":")
-      if let last, first != last + 1 { self.tally.streamGaps += 1 }
+      if let last, first != last &+ 1 { self.tally.streamGaps += 1 }
       last = scanner.number(after: "\"u\":")
     }
     return socket

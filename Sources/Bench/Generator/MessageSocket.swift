@@ -160,7 +160,7 @@ final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // conf
     guard scanner.skip(past: "\r\n\r\n") else { return nil }
     var head = ByteScanner(UnsafeRawBufferPointer(rebasing: bytes[..<scanner.position]))
     let body = head.number(after: "Length: ") ?? head.number(after: "length: ") ?? 0
-    let end = scanner.position + max(0, body)
+    let end = scanner.position + min(max(0, body), bytes.count)
     guard end <= bytes.count else { return nil }
     onMessage(UnsafeRawBufferPointer(rebasing: bytes[..<end]))
     return end
@@ -187,7 +187,7 @@ final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // conf
     switch bytes[0] {
     case 0x81: onMessage(payload)
     case 0x88: close()
-    case 0x89:
+    case 0x89 where short < 126:
       appendFrameHeader(0x8A, length: length)
       unsent += payload
     default: break

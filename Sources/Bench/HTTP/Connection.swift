@@ -94,7 +94,7 @@ final class Connection: ChannelInboundHandler, RemovableChannelHandler {
     while head < waiting.count {
       guard let length = responseLength() else { return }
       guard length.head >= 0 else { return fail(.malformed) }
-      guard received.readableBytes >= length.head + length.body else { return }
+      guard received.readableBytes - length.head >= length.body else { return }
       finish(length)
     }
     received.discardReadBytes()

@@ -61,7 +61,9 @@ struct Verification {
       let page = try get(client, signer, path, "symbol=\(symbol)&limit=1000&\(key)=\(from)")
       all += page
       // A page of trades can hold one extra element, so that it never splits a trade's two sides.
-      guard page.count >= 1000, let last = page.last?[field]?.integer else { return all }
+      guard page.count >= 1000, let last = page.last?[field]?.integer,
+        (from ..< .max).contains(last)
+      else { return all }
       from = last + 1
     }
   }
@@ -77,7 +79,7 @@ struct Verification {
         continue
       }
       if response.status == 429 {
-        sleep(UInt32(response.retryAfterSeconds ?? 1))
+        sleep(UInt32(clamping: response.retryAfterSeconds ?? 1))
         continue
       }
       guard response.status == 200,

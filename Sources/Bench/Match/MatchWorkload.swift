@@ -72,10 +72,9 @@ final class MatchWorkload {
       throw ValidationError("cannot open \(path): \(String(cString: strerror(errno)))")
     }
     defer { fclose(file) }
-    fseek(file, 0, SEEK_END)
-    let size = ftell(file)
-    rewind(file)
-    return [UInt8](unsafeUninitializedCapacity: max(0, size)) { buffer, count in
+    var status = stat()
+    fstat(fileno(file), &status)
+    return [UInt8](unsafeUninitializedCapacity: status.st_size) { buffer, count in
       count = fread(buffer.baseAddress, 1, buffer.count, file)
     }
   }

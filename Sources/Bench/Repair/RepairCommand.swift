@@ -36,6 +36,7 @@ struct RepairCommand: ParsableCommand {
       throw ValidationError(
         "--state-mib must be 1 to 65536, --rate above 0 and at most 100000, and times positive")
     }
+    try require("seconds", seconds, in: 0...RepairSession.loadSecondsMax)
   }
 
   func run() throws {

@@ -7,6 +7,9 @@ import NIOCore
 
 /// Runs the phases of the repair benchmark on one cluster.
 final class RepairSession {
+  /// The longest measurement. `usleep` accepts no more.
+  static let loadSecondsMax = Double(UInt32.max / 1_000_000)
+
   private let cluster: Cluster
   private let spawned: SpawnedCluster
   private let load: LoadSession
@@ -148,7 +151,9 @@ final class RepairSession {
 
   // MARK: Helpers
 
-  private var steady: LoadPlan { LoadPlan(connections: 32, rate: rate, seconds: 3600) }
+  private var steady: LoadPlan {
+    LoadPlan(connections: 32, rate: rate, seconds: Self.loadSecondsMax)
+  }
 
   /// Runs `body` while some of the nodes are under load. Throws if any request fails.
   private func underLoad(_ plan: LoadPlan, nodes: [Int], _ body: () throws -> Void) throws

@@ -16,9 +16,7 @@ struct RecordCommand: ParsableCommand {
   var seed: UInt64 = 1
 
   func run() throws {
-    guard (1...100_000).contains(diffs) else {
-      throw ValidationError("--diffs must be 1 to 100000, not \(diffs)")
-    }
+    try require("diffs", diffs, in: 1...100_000)
     var generator = RecordingGenerator(seed: seed)
     print(generator.text(diffs: diffs), terminator: "")
   }

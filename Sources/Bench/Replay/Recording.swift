@@ -56,7 +56,7 @@ struct Recording {
       else { throw BenchError("\(path), line \(number): not a recorded message") }
       let start = first ?? time
       first = start
-      if secondsMax > 0, time - start > Int64(secondsMax) * 1_000_000_000 { break }
+      if secondsMax > 0, Int128(time) - Int128(start) > Int128(secondsMax) * 1_000_000_000 { break }
       guard ingest(json) else {
         throw BenchError("\(path), line \(number): fields are missing or malformed")
       }

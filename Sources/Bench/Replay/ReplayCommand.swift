@@ -37,6 +37,8 @@ struct ReplayCommand: ParsableCommand {
 
   @OptionGroup var format: OutputOptions
 
+  func validate() throws { try require("generate", generate ?? 1, in: 1...100_000_000) }
+
   func run() throws {
     guard let fault = InjectedBug(rawValue: plant) else {
       throw ValidationError("--plant must be one of \(InjectedBug.allCases.map(\.rawValue))")

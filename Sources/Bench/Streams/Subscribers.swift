@@ -153,11 +153,11 @@ final class Subscribers {
       let start = at + (short < 126 ? 2 : short == 126 ? 4 : 10)
       guard bytes.count >= start else { break }
       let length = short < 126 ? short : bytes[at + 2..<start].reduce(0) { $0 << 8 | Int($1) }
-      guard bytes.count >= start + length else { break }
+      guard length >= 0, bytes.count - start >= length else { break }
       let payload = bytes[start..<start + length]
       switch bytes[at] {
       case 0x81: recordDiff(payload, &client, at: arrived)
-      case 0x89:
+      case 0x89 where short < 126:
         // An all-zero mask leaves the payload unchanged.
         let pong = [0x8A, 0x80 | UInt8(length), 0, 0, 0, 0] + payload
         _ = send(socket, pong, pong.count, 0)
@@ -172,7 +172,7 @@ final class Subscribers {
   {
     var rest = diff
     guard let end = Self.number("E", &rest), let first = Self.number("U", &rest),
-      let last = Self.number("u", &rest), client.last == 0 || first == client.last + 1
+      let last = Self.number("u", &rest), client.last == 0 || first == client.last &+ 1
     else {
       tallies[client.stream].gaps += 1
       return
@@ -180,7 +180,7 @@ final class Subscribers {
     if client.last == 0 { client.first = first }
     client.last = last
     tallies[client.stream].messages += 1
-    tallies[client.stream].delays.record(UInt64(max(0, arrived - end)))
+    tallies[client.stream].delays.record(UInt64(max(0, arrived &- end)))
   }
 
   /// Parses the number after the next `"name":`. This is fast because a diff's numeric fields come
@@ -193,7 +193,7 @@ final class Subscribers {
         text = text[(at + 4)...]
         var value: Int64 = 0
         while let digit = text.first, (0x30...0x39).contains(digit) {
-          value = value * 10 + Int64(digit - 0x30)
+          value = value &* 10 &+ Int64(digit - 0x30)
           text.removeFirst()
         }
         return value

@@ -77,7 +77,7 @@ private struct OrderCheck {
     }
     var page: [StoredOrder] = []
     repeat {
-      page = try self.page(of: account.signer, on: symbol, from: (page.last?.id ?? -1) + 1)
+      page = try self.page(of: account.signer, on: symbol, from: (page.last?.id ?? -1) &+ 1)
       for stored in page {
         if rest.first?.id != stored.id { unacknowledged += 1 }
         while let record = rest.first, record.id <= stored.id {

@@ -96,9 +96,7 @@ struct SustainOptions: ParsableArguments {
       ("burst-requests", burstRequests, 1...1_000_000_000), ("watchers", watchers, 0...1000),
       ("interval", interval, 1...604_800),
     ]
-    for (flag, value, range) in limits where !range.contains(value) {
-      throw ValidationError("--\(flag) must be \(range.lowerBound) to \(range.upperBound)")
-    }
+    for (flag, value, range) in limits { try require(flag, value, in: range) }
     guard (1...1_000_000).contains(rate ?? 1) else {
       throw ValidationError("--rate must be 1 to 1000000")
     }
