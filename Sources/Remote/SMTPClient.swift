@@ -56,7 +56,7 @@ public final class SMTPClient: Sendable {
   public static func isAddress(_ text: String) -> Bool {
     let parts = text.utf8.split(separator: UInt8(ascii: "@"), omittingEmptySubsequences: false)
     return parts.count == 2 && (1...64).contains(parts[0].count)
-      && (1...189).contains(parts[1].count) && consists(parts[0], ofAlphanumericsAnd: "._%+-")
+      && (1...189).contains(parts[1].count) && consists(parts[0], ofAlphanumericsAnd: "._%+-'")
       && consists(parts[1], ofAlphanumericsAnd: ".-")
   }
 
