@@ -141,7 +141,8 @@ struct StreamRequest {
   /// Returns the offset of the closing quote of the string `name` in `text`.
   private static func end(of name: String, in text: [UInt8]) -> Int {
     let quoted = Array("\"\(name)\"".utf8)
-    guard quoted.count <= text.count else { return text.count }
+    // The search is quadratic, and no mistyped method is this long.
+    guard quoted.count <= min(text.count, 256) else { return text.count }
     for start in 0...(text.count - quoted.count)
     where text[start..<start + quoted.count].elementsEqual(quoted) {
       return start + quoted.count - 1

@@ -10,6 +10,7 @@ import Gateway
 import NIOCore
 import NIOHTTP1
 import Schema
+import Support
 
 /// Handles the requests of a port.
 protocol HTTPService: AnyObject, Sendable {
@@ -153,9 +154,14 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     isReading = true
-    let part = Self.unwrapInboundIn(data)
+    var part = Self.unwrapInboundIn(data)
     switch part {
-    case .head(let head): offersUpgrade = HTTPHeadCheck.stopsDecoder(head)
+    case .head(var head):
+      if head.headers.contains(where: { $0.value.mayHaveLongRun }) {
+        head.headers = HTTPHeaders(head.headers.map { ($0.name, $0.value.boundingMarks()) })
+        part = .head(head)
+      }
+      offersUpgrade = HTTPHeadCheck.stopsDecoder(head)
     case .end: hasStopped = offersUpgrade
     case .body: break
     }
