@@ -2,7 +2,7 @@
 //
 // Invariants: every message carries the sender's wall clock. Decoding is bounded and never traps.
 // Format (big-endian): version u16 (2), group u32 (0), kind u8, wall i64, body.
-// Not here: framing, frame size limits, checksums and authentication (Node).
+// Not here: framing, checksums and authentication (Node).
 
 import Raft
 import Schema
@@ -24,7 +24,7 @@ public struct PeerMessage: Sendable {
   /// not delay other messages.
   public var isBulk: Bool {
     switch body {
-    case .snapshot(.manifest), .snapshot(.chunk), .repair(.page): true
+    case .snapshot(.manifest), .snapshot(.chunk), .repair(.page), .repair(.chunk): true
     default: false
     }
   }
@@ -93,6 +93,13 @@ public struct PeerMessage: Sendable {
 /// Encodes and decodes `PeerMessage`.
 public enum PeerCodec {
   static let version: UInt16 = 2
+  /// The maximum size of an encoded message. Every release closes a connection that carries a larger one. An append
+  /// can exceed `chunkBytesMax` by one entry.
+  public static let messageBytesMax = 4 * Entry.payloadBytesMax
+  /// The maximum size of a message after its version, group, kind and wall clock.
+  static let bodyBytesMax = messageBytesMax - (2 + 4 + 1 + 8)
+  /// The size into which senders divide entries, files and pages of rows.
+  public static let chunkBytesMax = messageBytesMax / 4
   /// The maximum number of requests in a forward message.
   static let forwardCountMax = 8192
   /// The maximum size of an encoded request.

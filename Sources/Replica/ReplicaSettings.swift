@@ -12,7 +12,7 @@ public struct ReplicaSettings: Sendable {
   public var pendingMax = 8192
   /// The maximum number of commands and payload bytes in one entry.
   public var commandsPerEntryMax = 512
-  public var bytesPerEntryMax = 512 << 10
+  public var bytesPerEntryMax = Entry.payloadBytesMax / 2
   /// While this many entries are uncommitted, the leader proposes only full ones. Each entry costs every node
   /// messages and wake-ups, and further entries would wait for the same disk sync anyway.
   public var eagerEntriesMax: UInt64 = 2
@@ -90,7 +90,7 @@ public struct ReplicaSettings: Sendable {
   /// The default Raft settings, for 10 ms ticks.
   public static var standardConsensus: Settings {
     Settings(
-      entriesPerAppendMax: 64, bytesPerAppendMax: 1 << 20, inflightAppendsMax: 64,
+      entriesPerAppendMax: 64, bytesPerAppendMax: PeerCodec.chunkBytesMax, inflightAppendsMax: 64,
       windowBytesMax: 64 << 20)
   }
 }

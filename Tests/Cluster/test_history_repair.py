@@ -1,10 +1,12 @@
 """Damage to history fails only the queries that need it, is repaired from peers, and shows in a comparison."""
 
+import contextlib
 import json
 import signal
 
 import pytest
 
+import large_row
 from castle import Cluster, Refused, flip, until
 from test_disk import Disks
 from test_exctl import DONE, FAILED, exctl, ok
@@ -64,6 +66,26 @@ def test_every_node_has_a_flipped_bit_and_trading_continues():
         for node in range(3):
             assert cluster.metrics(node)["castle_snapshot_bytes_received_total"] == 0
             assert cluster.log(node).count("serves clients") == 2
+
+
+def test_a_row_that_exceeds_a_peer_message_is_repaired():
+    cluster, path, events = large_row.unpack()
+    file = cluster.folder / large_row.FILE
+    flip(file, file.stat().st_size // 2)
+
+    def is_repaired():
+        assert cluster.alive() == [0, 1, 2]
+        return cluster.metrics(2)["castle_store_repairs_total"] == 1
+
+    with cluster:
+        # The read finds the damage, unless the scrub was first.
+        with contextlib.suppress(Refused):
+            assert cluster.admin("GET", path, node=2) == events
+        until(60, "no repair", is_repaired)
+        assert cluster.admin("GET", path, node=2) == events
+        assert cluster.metrics(2)["castle_snapshot_bytes_received_total"] == 0
+        assert ok(cluster, "verify", "--history")["equal"] is True
+        assert [cluster.log(node).count("serves clients") for node in cluster.alive()] == [1, 1, 1]
 
 
 def test_damage_that_no_peer_can_repair_fails_only_its_queries():

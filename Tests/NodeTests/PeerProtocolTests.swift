@@ -6,6 +6,7 @@ import Raft
 import Replica
 import Support
 import Testing
+import Wire
 
 @testable import exnode
 
@@ -35,6 +36,17 @@ import Testing
     for split in bytes.indices {
       #expect(try decode([Array(bytes[..<split]), Array(bytes[split...])]) == payloads)
     }
+  }
+
+  @Test func `an oversized message is left out, and its neighbours are sent`() throws {
+    var writer = ByteWriter()
+    try PeerFrame.append(to: &writer) { $0.u8(1) }
+    let message = errorMessage {
+      try PeerFrame.append(to: &writer) { $0.raw([UInt8](repeating: 0, count: (4 << 20) + 1)) }
+    }
+    #expect(message == "a frame of 4194305 bytes exceeds the limit of 4194304")
+    try PeerFrame.append(to: &writer) { $0.u8(2) }
+    #expect(try decode([writer.bytes]) == [[1], [2]])
   }
 
   @Test func `a corrupt frame is an error`() {

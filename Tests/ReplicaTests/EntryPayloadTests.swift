@@ -109,6 +109,9 @@ import Wire
       .repair(
         .page(number: 1, RowPage(rows: [RowChange(key: [1], value: [2])], isLast: true), index: 3)),
       .repair(.refused(number: 1)),
+      .repair(.request(number: 1, RowRequest(from: [1], upTo: [2]), atLeast: 6, isLarge: true)),
+      .repair(.chunk(number: 1, .init(offset: 2, isLast: true, bytes: [3]))),
+      .repair(.chunkRequest(number: 1, offset: 2)),
     ]
     var random = SeededRandom(6)
     for body in bodies {

@@ -280,6 +280,22 @@ import Wire
     #expect(segments(nodes[0], .history)[0].bytes == file.bytes && nodes[0].store.damage == nil)
   }
 
+  @Test(arguments: [false, true])
+  func `the size of lost events is known unless their index is damaged`(isIndex: Bool) throws {
+    let nodes = try (0..<2).map { try Node(folder.file("node\($0)"), seed: 30) }
+    for node in nodes { try node.advance(to: 100, commitEvery: 100) }
+    let file = try #require(nodes[0].store.segments.entries.first { $0.series == .events }).file
+    try flip(file.contents, at: isIndex ? file.root[0].listedBlock.handle.offset : 10)
+    nodes[0].scrub()
+    do {
+      let repair = try #require(try nodes[0].store.repair(file.contents.name))
+      while try repair.step() == .goOn {}
+      #expect(isIndex ? repair.rowBytesMax == .max : repair.rowBytesMax < 20_000)
+    }
+    try nodes[0].repair(from: [nodes[1]])
+    try nodes[0].expectIntact()
+  }
+
   @Test func `rows that were not requested are rejected`() throws {
     let node = try Node(folder.file("node"), seed: 23)
     try node.advance(to: 100, commitEvery: 100)
@@ -290,6 +306,7 @@ import Wire
     while try repair.step() == .goOn {}
     let page = RowPage(rows: [RowChange(key: SegmentModel.key(0x15, 1), value: [1])], isLast: true)
     #expect(throws: StorageError.self) { try repair.supply(page) }
+    #expect(throws: StorageError.self) { try repair.supply(RowPage(rows: [], isLast: false)) }
   }
 
   @Test func `a repair stops when the disk has no space for it`() throws {

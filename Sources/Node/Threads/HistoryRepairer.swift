@@ -38,6 +38,8 @@ struct HistoryRepairer {
   private var job: Job?
   /// The number of the last request, and whether its response is still expected.
   private var request = (number: UInt64.random(in: 0..<1 << 63), isPending: false)
+  private var incoming = IncomingPage()
+  private var outgoing = OutgoingPages()
   /// Counts the refusals and timeouts, and so selects the peer.
   private var refusals = 0
   /// Counts the abandoned repairs, and so selects the file.
@@ -61,6 +63,7 @@ struct HistoryRepairer {
   /// Does a few milliseconds of work. Returns the name of a file whose repair has just finished.
   mutating func step() -> String? {
     guard SystemClock.monotonic() >= dueAt else { return nil }
+    outgoing.expire(SystemClock.monotonic())
     if request.isPending {
       refused()
       return nil
@@ -90,7 +93,7 @@ struct HistoryRepairer {
     guard let job else { return nil }
     switch try job.repair.step() {
     case .goOn: break
-    case .fetch(let rows): ask(for: rows, atLeast: job.atLeast)
+    case .fetch(let rows): ask(for: rows, job)
     case .finish where storedIndex < job.newestRow:
       queues.publisher.post(.flush)
       wait(Self.idleInterval)
@@ -107,40 +110,61 @@ struct HistoryRepairer {
 
   private var sources: [NodeID] { peers.connected.withLock { $0 }.sorted() }
 
-  private mutating func ask(for rows: RowRequest, atLeast: UInt64) {
+  private mutating func ask(for rows: RowRequest, _ job: Job) {
     let sources = sources
     guard !sources.isEmpty else { return wait(Self.idleInterval) }
     request = (request.number + 1, true)
+    let isLarge = job.repair.rowBytesMax > RepairMessage.smallRowBytesMax
     send(
-      .request(number: request.number, rows, atLeast: atLeast),
-      to: sources[refusals % sources.count]
-    )
-    wait(Self.responseTimeout)
+      .request(number: request.number, rows, atLeast: job.atLeast, isLarge: isLarge),
+      to: sources[refusals % sources.count])
+    waitForResponse()
   }
+
+  /// Starts the timeout. It grows with each failed round, because a peer can take long to read a large row.
+  private mutating func waitForResponse() { wait(Self.responseTimeout + pause) }
 
   mutating func receive(_ message: RepairMessage, from peer: NodeID) {
     switch message {
-    case .request(let number, let rows, let atLeast):
-      let found = read(rows, atLeast: atLeast)
-      send(
-        found.map { .page(number: number, $0.page, index: $0.index) } ?? .refused(number: number),
-        to: peer)
-    case .page(request.number, let page, let index) where request.isPending:
-      (request.isPending, pause, dueAt) = (false, Self.pauseMin, 0)
-      if index > job?.newestRow ?? 0 { job?.newestRow = index }
-      do throws(StorageError) {
-        try job?.repair.supply(page) { [archive] in (try? archive.load($0)) != nil }
-      } catch {
-        fail(error)
+    case .request(let number, let rows, let atLeast, _):
+      let response = read(rows, atLeast: atLeast).map {
+        outgoing.start($0.page, index: $0.index, number: number, for: peer, SystemClock.monotonic())
       }
+      send(response ?? .refused(number: number), to: peer)
+    case .chunkRequest(let number, let offset):
+      let response = outgoing.chunk(at: offset, number: number, for: peer, SystemClock.monotonic())
+      send(response, to: peer)
+    case .page(request.number, let page, let index) where request.isPending: supply(page, index)
+    case .chunk(request.number, let chunk) where request.isPending: add(chunk, from: peer)
     case .refused(request.number) where request.isPending: refused()
-    case .page, .refused: break
+    case .page, .chunk, .refused: break
+    }
+  }
+
+  private mutating func add(_ chunk: RepairMessage.Chunk, from peer: NodeID) {
+    do {
+      if let (page, index) = try incoming.add(chunk) { return supply(page, index) }
+      send(.chunkRequest(number: request.number, offset: incoming.nextOffset), to: peer)
+      waitForResponse()
+    } catch {
+      shared.log.warning("node \(peer) sent unusable rows for a repair: \(error)")
+      refused()
+    }
+  }
+
+  private mutating func supply(_ page: RowPage, _ index: UInt64) {
+    (request.isPending, pause, dueAt) = (false, Self.pauseMin, 0)
+    if index > job?.newestRow ?? 0 { job?.newestRow = index }
+    do throws(StorageError) {
+      try job?.repair.supply(page) { [archive] in (try? archive.load($0)) != nil }
+    } catch {
+      fail(error)
     }
   }
 
   /// Moves on to the next peer. Once none can help for long, another damaged file gets its turn.
   private mutating func refused() {
-    (request.isPending, dueAt) = (false, 0)
+    (request.isPending, dueAt, incoming) = (false, 0, IncomingPage())
     refusals += 1
     guard refusals.isMultiple(of: max(1, sources.count)) else { return }
     guard pause == Self.pauseMax, state.damagedFiles != [job?.repair.name] else { return backOff() }

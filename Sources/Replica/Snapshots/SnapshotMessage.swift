@@ -42,7 +42,7 @@ public enum SnapshotMessage: Hashable, Sendable {
 
   /// The maximum size of a chunk or manifest part. Chunks of a quarter of this size make the
   /// transfer slower without reducing order latency.
-  public static let chunkBytesMax = 1 << 20
+  public static let chunkBytesMax = PeerCodec.chunkBytesMax
   /// The maximum size of a manifest.
   public static let manifestBytesMax = 16 << 20
 

@@ -1,7 +1,7 @@
 // FileRepair: rewrites a damaged file of history from its readable rows and a peer's rows for the rest.
 //
-// Nodes divide history into files differently, so a gap is described by its keys. The gap is found by probing with
-// cursors, which works for any file format.
+// Nodes divide history into files differently, so a gap is described by its keys. A segment file's index gives the
+// gap of a data block. Other gaps are found by probing with cursors, which works for any file format.
 // Invariants:
 //   * the damaged file stays in use until its replacement is complete
 //   * a peer's row may be newer than the lost one, so the caller finishes only after the store has caught up with it
@@ -21,6 +21,7 @@ public final class FileRepair {
   }
 
   private static let rowsPerStep = 2000
+  private static let bytesPerStep = 4 << 20
   /// The length of the keys that locate a gap. No key of history is longer.
   private static let probeBytes = 64
   /// A key above all rows.
@@ -32,6 +33,8 @@ public final class FileRepair {
   private var position: [UInt8]
   /// The key at which the file is readable again, while rows before it are missing.
   private var gapEnd: [UInt8]?
+  /// The uncompressed size of the lost rows, if the file's index has it.
+  private var gapBytes: Int?
   /// The number of rows that peers have supplied.
   public private(set) var rowsFetched = 0
   /// The uncompressed size of the peers' rows that were written.
@@ -50,18 +53,24 @@ public final class FileRepair {
   /// The name of the damaged file.
   public var name: String { file.name }
 
+  /// An upper bound on the size of a requested row. Only rows of events grow with their log entry.
+  public var rowBytesMax: Int {
+    file.kinds == FileSeries.events.kinds ? gapBytes ?? .max : RowPage.bytesMax
+  }
+
   /// Does a few milliseconds of work and returns the caller's next action.
   public func step() throws(StorageError) -> Step {
     // The replacement can be larger than the damaged file, and must leave space for the log.
     try requireSpace(bytesAdded)
     if let request { return .fetch(request) }
     (position, gapEnd) = (gapEnd ?? position, nil)
-    let (rows, error) = read(from: position, limit: Self.rowsPerStep)
+    let (rows, error) = readRows()
     for row in rows { try file.copy(row) }
     if let last = rows.last { position = last.key + [0] }
     guard let error else { return rows.isEmpty ? .finish : .goOn }
     guard error.isCorruption else { throw error }
-    gapEnd = findGapEnd()
+    let block = nextBlock()
+    (gapEnd, gapBytes) = (block?.end ?? findGapEnd(), block?.bytes)
     return .goOn
   }
 
@@ -73,6 +82,9 @@ public final class FileRepair {
     throws(StorageError)
   {
     guard let request else { preconditionFailure("no rows were requested") }
+    guard page.isLast || !page.rows.isEmpty else {
+      throw StorageError(name, "a peer sent an empty page before the end of the rows")
+    }
     for row in page.rows {
       guard let value = row.value, !row.key.lexicographicallyPrecedes(max(position, request.from)),
         row.key.lexicographicallyPrecedes(request.upTo)
@@ -119,13 +131,15 @@ public final class FileRepair {
   }
 
   /// Returns the file's next rows, and the error that ended them early.
-  private func read(from key: [UInt8], limit: Int) -> (rows: [HistoryRow], error: StorageError?) {
-    var rows: [HistoryRow] = []
-    guard key.lexicographicallyPrecedes(Self.end) else { return (rows, nil) }
+  private func readRows() -> (rows: [HistoryRow], error: StorageError?) {
+    var (rows, bytes) = ([HistoryRow](), 0)
+    guard position.lexicographicallyPrecedes(Self.end) else { return (rows, nil) }
     do throws(StorageError) {
-      var merged = MergedRows(newestFirst: [try file.cursor(from: key)])
-      while rows.count < limit, let row = try merged.next() {
-        if let value = row.value { rows.append((Array(row.key), Array(value))) }
+      var merged = MergedRows(newestFirst: [try file.cursor(from: position)])
+      while rows.count < Self.rowsPerStep, bytes < Self.bytesPerStep, let row = try merged.next() {
+        guard let value = row.value else { continue }
+        rows.append((Array(row.key), Array(value)))
+        bytes += value.count
       }
     } catch {
       return (rows, error)
@@ -133,20 +147,30 @@ public final class FileRepair {
     return (rows, nil)
   }
 
+  /// Returns the end and the size of the data block at `position`, if the index of a segment file lists it.
+  private func nextBlock() -> (end: [UInt8], bytes: Int)? {
+    guard let cursor = try? file.cursor(from: position) as? SegmentCursor else { return nil }
+    defer { withExtendedLifetime(cursor) {} }
+    return cursor.unreadBlock.map { (Array($0.last) + [0], $0.handle.plain) }
+  }
+
   /// Returns the end of the gap that starts at `position`, by a binary search over keys.
   ///
-  /// The gap includes the first readable row, because an entry of an archive index also stands for the rows before it.
+  /// In a history file, the gap includes the first readable row, because an entry of an archive index also stands for
+  /// the rows before it. In a segment file, the probes read no data block, which can be large.
   private func findGapEnd() -> [UInt8] {
     var unreadable = Array(
       (position + repeatElement(0, count: Self.probeBytes)).prefix(Self.probeBytes))
     while true {
       for bit in 0..<8 * Self.probeBytes {
         let key = Self.adding(bit: bit, to: unreadable)
-        let probe = read(from: key, limit: 1)
-        if probe.error != nil {
+        let probe = try? file.cursor(from: key)
+        defer { withExtendedLifetime(probe) {} }
+        if probe == nil, key.lexicographicallyPrecedes(Self.end) {
           unreadable = key
         } else if bit == 8 * Self.probeBytes - 1 {
-          return probe.rows.first.map { $0.key + [0] } ?? key
+          guard let first = probe?.current, first.state == .row else { return key }
+          return Array(first.key) + [0]
         }
       }
     }

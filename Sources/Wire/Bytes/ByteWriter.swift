@@ -16,6 +16,9 @@ public struct ByteWriter: Sendable {
   /// Removes all bytes and keeps the capacity.
   public mutating func removeAll() { storage.removeAll(keepingCapacity: true) }
 
+  /// Removes the bytes after the first `count`.
+  package mutating func truncate(to count: Int) { storage.removeSubrange(count...) }
+
   public mutating func u8(_ value: UInt8) { storage.append(value) }
   public mutating func bool(_ value: Bool) { storage.append(value ? 1 : 0) }
   public mutating func u16(_ value: UInt16) { storage.pack(atMost: 2) { $0.u16(value) } }

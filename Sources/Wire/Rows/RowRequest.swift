@@ -18,7 +18,7 @@ public struct RowRequest: Hashable, Sendable {
 
 /// The first rows of a `RowRequest`, in key order.
 public struct RowPage: Equatable, Sendable {
-  /// The size after which a page ends.
+  /// The size after which a page ends. Its last row can have any size.
   public static let bytesMax = 256 << 10
 
   public var rows: [RowChange]

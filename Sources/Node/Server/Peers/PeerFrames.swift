@@ -4,6 +4,7 @@
 // Not here: payloads (PeerHandshake before authentication, Replica's PeerCodec after).
 
 import NIOCore
+import Replica
 import Wire
 
 /// A peer protocol error, with a one-line message for the log.
@@ -14,26 +15,33 @@ struct PeerError: Error, CustomStringConvertible {
 
 /// The frame format.
 enum PeerFrame {
-  static let payloadBytesMax = 4 << 20
+  static let payloadBytesMax = PeerCodec.messageBytesMax
   /// The maximum frame size before the peer is authenticated.
-  static let handshakeBytesMax = 72 << 10
+  static let handshakeBytesMax = PeerIntroduction.bytesMax + (8 << 10)
   static let headerBytes = 8
 
-  /// Appends a frame around the payload that `encode` appends.
-  static func append(to writer: inout ByteWriter, _ encode: (inout ByteWriter) -> Void) {
+  /// Appends a frame around the payload that `encode` appends. Throws and appends nothing if it is too large.
+  static func append(
+    to writer: inout ByteWriter, _ encode: (inout ByteWriter) -> Void
+  ) throws(PeerError) {
     let start = writer.count
     writer.u64(0)
     encode(&writer)
     let payload = start + headerBytes..<writer.count
-    precondition(payload.count <= payloadBytesMax, "a peer message exceeds 4 MiB")
+    guard payload.count <= payloadBytesMax else {
+      writer.truncate(to: start)
+      throw PeerError("a frame of \(payload.count) bytes exceeds the limit of \(payloadBytesMax)")
+    }
     writer.patch32(at: start, UInt32(payload.count))
     writer.patch32(at: start + 4, CRC32C.of(writer.bytes, in: payload))
   }
 
-  /// Returns the frame of one payload.
+  /// Returns the frame of a handshake message, whose fields are all bounded.
   static func around(_ payload: [UInt8]) -> ByteBuffer {
     var writer = ByteWriter(capacity: headerBytes + payload.count)
-    append(to: &writer) { $0.raw(payload) }
+    writer.u32(UInt32(payload.count))
+    writer.u32(CRC32C.of(payload))
+    writer.raw(payload)
     return ByteBuffer(bytes: writer.bytes)
   }
 }

@@ -59,7 +59,7 @@ enum PeerHandshake {
   /// probability 2^-64.
   private static let tlsMarker = Array("TLS 1.3?".utf8)
   private static let macBytes = 32
-  private static let handshakeBytesMax = 64 << 10
+  private static let handshakeBytesMax = PeerIntroduction.bytesMax
 
   /// The dialler's verified handshake message.
   struct Call {

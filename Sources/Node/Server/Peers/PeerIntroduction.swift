@@ -30,7 +30,8 @@ struct PeerIntroduction {
   var handshake: [UInt8]
 
   private static let bookMax = 64
-  private static let handshakeBytesMax = 48 << 10
+  /// The maximum size of an encoded introduction.
+  static let bytesMax = HandshakeMessage.bytesMax + bookMax * Configuration.addressBytesMax
 
   var encoded: [UInt8] {
     var writer = ByteWriter(capacity: 256 + handshake.count)
@@ -67,7 +68,7 @@ struct PeerIntroduction {
       let id = NodeID(try reader.u64())
       book.append(PeerAddress(id: id, address: try Self.address(&reader)))
     }
-    handshake = try reader.blob32(limit: Self.handshakeBytesMax)
+    handshake = try reader.blob32(limit: HandshakeMessage.bytesMax)
     try reader.finish()
   }
 

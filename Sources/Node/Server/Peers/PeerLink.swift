@@ -171,8 +171,14 @@ final class PeerLink {
         drop()
         continue
       }
-      PeerFrame.append(to: &writer) { PeerCodec.encode(messages[position].message, into: &$0) }
-      context.metrics.peerMessages.sent.add()
+      do {
+        try PeerFrame.append(to: &writer) {
+          PeerCodec.encode(messages[position].message, into: &$0)
+        }
+        context.metrics.peerMessages.sent.add()
+      } catch {
+        logFailure("dropped a message: \(error); report this as a bug")
+      }
     }
     guard writer.count > 0 else { return }
     channel.pipeline.syncOperations.writeAndFlush(
