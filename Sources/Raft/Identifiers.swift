@@ -58,6 +58,9 @@ public struct EntryID: Hashable, Comparable, Sendable, CustomStringConvertible {
   @inlinable public static func < (a: Self, b: Self) -> Bool {
     a.term != b.term ? a.term < b.term : a.index < b.index
   }
+  /// Whether a message can carry this id. Arithmetic on a higher term or index could overflow.
+  package var isInRange: Bool { max(term.value, index.value) < MessageCodec.numberMax }
+
   /// The position before the first entry.
   public static let zero = EntryID(term: .zero, index: .zero)
   public var description: String { "\(term).\(index)" }

@@ -18,7 +18,7 @@ public enum MessageCodec {
   /// The minimum size of an encoded entry, in bytes.
   private static let entryBytesMin = 8 + 8 + 1 + 4
   /// The exclusive limit on decoded numbers, which keeps arithmetic on them from overflowing.
-  private static let numberMax: UInt64 = 1 << 62
+  static let numberMax: UInt64 = 1 << 62
 
   private enum Kind: UInt8 {
     case preVoteRequest = 1

@@ -75,7 +75,7 @@ enum LogFormat {
 
   /// Parses the number from a log file name. Returns `nil` for other names.
   static func fileNumber(_ name: String) -> UInt64? {
-    name.hasSuffix(".segment") ? Hex.number(name.dropLast(8)) : nil
+    name.hasSuffix(".segment") ? FileNumber.parse(name.dropLast(8)) : nil
   }
 
   /// Returns the checksum that binds a block to its node and cluster.

@@ -85,6 +85,7 @@ public struct LogPage: Hashable, Sendable {
       guard case .entry(let entry) = record else { throw .invalid("record kind") }
       entries.append(entry)
     }
+    guard after.isInRange, last.isInRange else { throw .invalid("term or index") }
     guard Self.follow(after, entries) else { throw .invalid("order of entries") }
   }
 }

@@ -367,6 +367,9 @@ public final class LogStore: Sendable {
   ) throws(StorageError) -> [Entry] {
     let offset = span.location.block * LogFormat.blockBytes
     let bytes = try file.read(at: offset, count: span.location.blocks * LogFormat.blockBytes)
+    guard bytes.count == span.location.blocks * LogFormat.blockBytes else {
+      throw StorageError(file.path, "offset \(offset): the group here is truncated")
+    }
     let image = LogFileImage(number: span.location.logFile, path: file.path, bytes: bytes)
     let expected = GroupExpectation(kind: .group, identity: identityChecksum)
     let scan = GroupScan.next(image, at: 0, limit: image.blocks, expected)

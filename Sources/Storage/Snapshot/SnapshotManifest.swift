@@ -135,6 +135,7 @@ public struct SnapshotManifest: Hashable, Sendable {
     guard try tail.u32() == CRC32C.of(bytes, in: 0..<bytes.count - 4) else { throw .checksum }
     let index = LogIndex(try reader.u64())
     let applied = EntryID(term: Term(try reader.u64()), index: index)
+    guard applied.isInRange else { throw .invalid("term or index") }
     let stateHash = try reader.u128()
     let genesis = try reader.blob16(limit: 64)
     let behaviour = try reader.u32()

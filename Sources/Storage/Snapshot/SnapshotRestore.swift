@@ -57,6 +57,16 @@ public enum SnapshotRestore {
     remedy: String = "restore another snapshot into a new directory",
     read: (_ file: String, _ offset: Int, _ count: Int) throws(StorageError) -> [UInt8]
   ) throws(StorageError) -> (contents: SnapshotContents, lineage: UInt64) {
+    guard node.value > 0, !node.isReader else {
+      throw StorageError(
+        path, "node \(node) cannot be a voter; use an id from 1 to \(NodeID.readers.lowerBound - 1)"
+      )
+    }
+    let hashBytes = manifest.contents.genesisHash.count
+    guard hashBytes == LogIdentity.genesisHashBytes else {
+      throw StorageError(
+        SnapshotStore.manifestName, "is damaged (a genesis hash of \(hashBytes) bytes): \(remedy)")
+    }
     let incarnation = NewLog.lineage(after: manifest.contents.configuration, drawn)
     let data = try DataDirectory.open(
       path: path, node: node, genesisHash: manifest.contents.genesisHash,

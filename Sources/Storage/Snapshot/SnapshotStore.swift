@@ -365,7 +365,7 @@ public final class SnapshotStore: Sendable {
     var loaded = State()
     for name in try disk.list(directory) {
       let stem = name.hasSuffix(".tmp") ? String(name.dropLast(4)) : name
-      guard let number = Hex.number(stem) else { continue }
+      guard let number = FileNumber.parse(stem) else { continue }
       loaded.nextNumber = max(loaded.nextNumber, number + 1)
       let path = DiskPath.join(directory, name)
       let manifestPath = DiskPath.join(path, Self.manifestName)

@@ -72,7 +72,7 @@ struct StatePointer: Equatable {
   static func number(_ name: String) -> UInt64? {
     if name == "state" { return 0 }
     guard name.hasPrefix("state-") else { return nil }
-    return Hex.number(String(name.dropFirst(6)))
+    return FileNumber.parse(String(name.dropFirst(6)))
   }
 
   /// Returns an unused name for a state directory.
