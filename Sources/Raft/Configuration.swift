@@ -4,8 +4,8 @@
 // Invariants (checked by the initialiser):
 //   * There are 1 to 7 voters, ids are unique, and no learner is also a voter. A node in both
 //     halves is the same member in each.
-//   * A promotion names a learner, and can replace only a voter. A joint configuration has no
-//     promotion.
+//   * A promotion names a learner that can become a voter, and can replace only a voter. A joint
+//     configuration has no promotion.
 //   * `highestID` is at least every member's id, excluding read replicas, so the id of a removed
 //     node is never reused.
 //   * Read replicas are always learners.
@@ -77,8 +77,9 @@ public struct Configuration: Hashable, Sendable {
       }), !(voters + outgoing).contains(where: \.id.isReader)
     else { return nil }
     if let promotion {
-      guard outgoing.isEmpty, learnerIDs.contains(promotion.learner),
-        promotion.replacing.map({ old in voters.contains { $0.id == old } }) ?? true
+      guard outgoing.isEmpty, learnerIDs.contains(promotion.learner), !promotion.learner.isReader,
+        promotion.replacing.map({ old in voters.contains { $0.id == old } })
+          ?? (voters.count < Self.votersMax)
       else { return nil }
     }
     self.voters = voters.sorted { $0.id < $1.id }

@@ -189,7 +189,6 @@ extension Consensus {
     _ response: Message.HeartbeatResponse, _ from: NodeID, _ out: inout Output
   ) {
     guard role == .leader, let i = position(of: from) else { return }
-    require(response.round <= leading.round, "heartbeat response for an unknown round")
     progress[i].contact = now
     progress[i].ackedRound = max(progress[i].ackedRound, response.round)
     detectLostEntries(i, response)

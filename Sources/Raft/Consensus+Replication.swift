@@ -221,7 +221,6 @@ extension Consensus {
     progress[i].contact = now
     switch response {
     case .accepted(let match):
-      require(match <= log.last.index, "a follower acknowledged an index beyond the leader's log")
       guard match >= progress[i].match else { return }
       progress[i].accept(match)
       if !advanceCommit(&out) { replicate(to: i, &out) }
@@ -329,11 +328,8 @@ extension Consensus {
   }
 
   /// Returns whether the log contains `previous`. Committed entries always match.
-  private func matches(_ previous: EntryID) -> Bool {
-    let present = log.term(at: previous.index)
-    guard previous.index <= commit else { return present == previous.term }
-    require(present == nil || present == previous.term, "append conflicts with a committed entry")
-    return true
+  func matches(_ previous: EntryID) -> Bool {
+    previous.index <= commit || log.term(at: previous.index) == previous.term
   }
 
   private mutating func truncate(after index: LogIndex) {
@@ -380,7 +376,6 @@ extension Consensus {
 
   /// Accepts the sender as the leader of the current term and resets the election timer.
   private mutating func follow(_ from: NodeID, _ out: inout Output) {
-    require(role != .leader, "two leaders in one term")
     if role != .follower || leader != from { becomeFollower(term, leader: from, &out) }
     election.elapsed = 0
     election.timeoutsWithoutLeader = 0
@@ -415,12 +410,14 @@ extension Consensus {
 }
 
 extension Message.Append {
-  /// Returns whether `entries` follow `previous` consecutively, with terms that never decrease and
-  /// do not exceed `term`.
+  /// Returns whether `entries` follow `previous` consecutively, with terms from 1 to `term` that
+  /// never decrease.
   static func isValid(_ entries: [Entry], after previous: EntryID, term: Term) -> Bool {
     var last = previous
     for entry in entries {
-      guard entry.index == last.index.next, entry.term >= last.term else { return false }
+      guard entry.index == last.index.next, entry.term >= last.term, entry.term > .zero else {
+        return false
+      }
       last = entry.id
     }
     return last.term <= term

@@ -80,6 +80,8 @@ public struct Consensus: ~Copyable {
   public internal(set) var suspect: Suspect?
   public internal(set) var voteUnreadable: Bool
   var recovery = Recovery()
+  /// The last message that was rejected as impossible (Consensus+Validation).
+  public internal(set) var rejected: RejectedMessage?
 
   var nextWrite = NextWrite()
   var emitted: Emitted
@@ -170,16 +172,18 @@ public struct Consensus: ~Copyable {
   }
 
   /// Handles an incoming message. Drops it if it is addressed to another node, comes from this
-  /// node, or arrives before activation.
+  /// node, has an implausible term, or arrives before activation.
   public mutating func step(_ message: Message, _ out: inout Output) {
-    guard isActive, message.to == id, message.from != id else { return }
+    guard isActive, message.to == id, message.from != id,
+      message.term.value <= term.value + Self.termStepMax
+    else { return }
     switch message.body {
     case .standingRequest(let nonce): respondWithStanding(nonce, to: message.from, &out)
     case .standingResponse(let standing):
       receive(standing, term: message.term, message.from, &out)
     default:
       guard !voteUnreadable else { return }
-      if admit(message, &out) { dispatch(message, &out) }
+      if admit(message, &out), validate(message, &out) { dispatch(message, &out) }
     }
     finish(&out)
   }

@@ -22,6 +22,9 @@ extension Coordinator {
   /// Whether the node has lost its vote and is querying the other voters for their terms.
   package var isVoteUnreadable: Bool { consensus.voteUnreadable }
 
+  /// The last Raft message that this process has rejected as impossible.
+  package var rejectedMessage: RejectedMessage? { consensus.rejected }
+
   /// Describes a queue or table that exceeds its limit, or `nil` if none does.
   package var exceededLimit: String? {
     if pending.count > settings.pendingMax { return "\(pending.count) writes are pending" }

@@ -112,6 +112,11 @@ extension Coordinator {
           + " decide which is correct (\(voices.joined(separator: ", "))); snapshots of these"
           + " states are not sent")
     }
+    if let rejected = consensus.rejected, rejected.term == consensus.term {
+      faults.append(
+        "a message was rejected, because \(rejected): run `exctl verify` and replace the diverged node"
+      )
+    }
     if health.isSpaceLow {
       faults.append("low disk space: new orders are rejected until space is freed")
     } else if lacksSpace {

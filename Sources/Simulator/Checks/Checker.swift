@@ -124,8 +124,11 @@ package final class Checker {
     }
   }
 
-  /// Checks that queues and windows stay within their limits.
+  /// Checks that queues and windows stay within their limits, and that no node sends an impossible message.
   func bounds(_ node: SimNode, _ boot: Boot) {
+    if let rejected = boot.coordinator.rejectedMessage {
+      fail("bounds", "node \(node.id) rejected a message: \(rejected)")
+    }
     if let broken = boot.coordinator.exceededLimit {
       fail("bounds", "at node \(node.id) \(broken)")
     }

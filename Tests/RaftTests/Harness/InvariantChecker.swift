@@ -39,6 +39,7 @@ struct InvariantChecker {
     guard node.isUp else { return }
     let term = node.core?.term ?? .zero
     let commit = node.core?.commit ?? .zero
+    if let rejected = node.core?.rejected { fail("node \(node.id): \(rejected)") }
     if term < node.lastTerm { fail("node \(node.id): term went back to \(term)") }
     node.lastTerm = term
     if node.role == .leader { observeLeader(node, term) }
