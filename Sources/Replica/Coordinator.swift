@@ -92,7 +92,8 @@ public struct Coordinator: ~Copyable {
     settings: ReplicaSettings, restored: RestoredReplica, rows: any RowReader, seed: UInt64,
     accounts: AccountRegister = AccountRegister()
   ) throws {
-    guard voters.contains(identity.id), voters.count <= Configuration.votersMax,
+    guard voters.contains(identity.id),
+      voters.count(where: { !$0.isReader }) <= Configuration.votersMax,
       Set(voters).count == voters.count
     else {
       throw ReplicaError(

@@ -63,6 +63,34 @@ import Wire
     #expect(Self.faults(node) == "")
   }
 
+  @Test func `a node with the id of a read replica does not bootstrap a cluster`() throws {
+    let id = NodeID.readers.lowerBound
+    var node = try Self.coordinator(id, voters: [id])
+    var effects = Effects()
+    node.tick(Self.now, &effects)
+    #expect(Self.faults(node).contains("reserved for read replicas"))
+  }
+
+  @Test func `a read replica can list seven voters as its peers`() throws {
+    let id = NodeID.readers.lowerBound
+    let node = try Self.coordinator(id, voters: Array(1...7) + [id], mayBootstrap: false)
+    #expect(Self.faults(node).contains("[1, 2, 3, 4, 5, 6, 7]"))
+  }
+
+  @Test func `an impossible message is a fault until the term changes`() throws {
+    var node = try Self.coordinator()
+    var effects = Effects()
+    for id in [2, 3] as [UInt64] { _ = node.greet(Self.handshake(id), Self.now, &effects) }
+    for (term, previous) in [(1, EntryID(term: Term(1), index: .zero)), (2 as UInt64, .zero)] {
+      let append = Message.Append(
+        previous: previous, entries: [], commit: .zero, compactable: .zero)
+      let message = Message(from: NodeID(2), to: NodeID(1), term: Term(term), body: .append(append))
+      node.receive(
+        PeerMessage(wall: Self.now.wall, .raft(message)), from: NodeID(2), Self.now, &effects)
+      #expect(Self.faults(node).contains("node 2 sent entries after 1.0") == (term == 1))
+    }
+  }
+
   @Test func `a cluster bootstraps once all nodes propose the same initial members`() throws {
     var node = try Self.coordinator()
     var effects = Effects()

@@ -140,7 +140,9 @@ struct Admission {
     }
     guard heard.allSatisfy({ $0.initialMembers == initialMembers }) else { return .wait }
     guard let configuration = Configuration(voters: initialMembers) else {
-      preconditionFailure("the initial voters are invalid")
+      return .stayOutside(
+        "the initial members \(initialMembers.map(\.id)) include an id that is reserved for read"
+          + " replicas: use ids below \(NodeID.readers.lowerBound) in --id and --peers")
     }
     return .begin(configuration)
   }
