@@ -96,6 +96,7 @@ let package = Package(
     .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
     .systemLibrary(name: "CArgon2", pkgConfig: "libargon2", providers: [.apt(["libargon2-dev"])]),
     .systemLibrary(name: "CQR", pkgConfig: "libqrencode", providers: [.apt(["libqrencode-dev"])]),
+    .systemLibrary(name: "CPCRE2", pkgConfig: "libpcre2-8", providers: [.apt(["libpcre2-dev"])]),
     .systemLibrary(
       name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
     .systemLibrary(
@@ -119,7 +120,8 @@ let package = Package(
     module("Storage", ["Disk", "Raft", "Support", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
     module("Reserves", ["Schema", "Wire"]),
     module("Remote", ["Support", "Wire", "CCurl"]),
-    module("Gateway", ["Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR"]),
+    module(
+      "Gateway", ["Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR", "CPCRE2"]),
     module("BinanceAPI", ["Gateway", "Reserves", "Market", "Schema", "Support", "Wire"]),
     module("FIX", ["BinanceAPI", "Gateway", "Market", "Schema", "Support", "Wire"]),
     module("CustomerAPI", ["Gateway", "Market", "Schema", "Support", "Wire"]),
@@ -139,17 +141,18 @@ let package = Package(
       "exctl", "ctl",
       [
         "Storage", "Gateway", "Admin", "Market", "Replica", "Raft", "Schema", "Wire", "Remote",
-        "Support", "Disk", "Reserves", arguments,
+        "Support", "Disk", "Reserves", "CLinux", arguments,
       ], tool),
     executable(
       "exbench", "Bench",
       [
         "Admin", "Replica", "Raft", "Storage", "Disk", "Market", "Schema", "Support", "Wire",
-        "Engine", "CMatch", "COpenSSL",
+        "Engine", "CLinux", "CMatch", "COpenSSL",
       ] + nio + [webSocket, arguments, histogram], tool),
     executable(
       "excustody", "Custody",
-      ["Disk", "Remote", "Support", "Wire", "COpenSSL", "CSecp256k1", arguments] + nioHTTP),
+      ["Disk", "Remote", "Support", "Wire", "CLinux", "COpenSSL", "CSecp256k1", arguments] + nioHTTP
+    ),
 
     .target(
       name: "TestSupport", dependencies: ["Wire"], path: "Tests/Support", swiftSettings: strict),

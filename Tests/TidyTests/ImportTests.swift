@@ -27,7 +27,8 @@ import Testing
     "Simulator": ["Replica", "Storage", "Disk", "Raft", "Engine", "Schema", "Wire", "Glibc"],
     "exsim": ["Simulator", "Glibc"],
     "Gateway": [
-      "Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR", "Synchronization",
+      "Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR", "CPCRE2",
+      "Synchronization",
     ],
     "BinanceAPI": [
       "Gateway", "Reserves", "Market", "Schema", "Support", "Wire", "Synchronization",
@@ -44,16 +45,16 @@ import Testing
     ],
     "ctl": [
       "Storage", "Gateway", "Admin", "Market", "Replica", "Raft", "Schema", "Wire", "Remote",
-      "Support", "Disk", "Reserves",
+      "Support", "Disk", "Reserves", "CLinux",
       "Glibc", "Synchronization", "Dispatch", "ArgumentParser",
     ],
     "Custody": [
       "Disk", "Remote", "Support", "Wire", "Glibc", "Synchronization", "ArgumentParser",
-      "NIOCore", "NIOPosix", "NIOHTTP1", "COpenSSL", "CSecp256k1",
+      "NIOCore", "NIOPosix", "NIOHTTP1", "COpenSSL", "CSecp256k1", "CLinux",
     ],
     "Bench": [
       "Replica", "Raft", "Storage", "Disk", "Market", "Schema", "Support", "Wire", "CMatch",
-      "Admin", "Engine", "COpenSSL", "Glibc",
+      "Admin", "Engine", "CLinux", "COpenSSL", "Glibc",
       "Synchronization", "Dispatch", "ArgumentParser", "Histogram", "NIOCore", "NIOPosix",
       "NIOHTTP1", "NIOWebSocket", "NIOSSL",
     ],

@@ -1,20 +1,17 @@
 // NetworkPatterns: checks the format of an address and tag for a network.
 //
 // This only catches typing mistakes; the wallet connector makes the final check.
-// Not here: the patterns, which operators configure (Network).
+// Not here: the patterns, which operators configure (Network), and matching (BoundedPattern).
 
 import Schema
 
 extension Network {
   /// Whether the text is a regular expression that `check` can use.
-  public static func isPattern(_ text: String) -> Bool { (try? Regex(text)) != nil }
+  public static func isPattern(_ text: String) -> Bool { BoundedPattern(text) != nil }
 
   /// Rejects a malformed address, and a tag that is missing, malformed or unsupported.
   package func check(address: String, tag: String) throws(FundsRejection) {
-    let isPlain = address.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
-    guard isPlain, (1...CommandCodec.Limit.address).contains(address.utf8.count),
-      addressPattern.isEmpty || Self.matches(address, addressPattern)
-    else { throw .noAddress(name) }
+    guard Self.matches(address, addressPattern) else { throw .noAddress(name) }
     guard !tag.isEmpty else {
       if needsTag { throw .tagMissing(name) }
       return
@@ -23,8 +20,11 @@ extension Network {
     guard Self.matches(tag, tagPattern) else { throw .noTag(name) }
   }
 
+  /// Returns whether the engine would accept the text, and the text matches the pattern if there is one.
   private static func matches(_ text: String, _ pattern: String) -> Bool {
-    guard let pattern = try? Regex(pattern) else { return false }
-    return (try? pattern.wholeMatch(in: text)) != nil
+    guard (1...BoundedPattern.textMax).contains(text.utf8.count),
+      text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
+    else { return false }
+    return pattern.isEmpty || BoundedPattern(pattern)?.matches(text) == true
   }
 }
