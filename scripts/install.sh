@@ -41,6 +41,9 @@ install_programs() {
   put 755 "$root/bin" "${products[@]/#/$bin/}"
   rm -f "$root"/lib/castle/*.so*
   put 644 "$root/lib/castle" "${found[@]}"
+  # The symbols resolve the backtrace in a crash report.
+  for file in "${products[@]}"; do objcopy --only-keep-debug "$bin/$file" "$root/lib/castle/$file.debug"; done
+  chmod 644 "$root"/lib/castle/*.debug
   strip --strip-all --remove-section=.comment "${products[@]/#/$root/bin/}"
   strip --strip-unneeded --remove-section=.comment "$root"/lib/castle/*.so*
   for file in "${products[@]}"; do patchelf --set-rpath "\$ORIGIN/../lib/castle" "$root/bin/$file"; done

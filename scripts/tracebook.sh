@@ -18,12 +18,14 @@ build() { # MODULE SOURCE...
   swiftc "${flags[@]}" -parse-as-library -module-name "$module" -emit-module \
     -emit-module-path "$out/$module.swiftmodule" -emit-object -o "$out/$module.o" "$@"
 }
-for file in cmemory cwire; do cc -O2 -c -ISources/CLinux/include "Sources/CLinux/$file.c" -o "$out/$file.o"; done
+for file in ccrash cmemory cwire; do
+  cc -O2 -c -ISources/CLinux/include "Sources/CLinux/$file.c" -o "$out/$file.o"
+done
 build Wire $(find Sources/Wire -name '*.swift' | sort)
 build Schema $(find Sources/Schema -name '*.swift' | sort)
 build Engine $(find Sources/Engine -name '*.swift' | sort)
 swiftc "${flags[@]}" -static-stdlib -module-name Tracebook scripts/tracebook/*.swift \
-  "$out/Wire.o" "$out/Schema.o" "$out/Engine.o" "$out/cmemory.o" "$out/cwire.o" -lcrypto -o "$out/adapter"
+  "$out/Wire.o" "$out/Schema.o" "$out/Engine.o" "$out"/{ccrash,cmemory,cwire}.o -lcrypto -o "$out/adapter"
 rm -rf "$out/results" "$out/suite"
 "$tracebook" sample "$out/suite" --suite-version v2 >/dev/null
 # Pro-rata allocation is no rule of this engine.

@@ -4,6 +4,8 @@
 // code is 0 only if every check passed.
 
 import ArgumentParser
+import CLinux
+import Support
 
 @main
 struct ExbenchMain: ParsableCommand {
@@ -18,4 +20,9 @@ struct ExbenchMain: ParsableCommand {
       SocketsCommand.self, StreamsCommand.self, TLSCommand.self, HistoryCommand.self,
       SustainCommand.self, CheckOrdersCommand.self, SeedDemoCommand.self,
     ])
+
+  static func main() {
+    cl_report_crashes("exbench", ProductVersion.current)
+    main(nil)
+  }
 }

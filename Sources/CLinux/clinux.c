@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include "ccrash.h"
 #include "clinux.h"
 
 #include <pthread.h>
@@ -10,7 +11,10 @@
 
 int cl_eventfd(void) { return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); }
 
-void cl_name_thread(const char *name) { pthread_setname_np(pthread_self(), name); }
+void cl_name_thread(const char *name) {
+    pthread_setname_np(pthread_self(), name);
+    cl_register_thread(name);
+}
 
 int cl_wait_until(sem_t *semaphore, int64_t microseconds) {
     if (microseconds < 0) microseconds = 0;

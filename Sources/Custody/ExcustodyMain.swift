@@ -1,6 +1,7 @@
 // ExcustodyMain: the entry point of excustody, which connects a blockchain to Castle.
 
 import ArgumentParser
+import CLinux
 import Glibc
 import Support
 
@@ -38,6 +39,7 @@ import Support
   }
 
   static func main() {
+    cl_report_crashes("excustody", ProductVersion.current)
     do {
       var command = try parseAsRoot()
       try command.run()

@@ -55,6 +55,7 @@ public struct MarketState {
   ) {
     for position in events.entries.indices {
       let entry = events.entries[position]
+      CrashContext.applying(entry: entry.index)
       advance(to: entry.stamp, into: &rows, updates: &updates)
       self.events.begin(entry, into: &rows)
       for place in events.positions(of: position) {
@@ -64,6 +65,8 @@ public struct MarketState {
       endLevels(updates: &updates)
       self.events.end(into: &rows)
     }
+    CrashContext.applying(
+      from: events.entries.first?.index ?? 0, through: events.entries.last?.index ?? 0)
     history.store(into: &rows)
   }
 

@@ -47,7 +47,10 @@ public final class ReadModel {
   public func fold(
     _ events: EventBatch, into batch: inout RowBatch, updates: inout [MarketUpdate]
   ) -> Bool {
-    defer { collectChangingRows(into: &batch) }
+    defer {
+      collectChangingRows(into: &batch)
+      CrashContext.clear()
+    }
     return foldHistory(events, into: &batch, updates: &updates)
   }
 
@@ -57,17 +60,22 @@ public final class ReadModel {
     _ events: EventBatch, into batch: inout RowBatch, updates: inout [MarketUpdate]
   ) -> Bool {
     var changed = false
-    var unread = 0
-    for position in events.infrequentPositions {
-      operatorRows.note(events, unread..<position, behaviour: catalog.behaviour, into: &batch)
-      unread = position + 1
-      let event = events.events[position]
-      if catalog.fold(event) { changed = true }
-      search.note(event)
-      if case .settingsChanged(let settings) = event { listWithdrawals(settings, into: &batch) }
-      if case .people(.recorded) = event { removeOldRecords(into: &batch) }
+    var infrequent = events.infrequentPositions[...]
+    for entry in events.entries.indices {
+      CrashContext.applying(entry: events.entries[entry].index)
+      var unread = events.positions(of: entry)
+      while let position = infrequent.first, unread.contains(position) {
+        infrequent.removeFirst()
+        operatorRows.note(events, unread[..<position], behaviour: catalog.behaviour, into: &batch)
+        unread = position + 1..<unread.upperBound
+        let event = events.events[position]
+        if catalog.fold(event) { changed = true }
+        search.note(event)
+        if case .settingsChanged(let settings) = event { listWithdrawals(settings, into: &batch) }
+        if case .people(.recorded) = event { removeOldRecords(into: &batch) }
+      }
+      operatorRows.note(events, unread, behaviour: catalog.behaviour, into: &batch)
     }
-    operatorRows.note(events, unread..<events.count, behaviour: catalog.behaviour, into: &batch)
     market.fold(events, into: &batch, updates: &updates)
     for entry in events.entries {
       if entry.stamp / DepthWindow.length > stamp / DepthWindow.length {

@@ -5,6 +5,7 @@
 
 import Admin
 import ArgumentParser
+import CLinux
 import Glibc
 import Logging
 import Support
@@ -24,6 +25,7 @@ struct ExnodeCommand: ParsableCommand {
 @main
 struct ExnodeMain {
   static func main() {
+    cl_report_crashes("exnode", ProductVersion.current)
     signal(SIGPIPE, SIG_IGN)
     var signals = sigset_t()
     sigemptyset(&signals)
@@ -42,7 +44,7 @@ struct ExnodeMain {
       fail("\(error)", code: 1)
     }
     if !settings.reloadsOnSIGHUP { restoreSIGHUP(of: &signals) }
-    LogLine.isJSON.store(settings.logs.isJSON, ordering: .relaxed)
+    LogLine.useJSON(settings.logs.isJSON)
     let log = Logger(label: "exnode") { StderrLog(label: $0, level: settings.logs.level) }
     let node: NodeProcess
     do {

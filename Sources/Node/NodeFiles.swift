@@ -265,7 +265,7 @@ struct NodeFiles {
     let silenceTicks = settings.election.leaderTimeoutMilliseconds * 1000 / Int(CoreThread.tick)
     return Settings(
       electionTicks: max(40, 2 * silenceTicks), silenceTicks: silenceTicks,
-      entriesPerAppendMax: 64, bytesPerAppendMax: 1 << 20, inflightAppendsMax: 64,
+      entriesPerAppendMax: 64, bytesPerAppendMax: PeerCodec.chunkBytesMax, inflightAppendsMax: 64,
       windowBytesMax: Drills.keptBytes().map { max($0, 256 << 10) } ?? 64 << 20,
       priority: settings.election.priority,
       logRetentionTicks: max(1, absence * 1000 / Int(CoreThread.tick)))

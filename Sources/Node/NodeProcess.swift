@@ -5,6 +5,7 @@
 //
 // Not here: the components themselves.
 
+import CLinux
 import Gateway
 import Glibc
 import Logging
@@ -76,6 +77,7 @@ final class NodeProcess: Sendable {
     self.shared = shared
 
     group = MultiThreadedEventLoopGroup(numberOfThreads: Self.loopCount)
+    for loop in group.makeIterator() { loop.execute { cl_register_thread("event loop") } }
     let feed = StreamFeed()
     let loops = group.makeIterator().enumerated().map { index, loop in
       LoopState(

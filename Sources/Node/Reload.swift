@@ -39,7 +39,7 @@ extension NodeProcess {
     for warning in new.web.branding.ignoredErrors { log.warning("\(warning)") }
     ports.apply(new)
     shared.requests.configure(accessFile, slowMilliseconds: new.logs.slowMilliseconds)
-    LogLine.isJSON.store(new.logs.isJSON, ordering: .relaxed)
+    LogLine.useJSON(new.logs.isJSON)
     var logger = log
     logger.logLevel = new.logs.level
     settings.withLock { $0 = new }

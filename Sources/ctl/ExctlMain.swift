@@ -4,6 +4,7 @@
 // Not here: business rules (Engine, behind the admin API).
 
 import ArgumentParser
+import CLinux
 import Glibc
 import Support
 
@@ -41,6 +42,7 @@ import Support
     ])
 
   static func main() {
+    cl_report_crashes("exctl", ProductVersion.current)
     let arguments = reordered(Array(CommandLine.arguments.dropFirst()))
     do {
       var command = try parseAsRoot(arguments)

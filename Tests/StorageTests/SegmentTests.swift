@@ -222,15 +222,18 @@ import Wire
     #expect(sizes == [8, 8, 8, 8, 8, 8, 8, 4, 4])
   }
 
-  @Test func `a buffer is not committed before the log has reached its index`() throws {
+  @Test(arguments: [true, false])
+  func `a buffer is committed only after the log and the writer reach its index`(isLog: Bool) throws
+  {
     let buffer = try open()
+    let allow = isLog ? buffer.sealed.allowCommits : buffer.sealed.finishEntries
     var model = SegmentModel(seed: 14)
-    buffer.sealed.allowCommits(upTo: 4)
+    allow(4)
     try commit(3, &model, buffer)
     try commit(3, &model, buffer)
     #expect(buffer.writtenIndex == 3 && buffer.sealed.isPending)
     try expectSame(buffer, model)
-    buffer.sealed.allowCommits(upTo: 6)
+    allow(6)
     try buffer.writeOut()
     #expect(buffer.writtenIndex == 6 && !buffer.sealed.isPending)
   }

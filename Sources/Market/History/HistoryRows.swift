@@ -37,6 +37,7 @@ struct HistoryRows {
   }
 
   /// Records a quantity reduction and the order's new client order id.
+  @inline(never)  // Tests/Packages/test_crashes.py overwrites this function.
   mutating func amended(_ amendment: Amendment, into rows: inout RowBatch) {
     let order = amendment.order
     note(order)

@@ -3,6 +3,7 @@
 // Invariant: control characters are escaped, so input cannot forge a line.
 // Not here: writing lines (StderrLog, LogThread).
 
+import CLinux
 import Glibc
 import Support
 import Synchronization
@@ -13,6 +14,12 @@ enum LogLine {
   static let isJSON = Atomic(false)
   private static let newestMax = 1000
   private static let newest = Mutex<[String]>([])
+
+  /// Selects the format of all later lines, including those of a crash report.
+  static func useJSON(_ isOn: Bool) {
+    isJSON.store(isOn, ordering: .relaxed)
+    cl_report_crashes_as_json(isOn)
+  }
 
   /// The most recent log lines, oldest first.
   static var recent: [String] { newest.withLock { $0 } }

@@ -4,6 +4,7 @@
 //   * batches have priority: each class of queries delays them by at most `queryTurn` plus one query
 //   * a query sees every batch queued before it, and possibly later ones
 //   * `storedIndex` covers only rows in the store itself
+//   * an entry reaches the store only after it is published, so a recovery can discard one that crashes this thread
 //   * while the store has no space, batches wait and queries that need them are rejected
 //   * a query that needs an archive block is rerun from the start once the block is fetched
 // Not here: query logic (Gateway), market data (Market).
@@ -38,6 +39,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private var marketRows = RowBatch()
   /// The log's time when the read model began to hold back rows; `nil` if it has none.
   private var heldSince: Int64?
+  /// The last entry whose held rows have been stored.
+  private var collectedIndex: UInt64
   /// The number of commits after which the waiting snapshots can be created.
   private var snapshotAt: Int?
   /// Whether a flush was requested and its buffer is not yet sealed.
@@ -66,16 +69,15 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     self.streams = streams
     self.archive = archive
     self.secretCheck = secretCheck
+    collectedIndex = model.appliedIndex
   }
 
   /// Runs until `.stop`; everything queued before it is stored first.
   func run() {
     let threads = SegmentThreads(state.sealed, queues: queues, shared: shared)
     state.onSeal = threads.wake
-    state.heldRows = { [model, shared] rows in
-      model.collectChangingRows(into: &rows)
-      shared.metrics.rowsStored.add(UInt64(rows.count))
-    }
+    state.heldRows = { [unowned self] rows in collectHeldRows(into: &rows) }
+    state.sealed.finishEntries(upTo: model.appliedIndex)
     threads.run(during: serve)
   }
 
@@ -99,19 +101,25 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
         }
       }
       batch.removeAll(keepingCapacity: true)
+      let published = model.appliedIndex
       let stored = goOn(&outgoing.updates, stopping: stopping)
-      try? rowCorrupter?.corruptIfTriggered(state)
-      if let stored { report(stored: stored) }
+      if let stored {
+        CrashContext.applying(from: published + 1, through: stored)
+        report(stored: stored)
+      }
       followCommits()
       if stored != nil, shared.servesMarketData.load(ordering: .relaxed) { checkSecret() }
       addHeldRowsIfNeeded()
       outgoing.publish(&streams, model)
+      CrashContext.clear()
+      state.sealed.finishEntries(upTo: model.appliedIndex)
+      try? rowCorrupter?.corruptIfTriggered(state)
       for kind in Self.queryClasses where !backlog.isEmpty {
         execute(kind, until: stopping ? .max : SystemClock.monotonic() + Self.queryTurn, &outgoing)
         outgoing.deliver()
       }
       outgoing.deliver()
-      if stopping { return }
+      if stopping { return writeOut() }
       measureDebt()
     }
   }
@@ -123,6 +131,15 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     else { return }
     heldSince = nil
     state.addHeldRows()
+  }
+
+  private func collectHeldRows(into rows: inout RowBatch) {
+    let first = min(collectedIndex + 1, model.appliedIndex)
+    CrashContext.applying(from: first, through: model.appliedIndex) {
+      model.collectChangingRows(into: &rows)
+    }
+    collectedIndex = model.appliedIndex
+    shared.metrics.rowsStored.add(UInt64(rows.count))
   }
 
   private func report(stored index: UInt64) {
@@ -139,8 +156,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     shared.compactionDebt.store(debt.value, ordering: .relaxed)
   }
 
-  /// Processes pending events while there is space. During shutdown it does not wait for space: a
-  /// failed write exits the process, and the log still has the data.
+  /// Processes pending events while there is space. During shutdown it does not wait for space.
   ///
   /// - Returns: the last index stored.
   private func goOn(_ updates: inout [MarketUpdate], stopping: Bool) -> UInt64? {
@@ -158,13 +174,12 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       }
       checkSpace()
     }
-    guard stopping else { return stored }
-    do {
-      try state.writeOut()
-    } catch {
-      Fatal.store(shared.log, error)
-    }
     return stored
+  }
+
+  /// Commits the remaining rows at shutdown. A failed write exits the process, and the log still has the data.
+  private func writeOut() {
+    do { try state.writeOut() } catch { Fatal.store(shared.log, error) }
   }
 
   /// Ends the current buffer, because a snapshot must contain it.

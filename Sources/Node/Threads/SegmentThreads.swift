@@ -11,7 +11,7 @@ import Storage
 struct SegmentThreads: Sendable {
   /// The retry interval of a commit while the disk is full, in microseconds.
   private static let retryInterval: Int64 = 100_000
-  /// The retry interval of a commit that waits for a sync of the Raft log, in microseconds.
+  /// The retry interval of a commit that waits for the Raft log or the publisher, in microseconds.
   private static let logInterval: Int64 = 2000
   /// The interval between checks for merges and removable files, in microseconds.
   private static let idleInterval: Int64 = 1_000_000

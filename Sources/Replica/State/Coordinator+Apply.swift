@@ -55,6 +55,8 @@ extension Coordinator {
       if machine.endsBatch || !may(.apply) { break }
     }
     guard !events.isEmpty else { return }
+    CrashContext.applying(from: last.next.value, through: machine.marker.applied.index.value)
+    defer { CrashContext.clear() }
     consensus.entriesApplied(upTo: machine.marker.applied.index)
     // Do not send replies from an unusable state. Waiting clients will get an unknown outcome.
     if !needsState { answer(Completion.Batch(outcomes), &effects) }

@@ -93,11 +93,7 @@ public struct StateMachine: ~Copyable {
     seed: UInt64 = 0
   ) throws {
     precondition(hashInterval > 0, "hashInterval must be positive")
-    let marker = try AppliedMarker.load(rows) ?? .initial
-    let version = try StateSummary.behaviourVersion(of: rows)
-    guard version <= newestBehaviour else {
-      throw BinaryTooOld(behaviour: version, newest: newestBehaviour)
-    }
+    let marker = try StateSummary(of: rows, newestBehaviour: newestBehaviour).marker
     var exchange = try Exchange(loading: rows, accounts: accounts)
     exchange.newestBehaviour = newestBehaviour
     let duplicates = try OutcomeTable(
@@ -138,6 +134,8 @@ public struct StateMachine: ~Copyable {
   ) throws(ApplyFault) {
     precondition(entry.index == marker.applied.index.next, "entries must be applied in order")
     precondition(!endsBatch, "collectRows must be called after a comparison point")
+    CrashContext.applying(entry: entry.index.value)
+    defer { CrashContext.clear() }
     switch entry.kind {
     case .noop:
       events.begin(index: entry.index.value, stamp: marker.stamp)
@@ -197,8 +195,10 @@ public struct StateMachine: ~Copyable {
     for position in 0..<requests.count {
       commandsApplied += 1
       if position % Exchange.prefetchDistance == 0 { prefetch(position) }
+      CrashContext.applying(command: position + 1)
       apply(position, isPlain, at: index, payload.stamp, &events, &outcomes)
     }
+    CrashContext.applying(command: 0)
     if isNew, !marker.genesisHash.isEmpty, behaviourVersion >= Behaviour.randomExchangeID {
       marker.randomID = deriveID()
     }

@@ -7,9 +7,10 @@
 //   * a read sees every change except the `heldRows`, and never causes a commit
 //   * each buffer contains all changes up to one log index, and buffers are committed in order,
 //     so the store is always consistent
-//   * a buffer is committed only once the Raft log is durable up to its index (`allowCommits`)
+//   * a buffer is committed only once the Raft log is durable up to its index (`allowCommits`), and
+//     the writer has finished with its entries (`finishEntries`)
 //   * sealed buffers hold at most `sealedMax` times `bufferBytes`, plus one applied batch each;
-//     beyond that the writer commits them itself. The caller limits the batches that wait for the log
+//     beyond that the writer commits them itself. The caller limits the batches that wait
 //   * if the disk is full, buffers stay in memory and the next commit retries
 //   * after a permanent write error all later commits fail
 // The buffer needs no log of its own: after a crash, the rows are rebuilt from the Raft log.
@@ -36,6 +37,7 @@ public final class SealedBuffers: Sendable {
   /// Held during a commit.
   private let committing = Mutex(())
   private let commitLimit = Atomic(UInt64.max)
+  private let finishedIndex = Atomic(UInt64.max)
 
   fileprivate init(_ store: StateStore, index: UInt64) {
     self.store = store
@@ -57,15 +59,23 @@ public final class SealedBuffers: Sendable {
   /// Keeps the changes after a log index in memory. There is no limit until the first call.
   public func allowCommits(upTo index: UInt64) { commitLimit.store(index, ordering: .releasing) }
 
-  /// Commits the oldest buffer. Returns `false` if there is none, or if it waits for the log.
+  /// Like `allowCommits`, but for the last entry that can no longer crash the writer. A recovery must be able to
+  /// discard any later one.
+  public func finishEntries(upTo index: UInt64) { finishedIndex.store(index, ordering: .releasing) }
+
+  /// Commits the oldest buffer. Returns `false` if there is none, or if it waits for the log or the writer.
   @discardableResult public func commitNext() throws(StorageError) -> Bool {
     try committing.withLock { _ throws(StorageError) in
       if let error, !error.resumesWithFreeSpace { throw error }
       guard let buffer = state.withLock({ $0.buffers.last }),
-        buffer.index <= commitLimit.load(ordering: .acquiring)
+        buffer.index <= commitLimit.load(ordering: .acquiring),
+        buffer.index <= finishedIndex.load(ordering: .acquiring)
       else { return false }
+      let first = min(writtenIndex + 1, buffer.index)
       do throws(StorageError) {
-        if !buffer.isEmpty { try store.commit(buffer) }
+        try CrashContext.applying(from: first, through: buffer.index) { () throws(StorageError) in
+          if !buffer.isEmpty { try store.commit(buffer) }
+        }
       } catch {
         store.condemn(error)
         state.withLock { $0.error = error }
