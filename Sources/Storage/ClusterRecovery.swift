@@ -15,7 +15,7 @@
 //     (Configuration.allowsTransition)
 //   * the new lineage is greater than the old one, which shows which cluster is newer
 // Not here: prompting the operator (exctl), checking whether a restart would be enough
-// (ClusterRecovery+Ages).
+// (ClusterRecovery+Ages), recovering to an earlier index (ClusterRecovery+Discard).
 
 import Disk
 import Raft
@@ -34,12 +34,14 @@ public struct ClusterRecovery {
     public let applied: EntryID
     /// The reason the state store is unusable, if it is.
     public let stateCorruption: StorageError?
-    let store: LogStore
     let memory: Memory
 
     /// Whether the log continues from the stored state. A corrupt log may end earlier, or may have
     /// reverted to older contents with a different entry at that index.
     var continuesState: Bool { applied == .zero || log.term(at: applied.index) == applied.term }
+
+    /// Whether the directory can become the new cluster. A read replica cannot vote.
+    var isUsable: Bool { stateCorruption == nil && !directory.node.isReader }
 
     /// The last entry that survives in the log or the state store.
     public var last: EntryID { continuesState ? log.last : applied }
@@ -49,6 +51,8 @@ public struct ClusterRecovery {
   public let candidates: [Candidate]
   /// The index of the candidate with the highest last entry, among those with a usable state store.
   public let chosen: Int
+  /// The last entry to keep, if the operator has chosen one.
+  var end: EntryID?
 
   /// The gap between the highest known term and the new term. It is large enough to exceed any
   /// elections that these directories did not record.
@@ -89,10 +93,13 @@ public struct ClusterRecovery {
       }
       candidates.append(try candidate(directory, disk, describe))
     }
-    let usable = candidates.indices.filter { candidates[$0].stateCorruption == nil }
+    let usable = candidates.indices.filter { candidates[$0].isUsable }
     guard let best = usable.max(by: { candidates[$0].last < candidates[$1].last }) else {
       guard let damage = candidates.compactMap(\.stateCorruption).first else {
-        preconditionFailure("at least one directory is required")
+        throw StorageError(
+          paths[0],
+          "belongs to a read replica, which cannot vote; pass the directory of a member, or restore a"
+            + " snapshot with `exctl snapshot restore`")
       }
       throw StorageError(
         damage.path,
@@ -118,7 +125,7 @@ public struct ClusterRecovery {
     }
     // As at startup, discard corruption that the state store covers. The log's tail is unaffected.
     if let state { log = try store.discardCorruptPrefix(below: state.applied) ?? log }
-    var configuration = try lastConfiguration(log, store)
+    var configuration = try lastConfiguration(log)
     if let state {
       if configuration == nil || log.term(at: state.applied.index) != state.applied.term {
         configuration = state.configuration ?? configuration
@@ -132,7 +139,6 @@ public struct ClusterRecovery {
     return Candidate(
       directory: directory, log: log, configuration: configuration,
       applied: damage == nil ? state?.applied ?? .zero : .zero, stateCorruption: damage,
-      store: store,
       memory: try Memory(directory))
   }
 
@@ -145,7 +151,7 @@ public struct ClusterRecovery {
   }
 
   /// The last entry that the new cluster keeps.
-  public var keptUpTo: EntryID { source.last }
+  public var keptUpTo: EntryID { end ?? source.last }
 
   /// The highest index known to have been committed, or to have been in a log that is now corrupt.
   /// Entries after `keptUpTo` and up to this index are lost. Missing nodes may hold more.
@@ -185,23 +191,18 @@ public struct ClusterRecovery {
     if source.applied != .zero {
       try StateStore.forgetCorruption(directory.statePath, directory.disk)
     }
+    try saveDiscarded(incarnation: ~incarnation, options: options)
     try NewLog.write(
-      directory, member: member, term: newTerm, base: base, from: log, store: source.store,
+      directory, member: member, term: newTerm, base: base, from: log, upTo: keptUpTo.index,
       options: options)
   }
 
-  private static func lastConfiguration(
-    _ log: RecoveredLog, _ store: LogStore
-  ) throws(StorageError) -> Configuration? {
+  private static func lastConfiguration(_ log: RecoveredLog) throws(StorageError) -> Configuration?
+  {
     var found: Configuration?
-    var position = log.base.index
-    while position < log.last.index {
-      let chunk = try store.read(after: position, bytesMax: 1 << 20).entries
-      guard let end = chunk.last else { break }
-      for entry in chunk where entry.kind == .configuration {
-        found = (try? Configuration(decoding: entry.payload)) ?? found
-      }
-      position = end.index
+    try log.scan(after: log.base.index) {
+      if $0.kind == .configuration { found = (try? Configuration(decoding: $0.payload)) ?? found }
+      return true
     }
     return found
   }
@@ -221,9 +222,10 @@ enum NewLog {
   ///   - base: the entry that precedes the new log.
   ///   - log: the log whose entries after `base` are copied, or `nil` to copy none. Configuration
   ///     entries are rewritten to list only `member`.
+  ///   - last: the index of the last entry to copy, or that of `base`.
   static func write(
     _ directory: DataDirectory, member: Member, term: Term, base: EntryID,
-    from log: RecoveredLog?, store source: LogStore?, options: LogOptions
+    from log: RecoveredLog?, upTo last: LogIndex, options: LogOptions
   ) throws(StorageError) {
     let disk = directory.disk
     let epoch = directory.epoch + 1
@@ -240,23 +242,32 @@ enum NewLog {
     guard let configuration = Configuration(voters: [member], lineage: member.incarnation) else {
       preconditionFailure("a single voter must be a valid configuration")
     }
+    if let log { try copy(log, after: base, upTo: last, to: store, configuration: configuration) }
+    let entry = Entry(
+      id: EntryID(term: term, index: last.next), kind: .configuration,
+      payload: configuration.encoded)
+    let state = HardState(term: term, vote: directory.node, commit: last)
+    try store.write([LogWrite(sequence: 0, entries: [entry], hardState: state)])
+    try disk.syncDirectory(directory.path)
+    try directory.replaceIdentity(identity, epoch: epoch)
+  }
+
+  /// Appends entries of `log` to `store`. A `configuration` replaces those in the entries.
+  static func copy(
+    _ log: RecoveredLog, after base: EntryID, upTo last: LogIndex, to store: LogStore,
+    configuration: Configuration? = nil
+  ) throws(StorageError) {
     var position = base.index
-    while let source, let log, position < log.last.index {
-      var chunk = try source.read(after: position, bytesMax: 1 << 20).entries
+    while position < last {
+      var chunk = try log.store.read(after: position, bytesMax: 1 << 20).entries
+      chunk.removeAll { $0.index > last }
       guard let end = chunk.last else { break }
       for i in chunk.indices where chunk[i].kind == .configuration {
-        chunk[i].payload = configuration.encoded
+        chunk[i].payload = configuration?.encoded ?? chunk[i].payload
       }
       let state = HardState(term: max(end.term, base.term), commit: position)
       try store.write([LogWrite(sequence: 0, entries: chunk, hardState: state)])
       position = end.index
     }
-    let entry = Entry(
-      id: EntryID(term: term, index: position.next), kind: .configuration,
-      payload: configuration.encoded)
-    let state = HardState(term: term, vote: directory.node, commit: position)
-    try store.write([LogWrite(sequence: 0, entries: [entry], hardState: state)])
-    try disk.syncDirectory(directory.path)
-    try directory.replaceIdentity(identity, epoch: epoch)
   }
 }

@@ -4,6 +4,7 @@
 //   DIR/identity     version, node id, incarnation, genesis hash, checksum; written once
 //   DIR/log-created  marks that a log was created, so that a missing log is detected
 //   DIR/log/         LogStore; DIR/log-<epoch>/ after recovery as a new cluster
+//   DIR/discarded-<epoch>/  the entries that a recovery has discarded (ClusterRecovery+Discard)
 //   DIR/state/       the StateStore created at first boot; DIR/state-<number>/ for later ones
 //   DIR/CURRENT      names the store in use (StatePointer); DIR/state if missing
 //   DIR/incoming     describes the snapshot being fetched, if any

@@ -33,6 +33,15 @@ enum StateReading {
     }
   }
 
+  /// Like `contents`, but rejects a state that has diverged from the majority. Its rows can still be consistent.
+  static func agreedContents(_ path: String) throws -> SnapshotContents {
+    let contents = try contents(path)
+    if let fence = try StateStore.withReadOnly(path: path, isCompared: true, StateFence.load) {
+      throw StorageError(path, "\(fence)")
+    }
+    return contents
+  }
+
   /// Like `contents`, but also returns the asset totals and the time of the state, and audits the
   /// funds. The caller must verify the files' checksums.
   static func totals(

@@ -1,4 +1,4 @@
-// StateReadingTests: `snapshot verify` audits the funds of a snapshot and of its trial restore.
+// StateReadingTests: exctl rejects a state whose funds do not add up, or that has diverged.
 
 import Raft
 import Schema
@@ -7,6 +7,7 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import Replica
 @testable import exctl
 
 @Suite struct StateReadingTests {
@@ -33,5 +34,18 @@ import Wire
     let problem = "the funds audit failed: the balances of asset 1 sum to 5 units instead of 0"
     #expect(message { try StateReading.totals(state) }.contains(problem))
     #expect(message { try StateReading.audit(dataDirectory: folder.path) }.contains(problem))
+  }
+
+  @Test func `a recovery rejects a fenced state`() throws {
+    let folder = TemporaryDirectory("fence")
+    var (machine, rows) = (StateMachine(), RowBatch())
+    machine.collectRows(into: &rows)
+    // Version 1 of the record, with no samples and a fence.
+    rows.put(ReplicaRows.recordKey, [0, 1, 0, 0, 1] + Array(1...40))
+    let store = try StateStore.open(path: folder.path)
+    try store.write(rows)
+    try store.flush()
+    store.close()
+    #expect(message { try StateReading.agreedContents(folder.path) }.contains("has diverged"))
   }
 }

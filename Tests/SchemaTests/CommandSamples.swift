@@ -24,12 +24,17 @@ extension Sample {
       CommandCodec.encode(Request(header: header, command: command), into: &writer)
       return Array(writer.bytes[..<4] + writer.bytes[64...])
     } decode: { bytes in
-      var frame = ByteWriter()
-      frame.raw(bytes.prefix(4))
-      frame.blob32([UInt8](repeating: 0, count: 56) + bytes.dropFirst(4))
-      var reader = ByteReader(frame.bytes)
-      return try CommandCodec.decode(&reader).command
+      try decodeCommand(bytes)
     }
+  }
+
+  /// Decodes the bytes of a command's sample.
+  static func decodeCommand(_ bytes: [UInt8]) throws -> Command {
+    var frame = ByteWriter()
+    frame.raw(bytes.prefix(4))
+    frame.blob32([UInt8](repeating: 0, count: 56) + bytes.dropFirst(4))
+    var reader = ByteReader(frame.bytes)
+    return try CommandCodec.decode(&reader).command
   }
 
   private static var batches: [Sample] {

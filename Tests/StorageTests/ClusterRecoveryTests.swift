@@ -84,6 +84,48 @@ import Testing
     #expect(try reopen(disk.after(.power)).0.epoch == 2)
   }
 
+  @Test func `recovery to an index keeps a copy of the later entries of the newest log`() throws {
+    let disk = FaultDisk()
+    try makeStoppedNode(disk, 1, entries: 9, term: 2)
+    try makeStoppedNode(disk, 2, entries: 6, term: 2)
+    try makeStoppedNode(disk, 3, entries: 12, term: 1)
+    let newest = try reopen(disk, 1).2
+    func survey(_ paths: String..., to index: UInt64) throws -> ClusterRecovery {
+      // Only the store of node 1 has passed index 4.
+      try ClusterRecovery.survey(paths, disk: disk) {
+        SnapshotContents(
+          applied: newest[$0.hasPrefix("/n1") ? 5 : 0].id, configuration: nil, stateHash: 0,
+          genesisHash: Self.genesis, behaviour: 1)
+      }.ending(at: LogIndex(index))
+    }
+    #expect(try errorMessage { _ = try survey("/n1", to: .max) }.contains("ends at index 10"))
+    // Node 3 has other, uncommitted entries.
+    #expect(try errorMessage { _ = try survey("/n1", "/n3", to: 4) }.contains("already at index 6"))
+    #expect(try survey("/n1", "/n2", to: 6).chosen == 0)
+    #expect(try survey("/n1", to: 10).discardedLog == nil)
+    try ArchivePoint(index: 7, time: 1).write(reopen(disk).0)
+    try survey("/n1", "/n2", "/n3", to: 4).begin(incarnation: 777, options: LogScenario.options)
+
+    #expect(try errorMessage { _ = try survey("/n2", "/n3", to: 3) }.contains("earlier recovery"))
+    let restarted = disk.after(.power)
+    let (data, log, entries) = try reopen(restarted)
+    #expect(entries.dropLast() == newest[1..<4] && log.hardState.commit == LogIndex(4))
+    #expect(log.last == EntryID(term: Term(1002), index: LogIndex(5)))
+    #expect(try ArchivePoint.read(data)?.index == 4)
+    let copy = try DataDirectory.openExisting(path: "/n2/discarded-1", disk: restarted)
+    let saved = try copy.openLog(options: LogScenario.options).1
+    #expect(try saved.entries(after: saved.base.index)[...] == newest[4...])
+  }
+
+  @Test func `a read replica does not become the new cluster`() throws {
+    let (disk, reader) = (FaultDisk(), UInt64(1 << 40))
+    try makeStoppedNode(disk, reader, entries: 4)
+    try makeStoppedNode(disk, 1, entries: 2)
+    let message = try errorMessage { _ = try ClusterRecovery.survey(["/n\(reader)"], disk: disk) }
+    #expect(message.contains("belongs to a read replica"))
+    #expect(try ClusterRecovery.survey(["/n\(reader)", "/n1"], disk: disk).chosen == 1)
+  }
+
   @Test func `one node of three is not a quorum, and a corrupt log does not count`() throws {
     let disk = FaultDisk()
     try makeStoppedNode(disk, 1, entries: 2)

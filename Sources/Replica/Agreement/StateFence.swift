@@ -22,6 +22,11 @@ public struct StateFence: Hashable, Sendable, CustomStringConvertible {
     "the state at index \(index) has hash \(Hex.encode(own)), but a majority has"
       + " \(Hex.encode(agreed)): this replica has diverged and must be rebuilt from a peer"
   }
+
+  /// Reads the fence of a stored state, if it has one.
+  package static func load(_ rows: any RowReader) throws -> StateFence? {
+    try rows.row(ReplicaRows.recordKey).flatMap { try StateRecord(decoding: $0).fence }
+  }
 }
 
 /// The state hash at a log index.

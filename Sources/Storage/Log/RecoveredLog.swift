@@ -30,17 +30,24 @@ public struct RecoveredLog: Sendable {
   /// Returns all entries after `index`. Valid until the log is compacted or truncated.
   ///
   /// - Throws: `StorageError` if a file is unreadable or entries after `index` were compacted.
-  /// - Complexity: O(n) time and memory. Use `LogStore.read` to read in chunks.
+  /// - Complexity: O(n) time and memory. Use `scan` to bound the memory.
   public func entries(after index: LogIndex) throws(StorageError) -> [Entry] {
     var entries: [Entry] = []
+    try scan(after: index) {
+      entries.append($0)
+      return true
+    }
+    return entries
+  }
+
+  /// Passes each entry after `index` to `body` until it returns `false`. Throws as `entries(after:)` does.
+  public func scan(after index: LogIndex, _ body: (Entry) -> Bool) throws(StorageError) {
     var position = index
     while position < last.index {
       let chunk = try store.read(after: position, bytesMax: 1 << 20).entries
-      guard let end = chunk.last else { break }
-      entries.append(contentsOf: chunk)
+      guard let end = chunk.last, chunk.allSatisfy(body) else { return }
       position = end.index
     }
-    return entries
   }
 
   /// Returns the term of an entry from `base` to `last`, or `nil` outside that range.

@@ -104,7 +104,7 @@ public enum SnapshotRestore {
     try NewLog.write(
       data, member: Member(id: node, incarnation: incarnation),
       term: Term(applied.term.value + ClusterRecovery.termStep),
-      base: applied, from: nil, store: nil, options: options)
+      base: applied, from: nil, upTo: applied.index, options: options)
     return (contents, incarnation)
   }
 }

@@ -21,6 +21,8 @@ struct Restoration {
   let erased: ErasedUsers?
   /// Whether the result is discarded, so that no user has to be erased.
   let isTrial: Bool
+  /// Whether the log after the target is not searched for erasures, which would apply it.
+  var skipsLaterLog = false
 
   private var exchange: UInt64 = 0
   /// The restored state as the old exchange had it, before any user was erased again.
@@ -142,6 +144,10 @@ struct Restoration {
     let (contents, time) = (try replay.finish(), replay.stamp)
     var later: [UserID] = []
     guard !isTrial, target != nil else { return (contents, time, later) }
+    guard !skipsLaterLog else {
+      erasureGap = "the later log was skipped"
+      return (contents, time, later)
+    }
     do {
       try archive.replay(after: replay.applied) { try replay.findErasures($0, erased: &later) }
       if replay.applied.index.value < plan.newestIndex {

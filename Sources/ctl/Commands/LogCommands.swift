@@ -15,12 +15,18 @@ struct LogCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "inspect", abstract: "List the entries of a node's log.",
       discussion: """
-        Shows the index, term, kind and size of each entry, then the log's range, term, vote \
-        and commit index.
+        Shows the index, term, kind, size and time of each entry, and its commands without secrets \
+        or personal data. Then shows the log's range, term, vote and commit index. An asset or \
+        symbol that the node has not stored yet appears as its id, with amounts in smallest units.
         """)
     @Argument(help: "The node's data directory.") var directory: String
     @Option(help: "The first index to show.") var from: UInt64 = 1
     @Option(help: "The maximum number of entries to show.") var count = 20
+    @Flag(
+      help:
+        "Add client order ids and the fields of the audit log, such as addresses. Keep this output private."
+    )
+    var details = false
     @OptionGroup var printing: OutputOptions
 
     func validate() throws {
@@ -33,27 +39,17 @@ struct LogCommand: ParsableCommand {
         guard try LinuxDisk().exists(data.logPath) else {
           throw StorageError(data.logPath, "no log found")
         }
-        let (store, log) = try LogStore.open(
+        let (_, log) = try LogStore.open(
           disk: LinuxDisk(), directory: data.logPath, identity: data.logIdentity)
-        var entries: [Entry] = []
-        var after = max(log.base.index, LogIndex(from == 0 ? 0 : from - 1))
-        while entries.count < count, after < log.last.index {
-          let chunk = try store.read(after: after, bytesMax: 1 << 20).entries
-          guard let end = chunk.last else { break }
-          entries += chunk.prefix(count - entries.count)
-          after = end.index
+        let names = MarketNames(data, log)
+        var entries: [EntryDescription] = []
+        try log.scan(after: max(log.base.index, LogIndex(from == 0 ? 0 : from - 1))) {
+          entries.append(EntryDescription($0, names, isDetailed: details))
+          return entries.count < count
         }
         printing.show(Self.json(log, entries)) { Self.table(log, entries) }
       } catch {
         throw CtlFailure(error.description)
-      }
-    }
-
-    private static func kind(_ entry: Entry) -> String {
-      switch entry.kind {
-      case .noop: "noop"
-      case .command: "command"
-      case .configuration: "configuration"
       }
     }
 
@@ -65,35 +61,32 @@ struct LogCommand: ParsableCommand {
       }
     }
 
-    private static func table(_ log: RecoveredLog, _ entries: [Entry]) -> String {
-      var table = Table("INDEX", "TERM", "KIND", "BYTES")
+    private static func table(_ log: RecoveredLog, _ entries: [EntryDescription]) -> String {
+      var table = Table("INDEX", "TERM", "KIND", "BYTES", "TIME")
       for entry in entries {
-        table.add("\(entry.index)", "\(entry.term)", kind(entry), "\(entry.payload.count)")
+        table.add("\(entry.id.index)", "\(entry.id.term)", entry.kind, "\(entry.bytes)", entry.time)
       }
+      let rows = zip(table.text.split(separator: "\n"), [[]] + entries.map(\.commandLines))
+      let list = rows.flatMap { [String($0)] + $1 }.joined(separator: "\n")
       let state = log.hardState
       let vote = state.vote.map { "\($0)" } ?? "none"
       return [
-        table.text, "", "begins after  \(log.base)", "ends at       \(log.last)",
+        list, "", "begins after  \(log.base)", "ends at       \(log.last)",
         "term          \(state.term)", "vote          \(vote)", "commit        \(state.commit)",
         "missing       \(missingEntries(log))",
       ].joined(separator: "\n")
     }
 
-    private static func json(_ log: RecoveredLog, _ entries: [Entry]) -> JSONValue {
+    private static func json(_ log: RecoveredLog, _ entries: [EntryDescription]) -> JSONValue {
       func number(_ value: some BinaryInteger) -> JSONValue { .number(String(value)) }
-      let list = entries.map { entry in
-        JSONValue.object([
-          .init("index", number(entry.index.value)), .init("term", number(entry.term.value)),
-          .init("kind", .string(kind(entry))), .init("bytes", number(entry.payload.count)),
-        ])
-      }
       return .object([
         .init("base", number(log.base.index.value)), .init("last", number(log.last.index.value)),
         .init("lastTerm", number(log.last.term.value)),
         .init("term", number(log.hardState.term.value)),
         .init("vote", log.hardState.vote.map { number($0.value) } ?? .null),
         .init("commit", number(log.hardState.commit.value)),
-        .init("missing", .string(missingEntries(log))), .init("entries", .array(list)),
+        .init("missing", .string(missingEntries(log))),
+        .init("entries", .array(entries.map(\.json))),
       ])
     }
   }

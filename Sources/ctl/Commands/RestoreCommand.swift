@@ -52,9 +52,14 @@ extension SnapshotCommand {
       help: ArgumentHelp(
         """
         A file of users to erase again: the output of 'exctl audit export', or one user number \
-        per line. The users erased in the rest of the archived log are always erased again.
+        per line. The users erased in the rest of the archived log are erased again too.
         """, valueName: "file"))
     var erased: String?
+    @Flag(
+      help:
+        "Do not search the log after the target for erasures. Use this if one of its entries crashes."
+    )
+    var skipLaterLog = false
     @OptionGroup var printing: OutputOptions
 
     func validate() throws {
@@ -85,6 +90,7 @@ extension SnapshotCommand {
     func run() throws {
       let erased = try erased.map(ErasedUsers.init)
       var restoration = Restoration(path: dataDir, node: NodeID(id), erased: erased)
+      restoration.skipsLaterLog = skipLaterLog
       let hasManifest: Bool
       do throws(StorageError) {
         hasManifest = try LinuxDisk().exists(backup + "/manifest")
