@@ -1,7 +1,9 @@
 """An exchange is founded once: empty volumes never become a second one, and wrong values install nothing."""
 
 import json
+import re
 
+from castle import ROOT
 from installation import VOTERS, eventually, run
 
 
@@ -69,3 +71,27 @@ def test_a_new_exchange_is_founded_on_request(castle):
     castle.upgrade(genesis="")
     assert castle.ids() == [1, 2, 3]
     assert {status["clusterId"] for status in castle.statuses()} == {"castle"}
+
+
+def test_crashed_voters_are_paused_and_recover_to_an_earlier_index(castle):
+    castle.exctl("account", "create", "kept")
+    index = max(status["commitIndex"] for status in castle.statuses())
+    castle.exctl("account", "create", "discarded")
+    castle.exctl("verify")
+    guide = (ROOT / "docs/operating/kubernetes.md").read_text().replace("\\\n", "")
+    for pod in VOTERS:
+        castle.kubectl("debug", pod, *re.search(r"kubectl debug castle-1 (.*)", guide)[1].split())
+        eventually(120, "no file", lambda pod=pod: "pause" in castle.exec("ls", "/var/lib/castle", pod=pod))
+        castle.kubectl("delete", "pod", "pause")
+        castle.try_exec("sh", "-c", "kill -ABRT 1", pod=pod)
+        castle.wait_log(pod, "paused for maintenance")
+        assert "crash: SIGABRT" in castle.kubectl("logs", "--previous", pod)
+    assert "createAccount" in castle.exec(
+        "exctl", "recover", "force-new-cluster", "--data-dir", "/var/lib/castle/node1", "--to-index", str(index),
+        "--confirm", f"lose everything after {index}")
+    castle.lose_volumes("castle-1", "castle-2")
+    castle.exec("rm", "/var/lib/castle/pause")
+    castle.exec("/etc/castle/join.py")
+    castle.wait_ready()
+    accounts = castle.exec("exctl", "account", "list", pod="castle-2")
+    assert "kept" in accounts and "discarded" not in accounts

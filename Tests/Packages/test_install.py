@@ -26,15 +26,6 @@ def said(*command: str | pathlib.Path, cwd: pathlib.Path = ROOT) -> str:
     return done.stdout
 
 
-@pytest.fixture(scope="module")
-def prefix(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    """An installation that was moved after it had been made."""
-    made = tmp_path_factory.mktemp("made")
-    said("env", f"CASTLE_BUILD={BUILD}", "make", "-s", "install", f"DESTDIR={made}", "PREFIX=/opt/castle")
-    moved = tmp_path_factory.mktemp("moved") / "castle"
-    return pathlib.Path(shutil.move(made / "opt/castle", moved))
-
-
 @pytest.mark.parametrize("program", PROGRAMS)
 def test_a_program_has_its_swift_library_beside_it(prefix, program):
     loaded = re.findall(r"=> (\S*(?:swift|Foundation|dispatch|Blocks)\S*)", said("ldd", prefix / "bin" / program))
