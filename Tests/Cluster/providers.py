@@ -205,7 +205,7 @@ class Scripted:
             pair = [urllib.parse.unquote_plus(part) for part in text.split(":")]
         if pair != [CLIENT, SECRET]:
             return 401, {"error": "invalid_client"}
-        sent, token, _ = self.grants.get(form["code"], ({}, None, None))
+        sent, token, _ = self.grants.get(form.get("code"), ({}, None, None))
         challenge = encoded(hashlib.sha256(form["code_verifier"].encode()).digest())
         if (sent.get("code_challenge"), sent.get("redirect_uri")) != (challenge, form["redirect_uri"]):
             return 400, {"error": "invalid_grant"}
