@@ -28,7 +28,7 @@ help:
 	@echo "make sim            simulate clusters with injected faults (SEEDS=n or A..B, JOBS=n)"
 	@echo "make mutants        inject each known bug and check that it is detected"
 	@echo "make rules          remove each login or funds check and expect its test to fail (CASES=\"6 21\")"
-	@echo "make fuzz           fuzz the parsers of untrusted input with libFuzzer (SECONDS=n)"
+	@echo "make fuzz           send extreme request sequences to a cluster, then fuzz the parsers (SECONDS=n)"
 	@echo "make compat         test client libraries against a live cluster; ALL=1 adds trading bots"
 	@echo "make clean          remove build output and .venv; data/ is kept"
 
@@ -106,7 +106,7 @@ rules:
 	@exec scripts/rules.py $(CASES)
 
 fuzz:
-	@exec scripts/fuzz.sh parsers $(SECONDS)
+	@exec scripts/fuzz.sh requests $(SECONDS)
 
 clean:
 	@rm -rf .build .venv dist

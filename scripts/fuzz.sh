@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
-# fuzz.sh [parsers|sockets|engine] [SECONDS]: libFuzzer over what reads bytes of strangers (ParserFuzz of the Gateway's
-# tests), over heads of HTTP and the peers' handshake, or over the command decoder and apply (Tests/Fuzz).
-# SANITIZE=fuzzer leaves the address sanitizer out, and is several times as fast. Findings and the corpus stay under
-# .build/fuzz. Not part of make test, which runs the parsers on seeds.
+# fuzz.sh [parsers|sockets|engine|sequences|requests] [SECONDS]: runs a fuzzer.
+#
+# parsers, sockets and engine are libFuzzer targets (Tests/Fuzz), whose findings and corpus stay in .build/fuzz.
+# SANITIZE=fuzzer omits the address sanitizer, which is several times as fast.
+# sequences runs Tests/Cluster/test_sequences.py with fresh seeds, on the binaries in CASTLE_BUILD if that is set.
+# requests (make fuzz) gives half of the time to sequences and half to parsers.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
+. scripts/python.sh
 
 target=${1:-parsers}
 seconds=${2:-60}
@@ -60,6 +63,27 @@ engine_seeds() {
   done <Tests/EngineTests/Scenarios/replay.log
 }
 
+run_sequences() {
+  [[ -n ${CASTLE_BUILD:-} ]] || scripts/build.sh
+  need_build_packages python3 python3-venv
+  need_python
+  mkdir -p .build
+  CASTLE_SEQUENCE_SECONDS=$seconds .venv/bin/python3 -m pytest "${pytest_options[@]}" -s Tests/Cluster/test_sequences.py
+}
+
+[[ $seconds =~ ^[1-9][0-9]*$ ]] || die "invalid duration '$seconds'; expected a positive number of seconds"
+case $target in
+  sequences)
+    run_sequences
+    exit
+    ;;
+  requests)
+    seconds=$(((seconds + 1) / 2))
+    run_sequences
+    exec scripts/fuzz.sh parsers "$seconds"
+    ;;
+esac
+
 need_packages libssl-dev libargon2-dev libqrencode-dev zlib1g-dev
 mkdir -p "$out/corpus"
 for file in CLinux/cmemory CLinux/cwire CGzip/cgzip; do
@@ -87,6 +111,6 @@ case $target in
     link Tests/Fuzz/EngineFuzz.swift
     engine_seeds
     ;;
-  *) die "unknown target '$target'; expected parsers, sockets or engine" ;;
+  *) die "unknown target '$target'; expected parsers, sockets, engine, sequences or requests" ;;
 esac
 exec "$out/fuzz" -max_total_time="$seconds" -max_len="$longest" -artifact_prefix="$out/" "$out/corpus"
