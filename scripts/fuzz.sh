@@ -16,7 +16,8 @@ out=.build/fuzz/$target
 # Hooks of comparisons would take half of the time, and the seeds have every word that counts.
 watched=(-sanitize="${SANITIZE:-fuzzer,address}" -sanitize-coverage=edge,inline-8bit-counters,pc-table)
 flags=(-O -swift-version 6 -package-name castle -parse-as-library
-  -enable-testing -I "$out" -I Sources/CLinux/include -I Sources/COpenSSL -I Sources/CArgon2 -I Sources/CQR)
+  -enable-testing -I "$out" -I Sources/CLinux/include -I Sources/COpenSSL -I Sources/CArgon2 -I Sources/CQR
+  -I Sources/CPCRE2)
 objects=()
 longest=8192
 
@@ -34,14 +35,14 @@ room() {
 # Links the rooms with the sources that are given.
 link() {
   swiftc "${flags[@]}" "${watched[@]}" -wmo -module-name Fuzz "$@" "${objects[@]}" -lcrypto -largon2 -lqrencode -lz \
-    -o "$out/fuzz"
+    -lpcre2-8 -o "$out/fuzz"
 }
 
 # Links the files of Node that look at sockets with everything that the release build made for it.
 link_sockets() {
   local node=Sources/Node release=.build/release map
   for map in "$release"/*.build/module.modulemap \
-    Sources/{CLinux/include,COpenSSL,CArgon2,CQR,CRocksDB}/module.modulemap \
+    Sources/{CLinux/include,COpenSSL,CArgon2,CQR,CPCRE2,CRocksDB}/module.modulemap \
     .build/checkouts/{swift-atomics/Sources/_AtomicsShims,swift-nio/Sources/CNIOWindows}/include/module.modulemap; do
     flags+=(-Xcc "-fmodule-map-file=$map")
   done
@@ -84,9 +85,9 @@ case $target in
     ;;
 esac
 
-need_packages libssl-dev libargon2-dev libqrencode-dev zlib1g-dev
+need_packages libssl-dev libargon2-dev libqrencode-dev libpcre2-dev zlib1g-dev
 mkdir -p "$out/corpus"
-for file in CLinux/cmemory CLinux/cwire CGzip/cgzip; do
+for file in CLinux/ccrash CLinux/cmemory CLinux/cwire CGzip/cgzip; do
   cc -O2 -c "-ISources/${file%/*}/include" "Sources/$file.c" -o "$out/${file#*/}.o"
   objects+=("$out/${file#*/}.o")
 done
