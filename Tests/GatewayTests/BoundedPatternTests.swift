@@ -10,7 +10,7 @@ import Wire
 @Suite struct BoundedPatternTests {
   private func accepts(_ text: String, _ pattern: String, asTag: Bool = false) -> Bool {
     var network = Network(asset: AssetID(1), name: "BTC")
-    network[keyPath: asTag ? \.tagPattern : \.addressPattern] = pattern
+    if asTag { network.tagPattern = pattern } else { network.addressPattern = pattern }
     return (try? network.check(address: asTag ? "a" : text, tag: asTag ? text : "")) != nil
   }
 
