@@ -38,7 +38,8 @@ import Wire
 
   @Test func `a recovery rejects a fenced state`() throws {
     let folder = TemporaryDirectory("fence")
-    var (machine, rows) = (StateMachine(), RowBatch())
+    var machine = StateMachine()
+    var rows = RowBatch()
     machine.collectRows(into: &rows)
     // Version 1 of the record, with no samples and a fence.
     rows.put(ReplicaRows.recordKey, [0, 1, 0, 0, 1] + Array(1...40))
