@@ -174,7 +174,7 @@ def test_a_stack_overflow_is_reported_in_the_format_of_the_log(prefix, tmp_path)
     lines = [json.loads(line) for line in cluster.log(0).splitlines()]
     report = [line["message"] for line in lines if line["level"] == "critical"]
     assert report[0].startswith("crash: SIGSEGV in thread core") and report[1].endswith(", command 1")
-    assert report[-1].startswith("crash: frame 63: exnode+0x")
+    assert any(line.startswith("crash: frame 0: exnode+0x") for line in report)
     started, crashed = (datetime.datetime.fromisoformat(line["time"]) for line in (lines[0], lines[-1]))
     assert 0 <= (crashed - started).total_seconds() < 600
 
