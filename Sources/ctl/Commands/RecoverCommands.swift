@@ -84,7 +84,8 @@ struct RecoverCommand: ParsableCommand {
           directory.path,
           """
           this directory and the others hold a quorum, so the cluster can continue \
-          without loss; start these nodes instead, or pass --despite-quorum
+          without loss; start these nodes instead, or pass --despite-quorum; if an entry \
+          crashes them, pass the index before it as --to-index
           """)
       }
       guard confirmed("lose everything after \(recovery.keptUpTo.index)") else {
@@ -128,7 +129,8 @@ struct RecoverCommand: ParsableCommand {
       return """
         Discarded: index \(recovery.keptUpTo.index.next) to \(log.last.index), with \(commands) \
         \(commands == 1 ? "command" : "commands") that may have been acknowledged. A copy goes to \
-        \(recovery.discardedPath).
+        \(recovery.discardedPath). Entry \(recovery.keptUpTo.index) is kept, so it must precede \
+        the one that crashes.
         """
     }
 
