@@ -102,7 +102,7 @@ struct NetworkHandlers: AdminHandlers {
           name, "must be up to \(Network.patternMax) printable ASCII characters without spaces")
       }
       guard Network.isPattern(text) else {
-        throw fields.invalid(name, "is not a valid regular expression")
+        throw fields.invalid(name, "is not a valid regular expression, or is too complex")
       }
       network[keyPath: path] = text
     }
