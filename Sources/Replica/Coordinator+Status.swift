@@ -112,7 +112,10 @@ extension Coordinator {
           + " decide which is correct (\(voices.joined(separator: ", "))); snapshots of these"
           + " states are not sent")
     }
-    if let rejected = consensus.rejected, rejected.term == consensus.term {
+    // A leader's term outlasts the replacement of the sender, which must clear the fault.
+    if let rejected = consensus.rejected, rejected.term == consensus.term,
+      consensus.role != .leader || configuration?.member(rejected.sender) != nil
+    {
       faults.append(
         "a message was rejected, because \(rejected): run `exctl verify` and replace the diverged node"
       )
