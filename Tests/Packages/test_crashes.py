@@ -122,7 +122,9 @@ def test_the_manual_recovers_from_an_entry_that_crashes_every_node(prefix, tmp_p
                              rf"(?:.*\n)*?.*thread {thread} was applying entry (\d+)(?:, command (\d+))?\n", logs())
         (entry, number), = set(reports)
         assert bool(number) == (thread == "core")
-        assert FUNCTIONS[thread] in output.split("Build ID")[1].splitlines()[1]
+        # Bash can report the crashed jobs between any two commands.
+        first_frame = re.search(r"(?m)^\S+ at \S+:\S+$", output)[0]
+        assert FUNCTIONS[thread] in first_frame
         assert f"{thread.title()}Thread" in output
         trigger = f"{number}: amendOrder account={customer.account} symbol=BTCUSDT order={order} quantity=0.005 "
         assert re.search(rf"(?m)^{entry} .*\n(  .*\n)*?  command \d*{trigger}", output), output
