@@ -125,6 +125,24 @@ import Testing
     }
   }
 
+  @Test func `the leader reports an impossible message until its sender is removed`() throws {
+    let world = try Self.serving(116)
+    let leader = try #require(world.leader)
+    let boot = try #require(leader.boot)
+    let sender = try #require(world.nodes.first { $0 !== leader })
+    let message = Message(
+      from: sender.id, to: leader.id, term: boot.coordinator.term,
+      body: .appendResponse(.accepted(match: LogIndex(1_000_000))))
+    let now = leader.now(world.time)
+    boot.coordinator.receive(
+      PeerMessage(wall: now.wall, .raft(message)), from: sender.id, now, &boot.effects)
+    #expect(try world.status(leader).faults.contains { $0.contains("index 1000000") })
+    try Self.expectCommitted(.remove(sender.id), world)
+    #expect(world.run(upTo: 5_000_000) { Self.voters(world).count == 2 })
+    #expect(boot.coordinator.term == message.term)
+    #expect(try !world.status(leader).faults.contains { $0.contains("index 1000000") })
+  }
+
   @Test func `a follower knows that its leader accepts admin requests`() throws {
     let world = try Self.serving(115)
     let leader = try #require(world.leader)
