@@ -182,6 +182,13 @@ import Testing
     #expect(!session.combined)
   }
 
+  @Test func `does not search the request for a long unknown method`() throws {
+    var session = try session("/ws")
+    let text = #"{"method":"\#(String(repeating: "x", count: 300))","id":1}"#
+    let response = send(&session, text).joined()
+    #expect(response.contains("at line 1 column \(text.count + 1)"))
+  }
+
   @Test func `rejects an id that cannot be echoed`() throws {
     let long = String(repeating: "x", count: 37)
     for id in ["1.5", "true", "{}", "[1]", "99999999999999999999", "\"\(long)\""] {
