@@ -131,7 +131,7 @@ import Testing
     let boot = try #require(leader.boot)
     let sender = try #require(world.nodes.first { $0 !== leader })
     let message = Message(
-      from: sender.id, to: leader.id, term: boot.coordinator.term,
+      from: sender.id, to: leader.id, term: Term(boot.coordinator.term),
       body: .appendResponse(.accepted(match: LogIndex(1_000_000))))
     let now = leader.now(world.time)
     boot.coordinator.receive(
@@ -139,7 +139,7 @@ import Testing
     #expect(try world.status(leader).faults.contains { $0.contains("index 1000000") })
     try Self.expectCommitted(.remove(sender.id), world)
     #expect(world.run(upTo: 5_000_000) { Self.voters(world).count == 2 })
-    #expect(boot.coordinator.term == message.term)
+    #expect(boot.coordinator.term == message.term.value)
     #expect(try !world.status(leader).faults.contains { $0.contains("index 1000000") })
   }
 
