@@ -84,7 +84,9 @@ class Sequence(Values):
         error = Refused(status, body)
         if status in (503, 504) or error.code == -1021:
             raise Unavailable(f"{operation}: {error}")
-        assert status < 500, f"{operation}: {error}"
+        # The admin API returns 502 if the mail server rejects a mutant's address. A plain sequence still fails.
+        is_bad_recipient = status == 502 and "the email was not accepted: RCPT failed: 553" in str(error)
+        assert status < 500 or is_bad_recipient, f"{operation}: {error}"
         if status >= 400:
             raise error
         self.venue.succeeded.add(operation)
