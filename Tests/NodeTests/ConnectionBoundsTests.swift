@@ -1,4 +1,4 @@
-// ConnectionBoundsTests: the output, subscriptions and work that one client can cause.
+// ConnectionBoundsTests: the output and the subscriptions that one client can make a node hold.
 
 import BinanceAPI
 import Gateway
@@ -24,16 +24,6 @@ private final class FullSocket: ChannelOutboundHandler {
 private final class LargeResponses: HTTPService {
   func handle(_ request: HTTPRequest, _ slot: ResponseSlot, on loop: LoopState, isRetry: Bool) {
     slot.send(Response(body: [UInt8](repeating: 0x20, count: responseBytes)))
-  }
-
-  func finish(_ response: Response, address: ClientAddress) -> HTTPResponse {
-    HTTPResponse(response)
-  }
-}
-
-private final class EchoedKey: HTTPService {
-  func handle(_ request: HTTPRequest, _ slot: ResponseSlot, on loop: LoopState, isRetry: Bool) {
-    slot.send(Response(body: Array((request.apiKey ?? "").utf8)))
   }
 
   func finish(_ response: Response, address: ClientAddress) -> HTTPResponse {
@@ -101,18 +91,6 @@ private final class LargeMessages: WebSocketSession {
       (socket.isFull, channel.isWritable) = (false, true)
       channel.pipeline.fireChannelWritabilityChanged()
       #expect(try channel.sent().count / responseBytes == 16)
-    }
-  }
-
-  @Test func `a long run of combining marks in a header is split`() throws {
-    try withLoop { channel, loop in
-      let options = HTTPServer.Options(service: EchoedKey(), proxies: { TrustedProxies() })
-      try HTTPServer.configure(channel, loop, options, nil, nil)
-      let marks = String(repeating: "\u{301}", count: 600)
-      try channel.receive(utf8("GET / HTTP/1.1\r\nHost: a\r\nX-MBX-APIKEY: a\(marks)\r\n\r\n"))
-      let response = String(decoding: try channel.sent(), as: UTF8.self)
-      let runs = response.unicodeScalars.split(separator: "\u{34F}")
-      #expect(runs.map { run in run.count { !$0.isASCII } } == [256, 256, 88])
     }
   }
 

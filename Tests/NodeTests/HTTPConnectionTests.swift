@@ -71,6 +71,14 @@ private final class RecordingService: HTTPService, @unchecked Sendable {  // one
     #expect(request.apiKey == "k")
   }
 
+  @Test func `a long run of combining marks in a header is split`() throws {
+    let marks = String(repeating: "\u{301}", count: 600)
+    try connect { try $0.receive(get("/", "X-MBX-APIKEY: a\(marks)\r\n")) }
+    let key = try #require(service.requests.first?.apiKey)
+    let runs = key.unicodeScalars.split(separator: "\u{34F}")
+    #expect(runs.map { run in run.count { !$0.isASCII } } == [256, 256, 88])
+  }
+
   @Test func `pipelined responses are sent in request order`() throws {
     try connect { channel in
       try channel.receive(get("/1") + get("/2"))
