@@ -32,7 +32,6 @@ static pthread_key_t thread_key;
 static char program_name[16], program_version[32], build_id[41] = "unknown";
 static atomic_bool is_installed, uses_json;
 static atomic_int fatal_signal;
-static struct sigaction previous[NSIG];
 
 struct cl_entries cl_note_entries(uint64_t first, uint64_t last) {
     if (!current) return (struct cl_entries){0, 0};
@@ -135,7 +134,7 @@ static void end_process(int unused) {
     _exit(128 + fatal_signal);
 }
 
-static void report(int number, siginfo_t *info, void *context) {
+static void report(int number) {
     if (!atomic_compare_exchange_strong(&fatal_signal, &(int){0}, number)) {
         for (;;) pause();
     }
@@ -157,8 +156,7 @@ static void report(int number, siginfo_t *info, void *context) {
     void *frames[2 + FRAMES_MAX];
     log_frames(frames + 2, backtrace(frames, 2 + FRAMES_MAX) - 2);
 
-    // Where a Swift toolchain is installed, its runtime adds a backtrace with names.
-    if (previous[number].sa_flags & SA_SIGINFO) previous[number].sa_sigaction(number, info, context);
+    // Swift's own handler must not run: its child process inherits the ports, and hangs if this one ends first.
     end_process(0);
 }
 
@@ -217,6 +215,6 @@ void cl_report_crashes(const char *program, const char *version) {
     cl_register_thread("main");
 
     const int numbers[] = {SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SIGSEGV, SIGSYS};
-    struct sigaction action = {.sa_sigaction = report, .sa_flags = SA_SIGINFO | SA_ONSTACK};
-    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) sigaction(numbers[i], &action, &previous[numbers[i]]);
+    struct sigaction action = {.sa_handler = report, .sa_flags = SA_ONSTACK};
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) sigaction(numbers[i], &action, NULL);
 }

@@ -190,3 +190,11 @@ def test_a_node_ends_even_if_nobody_reads_its_report(prefix, tmp_path):
         while pipe.write(b"."):
             pass
         assert cluster.kill(0, signal.SIGABRT) == -signal.SIGABRT
+
+
+def test_a_crash_starts_no_process_that_could_keep_the_ports(tmp_path, monkeypatch):
+    monkeypatch.setenv("SWIFT_BACKTRACE", "enable=yes")
+    with Cluster(nodes=1, folder=tmp_path) as cluster:
+        cluster.processes[0].send_signal(signal.SIGSEGV)
+        assert cluster.processes[0].wait(30) == -signal.SIGSEGV
+    assert "crash: frame" in cluster.log(0).splitlines()[-1]
