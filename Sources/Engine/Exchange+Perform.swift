@@ -101,7 +101,7 @@ extension Exchange {
   /// Authorises a cancel sent with a session or the admin token, and returns the index of the orders' account.
   func canceller(
     user key: KeyID, for account: AccountID, at stamp: Int64
-  ) throws(Rejection) -> Int32 {
+  ) throws(Rejection) -> AccountIndex {
     guard isAt(Behaviour.users), try users.cancellingOperator(key, stamp, shared) != nil else {
       return try trader(key, for: account, at: stamp)
     }

@@ -234,7 +234,7 @@ public struct Exchange: ~Copyable {
   // trade.
   func trader(
     _ key: KeyID, for account: AccountID, at stamp: Int64
-  ) throws(Rejection) -> Int32 {
+  ) throws(Rejection) -> AccountIndex {
     guard key != .admin else { throw .permissionMissing }
     let state = try users.activeKeyState(key, stamp, shared)
     guard shared.accounts.id(state.account) == account, state.permissions.contains(.trade) else {
@@ -248,7 +248,7 @@ public struct Exchange: ~Copyable {
   @inline(__always)
   func unlockedTrader(
     _ key: KeyID, for account: AccountID, at stamp: Int64
-  ) throws(Rejection) -> Int32 {
+  ) throws(Rejection) -> AccountIndex {
     let index = try trader(key, for: account, at: stamp)
     guard !shared.accounts.isLocked(index) || injector.has(.lockIgnored) else {
       throw .personStateRefused
@@ -259,7 +259,7 @@ public struct Exchange: ~Copyable {
     return index
   }
 
-  func lacksTradeLevel(_ account: Int32, _ stamp: Int64) -> Bool {
+  func lacksTradeLevel(_ account: AccountIndex, _ stamp: Int64) -> Bool {
     guard let owner = users.owner(ofIndex: account, shared) else { return false }
     return users.policy.identityChecks.blocksTrading(of: owner, at: stamp)
   }
@@ -269,7 +269,7 @@ public struct Exchange: ~Copyable {
   @inline(__always)
   func canceller(
     _ key: KeyID, for account: AccountID, at stamp: Int64
-  ) throws(Rejection) -> Int32 {
+  ) throws(Rejection) -> AccountIndex {
     if key.isPlain { return try trader(key, for: account, at: stamp) }
     return try canceller(user: key, for: account, at: stamp)
   }

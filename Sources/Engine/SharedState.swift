@@ -21,7 +21,7 @@ struct SharedState: ~Copyable {
 
   init(_ register: AccountRegister) {
     accounts = AccountTable(register)
-    for _ in 0..<AccountTable.firstCustomer { ledger.addAccount() }
+    for _ in 0..<AccountTable.firstCustomer.value { ledger.addAccount() }
   }
 
   mutating func inject(_ injector: BugInjector<EngineBug>) {

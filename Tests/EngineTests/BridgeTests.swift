@@ -124,7 +124,7 @@ import Wire
     world.begin(World.setUp(accounts: 0) + World.bridge(accounts: 0, funds: 0))
     func bridges(_ discounted: AssetID) -> [[Int32]] {
       world.run(.setDiscount(DiscountSettings(asset: discounted, factor: 1)))
-      return (1...4).map { Array(world.exchange.discount.routes.bridges(from: AssetID($0))) }
+      return (1...4).map { world.exchange.discount.routes.bridges(from: AssetID($0)).map(\.value) }
     }
     // Indexes 0, 1 and 2 are BASEQUOTE, OTHERQUOTE and FOURTHBASE.
     #expect(bridges(World.other) == [[0], [], [], []])

@@ -100,13 +100,13 @@ import Wire
   @Test func `one account cannot exhaust the countdown capacity`() throws {
     var countdowns = Countdowns()
     for symbol in 0..<Countdowns.perAccountMax {
-      #expect(countdowns.hasCapacity(for: 1))
-      countdowns.add(Countdown(deadline: 5, account: 1, symbol: symbol))
+      #expect(countdowns.hasCapacity(for: AccountIndex(1)))
+      countdowns.add(Countdown(deadline: 5, account: AccountIndex(1), symbol: SymbolIndex(symbol)))
     }
-    #expect(!countdowns.hasCapacity(for: 1))
-    #expect(countdowns.hasCapacity(for: 2))
+    #expect(!countdowns.hasCapacity(for: AccountIndex(1)))
+    #expect(countdowns.hasCapacity(for: AccountIndex(2)))
     countdowns.remove(try #require(countdowns.first))
-    #expect(countdowns.hasCapacity(for: 1))
+    #expect(countdowns.hasCapacity(for: AccountIndex(1)))
   }
 
   @Test func `a countdown that skips orders is detected`() {

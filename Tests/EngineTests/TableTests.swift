@@ -91,7 +91,8 @@ import Wire
       }
       if model.isEmpty || random.chance(50) {
         let record = OrderRecord(
-          view.id, view.side, price: 1, remaining: 1, account: 7, symbol: 8)
+          view.id, view.side, price: 1, remaining: 1, account: AccountIndex(7),
+          symbol: SymbolIndex(8))
         let slot = slab.add(record, view, priority: 1, fingerprint: UInt64(step))
         model[slot] = view
       } else if let slot = model.keys.sorted().randomElement(using: &random) {
@@ -118,8 +119,8 @@ import Wire
   private static func validOrder(_ view: OrderView, _ id: OrderID) -> OrderView {
     var view = view
     view.id = id
-    view.account = AccountTable.id(7)
-    view.symbol = SymbolTable.id(8)
+    view.account = AccountTable.id(AccountIndex(7))
+    view.symbol = SymbolTable.id(SymbolIndex(8))
     view.makerRate = Int64(UInt64(bitPattern: view.makerRate) % UInt64(Amounts.rateMax + 1))
     view.takerRate = Int64(UInt64(bitPattern: view.takerRate) % UInt64(Amounts.rateMax + 1))
     return view

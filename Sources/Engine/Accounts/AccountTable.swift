@@ -8,6 +8,9 @@
 import Schema
 import Wire
 
+/// An account's position in `AccountTable`. Rows and events use its `AccountID` instead.
+typealias AccountIndex = SlabIndex<AccountState>
+
 /// The fields of an account that are needed to place and cancel orders.
 struct AccountState {
   var limits: OrderLimits
@@ -36,13 +39,13 @@ struct AccountState {
   var closedCount: Int32 = 0
 }
 
-/// An account's links to related accounts and its owner, as indexes or -1.
+/// An account's links to related accounts and its owner.
 struct AccountLinks {
-  var parent: Int32 = -1
-  var newestChild: Int32 = -1
+  var parent: AccountIndex = .absent
+  var newestChild: AccountIndex = .absent
   /// The sub-account of the same parent that was created just before this one.
-  var sibling: Int32 = -1
-  /// The user who owns the account.
+  var sibling: AccountIndex = .absent
+  /// The user who owns the account, or -1.
   var owner: Int32 = -1
 }
 
@@ -61,18 +64,18 @@ struct OpenOrderList {
 
 /// The fields of an API key that are needed to authorise an order.
 struct KeyState {
-  var account: Int32
+  var account: AccountIndex
   var permissions: Permissions
   /// The expiry time: `.min` for a revoked key, `.max` for a key that never expires.
   var end: Int64
 
-  init(account: Int32, _ key: KeyInfo) {
+  init(account: AccountIndex, _ key: KeyInfo) {
     self.account = account
     permissions = key.permissions
     end = key.revoked ? .min : key.terms.end == 0 ? .max : key.terms.end
   }
 
-  init(account: Int32, permissions: Permissions, end: Int64) {
+  init(account: AccountIndex, permissions: Permissions, end: Int64) {
     self.account = account
     self.permissions = permissions
     self.end = end
@@ -82,16 +85,16 @@ struct KeyState {
 /// The table of all accounts and API keys.
 struct AccountTable: ~Copyable {
   /// The indexes of the system accounts.
-  static let custody: Int32 = 1
-  static let fees: Int32 = 2
-  static let firstCustomer: Int32 = 3
+  static let custody = AccountIndex(1)
+  static let fees = AccountIndex(2)
+  static let firstCustomer = AccountIndex(3)
   static let countMax = 4_000_000
   static let keysMax = 8_000_000
 
   var states = Slab<AccountState>(capacity: 64)
   var openOrderLists = Blocks<OpenOrderList>(blank: OpenOrderList())
   /// Accounts whose order counts changed since their rows were written.
-  var dirtyWindows = List<Int32>()
+  var dirtyWindows = List<AccountIndex>()
   private(set) var links = List<AccountLinks>()
   private(set) var keyStates = Slab<KeyState>(capacity: 64)
   /// The account and key definitions.
@@ -100,7 +103,7 @@ struct AccountTable: ~Copyable {
   /// Creates a table that stores its definitions in `register`, which must be empty and have no other writer.
   init(_ register: AccountRegister) {
     self.register = register
-    for _ in 0..<Self.firstCustomer {
+    for _ in 0..<Self.firstCustomer.value {
       _ = states.allocate(AccountState(limits: OrderLimits(per10Seconds: 0, perDay: 0)))
       links.append(AccountLinks())
     }
@@ -108,38 +111,38 @@ struct AccountTable: ~Copyable {
 
   /// Returns the index of an account, or `nil` if it does not exist.
   @inline(__always)
-  func index(of id: AccountID) -> Int32? {
+  func index(of id: AccountID) -> AccountIndex? {
     if id >= AccountID.firstCustomer {
       let index = id.value - AccountID.firstCustomer.value
-      return index < UInt64(count) ? Int32(index) + Self.firstCustomer : nil
+      return index < UInt64(count) ? AccountIndex(Int32(index) + Self.firstCustomer.value) : nil
     }
-    return id.value < UInt64(Self.firstCustomer) ? Int32(id.value) : nil
+    return id.value < UInt64(Self.firstCustomer.value) ? AccountIndex(Int32(id.value)) : nil
   }
 
   /// Returns the id of the account at `index`.
   @inline(__always)
-  func id(_ index: Int32) -> AccountID { Self.id(index) }
+  func id(_ index: AccountIndex) -> AccountID { Self.id(index) }
 
   /// Computes an account's id from its index. Accounts are numbered without gaps.
   @inline(__always)
-  static func id(_ index: Int32) -> AccountID {
+  static func id(_ index: AccountIndex) -> AccountID {
     index < firstCustomer
-      ? AccountID(UInt64(index))
-      : AccountID(AccountID.firstCustomer.value + UInt64(index - firstCustomer))
+      ? AccountID(UInt64(index.value))
+      : AccountID(AccountID.firstCustomer.value + UInt64(index.value - firstCustomer.value))
   }
 
   /// The numbers of customer accounts and keys.
-  var count: Int { Int(states.count - Self.firstCustomer) }
+  var count: Int { Int(states.count - Self.firstCustomer.value) }
   var keyCount: Int { Int(keyStates.count) }
 
   /// Decodes the account's definition from its row. Avoid this on hot paths.
-  func info(_ index: Int32) -> AccountInfo {
+  func info(_ index: AccountIndex) -> AccountInfo {
     guard let info = register.account(id(index)) else { preconditionFailure("no such account") }
     return info
   }
 
   /// Returns the account's definition, encoded as it is stored.
-  func row(_ index: Int32) -> [UInt8] {
+  func row(_ index: AccountIndex) -> [UInt8] {
     guard let row = register.row(of: id(index)) else { preconditionFailure("no such account") }
     return row
   }
@@ -157,10 +160,10 @@ struct AccountTable: ~Copyable {
   func key(_ id: KeyID) -> KeyInfo? { register.key(id) }
 
   /// Returns all keys of an account and of its sub-accounts, including revoked ones.
-  func keys(under index: Int32) -> [KeyInfo] {
+  func keys(under index: AccountIndex) -> [KeyInfo] {
     var keys = register.keys(of: id(index))
     var child = links[Int(index)].newestChild
-    while child >= 0 {
+    while child != .absent {
       keys += register.keys(of: id(child))
       child = links[Int(child)].sibling
     }
@@ -181,7 +184,8 @@ struct AccountTable: ~Copyable {
   mutating func add(_ info: AccountInfo, row: [UInt8]) {
     precondition(info.id == nextAccount, "account ids must be consecutive")
     register.put(info, row: row)
-    let index = states.allocate(
+    let index = states.indices.upperBound
+    _ = states.allocate(
       AccountState(
         limits: info.limits, tradeGroup: info.tradeGroup, permissions: info.permissions,
         usesDiscount: info.usesDiscount))
@@ -194,30 +198,32 @@ struct AccountTable: ~Copyable {
   }
 
   /// Sets the account's owner and lock state.
-  mutating func own(_ index: Int32, by user: Int32, isLocked: Bool) {
+  mutating func own(_ index: AccountIndex, by user: Int32, isLocked: Bool) {
     links[Int(index)].owner = user
     states[index].isLocked = isLocked
   }
 
   /// Returns whether the account or its parent is locked.
   @inline(__always)
-  func isLocked(_ index: Int32) -> Bool {
+  func isLocked(_ index: AccountIndex) -> Bool {
     if states[index].isLocked { return true }
     return states[index].isChild && states[links[Int(index)].parent].isLocked
   }
 
   /// Returns the index of the account's parent, or `index` itself for a main account.
   @inline(__always)
-  func main(_ index: Int32) -> Int32 { states[index].isChild ? links[Int(index)].parent : index }
+  func main(_ index: AccountIndex) -> AccountIndex {
+    states[index].isChild ? links[Int(index)].parent : index
+  }
 
   /// Returns the index of the user who owns the account or its parent, or -1.
-  func owner(_ index: Int32) -> Int32 {
+  func owner(_ index: AccountIndex) -> Int32 {
     let parent = links[Int(index)].parent
-    return links[Int(parent >= 0 ? parent : index)].owner
+    return links[Int(parent != .absent ? parent : index)].owner
   }
 
   /// Adds a key, whose id must be `nextKey`. `row` is its encoded row value.
-  mutating func add(_ key: KeyInfo, account: Int32, row: [UInt8]) {
+  mutating func add(_ key: KeyInfo, account: AccountIndex, row: [UInt8]) {
     precondition(key.id == nextKey, "key ids must be consecutive")
     register.put(key, row: row)
     _ = keyStates.allocate(KeyState(account: account, key))
@@ -231,7 +237,7 @@ struct AccountTable: ~Copyable {
   }
 
   /// Updates an account. Its name must not change.
-  mutating func change(_ index: Int32, _ info: AccountInfo) {
+  mutating func change(_ index: AccountIndex, _ info: AccountInfo) {
     states[index].limits = info.limits
     states[index].tradeGroup = info.tradeGroup
     states[index].permissions = info.permissions
@@ -240,13 +246,13 @@ struct AccountTable: ~Copyable {
   }
 
   /// Counts an order placed at `stamp` towards the account's order rate limits.
-  mutating func countOrder(_ index: Int32, at stamp: Int64) {
+  mutating func countOrder(_ index: AccountIndex, at stamp: Int64) {
     states[index].windows = states[index].windows.counting(at: stamp)
     markWindows(index)
   }
 
   /// Lowers the account's rate limit counts of unfilled orders after an order's first fill, but not below zero.
-  mutating func countFirstFill(_ index: Int32, isMaker: Bool, at stamp: Int64) {
+  mutating func countFirstFill(_ index: AccountIndex, isMaker: Bool, at stamp: Int64) {
     let counts = states[index].windows.counts(at: stamp)
     guard counts.in10Seconds > 0 || counts.inDay > 0 else { return }
     states[index].windows = states[index].windows.filling(isMaker: isMaker, at: stamp)
@@ -255,7 +261,7 @@ struct AccountTable: ~Copyable {
 
   /// Marks the account's order counts row as out of date.
   @inline(__always)
-  mutating func markWindows(_ index: Int32) {
+  mutating func markWindows(_ index: AccountIndex) {
     if !states[index].windowsTag.dirty {
       states[index].windowsTag.dirty = true
       dirtyWindows.append(index)
@@ -268,21 +274,21 @@ struct AccountTable: ~Copyable {
 
   /// Prefetches the account's list of open orders on a symbol.
   @inline(__always)
-  func prefetchOpenOrders(_ index: Int32, _ symbol: Int32) {
-    openOrderLists.prefetch(states[index].openOrderLists, symbol)
+  func prefetchOpenOrders(_ index: AccountIndex, _ symbol: SymbolIndex) {
+    openOrderLists.prefetch(states[index].openOrderLists, symbol.value)
   }
 
   /// Returns the account's list of open orders on a symbol.
   @inline(__always)
-  func openOrderList(_ index: Int32, _ symbol: Int32) -> OpenOrderList {
-    let found = openOrderLists.find(states[index].openOrderLists, symbol)
+  func openOrderList(_ index: AccountIndex, _ symbol: SymbolIndex) -> OpenOrderList {
+    let found = openOrderLists.find(states[index].openOrderLists, symbol.value)
     return found >= 0 ? openOrderLists[found] : OpenOrderList()
   }
 
   /// Returns the index in `openOrderLists` of the account's open orders on a symbol, creating the entry if
   /// needed.
   @inline(__always)
-  mutating func ensureOpenOrderList(_ index: Int32, _ symbol: Int32) -> Int {
-    openOrderLists.findOrInsert(&states[index].openOrderLists, symbol)
+  mutating func ensureOpenOrderList(_ index: AccountIndex, _ symbol: SymbolIndex) -> Int {
+    openOrderLists.findOrInsert(&states[index].openOrderLists, symbol.value)
   }
 }

@@ -34,7 +34,7 @@ struct CommissionTable {
 extension Exchange {
   /// Returns the account's rates on the symbol: its own override, else the override for all
   /// accounts, else the symbol's rates. `tier` replaces the standard component of the last two.
-  func commission(_ account: AccountID, _ symbol: Int32, _ tier: FeeTier?) -> Commission {
+  func commission(_ account: AccountID, _ symbol: SymbolIndex, _ tier: FeeTier?) -> Commission {
     let state = symbols.states[symbol]
     if !commissions.isEmpty {
       if let own = commissions.find(account, state.id) { return own.commission }
@@ -47,7 +47,7 @@ extension Exchange {
   /// Returns the commission rates for a new order. The order keeps them even if the rates change later.
   @inline(__always)
   func frozenRates(
-    _ account: AccountID, _ side: Side, _ symbol: Int32, _ tier: FeeTier?
+    _ account: AccountID, _ side: Side, _ symbol: SymbolIndex, _ tier: FeeTier?
   ) -> (maker: Int64, taker: Int64) {
     guard commissions.isEmpty else { return commission(account, symbol, tier).rates(side) }
     if let tier { return (tier.maker, tier.taker) }

@@ -80,7 +80,7 @@ extension Exchange {
   /// Returns the rates at which a new order pays commission in the discount asset, or `.none` if it gets no
   /// discount. The order keeps them even if the rates change later.
   @inline(__always)
-  func frozenDiscount(_ account: AccountID, _ side: Side, _ symbol: Int32, _ tier: FeeTier?)
+  func frozenDiscount(_ account: AccountID, _ side: Side, _ symbol: SymbolIndex, _ tier: FeeTier?)
     -> DiscountTerms
   {
     guard discount.isOn, symbols.states[symbol].offersDiscount,

@@ -32,7 +32,7 @@ struct FeeTierTable: ~Copyable {
   /// Indexed by account, and grown on demand.
   private var entries = List<Entry>()
   /// Each account's days of trading before the latest, oldest first.
-  private var past: [Int32: [DayVolume]] = [:]
+  private var past: [AccountIndex: [DayVolume]] = [:]
 
   /// Installs a schedule and invalidates all cached tiers.
   mutating func set(_ new: StoredFeeSchedule) {
@@ -47,13 +47,13 @@ struct FeeTierTable: ~Copyable {
 
   /// Returns the account's latest day of trading. Its amount is 0 if there is none.
   @inline(__always)
-  func latestVolume(_ account: Int32) -> DayVolume {
-    account < entries.count ? entries[Int(account)].latest : DayVolume()
+  func latestVolume(_ account: AccountIndex) -> DayVolume {
+    Int(account) < entries.count ? entries[Int(account)].latest : DayVolume()
   }
 
   /// Returns a main account's tier on `today`. The first call of a day computes it.
   @inline(__always)
-  mutating func tier(_ account: Int32, on today: UInt32) -> FeeTier? {
+  mutating func tier(_ account: AccountIndex, on today: UInt32) -> FeeTier? {
     let index = Int(account)
     if index >= entries.count || entries[index].rankedDay != today
       || entries[index].rankedRevision != revision
@@ -65,7 +65,7 @@ struct FeeTierTable: ~Copyable {
   }
 
   @inline(never)
-  private mutating func rank(_ account: Int32, on today: UInt32) {
+  private mutating func rank(_ account: AccountIndex, on today: UInt32) {
     grow(to: account)
     let latest = entries[Int(account)].latest
     var total = DayVolume(
@@ -80,7 +80,8 @@ struct FeeTierTable: ~Copyable {
   /// counts row, which holds the sum.
   @inline(__always)
   mutating func add(
-    _ amount: Int64, to account: Int32, on today: UInt32, isWide: Bool, _ rows: inout RowWriter
+    _ amount: Int64, to account: AccountIndex, on today: UInt32, isWide: Bool,
+    _ rows: inout RowWriter
   ) {
     let latest = latestVolume(account)
     if latest.day != today || latest.epoch != stored.epoch { start(today, account, &rows) }
@@ -91,7 +92,7 @@ struct FeeTierTable: ~Copyable {
 
   // Moves the account's latest day to its past days, and drops those that no longer count.
   @inline(never)
-  private mutating func start(_ today: UInt32, _ account: Int32, _ rows: inout RowWriter) {
+  private mutating func start(_ today: UInt32, _ account: AccountIndex, _ rows: inout RowWriter) {
     grow(to: account)
     let latest = entries[Int(account)].latest
     let epoch = stored.epoch
@@ -106,16 +107,16 @@ struct FeeTierTable: ~Copyable {
       insteadOf: old.map(EngineRows.row(pastVolumes:)))
   }
 
-  private mutating func grow(to account: Int32) {
-    while entries.count <= account { entries.append(Entry()) }
+  private mutating func grow(to account: AccountIndex) {
+    while entries.count <= Int(account) { entries.append(Entry()) }
   }
 
-  mutating func load(latest: DayVolume, _ account: Int32) {
+  mutating func load(latest: DayVolume, _ account: AccountIndex) {
     grow(to: account)
     entries[Int(account)].latest = latest
   }
 
-  mutating func load(past days: [DayVolume], _ account: Int32) { past[account] = days }
+  mutating func load(past days: [DayVolume], _ account: AccountIndex) { past[account] = days }
 }
 
 // MARK: Orders and trades
@@ -131,7 +132,7 @@ extension Exchange {
   /// Adds a trade's value to the volumes of both main accounts. Call this before the trade changes
   /// the reference price.
   mutating func countVolume(
-    _ taker: Int32, _ maker: Int32, _ price: Int64, _ quantity: Int64, _ quote: Int64,
+    _ taker: AccountIndex, _ maker: Int32, _ price: Int64, _ quantity: Int64, _ quote: Int64,
     _ fees: TradeFees, _ stamp: Int64
   ) {
     let taking = shared.accounts.main(taker)
@@ -160,7 +161,7 @@ extension Exchange {
 
   /// Returns the part of a trade's value for which commission was paid in proportion.
   private mutating func paid(
-    of value: Int64, _ isOfQuote: Bool, _ symbol: Int32, _ price: Int64, _ fees: TradeFees,
+    of value: Int64, _ isOfQuote: Bool, _ symbol: SymbolIndex, _ price: Int64, _ fees: TradeFees,
     _ today: UInt32
   ) -> Int64 {
     guard fees.earns() else { return 0 }
@@ -177,7 +178,7 @@ extension Exchange {
 
   // A sub-account's volume goes to its main account, so it belongs to that account's group as well.
   @inline(__always)
-  private func shareGroup(_ a: Int32, _ b: Int32) -> Bool {
+  private func shareGroup(_ a: AccountIndex, _ b: AccountIndex) -> Bool {
     let own = shared.accounts.states[b].tradeGroup
     let main = shared.accounts.states[shared.accounts.main(b)].tradeGroup
     if own == .none, main == .none { return false }
@@ -232,7 +233,7 @@ extension Exchange {
   mutating func openFeeTiers() {
     guard shared.feeScheduleHash != 0 else { return }
     let schedule = tiers.stored.schedule
-    for index in 0..<symbols.states.count {
+    for index in symbols.states.indices {
       symbols.states[index].usesTiers = schedule.covers(SymbolTable.id(index))
     }
     if let asset = symbols.asset(schedule.asset) { tiers.set(priceRoutes(to: asset)) }

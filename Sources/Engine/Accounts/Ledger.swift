@@ -21,7 +21,7 @@ struct Balance {
 
 /// Identifies a balance by account index and asset.
 struct BalanceName: Equatable {
-  var account: Int32
+  var account: AccountIndex
   var asset: AssetID
 }
 
@@ -37,62 +37,61 @@ struct Ledger: ~Copyable {
 
   var injector = BugInjector<EngineBug>()
 
-  /// The number of accounts.
-  var accountCount: Int32 { blocks.count }
-
   /// Adds an account with no balances.
   mutating func addAccount() { _ = blocks.allocate(Block()) }
 
   @inline(__always)
-  func free(_ account: Int32, _ asset: AssetID) -> Int64 { balance(account, asset).free }
+  func free(_ account: AccountIndex, _ asset: AssetID) -> Int64 { balance(account, asset).free }
 
   @inline(__always)
-  func locked(_ account: Int32, _ asset: AssetID) -> Int64 { balance(account, asset).locked }
+  func locked(_ account: AccountIndex, _ asset: AssetID) -> Int64 { balance(account, asset).locked }
 
   @inline(__always)
-  func balance(_ account: Int32, _ asset: AssetID) -> Balance {
-    let index = balances.find(blocks[account], Int32(truncatingIfNeeded: asset.value))
+  func balance(_ account: AccountIndex, _ asset: AssetID) -> Balance {
+    let index = balances.find(blocks[account.value], Int32(truncatingIfNeeded: asset.value))
     return index >= 0 ? balances[index] : Balance()
   }
 
   /// Returns whether all of the account's balances are zero.
-  func isEmpty(_ account: Int32) -> Bool {
-    !balances.contains(blocks[account]) { $0.free != 0 || $0.locked != 0 }
+  func isEmpty(_ account: AccountIndex) -> Bool {
+    !balances.contains(blocks[account.value]) { $0.free != 0 || $0.locked != 0 }
   }
 
   /// Prefetches the list of an account's balances.
   @inline(__always)
-  func prefetch(_ account: Int32) { blocks.prefetch(account) }
+  func prefetch(_ account: AccountIndex) { blocks.prefetch(account.value) }
 
   /// Prefetches an account's balance of `asset` into the CPU cache.
   @inline(__always)
-  func prefetch(_ account: Int32, _ asset: AssetID) {
-    balances.prefetch(blocks[account], Int32(truncatingIfNeeded: asset.value))
+  func prefetch(_ account: AccountIndex, _ asset: AssetID) {
+    balances.prefetch(blocks[account.value], Int32(truncatingIfNeeded: asset.value))
   }
 
   /// Transfers `amount` between two free balances.
-  mutating func transfer(_ asset: AssetID, from payer: Int32, to payee: Int32, amount: Int64) {
+  mutating func transfer(
+    _ asset: AssetID, from payer: AccountIndex, to payee: AccountIndex, amount: Int64
+  ) {
     change(payer, asset, free: -amount, locked: 0)
     change(payee, asset, free: amount, locked: 0)
   }
 
   /// Moves `amount` from free to locked.
   @inline(__always)
-  mutating func hold(_ account: Int32, _ asset: AssetID, amount: Int64) {
+  mutating func hold(_ account: AccountIndex, _ asset: AssetID, amount: Int64) {
     change(account, asset, free: -amount, locked: amount)
   }
 
   /// Moves `amount` from locked to free.
   @inline(__always)
-  mutating func release(_ account: Int32, _ asset: AssetID, amount: Int64) {
+  mutating func release(_ account: AccountIndex, _ asset: AssetID, amount: Int64) {
     change(account, asset, free: amount, locked: -amount)
   }
 
   /// Moves `amount` from locked to free temporarily, to check funds without producing an event or a
   /// row. The caller must move it back with the negated amount before anything else changes.
-  mutating func assumeReleased(_ account: Int32, _ asset: AssetID, amount: Int64) {
+  mutating func assumeReleased(_ account: AccountIndex, _ asset: AssetID, amount: Int64) {
     guard amount != 0 else { return }
-    let index = balances.find(blocks[account], Int32(truncatingIfNeeded: asset.value))
+    let index = balances.find(blocks[account.value], Int32(truncatingIfNeeded: asset.value))
     precondition(index >= 0, "cannot release a hold on a missing balance")
     balances[index].free += amount
     balances[index].locked -= amount
@@ -102,8 +101,8 @@ struct Ledger: ~Copyable {
   /// payer's free balance, and credits the payee with `amount` minus `fee`.
   @inline(__always)
   mutating func settle(
-    _ asset: AssetID, from payer: Int32, unlocking fromLocked: Int64, to payee: Int32,
-    amount: Int64, fee: Int64, feesTo collector: Int32
+    _ asset: AssetID, from payer: AccountIndex, unlocking fromLocked: Int64, to payee: AccountIndex,
+    amount: Int64, fee: Int64, feesTo collector: AccountIndex
   ) {
     precondition(
       amount >= 0 && fee >= 0 && fee <= amount, "the fee must be between 0 and the amount")
@@ -114,8 +113,10 @@ struct Ledger: ~Copyable {
 
   // Applies one side of a posting. Private, so that callers cannot make an unbalanced posting.
   @inline(__always)
-  private mutating func change(_ account: Int32, _ asset: AssetID, free: Int64, locked: Int64) {
-    let index = balances.findOrInsert(&blocks[account], Int32(asset.value))
+  private mutating func change(
+    _ account: AccountIndex, _ asset: AssetID, free: Int64, locked: Int64
+  ) {
+    let index = balances.findOrInsert(&blocks[account.value], Int32(asset.value))
     let additions = Self.apply(
       &balances[index], free, locked, mayOwe: account == AccountTable.custody)
     if additions.dirty { dirty.append(BalanceName(account: account, asset: asset)) }
@@ -141,9 +142,10 @@ struct Ledger: ~Copyable {
   @inline(__always)
   mutating func untouch(
     _ position: Int
-  ) -> (account: Int32, asset: AssetID, free: Int64, locked: Int64) {
+  ) -> (account: AccountIndex, asset: AssetID, free: Int64, locked: Int64) {
     let name = touched[position]
-    let index = balances.find(blocks[name.account], Int32(truncatingIfNeeded: name.asset.value))
+    let index = balances.find(
+      blocks[name.account.value], Int32(truncatingIfNeeded: name.asset.value))
     balances[index].touched = false
     return (name.account, name.asset, balances[index].free, balances[index].locked)
   }
@@ -154,7 +156,7 @@ struct Ledger: ~Copyable {
 
   /// Marks a balance's row as up to date and stores its hash, or 0 if there is no row.
   mutating func clean(_ name: BalanceName, hash: UInt128) {
-    let index = balances.find(blocks[name.account], Int32(name.asset.value))
+    let index = balances.find(blocks[name.account.value], Int32(name.asset.value))
     balances[index].tag.hash = hash
     balances[index].tag.dirty = false
   }
@@ -163,7 +165,7 @@ struct Ledger: ~Copyable {
 
   /// Restores a stored balance.
   mutating func load(_ name: BalanceName, free: Int64, locked: Int64, hash: UInt128) {
-    let index = balances.findOrInsert(&blocks[name.account], Int32(name.asset.value))
+    let index = balances.findOrInsert(&blocks[name.account.value], Int32(name.asset.value))
     var tag = RowTag()
     tag.hash = hash
     balances[index] = Balance(free: free, locked: locked, tag: tag)

@@ -134,7 +134,7 @@ extension SharedState {
 
   // Stores a changed account, updates the state hash and emits an event.
   mutating func rewrite(
-    _ account: Int32, _ info: AccountInfo, _ events: inout EventBatch
+    _ account: AccountIndex, _ info: AccountInfo, _ events: inout EventBatch
   ) {
     let key = EngineRows.accountKey(info.id)
     let old = RowHash.of(key: key, value: accounts.row(account))
@@ -144,7 +144,7 @@ extension SharedState {
   }
 
   /// Returns the index of a customer account, or `nil` for a system account or an unknown id.
-  func customer(_ id: AccountID) -> Int32? {
+  func customer(_ id: AccountID) -> AccountIndex? {
     guard id >= AccountID.firstCustomer else { return nil }
     return accounts.index(of: id)
   }

@@ -63,7 +63,9 @@ extension Exchange {
     symbolHashes.append(
       shared.writer.write(EngineRows.symbolKey(info.id), EngineRows.row(info), replacing: 0))
     events.append(.symbolChanged(info))
-    if let period = add.auction { schedule(period, symbols.states.count - 1, stamp, &events) }
+    if let period = add.auction {
+      schedule(period, SymbolIndex(symbols.states.count - 1), stamp, &events)
+    }
     return .symbol(info.id)
   }
 

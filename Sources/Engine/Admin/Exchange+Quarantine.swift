@@ -17,7 +17,7 @@ extension Exchange {
   }
 
   /// Halts the symbol if `reason` is an engine fault.
-  mutating func halt(_ symbol: Int32, after reason: Rejection, _ events: inout EventBatch) {
+  mutating func halt(_ symbol: SymbolIndex, after reason: Rejection, _ events: inout EventBatch) {
     guard reason == .engineFault, symbols.states[symbol].status != .halt,
       !injector.has(.faultUnhalted)
     else { return }

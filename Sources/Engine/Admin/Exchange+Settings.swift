@@ -25,7 +25,7 @@ extension Exchange {
   }
 
   /// Returns whether the symbol can change to the tick and step size of `new`.
-  private func allowsSizes(of new: SymbolFilters, _ symbol: Int32) -> Bool {
+  private func allowsSizes(of new: SymbolFilters, _ symbol: SymbolIndex) -> Bool {
     let old = symbols.states[symbol].filters
     if isAt(Behaviour.liveFilters) {
       return new.dividesSizes(of: old) || !symbols.hasOpenOrders(symbol)
@@ -34,7 +34,7 @@ extension Exchange {
       || isAt(Behaviour.symbolCorrections) && symbols.states[symbol].counters.nextOrder == 1
   }
 
-  private mutating func reindexLevels(_ symbol: Int32) {
+  private mutating func reindexLevels(_ symbol: SymbolIndex) {
     let size = symbols.states[symbol].filters.tickSize
     openTriggers(symbol)
     book.levels.reindex(&symbols.states[symbol].bids, tickSize: size)
@@ -101,7 +101,7 @@ extension Exchange {
   }
 
   /// Writes a symbol's row and emits `symbolChanged`.
-  mutating func publishSymbol(_ symbol: Int32, _ events: inout EventBatch) {
+  mutating func publishSymbol(_ symbol: SymbolIndex, _ events: inout EventBatch) {
     let info = symbols.infos[Int(symbol)]
     symbolHashes[Int(symbol)] = shared.writer.write(
       EngineRows.symbolKey(info.id), EngineRows.row(info), replacing: symbolHashes[Int(symbol)])

@@ -12,7 +12,7 @@ struct CallBook {
   var asks = Ladder()
   var count = 0
   /// The number of orders by main account. It is never iterated.
-  var counts: [Int32: Int] = [:]
+  var counts: [AccountIndex: Int] = [:]
   /// The stored indication, which exists only during a call.
   var indication: AuctionIndication?
 
@@ -114,7 +114,7 @@ extension Exchange {
   }
 
   /// Moves all waiting orders behind those in the public book, which can then be crossed.
-  mutating func mergeCall(_ symbol: Int32) {
+  mutating func mergeCall(_ symbol: SymbolIndex) {
     for side in Side.allCases {
       while case let level = symbols.calls[Int(symbol)][side].best, level >= 0 {
         var (slot, target) = (book.levels[level].head, Int32(-1))

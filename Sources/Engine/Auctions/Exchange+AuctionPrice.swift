@@ -11,7 +11,7 @@ extension Exchange {
   /// Returns the result that the symbol's call would have now.
   ///
   /// - Complexity: O(n log n) in the number of crossed price levels.
-  func clearing(_ symbol: Int32, _ stamp: Int64) -> AuctionIndication {
+  func clearing(_ symbol: SymbolIndex, _ stamp: Int64) -> AuctionIndication {
     let levels = crossedLevels(symbol)
     var demand = levels.reduce(Int128(0)) { $0 + Int128($1.bid) }
     // The supply is locked, so it is at most `Amounts.amountMax`.
@@ -49,7 +49,7 @@ extension Exchange {
   }
 
   /// Returns the levels of the call and of the public book from the lowest ask to the highest bid, by rising price.
-  private func crossedLevels(_ symbol: Int32) -> [(price: Int64, bid: Int64, ask: Int64)] {
+  private func crossedLevels(_ symbol: SymbolIndex) -> [(price: Int64, bid: Int64, ask: Int64)] {
     let bids = [symbols.states[symbol].bids.best, symbols.calls[Int(symbol)].bids.best]
     let asks = [symbols.states[symbol].asks.best, symbols.calls[Int(symbol)].asks.best]
     guard let high = bids.filter({ $0 >= 0 }).map({ book.levels[$0].price }).max(),

@@ -34,7 +34,7 @@ extension Exchange {
 
   /// Begins an operator's call, or stores it until its time.
   mutating func schedule(
-    _ period: CallPeriod, _ symbol: Int32, _ stamp: Int64, _ events: inout EventBatch
+    _ period: CallPeriod, _ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch
   ) {
     let begins = max(period.begins, stamp)
     var call = CallAuction(cause: .operator, begins: begins, ends: begins + period.duration)
@@ -93,7 +93,7 @@ extension Exchange {
   // MARK: Indications
 
   /// Stores or removes a symbol's indication.
-  mutating func indicate(_ symbol: Int32, _ new: AuctionIndication?) {
+  mutating func indicate(_ symbol: SymbolIndex, _ new: AuctionIndication?) {
     shared.writer.write(
       EngineRows.indicationKey(SymbolTable.id(symbol)), new.map(EngineRows.row),
       insteadOf: symbols.calls[Int(symbol)].indication.map(EngineRows.row))

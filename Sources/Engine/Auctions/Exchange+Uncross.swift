@@ -36,14 +36,14 @@ extension Exchange {
   }
 
   /// Returns whether the price is further from the reference price than twice the volatility band.
-  private func needsExtension(_ call: CallAuction, at price: Int64, _ symbol: Int32) -> Bool {
+  private func needsExtension(_ call: CallAuction, at price: Int64, _ symbol: SymbolIndex) -> Bool {
     let band = symbols.states[symbol].filters.rules.volatilityBand
     return band > 0 && !PriceBand(width: 2 * band).range(around: call.reference).contains(price)
   }
 
   /// Trades the first bid against the first ask, and returns the quantity. The later order is reported as the taker.
   private mutating func tradeBestOrders(
-    _ symbol: Int32, at price: Int64, _ stamp: Int64, _ events: inout EventBatch
+    _ symbol: SymbolIndex, at price: Int64, _ stamp: Int64, _ events: inout EventBatch
   ) -> Int64 {
     let buy = book.nextMaker(symbols.states[symbol].bids.best, for: .sell, limit: price)
     let sell = book.nextMaker(symbols.states[symbol].asks.best, for: .buy, limit: price)

@@ -74,8 +74,8 @@ public struct BareBook: ~Copyable {
     if left > 0, rests {
       let slot = book.orders.add(
         bare: OrderRecord(
-          OrderID(Int64(bitPattern: id)), side, price: limit, remaining: left, account: 0,
-          symbol: 0))
+          OrderID(Int64(bitPattern: id)), side, price: limit, remaining: left,
+          account: AccountIndex(0), symbol: SymbolIndex(0)))
       book.enqueue(slot, &state)
     }
     return (left, fills.count)
@@ -83,7 +83,7 @@ public struct BareBook: ~Copyable {
 
   /// Cancels an order and returns its remainder, or `nil` if it is not open.
   public mutating func cancel(_ id: UInt64) -> Rest? {
-    let slot = book.orders.take(bare: OrderID(Int64(bitPattern: id)), of: 0)
+    let slot = book.orders.take(bare: OrderID(Int64(bitPattern: id)), of: SymbolIndex(0))
     if slot < 0 { return nil }
     let rest = Rest(
       isBuy: book.orders[slot].side == .buy, price: book.orders[slot].price + Self.priceMin - 1,

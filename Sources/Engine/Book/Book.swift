@@ -10,7 +10,7 @@ import Wire
 
 /// A price level that the current command changed.
 struct TouchedLevel {
-  var symbol: Int32
+  var symbol: SymbolIndex
   var side: Side
   var price: Int64
   var quantity: Int64
@@ -92,7 +92,7 @@ struct Book: ~Copyable {
   }
 
   @inline(__always)
-  mutating func touch(_ level: Int32, _ side: Side, _ symbol: Int32) {
+  mutating func touch(_ level: Int32, _ side: Side, _ symbol: SymbolIndex) {
     guard tracksChanges else { return }
     let index = levels[level].touched
     if index >= 0 {

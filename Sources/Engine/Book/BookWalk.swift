@@ -23,7 +23,7 @@ struct BookVisit {
 
 extension Exchange {
   /// Starts a walk over the orders that an order on `side` would match.
-  func walk(against side: Side, _ symbol: Int32) -> BookWalk {
+  func walk(against side: Side, _ symbol: SymbolIndex) -> BookWalk {
     let best = bestOpposite(side, symbol)
     return BookWalk(level: best, slot: best < 0 ? -1 : book.levels[best].head)
   }

@@ -85,8 +85,8 @@ extension Exchange {
   /// Adds a settled trade to the prices, volumes and order counts, and returns its id. `taker` is an account.
   @inline(__always)
   mutating func record(
-    tradeOf taker: Int32, isFirstFill: Bool, _ maker: Int32, _ price: Int64, _ quantity: Int64,
-    _ quote: Int64, _ fees: TradeFees, _ stamp: Int64
+    tradeOf taker: AccountIndex, isFirstFill: Bool, _ maker: Int32, _ price: Int64,
+    _ quantity: Int64, _ quote: Int64, _ fees: TradeFees, _ stamp: Int64
   ) -> TradeID {
     let symbol = book.orders[maker].symbol
     if isAt(Behaviour.paidVolume) {

@@ -8,7 +8,7 @@ import Schema
 extension Exchange {
   /// Returns the best level opposite `side`, or -1.
   @inline(__always)
-  func bestOpposite(_ side: Side, _ symbol: Int32) -> Int32 {
+  func bestOpposite(_ side: Side, _ symbol: SymbolIndex) -> Int32 {
     side == .buy ? symbols.states[symbol].asks.best : symbols.states[symbol].bids.best
   }
 

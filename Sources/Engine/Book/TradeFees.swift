@@ -27,7 +27,7 @@ struct TradeFees {
 
 /// One side of a trade.
 private struct TradeSide {
-  var account: Int32
+  var account: AccountIndex
   var received: AssetID
   var amount: Int64
   var rate: Int64
@@ -140,8 +140,8 @@ extension Exchange {
 
   @inline(__always)
   private func side(
-    of view: OrderView, isMaker: Bool, _ account: Int32, _ symbol: Int32, _ quantity: Int64,
-    _ quote: Int64
+    of view: OrderView, isMaker: Bool, _ account: AccountIndex, _ symbol: SymbolIndex,
+    _ quantity: Int64, _ quote: Int64
   ) -> TradeSide {
     let isBuyer = view.side == .buy
     let terms = view.extras.discount
@@ -156,7 +156,7 @@ extension Exchange {
   // Charges one side's commission. Paying from the received amount always succeeds: even in a
   // self-trade, both commissions total at most a fifth of the trade.
   private mutating func charge(
-    _ side: TradeSide, _ symbol: Int32, _ quantity: Int64, _ quote: Int64, _ stamp: Int64
+    _ side: TradeSide, _ symbol: SymbolIndex, _ quantity: Int64, _ quote: Int64, _ stamp: Int64
   ) -> (fee: Int64, asset: AssetID, rate: Int64) {
     if side.rate < 0 { return (0, side.received, 0) }
     if let rate = side.discounted,
@@ -172,7 +172,7 @@ extension Exchange {
     return (fee, side.received, side.rate)
   }
 
-  private mutating func pay(_ fee: Int64, _ asset: AssetID, _ account: Int32) {
+  private mutating func pay(_ fee: Int64, _ asset: AssetID, _ account: AccountIndex) {
     if injector.has(.discountUntaken), asset == discount.asset { return }
     if fee > 0 { shared.ledger.transfer(asset, from: account, to: AccountTable.fees, amount: fee) }
   }

@@ -38,9 +38,9 @@ extension Exchange {
   }
 
   /// Returns the balances of a main account and its sub-accounts. Throws if any funds are locked.
-  private func remainders(of main: Int32) throws(Rejection) -> [Remainder] {
+  private func remainders(of main: AccountIndex) throws(Rejection) -> [Remainder] {
     var (found, account) = ([Remainder](), main)
-    while account >= 0 {
+    while account != .absent {
       for asset in symbols.assets {
         let balance = shared.ledger.balance(account, asset.id)
         guard balance.locked == 0 else { throw .personStateRefused }

@@ -66,7 +66,7 @@ extension FundsState {
 
   /// Checks that the user may make this withdrawal now, and returns its network and payee.
   private func checkRules(
-    _ pay: PayOut, _ account: Int32, _ user: User, dailyTotal: Int64, _ stamp: Int64,
+    _ pay: PayOut, _ account: AccountIndex, _ user: User, dailyTotal: Int64, _ stamp: Int64,
     _ shared: borrowing SharedState
   ) throws(Rejection) -> (Network, PayeeEntry?) {
     let network = networks[pay.asset, pay.network]
@@ -79,7 +79,7 @@ extension FundsState {
       ignoringCase: networks.ignoresCase(pay.network, shared))
     var rules = WithdrawalRules(
       network: network, owner: user,
-      isMainAccount: shared.accounts.links[Int(account)].parent < 0,
+      isMainAccount: shared.accounts.links[Int(account)].parent == .absent,
       payeeUsableFrom: payee?.usableFrom,
       dailyLimit: networks.allowance(pay.asset, level: user.level(at: stamp)),
       dailyTotal: dailyTotal, freeBalance: shared.ledger.free(account, pay.asset),

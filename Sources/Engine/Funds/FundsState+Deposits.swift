@@ -90,7 +90,7 @@ extension FundsState {
 
   /// Returns the index of the account that a reported deposit belongs to.
   private func owner(_ report: ReportDeposit, _ shared: borrowing SharedState) throws(Rejection)
-    -> Int32
+    -> AccountIndex
   {
     let owner = addresses.owner(report.network, report.address)
     let account = owner == .custody ? DepositTag.account(of: report.tag) : owner

@@ -139,7 +139,7 @@ extension FundsState {
   func checkFunds(
     _ account: AccountID, _ asset: AssetID, _ amount: Int64, _ id: String,
     _ symbols: borrowing SymbolTable, _ shared: borrowing SharedState
-  ) throws(Rejection) -> Int32 {
+  ) throws(Rejection) -> AccountIndex {
     guard let index = shared.accounts.index(of: account), index >= AccountTable.fees else {
       throw .accountUnknown
     }
@@ -151,7 +151,7 @@ extension FundsState {
 
   /// Returns the reply for a movement that was already booked, or `nil` if it is new.
   func repeated(
-    _ kind: FundsKind, _ id: String, _ record: FundsRecord, _ account: Int32,
+    _ kind: FundsKind, _ id: String, _ record: FundsRecord, _ account: AccountIndex,
     _ shared: borrowing SharedState
   ) throws(Rejection) -> Reply? {
     switch movements.find(kind, id, record) {

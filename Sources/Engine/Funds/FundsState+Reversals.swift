@@ -12,13 +12,13 @@ import Schema
 struct ReversalTable {
   private(set) var all: [String: DepositReversal] = [:]
   /// The number of open reversals, by the index of the main account.
-  private var open: [Int32: Int] = [:]
+  private var open: [AccountIndex: Int] = [:]
 
   static let countMax = 100_000
 
-  func isOpen(forMain account: Int32) -> Bool { open[account] != nil }
+  func isOpen(forMain account: AccountIndex) -> Bool { open[account] != nil }
 
-  mutating func set(_ reversal: DepositReversal, main account: Int32) {
+  mutating func set(_ reversal: DepositReversal, main account: AccountIndex) {
     var count = open[account] ?? 0
     if all[reversal.id]?.isCleared == false { count -= 1 }
     if !reversal.isCleared { count += 1 }
@@ -35,8 +35,8 @@ extension FundsState {
   }
 
   /// Returns the index of the account's parent, or `account` itself if it has no parent.
-  func mainAccount(of account: AccountID, _ shared: borrowing SharedState) -> Int32 {
-    guard let index = shared.accounts.index(of: account) else { return -1 }
+  func mainAccount(of account: AccountID, _ shared: borrowing SharedState) -> AccountIndex {
+    guard let index = shared.accounts.index(of: account) else { return .absent }
     return shared.accounts.main(index)
   }
 

@@ -313,7 +313,7 @@ extension FundsState {
   func ownAccount(
     _ account: AccountID, _ key: KeyID, _ stamp: Int64, _ users: borrowing UserState,
     _ shared: borrowing SharedState
-  ) throws(Rejection) -> (account: Int32, permissions: Permissions) {
+  ) throws(Rejection) -> (account: AccountIndex, permissions: Permissions) {
     guard key != .admin else { throw .permissionMissing }
     let state = try users.activeKeyState(key, stamp, shared)
     guard let index = shared.customer(account),

@@ -28,7 +28,7 @@ struct FundsState: ~Copyable {
 
   /// An asset of a main account and its sub-accounts.
   private struct Depositor: Hashable {
-    var main: Int32
+    var main: AccountIndex
     var asset: AssetID
   }
 

@@ -141,7 +141,7 @@ extension Exchange {
     return view
   }
 
-  mutating func count(lists change: Int32, _ account: Int32, _ symbol: Int32) {
+  mutating func count(lists change: Int32, _ account: AccountIndex, _ symbol: SymbolIndex) {
     let openOrderList = shared.accounts.ensureOpenOrderList(account, symbol)
     shared.accounts.openOrderLists[openOrderList].lists += change
     shared.accounts.states[account].openLists += change
@@ -155,7 +155,9 @@ extension Exchange {
   /// Locks the base bought by a list's first leg if the pending legs will sell it. The amount is
   /// net of the fee unless, from `Behaviour.wholeProceeds` on, other free base covers the fee. In a
   /// self-trade it is always net, because the sell order may need that free base.
-  mutating func keepProceeds(_ slot: Int32, _ bought: Int64, fee: Int64, soldBy seller: Int32) {
+  mutating func keepProceeds(
+    _ slot: Int32, _ bought: Int64, fee: Int64, soldBy seller: AccountIndex
+  ) {
     guard let conditional = conditional(slot), conditional.list >= 0, conditional.leg == 0,
       lists[conditional.list].phase == .first, lists[conditional.list].kind.passesProceeds
     else { return }

@@ -10,7 +10,7 @@ import Schema
 
 extension Exchange {
   mutating func place(
-    _ list: PlaceOrderList, _ account: Int32, _ stamp: Int64, _ events: inout EventBatch
+    _ list: PlaceOrderList, _ account: AccountIndex, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> ListPlaced {
     guard let symbol = symbols.index(of: list.symbol) else { throw .symbolUnknown }
     guard symbols.states[symbol].status == .trading else {
@@ -77,7 +77,7 @@ extension Exchange {
   // Checks that an OCO pair's upper price exceeds its lower price. If the pair is placed now
   // (`placing`), the last price must also lie between them.
   private func checkRelation(
-    _ above: PlaceOrder, _ below: PlaceOrder, _ symbol: Int32, placing: Bool
+    _ above: PlaceOrder, _ below: PlaceOrder, _ symbol: SymbolIndex, placing: Bool
   ) throws(Rejection) {
     func price(_ leg: PlaceOrder) -> Int64 {
       leg.type == .limitMaker ? leg.price : leg.conditional.stopPrice
@@ -91,7 +91,7 @@ extension Exchange {
   }
 
   private func checkIDs(
-    _ list: PlaceOrderList, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+    _ list: PlaceOrderList, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64
   ) throws(Rejection) {
     for (i, leg) in list.legs.enumerated() {
       let fingerprint = ShortText.fingerprint(leg.account, leg.symbol, leg.clientOrderID)
@@ -107,8 +107,8 @@ extension Exchange {
   }
 
   private mutating func execute(
-    _ command: PlaceOrderList, _ account: Int32, _ symbol: Int32, _ first: OrderAdmission,
-    _ second: OrderAdmission?, _ stamp: Int64, _ events: inout EventBatch
+    _ command: PlaceOrderList, _ account: AccountIndex, _ symbol: SymbolIndex,
+    _ first: OrderAdmission, _ second: OrderAdmission?, _ stamp: Int64, _ events: inout EventBatch
   ) -> ListPlaced {
     for _ in command.legs { shared.accounts.countOrder(account, at: stamp) }
     let list = open(command, account, symbol, stamp)
@@ -142,7 +142,7 @@ extension Exchange {
   }
 
   private mutating func open(
-    _ command: PlaceOrderList, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+    _ command: PlaceOrderList, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64
   ) -> Int32 {
     let state = OrderListState(
       id: OrderListID(lists.next), account: account, symbol: symbol, kind: command.kind,
@@ -156,8 +156,7 @@ extension Exchange {
   // Creates a leg's order. `admission` is `nil` for a pending leg.
   private mutating func add(
     _ leg: PlaceOrder, _ admission: OrderAdmission?, to list: Int32, leg number: Int,
-    _ symbol: Int32,
-    _ stamp: Int64
+    _ symbol: SymbolIndex, _ stamp: Int64
   ) -> OrderView {
     var view = newView(leg, admission, symbol, stamp)
     view.extras.list = lists[list].id
@@ -180,7 +179,7 @@ extension Exchange {
   }
 
   mutating func cancel(
-    _ cancel: CancelOrderList, _ account: Int32, _ stamp: Int64, _ events: inout EventBatch
+    _ cancel: CancelOrderList, _ account: AccountIndex, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> ListCancelled {
     guard let symbol = symbols.index(of: cancel.symbol) else { throw .symbolUnknown }
     let text = cancel.clientListID

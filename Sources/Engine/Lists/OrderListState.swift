@@ -22,8 +22,8 @@ enum ListPhase: UInt8 {
 /// The in-memory state of an open order list.
 struct OrderListState {
   var id: OrderListID
-  var account: Int32
-  var symbol: Int32
+  var account: AccountIndex
+  var symbol: SymbolIndex
   var kind: OrderListKind
   var phase: ListPhase
   var text: ShortText
@@ -96,7 +96,9 @@ struct OrderListTable: ~Copyable {
     return nil
   }
 
-  func find(_ account: Int32, _ symbol: Int32, _ text: ShortText, fingerprint: UInt64) -> Int32? {
+  func find(_ account: AccountIndex, _ symbol: SymbolIndex, _ text: ShortText, fingerprint: UInt64)
+    -> Int32?
+  {
     var probe = byText.probe(fingerprint)
     while let slot = byText.next(&probe) {
       let list = records[slot]

@@ -37,7 +37,7 @@ struct ClosedID {
   var fingerprint: UInt64
   var closedAt: Int64
   var sequence: UInt64
-  var account: Int32
+  var account: AccountIndex
   var older: Int32 = -1
   var newer: Int32 = -1
   var ownOlder: Int32 = -1
@@ -85,7 +85,7 @@ struct ClientIDs: ~Copyable {
   func prefetch(_ fingerprint: UInt64) { map.prefetch(fingerprint) }
 
   /// Returns whether the id is still retained at `stamp`.
-  func isRetained(_ fingerprint: UInt64, account: Int32, at stamp: Int64) -> Bool {
+  func isRetained(_ fingerprint: UInt64, account: AccountIndex, at stamp: Int64) -> Bool {
     guard let slot = find(fingerprint, account) else { return false }
     return !hasExpired(entries[slot], at: stamp)
   }
@@ -93,7 +93,8 @@ struct ClientIDs: ~Copyable {
   /// Adds the id of an order that closed at `stamp`, evicting expired or excess entries. Amortised
   /// O(1).
   mutating func close(
-    _ fingerprint: UInt64, account: Int32, at stamp: Int64, accounts: inout Slab<AccountState>
+    _ fingerprint: UInt64, account: AccountIndex, at stamp: Int64,
+    accounts: inout Slab<AccountState>
   ) {
     guard retainsIDs else { return }
     if let earlier = find(fingerprint, account) { evict(earlier, &accounts) }
@@ -163,7 +164,7 @@ struct ClientIDs: ~Copyable {
     evicted.removeAll()
   }
 
-  private func find(_ fingerprint: UInt64, _ account: Int32) -> Int32? {
+  private func find(_ fingerprint: UInt64, _ account: AccountIndex) -> Int32? {
     var probe = map.probe(fingerprint)
     while let slot = map.next(&probe) {
       if entries[slot].fingerprint == fingerprint, entries[slot].account == account { return slot }

@@ -95,7 +95,7 @@ extension Exchange {
 
   /// Returns the asset that an order on `side` locks.
   @inline(__always)
-  func heldAsset(_ side: Side, _ symbol: Int32) -> AssetID {
+  func heldAsset(_ side: Side, _ symbol: SymbolIndex) -> AssetID {
     side == .buy ? symbols.states[symbol].quote : symbols.states[symbol].base
   }
 
@@ -130,7 +130,7 @@ extension Exchange {
   /// Checks MAX_NUM_ALGO_ORDERS, MAX_NUM_ICEBERG_ORDERS and MAX_NUM_ORDER_LISTS for the symbol and
   /// the exchange.
   func checkConditionalCounts(
-    _ account: Int32, _ symbol: Int32, _ more: ConditionalCounts
+    _ account: AccountIndex, _ symbol: SymbolIndex, _ more: ConditionalCounts
   ) throws(Rejection) {
     let rules = symbols.states[symbol].filters.rules
     let openOrderList = shared.accounts.openOrderList(account, symbol)

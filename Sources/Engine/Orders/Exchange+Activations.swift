@@ -13,7 +13,7 @@ import Schema
 extension Exchange {
   /// Runs the activations that the command caused, directly or indirectly.
   @inline(__always)
-  mutating func runActivations(_ symbol: Int32, _ stamp: Int64, _ events: inout EventBatch) {
+  mutating func runActivations(_ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch) {
     if symbols.states[symbol].waitingOrders > 0 { runWaitingActivations(symbol, stamp, &events) }
   }
 
@@ -29,7 +29,7 @@ extension Exchange {
 
   @inline(never)
   private mutating func runWaitingActivations(
-    _ symbol: Int32, _ stamp: Int64, _ events: inout EventBatch
+    _ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch
   ) {
     openTriggers(symbol)
     let result = (fills.count, preventions.count)

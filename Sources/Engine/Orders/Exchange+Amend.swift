@@ -13,7 +13,7 @@ extension Exchange {
   static let amendmentsMax: UInt16 = 10_000
 
   mutating func amend(
-    _ amend: AmendOrder, _ account: Int32, _ stamp: Int64, _ events: inout EventBatch
+    _ amend: AmendOrder, _ account: AccountIndex, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Amended {
     let slot = try find(
       amend.orderID, amend.originalClientOrderID, amend.account, amend.symbol, account)
@@ -55,7 +55,7 @@ extension Exchange {
 
   // Validates an amendment and returns the fingerprint of the new client order id.
   private func check(
-    _ amend: AmendOrder, _ slot: Int32, _ account: Int32, _ stamp: Int64
+    _ amend: AmendOrder, _ slot: Int32, _ account: AccountIndex, _ stamp: Int64
   ) throws(Rejection) -> UInt64 {
     let symbol = book.orders[slot].symbol
     let status = symbols.states[symbol].status
@@ -95,7 +95,7 @@ extension Exchange {
   // Checks NOTIONAL at the limit price. For an order that executes at market, uses the reference
   // price and also checks MARKET_LOT_SIZE. A pegged order without a price also uses the reference price.
   private func checkValue(
-    _ view: OrderView, _ quantity: Int64, _ symbol: Int32, _ stamp: Int64
+    _ view: OrderView, _ quantity: Int64, _ symbol: SymbolIndex, _ stamp: Int64
   ) throws(Rejection) {
     let filters = symbols.states[symbol].filters
     let unit = symbols.states[symbol].baseUnit

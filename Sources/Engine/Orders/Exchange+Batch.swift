@@ -69,7 +69,7 @@ extension Exchange {
   /// Runs the checks that apply to the batch as a whole, and returns the account's index.
   private func check(
     _ batch: BatchOrders, _ key: KeyID, _ stamp: Int64
-  ) throws(Rejection) -> Int32 {
+  ) throws(Rejection) -> AccountIndex {
     guard isAt(Behaviour.batchOrders) else { throw .levelRefused }
     let account = try trader(key, for: batch.account, at: stamp)
     guard symbols.index(of: batch.symbol) != nil else { throw .symbolUnknown }
@@ -83,7 +83,7 @@ extension Exchange {
 
   /// Returns the account's open order that has the client order id and the terms of `order`, and is in no list.
   /// Returns `nil` in a market that takes no orders.
-  private func repeated(by order: PlaceOrder, _ account: Int32) -> OrderView? {
+  private func repeated(by order: PlaceOrder, _ account: AccountIndex) -> OrderView? {
     guard let symbol = symbols.index(of: order.symbol), symbols.states[symbol].status.takesOrders,
       let slot = try? find(nil, order.clientOrderID, order.account, order.symbol, account)
     else { return nil }

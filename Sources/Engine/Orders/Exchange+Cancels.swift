@@ -33,8 +33,8 @@ extension Exchange {
 
   /// Cancels the account's open orders on a symbol, except for `spared`, which must be open and in no list.
   mutating func cancelAll(
-    _ cancel: CancelAllOrders, sparing spared: [OrderID] = [], _ account: Int32, _ stamp: Int64,
-    _ events: inout EventBatch
+    _ cancel: CancelAllOrders, sparing spared: [OrderID] = [], _ account: AccountIndex,
+    _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let symbol = symbols.index(of: cancel.symbol) else { throw .symbolUnknown }
     let openOrderList = shared.accounts.openOrderList(account, symbol)
@@ -65,7 +65,7 @@ extension Exchange {
   }
 
   /// Returns the slot of the order to cancel, after checking the cancel's restriction.
-  func find(_ cancel: CancelOrder, _ account: Int32) throws(Rejection) -> Int32 {
+  func find(_ cancel: CancelOrder, _ account: AccountIndex) throws(Rejection) -> Int32 {
     let slot = try find(
       cancel.orderID, cancel.originalClientOrderID, cancel.account, cancel.symbol, account)
     switch cancel.restriction {
@@ -81,7 +81,8 @@ extension Exchange {
 
   /// Returns the slot of the account's open order with this id, client order id or both.
   func find(
-    _ id: OrderID?, _ text: ShortText, _ owner: AccountID, _ market: SymbolID, _ account: Int32
+    _ id: OrderID?, _ text: ShortText, _ owner: AccountID, _ market: SymbolID,
+    _ account: AccountIndex
   ) throws(Rejection) -> Int32 {
     guard let symbol = symbols.index(of: market) else { throw .symbolUnknown }
     if let id {

@@ -18,9 +18,9 @@ import Wire
 /// An account's countdown. Countdowns sort by deadline.
 struct Countdown: Comparable {
   var deadline: Int64
-  var account: Int32
-  /// The symbol index, or -1 for all symbols.
-  var symbol: Int32
+  var account: AccountIndex
+  /// The symbol index, or `absent` for all symbols.
+  var symbol: SymbolIndex
   /// See `SetCountdown.session`.
   var session: UInt64 = 0
   /// The time of the renewal if the countdown yields (`SetCountdown.yields`), and otherwise `nil`.
@@ -48,11 +48,11 @@ struct Countdowns {
   static let perAccountMax: Int32 = 100
 
   private var sorted: [Countdown] = []
-  private var byAccount: [Int32: [Countdown]] = [:]
+  private var byAccount: [AccountIndex: [Countdown]] = [:]
 
   var first: Countdown? { sorted.first }
 
-  func hasCapacity(for account: Int32) -> Bool {
+  func hasCapacity(for account: AccountIndex) -> Bool {
     sorted.count < Self.countMax && byAccount[account]?.count ?? 0 < Self.perAccountMax
   }
 
@@ -118,12 +118,12 @@ extension Exchange {
   private mutating func cancelOrders(
     of due: Countdown, _ left: inout Int, _ stamp: Int64, _ events: inout EventBatch
   ) -> Bool {
-    let all = 0..<Int32(symbols.states.count)
+    let all = symbols.states.indices
     var isDone = true
-    for symbol in due.symbol < 0 ? all : due.symbol..<due.symbol + 1 {
+    for symbol in due.symbol == .absent ? all : due.symbol..<due.symbol.advanced(by: 1) {
       guard isDone, shared.accounts.states[due.account].openOrders > 0 else { break }
       // Scanning 64 symbols costs about as much as one cancel.
-      if symbol % 64 == 63 { left -= 1 }
+      if symbol.value % 64 == 63 { left -= 1 }
       var slot = shared.accounts.openOrderList(due.account, symbol).head
       guard slot >= 0 else { continue }
       // Orders are listed oldest first.
@@ -159,7 +159,7 @@ extension Exchange {
     guard (0...SetCountdown.durationMax).contains(set.duration),
       set.session == 0 ? !set.yields : set.symbol == nil
     else { throw .invalidDefinition }
-    var symbol: Int32 = -1
+    var symbol: SymbolIndex = .absent
     if let id = set.symbol {
       guard let known = symbols.index(of: id) else { throw .symbolUnknown }
       symbol = known
@@ -189,7 +189,7 @@ extension Exchange {
   // MARK: Rows
 
   private func key(_ countdown: Countdown) -> [UInt8] {
-    let symbol = countdown.symbol < 0 ? 0 : SymbolTable.id(countdown.symbol).value
+    let symbol = countdown.symbol == .absent ? 0 : SymbolTable.id(countdown.symbol).value
     return RowKeys.countdown(
       countdown.deadline, shared.accounts.id(countdown.account), symbol, session: countdown.session)
   }
@@ -203,7 +203,7 @@ extension Exchange {
       let id = SymbolID(try k.u32())
       let session = k.left > 0 ? try k.u64() : 0
       guard let index = exchange.shared.accounts.index(of: account),
-        let symbol = id.value == 0 ? -1 : exchange.symbols.index(of: id)
+        let symbol = id.value == 0 ? .absent : exchange.symbols.index(of: id)
       else { throw .invalid("countdown row") }
       var v = ByteReader(value)
       let yields = try v.rowVersion(upTo: 2) == 2

@@ -9,7 +9,7 @@ import Schema
 extension Exchange {
   /// Validates the terms of an accepted order on its activation. Of the symbol's rules, only the price bands apply.
   func terms(
-    ofAccepted order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+    ofAccepted order: PlaceOrder, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64
   ) throws(Rejection) -> OrderAdmission {
     let needed = try symbols.states[symbol].filters.unbounded.check(
       order, baseUnit: symbols.states[symbol].baseUnit, referencePrice: nil)
@@ -23,7 +23,8 @@ extension Exchange {
 
   /// Checks a pegged order that gets its price later. Like a stop-market order, it is valued at the
   /// reference price.
-  func check(waitingPeg order: PlaceOrder, _ symbol: Int32, _ stamp: Int64) throws(Rejection) {
+  func check(waitingPeg order: PlaceOrder, _ symbol: SymbolIndex, _ stamp: Int64) throws(Rejection)
+  {
     guard order.conditional.peg != .none, isAt(Behaviour.liveFilters) else { return }
     // The LIMIT order that it becomes would be rejected.
     if order.conditional.peg == .primary, order.type.working == .limit, order.timeInForce != .gtc {
@@ -39,7 +40,7 @@ extension Exchange {
   /// Checks the pending legs of a new list against the limits that depend on their size. A leg that sells proceeds
   /// is checked with the first leg's quantity, which is the most that it can get.
   mutating func checkPendingLegs(
-    _ list: PlaceOrderList, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+    _ list: PlaceOrderList, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64
   ) throws(Rejection) {
     guard list.kind.hasPendingLegs, isAt(Behaviour.liveFilters) else { return }
     let (first, unit) = (list.legs[0], symbols.states[symbol].baseUnit)
@@ -63,7 +64,7 @@ extension Exchange {
   }
 
   /// Rejects a first leg whose commission could leave less than one step to sell.
-  private mutating func checkProceeds(of first: PlaceOrder, _ symbol: Int32, _ stamp: Int64)
+  private mutating func checkProceeds(of first: PlaceOrder, _ symbol: SymbolIndex, _ stamp: Int64)
     throws(Rejection)
   {
     let tier = symbols.states[symbol].usesTiers ? feeTier(of: first.account, at: stamp) : nil

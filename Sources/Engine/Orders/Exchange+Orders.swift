@@ -9,7 +9,7 @@ import Schema
 
 extension Exchange {
   mutating func place(
-    _ order: PlaceOrder, _ fingerprint: UInt64, _ account: Int32, _ stamp: Int64,
+    _ order: PlaceOrder, _ fingerprint: UInt64, _ account: AccountIndex, _ stamp: Int64,
     _ events: inout EventBatch, into view: inout OrderView
   ) throws(Rejection) -> (counts: OrderCounts, isPlain: Bool) {
     let admission = try admit(order, fingerprint, account, stamp)
@@ -22,7 +22,7 @@ extension Exchange {
   /// Runs every check on a new order without changing state. `fingerprint` identifies its client
   /// order id.
   func admit(
-    _ order: PlaceOrder, _ fingerprint: UInt64, _ account: Int32, _ stamp: Int64
+    _ order: PlaceOrder, _ fingerprint: UInt64, _ account: AccountIndex, _ stamp: Int64
   ) throws(Rejection) -> OrderAdmission {
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
     let status = symbols.states[symbol].status
@@ -51,7 +51,7 @@ extension Exchange {
 
   /// Validates an order without the id and order count checks. `slot` is that of an open order that is being activated.
   func evaluate(
-    _ order: PlaceOrder, _ account: Int32, _ stamp: Int64, slot: Int32 = -1
+    _ order: PlaceOrder, _ account: AccountIndex, _ stamp: Int64, slot: Int32 = -1
   ) throws(Rejection) -> OrderAdmission {
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
     if injector.has(.activationFault), slot >= 0, order.symbol == injectedSymbol {
@@ -73,7 +73,7 @@ extension Exchange {
 
   /// Validates the order's parameters against the symbol's filters.
   func terms(
-    of order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+    of order: PlaceOrder, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64
   ) throws(Rejection) -> OrderAdmission {
     let unit = symbols.states[symbol].baseUnit
     let needed =
@@ -87,7 +87,9 @@ extension Exchange {
   }
 
   /// Implements `EngineBug.stepIgnored`.
-  private func checkIgnoringStep(_ order: PlaceOrder, _ symbol: Int32) throws(Rejection) -> Int64 {
+  private func checkIgnoringStep(_ order: PlaceOrder, _ symbol: SymbolIndex) throws(Rejection)
+    -> Int64
+  {
     var filters = symbols.states[symbol].filters
     filters.stepSize = 1
     return try filters.check(order, baseUnit: symbols.states[symbol].baseUnit, referencePrice: nil)
@@ -115,7 +117,8 @@ extension Exchange {
 
   /// Rejects a client order id that is in use.
   func checkID(
-    _ order: PlaceOrder, _ fingerprint: UInt64, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+    _ order: PlaceOrder, _ fingerprint: UInt64, _ account: AccountIndex, _ symbol: SymbolIndex,
+    _ stamp: Int64
   ) throws(Rejection) {
     let open = book.orders.find(
       account, symbol, order.clientOrderID, fingerprint: fingerprint)
@@ -127,7 +130,7 @@ extension Exchange {
   }
 
   func checkCounts(
-    _ account: Int32, _ symbol: Int32, rests: Bool, _ stamp: Int64, orders: UInt32 = 1
+    _ account: AccountIndex, _ symbol: SymbolIndex, rests: Bool, _ stamp: Int64, orders: UInt32 = 1
   ) throws(Rejection) {
     let counts = shared.accounts.states[account].windows.counts(at: stamp)
     let limits = shared.accounts.states[account].limits
@@ -240,7 +243,7 @@ extension Exchange {
 
   /// Returns the view of a newly accepted order. `admission` is `nil` for a pending list leg.
   mutating func newView(
-    _ order: PlaceOrder, _ admission: OrderAdmission?, _ symbol: Int32, _ stamp: Int64
+    _ order: PlaceOrder, _ admission: OrderAdmission?, _ symbol: SymbolIndex, _ stamp: Int64
   ) -> OrderView {
     var view = OrderView.blank
     make(&view, order, admission, symbol, stamp)
@@ -248,8 +251,8 @@ extension Exchange {
   }
 
   private mutating func make(
-    _ view: inout OrderView, _ order: PlaceOrder, _ admission: OrderAdmission?, _ symbol: Int32,
-    _ stamp: Int64
+    _ view: inout OrderView, _ order: PlaceOrder, _ admission: OrderAdmission?,
+    _ symbol: SymbolIndex, _ stamp: Int64
   ) {
     let id = OrderID(symbols.states[symbol].counters.nextOrder)
     symbols.states[symbol].counters.nextOrder += 1
@@ -286,7 +289,7 @@ extension Exchange {
 
   /// Adds an order to the slab and to its account's open orders, without a hold or queue position.
   mutating func add(
-    _ view: OrderView, _ state: ConditionalState?, _ symbol: Int32, _ fingerprint: UInt64
+    _ view: OrderView, _ state: ConditionalState?, _ symbol: SymbolIndex, _ fingerprint: UInt64
   ) -> Int32 {
     guard let account = shared.accounts.index(of: view.account) else {
       preconditionFailure("the order's account does not exist")
@@ -306,7 +309,7 @@ extension Exchange {
   /// Returns the amount that an open order locks: the remaining base for a SELL, or the remainder's
   /// maximum cost in quote, rounded up, for a BUY.
   @inline(__always)
-  func hold(_ side: Side, price: Int64, left: Int64, _ symbol: Int32) -> Int64 {
+  func hold(_ side: Side, price: Int64, left: Int64, _ symbol: SymbolIndex) -> Int64 {
     if side == .sell { return left }
     let unit = symbols.states[symbol].baseUnit
     guard let hold = Amounts.scaled(price, times: left, over: unit, up: true) else {
@@ -328,7 +331,7 @@ extension Exchange {
   }
 
   // Appends to the account's open orders on the symbol.
-  mutating func addToOpenOrders(_ slot: Int32, _ account: Int32, _ symbol: Int32) {
+  mutating func addToOpenOrders(_ slot: Int32, _ account: AccountIndex, _ symbol: SymbolIndex) {
     let openOrderList = shared.accounts.ensureOpenOrderList(account, symbol)
     let tail = shared.accounts.openOrderLists[openOrderList].tail
     book.orders[slot].previousOpenOrder = tail

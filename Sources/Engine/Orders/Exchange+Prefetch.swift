@@ -18,7 +18,7 @@ extension Exchange {
     var count = 0
 
     /// The predicted next maker for the symbol and side of the most recent taker.
-    var symbol: Int32 = -1
+    var symbol: SymbolIndex = .absent
     var side = Side.buy
     var maker: Int32 = -1
 
@@ -69,12 +69,12 @@ extension Exchange {
 
   /// First pass: prefetches the account's records. Returns the symbol's index if both exist.
   @inline(__always)
-  private func prefetchRecords(_ symbol: SymbolID, _ account: AccountID) -> Int32? {
+  private func prefetchRecords(_ symbol: SymbolID, _ account: AccountID) -> SymbolIndex? {
     guard let symbol = symbols.index(of: symbol), let account = shared.accounts.index(of: account)
     else {
       return nil
     }
-    shared.accounts.states.prefetch(account)
+    shared.accounts.states.prefetch(account.value)
     shared.ledger.prefetch(account)
     return symbol
   }
@@ -98,7 +98,7 @@ extension Exchange {
 
   /// Second pass: prefetches the account's open orders on the symbol and both balances.
   @inline(__always)
-  private func prefetchDetails(_ symbol: SymbolID, _ account: AccountID) -> Int32? {
+  private func prefetchDetails(_ symbol: SymbolID, _ account: AccountID) -> SymbolIndex? {
     guard let symbol = symbols.index(of: symbol), let account = shared.accounts.index(of: account)
     else {
       return nil

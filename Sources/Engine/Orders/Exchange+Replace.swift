@@ -11,7 +11,7 @@ import Schema
 
 extension Exchange {
   mutating func replace(
-    _ replace: CancelReplace, _ account: Int32, _ stamp: Int64, _ events: inout EventBatch
+    _ replace: CancelReplace, _ account: AccountIndex, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     let order = replace.order
     guard order.account == replace.cancel.account, order.symbol == replace.cancel.symbol else {
@@ -52,7 +52,7 @@ extension Exchange {
 
   /// Returns the slot of the old order if both the cancel and the new order will succeed. Leaves the state unchanged.
   private mutating func checkAllOrNothing(
-    _ replace: CancelReplace, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+    _ replace: CancelReplace, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64
   ) throws(Rejection) -> Int32 {
     guard isAt(Behaviour.atomicReplace) else { throw .levelRefused }
     guard replace.overLimit == .doNothing else { throw .combinationNotSupported }
@@ -68,7 +68,7 @@ extension Exchange {
   }
 
   private func checkFiltersAndCounts(
-    _ order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+    _ order: PlaceOrder, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64
   ) throws(Rejection) {
     let terms = try terms(of: order, account, symbol, stamp)
     try checkRules(order, account, symbol, stamp)
@@ -81,7 +81,8 @@ extension Exchange {
 
   /// Rejects a client order id that is in use, unless the cancel frees it.
   private func checkID(
-    _ order: PlaceOrder, replacing slot: Int32, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+    _ order: PlaceOrder, replacing slot: Int32, _ account: AccountIndex, _ symbol: SymbolIndex,
+    _ stamp: Int64
   ) throws(Rejection) {
     let id = order.clientOrderID
     if !clientIDs.retainsIDs,
@@ -95,7 +96,7 @@ extension Exchange {
   }
 
   private mutating func cancelAndPlace(
-    _ replace: CancelReplace, _ slot: Int32, overLimit: Rejection?, _ account: Int32,
+    _ replace: CancelReplace, _ slot: Int32, overLimit: Rejection?, _ account: AccountIndex,
     _ stamp: Int64, _ events: inout EventBatch
   ) -> Reply {
     let symbol = book.orders[slot].symbol
@@ -116,7 +117,8 @@ extension Exchange {
   }
 
   /// Returns the view that reports a rejected order. Such an order is not assigned an order id.
-  private func rejectedView(_ order: PlaceOrder, _ symbol: Int32, _ stamp: Int64) -> OrderView {
+  private func rejectedView(_ order: PlaceOrder, _ symbol: SymbolIndex, _ stamp: Int64) -> OrderView
+  {
     let isPegged = order.conditional.peg != .none
     var view = OrderView(
       symbol: order.symbol, id: OrderID(-1), account: order.account,
@@ -133,7 +135,7 @@ extension Exchange {
 
   // Handles a failed cancel. The old order is unchanged.
   private mutating func withoutCancel(
-    _ replace: CancelReplace, _ reason: Rejection, _ overLimit: Rejection?, _ account: Int32,
+    _ replace: CancelReplace, _ reason: Rejection, _ overLimit: Rejection?, _ account: AccountIndex,
     _ stamp: Int64, _ events: inout EventBatch
   ) -> Replaced {
     guard replace.mode == .allowFailure || injector.has(.replaceContinues) else {
@@ -148,7 +150,7 @@ extension Exchange {
   }
 
   private mutating func attempt(
-    _ order: PlaceOrder, _ account: Int32, _ stamp: Int64, _ events: inout EventBatch
+    _ order: PlaceOrder, _ account: AccountIndex, _ stamp: Int64, _ events: inout EventBatch
   ) -> ReplaceOrder {
     do throws(Rejection) {
       let fingerprint = ShortText.fingerprint(order.account, order.symbol, order.clientOrderID)

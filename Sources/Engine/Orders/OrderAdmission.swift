@@ -6,8 +6,8 @@ import Schema
 
 /// The result of validating an order, computed before any state changes.
 struct OrderAdmission {
-  var account: Int32
-  var symbol: Int32
+  var account: AccountIndex
+  var symbol: SymbolIndex
   /// The order's slot if it is already open, or -1.
   var slot: Int32 = -1
   var fingerprint: UInt64 = 0
@@ -45,7 +45,7 @@ struct OrderAdmission {
 
 extension OrderAdmission {
   @inline(__always)
-  init(_ order: PlaceOrder, _ account: Int32, _ symbol: Int32, needed: Int64) {
+  init(_ order: PlaceOrder, _ account: AccountIndex, _ symbol: SymbolIndex, needed: Int64) {
     let isMarket = order.type.working == .market
     let expiry: ExpiryReason =
       isMarket

@@ -15,8 +15,8 @@ struct OrderRecord {
   let id: OrderID
   /// The price of the order's level.
   var price: Int64
-  var account: Int32
-  var symbol: Int32
+  var account: AccountIndex
+  var symbol: SymbolIndex
   /// The order's level and its neighbours in the queue. `older` trades first.
   var level: Int32 = -1
   var older: Int32 = -1
@@ -31,7 +31,8 @@ struct OrderRecord {
   var dirty = false
 
   init(
-    _ id: OrderID, _ side: Side, price: Int64, remaining: Int64, account: Int32, symbol: Int32
+    _ id: OrderID, _ side: Side, price: Int64, remaining: Int64, account: AccountIndex,
+    symbol: SymbolIndex
   ) {
     self.id = id
     self.side = side
@@ -208,7 +209,7 @@ struct OrderSlab: ~Copyable {
 
   /// Finds and removes a bare order in one lookup. Returns its slot, or -1. The record stays
   /// readable until the slot is reused.
-  mutating func take(bare id: OrderID, of symbol: Int32) -> Int32 {
+  mutating func take(bare id: OrderID, of symbol: SymbolIndex) -> Int32 {
     precondition(details.count == 0, "the slab must hold only bare orders")
     var probe = byID.probe(Self.hash(symbol, id))
     while let slot = byID.next(&probe) {
@@ -223,7 +224,7 @@ struct OrderSlab: ~Copyable {
   }
 
   /// Returns the slot of the open order with this id, or `nil`.
-  func find(_ symbol: Int32, _ id: OrderID) -> Int32? {
+  func find(_ symbol: SymbolIndex, _ id: OrderID) -> Int32? {
     var probe = byID.probe(Self.hash(symbol, id))
     while let slot = byID.next(&probe) {
       if records[slot].id == id, records[slot].symbol == symbol { return slot }
@@ -232,7 +233,9 @@ struct OrderSlab: ~Copyable {
   }
 
   /// Returns the slot of the account's open order with this client order id, or `nil`.
-  func find(_ account: Int32, _ symbol: Int32, _ text: ShortText, fingerprint: UInt64) -> Int32? {
+  func find(_ account: AccountIndex, _ symbol: SymbolIndex, _ text: ShortText, fingerprint: UInt64)
+    -> Int32?
+  {
     var probe = byClientID.probe(fingerprint)
     while let slot = byClientID.next(&probe) {
       if details[slot].fingerprint == fingerprint, records[slot].account == account,
@@ -246,18 +249,18 @@ struct OrderSlab: ~Copyable {
 
   /// Prefetches the index entries of a new order.
   @inline(__always)
-  func prefetch(new id: OrderID, _ symbol: Int32, fingerprint: UInt64) {
+  func prefetch(new id: OrderID, _ symbol: SymbolIndex, fingerprint: UInt64) {
     byID.prefetch(Self.hash(symbol, id))
     byClientID.prefetch(fingerprint)
   }
 
   /// Prefetches the index entry of an order.
   @inline(__always)
-  func prefetch(_ symbol: Int32, _ id: OrderID) { byID.prefetch(Self.hash(symbol, id)) }
+  func prefetch(_ symbol: SymbolIndex, _ id: OrderID) { byID.prefetch(Self.hash(symbol, id)) }
 
   /// Returns the probable slot of the order with this id, or -1. The result is unverified, so use it only to prefetch.
   @inline(__always)
-  func guess(_ symbol: Int32, _ id: OrderID) -> Int32 { byID.guess(Self.hash(symbol, id)) }
+  func guess(_ symbol: SymbolIndex, _ id: OrderID) -> Int32 { byID.guess(Self.hash(symbol, id)) }
 
   /// Prefetches the order in a slot, if there is one.
   @inline(__always)
@@ -295,7 +298,7 @@ struct OrderSlab: ~Copyable {
   mutating func forgetDirty() { dirty.removeAll() }
 
   @inline(__always)
-  private static func hash(_ symbol: Int32, _ id: OrderID) -> UInt64 {
-    UInt64(bitPattern: id.value) ^ UInt64(UInt32(bitPattern: symbol)) << 40
+  private static func hash(_ symbol: SymbolIndex, _ id: OrderID) -> UInt64 {
+    UInt64(bitPattern: id.value) ^ UInt64(UInt32(bitPattern: symbol.value)) << 40
   }
 }

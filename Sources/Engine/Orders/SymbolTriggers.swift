@@ -85,12 +85,12 @@ extension Exchange {
     if symbols.states[symbol].waitingOrders == 0 { triggers[Int(symbol)].prices.removeAll() }
   }
 
-  mutating func openTriggers(_ symbol: Int32) {
+  mutating func openTriggers(_ symbol: SymbolIndex) {
     while triggers.count <= Int(symbol) { triggers.append(SymbolTriggers()) }
   }
 
   /// Records a trade price for the next trigger check. Call this only while orders are waiting.
-  mutating func note(price: Int64, _ symbol: Int32) {
+  mutating func note(price: Int64, _ symbol: SymbolIndex) {
     openTriggers(symbol)
     if triggers[Int(symbol)].prices.last != price {
       triggers[Int(symbol)].prices.append(price)
@@ -98,7 +98,7 @@ extension Exchange {
   }
 
   /// Processes the recorded trade prices, updating trailing extremes and triggering orders.
-  mutating func checkTriggers(_ symbol: Int32, _ stamp: Int64, _ events: inout EventBatch) {
+  mutating func checkTriggers(_ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch) {
     guard Int(symbol) < triggers.count, !triggers[Int(symbol)].prices.isEmpty else { return }
     var met: [Int32] = []
     let prices = triggers[Int(symbol)].prices
@@ -133,14 +133,14 @@ extension Exchange {
   }
 
   /// Returns the symbol's next sequence number, used for both queue priorities and activations.
-  mutating func nextQueuePriority(_ symbol: Int32) -> UInt64 {
+  mutating func nextQueuePriority(_ symbol: SymbolIndex) -> UInt64 {
     let number = symbols.states[symbol].counters.nextPriority
     symbols.states[symbol].counters.nextPriority += 1
     symbols.markCounters(symbol)
     return number
   }
 
-  private func first(_ symbol: Int32, metBy price: Int64) -> Int32? {
+  private func first(_ symbol: SymbolIndex, metBy price: Int64) -> Int32? {
     if injector.has(.stopLate) {
       return first(symbol, beyond: price)
     }
@@ -152,7 +152,7 @@ extension Exchange {
   }
 
   // The variant used by the injected bug `stopLate`.
-  private func first(_ symbol: Int32, beyond price: Int64) -> Int32? {
+  private func first(_ symbol: SymbolIndex, beyond price: Int64) -> Int32? {
     let above = triggers[Int(symbol)].above.best
     if above >= 0, book.levels[above].price < price { return book.levels[above].head }
     let below = triggers[Int(symbol)].below.best
@@ -174,7 +174,8 @@ extension Exchange {
   }
 
   // Updates the trailing extremes and removes the orders whose price has reversed far enough.
-  private mutating func updateTrailing(_ symbol: Int32, _ price: Int64, _ met: inout [Int32]) {
+  private mutating func updateTrailing(_ symbol: SymbolIndex, _ price: Int64, _ met: inout [Int32])
+  {
     let trailingOrders = triggers[Int(symbol)].trailingOrders
     guard !trailingOrders.isEmpty else { return }
     var firing = false

@@ -24,7 +24,7 @@ extension Exchange {
         if level < 0 || book.levels[level].price != price {
           broken.append("\(name): is queued at the wrong stop price")
         }
-        let last = symbols.states[Int32(symbol)].counters.lastPrice
+        let last = symbols.states[SymbolIndex(Int32(symbol))].counters.lastPrice
         let isMet = view.type.triggersAbove(view.side) ? last >= price : last <= price
         if last > 0, isMet { broken.append("\(name): reached its stop price but did not trigger") }
       case .following:
@@ -49,7 +49,7 @@ extension Exchange {
     if used != book.conditionals.used { broken.append("some conditional states have no order") }
     checkLists(&broken, &watching)
     for symbol in watching.indices {
-      if symbols.states[Int32(symbol)].waitingOrders != watching[symbol] {
+      if symbols.states[SymbolIndex(Int32(symbol))].waitingOrders != watching[symbol] {
         broken.append("\(symbols.infos[symbol].name): the count of waiting orders is wrong")
       }
       if symbol < triggers.count, !triggers[symbol].prices.isEmpty {
@@ -67,8 +67,8 @@ extension Exchange {
       var lists: Int32 = 0
     }
     var openOrderLists: [UInt64: Counts] = [:]
-    func name(_ account: Int32, _ symbol: Int32) -> UInt64 {
-      UInt64(account) << 32 | UInt64(symbol)
+    func name(_ account: AccountIndex, _ symbol: SymbolIndex) -> UInt64 {
+      UInt64(account.value) << 32 | UInt64(symbol.value)
     }
     for slot in 0..<book.orders.slotBound where book.orders[slot].live {
       let view = book.orders.view(slot)
@@ -82,9 +82,9 @@ extension Exchange {
     for list in lists.open {
       openOrderLists[name(lists[list].account, lists[list].symbol), default: Counts()].lists += 1
     }
-    for account in 0..<shared.ledger.accountCount {
+    for account in shared.accounts.states.indices {
       var all = Counts()
-      for symbol in 0..<symbols.states.count {
+      for symbol in symbols.states.indices {
         let openOrderList = shared.accounts.openOrderList(account, symbol)
         let told = Counts(
           orders: openOrderList.count, algorithmic: openOrderList.algorithmic,

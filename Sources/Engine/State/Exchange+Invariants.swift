@@ -10,7 +10,7 @@ extension Exchange {
   public func conservation() -> [(AssetID, Int128)] {
     symbols.assets.map { asset in
       var sum: Int128 = 0
-      for account in 0..<shared.ledger.accountCount {
+      for account in shared.accounts.states.indices {
         let balance = shared.ledger.balance(account, asset.id)
         sum += Int128(balance.free) + Int128(balance.locked)
       }
@@ -21,7 +21,7 @@ extension Exchange {
   /// The numbers of order slots ever used and of open orders, for checking memory growth.
   package var orderSlots: (used: Int, open: Int) {
     var open = 0
-    for account in 0..<shared.accounts.states.count {
+    for account in shared.accounts.states.indices {
       open += Int(shared.accounts.states[account].openOrders)
     }
     return (Int(book.orders.slotBound), open)
@@ -36,7 +36,7 @@ extension Exchange {
       broken.append("balances of asset \(asset.value) add up to \(sum)")
     }
     checkBalances(&broken)
-    for symbol in 0..<symbols.states.count { checkBook(symbol, &broken) }
+    for symbol in symbols.states.indices { checkBook(symbol, &broken) }
     checkOpenOrderLists(&broken)
     checkConditionals(&broken)
     checkCounts(&broken)
@@ -49,8 +49,8 @@ extension Exchange {
 
   private func checkBalances(_ broken: inout [String]) {
     var held: [UInt64: Int64] = [:]
-    func name(_ account: Int32, _ asset: AssetID) -> UInt64 {
-      UInt64(account) << 32 | UInt64(asset.value)
+    func name(_ account: AccountIndex, _ asset: AssetID) -> UInt64 {
+      UInt64(account.value) << 32 | UInt64(asset.value)
     }
     for slot in 0..<book.orders.slotBound where book.orders[slot].live {
       let record = book.orders[slot]
@@ -71,11 +71,11 @@ extension Exchange {
       guard let account = shared.accounts.index(of: hold.account) else { continue }
       held[name(account, hold.asset), default: 0] += hold.amount
     }
-    for account in 0..<shared.ledger.accountCount {
+    for account in shared.accounts.states.indices {
       for asset in symbols.assets {
         let balance = shared.ledger.balance(account, asset.id)
         let name = "account \(shared.accounts.id(account).value) asset \(asset.name)"
-        let wanted = held[UInt64(account) << 32 | UInt64(asset.id.value)] ?? 0
+        let wanted = held[UInt64(account.value) << 32 | UInt64(asset.id.value)] ?? 0
         if balance.locked != wanted {
           broken.append(
             "\(name): locked \(balance.locked), its open orders and withdrawals hold \(wanted)")
@@ -87,7 +87,7 @@ extension Exchange {
     }
   }
 
-  private func checkBook(_ symbol: Int32, _ broken: inout [String]) {
+  private func checkBook(_ symbol: SymbolIndex, _ broken: inout [String]) {
     let state = symbols.states[symbol]
     let name = symbols.infos[Int(symbol)].name
     if state.bids.best >= 0, state.asks.best >= 0,
@@ -112,7 +112,7 @@ extension Exchange {
   /// Returns the number of orders.
   @discardableResult
   private func checkLadder(
-    _ ladder: Ladder, _ side: Side, _ expected: OrderPhase, _ symbol: Int32, _ name: String,
+    _ ladder: Ladder, _ side: Side, _ expected: OrderPhase, _ symbol: SymbolIndex, _ name: String,
     _ broken: inout [String]
   ) -> Int {
     var (slot, orders) = (ladder.best, 0)
@@ -142,9 +142,8 @@ extension Exchange {
   }
 
   private func checkLevel(
-    _ level: Level, _ levelSlot: Int32, _ side: Side, _ expected: OrderPhase, _ symbol: Int32,
-    _ name: String,
-    _ broken: inout [String]
+    _ level: Level, _ levelSlot: Int32, _ side: Side, _ expected: OrderPhase, _ symbol: SymbolIndex,
+    _ name: String, _ broken: inout [String]
   ) {
     var slot = level.head
     var earlier: Int32 = -1
@@ -186,8 +185,8 @@ extension Exchange {
 
   private func checkOpenOrderLists(_ broken: inout [String]) {
     var listed = 0
-    for account in 0..<shared.ledger.accountCount {
-      for symbol in 0..<symbols.states.count {
+    for account in shared.accounts.states.indices {
+      for symbol in symbols.states.indices {
         var slot = shared.accounts.openOrderList(account, symbol).head
         var count: Int32 = 0
         while slot >= 0 {

@@ -9,7 +9,7 @@ import Wire
 
 extension Exchange {
   mutating func loadOrders(_ rows: any RowReader) throws {
-    var queue: [(symbol: Int32, priority: UInt64, slot: Int32)] = []
+    var queue: [(symbol: SymbolIndex, priority: UInt64, slot: Int32)] = []
     try each(rows, RowKind.openOrder) { exchange, key, value, hash throws(WireError) in
       let stored = try RowValues.openOrder(key: key, value: value)
       let slot = try exchange.load(stored, hash)
@@ -75,7 +75,7 @@ extension Exchange {
 
   // Validates the fields that queueing and hold calculation depend on.
   private func check(
-    _ stored: StoredOrder, _ left: Int64, _ symbol: Int32
+    _ stored: StoredOrder, _ left: Int64, _ symbol: SymbolIndex
   ) throws(WireError) {
     let view = stored.view
     let conditional = stored.conditional ?? ConditionalState()

@@ -11,7 +11,7 @@ import Schema
 extension Exchange {
   /// Checks PERCENT_PRICE and PERCENT_PRICE_BY_SIDE.
   func checkPercentPrice(
-    _ price: Int64, _ side: Side, _ symbol: Int32, _ stamp: Int64
+    _ price: Int64, _ side: Side, _ symbol: SymbolIndex, _ stamp: Int64
   ) throws(Rejection) {
     let rules = symbols.states[symbol].filters.rules
     let own = side == .buy ? rules.percentPriceBid : rules.percentPriceAsk
@@ -26,11 +26,11 @@ extension Exchange {
   /// Returns the prices at which a taker on `side` may trade (the PRICE_RANGE execution rule). The
   /// range is fixed when matching starts.
   @inline(__always)
-  func executionRange(_ side: Side, _ symbol: Int32, _ stamp: Int64) -> PriceRange {
+  func executionRange(_ side: Side, _ symbol: SymbolIndex, _ stamp: Int64) -> PriceRange {
     symbols.states[symbol].hasRules ? configuredRange(side, symbol, stamp) : .open
   }
 
-  private func configuredRange(_ side: Side, _ symbol: Int32, _ stamp: Int64) -> PriceRange {
+  private func configuredRange(_ side: Side, _ symbol: SymbolIndex, _ stamp: Int64) -> PriceRange {
     let band = symbols.states[symbol].filters.rules.execution(side)
     if band.isOpen { return .open }
     guard let reference = symbols.referencePrice(symbol, at: stamp), reference > 0 else {
@@ -43,7 +43,8 @@ extension Exchange {
   /// including this one. An OCO pair counts once, because only one leg can trade, and is excluded
   /// while its own legs are checked.
   func checkPosition(
-    _ account: Int32, _ symbol: Int32, _ side: Side, quantity: Int64, excluding own: Int32 = -1
+    _ account: AccountIndex, _ symbol: SymbolIndex, _ side: Side, quantity: Int64,
+    excluding own: Int32 = -1
   ) throws(Rejection) {
     let bound = symbols.states[symbol].filters.rules.maxPosition
     guard bound > 0, side == .buy else { return }
@@ -73,7 +74,7 @@ extension Exchange {
   }
 
   /// Checks EXCHANGE_MAX_NUM_ORDERS.
-  func checkExchangeCount(_ account: Int32, adding: UInt32 = 1) throws(Rejection) {
+  func checkExchangeCount(_ account: AccountIndex, adding: UInt32 = 1) throws(Rejection) {
     let bound = settings.limits.maxOrders
     guard bound > 0 else { return }
     guard UInt32(shared.accounts.states[account].openOrders) + adding <= bound else {
@@ -84,7 +85,7 @@ extension Exchange {
   /// Checks the price bands, MAX_ASSET and MAX_POSITION for an order whose quantity is known.
   @inline(__always)
   func checkRules(
-    _ order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64,
+    _ order: PlaceOrder, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64,
     excluding own: Int32 = -1
   ) throws(Rejection) {
     if symbols.states[symbol].hasRules || symbols.hasOrderMaxes {
@@ -93,7 +94,8 @@ extension Exchange {
   }
 
   private func checkAllRules(
-    _ order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64, excluding own: Int32
+    _ order: PlaceOrder, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64,
+    excluding own: Int32
   ) throws(Rejection) {
     // A pegged order's price is checked once it is known.
     if order.type.working != .market, order.hasKnownPrice {

@@ -64,7 +64,8 @@ extension Exchange {
 
   /// Sets a symbol's status and its running or planned call, and publishes the symbol.
   mutating func setStatus(
-    _ symbol: Int32, _ status: SymbolStatus, call: CallAuction? = nil, _ events: inout EventBatch
+    _ symbol: SymbolIndex, _ status: SymbolStatus, call: CallAuction? = nil,
+    _ events: inout EventBatch
   ) {
     let wasDelisted = symbols.states[symbol].status == .break
     if status != .break, losesPrices(symbol) { symbols.restartPrices(symbol) }
@@ -76,7 +77,7 @@ extension Exchange {
   }
 
   /// Returns whether the symbol would reopen without a price. Orders that it has kept need the old one for their bands.
-  func losesPrices(_ symbol: Int32) -> Bool {
+  func losesPrices(_ symbol: SymbolIndex) -> Bool {
     isAt(Behaviour.auctions) && symbols.states[symbol].status == .break
       && !symbols.hasOpenOrders(symbol)
   }
@@ -108,14 +109,14 @@ extension Exchange {
   }
 
   /// Returns whether a delisting is due and has not finished.
-  func isDelisting(_ symbol: Int32, _ stamp: Int64) -> Bool {
+  func isDelisting(_ symbol: SymbolIndex, _ stamp: Int64) -> Bool {
     let time = symbols[schedule: symbol].delistsAt
     return time != 0 && time <= stamp
   }
 
   /// Closes the market, and expires up to `budget` orders, counting a list as one.
   private mutating func continueDelisting(
-    _ symbol: Int32, _ budget: inout Int, _ stamp: Int64, _ events: inout EventBatch
+    _ symbol: SymbolIndex, _ budget: inout Int, _ stamp: Int64, _ events: inout EventBatch
   ) {
     if symbols.states[symbol].status != .break || symbols[schedule: symbol].auction != nil {
       setStatus(symbol, .break, &events)
@@ -142,7 +143,7 @@ extension Exchange {
   }
 
   /// Returns the ids of a symbol's open orders, newest first. O(all open orders).
-  private func openOrderIDs(_ symbol: Int32) -> [OrderID] {
+  private func openOrderIDs(_ symbol: SymbolIndex) -> [OrderID] {
     var ids: [OrderID] = []
     for slot in 0..<book.orders.slotBound
     where book.orders[slot].live && book.orders[slot].symbol == symbol {

@@ -15,32 +15,32 @@ struct PriceRoutes {
   private(set) var asset = AssetID(0)
   /// The number of units in one whole target asset.
   private(set) var unit: Int64 = 1
-  // Indexed by quote asset: the first symbol whose base is the target asset, or -1.
-  private var markets: [Int32] = []
+  // Indexed by quote asset: the first symbol whose base is the target asset, or `absent`.
+  private var markets: [SymbolIndex] = []
   // A bridge converts its base asset to the target asset. It is a symbol quoted in the target
   // asset, or in an asset that has a symbol in `markets`. Bridges are grouped by base asset, and
   // `starts` holds each group's offset.
-  private var bridges: [Int32] = []
+  private var bridges: [SymbolIndex] = []
   private var starts: [Int32] = []
 
   /// Creates routes without a target.
   init() {}
 
   /// Creates routes through the symbols with the indexes `listed`.
-  init(to target: AssetInfo, through listed: [Int32], _ symbols: borrowing SymbolTable) {
+  init(to target: AssetInfo, through listed: [SymbolIndex], _ symbols: borrowing SymbolTable) {
     asset = target.id
     unit = Amounts.unit(scale: target.scale)
-    markets = [Int32](repeating: -1, count: symbols.assets.count + 1)
+    markets = [SymbolIndex](repeating: .absent, count: symbols.assets.count + 1)
     for index in listed where symbols.states[index].base == asset {
       let quote = Int(symbols.states[index].quote.value)
-      if markets[quote] < 0 { markets[quote] = index }
+      if markets[quote] == .absent { markets[quote] = index }
     }
     starts = [Int32](repeating: 0, count: markets.count + 1)
     for index in listed where isBridge(index, symbols) {
       starts[Int(symbols.states[index].base.value) + 1] += 1
     }
     for asset in 1..<starts.count { starts[asset] += starts[asset - 1] }
-    bridges = [Int32](repeating: -1, count: Int(starts[markets.count]))
+    bridges = [SymbolIndex](repeating: .absent, count: Int(starts[markets.count]))
     var next = starts
     for index in listed where isBridge(index, symbols) {
       let base = Int(symbols.states[index].base.value)
@@ -49,26 +49,26 @@ struct PriceRoutes {
     }
   }
 
-  private func isBridge(_ index: Int32, _ symbols: borrowing SymbolTable) -> Bool {
+  private func isBridge(_ index: SymbolIndex, _ symbols: borrowing SymbolTable) -> Bool {
     let quote = symbols.states[index].quote
-    return symbols.states[index].base != asset && (quote == asset || market(for: quote) >= 0)
+    return symbols.states[index].base != asset && (quote == asset || market(for: quote) != .absent)
   }
 
   /// Returns the bridge symbols whose base is `asset`, in symbol order.
-  func bridges(from asset: AssetID) -> ArraySlice<Int32> {
+  func bridges(from asset: AssetID) -> ArraySlice<SymbolIndex> {
     guard Int(asset.value) < markets.count else { return [] }
     return bridges[Int(starts[Int(asset.value)])..<Int(starts[Int(asset.value) + 1])]
   }
 
-  /// Returns the symbol with the target asset as base and `asset` as quote, or -1.
-  func market(for asset: AssetID) -> Int32 {
-    Int(asset.value) < markets.count ? markets[Int(asset.value)] : -1
+  /// Returns the symbol with the target asset as base and `asset` as quote, or `absent`.
+  func market(for asset: AssetID) -> SymbolIndex {
+    Int(asset.value) < markets.count ? markets[Int(asset.value)] : .absent
   }
 }
 
 extension Exchange {
   func priceRoutes(to target: AssetInfo) -> PriceRoutes {
-    let listed = (0..<symbols.states.count).filter {
+    let listed = symbols.states.indices.filter {
       symbols.states[$0].status != .break || !isAt(Behaviour.auctions)
     }
     return PriceRoutes(to: target, through: listed, symbols)
@@ -83,7 +83,7 @@ extension Exchange {
   /// Returns `rate` times the value of a trade in the target asset and whether it comes from the quote amount, or
   /// `nil` if no usable price exists. `rate` is a commission rate, or `Amounts.rateUnit` for the whole value.
   func share(
-    _ rate: Int64, ofTrade symbol: Int32, _ quantity: Int64, _ quote: Int64,
+    _ rate: Int64, ofTrade symbol: SymbolIndex, _ quantity: Int64, _ quote: Int64,
     in routes: PriceRoutes, _ stamp: Int64
   ) -> (amount: Int64, isOfQuote: Bool)? {
     let base = symbols.states[symbol].base
@@ -101,7 +101,7 @@ extension Exchange {
     _ rate: Int64, _ asset: AssetID, _ amount: Int64, _ routes: PriceRoutes, _ stamp: Int64
   ) -> Int64? {
     let market = routes.market(for: asset)
-    guard market >= 0, let price = freshPrice(market, stamp) else { return nil }
+    guard market != .absent, let price = freshPrice(market, stamp) else { return nil }
     return rate == Amounts.rateUnit
       ? Amounts.scaled(amount, times: routes.unit, over: price)
       : Amounts.commission(on: amount, rate: rate, unit: routes.unit, price: price)
@@ -128,7 +128,7 @@ extension Exchange {
   /// Returns the market's reference price, or `nil` if there is none. From
   /// `Behaviour.bridgedDiscount` on, also returns `nil` if the last trade is known to be more than
   /// a day old.
-  private func freshPrice(_ market: Int32, _ stamp: Int64) -> Int64? {
+  private func freshPrice(_ market: SymbolIndex, _ stamp: Int64) -> Int64? {
     guard let price = symbols.referencePrice(market, at: stamp), price > 0 else { return nil }
     guard isAt(Behaviour.bridgedDiscount), !injector.has(.discountStale),
       let age = symbols.priceAge(market, at: stamp), age > Self.priceMinutesMax

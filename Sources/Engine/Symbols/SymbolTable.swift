@@ -8,6 +8,9 @@
 import Schema
 import Wire
 
+/// A symbol's position in `SymbolTable`. Rows and events use its `SymbolID` instead.
+typealias SymbolIndex = SlabIndex<SymbolState>
+
 /// The fields of a symbol that are needed to validate and match orders.
 struct SymbolState {
   let id: SymbolID
@@ -43,21 +46,21 @@ struct SymbolTable: ~Copyable {
 
   var states = Slab<SymbolState>(capacity: 8)
   /// The indexes of symbols whose counters changed since their rows were written.
-  private(set) var dirtyCounters = List<Int32>()
+  private(set) var dirtyCounters = List<SymbolIndex>()
   private(set) var buckets: [PriceBucket] = []
   /// Each bucket's symbol and its position among that symbol's buckets.
-  private(set) var bucketOwners: [(symbol: Int32, number: UInt32)] = []
+  private(set) var bucketOwners: [(symbol: SymbolIndex, number: UInt32)] = []
   private(set) var dirtyBuckets = List<Int32>()
   private(set) var assets: [AssetInfo] = []
   private(set) var infos: [SymbolInfo] = []
   /// The orders that wait for each symbol's call auction.
   var calls: [CallBook] = []
   /// The symbols that have a call or a delisting time, in ascending order.
-  private(set) var scheduled: [Int32] = []
+  private(set) var scheduled: [SymbolIndex] = []
   /// The earliest `deadline(of:)` of all symbols.
   private(set) var deadline = Int64.max
   /// The ids that each unfinished delisting has still to visit. This is a cache, and has no rows.
-  var expiring: [Int32: [OrderID]] = [:]
+  var expiring: [SymbolIndex: [OrderID]] = [:]
   private var orderMaxes: [Int64] = []
   /// Whether a MAX_ASSET limit has been set for any asset.
   private(set) var hasOrderMaxes = false
@@ -66,13 +69,13 @@ struct SymbolTable: ~Copyable {
 
   /// Returns the index of a symbol, or `nil`.
   @inline(__always)
-  func index(of id: SymbolID) -> Int32? {
-    id.value >= 1 && id.value <= UInt32(states.count) ? Int32(id.value - 1) : nil
+  func index(of id: SymbolID) -> SymbolIndex? {
+    id.value >= 1 && id.value <= UInt32(states.count) ? SymbolIndex(Int32(id.value - 1)) : nil
   }
 
   /// Computes a symbol's id from its index. Symbols are numbered without gaps.
   @inline(__always)
-  static func id(_ index: Int32) -> SymbolID { SymbolID(UInt32(index) + 1) }
+  static func id(_ index: SymbolIndex) -> SymbolID { SymbolID(UInt32(index.value) + 1) }
 
   func asset(_ id: AssetID) -> AssetInfo? {
     id.value >= 1 && id.value <= UInt32(assets.count) ? assets[Int(id.value) - 1] : nil
@@ -97,7 +100,7 @@ struct SymbolTable: ~Copyable {
   @inline(__always)
   func orderMax(_ asset: AssetID) -> Int64 { orderMaxes[Int(asset.value) - 1] }
 
-  func assetLimits(_ index: Int32) -> AssetLimits {
+  func assetLimits(_ index: SymbolIndex) -> AssetLimits {
     AssetLimits(base: orderMax(states[index].base), quote: orderMax(states[index].quote))
   }
 
@@ -113,7 +116,8 @@ struct SymbolTable: ~Copyable {
     guard let base = asset(info.base) else { preconditionFailure("the base asset does not exist") }
     symbolByName[info.name] = infos.count
     infos.append(info)
-    let index = states.allocate(
+    let index = states.indices.upperBound
+    _ = states.allocate(
       SymbolState(
         id: info.id, base: info.base, quote: info.quote,
         baseUnit: Amounts.unit(scale: base.scale), makerRate: info.makerRate,
@@ -129,35 +133,35 @@ struct SymbolTable: ~Copyable {
     reschedule(index)
   }
 
-  func hasOpenOrders(_ index: Int32) -> Bool {
+  func hasOpenOrders(_ index: SymbolIndex) -> Bool {
     // A pending leg has a first leg in the book or the call, or its list counts as waiting.
     states[index].bids.count + states[index].asks.count + states[index].waitingOrders > 0
       || calls[Int(index)].count > 0
   }
 
-  mutating func setFilters(_ index: Int32, _ filters: SymbolFilters) {
+  mutating func setFilters(_ index: SymbolIndex, _ filters: SymbolFilters) {
     states[index].filters = filters
     states[index].hasRules = filters.rules != .none
     infos[Int(index)].filters = filters
   }
 
-  mutating func setStatus(_ index: Int32, _ status: SymbolStatus) {
+  mutating func setStatus(_ index: SymbolIndex, _ status: SymbolStatus) {
     states[index].status = status
     infos[Int(index)].status = status
   }
 
-  mutating func setSelfTrade(_ index: Int32, _ rules: SelfTradeRules) {
+  mutating func setSelfTrade(_ index: SymbolIndex, _ rules: SelfTradeRules) {
     infos[Int(index)].selfTrade = rules
     states[index].selfTrade = rules
   }
 
-  mutating func setDiscount(_ index: Int32, _ isOffered: Bool) {
+  mutating func setDiscount(_ index: SymbolIndex, _ isOffered: Bool) {
     infos[Int(index)].offersDiscount = isOffered
     states[index].offersDiscount = isOffered
   }
 
   @inline(__always)
-  mutating func markCounters(_ index: Int32) {
+  mutating func markCounters(_ index: SymbolIndex) {
     if !states[index].countersTag.dirty {
       states[index].countersTag.dirty = true
       dirtyCounters.append(index)
@@ -165,7 +169,7 @@ struct SymbolTable: ~Copyable {
   }
 
   /// Marks a symbol's counter row as written.
-  mutating func cleanCounters(_ index: Int32, hash: UInt128) {
+  mutating func cleanCounters(_ index: SymbolIndex, hash: UInt128) {
     states[index].countersTag.dirty = false
     states[index].countersTag.hash = hash
   }
@@ -180,12 +184,12 @@ struct SymbolTable: ~Copyable {
     dirtyBuckets.removeAll()
   }
 
-  mutating func load(_ index: Int32, _ counters: SymbolCounters, hash: UInt128) {
+  mutating func load(_ index: SymbolIndex, _ counters: SymbolCounters, hash: UInt128) {
     states[index].counters = counters
     states[index].countersTag.hash = hash
   }
 
-  mutating func load(_ index: Int32, number: UInt32, _ bucket: PriceBucket, hash: UInt128) {
+  mutating func load(_ index: SymbolIndex, number: UInt32, _ bucket: PriceBucket, hash: UInt128) {
     var bucket = bucket
     bucket.hash.hash = hash
     buckets[Int(states[index].buckets) + Int(number)] = bucket
@@ -194,7 +198,7 @@ struct SymbolTable: ~Copyable {
 
 // MARK: Schedules
 extension SymbolTable {
-  subscript(schedule index: Int32) -> MarketSchedule {
+  subscript(schedule index: SymbolIndex) -> MarketSchedule {
     get { infos[Int(index)].schedule }
     set {
       infos[Int(index)].schedule = newValue
@@ -203,7 +207,7 @@ extension SymbolTable {
   }
 
   /// Returns the time of the symbol's delisting, planned call or next indication, whichever is first.
-  func deadline(of index: Int32) -> Int64 {
+  func deadline(of index: SymbolIndex) -> Int64 {
     let schedule = self[schedule: index]
     let nextSecond = calls[Int(index)].indication.map { ($0.time / 1_000_000 + 1) * 1_000_000 }
     return min(
@@ -212,7 +216,7 @@ extension SymbolTable {
   }
 
   /// Updates `scheduled` and `deadline` after a change to the symbol. O(scheduled symbols).
-  mutating func reschedule(_ index: Int32) {
+  mutating func reschedule(_ index: SymbolIndex) {
     scheduled.removeAll { $0 == index }
     if deadline(of: index) != .max {
       scheduled.insert(index, at: scheduled.partitionPoint { $0 < index })
@@ -224,7 +228,7 @@ extension SymbolTable {
 // MARK: Average price
 extension SymbolTable {
   /// Discards the last price and the average price. The caller publishes the symbol.
-  mutating func restartPrices(_ index: Int32) {
+  mutating func restartPrices(_ index: SymbolIndex) {
     self[schedule: index].firstPricedTrade = states[index].counters.nextTrade
     states[index].counters.lastPrice = 0
     markCounters(index)
@@ -245,7 +249,9 @@ extension SymbolTable {
 
   /// Records a trade at `stamp` for the symbol's average price.
   @inline(__always)
-  mutating func recordTrade(_ index: Int32, price: Int64, base: Int64, quote: Int64, stamp: Int64) {
+  mutating func recordTrade(
+    _ index: SymbolIndex, price: Int64, base: Int64, quote: Int64, stamp: Int64
+  ) {
     states[index].counters.lastPrice = price
     let width = states[index].filters.averagePriceMinutes
     guard width > 0 else { return }
@@ -265,7 +271,7 @@ extension SymbolTable {
 
   /// Returns the volume-weighted average price over `averagePriceMinutes`, or the last price if
   /// that window has no trades. Returns `nil` before the first trade since the symbol was listed.
-  func referencePrice(_ index: Int32, at stamp: Int64) -> Int64? {
+  func referencePrice(_ index: SymbolIndex, at stamp: Int64) -> Int64? {
     let counters = states[index].counters
     guard counters.lastPrice > 0 else { return nil }
     let width = Int64(states[index].filters.averagePriceMinutes)
@@ -289,7 +295,7 @@ extension SymbolTable {
 
   /// Returns the calendar minutes since the last trade, or `nil` if the symbol has no price
   /// buckets.
-  func priceAge(_ index: Int32, at stamp: Int64) -> Int64? {
+  func priceAge(_ index: SymbolIndex, at stamp: Int64) -> Int64? {
     let first = Int(states[index].buckets)
     let width = Int(states[index].filters.averagePriceMinutes)
     guard let last = buckets[first..<first + width].lazy.map(\.minute).max() else { return nil }

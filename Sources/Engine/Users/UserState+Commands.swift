@@ -90,7 +90,7 @@ extension UserState {
   }
 
   /// Returns the user who owns the account with this index, or its parent.
-  func owner(ofIndex account: Int32?, _ shared: borrowing SharedState) -> User? {
+  func owner(ofIndex account: AccountIndex?, _ shared: borrowing SharedState) -> User? {
     guard let account, case let owner = shared.accounts.owner(account), owner >= 0 else {
       return nil
     }

@@ -19,7 +19,7 @@ extension UserState {
       guard user.account != .operator else { return }
       guard let account = shared.customer(user.account),
         shared.accounts.links[Int(account)].owner < 0,
-        shared.accounts.links[Int(account)].parent < 0
+        shared.accounts.links[Int(account)].parent == .absent
       else { throw .invalid("person row") }
       shared.accounts.own(account, by: index, isLocked: user.state.isLocked)
     }

@@ -31,7 +31,8 @@ extension UserState {
     switch add.owner {
     case .none: break
     case .account(let account):
-      guard let index = shared.customer(account), shared.accounts.links[Int(index)].parent < 0
+      guard let index = shared.customer(account),
+        shared.accounts.links[Int(index)].parent == .absent
       else {
         throw .accountUnknown
       }
@@ -243,7 +244,7 @@ extension UserState {
       return
     }
     var (account, visited) = (own, 0)
-    while account >= 0 {
+    while account != .absent {
       visited += 1
       guard visited <= accountsMax else { throw .limitReached }
       guard allowsBalances || shared.ledger.isEmpty(account),

@@ -87,14 +87,14 @@ public struct Slab<Record>: ~Copyable {
   }
 
   @inlinable public subscript(slot: Int32) -> Record {
-    @inline(__always) unsafeAddress {
-      precondition(UInt32(bitPattern: slot) < UInt32(bitPattern: bound), "slab slot out of range")
-      return UnsafePointer(base + Int(slot))
-    }
-    @inline(__always) unsafeMutableAddress {
-      precondition(UInt32(bitPattern: slot) < UInt32(bitPattern: bound), "slab slot out of range")
-      return base + Int(slot)
-    }
+    @inline(__always) unsafeAddress { UnsafePointer(address(of: slot)) }
+    @inline(__always) unsafeMutableAddress { address(of: slot) }
+  }
+
+  @inlinable @inline(__always)
+  func address(of slot: Int32) -> UnsafeMutablePointer<Record> {
+    precondition(UInt32(bitPattern: slot) < UInt32(bitPattern: bound), "slab slot out of range")
+    return base + Int(slot)
   }
 
   @usableFromInline @inline(never)
