@@ -94,11 +94,7 @@ extension Action {
     -> Action
   {
     onRejection { rejection in
-      var lookup = Request(
-        header: CommandHeader(requestID: id, key: .edge, timestamp: 0, deadline: 0),
-        command: .people(.bookMail(.none)))
-      lookup.isLookup = true
-      return .submit(lookup) { outcome in
+      .submit(.lookup(id)) { outcome in
         switch outcome {
         case .reply(.rejected, _, _), .refused: .respond(rejection)
         case .reply(let reply, let index, _): replay(reply, index)

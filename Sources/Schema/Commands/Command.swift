@@ -37,11 +37,23 @@ public struct Request: Hashable, Sendable {
   /// stored in the log nor compared.
   package var mayBeRetry = false
   /// Whether the request only asks for the reply that this node has stored for its id. Such a request is never logged.
-  package var isLookup = false
+  package private(set) var isLookup = false
 
   public init(header: CommandHeader, command: Command) {
     self.header = header
     self.command = command
+  }
+
+  /// Returns a request for the reply that this node has stored for `id`.
+  ///
+  /// It takes the path of a write, which needs a command. That command is a placeholder: the replica returns the stored
+  /// reply or a refusal, and proposes nothing.
+  package static func lookup(_ id: RequestID) -> Request {
+    var request = Request(
+      header: CommandHeader(requestID: id, key: .edge, timestamp: 0, deadline: 0),
+      command: .people(.bookMail(.none)))
+    request.isLookup = true
+    return request
   }
 
   public static func == (a: Request, b: Request) -> Bool {
