@@ -72,7 +72,7 @@ public struct CustomerService: Sendable {
       guard case .found(let route, let arguments) = match else { throw UserError.unknown(.path) }
       let headers = request.browser ?? BrowserHeaders()
       let call = CustomerCall(
-        api: self, request: request, headers: headers, catalog: catalog, secrets: secrets,
+        api: self, request: request, headers: headers, arrivalCatalog: catalog, secrets: secrets,
         steps: UserSteps(time: time, requestID: requestID(request, headers, route)))
       if route.isAttempt, !isRetry {
         do throws(APIError) { try loginAttempts.use(1, address, at: time) } catch {
@@ -115,7 +115,9 @@ struct CustomerCall: Sendable {
   let api: CustomerService
   let request: HTTPRequest
   let headers: BrowserHeaders
-  let catalog: Catalog
+  /// The node's catalog when the request arrived, which can lag. It serves the checks that precede a read. Code that
+  /// has a `ReadModel` uses only the model's catalog.
+  let arrivalCatalog: Catalog
   let secrets: SecretBox
   let steps: UserSteps
 
@@ -143,7 +145,7 @@ struct CustomerCall: Sendable {
       guard let token = api.cookies.token(headers) else { throw UserError.login }
       guard let caller = authenticate(token) else {
         // Another node may have just opened the session.
-        if !isRetry, catalog.directory.session(token.session) == nil { return .barrier }
+        if !isRetry, arrivalCatalog.directory.session(token.session) == nil { return .barrier }
         return explainEnd(of: token.session)
       }
       try api.site.check(request.method, headers, token)
@@ -187,9 +189,9 @@ struct CustomerCall: Sendable {
 
   /// Returns the token's user, or `nil` if its session is not valid.
   func authenticate(_ token: SessionToken) -> AuthenticatedUser? {
-    guard let session = catalog.directory.session(token.session), session.scope == .customer,
+    guard let session = arrivalCatalog.directory.session(token.session), session.scope == .customer,
       token.matches(session), time < session.end,
-      let user = catalog.directory.user(session.user)
+      let user = arrivalCatalog.directory.user(session.user)
     else { return nil }
     return AuthenticatedUser(session: session, user: user, token: token)
   }

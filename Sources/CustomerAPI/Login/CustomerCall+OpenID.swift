@@ -19,7 +19,7 @@ extension CustomerCall {
   static let freshLoginAge: Int64 = 300_000_000
 
   /// The provider, once every node supports it.
-  var provider: OpenIDClient? { catalog.behaviour >= Behaviour.openID ? api.openID : nil }
+  var provider: OpenIDClient? { arrivalCatalog.behaviour >= Behaviour.openID ? api.openID : nil }
 
   private func requireProvider() throws(UserError) -> OpenIDClient {
     if let provider { return provider }

@@ -16,7 +16,7 @@ extension CustomerCall {
 
   /// Returns `{signUp, mail, openID, passkeySite, notice}`, which the page needs before login.
   func showVenue() -> Action {
-    let (policy, notice) = (catalog.directory.policy, catalog.directory.notice)
+    let (policy, notice) = (arrivalCatalog.directory.policy, arrivalCatalog.directory.notice)
     return .respond(
       .json {
         $0.object {
@@ -25,7 +25,7 @@ extension CustomerCall {
           $0.field("openID", optional: provider?.registration.label)
           $0.field(
             "passkeySite",
-            optional: catalog.behaviour >= Behaviour.passkeys ? api.relyingParty?.id : nil)
+            optional: arrivalCatalog.behaviour >= Behaviour.passkeys ? api.relyingParty?.id : nil)
           $0.key("notice")
           guard let notice, time < notice.ends else { return $0.null() }
           notice.write(to: &$0)
@@ -79,7 +79,7 @@ extension CustomerCall {
   }
 
   func checkSignUp() throws(UserError) {
-    guard catalog.directory.policy.signUp != .off else { throw .unavailable(.signUp) }
+    guard arrivalCatalog.directory.policy.signUp != .off else { throw .unavailable(.signUp) }
   }
 
   private func signUp(_ name: LoginName, _ password: String) throws(UserError) -> Action {
@@ -91,7 +91,7 @@ extension CustomerCall {
     let subject = ShortHash(SHA256.of("castle signup \(request.address.group)".utf8))
     return steps.book(BookAttempt(subject: subject)) { [self] in
       // An id derived from this body would let a reader of the log test guesses at the password.
-      add(name, password, slot, .pending, level: 0, UserSteps(time: time)) { _ in
+      add(name, password, slot, .pending, level: 0, UserSteps(time: time), arrivalCatalog) { _ in
         .respond(Self.accepted)
       }
     }
@@ -106,10 +106,10 @@ extension CustomerCall {
       throw .input(.password(violation))
     }
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
-    let state = catalog.directory.policy.signUp == .open ? User.State.active : .pending
+    let state = arrivalCatalog.directory.policy.signUp == .open ? User.State.active : .pending
     return steps.readState { [self] model in
       guard try !wasReleased(name, since: link.start, model) else { throw UserError.link }
-      return add(name, password, slot, state, level: 1, steps) { [self] user in
+      return add(name, password, slot, state, level: 1, steps, model.catalog) { [self] user in
         guard let user else { return UserSteps.fail(.link) }
         return enter(user, entry(name, "", nil), .none)
       }
@@ -125,10 +125,11 @@ extension CustomerCall {
   /// Adds a customer and an account. `then` receives `nil` if the name is taken.
   private func add(
     _ name: LoginName, _ password: String, _ slot: LoginSlot, _ state: User.State,
-    level: UInt8, _ steps: UserSteps, then: @escaping @Sendable (UserID?) -> Action
+    level: UInt8, _ steps: UserSteps, _ catalog: Catalog,
+    then: @escaping @Sendable (UserID?) -> Action
   ) -> Action {
     let job = PasswordJob.fresh(password, slot)
-    return steps.hash(job) { [vault, catalog, language] hash in
+    return steps.hash(job) { [vault, language] hash in
       // During secret rotation, the name may be stored under a hash that `apply` does not check.
       guard vault.user(named: name, in: catalog.directory) == nil else { return then(nil) }
       let verifier = PasswordVerifier(job, hash: hash, vault)
@@ -225,7 +226,7 @@ extension CustomerCall {
       return confirm()
     }
     // A customer without a password confirms the address from a session.
-    if catalog.directory.user(link.user)?.hasPassword == false { throw .login }
+    if arrivalCatalog.directory.user(link.user)?.hasPassword == false { throw .login }
     guard let password else { throw .password }
     return try compare(password, of: link, then: confirm)
   }

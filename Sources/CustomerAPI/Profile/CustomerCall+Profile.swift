@@ -80,7 +80,9 @@ extension CustomerCall {
         try fields.optionalText("language")
       )
     }
-    if let quote, !quote.isEmpty, catalog.asset(named: quote) == nil { throw .unknown(.asset) }
+    if let quote, !quote.isEmpty, arrivalCatalog.asset(named: quote) == nil {
+      throw .unknown(.asset)
+    }
     let language = tag.flatMap(api.translations.match)
     if tag != nil, language == nil {
       throw .input(.language(offered: api.translations.languages))

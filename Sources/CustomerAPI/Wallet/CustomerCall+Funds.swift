@@ -18,12 +18,12 @@ extension CustomerCall {
   /// Returns `{deposits: [{id, asset, network, amount, address, tag, txId, confirmations, needed,
   /// levelNeeded, state, time}], next}`, newest first. Pass `?before=next` for the next page.
   func listDeposits(_ caller: AuthenticatedUser) throws(UserError) -> Action {
-    try list("deposits", caller) { [catalog, time] entry, w in
+    try list("deposits", caller) { [time] entry, model, w in
       w.field("amount", decimal: entry.amount, scale: Int(entry.asset.scale))
       w.field("confirmations", entry.deposit?.confirmations ?? 0)
       w.field("needed", entry.deposit?.needed ?? 0)
       let pending = entry.deposit?.state == .pending ? entry.deposit : nil
-      let level = pending.flatMap { catalog.directory.missingLevel(of: $0, at: time) }
+      let level = pending.flatMap { model.catalog.directory.missingLevel(of: $0, at: time) }
       let isHeld = pending.map { $0.review.isHeld || $0.isConfirmed && level != nil } ?? false
       w.field("levelNeeded", optional: level)
       w.field("state", isHeld ? "held" : "\(entry.deposit?.state ?? .credited)")
@@ -33,7 +33,7 @@ extension CustomerCall {
   /// Returns `{withdrawals: [{id, asset, network, address, tag, txId, amount, arrives, fee, state,
   /// time, updated}], next}`, paged like `listDeposits`. `amount` includes the fee.
   func listWithdrawals(_ caller: AuthenticatedUser) throws(UserError) -> Action {
-    try list("withdrawals", caller) { entry, w in
+    try list("withdrawals", caller) { entry, _, w in
       let (scale, fee) = (Int(entry.asset.scale), entry.withdrawal?.fee ?? 0)
       w.field("amount", decimal: entry.amount + fee, scale: scale)
       w.field("arrives", decimal: entry.amount, scale: scale)
@@ -45,7 +45,7 @@ extension CustomerCall {
 
   private func list(
     _ name: StaticString, _ caller: AuthenticatedUser,
-    _ write: @escaping @Sendable (FundsEntry, inout JSONWriter) -> Void
+    _ write: @escaping @Sendable (FundsEntry, ReadModel, inout JSONWriter) -> Void
   ) throws(UserError) -> Action {
     let parameters = try parameters()
     let before = try Self.integer("before", parameters) ?? .max
@@ -67,7 +67,7 @@ extension CustomerCall {
                 $0.field("address", entry.address)
                 $0.field("tag", entry.tag)
                 $0.field("txId", entry.transaction)
-                write(entry, &$0)
+                write(entry, model, &$0)
                 $0.field("time", entry.time)
               }
             }
@@ -97,7 +97,7 @@ extension CustomerCall {
       throw .input(InputError(error))
     }
     guard let name = names.asset else { throw .input(.missingParameter("asset")) }
-    let (asset, network) = try catalog.terms(of: name, over: names.network)
+    let (asset, network) = try arrivalCatalog.terms(of: name, over: names.network)
     guard network.takesDeposits else {
       throw .funds(.depositsClosed(asset, api.networkNames[network.name]))
     }

@@ -19,24 +19,26 @@ extension CustomerCall {
       guard let standing = try? model.feeStanding(Self.newcomer, at: time) else {
         return UserError.busy.response
       }
+      let catalog = model.catalog
       let networks = catalog.networks.filter(\.takesWithdrawals)
       return .json(capacity: 64 + 96 * (catalog.symbols.count + networks.count)) {
         $0.object {
           $0.key("markets")
           $0.array {
             for symbol in catalog.symbols where symbol.status != .break {
-              writeRates(symbol, standing, to: &$0)
+              writeRates(symbol, standing, catalog, to: &$0)
             }
           }
           $0.key("withdrawals")
-          $0.array { json in for network in networks { writeFee(network, to: &json) } }
+          $0.array { json in for network in networks { writeFee(network, catalog, to: &json) } }
         }
       }
     }
   }
 
-  private func writeRates(_ symbol: SymbolInfo, _ standing: FeeStanding, to json: inout JSONWriter)
-  {
+  private func writeRates(
+    _ symbol: SymbolInfo, _ standing: FeeStanding, _ catalog: Catalog, to json: inout JSONWriter
+  ) {
     let commission = standing.commission(symbol, catalog)
     let (buy, sell) = (commission.rates(.buy), commission.rates(.sell))
     json.object {
@@ -46,7 +48,7 @@ extension CustomerCall {
     }
   }
 
-  private func writeFee(_ network: Network, to json: inout JSONWriter) {
+  private func writeFee(_ network: Network, _ catalog: Catalog, to json: inout JSONWriter) {
     guard let asset = catalog.asset(network.asset) else { return }
     json.object {
       $0.field("asset", asset.name)
