@@ -37,12 +37,6 @@ public struct AdminAPI: Sendable {
     tokenHash = SHA256.of(trimmed)
   }
 
-  /// Returns whether the request carries the admin token, comparing in constant time. The `Bearer`
-  /// scheme is case-insensitive.
-  public func authorizes(_ request: HTTPRequest) -> Bool {
-    isAdminToken(Self.credentials(request, scheme: "bearer"))
-  }
-
   private func isAdminToken(_ token: Substring?) -> Bool {
     token.map { ConstantTime.equal(SHA256.of($0.utf8), tokenHash) } ?? false
   }

@@ -35,9 +35,9 @@ extension AdminContext {
   ) -> Action {
     guard case .user = caller else {
       guard let request = request(command, id: retryID(of: command)) else { return Self.tooLong }
-      return .write(request) { response($0, fields, proposed) }
+      return .write(request) { self.response($0, fields, proposed) }
     }
-    return send(command) { .respond(response($0, fields, proposed)) }
+    return send(command) { .respond(self.response($0, fields, proposed)) }
   }
 
   /// Submits a command and passes its reply and log index to `then`. A rejection becomes an error
@@ -57,7 +57,7 @@ extension AdminContext {
         default: return then(reply, index)
         }
       }
-      return .respond(response(outcome, { _, _ in }, proposed))
+      return .respond(self.response(outcome, { _, _ in }, proposed))
     }
   }
 
@@ -98,14 +98,16 @@ extension AdminContext {
     guard code != nil || passkey.isSigned else {
       return submit(nil) { outcome in
         guard case .reply(.rejected(.proofMissing), _, _) = outcome else { return then(outcome) }
-        return challenge(passkey, login, authenticator.vault, otherwise: then(outcome))
+        return self.challenge(passkey, login, authenticator.vault, otherwise: then(outcome))
       }
     }
     return authenticator.prove(
       code, or: passkey, login, at: time,
       failed: { failure in
         guard let id else { return failure }
-        return failure.replaying(RequestID(bytes: id)) { then(.reply($0, index: $1, stamp: time)) }
+        return failure.replaying(RequestID(bytes: id)) {
+          then(.reply($0, index: $1, stamp: self.time))
+        }
       }, then: { submit($0, then: then) })
   }
 
@@ -115,7 +117,7 @@ extension AdminContext {
   ) -> Action {
     .withState { model in
       let user = model.catalog.directory.user(login.user.id) ?? login.user
-      let error = try PasskeyCheck(passkey, of: user, model, vault, at: time).missingFactor
+      let error = try PasskeyCheck(passkey, of: user, model, vault, at: self.time).missingFactor
       return error == .code ? otherwise : .respond(error.response)
     }
   }

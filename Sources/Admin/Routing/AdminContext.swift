@@ -18,7 +18,9 @@ enum AdminRequestError: Error {
 }
 
 /// A request and the state needed to handle it.
-struct AdminContext {
+///
+/// This is a class because every handler holds one, and the code to copy a struct of this size doubles the module.
+final class AdminContext: Sendable {
   let request: HTTPRequest
   let catalog: Catalog
   let secrets: SecretBox
@@ -29,6 +31,21 @@ struct AdminContext {
   let caller: AdminCaller
   let authenticator: OperatorAuthenticator?
   let vault: Vault?
+
+  init(
+    request: HTTPRequest, catalog: Catalog, secrets: SecretBox, status: NodeStatus, time: Int64,
+    isFresh: Bool, caller: AdminCaller, authenticator: OperatorAuthenticator?, vault: Vault?
+  ) {
+    self.request = request
+    self.catalog = catalog
+    self.secrets = secrets
+    self.status = status
+    self.time = time
+    self.isFresh = isFresh
+    self.caller = caller
+    self.authenticator = authenticator
+    self.vault = vault
+  }
 
   // MARK: Names
 

@@ -123,7 +123,14 @@ private final class NoRows: RowReader {
     let api = try #require(AdminAPI(token: Array(" \(Self.token)\r\n".utf8)))
     var request = HTTPRequest(method: "GET", path: "/admin/v1/status")
     request.authorization = "bearer \(Self.token)"
-    #expect(api.authorizes(request))
+    let status = NodeStatus(ReplicaStatus(id: NodeID(2), incarnation: 1))
+    let handled = api.handle(
+      request, catalog: catalog, secrets: Self.secrets, status: status, time: 1000)
+    guard case .exchange(let action) = handled else {
+      Issue.record("a request to the node")
+      return
+    }
+    #expect(try response(action).status == 200)
   }
 
   @Test func `the status has stable keys and full-length hashes`() throws {
