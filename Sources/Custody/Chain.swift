@@ -1,8 +1,7 @@
-// Chain: everything that the connector needs from a blockchain and its wallets.
+// Chain: the wallets, transactions and coins that connectors and their journal describe.
 //
-// Invariants: amounts are integers in units of 10^-8; only `broadcast` and `sendRefill` publish a
-// transaction.
-// Not here: the implementation for Bitcoin-family nodes (BitcoinChain).
+// Invariants: amounts are integers in units of 10^-8.
+// Not here: reading them from a node (BitcoinChain), Ethereum's own values (EthereumValues).
 
 /// One of the exchange's wallets. The raw value is its name in Castle's holdings.
 enum Wallet: String {
@@ -119,81 +118,6 @@ struct Coin: Equatable {
 extension String {
   /// The transaction id in a coin's name.
   var coinTransaction: String { String(prefix { $0 != ":" }) }
-}
-
-/// A chain node with a hot wallet and, optionally, a watch-only cold wallet.
-protocol Chain {
-  /// Returns the hash of the first block, which identifies the chain.
-  func genesis() throws -> String
-  /// Returns the tip. Throws a pause if the node is down, syncing or on another chain, or if a
-  /// wallet is unavailable.
-  func tip() throws -> ChainTip
-
-  /// Returns whether the hot wallet needs its passphrase before it can sign.
-  func isLocked() throws -> Bool
-
-  func newDepositAddress() throws -> String
-  func newChangeAddress() throws -> String
-  /// Returns the number of deposit addresses that the hot wallet has prepared, but not returned yet.
-  func keyPoolSize() throws -> Int64
-  /// Returns whether an address of the hot wallet is for change, so that no customer can have it.
-  func isChange(_ address: String) throws -> Bool
-  func owns(_ address: String, _ wallet: Wallet) throws -> Bool
-  /// Returns the output script of an address or of `Transfer.marker`, or `nil` if the address is invalid. Several
-  /// spellings can have one script.
-  func script(of address: String) throws -> String?
-  /// Returns whether the hot wallet lists its own payments to this address, instead of taking them for change.
-  func listsPayments(to address: String) throws -> Bool
-  /// Returns the deposit addresses that have been paid, but that a restored hot wallet takes for change.
-  func unlistedAddresses() throws -> [String]
-  /// Makes the hot wallet list all payments to these addresses, in this order. Returns those that it does not own.
-  func listPayments(to addresses: [String]) throws -> [String]
-
-  /// Returns the sum of the spendable coins that no transaction in the mempool spends. For the hot wallet, it
-  /// includes the change of such transactions.
-  /// - Parameter evicted: the wallet's `Activity.evicted`.
-  func balance(_ wallet: Wallet, evicted: [Spend]) throws -> Int64
-  /// Returns the sum of the payments to the hot wallet that it cannot spend yet.
-  func incoming() throws -> Int64
-  /// Returns the wallet's unspent inputs of evicted transactions, which `coins` omits.
-  func inputs(of evicted: [Spend], _ wallet: Wallet) throws -> [Coin]
-  /// Lists the activity after `cursor`, or all of it. The new cursor is `depth` blocks deep.
-  /// A receipt that was double-spent may be omitted.
-  func activity(_ wallet: Wallet, since cursor: String?, depth: Int64) throws -> Activity
-
-  /// Returns the fee rate for confirmation within `blocks`, or 0 if there is no estimate.
-  func feeRate(blocks: Int64) throws -> Int64
-  /// Returns the hot wallet's unreserved coins: the mined ones, and the change in the mempool.
-  func coins() throws -> [Coin]
-  /// Returns a coin if it is unspent, in the blocks alone or also counting the mempool.
-  func coin(_ name: String, withMempool: Bool) throws -> Coin?
-  /// Signs a transaction without broadcasting it. Throws if the node would reject it.
-  func sign(_ draft: Draft) throws -> SignedTransaction
-  /// Publishes a transaction. Repeating the call is harmless.
-  func broadcast(_ transaction: SignedTransaction) throws
-  /// Returns the confirmations of a transaction, or `nil` if the hot wallet has never seen it. A
-  /// negative number is the depth of a conflicting transaction.
-  func confirmations(of transaction: String) throws -> Int64?
-  /// Returns whether the cold wallet has a transaction that is mined or can still be mined.
-  func isInColdWallet(_ transaction: String) throws -> Bool
-  /// Returns the fees of a transaction and its descendants in the mempool, or `nil` if it is not there.
-  func mempoolFees(of transaction: String) throws -> Int64?
-  /// Returns a transaction that spends the hot wallet's coins, or `nil` if the wallet has none with this id.
-  func recorded(_ transaction: String) throws -> RecordedTransaction?
-  /// Lets the hot wallet spend the inputs of a transaction that is neither mined nor in the mempool.
-  func abandon(_ transaction: String) throws
-
-  /// Keeps other users of the hot wallet from spending these inputs.
-  func reserve(_ inputs: Set<String>) throws
-  func release(_ inputs: Set<String>) throws
-  /// Returns the hot wallet's reserved inputs, including those that other programs have reserved.
-  func reserved() throws -> Set<String>
-
-  /// Returns an unsigned transaction that pays `amounts` from the cold to the hot wallet.
-  func prepareRefill(_ amounts: [Int64], feeRate: Int64, change: String) throws -> Refill
-  /// Broadcasts a signed refill, and returns its id. Throws unless it pays only the cold wallet and the hot wallet's
-  /// change addresses.
-  func sendRefill(_ signed: [UInt8]) throws -> String
 }
 
 /// An unsigned transaction that refills the hot wallet.

@@ -1,6 +1,6 @@
 // ChainConnector: the protocol of a connector, and the steps that all chains share.
 //
-// Not here: the work on a Bitcoin-family chain (Connector) or on Ethereum (EthereumConnector).
+// Not here: the work on a Bitcoin-family chain (BitcoinConnector) or on Ethereum (EthereumConnector).
 
 /// Connects one chain to one network in Castle.
 protocol ChainConnector: AnyObject {

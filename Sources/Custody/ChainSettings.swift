@@ -1,6 +1,6 @@
 // ChainSettings: the settings of every connector, and what the commands need from each kind of chain.
 //
-// Not here: the settings of one kind (Settings, EthereumSettings).
+// Not here: the settings of one kind (BitcoinSettings, EthereumSettings).
 
 import Support
 

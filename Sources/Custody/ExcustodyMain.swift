@@ -18,7 +18,7 @@ import Support
 
       On a Bitcoin-family chain, the node's wallet holds the keys:
 
-      \(list(Settings.keys))
+      \(list(BitcoinSettings.keys))
 
       On Ethereum (a preview), the keys come from a mnemonic. AMOUNTS is a list such as \
       'ETH:0.5, USDT:1000':
@@ -61,6 +61,6 @@ struct ConfigOption: ParsableArguments {
     let lines = SettingLines(
       try InputFile.text(config, what: "the configuration file"), file: config)
     return try lines.isEthereum
-      ? EthereumSettings(lines) : Settings(lines)
+      ? EthereumSettings(lines) : BitcoinSettings(lines)
   }
 }

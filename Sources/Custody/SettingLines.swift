@@ -22,7 +22,7 @@ struct SettingLines {
       .contains { $0.key == "chain" && $0.value.lowercased() == "ethereum" }
     malformed = []
     let known = Set(
-      [CommonSettings.keys, Settings.keys, EthereumSettings.keys].joined().map(\.key)
+      [CommonSettings.keys, BitcoinSettings.keys, EthereumSettings.keys].joined().map(\.key)
     ).sorted()
     for line in SettingLine.all(in: text, wrong: &malformed, syntax: syntax) {
       if !known.contains(line.key) {

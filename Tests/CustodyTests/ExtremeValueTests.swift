@@ -14,7 +14,7 @@ import Testing
   private func json(_ text: String) throws -> JSONValue { try JSONValue.parse(Array(text.utf8)) }
 
   /// Returns a connector whose Castle has these fields in every response.
-  private func connected(_ fields: String) throws -> Connector {
+  private func connected(_ fields: String) throws -> BitcoinConnector {
     let connector = try connector([])
     let body = #"{"ready":true,"exchangeId":"e","level":18,\#(fields)}"#
     connector.castle.transport = { _ in

@@ -35,15 +35,15 @@ let minimalSettings = """
 
   """
 
-func settings(_ text: String = minimalSettings) throws -> Settings {
-  try Settings(SettingLines(PlainText(Array(text.utf8)), file: "/etc/custody.conf"))
+func settings(_ text: String = minimalSettings) throws -> BitcoinSettings {
+  try BitcoinSettings(SettingLines(PlainText(Array(text.utf8)), file: "/etc/custody.conf"))
 }
 
 /// Returns a connector whose journal has these records. It reaches neither a node nor Castle.
-func connector(_ records: [JournalRecord]) throws -> Connector {
+func connector(_ records: [JournalRecord]) throws -> BitcoinConnector {
   let (settings, journal) = (try settings(), try Journal("/custody/journal", on: FaultDisk()))
   for record in [header] + records { try journal.append(record) }
-  return Connector(
+  return BitcoinConnector(
     settings, chain: BitcoinChain(settings), castle: CastleClient(settings.common, token: ""),
     journal: journal)
 }

@@ -14,7 +14,8 @@ import Testing
     #expect(found.adminTokenFile == "/etc/token" && found.journal == "/var/journal")
     #expect(
       found.cold
-        == Settings.Cold(wallet: "c", address: "a", hotMax: 30_000_002, hotTarget: 20_000_001))
+        == BitcoinSettings.Cold(
+          wallet: "c", address: "a", hotMax: 30_000_002, hotTarget: 20_000_001))
   }
 
   @Test(arguments: ["'hot'", "“hot”", "hot ; main", "'hot' # main"])
@@ -33,7 +34,7 @@ import Testing
         + "metrics-listen = 127.0.0.1:1\ngenesis-block = \(String(repeating: "0", count: 64))"
     ).effectiveLines
     #expect(
-      lines.count == CommonSettings.keys.count + Settings.keys.count
+      lines.count == CommonSettings.keys.count + BitcoinSettings.keys.count
         && !lines.contains { $0.hasPrefix("#") })
     #expect(
       lines.contains("admin-ca-file = /etc/ca.pem") && lines.contains("hot-target = 1.00000000"))

@@ -5,6 +5,9 @@
 import Support
 
 extension BitcoinChain {
+  /// Returns the sum of the spendable coins that no transaction in the mempool spends. For the hot wallet, it
+  /// includes the change of such transactions.
+  /// - Parameter evicted: the wallet's `Activity.evicted`.
   func balance(_ wallet: Wallet, evicted: [Spend]) throws -> Int64 {
     // Whether a watch-only wallet counts its unconfirmed change depends on the node's version.
     let depth = JSONValue.int(wallet == .hot ? 0 : 1)
@@ -14,11 +17,13 @@ extension BitcoinChain {
     return try Amount.sum([units] + inputs(of: evicted, wallet).map(\.amount))
   }
 
+  /// Returns the sum of the payments to the hot wallet that it cannot spend yet.
   func incoming() throws -> Int64 {
     let own = try rpc.call("getbalances", wallet: hot)["mine"] ?? .null
     return try Amount.sum(["untrusted_pending", "immature"].map(own.amount))
   }
 
+  /// Returns the wallet's unspent inputs of evicted transactions, which `coins` omits.
   func inputs(of evicted: [Spend], _ wallet: Wallet) throws -> [Coin] {
     var names: Set<String> = []
     for spend in evicted {
@@ -33,6 +38,8 @@ extension BitcoinChain {
     }
   }
 
+  /// Lists the activity after `cursor`, or all of it. The new cursor is `depth` blocks deep.
+  /// A receipt that was double-spent may be omitted.
   func activity(_ wallet: Wallet, since cursor: String?, depth: Int64) throws -> Activity {
     let result = try unless(BitcoinRPC.Code.notFound) {
       try rpc.call("listsinceblock", .string(cursor ?? ""), .int(depth), wallet: name(of: wallet))

@@ -1,29 +1,35 @@
 // BitcoinChain+Payments: the hot wallet's coins, and the broadcasting and state of its transactions.
 //
-// Not here: signing (BitcoinChain+Signing), when to broadcast (Connector+Payments).
+// Not here: signing (BitcoinChain+Signing), when to broadcast (BitcoinConnector+Payments).
 
 import Support
 
 extension BitcoinChain {
+  /// Publishes a transaction. Repeating the call is harmless.
   func broadcast(_ transaction: SignedTransaction) throws {
     _ = try unless(BitcoinRPC.Code.alreadyMined) {
       try rpc.call("sendrawtransaction", .string(transaction.bytes))
     }
   }
 
+  /// Returns the confirmations of a transaction, or `nil` if the hot wallet has never seen it. A
+  /// negative number is the depth of a conflicting transaction.
   func confirmations(of transaction: String) throws -> Int64? {
     try walletRecord(transaction, .hot)?.int(at: "confirmations")
   }
 
+  /// Returns whether the cold wallet has a transaction that is mined or can still be mined.
   func isInColdWallet(_ transaction: String) throws -> Bool {
     try walletRecord(transaction, .cold)?.int(at: "confirmations") ?? -1 >= 0
   }
 
+  /// Returns the fees of a transaction and its descendants in the mempool, or `nil` if it is not there.
   func mempoolFees(of transaction: String) throws -> Int64? {
     try unless(BitcoinRPC.Code.notFound) { try rpc.call("getmempoolentry", .string(transaction)) }
       .map { $0["fees"]?["descendant"]?.units ?? 0 }
   }
 
+  /// Returns a transaction that spends the hot wallet's coins, or `nil` if the wallet has none with this id.
   func recorded(_ transaction: String) throws -> RecordedTransaction? {
     guard let entry = try walletRecord(transaction, .hot), let change = entry["fee"]?.signedUnits
     else {
@@ -35,6 +41,7 @@ extension BitcoinChain {
     return record
   }
 
+  /// Lets the hot wallet spend the inputs of a transaction that is neither mined nor in the mempool.
   func abandon(_ transaction: String) throws {
     // The node uses this code both for an unknown transaction and for one that needs no abandoning.
     _ = try unless(BitcoinRPC.Code.notFound) {
@@ -71,6 +78,7 @@ extension BitcoinChain {
 
   // MARK: Coins
 
+  /// Returns the hot wallet's unreserved coins: the mined ones, and the change in the mempool.
   func coins() throws -> [Coin] {
     try unspent().filter { $0["spendable"] != .bool(false) && $0["safe"] != .bool(false) }.map {
       try Coin(
@@ -79,6 +87,7 @@ extension BitcoinChain {
     }
   }
 
+  /// Returns a coin if it is unspent, in the blocks alone or also counting the mempool.
   func coin(_ name: String, withMempool: Bool) throws -> Coin? {
     try output(name, withMempool: withMempool).map { try Coin(name, output: $0) }
   }
@@ -89,6 +98,7 @@ extension BitcoinChain {
     return output == .null ? nil : output
   }
 
+  /// Keeps other users of the hot wallet from spending these inputs.
   /// The node forgets its locks when it restarts.
   func reserve(_ inputs: Set<String>) throws {
     guard !inputs.isEmpty else { return }
@@ -106,6 +116,7 @@ extension BitcoinChain {
     }
   }
 
+  /// Returns the hot wallet's reserved inputs, including those that other programs have reserved.
   func reserved() throws -> Set<String> {
     Set(
       (try rpc.call("listlockunspent", wallet: hot).elements ?? []).compactMap { try? coinName($0) }

@@ -7,6 +7,7 @@ import Support
 import Wire
 
 extension BitcoinChain {
+  /// Returns an unsigned transaction that pays `amounts` from the cold to the hot wallet.
   func prepareRefill(_ amounts: [Int64], feeRate: Int64, change: String) throws -> Refill {
     let transfers = try amounts.map { Transfer(address: try newChangeAddress(), amount: $0) }
     var parameters: [JSONValue.Field] = [
@@ -34,6 +35,8 @@ extension BitcoinChain {
       text: try funded.string(at: "psbt"), transfers: transfers, fee: try funded.amount(at: "fee"))
   }
 
+  /// Broadcasts a signed refill, and returns its id. Throws unless it pays only the cold wallet and the hot wallet's
+  /// change addresses.
   func sendRefill(_ signed: [UInt8]) throws -> String {
     // Hardware wallets save the binary form, and the node expects base64.
     let isBinary = signed.starts(with: Array("psbt".utf8) + [0xFF])

@@ -3,7 +3,7 @@
 // The node's `createrawtransaction` rejects two payments to one address, and `fundrawtransaction` uses up a change key
 // in every attempt, so the unsigned transaction is written here.
 // Invariant: a signed transaction is decoded and compared with the draft before it is returned.
-// Not here: when to sign (Connector+Withdrawals, +Payments, +Sweeps).
+// Not here: when to sign (BitcoinConnector+Withdrawals, +Payments, +Sweeps).
 
 import Support
 import Wire
@@ -17,6 +17,7 @@ extension BitcoinChain {
     ("76a914", 25), ("a914", 23), ("0014", 22), ("0020", 34), ("5120", 34),
   ]
 
+  /// Signs a transaction without broadcasting it. Throws if the node would reject it.
   func sign(_ draft: Draft) throws -> SignedTransaction {
     let fixed = draft.orders.filter { !$0.takesRest }
     var outputs = try fixed.map(\.transfer).map {

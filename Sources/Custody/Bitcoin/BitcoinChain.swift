@@ -1,12 +1,13 @@
 // BitcoinChain: reads the state of a Bitcoin-family node and its wallets.
 //
-// Invariant: every call and parameter exists in both current Bitcoin Core and Litecoin Core 0.21.
+// Invariants: every call and parameter exists in both current Bitcoin Core and Litecoin Core 0.21; only `broadcast`
+// and `sendRefill` publish a transaction.
 // Not here: transactions (BitcoinChain+Activity, +Signing, +Payments, +Refill).
 
 import Support
 
-/// A node that is derived from Bitcoin Core. Its wallet holds the keys and signs.
-final class BitcoinChain: Chain {
+/// A node that is derived from Bitcoin Core. Its hot wallet holds the keys and signs. A cold wallet only watches.
+final class BitcoinChain {
   /// The script of `Transfer.marker`: OP_RETURN without data.
   static let markerScript = "6a"
 
@@ -15,7 +16,7 @@ final class BitcoinChain: Chain {
   private let cold: String?
   private let name: String
 
-  init(_ settings: Settings) {
+  init(_ settings: BitcoinSettings) {
     rpc = BitcoinRPC(url: settings.rpcURL, cookieFile: settings.rpcCookieFile)
     (hot, cold, name) = (settings.hotWallet, settings.cold?.wallet, settings.chain)
   }
@@ -28,8 +29,11 @@ final class BitcoinChain: Chain {
     return name
   }
 
+  /// Returns the hash of the first block, which identifies the chain.
   func genesis() throws -> String { try text(rpc.call("getblockhash", .int(0))) }
 
+  /// Returns the tip. Throws a pause if the node is down, syncing or on another chain, or if a
+  /// wallet is unavailable.
   func tip() throws -> ChainTip {
     let info = try rpc.call("getblockchaininfo")
     let (chain, height) = (try info.string(at: "chain"), try info.smallCount(at: "blocks"))
@@ -54,6 +58,7 @@ final class BitcoinChain: Chain {
       work: try info.string(at: "chainwork"))
   }
 
+  /// Returns whether the hot wallet needs its passphrase before it can sign.
   func isLocked() throws -> Bool {
     try rpc.call("getwalletinfo", wallet: hot)["unlocked_until"]?.integer == 0
   }
@@ -65,10 +70,12 @@ final class BitcoinChain: Chain {
     try text(rpc.call("getrawchangeaddress", wallet: hot))
   }
 
+  /// Returns the number of deposit addresses that the hot wallet has prepared, but not returned yet.
   func keyPoolSize() throws -> Int64 {
     try rpc.call("getwalletinfo", wallet: hot).smallCount(at: "keypoolsize")
   }
 
+  /// Returns whether an address of the hot wallet is for change, so that no customer can have it.
   func isChange(_ address: String) throws -> Bool {
     let info = try info(address, .hot)
     // A restored wallet takes deposit addresses for change, but the key's path still shows its branch.
@@ -83,6 +90,8 @@ final class BitcoinChain: Chain {
     return info.isTrue("ismine") || (wallet == .cold && info.isTrue("iswatchonly"))
   }
 
+  /// Returns the output script of an address or of `Transfer.marker`, or `nil` if the address is invalid. Several
+  /// spellings can have one script.
   func script(of address: String) throws -> String? {
     if address == Transfer.marker.address { return Self.markerScript }
     let info = try rpc.call("validateaddress", .string(address))
@@ -91,11 +100,13 @@ final class BitcoinChain: Chain {
     return script.isEmpty ? nil : script
   }
 
+  /// Returns whether the hot wallet lists its own payments to this address, instead of taking them for change.
   /// A wallet takes an address without a label for change, and its backup lacks the labels of newer addresses.
   func listsPayments(to address: String) throws -> Bool {
     try !info(address, .hot).isTrue("ischange")
   }
 
+  /// Returns the deposit addresses that have been paid, but that a restored hot wallet takes for change.
   func unlistedAddresses() throws -> [String] {
     let groups = try rpc.call("listaddressgroupings", wallet: hot).elements ?? []
     // An entry has the address, its balance and, if there is one, its label.
@@ -105,6 +116,7 @@ final class BitcoinChain: Chain {
     }
   }
 
+  /// Makes the hot wallet list all payments to these addresses, in this order. Returns those that it does not own.
   func listPayments(to addresses: [String]) throws -> [String] {
     var labelled: Set<String> = []
     let listed = try unless(BitcoinRPC.Code.labelUnknown) {
@@ -137,6 +149,7 @@ final class BitcoinChain: Chain {
 
   // MARK: Fees
 
+  /// Returns the fee rate for confirmation within `blocks`, or 0 if there is no estimate.
   func feeRate(blocks: Int64) throws -> Int64 {
     // A node without fee history returns no `feerate`.
     let estimate = try rpc.call("estimatesmartfee", .int(blocks))["feerate"]?.units ?? 0

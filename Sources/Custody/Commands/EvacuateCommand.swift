@@ -1,6 +1,6 @@
 // EvacuateCommand: the emergency stop, and the command that ends it.
 //
-// Not here: the transactions (Connector+Sweeps, EthereumConnector+Evacuation).
+// Not here: the transactions (BitcoinConnector+Sweeps, EthereumConnector+Evacuation).
 
 import ArgumentParser
 import Disk

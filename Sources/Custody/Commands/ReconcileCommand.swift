@@ -1,6 +1,6 @@
 // ReconcileCommand: runs a reconciliation, and prints its findings.
 //
-// Not here: the comparison (Connector+Reconcile, EthereumConnector+Reconcile).
+// Not here: the comparison (BitcoinConnector+Reconcile, EthereumConnector+Reconcile).
 
 import ArgumentParser
 import Support

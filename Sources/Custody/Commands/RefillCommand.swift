@@ -60,16 +60,16 @@ struct RefillCommand: ParsableCommand {
   }
 
   private static func connect(_ options: ConfigOption) throws
-    -> (settings: Settings, cold: Settings.Cold, chain: any Chain)
+    -> (settings: BitcoinSettings, cold: BitcoinSettings.Cold, chain: BitcoinChain)
   {
-    guard let settings = try options.settings() as? Settings else {
+    guard let settings = try options.settings() as? BitcoinSettings else {
       throw CustodyError(
         "refill needs a Bitcoin-family chain; on Ethereum, pay hot-address from the cold address")
     }
     guard let cold = settings.cold else {
       throw CustodyError("there is no cold wallet; set cold-wallet in \(options.config)")
     }
-    let chain = settings.makeChain()
+    let chain = BitcoinChain(settings)
     _ = try (chain.tip(), chain.checkSetup(settings))
     return (settings, cold, chain)
   }

@@ -92,6 +92,10 @@ extension EthereumConnector {
       if isFull != true { try report(transaction.hash, for: payment) }
       if try stop.isSet { return }
     }
+    // A restart could pay again with another nonce if the journal lacked this one. See decision 0013.
+    precondition(
+      state.payments[payment.id]?.nonce == payment.nonce,
+      "a payment's nonce must be in the journal before it is broadcast")
     broadcast(transaction)
   }
 

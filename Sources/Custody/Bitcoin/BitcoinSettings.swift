@@ -1,12 +1,12 @@
-// Settings: the configuration of a connector for a Bitcoin-family chain.
+// BitcoinSettings: the configuration of a connector for a Bitcoin-family chain.
 //
-// Not here: checks that need the chain node or Castle (Connector).
+// Not here: checks that need the chain node or Castle (BitcoinConnector).
 
 import Support
 import Wire
 
 /// The configuration of one connector, which serves one asset on one network.
-struct Settings: ChainSettings {
+struct BitcoinSettings: ChainSettings {
   /// The cold wallet, and the hot balances at which coins are swept to it.
   struct Cold: Equatable {
     var wallet: String

@@ -1,4 +1,4 @@
-// Connector+Deposits: supplies deposit addresses, and reports the payments that they receive.
+// BitcoinConnector+Deposits: supplies deposit addresses, and reports the payments that they receive.
 //
 // Invariants: an address is given to Castle at most once, even by a restored wallet; every receipt outside the change
 // addresses is reported to its owner, belongs to a payment, or has a finding; a deposit is reported again whenever it
@@ -31,7 +31,7 @@ struct ReportedDeposit: Equatable {
   }
 }
 
-extension Connector {
+extension BitcoinConnector {
   /// A restored wallet repeats its old addresses. This many are skipped in one round.
   private static let addressAttemptsMax: Int64 = 2_000
 

@@ -1,9 +1,9 @@
-// Connector+Rebuild: adds the addresses and transactions that a lost or outdated journal lacks.
+// BitcoinConnector+Rebuild: adds the addresses and transactions that a lost or outdated journal lacks.
 //
 // Invariant: an output is matched with a withdrawal by its script and amount, never by the text of an address.
-// Not here: comparing the result with Castle (Connector+Reconcile).
+// Not here: comparing the result with Castle (BitcoinConnector+Reconcile).
 
-extension Connector {
+extension BitcoinConnector {
   /// Adds Castle's deposit addresses to the journal, and makes a restored wallet list the payments to them.
   func rebuildAddresses() throws {
     let new = try castle.allAddresses().filter { !journal.state.addresses.contains($0) }

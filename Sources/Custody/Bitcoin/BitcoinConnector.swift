@@ -1,9 +1,9 @@
-// Connector: one round of the connector's work, and the checks that precede it.
+// BitcoinConnector: one round of the connector's work, and the checks that precede it.
 //
 // Invariants: the process may be killed at any point, because every round starts from the journal,
 // the chain and Castle; no work is done while the chain node is behind the journal, or while Castle
 // is a different cluster than the journal names.
-// Not here: the work itself (the other Connector+ files).
+// Not here: the work itself (the other BitcoinConnector+ files).
 
 /// The wallets' state at one block.
 struct Snapshot {
@@ -21,20 +21,20 @@ struct PaymentRound {
   var estimate: Int64 = 0
   /// Whether the hot wallet can sign.
   var canSign = false
-  /// The results of `Chain.confirmations`.
+  /// The results of `BitcoinChain.confirmations`.
   var depths: [String: Int64?] = [:]
   /// The unmined transactions whose fees were looked up in Castle.
   var checkedFees: Set<String> = []
 }
 
 /// Connects a Bitcoin-family chain to one network in Castle.
-final class Connector: ChainConnector {
+final class BitcoinConnector: ChainConnector {
   /// Transactions are watched for reorganisations until they are at least this deep. A coinbase output matures
   /// before that, at 101 confirmations.
   private static let watchedBlocks: Int64 = 120
 
-  let settings: Settings
-  let chain: any Chain
+  let settings: BitcoinSettings
+  let chain: BitcoinChain
   let castle: CastleClient
   let journal: Journal
 
@@ -58,7 +58,7 @@ final class Connector: ChainConnector {
   var consolidationBlock = ""
   private var isScaleChecked = false
 
-  init(_ settings: Settings, chain: any Chain, castle: CastleClient, journal: Journal) {
+  init(_ settings: BitcoinSettings, chain: BitcoinChain, castle: CastleClient, journal: Journal) {
     (self.settings, self.chain, self.castle, self.journal) = (settings, chain, castle, journal)
     cursors = (journal.state.position?.hot ?? "", journal.state.position?.cold ?? "")
   }
@@ -191,9 +191,9 @@ final class Connector: ChainConnector {
   }
 }
 
-extension Chain {
+extension BitcoinChain {
   /// Throws a pause if the node contradicts the settings. Returns the genesis block.
-  func checkSetup(_ settings: Settings) throws -> String {
+  func checkSetup(_ settings: BitcoinSettings) throws -> String {
     let genesis = try genesis()
     if let expected = settings.genesis, expected != genesis {
       throw CustodyError(

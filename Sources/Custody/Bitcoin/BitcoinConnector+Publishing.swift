@@ -1,10 +1,11 @@
-// Connector+Publishing: broadcasts the journal's transactions, and replaces those that are slow or cannot be mined.
+// BitcoinConnector+Publishing: broadcasts the journal's transactions, and replaces those that are slow or cannot be
+// mined.
 //
 // Invariants: only transactions from the journal are broadcast, and only after Castle has accepted the report for every
 // withdrawal that they pay; a replacement excludes all earlier versions of its payments, and has a higher fee.
 // Not here: the rates (FeePolicy), the proof that two transactions exclude each other (JournalState).
 
-extension Connector {
+extension BitcoinConnector {
   /// Castle records at most 32 replacements of a transaction. Fee bumps leave some for repairs.
   private static let versionsMax = 32
   private static let bumpsMax = 24
@@ -35,7 +36,7 @@ extension Connector {
     var failure: CustodyError?
     if !isWaiting, isExact {
       do {
-        try chain.broadcast(latest)
+        try broadcast(latest)
         isWaiting = true
       } catch let error as CustodyError where !error.endsRound {
         failure = error
@@ -51,6 +52,14 @@ extension Connector {
     if let failure, isIntact, bumped == nil { throw failure }
     guard current.canSign else { return }
     try replace(versions, for: payments, keeping: kept, feeRate: bumped)
+  }
+
+  /// A restart would pay again if the journal lacked the transaction. See decision 0013.
+  private func broadcast(_ transaction: SignedTransaction) throws {
+    precondition(
+      journal.state.transactions[transaction.id] != nil,
+      "a transaction must be in the journal before it is broadcast")
+    try chain.broadcast(transaction)
   }
 
   /// Throws if the coins of these withdrawals are gone, and no others can pay them safely.
@@ -122,7 +131,7 @@ extension Connector {
     else {
       return
     }
-    try chain.broadcast(replacement)
+    try broadcast(replacement)
   }
 
   /// Returns `kept`, plus a coin if that is needed to exclude all earlier versions. Such a coin descends from a

@@ -1,6 +1,6 @@
-// Connector+Unexplained: finds wallet entries and booked fees that the journal does not explain.
+// BitcoinConnector+Unexplained: finds wallet entries and booked fees that the journal does not explain.
 
-extension Connector {
+extension BitcoinConnector {
   /// Keeps a finding for each wallet entry that is unreadable, or that spends the hot wallet's coins without a payment.
   func findUnexplained(in snapshot: Snapshot) throws {
     for (wallet, activity) in [(Wallet.hot, snapshot.hot), (.cold, snapshot.cold)] {

@@ -1,4 +1,4 @@
-// Connector+Holdings: books network fees, and reports the wallets' holdings.
+// BitcoinConnector+Holdings: books network fees, and reports the wallets' holdings.
 //
 // Invariants: a coin is counted at most once; a customer's coin counts only while Castle counts it as owed; a coin that
 // a final transaction has spent never counts. Until then, the fee of the exchange's own transaction counts towards the
@@ -17,7 +17,7 @@ struct Holding: Equatable {
   var inFlight: Int64 = 0
 }
 
-extension Connector {
+extension BitcoinConnector {
   /// Returns the cold wallet's spends that pay the hot wallet, without any foreign outputs.
   func refills(in cold: Activity) throws -> [Spend] {
     try cold.spends.compactMap { spend in

@@ -1,10 +1,10 @@
-// Connector+Reconcile: compares the journal, the chain and Castle after one of them was restored.
+// BitcoinConnector+Reconcile: compares the journal, the chain and Castle after one of them was restored.
 //
 // Invariants: nothing is signed or broadcast; the journal is tied to a restored cluster only when no
 // finding is left, so the connector cannot pay a withdrawal that may already be paid.
-// Not here: rebuilding the journal (Connector+Rebuild).
+// Not here: rebuilding the journal (BitcoinConnector+Rebuild).
 
-extension Connector {
+extension BitcoinConnector {
   func reconcile(_ resolutions: Resolutions) throws {
     try checkChain()
     let exchange = try connectToCastle(preferring: nil)

@@ -1,17 +1,15 @@
-// Settings+Commands: the parts of the commands that are specific to a Bitcoin-family chain.
+// BitcoinSettings+Commands: the parts of the commands that are specific to a Bitcoin-family chain.
 
 import Glibc
 
-extension Settings {
+extension BitcoinSettings {
   /// A running connector may first have to wait for Castle's timeouts.
   private static let waitSeconds = 180
 
   /// The implementation of the configured chain.
-  func makeChain() -> any Chain { BitcoinChain(self) }
-
   func makeConnector(withArchive: Bool) throws -> any ChainConnector {
-    Connector(
-      self, chain: makeChain(), castle: try makeClient(),
+    BitcoinConnector(
+      self, chain: BitcoinChain(self), castle: try makeClient(),
       journal: try Journal(common.journal, unpacking: withArchive))
   }
 
@@ -22,7 +20,7 @@ extension Settings {
   func checkJournal(_ state: JournalState) {}
 
   func checkNode() throws -> String {
-    let chain = makeChain()
+    let chain = BitcoinChain(self)
     let (tip, genesis) = try (chain.tip(), chain.checkSetup(self))
     if try chain.isLocked() { throw CustodyError(lockedMessage) }
     return "block \(tip.height) of \(common.chain), genesis \(genesis)"
@@ -39,7 +37,7 @@ extension Settings {
       throw CustodyError(
         "there is no cold wallet for the coins; set cold-wallet")
     }
-    let chain = makeChain()
+    let chain = BitcoinChain(self)
     _ = try (chain.tip(), chain.checkSetup(self))
     if try chain.isLocked() { throw CustodyError(lockedMessage) }
     let deadline = time(nil) + Self.waitSeconds
@@ -68,8 +66,8 @@ extension Settings {
   private func evacuateUnlessRunning() throws -> Bool {
     do {
       // The token file is not read, because it may have been withdrawn in this emergency.
-      let connector = Connector(
-        self, chain: makeChain(), castle: CastleClient(common, token: ""),
+      let connector = BitcoinConnector(
+        self, chain: BitcoinChain(self), castle: CastleClient(common, token: ""),
         journal: try Journal(common.journal))
       try connector.checkChain()
       try connector.evacuate()
@@ -81,12 +79,12 @@ extension Settings {
   }
 
   /// Returns the hot wallet's balance, without the coins that are too small to send.
-  private func movable(_ chain: any Chain) throws -> Int64 {
+  private func movable(_ chain: BitcoinChain) throws -> Int64 {
     let evicted = try chain.evicted(at: chain.tip())
     let balance = try chain.balance(.hot, evicted: evicted)
     let coins = try chain.coins() + chain.inputs(of: evicted, .hot)
     let sent = fees.evacuation(
-      of: coins, estimate: try chain.feeRate(blocks: Connector.evacuationBlocks))
+      of: coins, estimate: try chain.feeRate(blocks: BitcoinConnector.evacuationBlocks))
     let small = Amount.sum(coins.map(\.amount)) - Amount.sum(sent.batches.joined().map(\.amount))
     return max(0, balance - small)
   }

@@ -1,9 +1,9 @@
-// Connector+Sweeps: moves the exchange's own coins: sweeps, consolidations and the emergency evacuation.
+// BitcoinConnector+Sweeps: moves the exchange's own coins: sweeps, consolidations and the emergency evacuation.
 //
 // Invariant: these transactions pay only `cold-address` or the hot wallet's change addresses.
-// Not here: following them until they are final (Connector+Payments).
+// Not here: following them until they are final (BitcoinConnector+Payments).
 
-extension Connector {
+extension BitcoinConnector {
   /// An evacuation pays for confirmation in the next block.
   static let evacuationBlocks: Int64 = 1
 
@@ -83,7 +83,7 @@ extension Connector {
   }
 }
 
-extension Chain {
+extension BitcoinChain {
   /// Returns the hot wallet's evicted spends, without reading its history.
   func evicted(at tip: ChainTip) throws -> [Spend] {
     try activity(.hot, since: tip.hash, depth: 1).evicted

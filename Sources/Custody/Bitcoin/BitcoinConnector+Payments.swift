@@ -1,11 +1,11 @@
-// Connector+Payments: follows each signed payment until it is final, and again if a reorganisation undoes it.
+// BitcoinConnector+Payments: follows each signed payment until it is final, and again if a reorganisation undoes it.
 //
 // Invariant: Castle debits a withdrawal only for a transaction with the network's confirmations. If the chain and
 // Castle disagree about a payment, it stays open and has a finding.
-// Not here: the decisions (PaymentStatus), broadcasts and replacements (Connector+Publishing), network fees
-// (Connector+Holdings).
+// Not here: the decisions (PaymentStatus), broadcasts and replacements (BitcoinConnector+Publishing), network fees
+// (BitcoinConnector+Holdings).
 
-extension Connector {
+extension BitcoinConnector {
   static let refundRemedy = "see 'Refund a withdrawal' in the manual"
 
   /// Closes the payments that are final, and publishes those that are not mined.
@@ -199,7 +199,7 @@ extension Connector {
 extension PaymentOrder {
   /// The remedy for a confirmed withdrawal whose transaction is gone.
   var unpaidRemedy: String {
-    "\(Connector.refundRemedy), which ends with this booking: credit \(Amount.text(debit)) to "
+    "\(BitcoinConnector.refundRemedy), which ends with this booking: credit \(Amount.text(debit)) to "
       + "account \(account)"
   }
 }

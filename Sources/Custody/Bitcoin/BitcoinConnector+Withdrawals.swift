@@ -1,10 +1,11 @@
-// Connector+Withdrawals: claims withdrawals, and signs one transaction for each batch of them.
+// BitcoinConnector+Withdrawals: claims withdrawals, and signs one transaction for each batch of them.
 //
 // The order is: sign, journal the intent, claim, journal the transaction. A signature that is not in the journal is
 // never broadcast, and signing first keeps a withdrawal unclaimed while the wallet cannot pay it.
-// Not here: everything after the first signature (Connector+Payments), the exchange's own transfers (Connector+Sweeps).
+// Not here: everything after the first signature (BitcoinConnector+Payments), the exchange's own transfers
+// (BitcoinConnector+Sweeps).
 
-extension Connector {
+extension BitcoinConnector {
   /// A long work list must not delay deposits.
   private static let batchMax = 100
   /// A batch waits for at most this many rounds while it is still growing.
@@ -224,7 +225,7 @@ extension [PaymentOrder] {
   var total: Int64 { Amount.sum(map(\.transfer.amount)) }
 }
 
-extension Settings {
+extension BitcoinSettings {
   var lockedMessage: String {
     "the wallet '\(hotWallet)' is locked, so nothing is paid; unlock it with walletpassphrase"
   }

@@ -12,7 +12,7 @@ enum PaymentStatus: Equatable {
   /// Another transaction with this many confirmations has spent an input, or an input of an ancestor.
   case conflicted(confirmations: Int64)
 
-  /// - Parameter depths: the result of `Chain.confirmations` for each version.
+  /// - Parameter depths: the result of `BitcoinChain.confirmations` for each version.
   init(_ versions: [SignedTransaction], depths: [Int64?]) {
     let seen = zip(versions, depths).compactMap { version, depth in depth.map { (version, $0) } }
     // An earlier version can win against its replacement, so the deepest one decides.
