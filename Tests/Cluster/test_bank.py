@@ -1,7 +1,7 @@
 """A bank transfer is credited once, however its id is typed and whichever route books it."""
 
 from browser import customer
-from castle import Cluster
+from castle import Cluster, until
 from test_markets import rejection
 
 IBAN = "DE89370400440532013000"
@@ -46,3 +46,15 @@ def test_a_transfer_is_credited_once():
         assert [(one["state"], one["repeated"]) for one in map(book, "44")] == [("pending", False), ("pending", True)]
         post("policy", depositLevel=0)
         assert sum(float(one["free"]) for one in ada.send("GET", "wallet")["balances"]) == 400
+
+
+def test_only_a_bank_network_is_marked_for_the_alert_rules():
+    with Cluster(nodes=1) as cluster:
+        def marked():
+            return {name: value for name, value in cluster.metrics(0).items() if "network_is_bank" in name}
+
+        cluster.admin("POST", "/admin/v1/networks", {"asset": "USDT", "network": "ETH"})
+        cluster.admin(
+            "POST", "/admin/v1/networks",
+            {"asset": "USDT", "network": "SEPA", "addressFormat": "iban", "sharedAddress": IBAN})
+        until(30, marked, lambda: marked() == {'castle_network_is_bank{asset="USDT",network="SEPA"}': 1})

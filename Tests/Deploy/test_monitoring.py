@@ -26,9 +26,10 @@ RULES = yaml.safe_load((FOLDER / "castle.rules.yaml").read_text())
 ALERTS = {rule["alert"]: rule for group in RULES["groups"] for rule in group["rules"]}
 PANELS = [panel for panel in json.loads((FOLDER / "dashboard.json").read_text())["panels"] if "targets" in panel]
 
-# Present once an asset is owed, has a wallet report or has a network (Tests/Cluster/test_custody.py).
+# Present once an asset is owed, has a wallet report or has a network (Tests/Cluster/test_custody.py and test_bank.py).
 ONCE_TOLD = {
-    "castle_holdings_missing", "castle_holdings_age_seconds", "castle_fee_arrears", "castle_deposit_addresses_unused"}
+    "castle_holdings_missing", "castle_holdings_age_seconds", "castle_fee_arrears", "castle_deposit_addresses_unused",
+    "castle_network_is_bank"}
 # Names of the first release, which stay beside those in seconds.
 IN_MICROSECONDS = {"clock_offset", "log_sync", "snapshot", "time_ahead"}
 

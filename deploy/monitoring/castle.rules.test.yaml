@@ -233,6 +233,8 @@ tests:
     input_series:
       - {series: 'castle_holdings_age_seconds{job="castle", instance="n1", asset="BTC", network="BTC", wallet="hot"}', values: "7200x9"}
       - {series: 'castle_holdings_age_seconds{job="castle", instance="n1", asset="ETH"}', values: "7200x9"}
+      - {series: 'castle_holdings_age_seconds{job="castle", instance="n1", asset="EUR", network="SEPA", wallet="bank"}', values: "259200x9"}
+      - {series: 'castle_network_is_bank{job="castle", instance="n1", asset="EUR", network="SEPA"}', values: "1x9"}
     alert_rule_test:
       - {eval_time: 4m, alertname: CastleHoldingsStale}
       - eval_time: 6m

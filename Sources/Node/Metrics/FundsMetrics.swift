@@ -25,6 +25,8 @@ struct FundsMetrics: Sendable {
   var reports: [(labels: String, time: Int64)] = []
   /// The number of unused deposit addresses on each network that assigns them.
   var stock: [(network: String, unused: Int)] = []
+  /// The labels of the bank networks, whose balances are not reported at fixed intervals.
+  var banks: [String] = []
 
   private static let states: [(WithdrawalState, String)] = [
     (.requested, "requested"), (.approved, "approved"), (.sending, "sending"), (.sent, "sent"),
@@ -45,6 +47,10 @@ struct FundsMetrics: Sendable {
         let label = wallet.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
         reports.append(("asset=\"\(name)\",network=\"\(network)\",wallet=\"\(label)\"", time))
       }
+    }
+    banks = model.catalog.networks.filter(\.isBank).map { network in
+      let asset = model.catalog.asset(network.asset)?.name ?? ""
+      return "asset=\"\(asset)\",network=\"\(network.name)\""
     }
     held = pending.count { $0.review.state == .held }
     let unused = try model.unusedAddresses()
@@ -73,6 +79,7 @@ struct FundsMetrics: Sendable {
     add(
       "holdings_age_seconds", "Time since the wallet's last report.",
       reports.map { ($0.labels, "\(max(0, time - $0.time) / 1_000_000)") })
+    add("network_is_bank", "1 for each network that uses bank transfers.", banks.map { ($0, "1") })
     add(
       "fee_arrears", "Network fees that the fee account could not pay yet.",
       arrears.map { ("asset=\"\($0.asset)\"", $0.amount) })

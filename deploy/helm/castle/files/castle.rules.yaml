@@ -62,6 +62,7 @@ groups:
       - alert: CastleHoldingsStale
         expr: |
           max by (job, asset, network, wallet) (castle_holdings_age_seconds{wallet!=""}) > 3600
+            unless on (job, asset, network) castle_network_is_bank
             or max by (job, asset) (castle_holdings_age_seconds{wallet=""}) > 86400
         for: 5m
         labels: {severity: ticket}
