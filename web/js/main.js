@@ -15,7 +15,7 @@ import { market } from './views/market.js';
 import { later, messages, note } from './views/messages.js';
 import { notice } from './views/notice.js';
 import { orders } from './views/orders.js';
-import { comeBack, signin, signout } from './views/session.js';
+import { comeBack, signout } from './views/session.js';
 import { tape } from './views/tape.js';
 import { ticket } from './views/ticket.js';
 
@@ -24,6 +24,9 @@ const PAGES = ['markets', 'trade', 'convert', 'wallet', 'orders'];
 const ALL = [...PAGES, 'settings', 'reserves', 'fees'];
 /** Addresses that open a question: signing up, a forgotten password, and the links that the exchange sends. */
 const DOORS = /^#(signup|recover|invitation|password|email|freeze|openid)(?:=(.*))?$/;
+
+/** Opens the login dialog, which the first view does not load. */
+const signin = () => void later(import('./views/signin.js').then((it) => it.signin()));
 
 const top = header({ pages: PAGES, onaccount: () => (state.session ? void signout() : signin()) });
 const form = ticket({ onlogin: signin });

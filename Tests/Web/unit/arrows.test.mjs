@@ -31,6 +31,21 @@ test('imports go one way', () => {
   }
 });
 
+test('no module imports itself through others, even lazily', () => {
+  const checked = new Set();
+  /** @param {string} name @param {string[]} importers */
+  function visit(name, importers) {
+    assert.ok(!importers.includes(name), [...importers, name].join(' -> '));
+    if (checked.has(name) || !files.includes(name)) return;
+    const code = readFileSync(path.join(SITE, name), 'utf8').replace(/\/\*\*.*?\*\//gs, '');
+    for (const [, target] of code.matchAll(/(?:from |import[( ])'(\.[^']+)'/g)) {
+      visit(path.join(path.dirname(name), target), [...importers, name]);
+    }
+    checked.add(name);
+  }
+  for (const name of files) visit(name, []);
+});
+
 test('no text becomes markup, and no file is too long', () => {
   for (const name of files) {
     const source = readFileSync(path.join(SITE, name), 'utf8');

@@ -19,7 +19,7 @@ import { factList } from '../views/facts.js';
 import { amountField, choiceField } from '../views/field.js';
 import { setOptions, tellFailure } from '../views/form.js';
 import { note, tellFound, tellOutcome } from '../views/messages.js';
-import { signin } from '../views/session.js';
+import { signin } from '../views/signin.js';
 
 const { state } = store;
 /** Milliseconds between two reads of the order book. */

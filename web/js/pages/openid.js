@@ -14,7 +14,7 @@ import { ask } from '../views/confirm.js';
 import { openForm } from '../views/form.js';
 import { note } from '../views/messages.js';
 import { codeField, placeCode, proofOf } from '../views/proof.js';
-import { signin } from '../views/session.js';
+import { signin } from '../views/signin.js';
 import { consent } from './consent.js';
 
 const { state } = store;

@@ -6,7 +6,7 @@ import { choose, store } from '../market/state.js';
 import { resume } from '../market/trade.js';
 import { present } from '../net/person.js';
 import { t } from '../text/text.js';
-import { LONG, later, note, tellFound } from './messages.js';
+import { LONG, note, tellFound } from './messages.js';
 
 const { state } = store;
 
@@ -39,6 +39,3 @@ export async function signout() {
     note('bad', t('header.logOutFailed'), t('header.logOutFailedText'), LONG);
   }
 }
-
-/** Opens the login dialog. */
-export const signin = () => void later(import('./signin.js').then((it) => it.signin()));
