@@ -3,12 +3,19 @@
 // One target per module. Imports between modules go in one direction; TidyTests enforces this
 // because SwiftPM does not. See docs/internals/architecture.md.
 
+import Foundation
 import PackageDescription
 
+/// Whether the package is in another package's build directory, and not merely below a directory with that name.
+let isCheckout =
+  Context.packageDirectory.split(separator: "/").dropLast().last == "checkouts"
+  && FileManager.default.fileExists(
+    atPath: Context.packageDirectory + "/../../workspace-state.json")
+
 /// Whether the package is being built as a dependency. SwiftPM then evaluates the manifest twice:
-/// in "/" before the checkout exists, and again in the checkout.
+/// in "/" before the checkout exists, and again in the checkout. Castle's own scripts always set the variable.
 let isDependency =
-  Context.packageDirectory == "/" || Context.packageDirectory.contains("/checkouts/")
+  Context.environment["CASTLE_TARGETS"] == nil && (Context.packageDirectory == "/" || isCheckout)
 
 /// Tests use `@testable` imports against the release build, which is the one that ships. SwiftPM
 /// may reject unsafe flags in a dependency.
@@ -24,7 +31,7 @@ let unoptimised: [SwiftSetting] = [
   .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
 ]
 
-/// For the programs that the demo uses only lightly. `scripts/build.sh --demo` sets the variable.
+/// For the programs that the demo and `make test` use only lightly. `scripts/build.sh --demo` sets the variable.
 let tool = Context.environment["CASTLE_UNOPTIMISED_TOOLS"] == nil ? [] : unoptimised
 
 let strict: [SwiftSetting] =
@@ -84,12 +91,13 @@ let package = Package(
     .library(name: "castle-match", type: .dynamic, targets: ["Match"]),
     .executable(name: "exsim", targets: ["exsim"]),
   ],
+  // Exact versions, so that every build of a release has the same network and TLS code.
   dependencies: [
-    .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-    .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
-    .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-    .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-    .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
+    .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+    .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
+    .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+    .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
+    .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", exact: "0.2.0"),
   ],
   targets: [
     .systemLibrary(name: "CRocksDB", pkgConfig: "rocksdb", providers: [.apt(["librocksdb-dev"])]),
@@ -151,8 +159,9 @@ let package = Package(
       ] + nio + [webSocket, arguments, histogram], tool),
     executable(
       "excustody", "Custody",
-      ["Disk", "Remote", "Support", "Wire", "CLinux", "COpenSSL", "CSecp256k1", arguments] + nioHTTP
-    ),
+      ["Disk", "Remote", "Support", "Wire", "CLinux", "COpenSSL", "CSecp256k1", arguments]
+        + nioHTTP,
+      tool),
 
     .target(
       name: "TestSupport", dependencies: ["Wire"], path: "Tests/Support", swiftSettings: strict),

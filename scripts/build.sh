@@ -3,7 +3,7 @@
 #
 # The default targets are the four programs. "all" is every target, including the tests. The optimised build goes to
 # .build/release. --debug builds incrementally and without optimisation into .build/unit/debug.
-# --demo saves over a minute by not optimising exctl and exbench, until a build without this option has done so.
+# --demo saves minutes by not optimising exctl, exbench and excustody, until a build without this option has done so.
 # DEBUG_INFO=dwarf adds line numbers and variables for a debugger. Changing it rebuilds everything.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -50,6 +50,11 @@ fast_malloc+=glibc.malloc.mmap_threshold=33554432
 
 build() { with_progress build "$log" env "$fast_malloc" CASTLE_TARGETS="${targets#all}" swift build "${flags[@]}" "$@"; }
 
+fail() {
+  grep -avE '^\[[0-9]+/[0-9]+\] ' "$log" >&2 || true
+  die "the build failed; see above, or $log"
+}
+
 need_build_packages
 if [[ -d $folder/$configuration || $configuration == debug ]]; then
   echo "Building $targets ($configuration)"
@@ -58,12 +63,18 @@ else
 fi
 mkdir -p "$folder"
 header=$PWD/$folder/precompiled.pch
-if precompile_headers 2>"$log"; then
-  build -Xcxx -include-pch -Xcxx "$header" && exit
-fi
-# Another toolchain may reject the precompiled headers. They only save time.
-if [[ ! -f $header ]] || grep -qaiE 'error:.*(precompiled|PCH|AST file)' "$log"; then
-  build && exit
-fi
-grep -avE '^\[[0-9]+/[0-9]+\] ' "$log" >&2
-die "the build failed; see above, or $log"
+# The headers only save time. Any change of flags recompiles BoringSSL, so a build that gives them up records that.
+unusable=$folder/precompiled.unusable
+for remedy in "regenerating them" "building without them until $unusable is deleted"; do
+  [[ ! -f $unusable ]] || break
+  if precompile_headers 2>"$log"; then
+    build -Xcxx -include-pch -Xcxx "$header" && exit
+    # A system header was upgraded during the build, or the toolchain expects other flags.
+    reason=$(grep -m 1 -aiE 'error:.*(precompiled|PCH|AST file)' "$log") || fail
+  else
+    reason=$(head -n 1 "$log")
+  fi
+  echo "The precompiled headers failed ($reason); $remedy"
+done
+touch "$unusable"
+build || fail

@@ -2,7 +2,7 @@
 # test.sh [--quick] [PART ...]: builds and runs the tests, from a clean clone on (make test-all).
 #
 # The parts are lint, swift, sim, cluster, web, releases, packages, compat and deploy; the default is all of them.
-# --quick (make test) runs lint, swift, some of sim and the files in Tests/quick.txt.
+# --quick (make test) runs lint, swift, some of sim and the files in Tests/quick.txt, with unoptimised tools.
 # ALL=1 adds the trading bots to compat, which take minutes to install.
 # If CASTLE_BUILD names a directory of prebuilt binaries, only the parts swift, sim and packages need a build.
 set -euo pipefail
@@ -15,8 +15,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 all_parts=(lint swift sim cluster web releases packages compat deploy)
 selection=all
+build=(scripts/build.sh)
 case ${1:-} in
-  --quick) selection=quick all_parts=(lint swift sim cluster web releases compat) && shift ;;
+  --quick) selection=quick all_parts=(lint swift sim cluster web releases compat) build+=(--demo) && shift ;;
   --rest) shift ;; # Accepted for existing pipelines; it selects everything.
 esac
 parts=("$@")
@@ -113,7 +114,7 @@ check_sources() {
 
 build_programs() {
   local start=$SECONDS
-  scripts/build.sh "${products[@]}" CastleEngine exsim
+  "${build[@]}" "${products[@]}" CastleEngine exsim
   print_times build "$start" 0 ok
 }
 
@@ -121,7 +122,7 @@ build_programs() {
 test_modules() {
   local name
   if has swift; then
-    suite build-tests scripts/build.sh all
+    suite build-tests "${build[@]}" all
     ! grep -qsx build-tests "$suite_failures" || return 0
     for name in $(swift_targets) allocations; do run_suite "$name"; done
     [[ $selection == quick ]] || run_suite instructions

@@ -119,6 +119,7 @@ def test_a_package_that_depends_on_this_one_gets_the_engine_alone(tmp_path):
     folder = tmp_path / "checkouts/castle"
     folder.mkdir(parents=True)
     shutil.copy(ROOT / "Package.swift", folder)
+    (tmp_path / "workspace-state.json").touch()
     manifest = json.loads(said("swift", "package", "dump-package", cwd=folder))
     assert sorted(product["name"] for product in manifest["products"]) == ["CastleEngine", "castle-match"]
     assert manifest["dependencies"] == []
