@@ -77,7 +77,8 @@ func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
 
 /// Test fixtures that are read by path and excluded from the build.
 let fixtures: [String: [String]] = [
-  "Schema": ["Golden"], "Engine": ["Scenarios"], "Raft": ["Scenarios"],
+  "Schema": ["Golden"], "Engine": ["Scenarios", "README.md"], "Raft": ["Scenarios"],
+  "Simulator": ["README.md"],
 ]
 
 let package = Package(

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # deploy-check.sh: what deploy/ holds, checked without a cloud, a cluster or an account (make deploy-check). With
-# arguments: only these parts (docs/operating/deploy.md says what they do). The parts moto and root take minutes,
+# arguments: only these parts (docs/internals/deployment.md says what they do). The parts moto and root take minutes,
 # and run only by name.
 #
 # A part whose tool cannot be had is left out, and says so in a line. Where CI is set nobody reads that: there it

@@ -1,4 +1,4 @@
-"""chain_operator: an operator who follows "Connect a chain" in the manual literally.
+"""chain_operator: an operator who follows "Connector runbook" in the manual literally.
 
 Not here: the events and the checks (test_chain_model).
 """

@@ -436,7 +436,8 @@ def test_the_alert_rules_name_existing_metrics(custody, tmp_path):
 
 @litecoin_only
 def test_the_guide_connects_a_chain(tmp_path):
-    script = "trap 'kill $(jobs -p); wait' EXIT\n" + commands(tmp_path, ("tutorial", "chains"))
+    pages = ("tutorial", "chains", "connector-runbook#Restore a Bitcoin-family connector")
+    script = "trap 'kill $(jobs -p); wait' EXIT\n" + commands(tmp_path, pages)
     done = subprocess.run(
         ["timeout", str(SCENARIO_SECONDS), "bash", "-eu", "-o", "pipefail", "-c", script], cwd=ROOT,
         capture_output=True, text=True)

@@ -199,7 +199,8 @@ def test_no_key_leaves_the_mnemonic_file(custody):
 
 @full_only
 def test_the_guide_connects_ethereum(tmp_path):
-    script = "trap 'kill $(jobs -p); wait' EXIT\n" + commands(tmp_path, ("tutorial", "ethereum"))
+    pages = ("tutorial", "ethereum", "connector-runbook#Restore an Ethereum connector")
+    script = "trap 'kill $(jobs -p); wait' EXIT\n" + commands(tmp_path, pages)
     script = script.replace("../../demo/", f"{ROOT}/demo/")
     done = subprocess.run(
         ["timeout", str(SCENARIO_SECONDS), "bash", "-eu", "-o", "pipefail", "-c", script], cwd=ROOT,

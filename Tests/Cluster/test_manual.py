@@ -9,9 +9,16 @@ from castle import BUILD, ROOT, SCENARIO_SECONDS, free_ports
 PAGES = ("tutorial", "funds", "bank", "markets", "membership", "upgrades", "backups", "recovery")
 
 
+def read(page):
+    """Returns a page, or one section of it for "PAGE#HEADING"."""
+    name, _, heading = page.partition("#")
+    text = (ROOT / "docs" / "operating" / f"{name}.md").read_text()
+    return text.split(f"\n## {heading}\n")[1].split("\n## ")[0] if heading else text
+
+
 def commands(folder, pages=PAGES):
     """The manual's shell blocks, with programs, folder and ports of this test."""
-    text = "".join((ROOT / "docs" / "operating" / f"{page}.md").read_text() for page in pages)
+    text = "".join(map(read, pages))
     script = "\n".join(re.findall(r"```sh\n(.*?)```", text, re.S))
     # The lines with the test wallet need an operator, so only their program is run.
     wallets = re.findall(r"([^\s`]*wallet\.py) chain", text)

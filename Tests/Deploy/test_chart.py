@@ -267,6 +267,6 @@ def test_the_eks_values_need_a_certificate_and_span_zones() -> None:
 
 def test_the_upgrade_steps_keep_tls_on_all_ports_behind_an_ingress() -> None:
     values = {key: EVERYTHING[key] for key in ("fix", "ingress", "trustedProxies")} | {"tls": {"existingSecret": "tls"}}
-    setting, = re.findall(r"`(tls\.ports): (\w+)`", (ROOT / "docs" / "operating" / "upgrades.md").read_text())
+    setting, = re.findall(r"`(tls\.ports): (\w+)`", (ROOT / "docs" / "operating" / "older-releases.md").read_text())
     default, kept = (one(render(values, *flags), "Service") for flags in ((), ("--set", "=".join(setting))))
     assert [service["spec"]["ports"][0]["port"] for service in (default, kept)] == [80, 443]

@@ -1,5 +1,5 @@
 // PropertyRun: runs random commands and checks each property independently from events, replies and
-// rows. docs/internals/testing.md lists the properties by number.
+// rows. README.md lists the properties by number.
 // Not here: the injected bug that each property must catch (PropertyTests).
 
 import Engine

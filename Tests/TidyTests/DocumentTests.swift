@@ -62,9 +62,9 @@ import Testing
   @Test func `the table of behaviour versions ends at the newest one`() throws {
     let source = try text("Sources/Schema/Values/ExchangeSettings.swift")
     let newest = try #require(source.firstMatch(of: #/var newest: UInt32 \{ (\d+) \}/#)?.output.1)
-    let page = try text("docs/reference/trading-rules.md")
+    let page = try text("docs/reference/behaviour-versions.md")
     let table = try #require(
-      page.split(separator: "\n## ").first { $0.hasPrefix("Behaviour versions") })
+      page.split(separator: "\n## ").first { $0.hasPrefix("Changes") })
     let listed = table.matches(of: #/\n\| (\d+) \|/#).compactMap { Int($0.output.1) }
     #expect(listed == Array(1...(try #require(Int(newest)))))
   }
