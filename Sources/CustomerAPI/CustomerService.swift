@@ -72,7 +72,7 @@ public struct CustomerService: Sendable {
       guard case .found(let route, let arguments) = match else { throw UserError.unknown(.path) }
       let headers = request.browser ?? BrowserHeaders()
       let call = CustomerCall(
-        api: self, request: request, headers: headers, arrivalCatalog: catalog, secrets: secrets,
+        api: self, request: request, headers: headers, initialCatalog: catalog, secrets: secrets,
         steps: UserSteps(time: time, requestID: requestID(request, headers, route)))
       if route.isAttempt, !isRetry {
         do throws(APIError) { try loginAttempts.use(1, address, at: time) } catch {
@@ -115,9 +115,9 @@ struct CustomerCall: Sendable {
   let api: CustomerService
   let request: HTTPRequest
   let headers: BrowserHeaders
-  /// The node's catalog when the request arrived, which can lag. It serves the checks that precede a read. Code that
+  /// The node's catalog when the handler starts, which can lag. It serves the checks that precede a read. Code that
   /// has a `ReadModel` uses only the model's catalog.
-  let arrivalCatalog: Catalog
+  private(set) var initialCatalog: Catalog
   let secrets: SecretBox
   let steps: UserSteps
 
@@ -145,13 +145,13 @@ struct CustomerCall: Sendable {
       guard let token = api.cookies.token(headers) else { throw UserError.login }
       guard let caller = authenticate(token) else {
         // Another node may have just opened the session.
-        if !isRetry, arrivalCatalog.directory.session(token.session) == nil { return .barrier }
+        if !isRetry, initialCatalog.directory.session(token.session) == nil { return .barrier }
         return explainEnd(of: token.session)
       }
       try api.site.check(request.method, headers, token)
-      let run: @Sendable (AuthenticatedUser) throws -> Action = { caller in
+      let run: @Sendable (CustomerCall, AuthenticatedUser) throws -> Action = { call, caller in
         do {
-          return try handler(self, caller, arguments)
+          return try handler(call, caller, arguments)
         } catch UserError.unknown(let object) where !isRetry && [.asset, .network].contains(object)
         {
           // An operator may have just added it.
@@ -161,9 +161,12 @@ struct CustomerCall: Sendable {
       // Credentials are checked against the user's version, which this node's catalog may not have yet.
       let action = replaying(route) {
         try route.isAttempt
-          ? readState(caller) { _, user in
-            try run(AuthenticatedUser(session: caller.session, user: user, token: token))
-          } : run(caller)
+          ? readState(caller) { model, user in
+            var call = self
+            call.initialCatalog = model.catalog
+            return try run(
+              call, AuthenticatedUser(session: caller.session, user: user, token: token))
+          } : run(self, caller)
       }
       guard !route.isPolled, caller.session.isStale(at: time) else { return action }
       return .submit(caller.use(at: time)) { _ in action }
@@ -189,9 +192,9 @@ struct CustomerCall: Sendable {
 
   /// Returns the token's user, or `nil` if its session is not valid.
   func authenticate(_ token: SessionToken) -> AuthenticatedUser? {
-    guard let session = arrivalCatalog.directory.session(token.session), session.scope == .customer,
+    guard let session = initialCatalog.directory.session(token.session), session.scope == .customer,
       token.matches(session), time < session.end,
-      let user = arrivalCatalog.directory.user(session.user)
+      let user = initialCatalog.directory.user(session.user)
     else { return nil }
     return AuthenticatedUser(session: session, user: user, token: token)
   }

@@ -19,7 +19,7 @@ extension CustomerCall {
   static let freshLoginAge: Int64 = 300_000_000
 
   /// The provider, once every node supports it.
-  var provider: OpenIDClient? { arrivalCatalog.behaviour >= Behaviour.openID ? api.openID : nil }
+  var provider: OpenIDClient? { initialCatalog.behaviour >= Behaviour.openID ? api.openID : nil }
 
   private func requireProvider() throws(UserError) -> OpenIDClient {
     if let provider { return provider }
@@ -175,7 +175,7 @@ extension CustomerCall {
     if let name, vault.user(named: name, in: model.catalog.directory) != nil {
       throw UserError.openID(.emailTaken)
     }
-    try checkSignUp()
+    try model.catalog.checkSignUp()
     guard let name else { throw UserError.openID(.unverified) }
     guard try !wasReleased(name, since: startedAt, model) else { throw UserError.openID(.expired) }
     return name

@@ -16,7 +16,7 @@ extension CustomerCall {
 
   /// Returns `{signUp, mail, openID, passkeySite, notice}`, which the page needs before login.
   func showVenue() -> Action {
-    let (policy, notice) = (arrivalCatalog.directory.policy, arrivalCatalog.directory.notice)
+    let (policy, notice) = (initialCatalog.directory.policy, initialCatalog.directory.notice)
     return .respond(
       .json {
         $0.object {
@@ -25,7 +25,7 @@ extension CustomerCall {
           $0.field("openID", optional: provider?.registration.label)
           $0.field(
             "passkeySite",
-            optional: arrivalCatalog.behaviour >= Behaviour.passkeys ? api.relyingParty?.id : nil)
+            optional: initialCatalog.behaviour >= Behaviour.passkeys ? api.relyingParty?.id : nil)
           $0.key("notice")
           guard let notice, time < notice.ends else { return $0.null() }
           notice.write(to: &$0)
@@ -64,7 +64,7 @@ extension CustomerCall {
     let (typed, password) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (try fields.text("name"), try fields.optionalText("password"))
     }
-    try checkSignUp()
+    try initialCatalog.checkSignUp()
     let name = try mailAddress(typed)
     guard let composer = api.composer else {
       guard let password else { throw .input(.missing("password")) }
@@ -78,10 +78,6 @@ extension CustomerCall {
     }
   }
 
-  func checkSignUp() throws(UserError) {
-    guard arrivalCatalog.directory.policy.signUp != .off else { throw .unavailable(.signUp) }
-  }
-
   private func signUp(_ name: LoginName, _ password: String) throws(UserError) -> Action {
     if let violation = PasswordRules.violation(to: password, of: name) {
       throw .input(.password(violation))
@@ -91,7 +87,7 @@ extension CustomerCall {
     let subject = ShortHash(SHA256.of("castle signup \(request.address.group)".utf8))
     return steps.book(BookAttempt(subject: subject)) { [self] in
       // An id derived from this body would let a reader of the log test guesses at the password.
-      add(name, password, slot, .pending, level: 0, UserSteps(time: time), arrivalCatalog) { _ in
+      add(name, password, slot, .pending, level: 0, UserSteps(time: time), initialCatalog) { _ in
         .respond(Self.accepted)
       }
     }
@@ -100,14 +96,15 @@ extension CustomerCall {
   /// Opens the account and logs in, given `{token, password}` from the emailed link. The link
   /// verifies the address, which grants verification level 1.
   func openAccount(_ link: Link, _ password: String) throws(UserError) -> Action {
-    try checkSignUp()
+    try initialCatalog.checkSignUp()
     guard let name = LoginName(link.name), name.isMailAddress else { throw .link }
     if let violation = PasswordRules.violation(to: password, of: name) {
       throw .input(.password(violation))
     }
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
-    let state = arrivalCatalog.directory.policy.signUp == .open ? User.State.active : .pending
     return steps.readState { [self] model in
+      try model.catalog.checkSignUp()
+      let state = model.catalog.directory.policy.signUp == .open ? User.State.active : .pending
       guard try !wasReleased(name, since: link.start, model) else { throw UserError.link }
       return add(name, password, slot, state, level: 1, steps, model.catalog) { [self] user in
         guard let user else { return UserSteps.fail(.link) }
@@ -226,7 +223,7 @@ extension CustomerCall {
       return confirm()
     }
     // A customer without a password confirms the address from a session.
-    if arrivalCatalog.directory.user(link.user)?.hasPassword == false { throw .login }
+    if initialCatalog.directory.user(link.user)?.hasPassword == false { throw .login }
     guard let password else { throw .password }
     return try compare(password, of: link, then: confirm)
   }
@@ -270,5 +267,11 @@ extension CustomerCall {
       let set = SetCredentials(user: id, version: version, secret: secret, change: change)
       return then(.people(.setCredentials(set)))
     }
+  }
+}
+
+extension Catalog {
+  func checkSignUp() throws(UserError) {
+    guard directory.policy.signUp != .off else { throw .unavailable(.signUp) }
   }
 }

@@ -48,11 +48,11 @@ extension CustomerCall {
       let permissions = try Self.permissions(&fields)
       return (permissions, try self.terms(permissions, &fields), try ProofFields(&fields))
     }
-    let active = arrivalCatalog.directory.keys(of: caller.user.account).count {
+    let active = initialCatalog.directory.keys(of: caller.user.account).count {
       $0.isActive(at: time)
     }
     guard active < Self.activeKeysMax else { throw .full() }
-    guard caller.user.hasFactor || !arrivalCatalog.directory.policy.requiresFactor else {
+    guard caller.user.hasFactor || !initialCatalog.directory.policy.requiresFactor else {
       throw .factor
     }
     // The key would withdraw without any second factor.

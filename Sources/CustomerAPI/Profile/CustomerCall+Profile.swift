@@ -80,7 +80,7 @@ extension CustomerCall {
         try fields.optionalText("language")
       )
     }
-    if let quote, !quote.isEmpty, arrivalCatalog.asset(named: quote) == nil {
+    if let quote, !quote.isEmpty, initialCatalog.asset(named: quote) == nil {
       throw .unknown(.asset)
     }
     let language = tag.flatMap(api.translations.match)

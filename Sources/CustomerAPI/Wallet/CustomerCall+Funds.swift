@@ -97,7 +97,7 @@ extension CustomerCall {
       throw .input(InputError(error))
     }
     guard let name = names.asset else { throw .input(.missingParameter("asset")) }
-    let (asset, network) = try arrivalCatalog.terms(of: name, over: names.network)
+    let (asset, network) = try initialCatalog.terms(of: name, over: names.network)
     guard network.takesDeposits else {
       throw .funds(.depositsClosed(asset, api.networkNames[network.name]))
     }

@@ -98,7 +98,7 @@ extension CustomerCall {
   func addPayee(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let (network, address, tag, label, holder, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
-      let (_, network) = try arrivalCatalog.terms(
+      let (_, network) = try initialCatalog.terms(
         of: try fields.text("asset"), over: try fields.optionalText("network"))
       return (
         network, network.normalised(address: PastedText.word(try fields.text("address"))),
@@ -112,7 +112,7 @@ extension CustomerCall {
     var shown = network
     shown.name = api.networkNames[network.name]
     do throws(FundsRejection) {
-      try shown.check(newAddress: address, tag: tag, at: arrivalCatalog.behaviour)
+      try shown.check(newAddress: address, tag: tag, at: initialCatalog.behaviour)
       guard holder?.contains(where: \.isLetter) != false else { throw .holderMissing }
     } catch {
       throw .funds(error)

@@ -38,7 +38,7 @@ extension CustomerCall {
     do throws(APIError) { name = try parameters.text("quote") } catch {
       throw .input(InputError(error))
     }
-    let requested = name.flatMap { arrivalCatalog.asset(named: PlainText.trimmed($0).uppercased()) }
+    let requested = name.flatMap { initialCatalog.asset(named: PlainText.trimmed($0).uppercased()) }
     if name != nil, requested == nil { throw .unknown(.asset) }
     return read(caller) { [self, requested] model, user in
       let own = try profile(of: user, model).quote

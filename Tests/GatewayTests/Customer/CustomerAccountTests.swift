@@ -49,6 +49,16 @@ import Wire
     }
   }
 
+  @Test func `a lagging node creates no key once a second factor is mandatory`() throws {
+    let browser = try customers.customer("ada@example.com")
+    let lagging = try customers.venue.frozenCatalog()
+    var policy = UserPolicy.standard
+    policy.requiresFactor = true
+    try customers.venue.administer(.people(.setPolicy(policy)))
+    let body = #"{"password":"\#(CustomerFixture.password)"}"#
+    #expect(customers.send("POST", "keys", body, by: browser, catalog: lagging).code == "factor")
+  }
+
   @Test func `an invitation works only once`() throws {
     let token = try customers.invite("ada@example.com")
     let body = #"{"token":"\#(token)","password":"\#(CustomerFixture.password)"}"#

@@ -56,6 +56,22 @@ struct SignUpTests {
     #expect(confirm("signup", late).code == "unavailable")
   }
 
+  @Test func `a lagging node applies the current sign-up policy`() throws {
+    try customers.open(.open)
+    let lagging = try customers.venue.frozenCatalog()
+    _ = call("signup", "ada@example.com")
+    let token = try customers.mailed("ada@example.com", "signup")
+    let body = #"{"token":"\#(token)","password":"\#(CustomerFixture.password)"}"#
+    func confirm() -> Response {
+      customers.send("POST", "signup/confirm", body, by: TestBrowser(), catalog: lagging)
+    }
+    try customers.open(.off)
+    #expect(confirm().code == "unavailable")
+    try customers.open(.approval)
+    #expect(confirm().status == 200)
+    #expect(try customers.user("ada@example.com").state == .pending)
+  }
+
   @Test func `neither responses nor their steps reveal whether a name exists`() throws {
     try customers.open(.open)
     _ = try customers.customer("ada@example.com")
