@@ -92,7 +92,8 @@ let package = Package(
     .library(name: "castle-match", type: .dynamic, targets: ["Match"]),
     .executable(name: "exsim", targets: ["exsim"]),
   ],
-  // Exact versions, so that every build of a release has the same network and TLS code.
+  // Exact versions, so that every build of a release has the same SwiftNIO and BoringSSL. The packages that these
+  // five depend on are not pinned.
   dependencies: [
     .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
     .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),

@@ -76,5 +76,5 @@ for remedy in "regenerating them" "building without them until $unusable is dele
   fi
   echo "The precompiled headers failed ($reason); $remedy"
 done
-touch "$unusable"
 build || fail
+touch "$unusable"
