@@ -2,7 +2,7 @@
 //
 // Invariant: a node's hash covers the sums of both children. With only their total, an exchange
 // could show each customer a different split and understate its debt (IACR ePrint 2018/1139).
-// The verifiers in web/ repeat these rules, and docs/operating/reserves.md specifies them.
+// The verifiers in web/ repeat these rules, and docs/reference/proof-format.md specifies them.
 // Not here: building the tree (ProofWriter), reading it (ProofFile).
 
 import Wire

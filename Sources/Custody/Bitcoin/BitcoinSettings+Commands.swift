@@ -6,7 +6,6 @@ extension BitcoinSettings {
   /// A running connector may first have to wait for Castle's timeouts.
   private static let waitSeconds = 180
 
-  /// The implementation of the configured chain.
   func makeConnector(withArchive: Bool) throws -> any ChainConnector {
     BitcoinConnector(
       self, chain: BitcoinChain(self), castle: try makeClient(),

@@ -1,6 +1,6 @@
 // sumtree: verifies an account's Merkle paths against the published proof of liabilities.
 //
-// Invariant: it trusts nothing in its input. docs/operating/reserves.md specifies the rules.
+// Invariant: it trusts nothing in its input. docs/reference/proof-format.md specifies the rules.
 // Not here: fetching and showing the proof (pages/inclusion).
 
 /** @typedef {{ asset: string, scale: number, root: string, depth: number, liabilities: string }} Tree */

@@ -1,7 +1,7 @@
 // api: sends requests to the admin port.
 //
 // The operator's token is exchanged for a ticket at login and then forgotten. This module keeps only the ticket's
-// key, which is useless without the HttpOnly cookie (see docs/operating/console.md).
+// key, which is useless without the HttpOnly cookie (see docs/internals/web.md).
 // Not here: which requests are sent.
 
 import { sign } from '../core/passkey.js';
