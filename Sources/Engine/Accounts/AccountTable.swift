@@ -184,11 +184,10 @@ struct AccountTable: ~Copyable {
   mutating func add(_ info: AccountInfo, row: [UInt8]) {
     precondition(info.id == nextAccount, "account ids must be consecutive")
     register.put(info, row: row)
-    let index = states.indices.upperBound
-    _ = states.allocate(
-      AccountState(
-        limits: info.limits, tradeGroup: info.tradeGroup, permissions: info.permissions,
-        usesDiscount: info.usesDiscount))
+    let state = AccountState(
+      limits: info.limits, tradeGroup: info.tradeGroup, permissions: info.permissions,
+      usesDiscount: info.usesDiscount)
+    let index = AccountIndex(states.allocate(state))
     links.append(AccountLinks())
     guard info.parent != .operator, let parent = self.index(of: info.parent) else { return }
     links[Int(index)].parent = parent

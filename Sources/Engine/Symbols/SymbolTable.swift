@@ -116,13 +116,12 @@ struct SymbolTable: ~Copyable {
     guard let base = asset(info.base) else { preconditionFailure("the base asset does not exist") }
     symbolByName[info.name] = infos.count
     infos.append(info)
-    let index = states.indices.upperBound
-    _ = states.allocate(
-      SymbolState(
-        id: info.id, base: info.base, quote: info.quote,
-        baseUnit: Amounts.unit(scale: base.scale), makerRate: info.makerRate,
-        takerRate: info.takerRate, filters: info.filters, status: info.status,
-        selfTrade: info.selfTrade, buckets: Int32(buckets.count)))
+    let state = SymbolState(
+      id: info.id, base: info.base, quote: info.quote,
+      baseUnit: Amounts.unit(scale: base.scale), makerRate: info.makerRate,
+      takerRate: info.takerRate, filters: info.filters, status: info.status,
+      selfTrade: info.selfTrade, buckets: Int32(buckets.count))
+    let index = SymbolIndex(states.allocate(state))
     states[index].hasRules = info.filters.rules != .none
     states[index].offersDiscount = info.offersDiscount
     for number in 0..<info.filters.averagePriceMinutes {
