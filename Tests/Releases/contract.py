@@ -204,7 +204,7 @@ PROBES = {
     error_keys: ("error",),
     library: ("library",),
     new_cluster: ("admin", "metric"),
-    user_routes: ("admin", "page", "screening", "output", "service"),
+    user_routes: ("admin", "page", "screening", "output", "service", "metric"),
     stored_cluster: ("admin", "page", "metric", "event", "output"),
     stored_auctions_and_transfers: ("admin", "page", "metric", "event", "output", "response"),
     trading_interfaces: ("fix", "message", "response"),

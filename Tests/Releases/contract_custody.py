@@ -7,7 +7,7 @@ import contextlib
 import threading
 
 from castle import until
-from contract_lines import with_keys
+from contract_lines import metrics, with_keys
 from test_screening import Endpoint
 
 NETWORK = {"network": "ETH", "asset": "ETH"}
@@ -112,7 +112,14 @@ def screen(r, wallet):
     r.admin("POST", "networks", {**NETWORK, "screening": False})
 
 
+def add_bank(r):
+    r.admin("POST", "networks", {"network": "SEPA", "asset": "USDT", "addressFormat": "iban"})
+    r.lines |= metrics(until(30, "no metric marks the bank", lambda: [
+        name for name in r.cluster.metrics(0) if 'network="SEPA"' in name]))
+
+
 def custody(r):
+    add_bank(r)
     wallet = Wallet(r)
     # A reversal can lock the customer, so it comes last.
     for scenario in (
