@@ -18,9 +18,9 @@ import pytest
 
 from castle import ROOT, SCENARIO_SECONDS, Cluster, Customer, free_ports, until
 from chain import ASSET, CONFIRMATIONS, IS_FULL, Custody, full_only, litecoin_only
+from guides import commands
 from test_demo import Demo, demo_ports
 from test_exctl import ok
-from test_manual import commands
 
 # Each step is named after the work that is complete, and maps to the request at which the test strikes.
 STEPS = {

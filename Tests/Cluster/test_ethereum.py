@@ -14,7 +14,7 @@ from castle import BUILD, ROOT, SCENARIO_SECONDS, Cluster, Refused
 from chain import IS_FULL, full_only
 from ethereum import Ethereum
 from ethereum_chain import FINALITY, GWEI, new_address
-from test_manual import commands
+from guides import commands
 
 STEPS = [
     ("after", "withdrawals/claim"), ("before", "withdrawals/sent"), ("after", "withdrawals/sent"),

@@ -4,7 +4,8 @@ import re
 
 import wallets
 from browser import Browser
-from castle import BUILD, ROOT, Cluster
+from castle import BUILD, Cluster
+from guides import read
 from people import PASSWORD, App, Clock, type_in
 
 DAY = 86_400
@@ -14,7 +15,7 @@ PAGES = ("users", "audit", "customer-data", "funds")
 
 def manual():
     """The commands of the manual's sections on people and money, in their order."""
-    text = "".join((ROOT / "docs" / "operating" / f"{page}.md").read_text() for page in PAGES)
+    text = "".join(map(read, PAGES))
     return [line for block in re.findall(r"```console\n(.*?)```", text, re.S) for line in block.splitlines()]
 
 

@@ -17,9 +17,9 @@ import types
 
 import pytest
 from castle import BUILD, Cluster, Customer, Refused, Unanswered, Worker, until
+from guides import commands
 from test_exctl import ok
 from test_install import said
-from test_manual import commands
 
 ILLEGAL_INSTRUCTION = {"x86_64": b"\x0f\x0b", "aarch64": bytes(4)}[platform.machine()]
 ENDLESS_RECURSION = {

@@ -6,9 +6,9 @@ import re
 from browser import PASSWORD
 from castle import ROOT, until
 from desk import Desk, plug_in_authenticator
+from guides import commands
 from people import App, type_in
 from playwright.sync_api import expect
-from test_manual import commands
 from test_money import line
 
 # The tutorial's last command before the go-live page takes over.
