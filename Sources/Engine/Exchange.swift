@@ -27,8 +27,9 @@ public struct Exchange: ~Copyable {
   var book = Book()
   var clientIDs: ClientIDs
   var lists = OrderListTable()
-  /// Untriggered orders by symbol index. Grown on demand, so it may not cover every symbol.
-  var triggers: [SymbolTriggers] = []
+  var triggers = TriggerTable()
+  var work = WorkBudget()
+  var deferred = DeferredRequests()
   /// The current order's fills, for its reply.
   var fills = List<Fill>()
   /// The current order's prevented matches, for its reply.
@@ -52,7 +53,7 @@ public struct Exchange: ~Copyable {
   /// lower it.
   package var countdownCancelsMax = Exchange.countdownCancelsPerEntryMax
   /// The number of triggered or pending orders that the current command has activated, and the limit on that
-  /// number. Only tests lower the limit.
+  /// number below `Behaviour.boundedWork`. Only tests lower the limit.
   var activationsRun = 0
   package var activationsMax = Exchange.activationsPerCommandMax
   /// The bugs injected by a test. Empty in production.
@@ -89,15 +90,24 @@ public struct Exchange: ~Copyable {
   /// activations left over from earlier commands.
   ///
   /// This method checks the key, its account and its permissions. The caller (Replica) must check
-  /// for duplicates and deadlines.
+  /// for duplicates and deadlines. The request gets a budget of work of its own. If triggered stops exceed it, call
+  /// `passTime` while `nextDeadline` is due, or later orders trade ahead of them.
   ///
   /// - Complexity: O(trades) for an order, O(orders) for a cancel-all and O(1) otherwise, plus the
   ///   price levels touched.
   public mutating func apply(
     _ request: Request, stamp: Int64, _ events: inout EventBatch, reply: inout PackedBytes
   ) {
+    work.beginEntry()
+    apply(inEntry: request, stamp: stamp, &events, reply: &reply)
+  }
+
+  /// Applies a request within the budget of the entry that `passTime` has begun.
+  package mutating func apply(
+    inEntry request: Request, stamp: Int64, _ events: inout EventBatch, reply: inout PackedBytes
+  ) {
     events.claim()
-    activationsRun = 0
+    (activationsRun, work.matches) = (0, 0)
     do {
       try dispatch(request, stamp, &events, &reply)
     } catch {
@@ -107,13 +117,13 @@ public struct Exchange: ~Copyable {
     }
   }
 
-  /// Applies the request at `position` in a batch without constructing a `Request`.
+  /// Applies the request at `position` in a batch without constructing a `Request`. Call `passTime` before each batch.
   public mutating func apply(
     _ batch: borrowing RequestBatch, at position: Int, stamp: Int64, _ events: inout EventBatch,
     reply: inout PackedBytes
   ) {
     events.claim()
-    activationsRun = 0
+    (activationsRun, work.matches) = (0, 0)
     let item = batch.items[position]
     let key = item.header.key
     let index = Int(item.index)
@@ -135,8 +145,16 @@ public struct Exchange: ~Copyable {
   /// Applies one request and returns the decoded reply. See `apply(_:stamp:_:reply:)`.
   public mutating func apply(_ request: Request, stamp: Int64, _ events: inout EventBatch) -> Reply
   {
+    work.beginEntry()
+    return apply(inEntry: request, stamp: stamp, &events)
+  }
+
+  /// Applies a request within the current entry's budget, and returns the decoded reply.
+  package mutating func apply(inEntry request: Request, stamp: Int64, _ events: inout EventBatch)
+    -> Reply
+  {
     var bytes = PackedBytes()
-    apply(request, stamp: stamp, &events, reply: &bytes)
+    apply(inEntry: request, stamp: stamp, &events, reply: &bytes)
     do throws(WireError) {
       return try ReplyCodec.decode(bytes[0..<bytes.count], at: stamp)
     } catch {

@@ -103,6 +103,7 @@ public struct Coordinator: ~Copyable {
     let bootstrap = try BootstrapEntries(genesis, hash: genesisHash)
     var machine = try Self.machine(restored, rows, settings, accounts, seed: seed)
     machine.keep(by: identity)
+    machine.setWorkLimits(settings.work)
     let (marker, behaviour) = (machine.marker, machine.behaviourVersion)
     try Self.check(marker, restored, genesisHash)
     self.machine = machine

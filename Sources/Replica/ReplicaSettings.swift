@@ -2,6 +2,7 @@
 //
 // Not here: Raft's own settings (Raft.Settings), which are passed through.
 
+import Engine
 import Raft
 import Schema
 
@@ -45,6 +46,8 @@ public struct ReplicaSettings: Sendable {
   public var storeStallLimit: Int64 = 400_000
   /// The number of entries between state hash comparisons. It must be the same on every node.
   public var hashInterval = StateMachine.standardHashInterval
+  /// The limits on the work of an entry.
+  package var work = WorkLimits()
   /// The number of log bytes to apply between automatic snapshots. If 0, snapshots are created only
   /// on demand.
   public var snapshotEveryBytes: UInt64 = 1 << 30

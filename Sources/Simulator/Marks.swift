@@ -20,7 +20,8 @@ package enum SimMark: String, CaseIterable, Sendable {
   case behaviourRaised, behaviourRefused, behaviourUnheard, behaviourUnknown, behaviourFallRefused,
     foundedLower
   case programRenewed, diskPutBack, damageForgiven, foundersGone
-  case retryFromStore, retryFromSnapshot, callOutlivedLeader
+  case retryFromStore, retryFromSnapshot, callOutlivedLeader, requestDeferred,
+    deferralOutlivedLeader
 }
 
 /// The names of all marks: the simulator's own, followed by Raft's.

@@ -6,6 +6,7 @@
 // Invariant: the parameters depend only on the seed and are generated before anything else.
 // Not here: the effect of each fault (World+Faults).
 
+import Engine
 import Raft
 import Replica
 import Schema
@@ -98,6 +99,8 @@ struct Swarm {
   /// How long the log is retained for an unresponsive member, in microseconds.
   var floor: Int64 = 600_000_000
   var hashInterval: UInt64 = 64
+  /// Tiny limits, so that work spans entries.
+  var work = WorkLimits()
   var preference = LeaderPreference()
   var batching = Batching()
   var snapshots = Snapshots()
@@ -178,6 +181,7 @@ struct Swarm {
     retainedBytes = random.pick([16 << 10, 64 << 10, 1 << 30])
     floor = random.pick([1_000_000, 4_000_000, 600_000_000])
     hashInterval = random.pick([16, 32, 64, 256])
+    (work.entry, work.matches) = (Int(hashInterval) / 8, 3)
     snapshots.every = random.pick([0, 0, 16 << 10, 64 << 10])
     snapshots.speed = random.pick([64 << 10, 1 << 20, 128 << 20])
     snapshots.transfers = random.pick([1, 1, 3])
@@ -246,6 +250,7 @@ struct Swarm {
     settings.trailingBytes = trailingBytes
     settings.retainedBytesMax = max(retainedBytes, trailingBytes)
     settings.hashInterval = hashInterval
+    settings.work = work
     settings.snapshotEveryBytes = snapshots.every
     settings.snapshotBytesPerSecond = snapshots.speed
     settings.snapshotTransfersMax = snapshots.transfers

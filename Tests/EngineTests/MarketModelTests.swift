@@ -64,6 +64,10 @@ private struct MarketRun: ~Copyable {
       return .setBehaviour(
         SetBehaviour(version: Behaviour.auctions - (step == 5 && seed % 2 == 1 ? 1 : 0)))
     }
+    // The naive engine has no budget, so it must not have a limit of activations either.
+    if step == 500, naive.activationsMax > 1 {
+      return .setBehaviour(SetBehaviour(version: Behaviour.boundedWork))
+    }
     let symbols = naive.symbols.map(\.info)
     for symbol in symbols where symbol.status != .trading && commands.random.chance(10) {
       return commands.reopening(symbol, world.stamp)

@@ -137,6 +137,32 @@ struct World: ~Copyable {
     lastEvents = Array(batch.events)
   }
 
+  /// Applies an entry as a replica does. Returns the commands that ran, which can be from earlier entries.
+  @discardableResult
+  mutating func entry(_ commands: [Command] = []) -> [(command: Command, reply: Reply)] {
+    var (batch, ran) = (EventBatch(), [(Command, Reply)]())
+    index += 1
+    batch.begin(index: index, stamp: stamp)
+    exchange.passTime(to: stamp, &batch)
+    while let next = exchange.takeDeferred(at: stamp) {
+      if next.isExpired { continue }
+      ran.append(
+        (next.request.command, exchange.apply(inEntry: next.request, stamp: stamp, &batch)))
+    }
+    for (position, command) in commands.enumerated() {
+      let header = CommandHeader(
+        requestID: RequestID(0, 0, UInt64(position), index), key: Self.key(for: command),
+        timestamp: stamp, deadline: .max)
+      let request = Request(header: header, command: command)
+      guard
+        exchange.deferIfNeeded(request, index: index, position: position, stamp: stamp) == .runsNow
+      else { continue }
+      ran.append((command, exchange.apply(inEntry: request, stamp: stamp, &batch)))
+    }
+    lastEvents = Array(batch.events)
+    return ran
+  }
+
   static func countdown(_ account: Int, _ duration: Int64, _ symbol: SymbolID? = nil) -> Command {
     .setCountdown(SetCountdown(account: World.account(account), symbol: symbol, duration: duration))
   }

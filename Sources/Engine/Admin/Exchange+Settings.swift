@@ -36,13 +36,10 @@ extension Exchange {
 
   private mutating func reindexLevels(_ symbol: SymbolIndex) {
     let size = symbols.states[symbol].filters.tickSize
-    openTriggers(symbol)
     book.levels.reindex(&symbols.states[symbol].bids, tickSize: size)
     book.levels.reindex(&symbols.states[symbol].asks, tickSize: size)
     book.levels.reindex(&symbols.calls[Int(symbol)].bids, tickSize: size)
     book.levels.reindex(&symbols.calls[Int(symbol)].asks, tickSize: size)
-    book.levels.reindex(&triggers[Int(symbol)].above, tickSize: size)
-    book.levels.reindex(&triggers[Int(symbol)].below, tickSize: size)
   }
 
   mutating func setAssetLimit(

@@ -30,7 +30,7 @@ extension Exchange {
     mergeCall(symbol)
     var left = result.volume
     while left > 0 { left -= tradeBestOrders(symbol, at: result.price, stamp, &events) }
-    runActivations(symbol, stamp, &events)
+    resumeActivations(symbol, stamp, &events)
     report(&events)
     return .done
   }
@@ -48,6 +48,7 @@ extension Exchange {
     let buy = book.nextMaker(symbols.states[symbol].bids.best, for: .sell, limit: price)
     let sell = book.nextMaker(symbols.states[symbol].asks.best, for: .buy, limit: price)
     precondition(buy >= 0 && sell >= 0, "the auction volume exceeds the orders at its price")
+    work.spend()
     let isBuyerMaker = book.orders[detail: buy].priority < book.orders[detail: sell].priority
     let (maker, taker) = isBuyerMaker ? (buy, sell) : (sell, buy)
     // The taker joined the call, so it is in no OCO pair.

@@ -12,6 +12,9 @@ struct BookWalk {
   fileprivate var slot: Int32
   fileprivate var replenished: [(slot: Int32, hidden: Int64)] = []
   fileprivate var activation = 0
+  fileprivate var visits = 0
+  /// Whether the walk has ended at the limit of matches, before an order that the taker could match.
+  fileprivate(set) var isCutOff = false
 }
 
 /// One step of a walk: the quantity that an order or iceberg slice offers in a single trade.
@@ -37,8 +40,22 @@ extension Exchange {
     return views
   }
 
+  /// Returns the taker's next match, or `nil` beyond its limit price, its price range or the limit of matches.
+  func next(_ walk: inout BookWalk, for admission: OrderAdmission) -> BookVisit? {
+    // A maker that expires shows no further slice.
+    let expires = admission.mode == .expireMaker && walk.slot >= 0 && isSelf(admission, walk.slot)
+    guard let visit = next(&walk, replenishes: !expires), admission.range.contains(visit.price),
+      Self.crosses(
+        book.orders[visit.slot].side.opposite, limit: admission.price, price: visit.price)
+    else { return nil }
+    work.visits.count += 1
+    walk.visits += 1
+    walk.isCutOff = walk.visits > matchesLeft
+    return walk.isCutOff ? nil : visit
+  }
+
   /// Advances the walk and returns the next order or iceberg slice, or `nil` at the end of the book.
-  func next(_ walk: inout BookWalk) -> BookVisit? {
+  private func next(_ walk: inout BookWalk, replenishes: Bool = true) -> BookVisit? {
     guard walk.level >= 0 else { return nil }
     let price = book.levels[walk.level].price
     let visit: BookVisit
@@ -55,7 +72,7 @@ extension Exchange {
       visit = BookVisit(slot: slot, quantity: slice, price: price)
       hidden = rest - slice
     }
-    if hidden > 0 { walk.replenished.append((visit.slot, hidden)) }
+    if hidden > 0, replenishes { walk.replenished.append((visit.slot, hidden)) }
     if walk.slot < 0, walk.activation == walk.replenished.count {
       walk.replenished.removeAll()
       walk.activation = 0

@@ -24,6 +24,12 @@ extension Exchange {
       guard maker >= 0 else { break }
       let price = book.orders[maker].price
       guard admission.range.contains(price) || injector.has(.rangeIgnored) else { break }
+      guard matchesLeft > 0 else {
+        work.isCutOff = true
+        break
+      }
+      work.matches += 1
+      work.spend()
       if admission.mode != .none, isSelf(admission, maker),
         !injector.has(.selfTradeAllowed) || taker.type != .limit
       {
@@ -97,7 +103,9 @@ extension Exchange {
     let id = TradeID(symbols.states[symbol].counters.nextTrade)
     symbols.states[symbol].counters.nextTrade += injector.has(.tradeIDSkips) ? 2 : 1
     symbols.recordTrade(symbol, price: price, base: quantity, quote: quote, stamp: stamp)
-    if symbols.states[symbol].waitingOrders > 0 { note(price: price, symbol) }
+    if symbols.states[symbol].waitingOrders > 0 {
+      triggers[symbol].prices.append(TradePrice(trade: id.value, price: price))
+    }
 
     if isAt(Behaviour.loweredCounts), !injector.has(.countsNotLowered) {
       if isFirstFill {

@@ -56,43 +56,36 @@ extension Exchange {
       }
     }
     if order.type == .limit, order.timeInForce == .fok {
-      admission.killed =
-        !injector.has(.fokPartial)
-        && (admission.mode == .none
-          ? !isFillable(order, admission) : !isFillableByOthers(order, admission))
+      let reason = injector.has(.fokPartial) ? nil : reasonToKill(order, admission)
+      admission.killed = reason != nil
+      admission.expiry = reason ?? admission.expiry
     }
   }
 
-  private func isFillable(_ order: PlaceOrder, _ admission: OrderAdmission) -> Bool {
-    var left = order.quantity
-    var level = bestOpposite(order.side, admission.symbol)
-    while level >= 0, left > 0 {
-      let price = book.levels[level].price
-      guard Self.crosses(order.side, limit: admission.price, price: price),
-        admission.range.contains(price)
-      else { return false }
-      left -= min(left, book.levels[level].quantity + book.levels[level].hidden)
-      level = book.levels[level].worse
-    }
-    return left == 0
-  }
-
-  // Returns whether a FOK order with self-trade prevention can fill completely. A prevented match
+  // Returns why a FOK order cannot fill completely, or `nil` if it can. A prevented match
   // would reduce or expire the taker, so it is acceptable only in mode EXPIRE_MAKER.
-  private func isFillableByOthers(_ order: PlaceOrder, _ admission: OrderAdmission) -> Bool {
+  private func reasonToKill(_ order: PlaceOrder, _ admission: OrderAdmission) -> ExpiryReason? {
     var left = order.quantity
+    // Without a limit of matches, the levels' totals suffice, and a walk would be unbounded.
+    if admission.mode == .none, !isAt(Behaviour.boundedWork) {
+      var level = bestOpposite(order.side, admission.symbol)
+      while left > 0, book.nextMaker(level, for: order.side, limit: admission.price) >= 0,
+        admission.range.contains(book.levels[level].price)
+      {
+        left -= min(left, total(ofLevel: level))
+        level = book.levels[level].worse
+      }
+      return left == 0 ? nil : .unfilledFOK
+    }
     var visits = self.walk(against: order.side, admission.symbol)
-    while left > 0, let visit = next(&visits) {
-      guard Self.crosses(order.side, limit: admission.price, price: visit.price),
-        admission.range.contains(visit.price)
-      else { return false }
-      if isSelf(admission, visit.slot) {
+    while left > 0, let visit = next(&visits, for: admission) {
+      if admission.mode != .none, isSelf(admission, visit.slot) {
         if admission.mode == .expireMaker { continue }
-        return false
+        break
       }
       left -= min(left, visit.quantity)
     }
-    return left == 0
+    return left == 0 ? nil : visits.isCutOff ? .matchLimitReached : .unfilledFOK
   }
 
   /// Checks the funds for a MARKET order, converting a quote quantity to a base quantity if needed.
@@ -119,7 +112,7 @@ extension Exchange {
     var left = quantity
     var budget = free
     var visits = self.walk(against: .buy, admission.symbol)
-    while left > 0, let visit = next(&visits), admission.range.contains(visit.price) {
+    while left > 0, let visit = next(&visits, for: admission) {
       let traded = min(left, visit.quantity)
       if admission.mode != .none, isSelf(admission, visit.slot) {
         switch admission.mode {
@@ -147,11 +140,15 @@ extension Exchange {
       guard order.quoteOrderQuantity <= free else { throw .insufficientBalance }
     }
     let filters = symbols.states[symbol].filters
-    let walk = self.walk(order.quoteOrderQuantity, order.side, admission)
+    var visits = self.walk(against: order.side, symbol)
+    let walk = spend(order.quoteOrderQuantity, on: &visits, admission)
     admission.quantity = walk.quantity - walk.quantity % filters.marketStep
     admission.exhaustedBook = walk.exhaustedBook
+    if visits.isCutOff { admission.expiry = .matchLimitReached }
     let best = bestOpposite(order.side, symbol)
-    guard best >= 0, admission.range.contains(book.levels[best].price) else { return }
+    guard best >= 0, matchesLeft > 0, admission.range.contains(book.levels[best].price) else {
+      return
+    }
     guard admission.quantity > 0, admission.quantity >= filters.minQuantity else {
       throw .liquidityBelowLotSize
     }
@@ -168,8 +165,8 @@ extension Exchange {
   // Returns the largest quantity, in LOT_SIZE steps, that `budget` of quote can trade in price-time
   // priority. `exhaustedBook` is true if the book ran out while the budget covered another step at the
   // last price. Skips orders that would expire instead of trading.
-  private func walk(
-    _ budget: Int64, _ side: Side, _ admission: OrderAdmission
+  private func spend(
+    _ budget: Int64, on visits: inout BookWalk, _ admission: OrderAdmission
   ) -> (quantity: Int64, exhaustedBook: Bool) {
     let symbol = admission.symbol
     let unit = symbols.states[symbol].baseUnit
@@ -177,8 +174,7 @@ extension Exchange {
     var budget = budget
     var quantity: Int64 = 0
     var price: Int64 = 0
-    var visits = self.walk(against: side, symbol)
-    while let visit = next(&visits), admission.range.contains(visit.price) {
+    while let visit = next(&visits, for: admission) {
       if admission.mode == .expireMaker, isSelf(admission, visit.slot) { continue }
       price = visit.price
       let affordable = Self.steps(budget, unit, price, step)

@@ -60,10 +60,7 @@ extension Exchange {
         let number = nextQueuePriority(symbol)
         lists[list].phase = .placing
         lists[list].activation = number
-        openTriggers(symbol)
-        triggers[Int(symbol)].activations.append(
-          Activation(number: number, slot: list, isList: true))
-        symbols.states[symbol].waitingOrders += 1
+        park(list: list)
         save(list, stamp)
         return
       }
@@ -103,10 +100,7 @@ extension Exchange {
   ) -> ListCancelled {
     let symbol = lists[list].symbol
     let account = lists[list].account
-    if lists[list].phase == .placing {
-      triggers[Int(symbol)].activations.removeAll { $0.isList && $0.slot == list }
-      symbols.states[symbol].waitingOrders -= 1
-    }
+    if lists[list].phase == .placing { unpark(list: list) }
     releaseProceeds(list)
     let isPair = lists[list].isPair
     let pairAmount = isPair ? pairHold(list) : 0

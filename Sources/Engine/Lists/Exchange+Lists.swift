@@ -181,6 +181,16 @@ extension Exchange {
   mutating func cancel(
     _ cancel: CancelOrderList, _ account: AccountIndex, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> ListCancelled {
+    let list = try find(cancel, account)
+    let symbol = lists[list].symbol
+    let cancelled = self.cancel(list: list, cancel.cancelClientOrderID, stamp, &events)
+    runActivations(symbol, stamp, &events)
+    report(&events)
+    return cancelled
+  }
+
+  /// Returns the slot of the list to cancel.
+  func find(_ cancel: CancelOrderList, _ account: AccountIndex) throws(Rejection) -> Int32 {
     guard let symbol = symbols.index(of: cancel.symbol) else { throw .symbolUnknown }
     let text = cancel.clientListID
     let found: Int32
@@ -197,9 +207,6 @@ extension Exchange {
       else { throw .listUnknown }
       found = list
     }
-    let cancelled = self.cancel(list: found, cancel.cancelClientOrderID, stamp, &events)
-    runActivations(symbol, stamp, &events)
-    report(&events)
-    return cancelled
+    return found
   }
 }

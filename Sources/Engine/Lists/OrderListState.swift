@@ -33,6 +33,8 @@ struct OrderListState {
   var proceeds: Int64 = 0
   /// The list's sequence number in the symbol's activation queue, while its phase is `placing`.
   var activation: UInt64 = 0
+  /// Its node in that queue.
+  var node: Int32 = -1
   /// The legs' order slots, or -1 for a closed leg.
   var slots: InlineArray<3, Int32> = [-1, -1, -1]
   var orders: InlineArray<3, OrderID> = [OrderID(0), OrderID(0), OrderID(0)]

@@ -33,11 +33,13 @@ struct ConditionalState: Equatable {
   var hidden: Int64 = 0
   /// The price used to compute the hold of a BUY that is not working yet.
   var holdPrice: Int64 = 0
-  /// The most favourable price since a trailing order started tracking, or 0 before the first
-  /// trade.
+  /// The price from which a trailing order tracks, or 0 before the first trade. See TrailingStops.
   var extreme: Int64 = 0
-  /// The order's sequence number in the symbol's activation queue.
+  /// A triggered order's number in the activation queue, or 0 until it has one. Before the trigger, this is the
+  /// first trade id that can affect the order.
   var activation: UInt64 = 0
+  /// The order's node in `TriggerTable.heaps`, or -1. It is not stored.
+  var node: Int32 = -1
   /// The order's list (or -1) and its leg index.
   var list: Int32 = -1
   var leg: UInt8 = 0
@@ -157,7 +159,7 @@ extension Exchange {
     guard fits(state.openLists, more.lists, all.maxOrderLists) else {
       throw .filterExchangeMaxOrderLists
     }
-    if more.trailing {
+    if more.trailing, !isAt(Behaviour.boundedWork) {
       guard symbols.states[symbol].waitingOrders < Self.trailingOrdersMax else {
         throw .limitReached
       }

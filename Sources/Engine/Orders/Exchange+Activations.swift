@@ -3,8 +3,8 @@
 //
 // An activated order is checked against the price bands, the book and its funds. Below `Behaviour.liveFilters`, the
 // filters are checked again too. If it fails, it expires with reason REJECTED. An engine fault also halts the symbol,
-// so later activations wait for the operator. Activations left over from one command run before the next order on the
-// symbol, after a cancel or amendment, or when trading resumes.
+// so later activations wait for the operator. Later entries run the activations that exceed the budget
+// (WorkBudget). Below `Behaviour.boundedWork`, the next command on the symbol does.
 // Invariant: an order keeps its id, its slot and its position among the account's open orders.
 // Not here: trigger conditions (SymbolTriggers).
 
@@ -14,45 +14,49 @@ extension Exchange {
   /// Runs the activations that the command caused, directly or indirectly.
   @inline(__always)
   mutating func runActivations(_ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch) {
-    if symbols.states[symbol].waitingOrders > 0 { runWaitingActivations(symbol, stamp, &events) }
+    // A cancel must not spend the requests' budget on earlier triggers.
+    if symbols.states[symbol].waitingOrders > 0, work.matches > 0 || !isAt(Behaviour.boundedWork) {
+      resumeActivations(symbol, stamp, &events)
+    }
   }
 
-  /// Runs activations left over from earlier commands before an order is evaluated. Their effects
+  /// Below `Behaviour.boundedWork`, runs activations left over from earlier commands before an order is evaluated. Their effects
   /// and events remain even if the order is rejected.
   @inline(__always)
   mutating func finishActivations(_ market: SymbolID, _ stamp: Int64, _ events: inout EventBatch) {
-    guard let symbol = symbols.index(of: market), symbols.states[symbol].waitingOrders > 0,
-      Int(symbol) < triggers.count, !triggers[Int(symbol)].activations.isEmpty
-    else { return }
-    runWaitingActivations(symbol, stamp, &events)
+    guard !isAt(Behaviour.boundedWork), let symbol = symbols.index(of: market) else { return }
+    runActivations(symbol, stamp, &events)
   }
 
+  /// Checks the symbol's triggers and runs its activations, as far as the budget allows.
   @inline(never)
-  private mutating func runWaitingActivations(
-    _ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch
-  ) {
-    openTriggers(symbol)
-    let result = (fills.count, preventions.count)
-    checkTriggers(symbol, stamp, &events)
-    while activationsRun < activationsMax, symbols.states[symbol].status == .trading,
-      let activation = triggers[Int(symbol)].activations.first
+  mutating func resumeActivations(_ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch)
+  {
+    guard symbols.states[symbol].waitingOrders > 0 else { return }
+    let (result, matches) = ((fills.count, preventions.count), work.matches)
+    while checkTriggers(symbol, stamp, &events), symbols.states[symbol].status == .trading,
+      isAt(Behaviour.boundedWork) ? hasBudget : activationsRun < activationsMax,
+      let next = triggers.heaps.first(triggers[symbol].activations)?.value
     {
-      triggers[Int(symbol)].activations.removeFirst()
-      symbols.states[symbol].waitingOrders -= 1
-      if activation.isList {
-        placePending(activation.slot, stamp, &events)
+      work.matches = 0
+      work.spend()
+      if next < 0 {
+        unpark(list: ~next)
+        placePending(~next, stamp, &events)
       } else {
-        work(fired: activation.slot, stamp, &events)
+        activate(next, stamp, &events)
       }
-      checkTriggers(symbol, stamp, &events)
       activationsRun += 1
     }
+    work.matches = matches
+    noteTriggerWork(symbol)
     // The reply reports only the command's own order.
     while fills.count > result.0 { _ = fills.popLast() }
     while preventions.count > result.1 { _ = preventions.popLast() }
   }
 
-  private mutating func work(fired slot: Int32, _ stamp: Int64, _ events: inout EventBatch) {
+  private mutating func activate(_ slot: Int32, _ stamp: Int64, _ events: inout EventBatch) {
+    unpark(slot, .fired)
     let side = book.orders[view: slot].side
     shared.ledger.release(
       book.orders[slot].account, heldAsset(side, book.orders[slot].symbol), amount: held(slot))
@@ -63,6 +67,25 @@ extension Exchange {
     enter(slot, type: book.orders[view: slot].type.working, stamp, &events)
   }
 
+  /// Returns whether a triggered stop has matched before, and was interrupted by the limit of matches.
+  func hasBegun(_ slot: Int32) -> Bool { book.orders[view: slot].workingAt >= 0 }
+
+  /// Puts an interrupted stop back at the front of the activation queue, and locks its funds again.
+  private mutating func interrupt(_ slot: Int32, left: Int64) {
+    let record = book.orders[slot]
+    book.orders[slot].remaining = left
+    // Its trades may have cost more than it had locked for them.
+    let free = shared.ledger.free(record.account, symbols.states[record.symbol].quote)
+    let affordable = Amounts.scaled(free, times: symbols.states[record.symbol].baseUnit, over: left)
+    withConditional(slot) {
+      // The first order in the book took number 1, so no other activation has it.
+      ($0.phase, $0.activation) = (.fired, 1)
+      if record.side == .buy { $0.holdPrice = min($0.holdPrice, affordable ?? .max) }
+    }
+    lock(slot)
+    park(slot)
+  }
+
   /// Validates a triggered or pending order and enters it into the market as an order of `type`. The order
   /// must have no funds locked.
   mutating func enter(
@@ -71,7 +94,11 @@ extension Exchange {
     do throws(Rejection) {
       let admission = try evaluate(
         remainderCommand(slot, type), book.orders[slot].account, stamp, slot: slot)
-      start(slot, admission, stamp, &events)
+      if hasBegun(slot) {
+        _ = run(slot, admission, stamp, &events)
+      } else {
+        start(slot, admission, stamp, &events)
+      }
     } catch {
       halt(book.orders[slot].symbol, after: error, &events)
       reject(slot, stamp, &events)
@@ -97,6 +124,7 @@ extension Exchange {
       conditional.stopPrice = 0
       conditional.trailingDelta = 0
     }
+    if hasBegun(slot) { (conditional.peg, conditional.pegLevels) = (.none, nil) }
     let isPegged = conditional.peg != .none
     return PlaceOrder(
       account: view.account, symbol: view.symbol, side: view.side, type: type,
@@ -134,7 +162,13 @@ extension Exchange {
     admission.slot = slot
     var view = book.orders[view: slot]
     var left = admission.quantity
+    work.isCutOff = false
     if !admission.killed { left = match(&view, admission, stamp, &events) }
+    if work.isCutOff, view.type.waitsForPrice {
+      book.orders[view: slot] = view
+      interrupt(slot, left: left)
+      return view
+    }
     if remainderRests(view, admission, left: left) {
       book.orders[view: slot] = view
       addToBook(slot, admission, left: left)
@@ -153,13 +187,16 @@ extension Exchange {
 
   /// Locks a conditional order's funds and parks it outside the book until it triggers.
   mutating func wait(_ slot: Int32, _ admission: OrderAdmission) {
+    let since =
+      isAt(Behaviour.boundedWork) ? symbols.states[admission.symbol].counters.nextTrade : 0
     withConditional(slot) {
       $0.phase = admission.phase
+      $0.activation = UInt64(since)
       $0.holdPrice = admission.holdPrice
       $0.extreme = admission.extreme
     }
     lock(slot)
-    park(slot, admission.phase)
+    park(slot)
   }
 
   /// Locks the funds for an order's remainder and adds it to the book.

@@ -59,6 +59,7 @@ extension Exchange {
       // Cancelling a list can close several orders, so restart from the oldest remaining one.
       slot = shared.accounts.openOrderList(account, symbol).head
     }
+    work.spend(all.count)
     runActivations(symbol, stamp, &events)
     report(&events)
     return .cancelledAll(all, lists: ended)

@@ -72,6 +72,16 @@ struct Countdowns {
     return others.contains { $0.renewedAt ?? .min >= own && $0.deadline > countdown.deadline }
   }
 
+  /// Returns whether a countdown that covers the symbol has expired within a period, and has not finished.
+  func hasExpired(
+    _ account: AccountIndex, on symbol: SymbolIndex, after start: Int64, by end: Int64
+  ) -> Bool {
+    byAccount[account]?.contains {
+      ($0.symbol == .absent || $0.symbol == symbol) && $0.deadline > start && $0.deadline <= end
+        && !isOutlasted($0)
+    } ?? false
+  }
+
   private func index(of countdown: Countdown) -> Int {
     sorted.partitionPoint { $0 < countdown }
   }
@@ -110,6 +120,7 @@ extension Exchange {
         due.renewedAt = nil
         start(due)
       }
+      expireDeferred(of: due.account, on: due.symbol, before: due.deadline)
       if cancelOrders(of: due, &left, stamp, &events) { end(due) }
     }
   }

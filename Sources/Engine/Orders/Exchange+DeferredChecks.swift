@@ -7,13 +7,15 @@
 import Schema
 
 extension Exchange {
-  /// Validates the terms of an accepted order on its activation. Of the symbol's rules, only the price bands apply.
+  /// Validates the terms of an accepted order on its activation. Of the symbol's rules, only the price bands apply,
+  /// and PERCENT_PRICE only until the order has begun to match.
   func terms(
-    ofAccepted order: PlaceOrder, _ account: AccountIndex, _ symbol: SymbolIndex, _ stamp: Int64
+    ofAccepted order: PlaceOrder, hasBegun: Bool, _ account: AccountIndex, _ symbol: SymbolIndex,
+    _ stamp: Int64
   ) throws(Rejection) -> OrderAdmission {
     let needed = try symbols.states[symbol].filters.unbounded.check(
       order, baseUnit: symbols.states[symbol].baseUnit, referencePrice: nil)
-    if order.type.working != .market, order.hasKnownPrice {
+    if order.type.working != .market, order.hasKnownPrice, !hasBegun {
       try checkPercentPrice(order.price, order.side, symbol, stamp)
     }
     var admission = OrderAdmission(order, account, symbol, needed: needed)

@@ -59,7 +59,7 @@ extension Exchange {
     }
     var admission: OrderAdmission
     if slot >= 0, isAt(Behaviour.liveFilters), !injector.has(.filtersRechecked) {
-      admission = try terms(ofAccepted: order, account, symbol, stamp)
+      admission = try terms(ofAccepted: order, hasBegun: hasBegun(slot), account, symbol, stamp)
     } else {
       admission = try terms(of: order, account, symbol, stamp)
       try checkRules(order, account, symbol, stamp, excluding: slot)
@@ -168,6 +168,7 @@ extension Exchange {
       return (shared.accounts.states[admission.account].windows.latest, false)
     }
     var left = admission.quantity
+    work.isCutOff = false
     if !admission.killed { left = match(&view, admission, stamp, &events) }
     let isPlain = view.isPlain
     if remainderRests(view, admission, left: left) {
@@ -224,7 +225,7 @@ extension Exchange {
   /// Returns whether the order's remainder rests in the book after matching.
   @inline(__always)
   func remainderRests(_ view: OrderView, _ admission: OrderAdmission, left: Int64) -> Bool {
-    left > 0 && admission.rests && view.status != .expiredInMatch
+    left > 0 && admission.rests && !work.isCutOff && view.status != .expiredInMatch
       && !isStoppedByRange(view.side, admission)
   }
 
@@ -237,7 +238,9 @@ extension Exchange {
     let isOutOfRange =
       (left > 0 || admission.exhaustedBook) && isStoppedByRange(view.side, admission)
     view.status = .expired
-    view.expiryReason = isOutOfRange ? .executionRulePriceRangeExceeded : admission.expiry
+    view.expiryReason =
+      isOutOfRange
+      ? .executionRulePriceRangeExceeded : work.isCutOff ? .matchLimitReached : admission.expiry
     view.updatedAt = stamp
   }
 

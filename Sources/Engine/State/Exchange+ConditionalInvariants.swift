@@ -8,6 +8,7 @@ import Schema
 extension Exchange {
   func checkConditionals(_ broken: inout [String]) {
     var used = 0
+    let parked = parkedOrders()
     var watching = [Int32](repeating: 0, count: symbols.infos.count)
     for slot in 0..<book.orders.slotBound where book.orders[slot].live {
       guard let state = conditional(slot) else { continue }
@@ -20,21 +21,20 @@ extension Exchange {
       case .waiting:
         watching[symbol] += 1
         let price = view.extras.terms.stopPrice
-        let level = book.orders[slot].level
-        if level < 0 || book.levels[level].price != price {
-          broken.append("\(name): is queued at the wrong stop price")
-        }
+        if parked[slot] != .waiting { broken.append("\(name): is missing from the stop prices") }
         let last = symbols.states[SymbolIndex(Int32(symbol))].counters.lastPrice
         let isMet = view.type.triggersAbove(view.side) ? last >= price : last <= price
-        if last > 0, isMet { broken.append("\(name): reached its stop price but did not trigger") }
+        if last > 0, isMet, triggers[book.orders[slot].symbol].prices.first == nil {
+          broken.append("\(name): reached its stop price but did not trigger")
+        }
       case .following:
         watching[symbol] += 1
-        if !triggers[symbol].trailingOrders.contains(slot) {
+        if parked[slot] != .following {
           broken.append("\(name): is missing from the trailing list")
         }
       case .fired:
         watching[symbol] += 1
-        if !triggers[symbol].activations.contains(where: { $0.slot == slot && !$0.isList }) {
+        if parked[slot] != .fired {
           broken.append("\(name): triggered but is not queued for activation")
         }
       case .pending:
@@ -52,10 +52,38 @@ extension Exchange {
       if symbols.states[SymbolIndex(Int32(symbol))].waitingOrders != watching[symbol] {
         broken.append("\(symbols.infos[symbol].name): the count of waiting orders is wrong")
       }
-      if symbol < triggers.count, !triggers[symbol].prices.isEmpty {
-        broken.append("\(symbols.infos[symbol].name): trade prices were not checked for triggers")
+      let index = SymbolIndex(Int32(symbol))
+      if hasTriggerWork(index),
+        !triggers.backlog.contains(index)
+          || (triggers[index].prices.first != nil && !isAt(Behaviour.boundedWork))
+      {
+        broken.append("\(symbols.infos[symbol].name): no entry would continue its triggers")
       }
     }
+  }
+
+  // Returns the phase that each order's heap implies.
+  private func parkedOrders() -> [Int32: OrderPhase] {
+    var phases: [Int32: OrderPhase] = [:]
+    for symbol in symbols.states.indices where symbols.states[symbol].waitingOrders > 0 {
+      let own = triggers[symbol]
+      var heaps: [(Heaps.Heap, OrderPhase)] = [
+        (own.above, .waiting), (own.below, .waiting), (own.triggered, .fired),
+        (own.activations, .fired),
+      ]
+      for side in Side.allCases {
+        heaps += triggers.heaps.values(own[trailing: side].byExtreme).map {
+          (triggers.groups[$0].orders, .following)
+        }
+      }
+      for (heap, phase) in heaps {
+        for slot in triggers.heaps.values(heap) { phases[slot] = phase }
+      }
+      for slot in triggers.heaps.values(own.unarmed) where own.prices.first != nil {
+        phases[slot] = phase(slot)
+      }
+    }
+    return phases
   }
 
   // Compares each account's cached counts with its actual orders and lists.

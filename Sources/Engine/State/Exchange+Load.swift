@@ -24,9 +24,11 @@ extension Exchange {
     try shared.audit.load(rows, &shared.writer)
     try loadBalances(rows)
     try loadCounters(rows)
-    try loadOrders(rows)
+    try loadUncheckedPrices(rows)
+    try loadTrailingGroups(rows) { try $0.loadOrders(rows) }
     try loadLists(rows)
     try loadCountdowns(rows)
+    try loadDeferred(rows)
     try loadIndications(rows)
     try loadIDs(rows)
     try funds.load(rows, symbols, &shared)

@@ -29,13 +29,7 @@ extension Exchange {
         guard !overflow, sum <= Amounts.amountMax else {
           throw WireError.invalid("open order rows: a price level is too large")
         }
-      case .waiting, .following: park(slot, phase(slot))
-      case .fired:
-        let number = conditional(slot)?.activation ?? 0
-        openTriggers(symbol)
-        triggers[Int(symbol)].activations.append(
-          Activation(number: number, slot: slot, isList: false))
-        symbols.states[symbol].waitingOrders += 1
+      case .waiting, .following, .fired: park(slot)
       case .pending: break
       }
     }
@@ -115,7 +109,7 @@ extension Exchange {
     try each(rows, RowKind.orderList) { exchange, key, value, hash throws(WireError) in
       try exchange.load(try ListRows.list(key: key, value: value), hash)
     }
-    for symbol in triggers.indices { triggers[symbol].activations.sort { $0.number < $1.number } }
+    for symbol in symbols.states.indices { noteTriggerWork(symbol) }
     for slot in 0..<book.orders.slotBound where book.orders[slot].live {
       let belongs = book.orders[view: slot].extras.list != .none
       // A pending order must belong to a list.
@@ -163,10 +157,6 @@ extension Exchange {
       book.conditionals[book.orders[slot].conditional].leg = UInt8(i)
     }
     count(lists: 1, account, symbol)
-    guard stored.phase == .placing else { return }
-    openTriggers(symbol)
-    triggers[Int(symbol)].activations.append(
-      Activation(number: stored.activation, slot: index, isList: true))
-    symbols.states[symbol].waitingOrders += 1
+    if stored.phase == .placing { park(list: index) }
   }
 }

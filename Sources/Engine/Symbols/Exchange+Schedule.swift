@@ -9,18 +9,22 @@ import Schema
 extension Exchange {
   /// The time from which `passTime` has work to do, if any.
   public var nextDeadline: Int64? {
+    if hasUnfinishedWork { return 0 }
     let deadline = min(nextCountdown ?? .max, symbols.deadline)
     return deadline == .max ? nil : deadline
   }
 
-  /// Makes the changes that are due at `stamp`: expired countdowns, delistings, planned calls and indications. Call
-  /// this once per log entry, before applying its requests.
+  /// Makes the changes that are due at `stamp`: expired countdowns, delistings, planned calls, indications and
+  /// triggered stops. Call this once per log entry, before applying its requests.
   ///
   /// - Complexity: O(1) if nothing is due.
   public mutating func passTime(to stamp: Int64, _ events: inout EventBatch) {
+    work.beginEntry()
     if min(countdowns.first?.deadline ?? .max, symbols.deadline) <= stamp {
       makeDueChanges(stamp, &events)
     }
+    if !triggers.backlog.isEmpty, isAt(Behaviour.boundedWork) { continueTriggers(stamp, &events) }
+    work.allow(work.limits.entry / 2)
   }
 
   @inline(never)
@@ -57,7 +61,7 @@ extension Exchange {
       throw .auctionRequired
     }
     setStatus(symbol, set.status, &events)
-    runActivations(symbol, stamp, &events)
+    resumeActivations(symbol, stamp, &events)
     report(&events)
     return .done
   }

@@ -58,7 +58,9 @@ extension FIXWriter {
     }
     if order.extras.prevented > 0 { prevention(report, symbol) }
     // The raw values are Binance's.
-    if order.expiryReason != .none { int(.expiryReason, Int64(order.expiryReason.rawValue)) }
+    // A client that validates messages would reject a value that Binance does not define.
+    let reason = order.expiryReason == .matchLimitReached ? .exchangeCanceled : order.expiryReason
+    if reason != .none { int(.expiryReason, Int64(reason.rawValue)) }
   }
 
   /// Writes the fields of a ListStatus, with the orders in the sequence of a NewOrderList.

@@ -121,6 +121,7 @@ extension ExpiryReason {
     case .unfilledFOK: "UNFILLED_FOK_ORDER_EXPIRED"
     case .insufficientLiquidity: "INSUFFICIENT_LIQUIDITY"
     case .executionRulePriceRangeExceeded: "EXECUTION_RULE_PRICE_RANGE_EXCEEDED"
+    case .matchLimitReached: "MATCH_LIMIT_REACHED"
     }
   }
 }

@@ -12,7 +12,7 @@ import Schema
 import Wire
 
 extension Coordinator {
-  /// `flush` applies no further entry after this many commands, counting each item of a batch of orders. On a
+  /// `flush` applies no further entry after this many commands, items of batches and units of work. On a
   /// saturated machine they take tens of milliseconds, during which the leader sends no heartbeat.
   static let weightPerFlushMax = 2048
 
@@ -22,9 +22,9 @@ extension Coordinator {
     applied.hasCapacity && machine.marker.applied.index < consensus.commit && may(.apply)
   }
 
-  /// Applies committed entries until the machine's `weightApplied` reaches `end`.
-  mutating func applyCommitted(untilWeight end: Int, _ effects: inout Effects) {
-    while needsFlush, machine.weightApplied < end { applyBatch(untilWeight: end, &effects) }
+  /// Applies committed entries until the machine's `workApplied` reaches `end`.
+  mutating func applyCommitted(untilWork end: Int, _ effects: inout Effects) {
+    while needsFlush, machine.workApplied < end { applyBatch(untilWork: end, &effects) }
     var durable = consensus.durableIndex
     if injector.bug != nil, durable < consensus.lastIndex, injector.has(.rowsBeforeDurable) {
       durable = consensus.lastIndex
@@ -33,7 +33,7 @@ extension Coordinator {
   }
 
   /// Applies the next entries, answers their clients and emits the resulting batch.
-  private mutating func applyBatch(untilWeight end: Int, _ effects: inout Effects) {
+  private mutating func applyBatch(untilWork end: Int, _ effects: inout Effects) {
     let last = machine.marker.applied.index
     let limit = last + settings.entriesPerBatchMax
     let entries = consensus.entries(after: last, upTo: min(consensus.commit, limit))
@@ -42,7 +42,7 @@ extension Coordinator {
     // A request takes about 128 bytes.
     let expected = entries.reduce(0) { $0 + $1.payload.count / 128 }
     var outcomes = AppliedOutcomes(expecting: min(expected, Self.weightPerFlushMax))
-    for entry in entries where machine.weightApplied < end {
+    for entry in entries where machine.workApplied < end {
       do throws(ApplyFault) {
         try machine.apply(entry, &events, &outcomes)
       } catch {
@@ -144,7 +144,9 @@ extension Coordinator {
     let marker = machine.marker
     for id in pending.expired(at: marker.stamp) where !retry(attempt: id, isExpired: true, &effects)
     {
-      complete(id, .expired(index: marker.applied.index.value), &effects)
+      // A deferred copy from a browser's retry can have a later deadline.
+      let mayExecute = machine.exchange.deadline(ofDeferred: id) ?? .min >= marker.stamp
+      complete(id, mayExecute ? .unknown : .expired(index: marker.applied.index.value), &effects)
     }
     for id in pending.older(than: now.monotonic - settings.requestTimeout) {
       complete(id, .unknown, &effects)

@@ -55,10 +55,14 @@ public struct StateMachine: ~Copyable {
   public private(set) var commandsApplied: UInt64 = 0
   /// Like `commandsApplied`, but counts each item of a batch.
   private(set) var weightApplied = 0
+  /// `weightApplied`, plus the exchange's units of work.
+  private(set) var workApplied = 0
   public private(set) var duplicatesServed: UInt64 = 0
   var injector = BugInjector<ReplicaBug>()
   /// The version upgrade delayed by the injected bug `raisesLate`.
   private var lateRaise: Request?
+
+  mutating func setWorkLimits(_ limits: WorkLimits) { exchange.workLimits = limits }
 
   /// The active behaviour version.
   var behaviourVersion: UInt32 { exchange.settings.behaviour }
@@ -190,6 +194,9 @@ public struct StateMachine: ~Copyable {
     }
     let levels = events.levelCount
     exchange.passTime(to: payload.stamp, &events)
+    while let deferred = exchange.takeDeferred(at: payload.stamp) {
+      apply(deferred, at: index, payload.stamp, &events, &outcomes)
+    }
     let isPlain = requests.isPlain
     let isNew = marker.genesisHash.isEmpty
     for position in 0..<requests.count {
@@ -202,7 +209,9 @@ public struct StateMachine: ~Copyable {
     if isNew, !marker.genesisHash.isEmpty, behaviourVersion >= Behaviour.randomExchangeID {
       marker.randomID = deriveID()
     }
-    weightApplied += requests.others.reduce(requests.count) { $0 + $1.weight - 1 }
+    let weight = requests.others.reduce(requests.count) { $0 + $1.weight - 1 }
+    weightApplied += weight
+    workApplied += weight + exchange.entryWork
     duplicates.seal()
     for entry in payload.systemEntries { apply(entry) }
     if marker.windowEnd == 0, events.levelCount > levels {
@@ -239,13 +248,14 @@ public struct StateMachine: ~Copyable {
   }
 
   /// Applies one request: checks for a duplicate, then checks its timestamp and deadline, then runs
-  /// it.
+  /// or defers it.
   private mutating func apply(
     _ position: Int, _ isPlain: Bool, at index: UInt64, _ stamp: Int64, _ events: inout EventBatch,
     _ outcomes: inout AppliedOutcomes
   ) {
     let header = requests.header(position)
     let id = header.requestID
+    if exchange.isDeferred(id) { return }
     let isKnown = duplicates.holds(id)
     if isKnown, !injector.has(.ignoreDuplicates),
       stamp <= header.deadline || !injector.has(.deadlineBeforeDuplicates)
@@ -260,6 +270,11 @@ public struct StateMachine: ~Copyable {
       ReplyCodec.pack(.rejected(.deadlinePassed), at: stamp, into: &outcomes.bytes)
     } else if !isPlain, isLate(position) {
       ReplyCodec.pack(.done, at: stamp, into: &outcomes.bytes)
+    } else if exchange.mayDefer, case let deferral = deferral(position, at: index, stamp),
+      deferral != .runsNow
+    {
+      if deferral == .waits { return }
+      ReplyCodec.pack(.rejected(.limitReached), at: stamp, into: &outcomes.bytes)
     } else {
       exchange.apply(requests, at: position, stamp: stamp, &events, reply: &outcomes.bytes)
       if !isPlain, let mark = requests.genesis(position),
@@ -268,11 +283,41 @@ public struct StateMachine: ~Copyable {
         recordGenesis(mark)
       }
     }
-    if !isPlain, !isKnown, let shared = id.sharedID, behaviourVersion >= Behaviour.repeatedCancels {
+    if isKnown { return outcomes.end(id, index: index, stamp: stamp, from: start) }
+    record(header, isPlain, at: index, stamp, &outcomes, from: start)
+  }
+
+  @inline(never)
+  private mutating func deferral(_ position: Int, at index: UInt64, _ stamp: Int64) -> Deferral {
+    exchange.deferIfNeeded(requests[position], index: index, position: position, stamp: stamp)
+  }
+
+  /// Applies a request of an earlier entry. Its deadline still holds, because a node may have reported it as expired.
+  private mutating func apply(
+    _ deferred: DeferredRequest, at index: UInt64, _ stamp: Int64, _ events: inout EventBatch,
+    _ outcomes: inout AppliedOutcomes
+  ) {
+    let (header, start) = (deferred.request.header, outcomes.bytes.count)
+    if deferred.isExpired || stamp > header.deadline {
+      ReplyCodec.pack(.rejected(.deadlinePassed), at: stamp, into: &outcomes.bytes)
+    } else {
+      exchange.apply(inEntry: deferred.request, stamp: stamp, &events, reply: &outcomes.bytes)
+    }
+    record(header, false, at: index, stamp, &outcomes, from: start)
+  }
+
+  /// Records the first outcome of a request, whose reply begins at `start`.
+  @inline(__always)
+  private mutating func record(
+    _ header: CommandHeader, _ isPlain: Bool, at index: UInt64, _ stamp: Int64,
+    _ outcomes: inout AppliedOutcomes, from start: Int
+  ) {
+    let id = header.requestID
+    if !isPlain, let shared = id.sharedID, behaviourVersion >= Behaviour.repeatedCancels {
       return record(attempt: header, of: shared, at: index, stamp, &outcomes, from: start)
     }
     outcomes.end(id, index: index, stamp: stamp, from: start)
-    if !isKnown { outcomes.withReply(from: start) { store($0, as: id, header, at: index, stamp) } }
+    outcomes.withReply(from: start) { store($0, as: id, header, at: index, stamp) }
   }
 
   /// Stores the reply to a request under `id`.

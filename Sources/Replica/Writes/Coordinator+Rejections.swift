@@ -64,7 +64,7 @@ extension Coordinator {
     }
     // The reply of an earlier attempt of a mass cancel would hide the orders placed since.
     if let shared = id.sharedID, machine.outcomeRow(of: shared) != nil { return .unknown }
-    let mayExecute = pending.contains(id) || queue.isInFlight(id)
+    let mayExecute = pending.contains(id) || queue.isInFlight(id) || machine.exchange.isDeferred(id)
     return mayExecute || !machine.remembers(deadline: header.deadline) ? .unknown : .overloaded
   }
 

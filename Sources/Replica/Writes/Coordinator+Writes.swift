@@ -62,7 +62,7 @@ extension Coordinator {
     }
     // A duplicate of an in-flight request joins it. It must never be rejected as overloaded, which
     // would promise that it was not executed.
-    let isRepetition = isPending || queue.isInFlight(id)
+    let isRepetition = isPending || queue.isInFlight(id) || machine.exchange.isDeferred(id)
     // The leader validates forwarded writes too (`take`).
     guard isPending || (acceptsWrites && submission.isValid) else {
       return isRepetition ? .unknown : holdRejection(of: submission, now)
@@ -128,8 +128,8 @@ extension Coordinator {
   /// Ends an iteration: applies committed entries, proposes or forwards new writes, requests read
   /// indexes, and emits applied batches and ready reads.
   public mutating func flush(_ now: Moment, _ effects: inout Effects) {
-    let end = machine.weightApplied + Self.weightPerFlushMax
-    applyCommitted(untilWeight: end, &effects)
+    let end = machine.workApplied + Self.weightPerFlushMax
+    applyCommitted(untilWork: end, &effects)
     clock.follow(stamp: machine.marker.stamp, now)
     if mayPropose {
       if propose(bootstrapEntries: now, &effects) {
@@ -141,7 +141,7 @@ extension Coordinator {
     } else {
       forwardPending(now, &effects)
     }
-    applyCommitted(untilWeight: end, &effects)
+    applyCommitted(untilWork: end, &effects)
     // This must run before any further responses, here or in the next tick.
     watchState(&effects)
     flushReports(now, &effects)
@@ -215,7 +215,7 @@ extension Coordinator {
   /// Proposes an empty entry to advance the log's time on an idle cluster, if:
   ///   * a depth window must be closed;
   ///   * clients are waiting for candles or tickers;
-  ///   * a countdown has expired, or a scheduled change of a market is due;
+  ///   * a countdown has expired, a scheduled change of a market is due, or an entry has left work unfinished;
   ///   * recorded outcomes must expire before new writes can be accepted; or
   ///   * the log's time is ahead of all clocks, so other nodes can learn it only from entries.
   private mutating func proposeTick(_ now: Moment, _ effects: inout Effects) {

@@ -59,6 +59,9 @@ package enum RowKind {
   package static let trailDay: UInt8 = 0x3F
   package static let issuedLink: UInt8 = 0x80
   package static let indication: UInt8 = 0x81
+  package static let uncheckedPrices: UInt8 = 0x82
+  package static let trailingGroup: UInt8 = 0x83
+  package static let deferredRequest: UInt8 = 0x84
 
   /// Every prefix that Engine owns, whether or not it is in use, so that the state hash cannot miss a new kind.
   package static let all = Array(RowPrefix.engine) + RowPrefix.engineExtension

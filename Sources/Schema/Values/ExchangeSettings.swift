@@ -200,8 +200,10 @@ public enum Behaviour {
   /// Every node can send the email about an API key that expires soon.
   package static var keyReminders: UInt32 { 18 }
 
+  /// An entry has a budget of work, and an order a limit of matches. Takers wait behind triggered stops.
+  @inlinable public static var boundedWork: UInt32 { 19 }
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 18 }
+  @inlinable public static var newest: UInt32 { 19 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {

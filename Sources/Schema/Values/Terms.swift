@@ -88,6 +88,8 @@ public enum ExpiryReason: UInt8, Sendable, CaseIterable {
   case unfilledFOK = 6
   case insufficientLiquidity = 7
   case executionRulePriceRangeExceeded = 8
+  /// The order has made the most matches allowed. Binance has no such reason.
+  case matchLimitReached = 9
 }
 
 /// The action taken when two orders of the same account or trade group would match. The taker's

@@ -148,7 +148,7 @@ extension Checker {
   }
 
   private func replay() {
-    var oracle = Oracle()
+    var oracle = Oracle(world.swarm.work)
     for (position, term) in canonical.enumerated() {
       let id = EntryID(term: Term(term), index: LogIndex(UInt64(position + 1)))
       guard let entry = known[id]?.entry else {
@@ -157,6 +157,8 @@ extension Checker {
       oracle.apply(entry)
     }
     replayed = oracle.hash()
+    if !oracle.deferred.isEmpty { world.mark(.requestDeferred) }
+    if oracle.deferralOutlivedLeader { world.mark(.deferralOutlivedLeader) }
     if oracle.callOutlivedLeader { world.mark(.callOutlivedLeader) }
     check(behaviours: oracle.behaviours, foundedAt: oracle.foundedAt)
     for broken in oracle.exchange.checkInvariants() { fail("ledger", "replay: \(broken)") }
@@ -171,7 +173,7 @@ extension Checker {
       ($0.element.index, $0.offset) < ($1.element.index, $1.offset)
     }
     for (_, operation) in byIndex { check(operation, oracle.executed) }
-    checkOrder(oracle.executed)
+    checkOrder(oracle.executed, deferred: oracle.deferred)
   }
 
   private func check(_ operation: SimOperation, _ executed: [RequestID: ObservedReply]) {

@@ -2,9 +2,10 @@
 //
 // Invariant: only requests submitted exactly once are compared, because a retry may overtake the
 // original. Version upgrades are excluded: if one leader's rejection is lost, the next leader may
-// accept the request.
+// accept the request. A deferred request counts at the entry that logged it.
 // Not here: the order of operations that do not overlap (Checker+Completions).
 
+import Raft
 import Schema
 
 /// Identifies one boot of one node.
@@ -19,13 +20,13 @@ extension Checker {
     submitted[Submitter(position: node.position, boot: node.boots), default: []].append(id)
   }
 
-  func checkOrder(_ executed: [RequestID: ObservedReply]) {
+  func checkOrder(_ executed: [RequestID: ObservedReply], deferred: [RequestID: EntryID]) {
     let submitters = submitted.keys.sorted { ($0.position, $0.boot) < ($1.position, $1.boot) }
     for submitter in submitters {
       let ids = submitted[submitter] ?? []
       var newest: UInt64 = 0
       for id in ids where submissions[id] == 1 && !raises.contains(id) {
-        guard let index = executed[id]?.index else { continue }
+        guard let index = deferred[id]?.index.value ?? executed[id]?.index else { continue }
         if index < newest {
           return fail(
             "overtaking",

@@ -22,11 +22,16 @@ struct Oracle: ~Copyable {
   private(set) var geneses = 0
   /// Whether a call auction was ended in a later term than it began in.
   private(set) var callOutlivedLeader = false
+  /// The entry of each request that has had to wait, and whether one ran in a later term.
+  private(set) var deferred: [RequestID: EntryID] = [:]
+  private(set) var deferralOutlivedLeader = false
   /// The term in which the running call began, and its earliest end.
   private var call: (term: Term, ends: Int64)?
   private var stamp: Int64 = 0
   private var events = EventBatch()
   private var accepted: Set<[UInt64]> = []
+
+  init(_ limits: WorkLimits) { exchange.workLimits = limits }
 
   mutating func apply(_ entry: Entry) {
     guard entry.kind == .command else { return }
@@ -42,12 +47,12 @@ struct Oracle: ~Copyable {
     events.begin(index: entry.index.value, stamp: stamp)
     exchange.passTime(to: stamp, &events)
     geneses += payload.requests.count { if case .genesis = $0.command { true } else { false } }
-    for request in payload.requests where executed[request.header.requestID] == nil {
-      let reply = execute(request)
-      checkCall(request.command, reply, entry.id.term)
-      executed[request.header.requestID] = Checker.ObservedReply(
-        reply: reply, index: entry.index.value, stamp: stamp)
+    while let waiting = exchange.takeDeferred(at: stamp) {
+      let request = waiting.request
+      if deferred[request.header.requestID]?.term != entry.term { deferralOutlivedLeader = true }
+      finish(request, unless: waiting.isExpired ? .deadlinePassed : timeError(request), entry)
     }
+    for (position, request) in payload.requests.enumerated() { take(request, position, entry) }
     let behaviour = exchange.settings.behaviour
     foundedAt = foundedAt ?? behaviour
     if behaviour != behaviours.last?.behaviour ?? Behaviour.first {
@@ -69,10 +74,35 @@ struct Oracle: ~Copyable {
     }
   }
 
+  private mutating func take(_ request: Request, _ position: Int, _ entry: Entry) {
+    let id = request.header.requestID
+    guard executed[id] == nil, deferred[id] == nil else { return }
+    if let error = timeError(request) { return finish(request, unless: error, entry) }
+    switch exchange.deferIfNeeded(
+      request, index: entry.index.value, position: position, stamp: stamp)
+    {
+    case .runsNow: finish(request, unless: nil, entry)
+    case .waits: deferred[id] = entry.id
+    case .queueFull: finish(request, unless: .limitReached, entry)
+    }
+  }
+
+  private func timeError(_ request: Request) -> Rejection? {
+    if request.header.timestamp >= stamp + 1_000_000 { return .timestampAhead }
+    return stamp > request.header.deadline ? .deadlinePassed : nil
+  }
+
+  private mutating func finish(_ request: Request, unless error: Rejection?, _ entry: Entry) {
+    let reply = error.map(Reply.rejected) ?? execute(request)
+    checkCall(request.command, reply, entry.id.term)
+    let observed = Checker.ObservedReply(reply: reply, index: entry.index.value, stamp: stamp)
+    if executed.updateValue(observed, forKey: request.header.requestID) != nil {
+      problems.append("a request ran again at \(entry.id)")
+    }
+  }
+
   private mutating func execute(_ request: Request) -> Reply {
-    if request.header.timestamp >= stamp + 1_000_000 { return .rejected(.timestampAhead) }
-    if stamp > request.header.deadline { return .rejected(.deadlinePassed) }
-    let reply = exchange.apply(request, stamp: stamp, &events)
+    let reply = exchange.apply(inEntry: request, stamp: stamp, &events)
     var items = [reply]
     if case .batch(_, let orders) = reply { items = orders }
     for case .placed(let placed) in items {

@@ -163,12 +163,15 @@ extension World {
     }
     clients[position].orders += 1
     let isMarket = clientRandom.chance(10)
-    let order = PlaceOrder(
+    var order = PlaceOrder(
       account: customer.account, symbol: Venue.symbol,
       side: clientRandom.chance(50) ? .buy : .sell, type: isMarket ? .market : .limit,
       timeInForce: clientRandom.chance(85) ? .gtc : .ioc,
       quantity: clientRandom.among(100..<500), quoteOrderQuantity: 0,
       price: isMarket ? 0 : clientRandom.among(95..<106), clientOrderID: name("c", number + 1))
+    if number % 5 == 2, version >= Behaviour.boundedWork {
+      order.makeStop(trailing: number % 2 == 0)
+    }
     guard number % 7 == 6, version >= Behaviour.batchOrders else { return .placeOrder(order) }
     var second = order
     second.clientOrderID = name("b", number)
@@ -329,6 +332,17 @@ extension World {
       if clients[position].operation == lost.operation, clients[position].node == node.position {
         alarm(position, after: clientRandom.among(1_000..<100_000))
       }
+    }
+  }
+}
+
+extension PlaceOrder {
+  fileprivate mutating func makeStop(trailing: Bool) {
+    (type, price, timeInForce) = (.stopLoss, 0, .gtc)
+    if trailing {
+      conditional.trailingDelta = 300
+    } else {
+      conditional.stopPrice = side == .buy ? 102 : 98
     }
   }
 }

@@ -1,0 +1,219 @@
+// SymbolTriggers: conditional orders that wait for a price, and the logic that triggers them.
+//
+// Matching records its trade prices. Afterwards, all orders that those prices trigger are queued for activation in id
+// order, and any orders that they trigger in turn queue behind them. The check pauses when the entry's budget is used
+// up, and a later entry continues it with the same result.
+// Invariants: an order triggers once, and only by a trade that follows its placement.
+// Not here: trailing orders (TrailingStops), running activations (Exchange+Activations).
+
+import Schema
+import Wire
+
+/// The untriggered orders and queued activations of one symbol.
+struct SymbolTriggers {
+  /// Orders that trigger at or above their stop price, lowest first.
+  let above: Heaps.Heap
+  /// Orders that trigger at or below their stop price, highest first.
+  let below: Heaps.Heap
+  /// Orders that were placed after an unchecked trade, oldest first.
+  let unarmed: Heaps.Heap
+  /// Triggered orders that have no place in `activations` yet, by id.
+  let triggered: Heaps.Heap
+  /// Order slots, and the complements of list slots, by activation number.
+  let activations: Heaps.Heap
+  var prices = UncheckedPrices()
+  private var trailingBuys: TrailingStops
+  private var trailingSells: TrailingStops
+
+  init(_ heaps: inout Heaps) {
+    (above, below, unarmed) = (heaps.make(), heaps.make(), heaps.make())
+    (triggered, activations) = (heaps.make(), heaps.make())
+    (trailingBuys, trailingSells) = (TrailingStops(&heaps), TrailingStops(&heaps))
+  }
+
+  subscript(trailing side: Side) -> TrailingStops {
+    _read { if side == .buy { yield trailingBuys } else { yield trailingSells } }
+    _modify { if side == .buy { yield &trailingBuys } else { yield &trailingSells } }
+  }
+}
+
+/// The triggers of all symbols.
+struct TriggerTable: ~Copyable {
+  var heaps = Heaps()
+  var groups = Slab<TrailingGroup>(capacity: 16)
+  /// The symbols that may have unfinished work, in ascending order. Only `hasTriggerWork` may affect the state.
+  var backlog: [SymbolIndex] = []
+  private var bySymbol: [SymbolTriggers] = []
+
+  /// Makes the subscript valid for a symbol. It is always valid while the symbol has waiting orders.
+  mutating func open(_ symbol: SymbolIndex) {
+    while bySymbol.count <= Int(symbol) { bySymbol.append(SymbolTriggers(&heaps)) }
+  }
+
+  subscript(symbol: SymbolIndex) -> SymbolTriggers {
+    _read { yield bySymbol[Int(symbol)] }
+    _modify { yield &bySymbol[Int(symbol)] }
+  }
+}
+
+extension Exchange {
+  /// The maximum number of activations per command, below `Behaviour.boundedWork`.
+  public static let activationsPerCommandMax = 1_000
+  /// Below `Behaviour.boundedWork`, a symbol rejects new trailing orders once this many orders are waiting, because
+  /// a trade may have to rewrite all their rows.
+  static let trailingOrdersMax: Int32 = 10_000
+
+  /// Adds an order that waits for its price or for its activation.
+  mutating func park(_ slot: Int32) {
+    let symbol = book.orders[slot].symbol
+    triggers.open(symbol)
+    symbols.states[symbol].waitingOrders += 1
+    addToHeap(slot)
+  }
+
+  /// Queues the activation of a list's pending legs.
+  mutating func park(list: Int32) {
+    let (symbol, number) = (lists[list].symbol, Int64(clamping: lists[list].activation))
+    triggers.open(symbol)
+    symbols.states[symbol].waitingOrders += 1
+    lists[list].node = triggers.heaps.insert(
+      ~list, key: (number, 0), into: triggers[symbol].activations)
+  }
+
+  /// Removes an order from the call or from the triggers.
+  mutating func unpark(_ slot: Int32, _ phase: OrderPhase) {
+    switch phase {
+    case .working, .pending: break
+    case .called: dequeue(called: slot)
+    case .waiting, .following, .fired:
+      removeFromHeap(slot)
+      countUnparked(book.orders[slot].symbol)
+    }
+  }
+
+  mutating func unpark(list: Int32) {
+    triggers.heaps.remove(exchange(&lists[list].node, with: -1))
+    countUnparked(lists[list].symbol)
+  }
+
+  private mutating func countUnparked(_ symbol: SymbolIndex) {
+    symbols.states[symbol].waitingOrders -= 1
+    // Later orders must not be triggered by earlier prices.
+    if symbols.states[symbol].waitingOrders == 0 {
+      triggers[symbol].prices.removeAll(symbol, &shared.writer)
+    }
+  }
+
+  private mutating func addToHeap(_ slot: Int32) {
+    let record = book.orders[slot]
+    let (state, symbol, id) = (
+      book.conditionals[record.conditional], record.symbol, record.id.value
+    )
+    let number = Int64(clamping: state.activation)
+    let place: (heap: Heaps.Heap, key: Int64)
+    if state.phase == .fired, number == 0 {
+      place = (triggers[symbol].triggered, injector.has(.activationsReversed) ? -id : id)
+    } else if state.phase == .fired {
+      place = (triggers[symbol].activations, number)
+    } else if number > triggers[symbol].prices.first?.trade ?? .max {
+      place = (triggers[symbol].unarmed, number)
+    } else if state.phase == .following {
+      return join(trailing: slot)
+    } else {
+      let view = book.orders[view: slot]
+      let price = view.extras.terms.stopPrice
+      place =
+        view.type.triggersAbove(view.side)
+        ? (triggers[symbol].above, price) : (triggers[symbol].below, -price)
+    }
+    book.conditionals[record.conditional].node = triggers.heaps.insert(
+      slot, key: (place.key, id), into: place.heap)
+  }
+
+  private mutating func removeFromHeap(_ slot: Int32) {
+    let index = book.orders[slot].conditional
+    let group = triggers.heaps.remove(exchange(&book.conditionals[index].node, with: -1))
+    if group >= 0 { update(group: group) }
+  }
+
+  /// Changes a parked order's state, and moves it to the heap for that state.
+  private mutating func repark(_ slot: Int32, _ change: (inout ConditionalState) -> Void) {
+    work.spend()
+    removeFromHeap(slot)
+    withConditional(slot, change)
+    addToHeap(slot)
+  }
+
+  mutating func fire(_ slot: Int32) { repark(slot) { ($0.phase, $0.activation) = (.fired, 0) } }
+
+  /// Queues the orders that the recorded trade prices trigger. Returns `false` if the budget has run out first.
+  mutating func checkTriggers(_ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch)
+    -> Bool
+  {
+    while let next = triggers[symbol].prices.first {
+      guard checkTrailing(.buy, symbol, next), checkTrailing(.sell, symbol, next),
+        checkStops(symbol, next, stamp, &events)
+      else {
+        triggers[symbol].prices.store(symbol, &shared.writer)
+        return false
+      }
+      triggers[symbol].prices.removeFirst(symbol, &shared.writer)
+      while let (key, slot) = triggers.heaps.first(triggers[symbol].unarmed),
+        key.0 <= triggers[symbol].prices.first?.trade ?? .max
+      {
+        removeFromHeap(slot)
+        addToHeap(slot)
+      }
+    }
+    while let slot = triggers.heaps.first(triggers[symbol].triggered)?.value {
+      guard hasBudget else { return false }
+      touchLeg(slot, stamp, &events)
+      let number = nextQueuePriority(symbol)
+      repark(slot) { $0.activation = number }
+    }
+    return true
+  }
+
+  /// Triggers the orders whose stop price a trade has reached, or starts their tracking. Returns whether it has finished.
+  private mutating func checkStops(
+    _ symbol: SymbolIndex, _ traded: TradePrice, _ stamp: Int64, _ events: inout EventBatch
+  ) -> Bool {
+    guard first(symbol, metBy: traded.price) != nil else { return true }
+    let since = isAt(Behaviour.boundedWork) ? UInt64(traded.trade) : 0
+    var started: [Int32] = []
+    while hasBudget, let slot = first(symbol, metBy: traded.price) {
+      if book.orders[view: slot].extras.terms.trailingDelta == 0 {
+        fire(slot)
+      } else {
+        repark(slot) { ($0.phase, $0.extreme, $0.activation) = (.following, traded.price, since) }
+        started.append(slot)
+      }
+    }
+    started.sort { book.orders[$0].id < book.orders[$1].id }
+    for slot in started {
+      book.orders[view: slot].extras.trailingSince = stamp
+      book.orders[view: slot].updatedAt = stamp
+      events.append(.orderTriggered(book.orders[view: slot]))
+    }
+    return first(symbol, metBy: traded.price) == nil
+  }
+
+  private func first(_ symbol: SymbolIndex, metBy price: Int64) -> Int32? {
+    let late: Int64 = injector.has(.stopLate) ? 1 : 0
+    if let (key, slot) = triggers.heaps.first(triggers[symbol].above), key.0 <= price - late {
+      return slot
+    }
+    if let (key, slot) = triggers.heaps.first(triggers[symbol].below), key.0 <= -price - late {
+      return slot
+    }
+    return nil
+  }
+
+  /// Returns the symbol's next sequence number, used for both queue priorities and activations.
+  mutating func nextQueuePriority(_ symbol: SymbolIndex) -> UInt64 {
+    let number = symbols.states[symbol].counters.nextPriority
+    symbols.states[symbol].counters.nextPriority += 1
+    symbols.markCounters(symbol)
+    return number
+  }
+}

@@ -1,0 +1,256 @@
+// WorkBudgetTests: the limit of matches, work that spans entries, and the requests that wait for it.
+//
+// Not here: duplicates, deadlines and failovers (the simulator).
+
+import Schema
+import TestSupport
+import Testing
+import Wire
+
+@testable import Engine
+
+extension World {
+  fileprivate init(
+    entry: Int = WorkLimits().entry, matches: Int = WorkLimits().matches, funds: Int64 = 1 << 40
+  ) {
+    self.init()
+    begin(
+      Self.setUp(accounts: 4, funds: funds, filters: Self.filters(step: 10)) + [
+        .setBehaviour(SetBehaviour(version: Behaviour.boundedWork))
+      ])
+    exchange.workLimits.entry = entry
+    exchange.workLimits.matches = matches
+  }
+
+  fileprivate var isBusy: Bool { exchange.nextDeadline ?? .max <= stamp }
+  fileprivate var trades: [Trade] {
+    lastEvents.compactMap { if case .trade(let trade) = $0 { trade } else { nil } }
+  }
+
+  /// Omits the symbols' counters, because each entry that changes a level takes a depth update id.
+fileprivate mutating func hashWithoutCounters() -> UInt128 {
+var hash = collect()
+for symbol in exchange.symbols.states.indices { hash &-= exchange.symbols.states[symbol].countersTag.hash }
+return hash
+}
+
+fileprivate mutating func restart() throws {
+    let (hash, limits) = (collect(), exchange.workLimits)
+    exchange = try Exchange(loading: rows)
+    exchange.workLimits = limits
+    let (loaded, broken) = (exchange.stateHash, exchange.checkInvariants())
+    try #require(loaded == hash && broken == [], "\(broken)")
+  }
+
+  /// Runs a command and all work that follows from it, with a restart between entries. Returns the orders' events.
+  fileprivate mutating func finish(_ command: Command) throws -> [Event] {
+    entry([command])
+    var events = lastEvents
+    while isBusy {
+      try restart()
+      entry()
+      events += lastEvents
+    }
+    return events.filter {
+      switch $0 {
+      case .levelChanged, .balanceChanged: false
+      case .orderTriggered(let view): view.workingAt >= 0
+      default: true
+      }
+    }
+  }
+
+  fileprivate static func stop(
+    _ side: Side, _ quantity: Int64, at price: Int64 = 0, delta: UInt32 = 0, id: String
+  ) -> Command {
+    guard case .placeOrder(var order) = market(1, side, quantity, id: id) else {
+      preconditionFailure()
+    }
+    (order.type, order.conditional.stopPrice, order.conditional.trailingDelta) = (
+      .stopLoss, price, delta
+    )
+    return .placeOrder(order)
+  }
+
+  fileprivate mutating func offer(levels: Int64) {
+    begin((0..<levels).map { Self.limit(0, .sell, 100, at: 10_000 + $0, id: "a\($0)") })
+  }
+
+  /// Triggers `count` stops of account 1 above a large bid.
+  fileprivate mutating func crash(_ count: Int) {
+    begin(
+      [
+        Self.limit(0, .buy, 100, at: 10_000, id: "top"), Self.market(2, .sell, 100, id: "first"),
+        Self.limit(0, .buy, 1 << 22 * 10, at: 5_000, id: "bid"),
+      ]
+        + (0..<count).map {
+          Self.stop(
+            .sell, 100, at: $0 % 2 == 0 ? 9_000 : 0, delta: $0 % 2 == 0 ? 0 : 100, id: "s\($0)")
+        })
+    entry([Self.market(2, .sell, 100, id: "move")])
+  }
+}
+
+@Suite struct WorkBudgetTests {
+  @Test(arguments: [
+    (World.limit(1, .buy, 500, at: 20_000, id: "t"), 3), (World.market(1, .buy, 500, id: "t"), 3),
+    (World.market(1, .buy, 0, quote: 500, id: "t"), 3),
+    (World.limit(1, .buy, 400, at: 20_000, id: "t", .fok), 0),
+  ])
+  func `an order expires at the limit of matches`(command: Command, fills: Int) throws {
+    var world = World(matches: 3)
+    world.offer(levels: 9)
+    let placed = try #require(world.run(command).placed)
+    #expect(placed.fills.count == fills && placed.order.expiryReason == .matchLimitReached)
+    #expect(
+      world.run(World.limit(1, .buy, 300, at: 20_000, id: "fits", .fok)).placed?.order.status
+        == .filled)
+    try world.restart()
+  }
+
+  @Test func `the orders of a batch share the limit of matches`() {
+    var world = World(matches: 3)
+    world.offer(levels: 9)
+    var batch = BatchOrders(account: World.account(1), symbol: World.first, orders: [])
+    for case .placeOrder(let order) in (0..<3).map({ World.market(1, .buy, 200, id: "t\($0)") }) {
+      batch.orders.append(order)
+    }
+    world.run(.batchOrders(batch))
+    let takers = world.trades.map(\.taker.clientOrderID.string)
+    #expect(takers == ["t0", "t0", "t1"])
+  }
+
+  @Test func `a stop continues beyond the limit of matches, ahead of later stops`() throws {
+    var world = World(entry: 2, matches: 2)
+    world.offer(levels: 9)
+    world.begin([
+      World.stop(.buy, 500, at: 10_000, id: "a"), World.stop(.buy, 100, at: 10_000, id: "b"),
+    ])
+    let steps = try world.finish(World.market(2, .buy, 100, id: "m")).map {
+      switch $0 {
+      case .trade(let trade): trade.taker.clientOrderID.string
+      case .orderTriggered: "!"
+      default: ""
+      }
+    }
+    #expect(steps.joined() == "m!aaaaa!b")
+  }
+
+  @Test(arguments: [rounds(3_000), rounds(30_000)])
+  func `no entry of a cascade exceeds its budget`(count: Int) {
+    var world = World(entry: 200)
+    world.crash(count)
+    var (trades, most) = (0, (work: 0, rows: 0))
+    while true {
+      var rows = RowBatch()
+      world.exchange.collectRows(into: &rows)
+      trades += world.trades.count
+      most = (max(most.work, world.exchange.entryWork), max(most.rows, rows.count))
+      guard world.isBusy else { break }
+      world.entry()
+    }
+    #expect(trades == count + 1 && most.work <= 101 && most.rows <= 120, "\(trades) \(most)")
+  }
+
+  @Test func `a rising sweep writes no row per trailing stop`() {
+    let costs = [10, 10_100].map { count in
+      var world = World(entry: 200)
+      var rows = RowBatch()
+      world.offer(levels: 50)
+      world.begin((0..<count).map { World.stop(.sell, 100, delta: 100, id: "s\($0)") })
+      world.run(World.market(2, .buy, 5_000, id: "sweep"))
+      world.exchange.collectRows(into: &rows)
+      return [rows.count, world.exchange.entryWork]
+    }
+    #expect(costs[0] == costs[1])
+  }
+
+  @Test func `takers wait behind stops, while cancels, quotes and other markets proceed`() throws {
+    var world = World(entry: 8)
+    world.begin([
+      World.limit(3, .buy, 100, at: 1_000, id: "old"),
+      World.limit(0, .buy, 100, at: 900, id: "o", symbol: World.second),
+    ])
+    world.crash(20)
+    let waiting = [
+      World.limit(3, .sell, 100, at: 5_000, id: "late"), World.cancel(3, id: "late"),
+      World.market(2, .sell, 100, id: "later"),
+    ]
+    let proceeding = [
+      World.cancel(3, id: "old"), World.limit(0, .sell, 100, at: 20_000, id: "quote"),
+      World.limit(3, .sell, 100, at: 900, id: "other", symbol: World.second),
+    ]
+    let first = world.entry(waiting + proceeding)
+    #expect(first.map(\.command) == proceeding && first.allSatisfy { $0.reply.rejection == nil })
+    var (ran, takers) = ([Command](), [String]())
+    while world.isBusy {
+      try world.restart()
+      ran += world.entry().map(\.command)
+      takers += world.trades.map(\.taker.clientOrderID.string)
+    }
+    #expect(ran == waiting && takers == (0..<20).map { "s\($0)" } + ["late", "later"])
+  }
+
+  @Test(
+    arguments: [
+      World.countdown(3, 5),
+      .cancelAllOrders(
+        CancelAllOrders(account: World.account(3), symbol: World.first, cancelClientOrderID: .empty)
+      ),
+    ], [0, 1_000])
+  func `a countdown or a mass cancel also stops the account's waiting orders`(
+    cancel: Command, cancelsPerEntry: Int
+  ) throws {
+    var world = World(entry: 8)
+    world.begin([World.limit(3, .buy, 100, at: 1_000, id: "quote")])
+    world.crash(20)
+    let other = World.market(2, .sell, 100, id: "other")
+    let first = world.entry([World.market(3, .sell, 100, id: "late"), other, cancel])
+    #expect(first.map(\.command) == [cancel])
+    world.stamp += 5
+    var ran: [Command] = []
+    while world.exchange.hasUnfinishedWork {
+      world.exchange.countdownCancelsMax = cancelsPerEntry
+      ran += world.entry().map(\.command)
+      try world.restart()
+    }
+    #expect(ran == [other])
+  }
+
+  @Test(arguments: 1...UInt64(rounds(60)))
+  func `the budget does not change what a command causes`(seed: UInt64) throws {
+    var whole = World(matches: 2, funds: 40_000)
+    var split = World(entry: 2, matches: 2, funds: 40_000)
+    var (commands, triggered) = (RandomCommands(seed: seed, clientIDs: 4_000), 0)
+    for step in 0..<600 {
+      let command = commands.nextConditional()
+      let (wanted, events) = (try whole.finish(command), try split.finish(command))
+      let hashes = [whole.hashWithoutCounters(), split.hashWithoutCounters()]
+      try #require(events == wanted && hashes[0] == hashes[1], "seed \(seed) step \(step)")
+      triggered += events.count { if case .orderTriggered = $0 { true } else { false } }
+    }
+    #expect(triggered > 5)
+  }
+
+  @Test(arguments: 1...UInt64(rounds(60)))
+  func `a restart does not change work that is interleaved with requests`(seed: UInt64) throws {
+    let (budget, funds): (Int, Int64) = (2 + Int(seed % 3) * 2, seed % 2 == 0 ? 3_000 : 400_000)
+    var steady = World(entry: budget, matches: 2, funds: funds)
+    var restarted = World(entry: budget, matches: 2, funds: funds)
+    var (commands, busy) = (RandomCommands(seed: seed, clientIDs: 4_000), 0)
+    for step in 0..<600 {
+      let entry: [Command] = (0..<commands.random.pick(0...(steady.isBusy ? 1 : 4))).map { _ in
+        commands.random.chance(8)
+          ? .batchOrders(commands.batch(of: [])) : commands.nextConditional()
+      }
+      let replies = [steady.entry(entry).map(\.reply), restarted.entry(entry).map(\.reply)]
+      let isSame =
+        steady.lastEvents == restarted.lastEvents && steady.collect() == restarted.collect()
+      try #require(isSame && replies[0] == replies[1], "seed \(seed) step \(step)")
+      guard steady.isBusy else { continue }
+      busy += 1
+      try restarted.restart()
+    }
+    #expect(busy > 10)
+  }
+}
