@@ -28,13 +28,15 @@ extension World {
   }
 
   /// Omits the symbols' counters, because each entry that changes a level takes a depth update id.
-fileprivate mutating func hashWithoutCounters() -> UInt128 {
-var hash = collect()
-for symbol in exchange.symbols.states.indices { hash &-= exchange.symbols.states[symbol].countersTag.hash }
-return hash
-}
+  fileprivate mutating func hashWithoutCounters() -> UInt128 {
+    var hash = collect()
+    for symbol in exchange.symbols.states.indices {
+      hash &-= exchange.symbols.states[symbol].countersTag.hash
+    }
+    return hash
+  }
 
-fileprivate mutating func restart() throws {
+  fileprivate mutating func restart() throws {
     let (hash, limits) = (collect(), exchange.workLimits)
     exchange = try Exchange(loading: rows)
     exchange.workLimits = limits
