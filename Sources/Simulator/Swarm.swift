@@ -41,6 +41,8 @@ struct Swarm {
     var bytesPerAppend = 1 << 20
     var inflightAppends = 64
     var windowBytes = 1 << 20
+    /// Random runs draw tiny limits, so that work spans entries.
+    var work = WorkLimits()
     var entriesPerBatch = 8
     var commandsPerEntry = 512
     /// The maximum number of applied batches waiting for a node's store.
@@ -99,8 +101,7 @@ struct Swarm {
   /// How long the log is retained for an unresponsive member, in microseconds.
   var floor: Int64 = 600_000_000
   var hashInterval: UInt64 = 64
-  /// Tiny limits, so that work spans entries.
-  var work = WorkLimits()
+
   var preference = LeaderPreference()
   var batching = Batching()
   var snapshots = Snapshots()
@@ -181,7 +182,7 @@ struct Swarm {
     retainedBytes = random.pick([16 << 10, 64 << 10, 1 << 30])
     floor = random.pick([1_000_000, 4_000_000, 600_000_000])
     hashInterval = random.pick([16, 32, 64, 256])
-    (work.entry, work.matches) = (Int(hashInterval) / 8, 3)
+    (batching.work.entry, batching.work.matches) = (Int(hashInterval) / 8, 3)
     snapshots.every = random.pick([0, 0, 16 << 10, 64 << 10])
     snapshots.speed = random.pick([64 << 10, 1 << 20, 128 << 20])
     snapshots.transfers = random.pick([1, 1, 3])
@@ -250,7 +251,7 @@ struct Swarm {
     settings.trailingBytes = trailingBytes
     settings.retainedBytesMax = max(retainedBytes, trailingBytes)
     settings.hashInterval = hashInterval
-    settings.work = work
+    settings.work = batching.work
     settings.snapshotEveryBytes = snapshots.every
     settings.snapshotBytesPerSecond = snapshots.speed
     settings.snapshotTransfersMax = snapshots.transfers

@@ -14,7 +14,8 @@ import Testing
     _ side: Side, _ type: OrderType, _ quantity: Int64, _ world: World, at node: SimNode
   ) throws -> Int {
     var order = PlaceOrder(
-      account: Venue.accounts[0].account, symbol: Venue.symbol, side: side, type: type, timeInForce: .gtc,
+      account: Venue.accounts[0].account, symbol: Venue.symbol, side: side, type: type,
+      timeInForce: .gtc,
       quantity: quantity, quoteOrderQuantity: 0, price: type == .limit ? 95 : 0,
       clientOrderID: try #require(ShortText("o\(world.operations.count)")))
     if type == .stopLoss { order.conditional.stopPrice = 96 }
@@ -22,10 +23,11 @@ import Testing
   }
 
   @Test(arguments: seeds(1...4))
-  func `a new leader finishes the stops, and then runs the waiting order once`(seed: UInt64) throws {
+  func `a new leader finishes the stops, and then runs the waiting order once`(seed: UInt64) throws
+  {
     var swarm = Swarm.calm
     swarm.genesisBehaviour = Behaviour.boundedWork
-    swarm.work.entry = 2
+    swarm.batching.work.entry = 2
     let world = try World.serving(seed, swarm)
     let leader = try #require(world.leader)
     let others = world.nodes.filter { $0 !== leader }
@@ -34,13 +36,20 @@ import Testing
     _ = try Self.order(.sell, .market, 100, world, at: others[0])
     let late = try Self.order(.sell, .market, 100, world, at: others[0])
     let id = try #require(world.operations[late].request?.header.requestID)
-    try #require(world.run(upTo: 5_000_000) { others[1].boot?.coordinator.machine.exchange.isDeferred(id) == true })
+    try #require(
+      world.run(upTo: 5_000_000) {
+        others[1].boot?.coordinator.machine.exchange.isDeferred(id) == true
+      })
 
     world.crash(leader)
     world.submit(late, at: others[1])
     try #require(world.run(upTo: 9_000_000) { world.outcomes(late).count == 2 })
     let trades = world.outcomes(late).map {
-      if case .reply(.placed(let placed), _, _) = $0 { placed.fills.map(\.trade) } else { [TradeID]() }
+      if case .reply(.placed(let placed), _, _) = $0 {
+        placed.fills.map(\.trade)
+      } else {
+        [TradeID]()
+      }
     }
     #expect(trades == [[TradeID(102)], [TradeID(102)]])
 

@@ -20,8 +20,8 @@ extension Exchange {
     }
   }
 
-  /// Below `Behaviour.boundedWork`, runs activations left over from earlier commands before an order is evaluated. Their effects
-  /// and events remain even if the order is rejected.
+  /// Below `Behaviour.boundedWork`, runs activations left over from earlier commands before an order is evaluated.
+  /// Their effects and events remain even if the order is rejected.
   @inline(__always)
   mutating func finishActivations(_ market: SymbolID, _ stamp: Int64, _ events: inout EventBatch) {
     guard !isAt(Behaviour.boundedWork), let symbol = symbols.index(of: market) else { return }

@@ -1,8 +1,9 @@
 // Exchange+Batch: runs the cancels and then the orders of a batch.
 //
 // Invariants: each item has the effect, events and reply of the single command, except that the
-// orders share the limits on matches and listed fills, and a mass quote keeps the open orders that it repeats. A batch that is
-// rejected as a whole changes nothing. No item waits, even if an earlier one has left stops for the next entry.
+// orders share the limits on matches and listed fills, and a mass quote keeps the open orders that it repeats.
+// A batch that is rejected as a whole changes nothing.
+// No item waits, even if an earlier one has left stops for the next entry.
 // Not here: the rules for an item (Exchange+Cancels, Exchange+Orders).
 
 import Schema

@@ -174,7 +174,8 @@ extension Exchange {
     return true
   }
 
-  /// Triggers the orders whose stop price a trade has reached, or starts their tracking. Returns whether it has finished.
+  /// Triggers the orders whose stop price a trade has reached, or starts their tracking.
+  /// Returns whether it has finished.
   private mutating func checkStops(
     _ symbol: SymbolIndex, _ traded: TradePrice, _ stamp: Int64, _ events: inout EventBatch
   ) -> Bool {

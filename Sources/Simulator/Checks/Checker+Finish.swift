@@ -148,7 +148,7 @@ extension Checker {
   }
 
   private func replay() {
-    var oracle = Oracle(world.swarm.work)
+    var oracle = Oracle(world.swarm.batching.work)
     for (position, term) in canonical.enumerated() {
       let id = EntryID(term: Term(term), index: LogIndex(UInt64(position + 1)))
       guard let entry = known[id]?.entry else {
