@@ -90,8 +90,7 @@ public struct Exchange: ~Copyable {
   /// activations left over from earlier commands.
   ///
   /// This method checks the key, its account and its permissions. The caller (Replica) must check
-  /// for duplicates and deadlines. The request gets a budget of work of its own. If triggered stops exceed it, call
-  /// `passTime` while `nextDeadline` is due, or later orders trade ahead of them.
+  /// for duplicates and deadlines.
   ///
   /// - Complexity: O(trades) for an order, O(orders) for a cancel-all and O(1) otherwise, plus the
   ///   price levels touched.

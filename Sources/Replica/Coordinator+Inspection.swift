@@ -7,6 +7,9 @@ import Raft
 import Schema
 
 extension Coordinator {
+  /// The use of the exchange's fixed limits.
+  package var limitUsage: [LimitUsage] { machine.exchange.limitUsage }
+
   /// Whether any symbol is in a call auction.
   package var hasRunningCall: Bool { !machine.exchange.runningCalls.isEmpty }
 

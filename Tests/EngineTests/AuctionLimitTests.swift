@@ -57,6 +57,17 @@ import Testing
     #expect(world.exchange.checkInvariants() == [])
   }
 
+  @Test func `a full call keeps a few places for every account`() {
+    var world = world(accounts: 51)
+    world.begin([.setBehaviour(SetBehaviour(version: Behaviour.boundedWork)), Self.call])
+    world.begin(
+      (0..<CallAuction.ordersMax).map { World.limit($0 % 50, .buy, 100, at: 1_000, id: "o\($0)") })
+    let rejections = (0..<6).map {
+      world.run(World.limit(50, .buy, 100, at: 1_000, id: "late\($0)")).rejection
+    }
+    #expect(rejections == [nil, nil, nil, nil, nil, .auctionFull])
+  }
+
   @Test func `a price level cannot overflow when the call joins the book`() {
     var world = world()
     let funds = ManualMovement(

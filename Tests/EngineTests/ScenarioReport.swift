@@ -199,7 +199,8 @@ enum ScenarioCodes {
     case .filterPrice, .filterLotSize, .filterMarketLotSize, .filterNotional, .quantityTooLarge,
       .priceTimesQuantityZero, .selfTradePreventionNotAllowed, .marketClosed, .engineFault,
       .orderTypeNotSupported, .filterPercentPrice, .filterPercentPriceBySide, .filterIcebergParts,
-      .filterTrailingDelta, .auctionRequired, .marketStateRefused, .delistingUnfinished:
+      .filterTrailingDelta, .auctionRequired, .marketStateRefused, .delistingUnfinished,
+      .auctionUnfinished:
       -1013
     case .orderUnknown, .noOpenOrders, .cancelIDsDisagree, .cancelRestricted, .listUnknown: -2011
     case .amendIncreases, .amendChangesNothing, .amendPendingProceeds, .filterMaxAmendments: -2038

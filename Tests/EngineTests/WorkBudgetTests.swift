@@ -33,6 +33,12 @@ extension World {
     for symbol in exchange.symbols.states.indices {
       hash &-= exchange.symbols.states[symbol].countersTag.hash
     }
+    // An iceberg with nothing left to hide has two equivalent layouts: with an empty conditional state, or with none.
+    for (key, value) in rows.rows
+    where key[0] == RowKind.openOrder && value[0] == 2 && value[9..<43].allSatisfy({ $0 == 0 }) {
+      let plain: [UInt8] = [1] + Array(value[1..<9]) + Array(value[43...])
+      hash = hash &- RowHash.of(key: key, value: value) &+ RowHash.of(key: key, value: plain)
+    }
     return hash
   }
 
@@ -55,7 +61,7 @@ extension World {
     }
     return events.filter {
       switch $0 {
-      case .levelChanged, .balanceChanged: false
+      case .levelChanged, .balanceChanged, .symbolChanged: false
       case .orderTriggered(let view): view.workingAt >= 0
       default: true
       }
@@ -254,5 +260,81 @@ extension World {
       try restarted.restart()
     }
     #expect(busy > 10)
+  }
+
+  private static let call = Command.startAuction(
+    StartAuction(symbol: World.first, period: CallPeriod(duration: 1_000_000)))
+
+  @Test(arguments: 1...UInt64(rounds(30)))
+  func `a call that spans entries has the result of one that does not`(seed: UInt64) throws {
+    var whole = World(funds: 400_000)
+    var split = World(entry: 2, funds: 400_000)
+    var (commands, trades) = (RandomCommands(seed: seed, clientIDs: 4_000), 0)
+    for step in 1...600 {
+      var command = step % 100 == 40 ? Self.call : commands.nextConditional()
+      if step % 100 >= 98 {
+        command = World.limit(
+          step % 2, step % 2 == 0 ? .buy : .sell, 100, at: 10_000, id: "x\(step)")
+      }
+      if step % 100 == 0, let uncross = whole.exchange.runningCalls.first {
+        (command, whole.stamp, split.stamp) = (.uncross(uncross), uncross.ends, uncross.ends)
+      }
+      let (wanted, events) = (try whole.finish(command), try split.finish(command))
+      let hashes = [whole.hashWithoutCounters(), split.hashWithoutCounters()]
+      try #require(events == wanted && hashes[0] == hashes[1], "seed \(seed) step \(step)")
+      if case .uncross = command { trades += whole.trades.count }
+    }
+    #expect(trades > 0)
+  }
+
+  @Test(arguments: [30, 300])
+  func `a market waits for the end of its call, within the budget`(count: Int) throws {
+    var world = World(entry: 16)
+    world.begin(
+      [Self.call]
+        + (0..<count).map {
+          World.limit($0 % 2, $0 % 2 == 0 ? .buy : .sell, 100, at: 10_000, id: "o\($0)")
+        })
+    world.stamp += 1_000_000
+    let halt = Command.setSymbolStatus(SetSymbolStatus(symbol: World.first, status: .halt))
+    let late = [World.cancel(1, order: Int64(count)), World.market(2, .buy, 100, id: "late")]
+    let uncross = Command.uncross(Uncross(symbol: World.first, ends: world.stamp))
+    #expect(
+      world.entry([uncross, halt] + late).map(\.reply) == [.done, .rejected(.auctionUnfinished)])
+    var (rejections, trades) = ([Rejection?](), 0)
+    while world.isBusy {
+      try world.restart()
+      rejections += world.entry().map(\.reply.rejection)
+      trades += world.trades.count
+      #expect(world.exchange.entryWork <= 16)
+    }
+    #expect(trades == count / 2 && rejections == [.orderUnknown, nil])
+  }
+
+  @Test func `a mass cancel beyond the budget waits, and no later taker meets its orders`() throws {
+    var world = World(entry: 8)
+    world.begin((0..<30).map { World.limit($0 % 3, .sell, 100, at: 10_000, id: "o\($0)") })
+    let commands =
+      (0..<3).map {
+        Command.cancelAllOrders(
+          CancelAllOrders(
+            account: World.account($0), symbol: World.first, cancelClientOrderID: .empty))
+      } + [World.market(3, .buy, 100, id: "late")]
+    var entries = [world.entry(commands).map(\.command)]
+    while world.isBusy {
+      try world.restart()
+      entries.append(world.entry().map(\.command))
+      #expect(world.trades.isEmpty)
+    }
+    #expect(entries == commands.map { [$0] })
+  }
+
+  @Test func `one account cannot fill the queue of waiting requests`() {
+    var world = World(entry: 2)
+    (world.exchange.workLimits.deferred, world.exchange.workLimits.deferredPerAccount) = (3, 2)
+    world.crash(20)
+    let replies = world.entry(
+      [2, 2, 2, 3, 3].enumerated().map { World.market($1, .sell, 100, id: "t\($0)") })
+    #expect(replies.map(\.reply.rejection) == [.tooManyWaitingRequests, .waitingRequestsFull])
   }
 }

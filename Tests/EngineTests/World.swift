@@ -154,10 +154,11 @@ struct World: ~Copyable {
         requestID: RequestID(0, 0, UInt64(position), index), key: Self.key(for: command),
         timestamp: stamp, deadline: .max)
       let request = Request(header: header, command: command)
-      guard
-        exchange.deferIfNeeded(request, index: index, position: position, stamp: stamp) == .runsNow
-      else { continue }
-      ran.append((command, exchange.apply(inEntry: request, stamp: stamp, &batch)))
+      switch exchange.deferIfNeeded(request, index: index, position: position, stamp: stamp) {
+      case .runsNow: ran.append((command, exchange.apply(inEntry: request, stamp: stamp, &batch)))
+      case .rejected(let reason): ran.append((command, .rejected(reason)))
+      case .waits: break
+      }
     }
     lastEvents = Array(batch.events)
     return ran

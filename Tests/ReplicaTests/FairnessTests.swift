@@ -46,7 +46,7 @@ private final class SingleNode {
     }
     effects.applied.removeAll()
     for read in effects.outcomeReads {
-      coordinator.outcomeRead(read.completion(from: store.row(read.key)), &effects)
+      coordinator.outcomeRead(read.completion(reading: store.row), &effects)
     }
     effects.outcomeReads.removeAll()
   }

@@ -2,6 +2,7 @@
 
 import Schema
 import Storage
+import TestSupport
 import Testing
 import Wire
 
@@ -261,12 +262,47 @@ extension OutcomeTable {
       let id = RequestID(1, 1, 1, UInt64(number))
       let row = loaded.row(of: id)
       let read = OutcomeRead(ticket: 1, request: id, row: try #require(row))
-      var value = try #require(store.row(read.key))
-      #expect(read.completion(from: value).outcome == .reply(reply, index: 9, stamp: Self.start))
-      #expect(read.completion(from: nil).outcome == .unknown)
+      var value = try #require(store.row(read.row.key))
+      #expect(
+        read.completion(reading: store.row).outcome == .reply(reply, index: 9, stamp: Self.start))
+      #expect(read.completion { _ in nil }.outcome == .unknown)
       value[8] ^= 1
-      #expect(read.completion(from: value).outcome == .unknown)
+      #expect(read.completion { _ in value }.outcome == .unknown)
     }
+  }
+
+  @Test(arguments: [4_000, 40_000], [false, true])
+  func `a long reply is stored in chunks, read back and deleted`(orders: Int, splits: Bool) throws {
+    let cancelled = Cancelled(
+      order: .blank, cancelClientOrderID: try #require(ShortText("a-cancel-of-everything")))
+    let (id, reply) = (
+      RequestID(1, 1, 1, 1),
+      Reply.cancelledAll(Array(repeating: cancelled, count: orders), lists: [])
+    )
+    var table = OutcomeTable()
+    table.splitsRows = splits
+    ReplyCodec.encode(reply, at: Self.start).withUnsafeBytes {
+      table.put(
+        new: id, index: 9, stamp: Self.start, deadline: Self.start, account: .operator, reply: $0)
+    }
+    table.seal()
+    var rows = RowBatch()
+    let store = RowTable()
+    table.collectRows(into: &rows)
+    store.write(rows)
+    #expect(store.rows.values.allSatisfy { $0.count <= OutcomeRows.chunkBytes } == splits)
+
+    var loaded = try OutcomeTable(loading: store, stamp: Self.start, accounts: Self.accounts)
+    let (row, hashes) = (loaded.row(of: id), [table.hash, loaded.hash])
+    let outcome = OutcomeRead(ticket: 1, request: id, row: try #require(row)).completion(
+      reading: store.row
+    ).outcome
+    let isSame = outcome == .reply(reply, index: 9, stamp: Self.start)
+    #expect(isSame && hashes == [store.hash, store.hash])
+    loaded.advance(to: Self.start + 2 * OutcomeTable.keep)
+    loaded.collectRows(into: &rows)
+    store.write(rows)
+    #expect(store.rows.count == 0)
   }
 
   @Test func `a fingerprint depends on the seed and on every bit of the request id`() {

@@ -62,7 +62,7 @@ import Wire
     store.write(rows)
     let row = machine.outcomeRow(of: request.header.requestID)
     let read = OutcomeRead(ticket: 1, request: request.header.requestID, row: try #require(row))
-    return read.completion(from: store.row(read.key)).outcome
+    return read.completion(reading: store.row).outcome
   }
 
   @Test func `a duplicate is skipped, and the first reply is kept with its index and timestamp`()

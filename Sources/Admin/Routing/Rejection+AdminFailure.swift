@@ -22,6 +22,11 @@ extension Rejection {
     case .insufficientBalance: AdminFailure(409, "the account's free balance is insufficient")
     case .limitReached:
       AdminFailure(409, "the exchange already has the maximum number of records of this kind")
+    case .accountsFull, .apiKeysFull, .usersFull, .sessionsFull, .assetsFull, .symbolsFull,
+      .openOrdersFull, .waitingRequestsFull, .countdownsFull, .commissionsFull, .proposalsFull,
+      .networksFull, .movementsFull, .openWithdrawalsFull, .reversalsFull, .connectorsFull,
+      .walletsFull, .pendingDepositsFull, .unusedAddressesFull, .findingsFull:
+      AdminFailure(409, "the exchange has reached \(limitText); see 'Limits' in the manual")
     case .invalidDefinition:
       AdminFailure(400, "a value in the request is outside its allowed range")
     case .amountInvalid:
@@ -104,6 +109,10 @@ extension Rejection {
         409, "an auction can be planned only for a closed market; halt it first, or omit the time")
     case .delistingUnfinished:
       AdminFailure(409, "the delisting is still expiring the market's orders; retry in a moment")
+    case .auctionUnfinished:
+      AdminFailure(409, "the auction is still executing its trades; retry in a moment")
+    case .overtakenByCancel, .tooManyWaitingRequests:
+      AdminFailure(503, "not executed: the market is busy")
     // These concern customers' requests, or a handler words them itself.
     case .timestampAhead, .keyRevoked, .permissionMissing, .tooManyOrders10Seconds,
       .tooManyOrdersDay, .marketClosed, .orderTypeNotSupported, .filterPrice, .filterLotSize,

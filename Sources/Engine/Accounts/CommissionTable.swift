@@ -71,7 +71,9 @@ extension Exchange {
     }
     guard set.commission.isValid else { throw .invalidDefinition }
     if old?.commission == set.commission { return .done }
-    guard old != nil || commissions.count < CommissionTable.countMax else { throw .limitReached }
+    guard old != nil || commissions.count < CommissionTable.countMax else {
+      throw shared.reached(.commissions)
+    }
     let hash = shared.writer.write(
       EngineRows.commissionKey(set.account, set.symbol), EngineRows.row(set.commission),
       replacing: old?.hash ?? 0)

@@ -25,8 +25,8 @@ extension SharedState {
     }
     guard !accounts.isNameTaken(create.name) else { throw .accountExists }
     guard accounts.key(apiKey: create.apiKey) == nil else { throw .apiKeyExists }
-    guard accounts.count < AccountTable.countMax, accounts.keyCount < AccountTable.keysMax
-    else { throw .limitReached }
+    guard accounts.count < AccountTable.countMax else { throw reached(.accounts) }
+    guard accounts.keyCount < AccountTable.keysMax else { throw reached(.apiKeys) }
     let info = AccountInfo(
       id: accounts.nextAccount, name: create.name, permissions: create.permissions,
       limits: create.limits, createdAt: stamp,
@@ -55,7 +55,7 @@ extension SharedState {
       throw .permissionsExceedAccount
     }
     guard accounts.key(apiKey: create.apiKey) == nil else { throw .apiKeyExists }
-    guard accounts.keyCount < AccountTable.keysMax else { throw .limitReached }
+    guard accounts.keyCount < AccountTable.keysMax else { throw reached(.apiKeys) }
     return .key(
       addKey(
         create.account, create.permissions, create.apiKey, create.sealedSecret, create.terms, stamp,

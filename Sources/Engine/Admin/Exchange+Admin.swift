@@ -32,7 +32,7 @@ extension Exchange {
       guard known.scale == add.scale else { throw .assetExists }
       return .asset(known.id)
     }
-    guard symbols.assets.count < SymbolTable.assetsMax else { throw .limitReached }
+    guard symbols.assets.count < SymbolTable.assetsMax else { throw shared.reached(.assets) }
     let info = AssetInfo(id: symbols.nextAsset, name: add.name, scale: add.scale)
     symbols.add(info)
     assetHashes.append(
@@ -53,7 +53,7 @@ extension Exchange {
     guard let base = symbols.asset(named: add.base), let quote = symbols.asset(named: add.quote)
     else { throw .assetUnknown }
     guard symbols.symbol(named: add.name) == nil else { throw .symbolExists }
-    guard symbols.infos.count < SymbolTable.symbolsMax else { throw .limitReached }
+    guard symbols.infos.count < SymbolTable.symbolsMax else { throw shared.reached(.symbols) }
     let info = SymbolInfo(
       id: symbols.nextSymbol, name: add.name, base: base.id, quote: quote.id,
       status: add.isHalted || add.auction != nil ? .halt : .trading,

@@ -15,6 +15,8 @@ struct CallBook {
   var counts: [AccountIndex: Int] = [:]
   /// The stored indication, which exists only during a call.
   var indication: AuctionIndication?
+  /// The auction price while the call ends over several entries, or 0 if nothing crosses.
+  var uncrossingPrice: Int64?
 
   subscript(side: Side) -> Ladder {
     get { side == .buy ? bids : asks }
@@ -26,8 +28,9 @@ extension Exchange {
   /// Checks an order for a running call: its limits, self-trade prevention and the order's funds.
   func plan(call order: PlaceOrder, _ admission: inout OrderAdmission) throws(Rejection) {
     let (symbol, call) = (admission.symbol, symbols.calls[Int(admission.symbol)])
-    guard call.count < CallAuction.ordersMax,
-      call.counts[shared.accounts.main(admission.account)] ?? 0 < CallAuction.ordersPerAccountMax
+    let own = call.counts[shared.accounts.main(admission.account)] ?? 0
+    let isReserved = own < CallAuction.ordersReserved && isAt(Behaviour.boundedWork)
+    guard call.count < CallAuction.ordersMax || isReserved, own < CallAuction.ordersPerAccountMax
     else { throw .auctionFull }
     guard !crossesOwnOrder(order.side, admission) else { throw .auctionSelfTrade }
     try plan(limit: order, &admission)
@@ -132,7 +135,7 @@ extension Exchange {
     symbols.calls[Int(symbol)].counts = [:]
   }
 
-  private mutating func makeWorking(_ slot: Int32) {
+  mutating func makeWorking(_ slot: Int32) {
     let index = book.orders[slot].conditional
     let slice =
       book.orders.hasTerms(slot) ? book.orders[view: slot].extras.terms.icebergQuantity : 0

@@ -11,7 +11,7 @@ extension Exchange {
   /// `ends`.
   public var runningCalls: [Uncross] {
     symbols.scheduled.compactMap { symbol in
-      guard symbols.states[symbol].status == .auction else { return nil }
+      guard symbols.states[symbol].status == .auction, !isUncrossing(symbol) else { return nil }
       return symbols[schedule: symbol].auction.map {
         Uncross(symbol: SymbolTable.id(symbol), ends: $0.ends)
       }
@@ -25,6 +25,7 @@ extension Exchange {
     guard let symbol = symbols.index(of: start.symbol) else { throw .symbolUnknown }
     guard start.period.isValid else { throw .invalidDefinition }
     guard !isDelisting(symbol, stamp) else { throw .delistingUnfinished }
+    guard !isUncrossing(symbol) else { throw .auctionUnfinished }
     guard start.period.begins <= stamp || !symbols.states[symbol].status.takesOrders else {
       throw .marketStateRefused
     }

@@ -2,7 +2,7 @@
 //
 // Invariants: the book is crossed only inside this command. Both orders of a trade pay from their holds, which cover
 // the auction price because it is within both limits. Nothing can fail after the first change.
-// Not here: the price (Exchange+AuctionPrice), the time of the command (Replica).
+// Not here: the price (Exchange+AuctionPrice), large calls (Exchange+LongUncross), the command's time (Replica).
 
 import Schema
 
@@ -13,7 +13,7 @@ extension Exchange {
     guard let symbol = symbols.index(of: uncross.symbol) else { throw .symbolUnknown }
     guard symbols.states[symbol].status == .auction,
       var call = symbols.infos[Int(symbol)].schedule.auction, call.ends == uncross.ends,
-      call.ends <= stamp
+      call.ends <= stamp, !isUncrossing(symbol)
     else { throw .marketStateRefused }
     let result = clearing(symbol, stamp)
     if call.cause == .volatility, result.volume > 0, needsExtension(call, at: result.price, symbol)
@@ -26,10 +26,21 @@ extension Exchange {
       symbols[schedule: symbol].bandResumesAt = stamp + CallAuction.haltPause
     }
     if result.volume > 0, !injector.has(.referenceKept) { symbols.restartPrices(symbol) }
+    guard fitsBudget(symbol, at: result.price) else {
+      publishSymbol(symbol, &events)
+      setUncrossingPrice(symbol, result.price)
+      return .done
+    }
+    work.spend(symbols.calls[Int(symbol)].count)
     setStatus(symbol, .trading, &events)
     mergeCall(symbol)
     var left = result.volume
-    while left > 0 { left -= tradeBestOrders(symbol, at: result.price, stamp, &events) }
+    while left > 0 {
+      guard let (buy, sell) = firstOrders(symbol, at: result.price) else {
+        preconditionFailure("the auction volume exceeds the orders at its price")
+      }
+      left -= trade(buy, sell, at: result.price, stamp, &events)
+    }
     resumeActivations(symbol, stamp, &events)
     report(&events)
     return .done
@@ -41,13 +52,26 @@ extension Exchange {
     return band > 0 && !PriceBand(width: 2 * band).range(around: call.reference).contains(price)
   }
 
-  /// Trades the first bid against the first ask, and returns the quantity. The later order is reported as the taker.
-  private mutating func tradeBestOrders(
-    _ symbol: SymbolIndex, at price: Int64, _ stamp: Int64, _ events: inout EventBatch
+  /// Returns the first bid and the first ask that can trade at `price`, from the public book or the call.
+  func firstOrders(_ symbol: SymbolIndex, at price: Int64) -> (buy: Int32, sell: Int32)? {
+    func first(against side: Side) -> Int32 {
+      let resting = book.nextMaker(bestOpposite(side, symbol), for: side, limit: price)
+      let called = book.nextMaker(
+        symbols.calls[Int(symbol)][side.opposite].best, for: side, limit: price)
+      guard resting >= 0, called >= 0 else { return max(resting, called) }
+      // At equal prices, the order in the public book is the older one.
+      return Self.crosses(side, limit: book.orders[called].price, price: book.orders[resting].price)
+        ? resting : called
+    }
+    let (buy, sell) = (first(against: .sell), first(against: .buy))
+    return price > 0 && buy >= 0 && sell >= 0 ? (buy, sell) : nil
+  }
+
+  /// Trades a bid against an ask, and returns the quantity. The later order is reported as the taker.
+  mutating func trade(
+    _ buy: Int32, _ sell: Int32, at price: Int64, _ stamp: Int64, _ events: inout EventBatch
   ) -> Int64 {
-    let buy = book.nextMaker(symbols.states[symbol].bids.best, for: .sell, limit: price)
-    let sell = book.nextMaker(symbols.states[symbol].asks.best, for: .buy, limit: price)
-    precondition(buy >= 0 && sell >= 0, "the auction volume exceeds the orders at its price")
+    let symbol = book.orders[buy].symbol
     work.spend()
     let isBuyerMaker = book.orders[detail: buy].priority < book.orders[detail: sell].priority
     let (maker, taker) = isBuyerMaker ? (buy, sell) : (sell, buy)

@@ -24,7 +24,7 @@ extension Exchange {
     }
     try shared.checkFeature(.transfers)
     guard funds.movements.count + transfers.count <= Int(users.policy.movementsMax) else {
-      throw .limitReached
+      throw shared.reached(.movements)
     }
     for transfer in transfers where funds.movements.contains(.transfer, transfer.id) {
       throw .fundsIDReused

@@ -114,7 +114,7 @@ extension FundsState {
       guard users.table[index].roles.contains(.custody) else { throw .personStateRefused }
       guard binding.networks.allSatisfy({ networks.chain($0) != nil }) else { throw .networkClosed }
       let others = custody.bindings.count { $0.user != binding.user }
-      guard others < ConnectorBinding.countMax else { throw .limitReached }
+      guard others < ConnectorBinding.countMax else { throw shared.reached(.connectors) }
     }
     custody.set(binding, &shared.writer)
     return .done
@@ -135,7 +135,7 @@ extension FundsState {
     else { throw .amountInvalid }
     let key = EngineRows.walletKey(holding.asset, holding.network, holding.wallet)
     if !custody.hasWallet(key) {
-      guard custody.walletCount < WalletHolding.countMax else { throw .limitReached }
+      guard custody.walletCount < WalletHolding.countMax else { throw shared.reached(.wallets) }
       // The asset's single figure may already include this wallet, which would then count twice.
       let single = networks.removeHolding(holding.asset)
       shared.writer.write(
@@ -181,7 +181,7 @@ extension FundsState {
     guard let network = networks[fee.asset, fee.network] else { throw .networkClosed }
     if let reply = try repeated(.networkFee, id, fee.record, account, shared) { return reply }
     guard fee.amount <= Amounts.amountMax - custody.arrears(fee.asset) else { throw .amountInvalid }
-    try checkMovementLimit(users)
+    try checkMovementLimit(users, shared)
     if network.networkFeeMax > 0, Self.isConnector(actor, users) {
       let key = EngineRows.bookedFeesKey(fee.asset, fee.network)
       guard fee.amount <= network.networkFeeMax - custody.total(key, at: stamp) else {

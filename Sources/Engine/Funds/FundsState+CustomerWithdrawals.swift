@@ -34,8 +34,10 @@ extension FundsState {
     let total = withdrawn[name].total(at: stamp)
     let (network, payee) = try checkRules(pay, account, user, dailyTotal: total, stamp, shared)
     let sum = total + pay.amount
-    guard withdrawals.all.count < OpenWithdrawals.countMax else { throw .limitReached }
-    try checkMovementLimit(users)
+    guard withdrawals.all.count < OpenWithdrawals.countMax else {
+      throw shared.reached(.openWithdrawals)
+    }
+    try checkMovementLimit(users, shared)
 
     shared.ledger.hold(account, pay.asset, amount: pay.amount)
     var withdrawal = Withdrawal(

@@ -19,7 +19,7 @@ extension FundsState {
       add.addresses.allSatisfy({ Names.isPrintable($0, 1...CommandCodec.Limit.address) })
     else { throw .invalidDefinition }
     let count = addresses.unused(add.network) + add.addresses.count
-    guard count <= AddAddresses.stockMax else { throw .limitReached }
+    guard count <= AddAddresses.stockMax else { throw shared.reached(.unusedAddresses) }
     for address in add.addresses
     where addresses.owner(add.network, storedSpelling(address, on: add.network, shared)) == nil {
       self.add(address: address, add.network, to: .operator, &shared)
@@ -202,7 +202,7 @@ extension FundsState {
     if reversals.all[old.id] == nil {
       guard isGone, isReturnSent(old) else { return nil }
       // `track` runs after the deposit has changed, when it must no longer fail.
-      guard reversals.all.count < ReversalTable.countMax else { throw .limitReached }
+      guard reversals.all.count < ReversalTable.countMax else { throw shared.reached(.reversals) }
     }
     return old.reversal(isGone ? .gone : deposit.isConfirmed ? .confirmed : .unconfirmed, at: stamp)
   }
@@ -236,8 +236,10 @@ extension FundsState {
     if deposit == old { return isGone ? reported.unchanged : reported.reply }
     if old == nil, deposit.state == .gone { return reported.reply }
     if deposit.state == .credited { try checkCredit(deposit, shared) }
-    guard old != nil || deposits.count < Self.depositsMax else { throw .limitReached }
-    try checkMovementLimit(users)
+    guard old != nil || pendingDeposits(countedFor: deposit.network, shared) < depositsMax else {
+      throw shared.reached(.pendingDeposits)
+    }
+    try checkMovementLimit(users, shared)
     deposit.seenAt = old?.seenAt ?? stamp
     deposit.updatedAt = stamp
     finish(deposit, insteadOf: old, &shared, &events)

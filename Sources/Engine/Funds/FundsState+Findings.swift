@@ -17,7 +17,7 @@ extension FundsState {
     else { throw .invalidDefinition }
     let old = custody.finding(reported.network, reported.id)
     guard old != nil || custody.findingCount(reported.network) < ConnectorFinding.countMax else {
-      throw .limitReached
+      throw shared.reached(.findings)
     }
     var finding = reported
     finding.isDismissed = reported.isDismissible && old?.isDismissed == true

@@ -37,7 +37,7 @@ extension FundsState {
     else {
       throw .amountInvalid
     }
-    try checkMovementLimit(users)
+    try checkMovementLimit(users, shared)
     shared.ledger.transfer(
       deposit.asset, from: AccountTable.custody, to: account, amount: deposit.amount)
     book(.deposit, deposit.id, record, &shared)
@@ -64,7 +64,7 @@ extension FundsState {
     else {
       throw .insufficientBalance
     }
-    try checkMovementLimit(users)
+    try checkMovementLimit(users, shared)
     shared.ledger.transfer(
       withdrawal.asset, from: account, to: AccountTable.custody, amount: withdrawal.amount)
     book(.withdraw, withdrawal.id, record, &shared)
@@ -91,12 +91,12 @@ extension FundsState {
     guard transfer.amount <= shared.ledger.free(from, transfer.asset) else {
       throw .insufficientBalance
     }
-    try checkMovementLimit(users)
+    try checkMovementLimit(users, shared)
     // Customers' transfers are free, so they must leave room for deposits and withdrawals.
     guard
       key == .admin || shared.settings.behaviour < Behaviour.reservedMovements
         || movements.count < Int(users.policy.movementsMax) / 10 * 9
-    else { throw .limitReached }
+    else { throw shared.reached(.movements) }
     let payee = shared.injector.has(.transferMisdirected) ? AccountTable.fees : to
     shared.ledger.transfer(transfer.asset, from: from, to: payee, amount: transfer.amount)
     book(.transfer, transfer.id, record, &shared)
@@ -162,8 +162,10 @@ extension FundsState {
   }
 
   /// Rejects a new movement once `policy.movementsMax` is reached.
-  func checkMovementLimit(_ users: borrowing UserState) throws(Rejection) {
-    guard movements.count < Int(users.policy.movementsMax) else { throw .limitReached }
+  func checkMovementLimit(_ users: borrowing UserState, _ shared: borrowing SharedState)
+    throws(Rejection)
+  {
+    guard movements.count < Int(users.policy.movementsMax) else { throw shared.reached(.movements) }
   }
 
   private mutating func book(

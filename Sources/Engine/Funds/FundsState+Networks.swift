@@ -20,7 +20,7 @@ extension FundsState {
     guard network.isValid else { throw .invalidDefinition }
     var network = network
     if networks[network.asset, network.name] == nil {
-      guard networks.all.count < Network.countMax else { throw .limitReached }
+      guard networks.all.count < Network.countMax else { throw shared.reached(.networks) }
       // A new asset on an existing chain inherits the chain's shared address.
       if network.sharedAddress.isEmpty {
         network.sharedAddress = networks.chain(network.name)?.sharedAddress ?? ""

@@ -121,7 +121,7 @@ extension FundsState {
       if deposit.state == .pending, old.review.state == .released { return old.unchanged }
     case (.merge, .held):
       try checkOnlyCopy(old)
-      try checkMovementLimit(users)
+      try checkMovementLimit(users, shared)
       (deposit.state, deposit.review.state) = (.credited, .released)
       store(deposit, insteadOf: old, &shared, &events)
       movements.add(.deposit, deposit.id, deposit.record)
@@ -163,7 +163,7 @@ extension FundsState {
     deposit.state = try state(of: deposit, network, isGone: false, shared)
     applyReview(to: &deposit, network, deposit.updatedAt, users, shared)
     if deposit.state == .credited { try checkCredit(deposit, shared) }
-    if deposit.state != .pending { try checkMovementLimit(users) }
+    if deposit.state != .pending { try checkMovementLimit(users, shared) }
     finish(deposit, insteadOf: old, &shared, &events)
     recordHold(deposit, was: reviewed.review, actor, symbols, &shared, &events)
     recordCredit(deposit, users, symbols, &shared, &events)
@@ -192,8 +192,10 @@ extension FundsState {
   ) throws(Rejection) {
     try checkOnlyCopy(old)
     guard old.isConfirmed else { throw .reviewRefused }
-    guard withdrawals.all.count < OpenWithdrawals.countMax else { throw .limitReached }
-    try checkMovementLimit(users)
+    guard withdrawals.all.count < OpenWithdrawals.countMax else {
+      throw shared.reached(.openWithdrawals)
+    }
+    try checkMovementLimit(users, shared)
     // The id does not depend on the time, so a connector recognises a return that is ordered again after a restore.
     var attempt = 1
     while movements.contains(.request, old.returnID(attempt)) { attempt += 1 }

@@ -39,8 +39,10 @@ extension FundsState {
     guard request.amount + request.fee <= shared.ledger.free(account, request.asset) else {
       throw .insufficientBalance
     }
-    guard withdrawals.all.count < OpenWithdrawals.countMax else { throw .limitReached }
-    try checkMovementLimit(users)
+    guard withdrawals.all.count < OpenWithdrawals.countMax else {
+      throw shared.reached(.openWithdrawals)
+    }
+    try checkMovementLimit(users, shared)
     shared.ledger.hold(account, request.asset, amount: request.amount + request.fee)
     var withdrawal = Withdrawal(
       id: request.id, account: request.account, asset: request.asset, amount: request.amount,

@@ -22,6 +22,7 @@ struct FundsState: ~Copyable {
   private(set) var deposits = PendingDeposits()
   /// The number of pending deposits per account.
   private var expected: [AccountID: Int] = [:]
+  private var pendingByNetwork: [String: Int] = [:]
   /// The number of held deposits that lack confirmations, and of those that are neither held nor released.
   private var replaceable: [Depositor: Int] = [:]
   private var undecided: [Depositor: Int] = [:]
@@ -32,13 +33,19 @@ struct FundsState: ~Copyable {
     var asset: AssetID
   }
 
-  static let depositsMax = 100_000
+  /// The limit on `pendingDeposits(countedFor:_:)`. Only tests lower it.
+  var depositsMax = 100_000
 
   /// The amounts that open withdrawals must have locked, for checking the ledger's invariants.
   var holds: [(account: AccountID, asset: AssetID, amount: Int64)] {
     withdrawals.all.filter { $0.account != .custody }.map {
       ($0.account, $0.asset, $0.amount + $0.fee)
     }
+  }
+
+  /// Returns the number of pending deposits that count against a network's limit.
+  func pendingDeposits(countedFor network: String, _ shared: borrowing SharedState) -> Int {
+    shared.isAt(Behaviour.boundedWork) ? pendingByNetwork[network] ?? 0 : deposits.count
   }
 
   func expectsDeposit(_ account: AccountID) -> Bool { expected[account] != nil }
@@ -69,6 +76,7 @@ struct FundsState: ~Copyable {
   private mutating func count(_ deposit: Deposit, _ change: Int, _ shared: borrowing SharedState) {
     func add(to count: inout Int?) { count = count == -change ? nil : (count ?? 0) + change }
     add(to: &expected[deposit.account])
+    add(to: &pendingByNetwork[deposit.network])
     let depositor = depositor(of: deposit, shared)
     if deposit.review.isHeld {
       if !deposit.isConfirmed { add(to: &replaceable[depositor]) }

@@ -32,7 +32,7 @@ extension Exchange {
   @inline(never)
   mutating func resumeActivations(_ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch)
   {
-    guard symbols.states[symbol].waitingOrders > 0 else { return }
+    guard symbols.states[symbol].waitingOrders > 0, !isUncrossing(symbol) else { return }
     let (result, matches) = ((fills.count, preventions.count), work.matches)
     while checkTriggers(symbol, stamp, &events), symbols.states[symbol].status == .trading,
       isAt(Behaviour.boundedWork) ? hasBudget : activationsRun < activationsMax,

@@ -51,6 +51,9 @@ struct Countdowns {
   private var byAccount: [AccountIndex: [Countdown]] = [:]
 
   var first: Countdown? { sorted.first }
+  var count: Int { sorted.count }
+
+  func first(skipping skipped: Int) -> Countdown? { sorted.dropFirst(skipped).first }
 
   func hasCapacity(for account: AccountIndex) -> Bool {
     sorted.count < Self.countMax && byAccount[account]?.count ?? 0 < Self.perAccountMax
@@ -110,8 +113,8 @@ extension Exchange {
   /// - Complexity: O(orders cancelled), plus O(symbols) for each all-symbols countdown.
   mutating func expireCountdowns(_ stamp: Int64, _ events: inout EventBatch) {
     activationsRun = 0
-    var left = countdownCancelsMax
-    while left > 0, var due = countdowns.first, due.deadline <= stamp {
+    var (left, waiting) = (countdownCancelsMax, 0)
+    while left > 0, var due = countdowns.first(skipping: waiting), due.deadline <= stamp {
       left -= 1
       if due.renewedAt != nil {
         end(due)
@@ -120,8 +123,10 @@ extension Exchange {
         due.renewedAt = nil
         start(due)
       }
-      expireDeferred(of: due.account, on: due.symbol, before: due.deadline)
-      if cancelOrders(of: due, &left, stamp, &events) { end(due) }
+      let deadline = due.deadline
+      expireDeferred(of: due.account, on: due.symbol, where: { $0.stamp < deadline })
+      // A countdown that waits for the end of a call must not delay the others.
+      if cancelOrders(of: due, &left, stamp, &events) { end(due) } else { waiting += 1 }
     }
   }
 
@@ -130,13 +135,17 @@ extension Exchange {
     of due: Countdown, _ left: inout Int, _ stamp: Int64, _ events: inout EventBatch
   ) -> Bool {
     let all = symbols.states.indices
-    var isDone = true
+    var (isDone, isHeldByAuction) = (true, false)
     for symbol in due.symbol == .absent ? all : due.symbol..<due.symbol.advanced(by: 1) {
       guard isDone, shared.accounts.states[due.account].openOrders > 0 else { break }
       // Scanning 64 symbols costs about as much as one cancel.
       if symbol.value % 64 == 63 { left -= 1 }
       var slot = shared.accounts.openOrderList(due.account, symbol).head
       guard slot >= 0 else { continue }
+      if isUncrossing(symbol) {
+        isHeldByAuction = true
+        continue
+      }
       // Orders are listed oldest first.
       while slot >= 0, book.orders[view: slot].createdAt < due.deadline {
         guard left > 0 else {
@@ -154,7 +163,7 @@ extension Exchange {
       runActivations(symbol, stamp, &events)
       if injector.has(.countdownSkipsSymbols) { break }
     }
-    return isDone
+    return isDone && !isHeldByAuction
   }
 
   /// The client id reported for cancels caused by a countdown.
@@ -180,7 +189,7 @@ extension Exchange {
       renewedAt: set.yields ? stamp : nil)
     let old = countdowns.replaced(by: new, at: stamp)
     guard old != nil || set.duration == 0 || countdowns.hasCapacity(for: account) else {
-      throw .limitReached
+      throw countdowns.count < Countdowns.countMax ? .limitReached : shared.reached(.countdowns)
     }
     if let old { end(old) }
     if set.duration > 0 { start(new) }

@@ -144,7 +144,9 @@ extension Exchange {
     let limit = filter == 0 ? SymbolFilters.openOrdersMax : min(filter, SymbolFilters.openOrdersMax)
     guard UInt32(open) + orders <= limit else { throw .filterMaxOpenOrders }
     try checkExchangeCount(account, adding: orders)
-    guard book.orders.used + Int(orders) <= Self.openOrdersMax else { throw .limitReached }
+    guard book.orders.used + Int(orders) <= Self.openOrdersMax else {
+      throw shared.reached(.openOrders)
+    }
   }
 
   /// Executes an admitted order and writes the result to `view`, which is passed `inout` to avoid

@@ -20,6 +20,7 @@ extension Exchange {
   /// - Complexity: O(1) if nothing is due.
   public mutating func passTime(to stamp: Int64, _ events: inout EventBatch) {
     work.beginEntry()
+    if !work.uncrossing.isEmpty { continueUncrossing(stamp, &events) }
     if min(countdowns.first?.deadline ?? .max, symbols.deadline) <= stamp {
       makeDueChanges(stamp, &events)
     }
@@ -32,7 +33,8 @@ extension Exchange {
     events.claim()
     // Markets close first, because a cancel can activate orders that trade.
     var budget = countdownCancelsMax
-    for symbol in symbols.scheduled where symbols.deadline(of: symbol) <= stamp {
+    for symbol in symbols.scheduled
+    where symbols.deadline(of: symbol) <= stamp && !isUncrossing(symbol) {
       if isDelisting(symbol, stamp) {
         continueDelisting(symbol, &budget, stamp, &events)
       } else if symbols.states[symbol].status == .auction {
@@ -57,6 +59,7 @@ extension Exchange {
       return .done
     }
     guard !isDelisting(symbol, stamp) else { throw .delistingUnfinished }
+    guard !isUncrossing(symbol) else { throw .auctionUnfinished }
     guard set.status != .trading || symbols.calls[Int(symbol)].count == 0 else {
       throw .auctionRequired
     }
@@ -95,6 +98,7 @@ extension Exchange {
     guard let symbol = symbols.index(of: delist.symbol) else { throw .symbolUnknown }
     guard (0...MarketSchedule.timeMax).contains(delist.time ?? 0) else { throw .invalidDefinition }
     if let time = delist.time, time <= stamp {
+      guard !isUncrossing(symbol) else { throw .auctionUnfinished }
       // The time is stored even if the entry's timestamp is 0.
       symbols[schedule: symbol].delistsAt = max(1, stamp)
       setStatus(symbol, .break, &events)

@@ -45,7 +45,7 @@ extension UserState {
       try funds.checkNoRepeat(proposing: command, proposals.all, stamp)
     }
     while let old = proposals.all.first, old.end <= stamp { end(proposal: 0, &shared) }
-    guard proposals.all.count < Proposal.countMax else { throw .limitReached }
+    guard proposals.all.count < Proposal.countMax else { throw shared.reached(.proposals) }
     // This command's audit record will have the next number.
     let proposal = Proposal(
       number: shared.audit.number + 1, user: table[actor.user].id, key: actor.key,

@@ -71,7 +71,7 @@ extension UserState {
     try check(open.proof, of: user, stamp, shared)
     guard table.sessionCount < UserTable.sessionsMax || isSessionExpired(table.oldest, stamp)
     else {
-      throw .limitReached
+      throw shared.reached(.sessions)
     }
     removeExpiredSessions(stamp, &shared, &events)
     use(open.proof, of: index, stamp, &shared, &events)

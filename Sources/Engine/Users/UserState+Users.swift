@@ -20,7 +20,7 @@ extension UserState {
     else { throw .invalidDefinition }
     try secret.checkCurrent(add.secret)
     guard table.find(add.name) == nil else { throw .personExists }
-    guard table.count < UserTable.countMax else { throw .limitReached }
+    guard table.count < UserTable.countMax else { throw shared.reached(.users) }
     var user = User(
       id: table.nextUser, name: add.name, state: add.state, roles: add.roles, level: add.level,
       createdAt: stamp)
@@ -39,7 +39,7 @@ extension UserState {
       guard shared.accounts.links[Int(index)].owner < 0 else { throw .personExists }
       user.account = account
     case .newAccount:
-      guard shared.accounts.count < AccountTable.countMax else { throw .limitReached }
+      guard shared.accounts.count < AccountTable.countMax else { throw shared.reached(.accounts) }
       user.account = openAccount(of: user.id, stamp, &shared, &events)
     }
     table.add(user)
@@ -63,7 +63,7 @@ extension UserState {
     guard add.user.state == .active, !add.user.roles.isDisjoint(with: .services) else {
       throw .invalidDefinition
     }
-    guard table.sessionCount < UserTable.sessionsMax else { throw .limitReached }
+    guard table.sessionCount < UserTable.sessionsMax else { throw shared.reached(.sessions) }
     let session = Session(
       id: KeyID(openedIn: actor.proposal ?? shared.audit.number + 1), user: table.nextUser,
       scope: .service, token: add.token, openedAt: stamp, usedAt: stamp)

@@ -1,10 +1,10 @@
 // WorkBudget: limits the work of one log entry, and continues unfinished triggers in later entries.
 //
-// A unit is a match, an order of a mass cancel, a deferred request, or one step of a stop towards the book. Half of an
-// entry's budget is for unfinished triggers and half for requests, so that neither can starve the other. An order that
-// has begun to match can exceed its half, up to the limit of matches.
+// A unit is a match, an order of a mass cancel or a call, a deferred request, or one step of a stop towards the book.
+// Requests get half of an entry's budget, and unfinished work has its own share, so that neither starves the other. An
+// order or a mass cancel that has begun can exceed the half, up to the limit of matches or of open orders.
 // Invariants: the count depends only on the replicated state. No limit applies below `Behaviour.boundedWork`.
-// Not here: requests that must wait (DeferredRequests), proposing the entries (Replica).
+// Not here: requests that must wait (Exchange+Deferral), proposing the entries (Replica).
 
 import Schema
 import Wire
@@ -17,8 +17,20 @@ package struct WorkLimits: Hashable, Sendable {
   package var matches = 20_000
   /// The requests that can wait at once.
   package var deferred = 65_536
+  package var deferredPerAccount = 1_000
 
   package init() {}
+
+  /// The units for unfinished work. It adds to the latency of every market, and larger shares do not finish it sooner
+  /// on a busy machine.
+  var unfinished: Int { min(entry / 2, max(250, entry / 16)) }
+
+  /// The limits of an exchange outside a replica, whose caller expects each command to finish.
+  static var withoutBudget: Self {
+    var limits = Self()
+    limits.entry = .max / 4
+    return limits
+  }
 }
 
 /// The work of the current entry and command.
@@ -26,7 +38,9 @@ struct WorkBudget {
   /// Counts the orders that read-only checks visit, which cost time even if the command is rejected.
   final class Visits { var count = 0 }
 
-  var limits = WorkLimits()
+  var limits = WorkLimits.withoutBudget
+  /// The symbols whose calls are ending, in ascending order.
+  var uncrossing: [SymbolIndex] = []
   let visits = Visits()
   /// The matches of the current command or activation.
   var matches = 0
@@ -66,12 +80,13 @@ extension Exchange {
   /// Whether the next entry has work to continue.
   var hasUnfinishedWork: Bool {
     isAt(Behaviour.boundedWork)
-      && (!deferred.isEmpty || triggers.backlog.contains { hasTriggerWork($0) })
+      && (!deferred.isEmpty || !work.uncrossing.isEmpty
+        || triggers.backlog.contains { hasTriggerWork($0) })
   }
 
   /// Returns whether the symbol has prices to check, or activations that can run.
   func hasTriggerWork(_ symbol: SymbolIndex) -> Bool {
-    guard symbols.states[symbol].waitingOrders > 0 else { return false }
+    guard symbols.states[symbol].waitingOrders > 0, !isUncrossing(symbol) else { return false }
     return triggers[symbol].prices.first != nil
       || triggers.heaps.first(triggers[symbol].triggered) != nil
       || symbols.states[symbol].status == .trading
@@ -87,16 +102,16 @@ extension Exchange {
     }
   }
 
-  /// Divides half of the budget among the symbols with unfinished work.
+  /// Divides the share for unfinished work among the symbols that have triggers left.
   @inline(never)
   mutating func continueTriggers(_ stamp: Int64, _ events: inout EventBatch) {
     events.claim()
-    let (busy, half) = (triggers.backlog.filter { hasTriggerWork($0) }, work.limits.entry / 2)
+    let (busy, share) = (triggers.backlog.filter { hasTriggerWork($0) }, work.limits.unfinished)
     triggers.backlog = busy
-    // One large stop can use up the half, so the first turn rotates.
+    // One large stop can use up the share, so the first turn rotates.
     let first = Int(stamp.magnitude % UInt64(max(1, busy.count)))
-    for symbol in busy[first...] + busy[..<first] where work.used < half {
-      work.allow(max(1, half / busy.count))
+    for symbol in busy[first...] + busy[..<first] where work.used < share {
+      work.allow(max(1, share / busy.count))
       resumeActivations(symbol, stamp, &events)
     }
     report(&events)

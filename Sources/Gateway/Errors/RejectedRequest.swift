@@ -20,6 +20,15 @@ struct RejectedRequest {
     case .limitReached where isTransfer:
       rejected("The exchange has reached its limit of funds movements.", .capacity)
 
+    case .accountsFull, .apiKeysFull, .usersFull, .sessionsFull, .assetsFull, .symbolsFull,
+      .openOrdersFull, .waitingRequestsFull, .countdownsFull, .commissionsFull, .proposalsFull,
+      .networksFull, .movementsFull, .openWithdrawalsFull, .reversalsFull, .connectorsFull,
+      .walletsFull, .pendingDepositsFull, .unusedAddressesFull, .findingsFull:
+      rejected("The exchange has reached \(rejection.limitText).", .capacity)
+    case .tooManyWaitingRequests:
+      rejected("The account has reached its limit of waiting requests.", .busy)
+    case .overtakenByCancel:
+      rejected("A mass cancel or a countdown took effect while the request was waiting.", .expired)
     case .timestampAhead: .timestampAhead
     case .deadlinePassed: .outsideWindow
     case .keyUnknown, .keyRevoked, .permissionMissing, .accountUnknown, .proofMissing: .keyRejected
@@ -43,7 +52,8 @@ struct RejectedRequest {
     case .featureRefused: unsupported(code: -2010)
 
     // The rules of a market
-    case .marketClosed, .engineFault, .auctionRequired, .marketStateRefused, .delistingUnfinished:
+    case .marketClosed, .engineFault, .auctionRequired, .marketStateRefused, .delistingUnfinished,
+      .auctionUnfinished:
       invalid("Market is closed.", .halted)
     case .auctionOrderRefused:
       rejected("The market is in an auction, which accepts only LIMIT GTC orders.", .auction)

@@ -66,7 +66,11 @@ extension UserError {
       case .roleMissing, .permissionMissing, .permissionsExceedAccount: .forbidden
       case .sessionUnknown: .login
       case .keyUnknown: .unknown(.key)
-      case .limitReached: .full(.capacity)
+      case .limitReached, .accountsFull, .apiKeysFull, .usersFull, .sessionsFull, .assetsFull,
+        .symbolsFull, .openOrdersFull, .waitingRequestsFull, .countdownsFull, .commissionsFull,
+        .proposalsFull, .networksFull, .movementsFull, .openWithdrawalsFull, .reversalsFull,
+        .connectorsFull, .walletsFull, .pendingDepositsFull, .unusedAddressesFull, .findingsFull:
+        .full(.capacity)
       case .payeesFull: .full()
       case .payeeUnknown: .unknown(.address)
       case .payeeExists: .funds(.known)
@@ -107,7 +111,8 @@ extension UserError {
         .reversalUnknown, .claimedByOther, .networkForbidden, .transactionUnknown, .depositUnknown,
         .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused, .auctionOrderRefused,
         .auctionFull, .auctionSelfTrade, .auctionRequired, .marketStateRefused,
-        .delistingUnfinished, .verificationMissing, .engineFault:
+        .delistingUnfinished, .auctionUnfinished, .overtakenByCancel, .tooManyWaitingRequests,
+        .verificationMissing, .engineFault:
         .state()
       }
   }

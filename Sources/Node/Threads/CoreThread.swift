@@ -348,7 +348,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     Query(
       ticket: 0,
       kind: .response { [queues] model in
-        queues.core.post(.outcomeRead(read.completion(from: try? model.rows.row(read.key))))
+        queues.core.post(.outcomeRead(read.completion(reading: model.rows.row)))
         return Response(body: [])
       }, isLinearizable: false, until: now.monotonic + LoopState.requestTimeout)
   }

@@ -81,6 +81,7 @@ public struct StateMachine: ~Copyable {
     self.hashInterval = hashInterval
     exchange = Exchange(accounts: accounts)
     exchange.newestBehaviour = newestBehaviour
+    exchange.workLimits = WorkLimits()
     duplicates = OutcomeTable(seed: seed)
     marker = .initial
   }
@@ -100,6 +101,7 @@ public struct StateMachine: ~Copyable {
     let marker = try StateSummary(of: rows, newestBehaviour: newestBehaviour).marker
     var exchange = try Exchange(loading: rows, accounts: accounts)
     exchange.newestBehaviour = newestBehaviour
+    exchange.workLimits = WorkLimits()
     let duplicates = try OutcomeTable(
       loading: rows, stamp: marker.stamp, accounts: exchange.nextAccount, seed: seed)
     let (agreement, agreementHash, record) = try Self.agreement(rows)
@@ -187,6 +189,7 @@ public struct StateMachine: ~Copyable {
     marker.stamp = payload.stamp
     if payload.stamp >= marker.windowEnd { marker.windowEnd = 0 }
     duplicates.advance(to: payload.stamp)
+    duplicates.splitsRows = behaviourVersion >= Behaviour.boundedWork
     events.begin(index: index, stamp: payload.stamp)
     if let late = lateRaise {
       lateRaise = nil
@@ -273,8 +276,8 @@ public struct StateMachine: ~Copyable {
     } else if exchange.mayDefer, case let deferral = deferral(position, at: index, stamp),
       deferral != .runsNow
     {
-      if deferral == .waits { return }
-      ReplyCodec.pack(.rejected(.limitReached), at: stamp, into: &outcomes.bytes)
+      guard case .rejected(let reason) = deferral else { return }
+      ReplyCodec.pack(.rejected(reason), at: stamp, into: &outcomes.bytes)
     } else {
       exchange.apply(requests, at: position, stamp: stamp, &events, reply: &outcomes.bytes)
       if !isPlain, let mark = requests.genesis(position),
@@ -298,8 +301,10 @@ public struct StateMachine: ~Copyable {
     _ outcomes: inout AppliedOutcomes
   ) {
     let (header, start) = (deferred.request.header, outcomes.bytes.count)
-    if deferred.isExpired || stamp > header.deadline {
+    if stamp > header.deadline {
       ReplyCodec.pack(.rejected(.deadlinePassed), at: stamp, into: &outcomes.bytes)
+    } else if deferred.isExpired {
+      ReplyCodec.pack(.rejected(.overtakenByCancel), at: stamp, into: &outcomes.bytes)
     } else {
       exchange.apply(inEntry: deferred.request, stamp: stamp, &events, reply: &outcomes.bytes)
     }

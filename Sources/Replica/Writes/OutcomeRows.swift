@@ -5,6 +5,7 @@
 // Value: version u8, entry timestamp i64, then the outcomes. Each outcome is the request id, a u16
 // with the lengths of three packed numbers (NumberPacker), those numbers (deadline relative to the
 // timestamp, account, reply size), and the reply.
+// From `Behaviour.boundedWork` on, a long value continues in further rows, whose keys end with a chunk number u16.
 // Invariants: decoding is bounded and never traps. Outcomes are read in place, without copying.
 // Not here: grouping outcomes into rows, and deleting rows (OutcomeTable).
 
@@ -16,6 +17,8 @@ enum OutcomeRows {
   static let keyBytes = 15
   /// The size limit of a row. An outcome that would exceed it starts a new row.
   static let rowBytesMax = 4096
+  /// The size at which a value with one long reply is split.
+  static let chunkBytes = 64 << 10
   static let headBytes = 9
   /// The maximum size of an outcome, excluding its reply.
   static let outcomeBytes = 32 + 2 + 3 * 8
@@ -38,6 +41,12 @@ enum OutcomeRows {
       $0.storeBytes(of: part.bigEndian, toByteOffset: 11, as: UInt32.self)
       return keyBytes
     }
+  }
+
+  /// Returns the key of a chunk, given that of chunk 0.
+  static func key(_ first: [UInt8], chunk: Int) -> [UInt8] {
+    chunk == 0
+      ? first : first + [UInt8(truncatingIfNeeded: chunk >> 8), UInt8(truncatingIfNeeded: chunk)]
   }
 
   static func name(key: [UInt8]) throws(WireError) -> (index: UInt64, part: UInt32) {

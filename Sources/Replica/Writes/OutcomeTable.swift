@@ -51,7 +51,13 @@ struct OutcomeTable: ~Copyable {
     var index: UInt64
     var part: UInt32
     /// The number of its outcomes that are still retained.
-    var live: UInt32 = 0
+    var live: UInt16 = 0
+    /// The number of stored rows that hold the value. `hash` is the sum of their hashes.
+    var chunks: UInt16 = 1
+
+    var key: [UInt8] {
+      Packer.bytes(OutcomeRows.keyBytes) { OutcomeRows.key(index, part, into: &$0) }
+    }
   }
 
   /// The records that expire in one second, as a list linked by `Record.next`.
@@ -67,6 +73,8 @@ struct OutcomeTable: ~Copyable {
     var replyBytes = 0
   }
 
+  /// Whether long values are stored in chunks.
+  var splitsRows = false
   private let hasher: RequestHasher
   private var records = Slab<Record>()
   private var index = SlotMap()
@@ -104,28 +112,39 @@ struct OutcomeTable: ~Copyable {
     self.init(seed: seed)
     swept = Self.second(stamp)
     var fault: WireError?
-    try rows.scan(prefix: OutcomeRows.prefix) { key, value in
-      do throws(WireError) {
-        try load(key, value, accounts)
-        return true
-      } catch {
-        fault = error
-        return false
+    var chunks: [(key: [UInt8], value: [UInt8])] = []
+    func loadChunks(into table: inout Self) {
+      do throws(WireError) { try table.load(exchange(&chunks, with: []), accounts) } catch {
+        fault = fault ?? error
       }
     }
+    try rows.scan(prefix: OutcomeRows.prefix) { key, value in
+      if let first = chunks.first, key != OutcomeRows.key(first.key, chunk: chunks.count) {
+        loadChunks(into: &self)
+      }
+      chunks.append((key, value))
+      return fault == nil
+    }
+    loadChunks(into: &self)
     if let fault { throw ReplicaError("cannot read a stored request outcome: \(fault)") }
   }
 
   private mutating func load(
-    _ key: [UInt8], _ value: [UInt8], _ accounts: AccountID
+    _ chunks: [(key: [UInt8], value: [UInt8])], _ accounts: AccountID
   ) throws(WireError) {
+    guard let key = chunks.first?.key else { return }
     let (index, part) = try OutcomeRows.name(key: key)
-    guard part < UInt32.max else { throw .invalid("outcome row") }
-    let row = rows.allocate(Row(hash: RowHash.of(key: key, value: value), index: index, part: part))
+    guard part < UInt32.max, let count = UInt16(exactly: chunks.count) else {
+      throw .invalid("outcome row")
+    }
+    let sum = chunks.reduce(UInt128(0)) { $0 &+ RowHash.of(key: $1.key, value: $1.value) }
+    let row = rows.allocate(Row(hash: sum, index: index, part: part, chunks: count))
+    let value = chunks.flatMap(\.value)
     try OutcomeRows.forEach(in: value) { outcome, stamp throws(WireError) in
       let expiry = Self.expiry(stamp: stamp, deadline: outcome.deadline)
       guard expiry > swept else { return }
       guard outcome.account < accounts else { throw .invalid("account") }
+      guard rows[row].live < .max else { throw .invalid("outcome row") }
       add(outcome.id, row, expiry, outcome.account, outcome.reply.count)
     }
     guard rows[row].live > 0 else { throw .invalid("outcome row with only expired outcomes") }
@@ -230,11 +249,29 @@ struct OutcomeTable: ~Copyable {
           key: { OutcomeRows.key(row.index, row.part, into: &$0) }, value: { $0.raw(bytes) })
       }
     }
-    let rowHash = put(openBytes, into: &dirty)
+    let rowHash =
+      openBytes.count > OutcomeRows.chunkBytes && splitsRows
+      ? putChunks() : put(openBytes, into: &dirty)
     rows[open].hash = rowHash
     hash &+= rowHash
     open = -1
     openBytes.removeAll()
+  }
+
+  /// Stores the open row in chunks, and returns the sum of their hashes.
+  @inline(never)
+  private mutating func putChunks() -> UInt128 {
+    var sum: UInt128 = 0
+    for (chunk, start) in stride(from: 0, to: openBytes.count, by: OutcomeRows.chunkBytes)
+      .enumerated()
+    {
+      let key = OutcomeRows.key(rows[open].key, chunk: chunk)
+      let value = Array(openBytes[start..<min(start + OutcomeRows.chunkBytes, openBytes.count)])
+      dirty.put(key, value)
+      sum &+= RowHash.of(key: key, value: value)
+      rows[open].chunks = UInt16(chunk + 1)
+    }
+    return sum
   }
 
   @inline(__always)
@@ -306,6 +343,7 @@ struct OutcomeTable: ~Copyable {
     let row = rows[slot]
     rows.release(slot)
     hash &-= row.hash
+    for chunk in 1..<Int(row.chunks) { dirty.delete(OutcomeRows.key(row.key, chunk: chunk)) }
     dirty.delete(atMost: OutcomeRows.keyBytes) { OutcomeRows.key(row.index, row.part, into: &$0) }
   }
 

@@ -19,16 +19,17 @@ public struct OutcomeRead: Sendable {
   /// The index of the entry that executed the request.
   package var index: UInt64 { row.index }
 
-  /// The key of the row to read.
-  public var key: [UInt8] {
-    Packer.bytes(OutcomeRows.keyBytes) { OutcomeRows.key(row.index, row.part, into: &$0) }
-  }
-
-  /// Returns the response to the retry, given the row's value or `nil` if the read failed. The
-  /// outcome is unknown if the row is missing or corrupt.
-  public func completion(from value: [UInt8]?) -> Completion {
+  /// Returns the response to the retry. The outcome is unknown if a row is missing, unreadable or corrupt.
+  public func completion(reading read: ([UInt8]) throws -> [UInt8]?) -> Completion {
     var completion = Completion(ticket: ticket, outcome: .unknown)
-    guard let value, RowHash.of(key: key, value: value) == row.hash else { return completion }
+    var (value, hash): ([UInt8], UInt128) = ([], 0)
+    for chunk in 0..<Int(row.chunks) {
+      let key = OutcomeRows.key(row.key, chunk: chunk)
+      guard let bytes = try? read(key) else { return completion }
+      value += bytes
+      hash &+= RowHash.of(key: key, value: bytes)
+    }
+    guard hash == row.hash else { return completion }
     try? OutcomeRows.forEach(in: value) { outcome, stamp throws(WireError) in
       guard outcome.id == request else { return }
       let reply = try ReplyCodec.decode(Array(outcome.reply), at: stamp)

@@ -14,6 +14,10 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case permissionMissing = 5
   case tooManyOrders10Seconds = 6
   case tooManyOrdersDay = 7
+  /// A countdown or a mass cancel took effect while the request was waiting.
+  case overtakenByCancel = 267
+  /// The account has its maximum number of waiting requests.
+  case tooManyWaitingRequests = 268
 
   // Orders
   case symbolUnknown = 20
@@ -82,6 +86,8 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case marketStateRefused = 264
   /// A delisting is still expiring the symbol's orders.
   case delistingUnfinished = 265
+  /// An auction is still executing its trades.
+  case auctionUnfinished = 269
 
   // Cancels
   case orderUnknown = 50
@@ -187,6 +193,28 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case walletUnknown = 250
   /// The address is assigned, shared or unknown, so it cannot be retired.
   case addressNotUnused = 251
+
+  // Fixed limits. Below `Behaviour.boundedWork`, all are reported as `limitReached`.
+  case accountsFull = 280
+  case apiKeysFull = 281
+  case usersFull = 282
+  case sessionsFull = 283
+  case assetsFull = 284
+  case symbolsFull = 285
+  case openOrdersFull = 286
+  case waitingRequestsFull = 287
+  case countdownsFull = 288
+  case commissionsFull = 289
+  case proposalsFull = 290
+  case networksFull = 291
+  case movementsFull = 292
+  case openWithdrawalsFull = 293
+  case reversalsFull = 294
+  case connectorsFull = 295
+  case walletsFull = 296
+  case pendingDepositsFull = 297
+  case unusedAddressesFull = 298
+  case findingsFull = 299
 
   // Faults
   /// The engine detected inconsistent state. The command was not applied and its symbol is halted.

@@ -79,6 +79,8 @@ public struct EntryEvents: Equatable, Sendable {
   /// The entry timestamp, in microseconds since 1970.
   public var stamp: Int64
   public var events: [(ordinal: UInt32, event: Event)]
+  /// The ordinal at which the entry continues, if a page ends within it.
+  package var nextOrdinal: UInt32?
 
   /// Numbers the events of an entry, omitting those outside the stored sequence.
   public init(index: UInt64, stamp: Int64, _ all: some Sequence<Event>) {

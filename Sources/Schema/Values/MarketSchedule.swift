@@ -39,6 +39,8 @@ public struct CallAuction: Hashable, Sendable {
   public static let ordersMax = 10_000
   /// The share of `ordersMax` that a main account and its sub-accounts can use.
   public static let ordersPerAccountMax = 200
+  /// The orders that a main account can have even in a full call, from `Behaviour.boundedWork` on.
+  package static let ordersReserved = 5
 }
 
 extension CallAuction: Record {

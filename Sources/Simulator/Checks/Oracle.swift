@@ -50,7 +50,9 @@ struct Oracle: ~Copyable {
     while let waiting = exchange.takeDeferred(at: stamp) {
       let request = waiting.request
       if deferred[request.header.requestID]?.term != entry.term { deferralOutlivedLeader = true }
-      finish(request, unless: waiting.isExpired ? .deadlinePassed : timeError(request), entry)
+      finish(
+        request, unless: timeError(request) ?? (waiting.isExpired ? .overtakenByCancel : nil), entry
+      )
     }
     for (position, request) in payload.requests.enumerated() { take(request, position, entry) }
     let behaviour = exchange.settings.behaviour
@@ -83,7 +85,7 @@ struct Oracle: ~Copyable {
     {
     case .runsNow: finish(request, unless: nil, entry)
     case .waits: deferred[id] = entry.id
-    case .queueFull: finish(request, unless: .limitReached, entry)
+    case .rejected(let reason): finish(request, unless: reason, entry)
     }
   }
 

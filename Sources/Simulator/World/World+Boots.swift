@@ -314,7 +314,7 @@ extension World {
   /// Answers the waiting retries from the stored rows.
   private func readOutcomes(_ node: SimNode, _ boot: Boot) {
     for read in boot.outcomeReads {
-      let completion = read.completion(from: node.store.row(read.key))
+      let completion = read.completion(reading: node.store.row)
       mark(read.index <= node.installed.index.value ? .retryFromSnapshot : .retryFromStore)
       if completion.outcome == .unknown, let ticket = tickets[read.ticket],
         !isForgotten(operations[ticket.operation], by: node)

@@ -1,0 +1,96 @@
+// Exchange+LongUncross: ends a call that exceeds the budget of work over several entries.
+//
+// The orders trade where they are, and only the remainders join the public book, which is therefore never crossed.
+// Invariants: the trades and the final book are those of a call that ends in one command. Until then the status stays
+// `auction`, and no request, countdown, trigger or delisting changes the symbol's orders.
+// Not here: the trades (Exchange+Uncross), the requests that wait (Exchange+Deferral).
+
+import Schema
+import Wire
+
+extension Exchange {
+  func isUncrossing(_ symbol: SymbolIndex) -> Bool {
+    symbols.calls[Int(symbol)].uncrossingPrice != nil
+  }
+
+  /// Returns whether the call can end within one command. Each of its trades closes an order.
+  func fitsBudget(_ symbol: SymbolIndex, at price: Int64) -> Bool {
+    var left = work.limits.entry / 2 - symbols.calls[Int(symbol)].count
+    for side in Side.allCases where price > 0 {
+      var level = bestOpposite(side, symbol)
+      while left >= 0, book.nextMaker(level, for: side, limit: price) >= 0 {
+        left -= Int(book.levels[level].count)
+        level = book.levels[level].worse
+      }
+    }
+    return left >= 0 || !isAt(Behaviour.boundedWork)
+  }
+
+  /// Continues the ends of calls, with half of the share for unfinished work.
+  @inline(never)
+  mutating func continueUncrossing(_ stamp: Int64, _ events: inout EventBatch) {
+    events.claim()
+    work.allow(max(1, work.limits.unfinished / 2))
+    while hasBudget, let symbol = work.uncrossing.first {
+      while hasBudget, let price = symbols.calls[Int(symbol)].uncrossingPrice {
+        advanceUncrossing(symbol, at: price, stamp, &events)
+      }
+      if symbols.states[symbol].waitingOrders > 0 {
+        triggers[symbol].prices.store(symbol, &shared.writer)
+      }
+      noteTriggerWork(symbol)
+    }
+    report(&events)
+  }
+
+  /// Makes the next trade, moves the next remainder to the public book, or reopens the market.
+  private mutating func advanceUncrossing(
+    _ symbol: SymbolIndex, at price: Int64, _ stamp: Int64, _ events: inout EventBatch
+  ) {
+    let (bids, asks) = (symbols.calls[Int(symbol)].bids.best, symbols.calls[Int(symbol)].asks.best)
+    if let (buy, sell) = firstOrders(symbol, at: price) {
+      _ = trade(buy, sell, at: price, stamp, &events)
+      // A trade within the call changes no public level, whose report would do this.
+      symbols.markCounters(symbol)
+    } else if bids >= 0 || asks >= 0 {
+      let slot = book.levels[bids >= 0 ? bids : asks].head
+      work.spend()
+      dequeue(called: slot)
+      makeWorking(slot)
+      book.enqueue(slot, &symbols.states[symbol])
+    } else {
+      setUncrossingPrice(symbol, nil)
+      setStatus(symbol, .trading, &events)
+    }
+  }
+
+  // MARK: Rows
+
+  mutating func setUncrossingPrice(_ symbol: SymbolIndex, _ price: Int64?) {
+    func row(_ price: Int64) -> [UInt8] {
+      var value = ByteWriter(capacity: 9)
+      value.u8(RowValues.version)
+      value.i64(price)
+      return value.bytes
+    }
+    var key = RowKey.start(RowKind.uncrossing)
+    key.u32(SymbolTable.id(symbol).value)
+    let old = exchange(&symbols.calls[Int(symbol)].uncrossingPrice, with: price)
+    shared.writer.write(key.bytes, price.map(row), insteadOf: old.map(row))
+    work.uncrossing = (work.uncrossing + [symbol]).filter { isUncrossing($0) }.sorted()
+  }
+
+  mutating func loadUncrossingPrices(_ rows: any RowReader) throws {
+    try each(rows, RowKind.uncrossing) { exchange, key, value, _ throws(WireError) in
+      var reader = ByteReader(value)
+      try reader.rowVersion()
+      let (id, price) = (SymbolID(try RowKeys.id32(key, RowKind.uncrossing)), try reader.i64())
+      try reader.finish()
+      guard let symbol = exchange.symbols.index(of: id),
+        exchange.symbols.states[symbol].status == .auction, price >= 0
+      else { throw .invalid("uncrossing row") }
+      exchange.symbols.calls[Int(symbol)].uncrossingPrice = price
+      exchange.work.uncrossing.append(symbol)
+    }
+  }
+}
