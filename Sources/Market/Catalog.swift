@@ -115,6 +115,9 @@ public struct Catalog: Sendable {
     return true
   }
 
+  /// Returns whether both are copies of the same version. O(1).
+  package func isIdentical(to other: Catalog) -> Bool { shared === other.shared }
+
   // MARK: Lookups, all O(1)
 
   /// The symbol with this id.

@@ -28,7 +28,7 @@ enum MarketRows {
   static let orderPreventedPrefix: UInt8 = 0x4E  // account, symbol, order id, prevented match id
   static let amendmentPrefix: UInt8 = 0x4F  // account, symbol, order id, execution id
 
-  static let eventPrefix: UInt8 = 0x50  // log index
+  static let eventPrefix: UInt8 = 0x50  // log index, ordinal of a later part
   static let accountEventPrefix: UInt8 = 0x5B  // day, account, log index / 64
   static let eventMarkPrefix: UInt8 = 0x5C  // one row: the extent of the event log
   static let accountChangePrefix: UInt8 = 0x53  // account
@@ -226,6 +226,8 @@ enum MarketRows {
 
   /// The byte offset of the field that follows the time, in a key that starts with a time.
   static let afterTime = 11
+  /// The byte offset of the field that follows the log index in an event's key.
+  static let afterIndex = 11
   /// The byte offsets of the fields that follow the account, and the account and time, in a key.
   static let afterAccount = 11
   static let afterAccountAndTime = 19

@@ -57,9 +57,10 @@ public struct MarketState {
       let entry = events.entries[position]
       CrashContext.applying(entry: entry.index)
       advance(to: entry.stamp, into: &rows, updates: &updates)
-      self.events.begin(entry, into: &rows)
+      self.events.begin(entry, behaviour: behaviour, into: &rows)
       for place in events.positions(of: position) {
         fold(place, of: events, entry, into: &rows, updates: &updates)
+        self.events.splitIfFull(into: &rows)
       }
       endAggregate(into: &rows, updates: &updates)
       endLevels(updates: &updates)

@@ -73,7 +73,7 @@ extension ReadModel {
     return try window.select(fromID: fromID, start: start, end: end, limit: limit)
   }
 
-  /// Returns rolling 24-hour statistics, or `nil` for an unknown symbol. O(minutes with trades).
+  /// Returns rolling 24-hour statistics, or `nil` for an unknown symbol.
   public func ticker24(_ symbol: SymbolID, now: Int64) -> TickerStatistics? {
     ticker(symbol, over: .day1, now: now)
   }

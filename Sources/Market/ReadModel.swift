@@ -24,6 +24,9 @@ public final class ReadModel {
   /// Audit records up to this number have been deleted from the store.
   var removed: UInt64 = 0
   var search = SearchIndex()
+  var withdrawalQueues = WithdrawalQueues()
+  var depositQueues = DepositQueues()
+  var bookmarks: [StatementBookmark] = []
   private var operatorRows: OperatorRows
 
   /// Rebuilds the model from rows stored at `appliedIndex`. `eventDays` is the event retention in
@@ -40,6 +43,7 @@ public final class ReadModel {
     operatorRows = try OperatorRows(rows: rows, catalog: catalog)
     market = try MarketState(rows: rows, catalog: catalog)
     market.events.daysMax = eventDays
+    try loadFundsQueues()
   }
 
   /// Applies a batch of events, appending rows to `batch` and stream updates to `updates`. Returns
@@ -71,8 +75,14 @@ public final class ReadModel {
         let event = events.events[position]
         if catalog.fold(event) { changed = true }
         search.note(event)
-        if case .settingsChanged(let settings) = event { listWithdrawals(settings, into: &batch) }
-        if case .people(.recorded) = event { removeOldRecords(into: &batch) }
+        switch event {
+        case .withdrawalChanged(let withdrawal): withdrawalQueues.note(withdrawal)
+        case .money(.depositChanged(let deposit)): depositQueues.note(deposit)
+        case .settingsChanged(let settings):
+          listWithdrawals(settings, after: events.events.prefix(position), into: &batch)
+        case .people(.recorded): removeOldRecords(into: &batch)
+        default: break
+        }
       }
       operatorRows.note(events, unread, behaviour: catalog.behaviour, into: &batch)
     }

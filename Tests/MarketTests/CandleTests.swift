@@ -166,6 +166,12 @@ import Wire
           quoteQuantity: 1, maker: order, taker: order, makerFee: 0, takerFee: 0,
           makerFeeAsset: AssetID(1), takerFeeAsset: AssetID(1),
           stamp: Self.start + minute * 60_000_000))
+      guard minute % 37 == 0 else { continue }
+      let start = RollingDay.start(endingAt: Self.start + (minute + minute % 1_500) * 60_000_000)
+      var total = Candle(flatAt: 0, openTime: start)
+      for part in day.minutes where part.openTime >= start { total.add(part) }
+      #expect(day.total(since: start).total == total)
+      #expect(day == RollingDay(minutes: day.minutes, previousClose: day.previousClose))
     }
     #expect(day.minutes.count == 1441)
     #expect(day.previousClose == 4000 - 1441)

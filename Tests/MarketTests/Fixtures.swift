@@ -68,6 +68,10 @@ final class Publisher {
 
   init() throws { model = try ReadModel(rows: rows, appliedIndex: 0, stamp: 0) }
 
+  func restart() throws {
+    model = try ReadModel(rows: rows, appliedIndex: model.appliedIndex, stamp: model.stamp)
+  }
+
   /// Folds a batch of events and stores the resulting rows together with the engine's.
   func run(_ events: EventBatch, with rows: RowBatch = RowBatch()) -> [MarketUpdate] {
     var batch = rows

@@ -59,7 +59,7 @@ import Wire
     let (model, account) = (venue.publisher.model, venue.traders[0].account)
     #expect(try model.openWithdrawals(.requested).map(\.id) == ["z"])
     #expect(try model.openWithdrawals(.approved).map(\.id) == ["y"])
-    let waiting = try model.waitingWithdrawals()
+    let waiting = model.waitingWithdrawals()
     #expect(waiting[.requested]?.count == 1 && waiting[.approved]?.count == 1 && waiting.count == 2)
     #expect(waiting[.approved]?.since == (try model.withdrawal("y")?.updatedAt))
     #expect(try model.openWithdrawals(of: account).map(\.id) == ["z", "y"])
@@ -78,6 +78,7 @@ import Wire
       none.delete(row.key)
     }
     venue.publisher.rows.write(none)
+    try venue.publisher.restart()
     #expect(try venue.publisher.model.openWithdrawals(.requested).isEmpty)
     _ = venue.run([(.admin, .setBehaviour(SetBehaviour(version: Behaviour.users)))])
     let (model, account) = (venue.publisher.model, venue.traders[0].account)

@@ -99,7 +99,7 @@ import Wire
     _ = try model.aggregateTrades(symbol, fromID: nil, start: now + 1, end: nil, limit: 5)
     _ = try model.events(from: 0, of: account, limit: 100)
     var statement = try StatementReader(of: account, from: 0, to: now, start: 0, model)
-    while try statement.read(model) == nil {}
+    while !statement.isDone { _ = try statement.read(model) }
     var postings = PostingReader(since: 0)
     while try postings.read(model) != nil {}
     var (events, rows, updates) = (EventBatch(), RowBatch(), [MarketUpdate]())

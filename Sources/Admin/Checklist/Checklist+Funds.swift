@@ -92,7 +92,7 @@ extension Checklist {
 
   private mutating func checkConnectors(of networks: [Network], _ model: ReadModel) throws {
     let (bindings, stock) = (try model.connectorBindings(), try model.unusedAddresses())
-    let recent = try model.reserves(pending: []).flatMap(\.wallets).filter {
+    let recent = try model.reserves().flatMap(\.wallets).filter {
       time - $0.reportedAt < Self.silentMinutes * Self.minute
     }
     for (name, assets) in Dictionary(grouping: networks, by: \.name).sorted(by: { $0.key < $1.key })

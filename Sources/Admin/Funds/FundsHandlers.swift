@@ -230,6 +230,7 @@ struct FundsHandlers: AdminHandlers {
     let account = name == nil ? nil : try context.fundsAccount(name ?? "")
     let review = try context.queryChoice("review", of: Review.names)
     let orLevel = try context.queryChoice("or", of: ["level"]) != nil
+    let reviewState = Review.State.allCases.first { Review($0).text == review }
     let stateName = context.queryText("state")
     let state = DepositState.allCases.first { $0.text == stateName }
     guard stateName == nil || state != nil, account != nil || state ?? .pending == .pending else {
@@ -241,19 +242,16 @@ struct FundsHandlers: AdminHandlers {
     let limit = Int(maximum ?? Self.withdrawalsPerPageMax)
     return .read(linearizable: true) { model in
       do {
-        let found =
-          if let account {
-            try model.deposits(account.id, before: nil, limit: limit)
-          } else {
-            Array(try model.pendingDeposits(limit: review == nil ? 1_000 : .max).reversed())
-          }
-        let wanted = found.filter {
+        let isWanted: (Deposit) -> Bool = {
           (state == nil || $0.state == state)
-            && (review == nil || $0.review.text == review
+            && (review == nil || $0.review.state == reviewState
               || orLevel && model.catalog.directory.missingLevel(of: $0, at: context.time) != nil)
         }
+        let wanted =
+          try account.map { try model.deposits($0.id, before: nil, limit: limit).filter(isWanted) }
+          ?? model.pendingDeposits(limit: limit, where: isWanted)
         return AdminResponse.list(
-          "deposits", account == nil ? Array(wanted.prefix(limit)) : wanted, at: model.appliedIndex
+          "deposits", wanted, at: model.appliedIndex
         ) {
           Self.write($0, model.catalog, at: context.time, to: &$1)
         }

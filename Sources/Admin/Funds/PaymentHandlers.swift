@@ -22,7 +22,7 @@ struct PaymentHandlers: AdminHandlers {
     let (connector, isConnector) = (context.connector, context.isConnector)
     return .reading { model in
       let bindings = isConnector ? try model.connectorBindings() : []
-      let isWanted = { (payment: Withdrawal) -> Bool in
+      let isWanted = { (payment: PaymentClass) -> Bool in
         guard query.includes(payment.network), !payment.isPaidByHand else { return false }
         return payment.state == .approved
           ? bindings.allow(connector, on: payment.network) : payment.connector == connector
@@ -30,8 +30,8 @@ struct PaymentHandlers: AdminHandlers {
       var page = try model.payments(
         in: query.isEmpty ? [.approved] : [.approved, .sending, .sent], after: query.after,
         limit: query.limit, where: isWanted)
-      if query.isEmpty {
-        page.items += try model.claimedWithdrawals().filter(isWanted)
+      for state in [WithdrawalState.sending, .sent] where query.isEmpty {
+        page.items += try model.payments(in: [state], limit: .max, where: isWanted).items
       }
       return AdminResponse.page("withdrawals", page.items, next: page.next, at: model.appliedIndex)
       {

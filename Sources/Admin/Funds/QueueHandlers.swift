@@ -10,23 +10,20 @@ import Schema
 struct QueueHandlers: AdminHandlers {
   let context: AdminContext
 
-  /// The number of pending deposits that one request examines, oldest first.
-  private static let depositsMax = 10_000
-
   /// Lists the withdrawals that await review, or with `stage=payment` the approved ones that are not
   /// confirmed yet. `?offset=N&limit=N` -> `{withdrawals, next, total}`, oldest first.
   func listWithdrawals() throws(AdminRequestError) -> Action {
-    let states: [WithdrawalState]
+    let inReview: Bool
     switch context.queryText("stage") {
-    case nil, "review": states = [.requested]
-    case "payment": states = [.approved, .sending, .sent]
+    case nil, "review": inReview = true
+    case "payment": inReview = false
     default: throw .failure(AdminFailure(400, "stage must be review or payment"))
     }
     let page = try context.offsetPage()
     return .read(linearizable: true) { model in
       guard
         let (items, total) = try? model.withdrawalQueue(
-          states, offset: page.offset, limit: page.limit),
+          inReview: inReview, offset: page.offset, limit: page.limit),
         let reversals = try? model.openReversals()
       else { return AdminResponse.unreadable }
       let reversed = Set(reversals.map { model.catalog.mainAccount(of: $0.account) })
@@ -55,11 +52,11 @@ struct QueueHandlers: AdminHandlers {
     }
     let page = try context.offsetPage()
     return .read(linearizable: true) { model in
-      guard let pending = try? model.pendingDeposits(limit: Self.depositsMax) else {
-        return AdminResponse.unreadable
-      }
-      let all = pending.filter { ($0.review.state == .held) == (review != nil) }
-      return AdminResponse.list("deposits", all, page: page, at: model.appliedIndex) {
+      let (items, total) = model.depositQueue(
+        held: review != nil, offset: page.offset, limit: page.limit)
+      return AdminResponse.list(
+        "deposits", items, at: model.appliedIndex, rest: { page.write(total: total, to: &$0) }
+      ) {
         FundsHandlers.write($0, model.catalog, at: context.time, to: &$1)
       }
     }

@@ -76,12 +76,12 @@ struct EventHandlers: AdminHandlers {
   ) throws -> Response {
     var lines: [UInt8] = []
     var left = limit
-    var index = start.index
+    var (index, ordinal) = (start.index, start.ordinal)
     // The client may already have every event of the first entry, so keep reading.
-    while left > 0, case let entries = try model.events(from: index, limit: left),
+    while left > 0, case let entries = try model.events(from: index, ordinal: ordinal, limit: left),
       let last = entries.last
     {
-      index = last.index + 1
+      (index, ordinal) = last.nextOrdinal.map { (last.index, $0) } ?? (last.index + 1, 0)
       for entry in entries {
         for (ordinal, event) in entry.events where left > 0 {
           let number = EventNumber(index: entry.index, ordinal: ordinal)

@@ -39,6 +39,7 @@ public struct UserDataRenderer {
   private var stamp: Int64 = 0
   /// Balances that the current command changed.
   private var positions: [Position] = []
+  private var positionIndexes: [AccountID: Int] = [:]
   /// A funds event whose messages depend on the event that follows it.
   private var deferred: (event: Event, number: EventNumber)?
   /// Lists an account once for each event in this entry that produced two messages for it. Every message needs a unique
@@ -60,22 +61,37 @@ public struct UserDataRenderer {
   public mutating func render(index: UInt64, stamp: Int64, _ events: some Sequence<Event>) {
     self.stamp = stamp
     var number = EventNumber(index: index, ordinal: 0)
-    extraEvents.removeAll()
     for event in events {
-      if deferred != nil { flushFunds(before: event) }
-      if case .balanceChanged(let change) = event {
-        note(change, number)
-      } else {
-        flushPositions()
-        var isWanted = false
-        event.forEachAccount { if !units($0).isEmpty { isWanted = true } }
-        if isWanted { publish(event, number) }
-        if case .people(.sessionEnded(let id)) = event { revoke(Revocation(session: id)) }
-      }
+      add(event, number)
       number.ordinal += event.numbers
     }
+    endEntry()
+  }
+
+  /// Renders stored events, which may lack those of other accounts.
+  mutating func render(_ entry: EntryEvents) {
+    stamp = entry.stamp
+    for (ordinal, event) in entry.events {
+      if let deferred, deferred.number.ordinal + 1 < ordinal { flushFunds(before: nil) }
+      add(event, EventNumber(index: entry.index, ordinal: ordinal))
+    }
+    endEntry()
+  }
+
+  private mutating func add(_ event: Event, _ number: EventNumber) {
+    if deferred != nil { flushFunds(before: event) }
+    if case .balanceChanged(let change) = event { return note(change, number) }
+    flushPositions()
+    var isWanted = false
+    event.forEachAccount { if !units($0).isEmpty { isWanted = true } }
+    if isWanted { publish(event, number) }
+    if case .people(.sessionEnded(let id)) = event { revoke(Revocation(session: id)) }
+  }
+
+  private mutating func endEntry() {
     flushFunds(before: nil)
     flushPositions()
+    extraEvents.removeAll()
   }
 
   // MARK: Events
@@ -166,16 +182,18 @@ public struct UserDataRenderer {
   // MARK: Balances
 
   private mutating func note(_ change: BalanceChange, _ number: EventNumber) {
-    if let at = positions.firstIndex(where: { $0.account == change.account }) {
+    if let at = positionIndexes[change.account] {
       positions[at].balances.append(change)
       positions[at].number = number
     } else if !units(change.account).isEmpty {
+      positionIndexes[change.account] = positions.count
       positions.append(Position(account: change.account, number: number, balances: [change]))
     }
   }
 
   private mutating func flushPositions() {
     for position in positions {
+      positionIndexes[position.account] = nil
       send(position.account, "outboundAccountPosition", position.number) { json, unit in
         json.time("u", stamp, unit)
         json.key("B")

@@ -70,7 +70,7 @@ public struct UserDataSubscription: Sendable {
 
   // MARK: Pages
 
-  /// The target number of events per page. A page has at least one log entry, so it may be longer.
+  /// The target number of events per page. A page has at least one stored row, so it may be longer.
   private static let pageEvents = 500
 
   /// Reads the next page, with one event per line. Pass the result to `take`.
@@ -87,9 +87,7 @@ public struct UserDataSubscription: Sendable {
           guard event.number > last else { return }
           lines += event.json + [UInt8(ascii: "\n")]
         })
-      for entry in entries {
-        renderer.render(index: entry.index, stamp: entry.stamp, entry.events.map(\.event))
-      }
+      for entry in entries { renderer.render(entry) }
       return lines
     }
   }
@@ -103,19 +101,24 @@ public struct UserDataSubscription: Sendable {
     return { model in
       guard last.index <= model.appliedIndex else { return .error(.eventAhead(last)) }
       // The client may have received only some of the events of its last log entry.
-      let start = last.ordinal == .max ? last.index + 1 : last.index
-      guard start >= model.oldestEvent else {
+      let start = last.next
+      guard start.index >= model.oldestEvent else {
         return .error(.eventsGone(oldest: model.oldestEvent))
       }
       guard let isKnown = try? claim.map(model.contains) ?? true,
-        let entries = try? model.events(from: start, of: account, limit: Self.pageEvents)
+        let entries = try? model.events(
+          from: start.index, ordinal: start.ordinal, of: account, limit: Self.pageEvents)
       else { return .error(.unexpected) }
       guard isKnown else { return .error(.eventReplaced(last)) }
       let lines = render(entries, last, model.catalog)
       // Stop at the end of the log, so that even an account active in every entry catches up.
-      let isLast = entries.last.map { $0.index >= model.appliedIndex } ?? true
+      let isLast =
+        entries.last.map { $0.index >= model.appliedIndex && $0.nextOrdinal == nil } ?? true
       var response = Response(status: isLast ? 200 : 206, body: lines)
-      let end = entries.last.map { EventNumber(index: $0.index, ordinal: .max) } ?? last
+      let end =
+        entries.last.map {
+          EventNumber(index: $0.index, ordinal: $0.nextOrdinal.map { max($0, 1) - 1 } ?? .max)
+        } ?? last
       response.headers = [("Next", end.description)]
       return response
     }

@@ -11,7 +11,8 @@ package enum CSV {
   package static func cell(_ text: String) -> String {
     var text = text
     if let first = text.utf8.first, "=+-@\t\r\0".utf8.contains(first) { text = "'" + text }
-    guard text.utf8.contains(where: { "\",\r\n".utf8.contains($0) }) else { return text }
+    let isSpecial = { (byte: UInt8) in byte <= UInt8(ascii: ",") && "\",\r\n".utf8.contains(byte) }
+    guard text.utf8.contains(where: isSpecial) else { return text }
     // Work on scalars: a quote followed by a combining mark is not the Character `"`.
     var quoted = "\"".unicodeScalars
     for scalar in text.unicodeScalars {

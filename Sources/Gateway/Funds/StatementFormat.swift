@@ -30,7 +30,12 @@ public enum StatementFormat: String, CaseIterable, Sendable {
     }
   }
 
-  /// Returns the row for a line, or `nil` if the format omits the line or has it in another row.
+  /// Returns the first cell of a row.
+  func text(ofTime time: Int64) -> String {
+    self == .ledger ? CivilTime.iso(time) : CivilTime.text(time) + " UTC"
+  }
+
+  /// Returns the other cells, or `nil` if the format omits the line or has it in another row.
   func cells(_ line: Statement.Line, _ catalog: Catalog) -> [String]? {
     self == .ledger ? Self.ledgerCells(line, catalog) : Self.koinlyCells(line, catalog)
   }
@@ -39,7 +44,7 @@ public enum StatementFormat: String, CaseIterable, Sendable {
     let (amount, asset) = text(line.amount, line.asset, catalog)
     let isIn = line.amount > 0 || line.amount == 0 && line.kind == .opening
     var cells = [
-      CivilTime.iso(line.time), "\(line.kind)", asset, isIn ? amount : "", isIn ? "" : amount,
+      line.kind.rawValue, asset, isIn ? amount : "", isIn ? "" : amount,
     ]
     if let trade = line.trade, let symbol = catalog.symbol(trade.symbol) {
       cells += [
@@ -55,7 +60,7 @@ public enum StatementFormat: String, CaseIterable, Sendable {
   private static func koinlyCells(_ line: Statement.Line, _ catalog: Catalog) -> [String]? {
     let own = text(line.amount, line.asset, catalog)
     var (other, fee, label) = (("", ""), ("", ""), "")
-    var description = "\(line.kind) \(line.reference)"
+    var description = "\(line.kind.rawValue) \(line.reference)"
     if let trade = line.trade, let symbol = catalog.symbol(trade.symbol) {
       description = "\(symbol.name) trade \(trade.id.value) order \(trade.order.value)"
       if line.kind == .trade, line.asset == symbol.base {
@@ -74,7 +79,7 @@ public enum StatementFormat: String, CaseIterable, Sendable {
     }
     let (sent, received) = line.amount < 0 ? (own, other) : (other, own)
     return [
-      CivilTime.text(line.time) + " UTC", sent.0, sent.1, received.0, received.1, fee.0, fee.1, "",
+      sent.0, sent.1, received.0, received.1, fee.0, fee.1, "",
       "", label, description, line.transaction,
     ]
   }

@@ -11,17 +11,10 @@ public struct StatementTable: Sendable {
   public typealias Scheduler =
     @Sendable (@escaping @Sendable (ReadModel) throws -> Action) -> Action
 
-  /// Rendering this many lines takes about 2 ms, during which streams and other reads wait.
-  static let linesPerChunk = 250
-
-  private let catalog: Catalog
+  private var reader: StatementReader
   private let format: StatementFormat
-  private(set) var bytes: [UInt8]
-
-  init(_ catalog: Catalog, _ format: StatementFormat = .ledger) {
-    (self.catalog, self.format) = (catalog, format)
-    bytes = Array((format.header + "\r\n").utf8)
-  }
+  /// The text of each step. A step works on a copy of the table, which must not copy the earlier text.
+  private var chunks: [[UInt8]]
 
   /// Reads and renders a page in chunks, yielding to other reads between them.
   ///
@@ -33,35 +26,39 @@ public struct StatementTable: Sendable {
     next: @escaping @Sendable (Int64) -> String,
     again: @escaping Scheduler
   ) throws -> Action {
-    var reader = reader
-    guard let statement = try reader.read(model) else {
-      return again { [reader] model in try page(reader, as: format, model, next: next, again: again)
-      }
-    }
-    var response = Response(body: [])
+    var table = StatementTable(
+      reader: reader, format: format, chunks: [Array((format.header + "\r\n").utf8)])
+    table.reader.hasBalances = format == .ledger
+    return try table.step(model, next, again)
+  }
+
+  private func step(
+    _ model: ReadModel, _ next: @escaping @Sendable (Int64) -> String, _ again: @escaping Scheduler
+  ) throws -> Action {
+    var table = self
+    let lines = try table.reader.read(model)
+    if !lines.isEmpty { table.chunks.append(text(of: lines, model.catalog)) }
+    guard table.reader.isDone else { return again { [table] in try table.step($0, next, again) } }
+    var response = Response(body: table.chunks.flatMap { $0 })
     response.index = model.appliedIndex
     response.type = "text/csv; charset=utf-8; header=present"
     response.headers = [("Content-Disposition", "attachment; filename=\"statement.csv\"")]
-    if let time = statement.next { response.headers.append(("X-Castle-Next", next(time))) }
-    return StatementTable(model.catalog, format).render(statement.lines[...], into: response, again)
-  }
-
-  private func render(
-    _ lines: ArraySlice<Statement.Line>, into response: Response, _ again: @escaping Scheduler
-  ) -> Action {
-    var (table, response) = (self, response)
-    for line in lines.prefix(Self.linesPerChunk) { table.add(line) }
-    let rest = lines.dropFirst(Self.linesPerChunk)
-    guard rest.isEmpty else {
-      return again { [table, response] _ in table.render(rest, into: response, again) }
-    }
-    response.body = table.bytes
+    if let time = table.reader.next { response.headers.append(("X-Castle-Next", next(time))) }
     return .respond(response)
   }
 
-  mutating func add(_ line: Statement.Line) {
-    guard let cells = format.cells(line, catalog) else { return }
-    bytes += cells.map(CSV.cell).joined(separator: ",").utf8
-    bytes += "\r\n".utf8
+  private func text(of lines: [Statement.Line], _ catalog: Catalog) -> [UInt8] {
+    var (bytes, time): ([UInt8], (value: Int64?, text: String)) = ([], (nil, ""))
+    for line in lines {
+      guard let cells = format.cells(line, catalog) else { continue }
+      if time.value != line.time { time = (line.time, format.text(ofTime: line.time)) }
+      bytes += time.text.utf8
+      for cell in cells {
+        bytes.append(UInt8(ascii: ","))
+        if !cell.isEmpty { bytes += CSV.cell(cell).utf8 }
+      }
+      bytes += "\r\n".utf8
+    }
+    return bytes
   }
 }

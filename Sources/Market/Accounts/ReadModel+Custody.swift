@@ -42,11 +42,6 @@ package struct CustodyPage<Element> {
 
 // Reserves.
 extension ReadModel {
-  /// Returns the reserve of every asset that is owed or has a wallet report, in asset order.
-  public func reserves() throws -> [Reserve] {
-    try reserves(pending: try pendingDeposits(limit: .max))
-  }
-
   /// Returns the time of the asset's newest wallet report, or `nil` if there is none.
   public func newestReport(of asset: AssetID) throws -> Int64? {
     let holdings = try rows.collect(prefix: EngineRows.holdingPrefix, EngineRows.decodeHolding)
@@ -55,23 +50,22 @@ extension ReadModel {
     return (unnamed + wallets.filter { $0.asset == asset }.map(\.reportedAt)).max()
   }
 
-  /// Like `reserves()`, for a caller that has already read all pending deposits.
-  public func reserves(pending: [Deposit]) throws -> [Reserve] {
+  /// Returns the reserve of every asset that is owed or has a wallet report, in asset order.
+  public func reserves() throws -> [Reserve] {
     func totals(_ account: AccountID) throws -> [AssetID: Int64] {
       try balances(account).reduce(into: [:]) { $0[$1.asset] = $1.free + $1.locked }
     }
     let (custody, fees) = (try totals(.custody), try totals(.fees))
     let holdings = try rows.collect(prefix: EngineRows.holdingPrefix, EngineRows.decodeHolding)
     let wallets = try rows.collect(prefix: EngineRows.walletPrefix, EngineRows.decodeWallet)
-    let sent = try openWithdrawals(.sent, limit: .max)
-    let confirmed = pending.filter(\.isConfirmed)
+    let sent = withdrawalQueues.queues.filter { $0.kind.state == .sent }
     return try catalog.assets.map(\.id).map { asset in
       var reserve = Reserve(
         asset: asset, owed: 0 - (custody[asset] ?? 0), fees: fees[asset] ?? 0, inFlight: 0)
       reserve.wallets = wallets.filter { $0.asset == asset }
       reserve.unnamed = holdings.first { $0.asset == asset }
-      reserve.addUp(sent: sent.filter { $0.asset == asset })
-      reserve.uncredited = sum(confirmed.filter { $0.asset == asset }.map(\.amount))
+      reserve.addUp(sent: sent.filter { $0.kind.asset == asset })
+      reserve.uncredited = Int64(clamping: depositQueues.confirmed[asset] ?? 0)
       let key = EngineRows.arrearsKey(asset)
       if let row = try rows.row(key) {
         reserve.arrears = try EngineRows.decodeArrears(key: key, value: row).amount
@@ -85,21 +79,27 @@ extension Reserve {
   /// Computes `holding` and `inFlight` from the reports.
   ///
   /// A payment that a report still includes must not also count as in flight, or it would hide a shortfall.
-  fileprivate mutating func addUp(sent: [Withdrawal]) {
+  fileprivate mutating func addUp(sent: [WithdrawalQueues.Queue]) {
     var reports = wallets.map { (amount: $0.amount, time: $0.reportedAt) }
     if let unnamed { reports.append((unnamed.amount, unnamed.reportedAt)) }
     guard let oldest = reports.map(\.time).min() else { return }
     holding = Holding(asset: asset, amount: sum(reports.map(\.amount)), reportedAt: oldest)
-    for network in Set(sent.map(\.network)).sorted() {
-      let payments = sent.filter { $0.network == network }
+    for network in Set(sent.map(\.kind.network)).sorted() {
+      let payments = sent.filter { $0.kind.network == network }
+      var amount = payments.reduce(0) { $0 + $1.amount }
       let own = wallets.filter { $0.network == network }
       let stated = own.compactMap(\.inFlight)
       if stated.isEmpty {
         let time = own.map(\.reportedAt).min() ?? unnamed?.reportedAt ?? 0
-        inFlight = sum([inFlight] + payments.filter { $0.updatedAt <= time }.map(\.amount))
+        for queue in payments {
+          for later in queue.byUpdate.descending.prefix(while: { $0.key.time > time }) {
+            amount -= Int128(later.value)
+          }
+        }
       } else {
-        inFlight = sum([inFlight, min(sum(stated), sum(payments.map(\.amount)))])
+        amount = min(amount, Int128(sum(stated)))
       }
+      inFlight = Int64(clamping: Int128(inFlight) + amount)
     }
   }
 }

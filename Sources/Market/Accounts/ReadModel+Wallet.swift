@@ -84,34 +84,35 @@ extension ReadModel {
   public func openWithdrawals(
     _ state: WithdrawalState, limit: Int = 1_000
   ) throws -> [Withdrawal] {
-    try withdrawalQueue([state], offset: 0, limit: limit).page
+    try payments(in: [state], limit: limit) { _ in true }.items
   }
 
-  /// Returns a page of the withdrawals in these open states, oldest first, and their total number.
+  /// Returns a page of the withdrawals that await review, or of the other open ones, oldest first, and their number.
   public func withdrawalQueue(
-    _ states: [WithdrawalState], offset: Int, limit: Int
+    inReview: Bool, offset: Int, limit: Int
   ) throws -> (page: [Withdrawal], total: Int) {
-    let all = try open(RowKey.start(MarketRows.openWithdrawalPrefix).bytes)
-      .filter { row in states.contains { $0.rawValue == row.state } }
-      .sorted { ($0.time, $0.id) < ($1.time, $1.id) }
-    return (try all.dropFirst(offset).prefix(limit).compactMap { try withdrawal($0.id) }, all.count)
+    let queue = inReview ? withdrawalQueues.inReview : withdrawalQueues.inPayment
+    return (
+      try queue.page(skipping: offset, limit: limit).compactMap { try withdrawal($0.key.id) },
+      queue.count
+    )
   }
 
   /// Returns, for each open state, the number of withdrawals and the earliest time at which one
   /// entered it.
-  public func waitingWithdrawals() throws -> [WithdrawalState: (count: Int, since: Int64)] {
-    try open(RowKey.start(MarketRows.openWithdrawalPrefix).bytes).reduce(into: [:]) {
-      guard let state = WithdrawalState(rawValue: $1.state) else { return }
-      let (count, since) = $0[state] ?? (0, .max)
-      $0[state] = (count + 1, min(since, $1.since))
+  public func waitingWithdrawals() -> [WithdrawalState: (count: Int, since: Int64)] {
+    withdrawalQueues.queues.reduce(into: [:]) {
+      guard let oldest = $1.byUpdate.first?.key.time else { return }
+      let (count, since) = $0[$1.kind.state] ?? (0, .max)
+      $0[$1.kind.state] = (count + $1.byUpdate.count, min(since, oldest))
     }
   }
 
   /// Returns an account's open withdrawals, oldest first.
   public func openWithdrawals(of account: AccountID) throws -> [Withdrawal] {
-    try open(MarketRows.key(MarketRows.openWithdrawalPrefix, account).bytes).compactMap {
-      try withdrawal($0.id)
-    }
+    try ids(
+      MarketRows.key(MarketRows.openWithdrawalPrefix, account), at: MarketRows.afterAccountAndTime
+    ).compactMap { try withdrawal($0) }
   }
 
   /// Returns the amount per asset locked by the account's open withdrawals, including fees. It is
@@ -122,23 +123,38 @@ extension ReadModel {
     }
   }
 
-  /// Returns up to `limit` deposits that await confirmations, oldest first.
-  public func pendingDeposits(limit: Int = 1_000) throws -> [Deposit] {
-    let prefix = RowKey.start(MarketRows.pendingDepositPrefix).bytes
-    return try rows.collect(prefix: prefix, limit: limit) { key, _ throws(WireError) in
-      try MarketRows.id(key, at: MarketRows.afterTime)
-    }.compactMap { try deposit($0) }
+  /// Returns a page of the pending deposits that are held, or of the others, oldest first, and their total number.
+  public func depositQueue(held: Bool, offset: Int, limit: Int) -> (page: [Deposit], total: Int) {
+    let queue = held ? depositQueues.held : depositQueues.others
+    return (queue.page(skipping: offset, limit: limit).map(\.value), queue.count)
+  }
+
+  /// Returns up to `limit` matching pending deposits, newest first. It examines them in memory.
+  public func pendingDeposits(limit: Int, where isWanted: (Deposit) -> Bool) -> [Deposit] {
+    var found: [(key: QueuePlace, value: Deposit)] = []
+    for queue in [depositQueues.held, depositQueues.others] {
+      let end = found.count + limit
+      for element in queue.descending where isWanted(element.value) {
+        found.append(element)
+        if found.count >= end { break }
+      }
+    }
+    return found.sorted { $0.key > $1.key }.prefix(limit).map(\.value)
   }
 
   /// Indexes existing withdrawals when the cluster reaches `Behaviour.users`.
-  func listWithdrawals(_ settings: ExchangeSettings, into batch: inout RowBatch) {
+  func listWithdrawals(
+    _ settings: ExchangeSettings, after unstored: some Sequence<Event>, into batch: inout RowBatch
+  ) {
     guard settings.behaviour >= Behaviour.users else { return }
     do {
       guard try self.settings().behaviour < Behaviour.users else { return }
       let history = HistoryRows()
       try rows.each(EngineRows.withdrawalPrefix, EngineRows.decodeWithdrawal) {
         history.changed($0, into: &batch)
+        withdrawalQueues.note($0)
       }
+      for case .withdrawalChanged(let newer) in unstored { withdrawalQueues.note(newer) }
     } catch {
       preconditionFailure("the stored withdrawals cannot be read: \(error)")
     }
@@ -169,18 +185,6 @@ extension ReadModel {
     return found
   }
 
-  private func open(
-    _ prefix: [UInt8]
-  ) throws -> [(time: Int64, id: String, state: UInt8, since: Int64)] {
-    try rows.collect(prefix: prefix) { key, value throws(WireError) in
-      var reader = try MarketRows.open(value)
-      return (
-        try MarketRows.number(key, at: MarketRows.afterAccount),
-        try MarketRows.id(key, at: MarketRows.afterAccountAndTime), try reader.u8(),
-        try reader.i64()
-      )
-    }
-  }
 }
 
 // Custody.
@@ -188,24 +192,21 @@ extension ReadModel {
   /// Returns up to `limit` matching withdrawals in the given open states, oldest first. The cursor is a request
   /// time and an id, so a withdrawal keeps its place when its state changes.
   package func payments(
-    in states: [WithdrawalState], after: [UInt8]?, limit: Int, where isWanted: (Withdrawal) -> Bool
+    in states: [WithdrawalState], after: [UInt8]? = nil, limit: Int,
+    where isWanted: (PaymentClass) -> Bool
   ) throws -> CustodyPage<Withdrawal> {
-    let found = try open(RowKey.start(MarketRows.openWithdrawalPrefix).bytes)
-      .filter { entry in states.contains { $0.rawValue == entry.state } }
-      .map { (id: $0.id, place: Hex.encode(UInt64(bitPattern: $0.time)) + Hex.encode($0.id.utf8)) }
-    let start = after.map { Hex.encode($0) } ?? ""
-    var page = CustodyPage<Withdrawal>(items: [])
-    for entry in found.filter({ $0.place > start }).sorted(by: { $0.place < $1.place }) {
-      guard let payment = try withdrawal(entry.id), isWanted(payment) else { continue }
-      page.items.append(payment)
-      if page.items.count == limit { return CustodyPage(items: page.items, next: entry.place) }
+    let start = after.map { cursor in
+      let time = cursor.prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+      return QueuePlace(
+        time: Int64(clamping: time), id: String(decoding: cursor.dropFirst(8), as: UTF8.self))
     }
-    return page
-  }
-
-  /// Returns all withdrawals that are `sending`, then all that are `sent`, each oldest first.
-  public func claimedWithdrawals() throws -> [Withdrawal] {
-    try [.sending, .sent].flatMap { try openWithdrawals($0, limit: .max) }
+    let places = withdrawalQueues.places(after: start, limit: limit) {
+      states.contains($0.state) && isWanted($0)
+    }
+    let last = places.count == limit ? places.last : nil
+    return CustodyPage(
+      items: try places.compactMap { try withdrawal($0.id) },
+      next: last.map { Hex.encode(UInt64(bitPattern: $0.time)) + Hex.encode($0.id.utf8) })
   }
 
   /// Returns the reversal of a deposit, open or cleared.

@@ -11,6 +11,8 @@ struct RollingDay: Equatable, Sendable {
   static let length: Int64 = 86_400_000_000
 
   private(set) var minutes: [Candle] = []
+  /// The totals per hour of all minutes but the last. Only hours that start within the day are kept.
+  private var hours: [Candle] = []
   /// The last price before the first retained minute; 0 if there was no earlier trade.
   private(set) var previousClose: Int64 = 0
 
@@ -19,6 +21,10 @@ struct RollingDay: Equatable, Sendable {
   init(minutes: [Candle], previousClose: Int64) {
     self.minutes = minutes
     self.previousClose = previousClose
+    guard let last = minutes.last else { return }
+    for minute in minutes.dropLast() {
+      addToHours(minute, since: Self.start(endingAt: last.openTime))
+    }
   }
 
   /// Returns the start of the 24 hours ending at `time`, rounded down to a whole minute.
@@ -31,6 +37,7 @@ struct RollingDay: Equatable, Sendable {
       return
     }
     let start = Self.start(endingAt: trade.stamp)
+    if let last = minutes.last { addToHours(last, since: start) }
     let old = minutes.prefix { $0.openTime < start }.count
     if old > 0 {
       previousClose = minutes[old - 1].close
@@ -39,17 +46,22 @@ struct RollingDay: Equatable, Sendable {
     minutes.append(Candle(first: trade, openTime: minute))
   }
 
-  /// Returns one candle for all trades since `start`, and the price before it. O(minutes).
+  private mutating func addToHours(_ minute: Candle, since start: Int64) {
+    let hour = Interval.hour1.start(of: minute.openTime)
+    if hours.last?.openTime != hour { hours.append(Candle(flatAt: 0, openTime: hour)) }
+    hours[hours.count - 1].add(minute)
+    hours.removeFirst(hours.partitionPoint { $0.openTime < start })
+  }
+
+  /// Returns one candle for all trades since `start`, and the price before it. Adds at most 85 candles.
   func total(since start: Int64) -> (total: Candle, previousClose: Int64) {
     var total = Candle(flatAt: 0, openTime: start)
-    var before = previousClose
-    for minute in minutes {
-      if minute.openTime < start {
-        before = minute.close
-      } else {
-        total.add(minute)
-      }
-    }
-    return (total, before)
+    let first = minutes.partitionPoint { $0.openTime < start }
+    let whole = hours[hours.partitionPoint { $0.openTime < start }...]
+    let end = whole.first?.openTime ?? .max
+    for minute in minutes[first...].prefix(while: { $0.openTime < end }) { total.add(minute) }
+    for hour in whole { total.add(hour) }
+    if !whole.isEmpty, let last = minutes.last { total.add(last) }
+    return (total, first > 0 ? minutes[first - 1].close : previousClose)
   }
 }

@@ -1,7 +1,7 @@
 // Depth: the visible price levels of one symbol's order book.
 //
 // Invariants: quantities are positive; prices are unique per side; the best level is last in its
-// array, because most changes happen there.
+// map, because most changes happen there.
 // Not here: orders (Engine), batching changes (DepthWindow).
 
 import Schema
@@ -24,8 +24,9 @@ struct LevelKey: Hashable, Comparable, Sendable {
 
 /// Both sides of a book at one update id.
 struct Depth: Equatable, Sendable {
-  private(set) var bids: [PriceLevel] = []
-  private(set) var asks: [PriceLevel] = []
+  /// The quantities by negated `LevelKey`.
+  private var bids = SortedMap<Int64, Int64>()
+  private var asks = SortedMap<Int64, Int64>()
   /// The update id of the last change; 0 before the first.
   private(set) var lastUpdateID: Int64 = 0
 
@@ -34,16 +35,10 @@ struct Depth: Equatable, Sendable {
   /// Builds the book from distinct stored levels in any order.
   init(levels: [(name: LevelKey, quantity: Int64)], lastUpdateID: Int64) {
     self.lastUpdateID = lastUpdateID
-    for level in levels.sorted(by: { $0.name > $1.name }) where level.quantity > 0 {
-      let value = PriceLevel(price: level.name.price, quantity: level.quantity)
-      if level.name.side == .buy { bids.append(value) } else { asks.append(value) }
-    }
+    for level in levels { set(level.name, level.quantity) }
   }
 
-  /// Applies a level change.
-  ///
-  /// - Complexity: O(log n) to find the level, O(distance from the best price) to insert or remove
-  ///   it.
+  /// Applies a level change. O(log n).
   mutating func apply(_ change: LevelChange) {
     set(LevelKey(change.side, change.price), change.quantity)
     lastUpdateID = change.updateID
@@ -51,19 +46,17 @@ struct Depth: Equatable, Sendable {
 
   /// Returns the quantity at a level, or 0 if the level does not exist.
   func quantity(_ name: LevelKey) -> Int64 {
-    let side = name.side == .buy ? bids : asks
-    let at = Self.position(of: name, in: side)
-    return at < side.count && side[at].price == name.price ? side[at].quantity : 0
+    (name.side == .buy ? bids[-name.raw] : asks[-name.raw]) ?? 0
   }
 
   /// Returns the best level of a side. Its price and quantity are 0 if the side is empty.
   func best(_ side: Side) -> PriceLevel {
-    (side == .buy ? bids.last : asks.last) ?? PriceLevel(price: 0, quantity: 0)
+    (side == .buy ? bids.last : asks.last).map(Self.level) ?? PriceLevel(price: 0, quantity: 0)
   }
 
   /// The best `limit` levels of a side, best first.
   func top(_ side: Side, limit: Int) -> [PriceLevel] {
-    Array((side == .buy ? bids : asks).suffix(max(0, limit)).reversed())
+    (side == .buy ? bids : asks).descending.prefix(max(0, limit)).map(Self.level)
   }
 
   private mutating func set(_ name: LevelKey, _ quantity: Int64) {
@@ -74,20 +67,13 @@ struct Depth: Equatable, Sendable {
     }
   }
 
-  private static func set(_ name: LevelKey, _ quantity: Int64, in side: inout [PriceLevel]) {
-    let at = position(of: name, in: side)
-    let exists = at < side.count && side[at].price == name.price
-    if quantity <= 0 {
-      if exists { side.remove(at: at) }
-    } else if exists {
-      side[at].quantity = quantity
-    } else {
-      side.insert(PriceLevel(price: name.price, quantity: quantity), at: at)
-    }
+  private static func set(
+    _ name: LevelKey, _ quantity: Int64, in side: inout SortedMap<Int64, Int64>
+  ) {
+    if quantity > 0 { side.set(-name.raw, quantity) } else { side.remove(-name.raw) }
   }
 
-  /// Returns the level's index or insertion point. The array is sorted by descending `LevelKey`.
-  private static func position(of name: LevelKey, in side: [PriceLevel]) -> Int {
-    side.partitionPoint { LevelKey(name.side, $0.price) > name }
+  private static func level(_ element: (key: Int64, value: Int64)) -> PriceLevel {
+    PriceLevel(price: abs(element.key), quantity: element.value)
   }
 }

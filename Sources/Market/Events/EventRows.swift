@@ -1,4 +1,4 @@
-// EventRows: stores the event log, with one row per log entry that has events. A daily per-account
+// EventRows: stores the event log, with one or more rows per log entry that has events. A daily per-account
 // index has one bitmap row per 64 entries.
 //
 // Invariants: the event log has no gaps from the start of its first day to the last applied entry;
@@ -61,7 +61,12 @@ struct EventRows {
   /// Whether `days` or `next` has changed since it was written.
   private var isExtentNew = false
   private var entry: (index: UInt64, stamp: Int64) = (0, 0)
+  /// Whether the entry may be split. Nodes compare their rows, so this depends on the behaviour version.
+  private var maySplit = false
+  /// The events of the current row, their ordinals and their accounts.
   private var bytes = PackedBytes()
+  private var ordinals: (first: UInt32, next: UInt32) = (0, 0)
+  private var mentions: [EventPart.Mention] = []
   private var changedAccounts: [ChangedAccount] = []
   /// The ids of `changedAccounts`.
   private var changedAccountIndexes = DistinctNumbers()
@@ -79,8 +84,9 @@ struct EventRows {
     do {
       let known = try rows.collect(
         from: MarketRows.eventKey(start), upTo: MarketRows.eventKey(next), reverse: false,
-        limit: .max, Self.entry)
-      for entry in known {
+        limit: .max, EventPart.init)
+      for part in known {
+        let entry = try part.decode()
         for event in entry.events {
           event.event.forEachAccount { touch($0, entry.index, entry.stamp) }
         }
@@ -104,19 +110,11 @@ struct EventRows {
     return extent
   }
 
-  /// Decodes the events of one log entry from its row.
-  static func entry(key: [UInt8], value: [UInt8]) throws(WireError) -> EntryEvents {
-    let index = UInt64(bitPattern: try MarketRows.number(key, at: 3))
-    var reader = try MarketRows.open(value)
-    let stamp = try reader.i64()
-    return EntryEvents(index: index, stamp: stamp, try EventCodec.decode(&reader, at: stamp))
-  }
-
   // MARK: Applying events
 
-  mutating func begin(_ entry: EventBatch.Entry, into rows: inout RowBatch) {
+  mutating func begin(_ entry: EventBatch.Entry, behaviour: UInt32, into rows: inout RowBatch) {
     self.entry = (entry.index, entry.stamp)
-    bytes.removeAll()
+    (maySplit, ordinals) = (behaviour >= Behaviour.boundedWork, (0, 0))
     let today = UInt32(clamping: entry.stamp / Self.dayLength)
     if entry.index % Self.blockLength == 0 || entry.index != next || days.last?.number != today {
       storeChangedAccounts(into: &rows)
@@ -135,28 +133,40 @@ struct EventRows {
 
   mutating func note(_ event: Event) {
     if daysMax > 0 { EventCodec.encode(event, at: entry.stamp, into: &bytes) }
-    event.forEachAccount { touch($0, entry.index, entry.stamp) }
+    ordinals.next += event.numbers
+    let kind: EventPart.Mention.Kind =
+      if case .withdrawalChanged = event { .withdrawal } else { .other }
+    event.forEachAccount { mention($0, kind) }
   }
 
   mutating func note(accepted order: OrderView) {
     if daysMax > 0 { EventCodec.encode(accepted: order, at: entry.stamp, into: &bytes) }
-    touch(order.account, entry.index, entry.stamp)
+    ordinals.next += 1
+    mention(order.account, .other)
   }
 
   mutating func note(closed order: OrderView, _ cancelID: ShortText) {
     if daysMax > 0 { EventCodec.encode(closed: order, cancelID, at: entry.stamp, into: &bytes) }
-    touch(order.account, entry.index, entry.stamp)
+    ordinals.next += 1
+    mention(order.account, .other)
   }
 
   mutating func note(_ trade: Trade) {
     if daysMax > 0 { EventCodec.encode(trade, at: entry.stamp, into: &bytes) }
-    touch(trade.taker.account, entry.index, entry.stamp)
-    touch(trade.maker.account, entry.index, entry.stamp)
+    ordinals.next += 2
+    mention(trade.taker.account, .other)
+    mention(trade.maker.account, .other)
   }
 
   mutating func note(_ change: BalanceChange) {
     if daysMax > 0 { EventCodec.encode(change, into: &bytes) }
-    touch(change.account, entry.index, entry.stamp)
+    ordinals.next += 1
+    mention(change.account, .balance)
+  }
+
+  private mutating func mention(_ account: AccountID, _ kind: EventPart.Mention.Kind) {
+    if daysMax > 0 { mentions.append(EventPart.Mention(account, kind)) }
+    touch(account, entry.index, entry.stamp)
   }
 
   private mutating func touch(_ account: AccountID, _ index: UInt64, _ stamp: Int64) {
@@ -200,19 +210,37 @@ struct EventRows {
     new.removeAll(keepingCapacity: true)
   }
 
-  /// Finishes the entry by writing all its events to one row.
+  /// Writes the events so far as a part of the entry, if they fill one.
+  @inline(__always) mutating func splitIfFull(into rows: inout RowBatch) {
+    if bytes.count >= EventPart.bytesMax, maySplit { write(isWhole: false, into: &rows) }
+  }
+
+  /// Writes the entry's remaining events.
   mutating func end(into rows: inout RowBatch) {
-    guard bytes.count > 0 else { return }
+    if bytes.count > 0 { write(isWhole: ordinals.first == 0, into: &rows) }
+  }
+
+  private mutating func write(isWhole: Bool, into rows: inout RowBatch) {
     bytes.withBytes(0..<bytes.count) { events in
       rows.add(
-        atMost: 20 + events.count,
-        key: { MarketRows.pack(MarketRows.eventPrefix, entry.index, into: &$0) },
+        atMost: 28 + 4 * mentions.count + events.count,
+        key: {
+          MarketRows.pack(MarketRows.eventPrefix, entry.index, into: &$0)
+          if ordinals.first > 0 { $0.u32(ordinals.first) }
+        },
         value: {
-          $0.u8(MarketRows.version)
+          $0.u8(isWhole ? 1 : 2)
           $0.i64(entry.stamp)
+          if !isWhole {
+            $0.u32(UInt32(mentions.count))
+            for mention in mentions { $0.u32(mention.bits) }
+          }
           $0.raw(events)
         })
     }
+    bytes.removeAll()
+    mentions.removeAll(keepingCapacity: true)
+    ordinals.first = ordinals.next
   }
 
   /// Writes the changes to the account index and to the event log's extent.

@@ -19,24 +19,26 @@ extension ReadModel {
   public func contains(_ mark: EventMark) throws -> Bool {
     guard let time = mark.time else { return true }
     guard let value = try rows.row(MarketRows.eventKey(mark.number.index)) else { return false }
-    var reader = try MarketRows.open(value)
+    var reader = try MarketRows.openVersioned(value).reader
     return try reader.i64() == time
   }
 
-  /// Returns the events from log index `index`, stopping after the entry that reaches `limit`
-  /// events or 512 KiB. With `account`, returns only the entries that affect it, in full, and
-  /// counts only its events. An empty result marks the end of the log.
+  /// Returns the events from a position, stopping after the row that reaches `limit` events or 512 KiB. The first row
+  /// may begin before `ordinal`. With `account`, returns only the rows that affect it, in full, and counts only its
+  /// events. An empty result marks the end of the log.
   ///
   /// - Complexity: O(bytes read), plus O(retained days) with `account`.
   public func events(
-    from index: UInt64, of account: AccountID? = nil, limit: Int
+    from index: UInt64, ordinal: UInt32 = 0, of account: AccountID? = nil, limit: Int
   ) throws -> [EntryEvents] {
-    var page = EventPage(account: account, eventsLeft: limit)
+    var page = EventPage(
+      rows: rows, start: EventNumber(index: index, ordinal: ordinal), account: account,
+      eventsLeft: limit)
     let start = max(index, oldestEvent)
     guard let account else {
       let end = RowKey.after(RowKey.start(MarketRows.eventPrefix).bytes)
       try fill(&page, from: MarketRows.eventKey(start), upTo: end) { page, key, value in
-        try page.add(key, value)
+        if key.count == MarketRows.afterIndex { try page.add(key, value) }
       }
       return page.entries
     }
@@ -95,23 +97,57 @@ extension ReadModel {
 
 /// A page of log entries, limited by event count and size.
 private struct EventPage {
+  let rows: any RowReader
+  let start: EventNumber
   /// The account whose events count towards the limit; `nil` counts all events.
   let account: AccountID?
   var eventsLeft: Int
   /// Limits time on the publisher thread, since an entry may hold many events of other accounts.
-  private var bytesLeft = 512 << 10
-  private(set) var entries: [EntryEvents] = []
-
-  init(account: AccountID?, eventsLeft: Int) {
-    (self.account, self.eventsLeft) = (account, eventsLeft)
-  }
+  var bytesLeft = 512 << 10
+  var entries: [EntryEvents] = []
 
   var isFull: Bool { eventsLeft <= 0 || bytesLeft <= 0 }
 
-  mutating func add(_ key: [UInt8], _ value: [UInt8]) throws(WireError) {
-    let entry = try EventRows.entry(key: key, value: value)
-    entries.append(entry)
-    bytesLeft -= value.count
+  /// Adds the entry whose first row this is.
+  mutating func add(_ key: [UInt8], _ value: [UInt8]) throws {
+    let first = try EventPart(key: key, value: value)
+    guard !first.isWhole else { return try add(first) }
+    let parts = try rows.collect(prefix: key, EventPart.init)
+    var groups = group(parts)[...]
+    while first.index == start.index, let second = groups.dropFirst().first,
+      second[0].firstOrdinal <= start.ordinal
+    { groups.removeFirst() }
+    while !isFull, let group = groups.popFirst() {
+      for part in group { try add(part) }
+    }
+    if let last = entries.indices.last { entries[last].nextOrdinal = groups.first?[0].firstOrdinal }
+    // Reading a part costs about an eighth of decoding it.
+    if !entries.isEmpty { bytesLeft -= parts.count * EventPart.bytesMax / 8 }
+  }
+
+  /// Returns the account's parts, in groups whose user data messages do not depend on other groups. One message lists
+  /// all balances of a command, and a withdrawal shifts the numbers of all later messages.
+  private func group(_ parts: [EventPart]) -> [[EventPart]] {
+    guard let account else { return parts.map { [$0] } }
+    var (groups, hasWithdrawal) = ([[EventPart]](), false)
+    for part in parts {
+      let kinds = part.kinds(of: account)
+      guard let first = kinds.first else { continue }
+      if groups.isEmpty || first == .other && !hasWithdrawal { groups.append([]) }
+      groups[groups.count - 1].append(part)
+      hasWithdrawal = hasWithdrawal || kinds.contains(.withdrawal)
+    }
+    return groups
+  }
+
+  private mutating func add(_ part: EventPart) throws(WireError) {
+    let entry = try part.decode()
+    if entries.last?.index == entry.index {
+      entries[entries.count - 1].events += entry.events
+    } else {
+      entries.append(entry)
+    }
+    bytesLeft -= part.eventBytes
     eventsLeft -=
       account.map { own in entry.events.count { $0.event.concerns(own) } }
       ?? entry.events.count

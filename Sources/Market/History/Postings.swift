@@ -44,21 +44,7 @@ public struct Posting: Hashable, Sendable {
 ///
 /// The state must not change between calls, so use it on a snapshot.
 public struct PostingReader {
-  private typealias Row = (account: AccountID, record: Record)
-
-  private enum Record {
-    case movement(Transfer)
-    case trade(AccountTrade)
-    case prevented(AccountPreventedMatch)
-
-    var time: Int64 {
-      switch self {
-      case .movement(let movement): movement.time
-      case .trade(let trade): trade.time
-      case .prevented(let match): match.time
-      }
-    }
-  }
+  private typealias Row = (account: AccountID, record: HistoryRecord)
 
   /// One account's part in a self-trade prevention of mode TRANSFER.
   private struct Party {
@@ -118,16 +104,13 @@ public struct PostingReader {
     _ prefix: UInt8, limit: Int, _ model: ReadModel
   ) throws -> ([Row], next: [UInt8]?) {
     let first = RowKey.start(prefix).bytes
-    let seriesLength =
-      prefix == MarketRows.transferPrefix
-      ? MarketRows.afterAccount : MarketRows.afterAccountAndSymbol
     var (rows, next, failure): ([Row], [UInt8]?, WireError?) = ([], nil, nil)
     try model.rows.scan(from: first, upTo: cursor ?? RowKey.after(first), reverse: true) {
       key, value in
       do throws(WireError) {
         let row = try Self.decode(key, value)
         if row.record.time < start {
-          next = Array(key.prefix(seriesLength))
+          next = HistoryRecord.series(of: key)
         } else {
           rows.append(row)
           if rows.count == limit { next = key }
@@ -143,14 +126,7 @@ public struct PostingReader {
 
   private static func decode(_ key: [UInt8], _ value: [UInt8]) throws(WireError) -> Row {
     let account = AccountID(UInt64(bitPattern: try MarketRows.number(key, at: 3)))
-    if key[0] == MarketRows.transferPrefix {
-      return (account, .movement(try Transfer(key: key, value: value)))
-    }
-    let symbol = try MarketRows.symbol(key)
-    if key[0] == MarketRows.accountTradePrefix {
-      return (account, .trade(try AccountTrade(symbol: symbol, key: key, value: value)))
-    }
-    return (account, .prevented(try AccountPreventedMatch(symbol: symbol, key: key, value: value)))
+    return (account, try HistoryRecord(key: key, value: value))
   }
 
   // MARK: Postings

@@ -35,8 +35,7 @@ struct FundsMetrics: Sendable {
   init() {}
 
   init(_ model: ReadModel) throws {
-    let pending = try model.pendingDeposits(limit: .max)
-    for reserve in try model.reserves(pending: pending) {
+    for reserve in try model.reserves() {
       let asset = model.catalog.asset(reserve.asset)
       let (name, scale) = (asset?.name ?? "", Int(asset?.scale ?? 0))
       missing.append((name, Decimal.text(reserve.missing, scale: scale, decimals: scale)))
@@ -52,14 +51,14 @@ struct FundsMetrics: Sendable {
       let asset = model.catalog.asset(network.asset)?.name ?? ""
       return "asset=\"\(asset)\",network=\"\(network.name)\""
     }
-    held = pending.count { $0.review.state == .held }
+    held = model.depositQueue(held: true, offset: 0, limit: 0).total
     let unused = try model.unusedAddresses()
     let assigning = model.catalog.networks.filter { $0.takesDeposits && $0.sharedAddress.isEmpty }
     stock = Set(assigning.map(\.name)).sorted().map { name in
       (name, unused.first { $0.network == name }?.unused ?? 0)
     }
     reversals = try model.openReversals().count
-    let open = try model.waitingWithdrawals()
+    let open = model.waitingWithdrawals()
     waiting = Self.states.map { ($1, open[$0]?.count ?? 0, open[$0]?.since ?? 0) }
   }
 
@@ -67,11 +66,7 @@ struct FundsMetrics: Sendable {
   func text(at time: Int64) -> String {
     var out = ""
     func add(_ name: String, _ help: String, _ values: [(label: String, value: String)]) {
-      guard !values.isEmpty else { return }
-      out += "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) gauge\n"
-      for (label, value) in values {
-        out += "castle_\(name)\(label.isEmpty ? "" : "{\(label)}") \(value)\n"
-      }
+      out += Metrics.gauge(name, help, values)
     }
     add(
       "holdings_missing", "Amount owed that neither wallet reports nor payments in flight cover.",

@@ -125,6 +125,15 @@ final class Metrics: Sendable {
     if (2...5).contains(hundred) { statuses[hundred - 2].add() }
   }
 
+  /// Formats a gauge with one line per label, or nothing if it has no values.
+  static func gauge(_ name: String, _ help: String, _ values: [(label: String, value: String)])
+    -> String
+  {
+    guard !values.isEmpty else { return "" }
+    return "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) gauge\n"
+      + values.map { "castle_\(name)\($0.isEmpty ? "" : "{\($0)}") \($1)\n" }.joined()
+  }
+
   /// Formats the counters, `gauges` and the preformatted `labelled` lines for Prometheus.
   func text(
     gauges: [(name: String, help: String, value: String)], labelled: String, linesLost: Counter

@@ -109,7 +109,7 @@ import Testing
     let alice = try #require(catalog.directory.account(named: "alice")?.id)
     var statement = try StatementReader(
       of: alice, from: start, to: start + 1, start: start, venue.model)
-    let lines = try #require(try statement.read(venue.model)).lines
+    let lines = try statement.read(venue.model)
     let btc = lines.filter { $0.asset == RESTFixture.btc.id }
     #expect(btc.map(\.amount) == [900_000_000, -100_000_000, 10_000, -800_010_000])
 

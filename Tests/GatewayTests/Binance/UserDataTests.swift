@@ -227,6 +227,36 @@ import Testing
     #expect(live.count(where: { $0["x"]?.text == "TRADE" }) == 2)
   }
 
+  @Test func `a stream resumes anywhere within an entry that has several rows`() throws {
+    let venue = try Venue()
+    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.boundedWork)))
+    for number in 0..<150 {
+      venue.time += 200_000
+      let order =
+        "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&price=20000&quantity=0.01&icebergQty=0.001"
+      try #require(
+        venue.send("POST", "/api/v3/order", order + "&newClientOrderId=c\(number)").status == 200)
+    }
+    let skipped = venue.runs.count
+    _ = venue.send(
+      "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=1.5", key: Venue.bobKey
+    )
+    let live = Self.fields(try Self.received(venue, 1001, skipped: skipped), "sequence")
+    try #require(live.count == 1_501)
+    for position in [0, 700, 1_499, 1_500] {
+      var subscription = UserDataSubscription(
+        account: AccountID(1001), permit: Self.permit, unit: .millisecond,
+        after: EventMark(live[position]))
+      var replayed: [JSONValue] = []
+      while subscription.isBehind {
+        let page = try subscription.take(subscription.nextPage(venue.model))
+        #expect(page.count < 1_000)
+        replayed += try page.map { try JSONValue.parse(Array($0)) }
+      }
+      #expect(Self.fields(replayed, "sequence").elementsEqual(live.dropFirst(position + 1)))
+    }
+  }
+
   @Test func `resuming after an event returns the rest in pages, then live events`() throws {
     let venue = try Venue()
     for number in 0..<300 {

@@ -54,10 +54,8 @@ import Wire
     var (lines, next): ([Statement.Line], Int64?) = ([], from)
     while let start = next {
       var reader = try StatementReader(of: account, from: from, to: to, start: start, model)
-      var page: Statement?
-      while page == nil { page = try reader.read(model) }
-      lines += page?.lines ?? []
-      next = page?.next
+      while !reader.isDone { lines += try reader.read(model) }
+      next = reader.next
     }
     return lines
   }
@@ -82,7 +80,7 @@ import Wire
 
   @Test func `renders a long page in chunks, so that streams do not wait for it`() throws {
     let venue = try Venue()
-    let (start, count) = (venue.time, 4 * StatementTable.linesPerChunk)
+    let (start, count) = (venue.time, 1_000)
     let asset = try #require(venue.model.catalog.asset(named: "BTC")).id
     let alice = try #require(venue.model.catalog.directory.account(named: "alice")).id
     venue.time += 1
@@ -100,7 +98,7 @@ import Wire
       })
     venue.steps = []
     let rows = String(decoding: venue.finish(action).body, as: UTF8.self).split(separator: "\r\n")
-    #expect(venue.steps.count(where: { $0 == "readState" }) == 4)
+    #expect(venue.steps.count(where: { $0 == "readState" }) == 5)
     let references = rows.filter { $0.contains(",deposit,") }.map { $0.split(separator: ",").last }
     #expect(references == (0..<count).map { "n\($0)"[...] })
   }

@@ -148,7 +148,7 @@ import Wire
     }
     var reader = try StatementReader(
       of: Self.alice, from: venue.time, to: venue.time + 1, start: venue.time, venue.model)
-    let lines = try #require(try reader.read(venue.model)).lines.filter { !$0.reference.isEmpty }
+    let lines = try reader.read(venue.model).filter { !$0.reference.isEmpty }
     #expect(
       lines.map { "\($0.kind) \($0.amount) \($0.reference)" } == [
         "withdrawal -100 paid", "fee -7 paid", "withdrawal -100 free",
