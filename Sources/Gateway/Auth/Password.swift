@@ -3,7 +3,7 @@
 // Stored form: version 1, passes (u8), memory in KiB (u32), salt (16 bytes), encrypted hash.
 // Encryption, unlike a second hash, allows the cluster secret to be rotated without the password.
 // Invariant: checking an unknown name takes as long as checking a known one (`nobody`).
-// Not here: password policy (PasswordRules), the hashing thread (Node).
+// Not here: password policy (PasswordRules), the hashing threads (Node).
 
 import CArgon2
 import Schema
@@ -117,16 +117,32 @@ public struct PasswordJob: Sendable {
 /// Limits concurrent logins on this node, so that attempts reach the log no faster than passwords
 /// can be checked.
 public final class LoginConcurrencyLimit: Sendable {
-  /// The maximum number of concurrent logins. Hashing this many passwords takes about 2.5 seconds.
+  /// The maximum number of concurrent logins. Hashing this many passwords takes one core about 2.5 seconds.
   private static let slotsMax = 64
 
   private static let mailsPerSecond: Int64 = 50
+  private static let failureInterval: Int64 = 40_000
+  private static let failureBurst: Int64 = 1_000
 
   private let inUse = Atomic<Int>(0)
   /// The start of the current second in microseconds, plus the number of emails requested in it.
   private let mails = Atomic<Int64>(0)
 
+  /// The time at which the wrong passwords so far would end, at one per `failureInterval`.
+  private let failuresEnd = Atomic<Int64>(0)
+
   public init() {}
+
+  /// Returns whether an unknown device may try a password. However fast the node hashes, wrong passwords under many
+  /// names must not quickly evict the recorded attempts.
+  func admitsStranger(at time: Int64) -> Bool {
+    failuresEnd.load(ordering: .relaxed) - time < Self.failureBurst * Self.failureInterval
+  }
+
+  func noteFailure(at time: Int64) {
+    failuresEnd.max(time, ordering: .relaxed)
+    failuresEnd.add(Self.failureInterval, ordering: .relaxed)
+  }
 
   /// Returns whether an anonymous client may request an email now. No password hash slows these
   /// requests, and too many would evict recorded login attempts.

@@ -64,7 +64,9 @@ public struct LoginFlow: Sendable {
   ) -> Action {
     let steps = UserSteps(time: time)
     let device = entry.deviceCookie.flatMap { DeviceCookie($0, for: entry.name, vault) }
-    guard let slot = slots.take(isKnown: device != nil) else { return UserSteps.fail(.busy) }
+    guard device != nil || slots.admitsStranger(at: time),
+      let slot = slots.take(isKnown: device != nil)
+    else { return UserSteps.fail(.busy) }
     var entry = entry
     // Operators' clients keep no device cookie.
     entry.device.isNew = device == nil && entry.scope == .customer
@@ -84,6 +86,7 @@ public struct LoginFlow: Sendable {
         }
         return steps.hash(job) { hash in
           guard let user, let secrets, let verifier, verifier.matches(hash, vault) else {
+            if device == nil { slots.noteFailure(at: time) }
             return UserSteps.fail(.wrong)
           }
           return admit(

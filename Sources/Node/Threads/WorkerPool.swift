@@ -6,6 +6,7 @@
 
 import Gateway
 import Glibc
+import NIOCore
 import Synchronization
 
 /// The threads of one `WorkQueue`.
@@ -22,12 +23,19 @@ final class WorkerPool: Sendable {
     /// The time after which a client receives the job's failure response.
     var timeout = LoopState.requestTimeout
 
+    /// A low priority does not stop threads from using up a container's CPU quota, so one core stays free there.
+    private static var hashThreads: Int {
+      let isLimited = System.coreCount < sysconf(Int32(_SC_NPROCESSORS_ONLN))
+      return min(max(1, System.coreCount - (isLimited ? 1 : 0)), 8)
+    }
+
     static func of(_ queue: WorkQueue) -> Settings {
       switch queue {
       // The capacity is about half a second of work.
       case .signature: Settings(threadName: "signatures", capacity: 4096)
       // A hash takes about 40 ms and 19 MiB. LoginConcurrencyLimit admits fewer than the capacity.
-      case .passwordHash: Settings(threadName: "vault", capacity: 256, niceness: 10)
+      case .passwordHash:
+        Settings(threadName: "vault", threads: hashThreads, capacity: 256, niceness: 10)
       case .proof: Settings(threadName: "reserves", capacity: 256)
       // The timeout covers the queue and the five requests that one job can make.
       case .provider:

@@ -76,6 +76,18 @@ import Wire
 
   // MARK: Passwords
 
+  @Test func `unknown devices get 25 wrong passwords a second, after a burst`() {
+    let slots = LoginConcurrencyLimit()
+    let counts = [0, 1_000_000].map { (time: Int64) in
+      (0..<2_000).count { _ in
+        guard slots.admitsStranger(at: time) else { return false }
+        slots.noteFailure(at: time)
+        return true
+      }
+    }
+    #expect(counts == [1_000, 25])
+  }
+
   @Test func `only the correct password matches its verifier`() throws {
     let slots = LoginConcurrencyLimit()
     let place = try #require(slots.take(isKnown: false))
