@@ -76,7 +76,9 @@ final class NodeProcess: Sendable {
       tracer: settings.tracing.map { Tracer($0) }, log: log)
     self.shared = shared
 
-    group = MultiThreadedEventLoopGroup(numberOfThreads: Self.loopCount)
+    group = MultiThreadedEventLoopGroup(
+      numberOfThreads: Self.loopCount,
+      metricsDelegate: EventLoopSteps(shared.usage.steps.eventLoops))
     for loop in group.makeIterator() { loop.execute { cl_register_thread("event loop") } }
     let feed = StreamFeed()
     let loops = group.makeIterator().enumerated().map { index, loop in

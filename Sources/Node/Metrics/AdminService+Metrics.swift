@@ -75,8 +75,12 @@ extension AdminService {
         ("resident_bytes", "Resident memory.", "\(AdminService.residentBytes())"),
       ] + replicaGauges(status) + storeGauges + certificateGauges + timeGauges(status)
         + processGauges,
-      labelled: peerLines(status) + shedLines(status) + fundsLines + shared.bans.metrics,
+      labelled: labelledLines(status),
       linesLost: shared.requests.lost)
+  }
+
+  private func labelledLines(_ status: ReplicaStatus) -> String {
+    peerLines(status) + shedLines(status) + fundsLines + limitLines + shared.bans.metrics
   }
 
   private var storeGauges: [(name: String, help: String, value: String)] {

@@ -40,6 +40,10 @@ struct Query: Sendable {
   var until: Int64
   /// The number of archive blocks that the query has had to fetch.
   var blocksMissed = 0
+  /// The connection that waits for the result, if the query can be dropped when it closes.
+  var client: ClientPresence?
+  /// The last log index that the publisher had received before the query.
+  var index: UInt64 = 0
 }
 
 /// A peer's handshake on a new connection.

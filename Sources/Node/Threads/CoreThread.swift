@@ -47,6 +47,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private var lastContacts: Contacts?
   private var isTimeAhead = false
   private var commits = CommitTimer()
+  private let steps = StepTimer()
+  private var limitsDue: Int64 = 0
   /// When committed entries started waiting to be applied.
   private var applyWaits: Int64?
   /// Measures the stages of orders. Set only while the slow order log or tracing is enabled.
@@ -130,6 +132,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     // Read the index after setting the flag, so that no wake-up is lost.
     queues.coreWaits.store(coordinator.isBacklogFull, ordering: .sequentiallyConsistent)
     followPublisher()
+    steps.endStep(shared.usage.steps.core)
     if stopping {
       running = nil
       queues.core.close()
@@ -150,6 +153,10 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     coordinator.setStoreDebt(shared.compactionDebt.load(ordering: .relaxed))
     coordinator.tick(now, &effects)
     updateReadReplicas(now)
+    guard now.monotonic >= limitsDue else { return }
+    limitsDue = now.monotonic + 1_000_000
+    let usage = coordinator.limitUsage
+    shared.usage.limits.withLock { $0 = usage }
   }
 
   /// Ends the replica's iteration and measures its progress.

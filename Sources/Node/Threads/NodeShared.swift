@@ -49,6 +49,7 @@ final class NodeShared: Sendable {
   /// Whether the mail server was unavailable for the last email.
   let isMailFailing = Atomic(false)
   let metrics = Metrics()
+  let usage = NodeUsage()
   /// The access log and slow order log.
   let requests = RequestLog()
   /// Samples writes for tracing; `nil` if tracing is off.

@@ -1,7 +1,7 @@
 // Stores applied batches, updates market data, executes queries and feeds the streams.
 //
 // Invariants:
-//   * batches have priority: each class of queries delays them by at most `queryTurn` plus one query
+//   * batches and the classes of queries take turns, each of `batchTurn` or `queryTurn` plus one item
 //   * a query sees every batch queued before it, and possibly later ones
 //   * `storedIndex` covers only rows in the store itself
 //   * an entry reaches the store only after it is published, so a recovery can discard one that crashes this thread
@@ -35,6 +35,9 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   /// Whether processing is paused because the store has no space.
   private var isPaused = false
   private var backlog = QueryBacklog()
+  /// The last index of the batches that were added to `due`.
+  private var dueIndex: UInt64 = 0
+  private let steps = StepTimer()
   /// The read model's rows of the current batch. Kept for its capacity.
   private var marketRows = RowBatch()
   /// The log's time when the read model began to hold back rows; `nil` if it has none.
@@ -53,6 +56,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   /// The time that a class of queries gets before the next class or batch, in microseconds.
   private static let queryTurn: Int64 = 2000
+  private static let batchTurn: Int64 = 10_000
   private static let queryClasses = QueryBacklog.Class.allCases
   /// The polling interval while the disk is full or compaction lags, in microseconds.
   private static let pollInterval: Int64 = 100_000
@@ -85,10 +89,11 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     var batch: [PublisherEvent] = []
     var outgoing = Outgoing(loops: loops)
     while true {
-      // Poll without blocking while queries are pending.
+      // Poll without blocking while work is pending.
       let isPolling = isPaused || wantsFlush || debt.value > 0
       let retryAt = isPolling ? SystemClock.monotonic() + Self.pollInterval : nil
-      queues.publisher.take(into: &batch, until: backlog.isEmpty ? retryAt : 0)
+      queues.publisher.take(
+        into: &batch, until: backlog.isEmpty && (due.isEmpty || isPaused) ? retryAt : 0)
       var stopping = false
       for event in batch {
         switch event {
@@ -97,6 +102,9 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
         case .makeSpace: makeSpace()
         case .flush: wantsFlush = true
         case .committed: break
+        case .applied(let applied):
+          dueIndex = applied.lastIndex
+          due.append(event)
         default: due.append(event)
         }
       }
@@ -114,9 +122,11 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       CrashContext.clear()
       state.sealed.finishEntries(upTo: model.appliedIndex)
       try? rowCorrupter?.corruptIfTriggered(state)
+      steps.endStep(shared.usage.steps.publisher)
       for kind in Self.queryClasses where !backlog.isEmpty {
         execute(kind, until: stopping ? .max : SystemClock.monotonic() + Self.queryTurn, &outgoing)
         outgoing.deliver()
+        steps.endStep(shared.usage.steps.publisher)
       }
       outgoing.deliver()
       if stopping { return writeOut() }
@@ -156,11 +166,12 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     shared.compactionDebt.store(debt.value, ordering: .relaxed)
   }
 
-  /// Processes pending events while there is space. During shutdown it does not wait for space.
+  /// Processes pending events for one turn, while there is space. During shutdown it processes all of them.
   ///
   /// - Returns: the last index stored.
   private func goOn(_ updates: inout [MarketUpdate], stopping: Bool) -> UInt64? {
     var stored: UInt64?
+    let end = due.count > 1 && !stopping ? SystemClock.monotonic() + Self.batchTurn : .max
     checkSpace()
     while stopping || !isPaused, let event = due.popFirst() {
       switch event {
@@ -173,6 +184,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
         preconditionFailure("this event is never queued")
       }
       checkSpace()
+      if !due.isEmpty, SystemClock.monotonic() >= end { break }
     }
     return stored
   }
@@ -232,6 +244,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   /// Queues a query until the preceding batches are stored, or rejects it if the backlog is full.
   private func queue(_ query: Query, _ outgoing: inout Outgoing) {
+    var query = query
+    query.index = dueIndex
     if backlog.add(query) { return }
     outgoing.add(.response(query.ticket, ServiceResponse.overloaded))
   }
@@ -239,7 +253,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   /// Executes the oldest queries of a class, at least one, until `end` on the monotonic clock.
   private func execute(_ kind: QueryBacklog.Class, until end: Int64, _ outgoing: inout Outgoing) {
     var now = SystemClock.monotonic()
-    while let query = backlog.take(kind) {
+    while let query = backlog.take(kind, upTo: isPaused ? .max : model.appliedIndex) {
       // The event loop has already reported the timeout to the client.
       if query.until < now { continue }
       if let delivery = execute(query) { outgoing.add(delivery) }
@@ -356,8 +370,9 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   /// Executes a query. Returns `nil` if it must wait for the archive.
   private func execute(_ query: Query) -> Delivery? {
+    if query.client?.isGone == true { return .readFailed(query.ticket) }
     // The query may depend on a batch that is waiting for disk space.
-    if query.isLinearizable, !due.isEmpty {
+    if query.isLinearizable, isPaused, !due.isEmpty {
       return .response(query.ticket, ServiceResponse.diskFull)
     }
     let delivery: Delivery

@@ -17,6 +17,7 @@ struct QueryBacklog {
     case step
   }
 
+  /// The limit of each class, so that public reads cannot displace signed ones.
   private static let countMax = 16_384
 
   private var queues = Class.allCases.map { _ in CircularBuffer<Query>() }
@@ -24,19 +25,21 @@ struct QueryBacklog {
 
   var isEmpty: Bool { count == 0 }
 
-  /// Adds a query. Returns `false` if the backlog is full.
+  /// Adds a query. Returns `false` if its class is full.
   mutating func add(_ query: Query) -> Bool {
-    guard count < Self.countMax else { return false }
     var kind = query.isLinearizable ? Class.account : .marketData
     if case .next = query.kind { kind = .step }
+    guard queues[kind.rawValue].count < Self.countMax else { return false }
     queues[kind.rawValue].append(query)
     count += 1
     return true
   }
 
-  /// Removes and returns the oldest query of a class.
-  mutating func take(_ kind: Class) -> Query? {
-    guard let query = queues[kind.rawValue].popFirst() else { return nil }
+  /// Removes and returns the oldest query of a class, unless it needs entries after `index`.
+  mutating func take(_ kind: Class, upTo index: UInt64) -> Query? {
+    guard queues[kind.rawValue].first?.index ?? 0 <= index,
+      let query = queues[kind.rawValue].popFirst()
+    else { return nil }
     count -= 1
     return query
   }

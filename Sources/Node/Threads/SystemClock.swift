@@ -12,6 +12,9 @@ enum SystemClock {
   /// Returns the time since 1970.
   static func wall() -> Int64 { read(CLOCK_REALTIME) + (drill?.offset ?? 0) }
 
+  /// Returns the CPU time of the calling thread. Unlike the other clocks, it costs a system call.
+  static func threadCPU() -> Int64 { read(CLOCK_THREAD_CPUTIME_ID) }
+
   private static let drill = Drills.clockSkew()
 
   private static func read(_ clock: clockid_t) -> Int64 {

@@ -64,7 +64,8 @@ struct ActionRunner: Sendable {
       guard let ticket = loop.issue(waiting) else { return slot.send(failure) }
       let query = Query(
         ticket: ticket, kind: .next(then), isLinearizable: true,
-        until: SystemClock.monotonic() + LoopState.requestTimeout)
+        until: SystemClock.monotonic() + LoopState.requestTimeout,
+        client: slot.connection.presence(for: slot.number))
       loop.offer(.read(query), to: queues.core)
     case .mail(let mail, isAwaited: false, let then):
       if !queues.mail.offer(.send(mail)) { metrics.mails.lost.add() }
@@ -132,7 +133,8 @@ struct ActionRunner: Sendable {
     let until = SystemClock.monotonic() + LoopState.requestTimeout
     let query = Query(
       ticket: ticket, kind: render.map { .response($0) } ?? .passage,
-      isLinearizable: linearizable, until: until)
+      isLinearizable: linearizable, until: until, client: slot.connection.presence(for: slot.number)
+    )
     if linearizable { return loop.offer(.read(query), to: queues.core) }
     if !queues.publisher.offer(.query(query)) {
       loop.completeUnqueued(.response(ticket, ServiceResponse.overloaded))

@@ -28,6 +28,7 @@ final class ClientService: HTTPService {
   private let current: Mutex<APIs>
   private var apis: APIs { current.withLock { $0 } }
   private let sockets = AttemptLimiter()
+  private let responses = SharedResponses()
   private let secrets: SecretBox
   private let limiter: RateLimiter
   private let shared: NodeShared
@@ -82,7 +83,7 @@ final class ClientService: HTTPService {
     let action = apis.api.handle(
       request, catalog: catalog, secrets: secrets, time: time, limiter: limiter, isRetry: isRetry)
     run(
-      action, slot, on: loop, isCaughtUp: servesMarketData,
+      responses.sharing(action, of: request), slot, on: loop, isCaughtUp: servesMarketData,
       mayBeRetry: apis.api.mayBeRetry(request, time: time),
       retry: { [self] in handle(request, slot, on: loop, isRetry: true) })
   }
@@ -99,7 +100,8 @@ final class ClientService: HTTPService {
       request, catalog: catalog, secrets: secrets, time: shared.clusterTime, limiter: limiter,
       loginAttempts: loginAttempts, isRetry: isRetry)
     run(
-      action, slot, on: loop, isCaughtUp: true, mayBeRetry: request.browser?.idempotencyKey != nil,
+      responses.sharing(action, of: request), slot, on: loop, isCaughtUp: true,
+      mayBeRetry: request.browser?.idempotencyKey != nil,
       retry: { [self] in handleCustomer(request, slot, on: loop, isRetry: true) })
   }
 

@@ -18,6 +18,9 @@ enum Compression {
   private static let bytesMin = 8 << 10
   private static let pendingMax = 16
   private static let waiting = Atomic<Int>(0)
+  /// The latest bodies and their results, because a shared response has the same storage for all its clients.
+  private static let recent = Mutex<[(plain: [UInt8], result: EventLoopFuture<[UInt8]>)]>([])
+  private static let recentMax = (count: 8, bytes: 2 << 20)
   private static let thread: NIOThreadPool = {
     let pool = NIOThreadPool(numberOfThreads: 1)
     pool.start()
@@ -42,14 +45,33 @@ enum Compression {
     _ response: HTTPResponse, for headers: HTTPHeaders, on loop: any EventLoop
   ) -> EventLoopFuture<HTTPResponse>? {
     guard response.content.expectedBytes >= bytesMin, acceptsGzip(headers) else { return nil }
+    let plain = response.content.bytes
+    let known = recent.withLock { all in
+      all.firstIndex { address(of: $0.plain) == address(of: plain) }.map {
+        all.append(all.remove(at: $0))
+        return all[all.count - 1].result
+      }
+    }
+    return (known?.hop(to: loop) ?? start(plain, on: loop))?.map { compressed(response, $0) }
+  }
+
+  private static func address(of bytes: [UInt8]) -> Int {
+    bytes.withUnsafeBytes { Int(bitPattern: $0.baseAddress) }
+  }
+
+  private static func start(_ plain: [UInt8], on loop: any EventLoop) -> EventLoopFuture<[UInt8]>? {
     guard waiting.add(1, ordering: .relaxed).newValue <= pendingMax else {
       waiting.subtract(1, ordering: .relaxed)
       return nil
     }
-    return thread.runIfActive(eventLoop: loop) {
+    let result = thread.runIfActive(eventLoop: loop) {
       defer { waiting.subtract(1, ordering: .relaxed) }
-      return compressed(response)
+      return compress(plain, effort: 1)
     }
+    if plain.count <= recentMax.bytes {
+      recent.withLock { $0 = $0.suffix(recentMax.count - 1) + [(plain, result)] }
+    }
+    return result
   }
 
   /// Compresses at a level from 1 (fastest) to 9 (smallest). Returns no bytes if the result is not
@@ -59,8 +81,7 @@ enum Compression {
     return made.count < plain.count ? made : []
   }
 
-  private static func compressed(_ response: HTTPResponse) -> HTTPResponse {
-    let body = compress(response.content.bytes, effort: 1)
+  private static func compressed(_ response: HTTPResponse, _ body: [UInt8]) -> HTTPResponse {
     if body.isEmpty { return response }
     var compressed = response
     compressed.content = .bytes(body)

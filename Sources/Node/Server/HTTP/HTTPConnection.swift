@@ -63,6 +63,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   private var hasStopped = false
   /// The client has half-closed the connection.
   private var isInputClosed = false
+  private let presence = ClientPresence()
   private var context: ChannelHandlerContext?
   private var reading = Reading.idle
   private var slots = CircularBuffer<Slot>()
@@ -115,6 +116,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   func channelInactive(context: ChannelHandlerContext) {
     stopReading()
+    presence.end()
     context.fireChannelInactive()
   }
 
@@ -291,6 +293,12 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       apiKey: head.headers.first(name: "x-mbx-apikey"))
   }
 
+  /// Only a GET request can be dropped, because others may be half done.
+  func presence(for number: UInt64) -> ClientPresence? {
+    guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return nil }
+    return slots[offset: Int(number - firstSlot)].headers == nil ? nil : presence
+  }
+
   func setRequestID(_ number: UInt64, _ request: RequestID) {
     guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
     slots[offset: Int(number - firstSlot)].record?.request = request
@@ -331,7 +339,10 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       return context.fireUserInboundEventTriggered(event)
     }
     isInputClosed = true
-    if !isBusy, !isRejected { context.close(promise: nil) }
+    // A program may half-close and still read, but a browser has given up its request.
+    let isAbandoned =
+      slots.count == 1 && slots.first?.headers?.contains(name: "sec-fetch-mode") == true
+    if !isBusy && !isRejected || isAbandoned { context.close(promise: nil) }
   }
 
   /// Sends an error after the pending responses, then closes the connection.

@@ -62,7 +62,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   static let snapshotTimeout: Int64 = 3_600_000_000
   /// The timeout for an email that a client waits for; longer than the SMTP timeout.
   static let mailTimeout: Int64 = 75_000_000
-  private static let ticketsMax = 16_384
+  static let ticketsMax = 16_384
   /// The number of additional tickets that only cancels and operators' requests may use.
   private static let ticketsReserved = 4096
 

@@ -4,6 +4,7 @@
 
 import Gateway
 import Schema
+import Synchronization
 
 /// A connection that accepts asynchronous responses. Confined to its event loop.
 protocol ResponseSink: AnyObject {
@@ -13,10 +14,22 @@ protocol ResponseSink: AnyObject {
   func flushIfNeeded()
   /// Records the id of the write submitted for request `number`, for the access log.
   func setRequestID(_ number: UInt64, _ request: RequestID)
+  /// Returns the client's presence, if request `number` needs no further work once the client is gone.
+  func presence(for number: UInt64) -> ClientPresence?
 }
 
 extension ResponseSink {
   func setRequestID(_ number: UInt64, _ request: RequestID) {}
+  func presence(for number: UInt64) -> ClientPresence? { nil }
+}
+
+/// Tells other threads that a connection has closed.
+final class ClientPresence: Sendable {
+  private let gone = Atomic(false)
+
+  var isGone: Bool { gone.load(ordering: .relaxed) }
+
+  func end() { gone.store(true, ordering: .relaxed) }
 }
 
 /// A handle through which the response to one pending request is sent.

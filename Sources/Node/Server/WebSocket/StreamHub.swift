@@ -74,18 +74,24 @@ final class StreamFeed: Sendable {
 
 /// The WebSocket connections of one event loop and their subscriptions.
 final class StreamHub {
+  /// `since` is the first position in the backlog that follows the subscription.
+  private typealias Subscriber = (connection: WebSocketConnection, since: Int)
+
   let feed: StreamFeed
   private let metrics: Metrics
   private var lastPhase = 0
   private var connections: [ObjectIdentifier: WebSocketConnection] = [:]
-  private var subscribers: [StreamKey: [ObjectIdentifier: WebSocketConnection]] = [:]
+  private var subscribers: [StreamKey: [ObjectIdentifier: Subscriber]] = [:]
+  private var backlog = StreamBacklog()
+  private let openCount = Atomic(0)
 
   init(feed: StreamFeed, metrics: Metrics) {
     self.feed = feed
     self.metrics = metrics
   }
 
-  var count: Int { connections.count }
+  /// The number of connections. Thread-safe.
+  var count: Int { openCount.load(ordering: .relaxed) }
 
   /// Returns the phase (see `StreamKey`) for a new connection, in round-robin order.
   func nextPhase() -> Int {
@@ -95,11 +101,13 @@ final class StreamHub {
 
   func add(_ connection: WebSocketConnection) {
     connections[ObjectIdentifier(connection)] = connection
+    openCount.store(connections.count, ordering: .relaxed)
     metrics.streams.connections.add()
   }
 
   func remove(_ connection: WebSocketConnection, keys: [StreamKey]) {
     guard connections.removeValue(forKey: ObjectIdentifier(connection)) != nil else { return }
+    openCount.store(connections.count, ordering: .relaxed)
     for key in keys { unsubscribe(connection, key) }
   }
 
@@ -108,7 +116,7 @@ final class StreamHub {
     let id = ObjectIdentifier(connection)
     guard subscribers[key]?[id] == nil else { return true }
     guard feed.add(key, for: connection.address) else { return false }
-    subscribers[key, default: [:]][id] = connection
+    subscribers[key, default: [:]][id] = (connection, backlog.end)
     return true
   }
 
@@ -123,12 +131,42 @@ final class StreamHub {
     for message in messages {
       guard let all = subscribers[message.key] else { continue }
       let frames = StreamFrames(message)
-      for connection in all.values {
-        if let frame = connection.session.frame(of: frames, on: connection) {
-          connection.deliver(frame)
+      var isKept = false
+      for (connection, _) in all.values {
+        // User data has its own replay from the store.
+        if message.number == nil, connection.backlogPosition != nil || connection.isFull() {
+          connection.backlogPosition = connection.backlogPosition ?? backlog.end
+          isKept = true
+        } else {
+          connection.deliver(frames)
         }
       }
+      if isKept { backlog.append(message, at: SystemClock.monotonic()) }
       metrics.streams.messages.add(UInt64(all.count))
+    }
+  }
+
+  /// Sends a connection what it has missed, while it can take more. Disconnects it if a message is no longer kept.
+  func catchUp(_ connection: WebSocketConnection) {
+    // A write under TLS does not make the channel unwritable until it is flushed.
+    var unflushed = 0
+    while let position = connection.backlogPosition {
+      guard position >= backlog.start else { return connection.disconnectSlowClient() }
+      guard position < backlog.end else {
+        connection.backlogPosition = nil
+        return
+      }
+      guard connection.isWritable else { return }
+      connection.backlogPosition = position + 1
+      let message = backlog[position]
+      guard subscribers[message.key]?[ObjectIdentifier(connection)]?.since ?? .max <= position
+      else { continue }
+      connection.deliver(StreamFrames(message))
+      unflushed += message.payload.count
+      if unflushed >= HTTPLimits.unflushedBytes {
+        unflushed = 0
+        connection.flushIfNeeded()
+      }
     }
   }
 
@@ -154,11 +192,13 @@ final class StreamHub {
   func disconnectSubscribers(of lost: Set<StreamKey>) {
     for key in lost {
       guard let all = subscribers[key] else { continue }
-      for connection in Array(all.values) { connection.disconnectForOverload() }
+      for (connection, _) in Array(all.values) { connection.disconnectForOverload() }
     }
   }
 
   func sweep(now: Int64) {
+    backlog.trim(
+      before: connections.values.compactMap(\.backlogPosition).min() ?? backlog.end, at: now)
     for connection in Array(connections.values) { connection.sweep(now: now) }
   }
 

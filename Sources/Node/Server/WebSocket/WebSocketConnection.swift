@@ -1,7 +1,7 @@
 // One WebSocket connection: framing, pings, backpressure and closing.
 //
-// Invariants: stream data is buffered up to `WebSocketLimits.bufferedBytes`; a slower client is
-// disconnected rather than sent a gap (user data is replayed from the store instead). Reading
+// Invariants: stream data is buffered up to `WebSocketLimits.bufferedBytes`; a slower client catches up
+// from the StreamBacklog or, for user data, from the store, and is disconnected rather than sent a gap. Reading
 // pauses while the client is not reading or its session is full. TCP closes right after the closing
 // handshake.
 // Not here: frame parsing (Gateway's FrameReader), message handling (sessions).
@@ -69,6 +69,8 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   /// The size of the last write, which the next one probably has too.
   private var lastWriteBytes = 0
   private var needsFlush = false
+  /// The next message in the event loop's `StreamBacklog`, or `nil` if the client is not behind.
+  var backlogPosition: Int?
 
   init(_ accepted: WebSocketUpgrade.Accepted, loop: LoopState, address: String) {
     session = accepted.session
@@ -124,12 +126,13 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   }
 
   private func end() {
-    state = .closing
+    (state, backlogPosition) = (.closing, nil)
     loop.streams.remove(self, keys: session.keys)
   }
 
   /// Sends pings, and closes the connection after a pong timeout or 24 hours, or if it is stale.
   func sweep(now: Int64) {
+    loop.streams.catchUp(self)
     guard !isClosing else { return }
     guard !isStale() else { return closeForLostLeader() }
     if now - opened > WebSocketLimits.lifetime {
@@ -214,6 +217,10 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   }
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
+    if isWritable, backlogPosition != nil {
+      // This can be called from a flush within `catchUp`, which must not nest.
+      context.eventLoop.assumeIsolated().execute { [self] in loop.streams.catchUp(self) }
+    }
     processMessages()
     if isWritable, !isClosing { session.sweep(on: self) }
     context.fireChannelWritabilityChanged()
@@ -249,12 +256,17 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     }
   }
 
-  /// Sends a frame shared with other connections. Disconnects the client if its buffer is full.
-  func deliver(_ frame: ByteBuffer) {
-    guard !isClosing, let context else { return }
+  /// Returns whether no more stream data may be buffered.
+  func isFull() -> Bool {
+    if hasCapacity { return false }
     // Flush first: unflushed data does not show that the client is slow.
-    if !hasCapacity { flushIfNeeded() }
-    guard hasCapacity else { return disconnectSlowClient() }
+    flushIfNeeded()
+    return !hasCapacity
+  }
+
+  /// Sends a stream message, whose frame is shared with other connections.
+  func deliver(_ frames: StreamFrames) {
+    guard !isClosing, let context, let frame = session.frame(of: frames, on: self) else { return }
     writeOutgoing(context)
     context.write(Self.wrapOutboundOut(frame), promise: nil)
     flushLater()

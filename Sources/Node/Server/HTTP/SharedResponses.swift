@@ -1,0 +1,65 @@
+// Reuses the large public responses about all markets while many clients request them.
+//
+// Invariants: a response is reused only within the second in which it was rendered, and never after a change of the
+// markets or settings. The first few requests of each second get their own, so a quiet node is always current.
+// Not here: rate limits, which apply before (BinanceAPI), and compression (Compression).
+
+import Gateway
+import Market
+import Synchronization
+
+/// The responses of the current second. Thread-safe.
+final class SharedResponses: Sendable {
+  private struct Key: Hashable {
+    let path: String
+    let query: [UInt8]
+    let timeUnit: String?
+  }
+
+  private struct State {
+    var second: Int64 = 0
+    var catalog: Catalog?
+    var responses: [Key: (response: Response, renderings: Int)] = [:]
+  }
+
+  static let renderingsMax = 5
+  private static let keysMax = 16
+  /// The queries that select all markets. Others are not shared, so that clients cannot displace these.
+  private static let queries = [
+    "/api/v3/exchangeInfo": ["", "showPermissionSets=false"],
+    "/api/v3/ticker/24hr": ["", "type=FULL", "type=MINI"],
+    "/castle/v1/rates": [""],
+  ]
+
+  private let state = Mutex(State())
+
+  /// Returns the action, changed to reuse an equal request's response if it is one of the shared ones.
+  func sharing(
+    _ action: consuming Action, of request: HTTPRequest,
+    clock: @escaping @Sendable () -> Int64 = SystemClock.monotonic
+  ) -> Action {
+    guard request.method == "GET",
+      Self.queries[request.path]?.contains(where: { $0.utf8.elementsEqual(request.query) }) == true,
+      case .read(linearizable: false, let render) = copy action
+    else { return action }
+    let key = Key(path: request.path, query: Array(request.query), timeUnit: request.timeUnit)
+    return .read(linearizable: false) { [self] model in
+      let (second, catalog) = (clock() / 1_000_000, model.catalog)
+      let known = state.withLock { state in
+        if state.second != second || state.catalog?.isIdentical(to: catalog) != true {
+          state = State(second: second, catalog: catalog)
+        }
+        return state.responses[key]
+      }
+      if let known, known.renderings >= Self.renderingsMax { return known.response }
+      let response = render(model)
+      state.withLock { state in
+        guard response.status == 200, known != nil || state.responses.count < Self.keysMax else {
+          return
+        }
+        state.responses[key] = (response, (known?.renderings ?? 0) + 1)
+      }
+      return response
+    }
+  }
+}

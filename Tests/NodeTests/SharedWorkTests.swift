@@ -1,0 +1,68 @@
+// SharedWorkTests: the responses, messages and queues that clients share, and the measurement of steps.
+
+import BinanceAPI
+import Gateway
+import Market
+import Schema
+import TestSupport
+import Testing
+import Wire
+
+@testable import exnode
+
+@Suite struct SharedWorkTests {
+  @Test func `a response about all markets is shared until the second ends or the catalog changes`()
+    throws
+  {
+    let (responses, renderings) = (SharedResponses(), Counter())
+    let model = try ReadModel(rows: RowTable(), appliedIndex: 0, stamp: 0)
+    func count(_ query: String, at time: Int64) -> UInt64 {
+      let before = renderings.current
+      let request = HTTPRequest(
+        method: "GET", path: "/api/v3/ticker/24hr", query: utf8(query), body: [], apiKey: nil,
+        timeUnit: nil, authorization: nil, address: ClientAddress("192.0.2.1"))
+      let action = Action.read(linearizable: false) { _ in
+        renderings.add()
+        return Response(body: [])
+      }
+      for _ in 0..<100 {
+        if case .read(_, let render) = responses.sharing(action, of: request, clock: { time }) {
+          _ = render(model)
+        }
+      }
+      return renderings.current - before
+    }
+    #expect([count("", at: 0), count("", at: 999_999), count("", at: 1_000_000)] == [5, 0, 5])
+    #expect(count("symbol=BTCUSDT", at: 1_000_000) == 100)
+    var (events, rows, updates) = (EventBatch(), RowBatch(), [MarketUpdate]())
+    events.begin(index: 1, stamp: 0)
+    events.append(.settingsChanged(ExchangeSettings()))
+    _ = model.fold(events, into: &rows, updates: &updates)
+    #expect(count("", at: 1_000_000) == 5)
+  }
+
+  @Test func `the stream backlog is limited by size and age`() {
+    var backlog = StreamBacklog()
+    let message = StreamMessage(
+      key: StreamKey(name: "btcusdt@trade", unit: .millisecond),
+      payload: [UInt8](repeating: 0, count: 1 << 20))
+    for time in 0..<Int64(100) { backlog.append(message, at: time) }
+    #expect((backlog.start, backlog.end) == (37, 100))
+    backlog.trim(before: 0, at: StreamBacklog.ageMax + 90)
+    #expect(backlog.start == 90)
+  }
+
+  @Test func `public queries cannot displace signed ones, which wait for earlier entries`() {
+    var backlog = QueryBacklog()
+    while backlog.add(Query(ticket: 1, kind: .passage, isLinearizable: false, until: 0)) {}
+    _ = backlog.add(Query(ticket: 2, kind: .passage, isLinearizable: true, until: 0, index: 7))
+    let tickets = [6, 7].map { backlog.take(.account, upTo: $0)?.ticket }
+    #expect(tickets == [nil, 2])
+  }
+
+  @Test func `a long step is reported for 30 to 60 seconds`() {
+    let longest = LongestStep()
+    let steps: [(duration: Int64, second: Int64)] = [(9, 29), (2, 59), (1, 60), (0, 120)]
+    #expect(steps.map { longest.add($0.duration, at: $0.second * 1_000_000) } == [9, 9, 2, 0])
+  }
+}
