@@ -1,6 +1,7 @@
 """The site around the order form: addresses, markets and fees, special orders, banners, API keys and the operator's
 links. Each view is also checked with axe and saved as a picture, in both themes and at three widths."""
 
+import json
 import shutil
 from collections.abc import Iterator
 
@@ -10,7 +11,7 @@ from castle import ROOT, Cluster, Customer, Refused, ended, until
 from desk import Desk, Venue, review
 from money import open_money
 from people import Clock
-from playwright.sync_api import BrowserContext, Locator, Page, expect
+from playwright.sync_api import BrowserContext, Locator, Page, WebSocket, expect
 
 NETWORK = "Bitcoin <b>(SegWit)</b>"
 LINKS = {"Support": "mailto:help@castle.example", "Terms": "https://castle.example/terms",
@@ -303,6 +304,57 @@ def test_a_key_is_read_only_unless_more_is_selected(desk: Desk, venue: Venue, co
     own.send("POST", "keys", {"password": PASSWORD})
     assert sorted((one["permissions"], len(one["addresses"])) for one in own.send("GET", "keys")["keys"]) == [
         ([], 0), (["trade"], 0), (["trade", "withdraw"], 2)]
+
+
+def test_the_page_subscribes_only_to_the_tickers_that_it_needs(desk: Desk, venue: Venue) -> None:
+    page, streams = desk.page, set()
+
+    def sent(frame: str) -> None:
+        message = json.loads(frame)
+        (streams.update if message["method"] == "SUBSCRIBE" else streams.difference_update)(message.get("params", []))
+
+    def opened(socket: WebSocket) -> None:
+        streams.clear()
+        streams.update(socket.url.split("streams=")[1].split("&")[0].split("/"))
+        socket.on("framesent", sent)
+
+    def follows(*names: str) -> None:
+        # Playwright delivers events only during a call.
+        until(10, lambda: streams, lambda: page.title() and {one for one in streams if "Ticker" in one} == set(names))
+
+    def trade(price: str) -> None:
+        venue.maker.order("ETHUSDT", "BUY", price=price, quantity="0.1")
+        seller.order("ETHUSDT", "SELL", price=price, quantity="0.1")
+
+    btc, eth, everything = "btcusdt@miniTicker", "ethusdt@miniTicker", "!miniTicker@arr"
+    seller = venue.cluster.customer("ether-seller", ETH=10)
+    page.on("websocket", opened)
+    desk.open()
+    follows(btc)
+
+    trade("3000")
+    page.locator(".market-choose").click()
+    pick = page.locator(".markets-pick", has_text="ETH/USDT")
+    expect(pick).to_contain_text("3,000.00")
+    follows(btc, everything)
+    trade("3001")
+    expect(pick).to_contain_text("3,001.00")
+    pick.click()
+    follows(eth)
+
+    page.get_by_label("Price alerts").click()
+    page.locator("dialog").get_by_label("Price").fill("3002")
+    desk.answer()
+    for name in ("markets", "wallet", "convert"):
+        page.goto(f"{desk.url}#trade/BTCUSDT")
+        follows(btc, eth)
+        page.goto(f"{desk.url}#{name}")
+        follows(btc, eth, everything)
+    desk.open()
+    follows(btc, eth)
+    trade("3002")
+    expect(page.locator(".note", has_text="ETH/USDT has reached 3,002.00")).to_be_visible()
+    follows(btc)
 
 
 def test_an_expired_session_is_explained_and_the_input_is_kept(desk: Desk, venue: Venue) -> None:

@@ -2,7 +2,7 @@
 // Not here: anything else.
 
 import { el, mood } from './core/dom.js';
-import { findMarket, show, start } from './market/feed.js';
+import { findMarket, needTickers, show, start } from './market/feed.js';
 import { store } from './market/state.js';
 import { followVenue } from './market/venue.js';
 import { reloader } from './net/cluster.js';
@@ -115,6 +115,7 @@ async function turn() {
   behind = location.hash;
   followAddress();
   const page = wanted();
+  needTickers(main, ['markets', 'convert', 'wallet'].includes(page));
   top.show(page);
   announced.show();
   if (page !== 'trade' && !opened.has(page)) {

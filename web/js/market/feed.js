@@ -6,13 +6,14 @@
 // Not here: accounts (market/account).
 
 import { units } from '../core/decimal.js';
+import { calmly } from '../core/time.js';
 import { read, reloader, setClock } from '../net/cluster.js';
 import { Unanswered } from '../net/request.js';
 import { keepSocket } from '../net/socket.js';
 import { candleOf, carry, put, toldCandle } from './candles.js';
 import { marketOf } from './rules.js';
 import { choose, store } from './state.js';
-import { followMarkets } from './venue.js';
+import { fetchTickers, followMarkets, takeTickers, viewers } from './venue.js';
 
 const { state, mark, markStreamed } = store;
 
@@ -23,6 +24,9 @@ const { state, mark, markStreamed } = store;
 const FINER = { '15m': '1m', '1m': '1s' };
 const FEW = 40;
 const TAPE = 60;
+const ALL_TICKERS = '!miniTicker@arr';
+/** Milliseconds between two changes of the streams. Each takes up to two messages, and a node allows five a second. */
+const SUBSCRIBE_PAUSE = 600;
 
 /** @typedef {[bigint, bigint]} Pair */
 /** @typedef {import('../core/time.js').Interval} Interval */
@@ -36,10 +40,15 @@ const pairs = (levels) => levels.map(([price, amount]) => [units(price), units(a
 let held;
 /** @type {ReturnType<typeof keepSocket> | undefined} */
 let socket;
+/** The streams in the socket's URL, and those that it has now. */
+let [initial, subscribed] = /** @type {string[][]} */ ([[], []]);
 
 function streams() {
   const name = state.market?.symbol.toLowerCase();
-  return [`${name}@depth`, `${name}@aggTrade`, `${name}@kline_${state.interval}`, `${name}@auction`];
+  const watched = new Set([name, ...state.choices.alerts.map((one) => one.symbol.toLowerCase())]);
+  const tickers = [...watched].map((one) => `${one}@miniTicker`);
+  if (viewers.size) tickers.push(ALL_TICKERS);
+  return [`${name}@depth`, `${name}@aggTrade`, `${name}@kline_${state.interval}`, `${name}@auction`, ...tickers];
 }
 
 /**
@@ -79,7 +88,6 @@ export const findMarket = (name) =>
 export function show(symbol) {
   const market = state.markets.get(symbol);
   if (!market || market === state.market) return;
-  const old = state.market ? streams() : [];
   state.market = market;
   state.book.clear();
   state.indication = undefined;
@@ -87,12 +95,11 @@ export function show(symbol) {
   state.candles = [];
   state.candlesLoad += 1;
   held = [];
+  state.interval = state.choices.interval || '15m';
   choose({ symbol });
   mark('market', 'book', 'tape', 'candles', 'orders');
-  state.interval = state.choices.interval || '15m';
   if (!socket) return connect();
-  socket.send({ method: 'UNSUBSCRIBE', params: old, id: -1 });
-  socket.send({ method: 'SUBSCRIBE', params: streams(), id: -2 });
+  void fetchTickers();
   void refresh();
 }
 
@@ -106,20 +113,38 @@ export function showInterval(interval) {
 
 /** @param {Interval} interval */
 function follow(interval) {
-  const old = streams()[2];
   state.interval = interval;
   state.candles = [];
-  socket?.send({ method: 'UNSUBSCRIBE', params: [old], id: -1 });
-  socket?.send({ method: 'SUBSCRIBE', params: [streams()[2]], id: -2 });
+  subscribe();
 }
 
 // MARK: The socket
 
+/** Brings the socket's streams in line with what the page shows, and fetches what a new stream has missed. */
+const subscribe = calmly(() => {
+  if (!socket) return;
+  const wanted = streams();
+  const dropped = subscribed.filter((one) => !wanted.includes(one));
+  const added = wanted.filter((one) => !subscribed.includes(one));
+  subscribed = wanted;
+  if (dropped.length) socket.send({ method: 'UNSUBSCRIBE', params: dropped, id: -1 });
+  if (added.length) socket.send({ method: 'SUBSCRIBE', params: added, id: -2 });
+  if (added.includes(wanted[0])) void refresh();
+  if (added.includes(ALL_TICKERS)) void fetchTickers();
+}, SUBSCRIBE_PAUSE);
+
 function connect() {
+  // The choices include the shown market and the price alerts.
+  store.watch('choices', subscribe);
   socket = keepSocket({
-    path: () => `/stream?streams=${[...streams(), '!miniTicker@arr'].join('/')}`,
+    path: () => `/stream?streams=${(initial = subscribed = streams()).join('/')}`,
     question: (id) => JSON.stringify({ method: 'LIST_SUBSCRIPTIONS', id }),
-    greet: () => void refresh(),
+    greet() {
+      // Changes made while the socket was opening were not sent.
+      subscribed = initial;
+      subscribe();
+      void refresh();
+    },
     receive: ({ stream, data }) => stream && take(stream, data),
     tell(link, isOld) {
       // The stream reports only the markets that trade from now on.
@@ -132,7 +157,7 @@ function connect() {
 
 /** @param {string} stream @param {any} data */
 function take(stream, data) {
-  if (stream === '!miniTicker@arr') return takeTickers(data);
+  if (stream.includes('miniTicker')) return takeTickers([data].flat());
   if (data.s !== state.market?.symbol) return;
   if (data.e === 'depthUpdate') takeDepth(data);
   else if (data.e === 'aggTrade') takeDeal(data);
@@ -262,33 +287,13 @@ export async function showOlder() {
 
 // MARK: All markets
 
-const fetchTickers = reloader(async () => {
-  const { body } = await read('/api/v3/ticker/24hr');
-  for (const one of body) {
-    state.tickers.set(one.symbol, {
-      last: units(one.lastPrice),
-      open: units(one.openPrice),
-      high: units(one.highPrice),
-      low: units(one.lowPrice),
-      volume: units(one.volume),
-      turnover: units(one.quoteVolume),
-    });
-  }
-  mark('tickers');
-});
-
-/** @param {any[]} events */
-function takeTickers(events) {
-  for (const one of events) {
-    const isShown = one.s === state.market?.symbol && state.tape.length > 0;
-    state.tickers.set(one.s, {
-      last: isShown ? state.tape[0].price : units(one.c),
-      open: units(one.o),
-      high: units(one.h),
-      low: units(one.l),
-      volume: units(one.v),
-      turnover: units(one.q),
-    });
-  }
-  markStreamed('tickers');
+/**
+ * Keeps the tickers of all markets current while a view is open. Otherwise only those of the shown market and of the
+ * markets with a price alert are current.
+ * @param {Element} view @param {boolean} isNeeded
+ */
+export function needTickers(view, isNeeded) {
+  if (isNeeded) viewers.add(view);
+  else viewers.delete(view);
+  subscribe();
 }

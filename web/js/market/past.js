@@ -5,6 +5,7 @@ import { joinedPages, parsed } from '../core/csv.js';
 import { times, units } from '../core/decimal.js';
 import { now, read } from '../net/cluster.js';
 import { store } from './state.js';
+import { fetchTickers } from './venue.js';
 import { quote } from './worth.js';
 import { holdings, priceIn } from './holdings.js';
 
@@ -46,6 +47,8 @@ export function course([head, ...rows], ends, priceOf) {
  * @returns {Promise<{ values: bigint[], today: bigint | undefined }>}
  */
 export async function lately() {
+  // The prices date from before the wallet was opened, and a later price does not update this result.
+  await fetchTickers();
   const midnight = Math.floor(now() / DAY) * DAY;
   const ends = Array.from({ length: 30 }, (_, i) => midnight - (29 - i) * DAY);
   const { balances, markets } = store.state;

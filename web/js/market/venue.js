@@ -1,12 +1,13 @@
-// venue: polls what no stream reports: sign-up options, announcements, fees, and the status and rules of markets.
-// Not here: market data (market/feed).
+// venue: follows the whole venue: sign-up options, announcements, fees, and each market's status, rules and ticker.
+// Not here: the streams, and the shown market's data (market/feed).
 
-import { now, read } from '../net/cluster.js';
+import { units } from '../core/decimal.js';
+import { now, read, reloader } from '../net/cluster.js';
 import { Refused } from '../net/request.js';
 import { feesOf, marketOf } from './rules.js';
 import { store } from './state.js';
 
-const { state, mark } = store;
+const { state, mark, markStreamed } = store;
 const PAUSE = 60_000;
 /** Milliseconds between two checks of the shown market's status. */
 const STATUS_INTERVAL = 3000;
@@ -69,4 +70,43 @@ async function refreshMarkets() {
   // The chart takes its decimals from the tick size when it loads.
   if (tick !== state.market?.tick) state.candlesLoad += 1;
   mark('markets', 'market', 'tickers');
+}
+
+/**
+ * The open views that need the prices of other markets.
+ * @type {Set<Element>}
+ */
+export const viewers = new Set();
+
+/** Fetches all tickers at the start and while a view needs them, and otherwise that of the shown market. */
+export const fetchTickers = reloader(async () => {
+  const query = viewers.size || !state.tickers.size || !state.market?.isListed ? '' : `?symbol=${state.market.symbol}`;
+  const { body } = await read(`/api/v3/ticker/24hr${query}`);
+  for (const one of [body].flat()) {
+    state.tickers.set(one.symbol, {
+      last: units(one.lastPrice),
+      open: units(one.openPrice),
+      high: units(one.highPrice),
+      low: units(one.lowPrice),
+      volume: units(one.volume),
+      turnover: units(one.quoteVolume),
+    });
+  }
+  mark('tickers');
+});
+
+/** @param {any[]} events */
+export function takeTickers(events) {
+  for (const one of events) {
+    const isShown = one.s === state.market?.symbol && state.tape.length > 0;
+    state.tickers.set(one.s, {
+      last: isShown ? state.tape[0].price : units(one.c),
+      open: units(one.o),
+      high: units(one.h),
+      low: units(one.l),
+      volume: units(one.v),
+      turnover: units(one.q),
+    });
+  }
+  markStreamed('tickers');
 }

@@ -4,6 +4,7 @@
 import { ONE, text } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
 import { amend, keepsPlace, lacksAllOrNothing } from '../market/amend.js';
+import { needTickers } from '../market/feed.js';
 import { amountFault, priceFault } from '../market/rules.js';
 import { store } from '../market/state.js';
 import { canChange, legsOf } from '../market/trade.js';
@@ -30,6 +31,13 @@ const PLACES = { stopPrice: 'stop', trailingDelta: 'trail', price: 'price', quan
 /** @typedef {import('../market/amend.js').Terms} Terms */
 /** @typedef {keyof Terms} Name */
 /** @typedef {import('../net/request.js').Refused} Refused */
+
+/**
+ * Updates the open dialog's warning, which depends on the last price.
+ * @type {(() => void) | undefined}
+ */
+let onprice;
+store.on(['tickers'], () => onprice?.());
 
 /**
  * Returns the order with the fills that arrived while a dialog was open.
@@ -180,5 +188,11 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
     },
   });
   fields.amount.element.after(effect, doubt);
-  dialog.addEventListener('close', onclose);
+  onprice = tell;
+  needTickers(dialog, market !== state.market);
+  dialog.addEventListener('close', () => {
+    if (onprice === tell) onprice = undefined;
+    needTickers(dialog, false);
+    onclose();
+  });
 }

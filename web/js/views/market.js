@@ -3,7 +3,7 @@
 
 import { brief, decimalsOf, over, text } from '../core/decimal.js';
 import { el, mood, rows, say } from '../core/dom.js';
-import { bare } from '../market/feed.js';
+import { bare, needTickers } from '../market/feed.js';
 import { choose, store } from '../market/state.js';
 import { t } from '../text/text.js';
 import { marketURL } from './lists.js';
@@ -187,6 +187,7 @@ function marketList() {
   store.on(['tickers', 'markets', 'choices', 'market'], paint);
   search.addEventListener('input', paint);
   element.addEventListener('toggle', () => {
+    needTickers(element, element.matches(':popover-open'));
     paint();
     if (element.matches(':popover-open')) search.focus();
     else search.value = '';

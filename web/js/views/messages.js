@@ -6,7 +6,6 @@ import { ONE, text } from '../core/decimal.js';
 import { el, rows } from '../core/dom.js';
 import { onFill } from '../market/account.js';
 import { average, partText } from '../market/orders.js';
-import { watchAlerts } from '../market/alerts.js';
 import { store } from '../market/state.js';
 import { t } from '../text/text.js';
 import { rejection } from '../text/problems.js';
@@ -88,12 +87,19 @@ export function messages() {
       }, 250),
     );
   });
-  watchAlerts((alert) => {
+  /** @param {import('../market/state.js').Alert} alert */
+  const tellAlert = (alert) => {
     const title = t('chart.reached', { market: marketName(alert.symbol), price: alertPrice(alert) });
     note('plain', title, '', LONG);
     if (document.hidden && globalThis.Notification?.permission === 'granted') {
       new Notification(title, { tag: `${alert.symbol} ${alert.price}` });
     }
+  };
+  let isWatching = false;
+  store.on(['choices'], () => {
+    if (isWatching || !state.choices.alerts.length) return;
+    isWatching = true;
+    void later(import('../market/alerts.js').then((it) => it.watchAlerts(tellAlert)));
   });
   return element;
 }
