@@ -9,7 +9,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/last-release.sh
 
 standard=(load rate batch failover stop freeze pipelined background wide mixed depth queries fix sockets streams tls
-  logins repair history engine raft size steady instructions)
+  logins crash repair history engine raft size steady instructions)
 with_nodes=(pipelined background rest light wide mixed depth queries fix instructions)
 parts=${PARTS:-${standard[*]}}
 root=${BENCH_DIR:-data/bench}
@@ -28,6 +28,7 @@ part() {
     streams) "$exbench" streams --data-dir "$dir" ;;
     tls) "$exbench" tls --data-dir "$dir" ;;
     logins) python3 -B scripts/bench-logins.py ;;
+    crash) python3 -B scripts/bench-crash.py --data-dir "$dir" ;;
     failover) "$exbench" failover --spawn --data-dir "$dir" --kills 30 ;;
     stop) "$exbench" failover --spawn --data-dir "$dir" --kills 30 --signal term ;;
     freeze) "$exbench" failover --spawn --data-dir "$dir" --kills 30 --signal stop ;;

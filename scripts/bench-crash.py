@@ -1,0 +1,163 @@
+#!/usr/bin/env python3
+"""Measures a market crash on three nodes, at a tenth of the size and then at the full size.
+
+docs/internals/benchmarks.md describes the phases. CASTLE_BUILD names the folder with exnode and exbench.
+"""
+
+import argparse
+import collections
+import concurrent.futures
+import contextlib
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from typing import Any
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Tests" / "Cluster"))
+import crowd
+from castle import BUILD, Cluster, exchange, until
+
+THREADS = "core", "publisher"
+PAGE = [
+    "/castle/v1/web", "/castle/v1/venue", "/castle/v1/rates", "/api/v3/time", "/api/v3/ticker/24hr",
+    "/api/v3/exchangeInfo?showPermissionSets=false", "/api/v3/depth?symbol=M0USDT&limit=1000",
+    "/api/v3/aggTrades?symbol=M0USDT&limit=60", "/api/v3/klines?symbol=M0USDT&interval=15m&limit=500",
+]
+
+
+class Run:
+    """One cluster and its results. A failed order, cancel or statement ends the run."""
+
+    def __init__(self, cluster: Cluster, tenths: int) -> None:
+        self.cluster, self.tenths, self.stops = cluster, tenths, 10_000 * tenths
+        first: Any = cluster.processes[0]
+        self.process = pathlib.Path(f"/proc/{first.pid}")
+        self.result: dict[str, Any] = collections.defaultdict(dict, part="crash", stops=self.stops)
+        self.trader = crowd.list_markets(cluster, [f"M{number}" for number in range(30 * tenths)])
+        crowd.place_stops(cluster, "M0", self.stops)
+        crowd.place_icebergs(cluster, "M1", 25 * tenths // 10)
+        self.bids = crowd.place_all(cluster, [(self.trader, "M0", crowd.limit("BUY", 500))] * 10 * tenths)
+
+    def cpu(self, thread: str) -> float:
+        """Returns the CPU seconds of a thread of the first node."""
+        tasks = [task for task in self.process.glob("task/*") if (task / "comm").read_text().strip() == thread]
+        return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
+
+    @contextlib.contextmanager
+    def phase(self, name: str) -> Iterator[None]:
+        """Records a phase's CPU time, which includes the background load, and the longest steps of any node."""
+        start, used = time.monotonic(), {thread: self.cpu(thread) for thread in THREADS}
+        yield
+        self.result[name]["seconds"] = round(time.monotonic() - start, 2)
+        self.result[name]["cpuSeconds"] = {thread: round(self.cpu(thread) - used[thread], 3) for thread in THREADS}
+        metrics = [self.cluster.metrics(node) for node in range(3)]
+        for thread in THREADS:
+            longest = max(one[f'castle_longest_step_seconds{{thread="{thread}"}}'] for one in metrics)
+            self.result[name][f"{thread}StepMs"] = round(longest * 1000)
+
+    @contextlib.contextmanager
+    def trading(self, name: str, seconds: int) -> Iterator[None]:
+        """Sends 500 orders and cancels per second on other markets, and records their p99."""
+        urls, admin = (
+            ",".join(f"http://127.0.0.1:{port}" for port in ports)
+            for ports in (self.cluster.client_ports, self.cluster.admin_ports))
+        command: list[str | pathlib.Path] = [
+            BUILD / "exbench", "load", "--rate=500", f"--seconds={seconds}", "--urls", urls, "--admin-urls", admin,
+            "--admin-token-file", self.cluster.folder / "admin.token"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as load:
+            # Covers the generator's set-up and warm-up.
+            time.sleep(4)
+            yield
+            output = load.communicate()[0]
+        if load.returncode:
+            sys.exit(f"the background load failed in the phase '{name}'; see above")
+        self.result[name]["p99ms"] = json.loads(output)["rounds"][0]["p99ms"]
+
+    def cascade(self) -> None:
+        port, last = self.cluster.client_ports[0], self.stops + 2
+        with (crowd.Subscriber(port, "M0") as reader, crowd.Subscriber(port, "M0"),
+              concurrent.futures.ThreadPoolExecutor() as pool):
+            received = pool.submit(reader.read_until, last)
+            with self.phase("cascade"):
+                self.trader.order("M0USDT", "SELL", "MARKET", quantity="1")
+                while crowd.trade_count(self.cluster, "M0") < last and self.bids:
+                    self.trader.cancel("M0USDT", orderId=self.bids.pop()["orderId"])
+                until(60, "every stop has traded", lambda: crowd.trade_count(self.cluster, "M0") == last)
+            self.result["cascade"]["tradesNotStreamed"] = last - 1 - received.result().count(b'"e":"trade"')
+
+    def statement(self) -> None:
+        query, lines = "days=1", 0
+        with self.phase("statement"):
+            while query:
+                status, headers, body = exchange(
+                    self.cluster.admin_ports[0], "GET", f"/admin/v1/accounts/maker/statement?{query}",
+                    headers={"Authorization": f"Bearer {self.cluster.token}"})
+                if status != 200:
+                    sys.exit(f"the statement failed with status {status}: {body}")
+                query, lines = headers.get("X-Castle-Next"), lines + body.count(b",trade,M0,")
+        if lines != self.stops + 1:
+            sys.exit(f"the statement has {lines} trades instead of {self.stops + 1}")
+        result = self.result["statement"]
+        result["microsPerTrade"] = round(result["cpuSeconds"]["publisher"] * 1e6 / lines)
+
+    def pages(self) -> None:
+        start, requests = time.monotonic(), [("GET", path, "Accept-Encoding: gzip", "") for path in PAGE]
+
+        def load_page(number: int) -> int:
+            time.sleep(max(0, start + number * 30 / 5_000 - time.monotonic()))
+            return sum(status != 200 for status, _ in crowd.pipelined(self.cluster.client_ports[number % 3], requests))
+
+        with self.phase("pages"), concurrent.futures.ThreadPoolExecutor(64) as pool:
+            self.result["pages"]["failures"] = sum(pool.map(load_page, range(500 * self.tenths)))
+
+    def peak_memory(self) -> int:
+        return int((self.process / "status").read_text().split("VmHWM:")[1].split()[0]) >> 10
+
+    def sweep(self) -> None:
+        # Resets the peak to the current size.
+        (self.process / "clear_refs").write_text("5")
+        before = self.peak_memory()
+        with self.phase("sweep"):
+            self.trader.order("M1USDT", "SELL", "MARKET", quantity="5000")
+            time.sleep(1)
+        self.result["sweep"]["furtherMiB"] = self.peak_memory() - before
+
+    def server_errors(self) -> int:
+        return sum(int(self.cluster.metrics(node)['castle_http_responses_total{class="5xx"}']) for node in range(3))
+
+    def measure(self) -> dict[str, Any]:
+        term, errors = self.cluster.metrics(0)["castle_term"], self.server_errors()
+        with self.trading("calm", 6 * self.tenths), self.phase("calm"):
+            time.sleep(6 * self.tenths - 3)
+        with self.trading("cascade", 6 * self.tenths):
+            self.cascade()
+            self.statement()
+        with self.trading("pages", 3 * self.tenths + 3):
+            self.pages()
+        self.sweep()
+        self.result["elections"] = int(self.cluster.metrics(0)["castle_term"] - term)
+        self.result["serverErrors"] = self.server_errors() - errors
+        self.cluster.check_hashes()
+        return self.result
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--data-dir", required=True)
+    folder, results = parser.parse_args().data_dir, []
+    for tenths in 1, 10:
+        with Cluster(folder=tempfile.mkdtemp(dir=folder), extra=crowd.FLAGS, own_session=False) as cluster:
+            results.append(Run(cluster, tenths).measure())
+        print(json.dumps(results[-1]), flush=True)
+    small, large = results
+    print(json.dumps({"part": "crash", "cpuRatios": {
+        name: round(sum(large[name]["cpuSeconds"].values()) / sum(small[name]["cpuSeconds"].values()), 1)
+        for name in ("cascade", "statement", "pages", "sweep")}}))
+
+
+if __name__ == "__main__":
+    main()
