@@ -549,6 +549,19 @@ tests:
           - exp_labels: {severity: ticket, job: "castle"}
             exp_annotations: {summary: "13M funds movements are recorded, over 80% of the movementsMax limit."}
 
+  - name: CastleNearLimit
+    interval: 15s
+    input_series:
+      - {series: 'castle_limit_used{job="castle", instance="n1", limit="networks"}', values: "800x12 900x20"}
+      - {series: 'castle_limit_max{job="castle", instance="n1", limit="networks"}', values: "1000x40"}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: CastleNearLimit}
+      - eval_time: 6m
+        alertname: CastleNearLimit
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", limit: "networks"}
+            exp_annotations: {summary: "90% of the limit of networks is in use."}
+
   - name: CastleClockOff
     interval: 15s
     input_series:

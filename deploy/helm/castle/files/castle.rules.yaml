@@ -234,6 +234,16 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} funds movements are recorded, over 80% of the movementsMax limit."
 
+      - alert: CastleNearLimit
+        expr: |
+          max by (job, limit) (
+            castle_limit_used{limit!~"funds movements|unused addresses per network"} / castle_limit_max
+          ) > 0.8
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the limit of {{ $labels.limit }} is in use."
+
       - alert: CastleClockOff
         expr: abs(castle_clock_offset_seconds) > 0.5
         for: 2m
