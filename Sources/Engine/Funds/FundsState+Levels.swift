@@ -17,7 +17,7 @@ extension FundsState {
     } ?? false
   }
 
-  /// Returns the ids of the confirmed deposits whose wait the command may end, oldest first. O(pending deposits).
+  /// Returns the ids of the confirmed deposits whose wait the command may end, oldest first.
   func depositsAwaitingLevel(
     before command: UserCommand, _ stamp: Int64, _ users: borrowing UserState,
     _ shared: borrowing SharedState
@@ -36,13 +36,16 @@ extension FundsState {
     of customer: UserID?, _ stamp: Int64, _ users: borrowing UserState,
     _ shared: borrowing SharedState
   ) -> [String] {
-    var found: [Deposit] = []
-    for deposit in deposits.all
-    where deposit.isConfirmed && lacksLevel(deposit, stamp, users, shared) {
-      if customer == nil || users.owner(of: deposit.account, shared) == customer {
-        found.append(deposit)
-      }
+    var candidates = deposits.all
+    if let customer {
+      guard let user = users.table.index(of: customer),
+        let main = shared.customer(users.table[user].account)
+      else { return [] }
+      candidates = pendingByAccount.ids(of: main).compactMap { deposits[$0] }
     }
+    var found: [Deposit] = []
+    for deposit in candidates where deposit.isConfirmed && lacksLevel(deposit, stamp, users, shared)
+    { found.append(deposit) }
     return found.sorted { ($0.seenAt, $0.id) < ($1.seenAt, $1.id) }.map(\.id)
   }
 

@@ -75,7 +75,7 @@ extension FundsState {
       else { throw .invalid("withdrawal row") }
       movements.add(.request, withdrawal.id, FundsRecord(withdrawal))
       if withdrawal.state.isOpen {
-        withdrawals.add(withdrawal, hash: hash)
+        withdrawals.add(withdrawal, of: mainAccount(of: withdrawal.account, shared), hash: hash)
       } else {
         movements.close(withdrawal.id, withdrawal.state)
       }

@@ -116,11 +116,10 @@ extension FundsState {
     of account: AccountID, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
   ) {
     let main = mainAccount(of: account, shared)
-    let approved = withdrawals.all.filter {
-      ($0.state == .approved || ($0.state == .requested && !$0.approvers.isEmpty))
-        && mainAccount(of: $0.account, shared) == main
+    let approved = withdrawals.all(of: main).filter {
+      $0.state == .approved || $0.state == .requested && !$0.approvers.isEmpty
     }
-    for var withdrawal in approved.sorted(by: { $0.id < $1.id }) {
+    for var withdrawal in approved {
       guard let index = withdrawals.index(of: withdrawal.id) else { continue }
       withdrawal.returnToReview()
       change(index, withdrawal, stamp, &shared, &events)

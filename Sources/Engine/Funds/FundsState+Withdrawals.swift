@@ -58,7 +58,9 @@ extension FundsState {
   mutating func add(
     _ withdrawal: Withdrawal, _ shared: inout SharedState, _ events: inout EventBatch
   ) {
-    withdrawals.add(withdrawal, hash: writeRow(withdrawal, replacing: 0, &shared))
+    withdrawals.add(
+      withdrawal, of: mainAccount(of: withdrawal.account, shared),
+      hash: writeRow(withdrawal, replacing: 0, &shared))
     updateQueue(
       ScreeningItem(.withdrawal, id: withdrawal.id), from: nil, to: withdrawal.review, &shared)
     events.append(.withdrawalChanged(withdrawal))
@@ -224,16 +226,15 @@ extension FundsState {
   /// Cancels a user's unclaimed withdrawals and releases their funds. With an `audit` subject and cause, each
   /// cancellation gets an audit record.
   mutating func cancelWithdrawals(
-    of user: Int32, audit: (subject: UserID, cause: RecoveryCause)?, _ stamp: Int64,
+    of user: User, audit: (subject: UserID, cause: RecoveryCause)?, _ stamp: Int64,
     _ shared: inout SharedState, _ events: inout EventBatch,
     where isAffected: (Withdrawal) -> Bool = { _ in true }
   ) {
-    let open = withdrawals.all.filter {
-      ($0.state == .requested || $0.state == .approved)
-        && shared.accounts.index(of: $0.account).map { shared.accounts.owner($0) } == user
-        && isAffected($0)
+    let open = shared.customer(user.account).map { withdrawals.all(of: $0) } ?? []
+    let unclaimed = open.filter {
+      ($0.state == .requested || $0.state == .approved) && isAffected($0)
     }
-    for var withdrawal in open.sorted(by: { $0.id < $1.id }) {
+    for var withdrawal in unclaimed {
       guard let index = withdrawals.index(of: withdrawal.id) else { continue }
       withdrawal.state = .cancelled
       change(index, withdrawal, stamp, &shared, &events)

@@ -20,6 +20,7 @@ struct FundsState: ~Copyable {
   var custody = CustodyTable()
   private(set) var depositIndex = DepositIndex()
   private(set) var deposits = PendingDeposits()
+  private(set) var pendingByAccount = IDsByAccount()
   /// The number of pending deposits per account.
   private var expected: [AccountID: Int] = [:]
   private var pendingByNetwork: [String: Int] = [:]
@@ -78,6 +79,11 @@ struct FundsState: ~Copyable {
     add(to: &expected[deposit.account])
     add(to: &pendingByNetwork[deposit.network])
     let depositor = depositor(of: deposit, shared)
+    if change > 0 {
+      pendingByAccount.add(deposit.id, of: depositor.main)
+    } else {
+      pendingByAccount.remove(deposit.id)
+    }
     if deposit.review.isHeld {
       if !deposit.isConfirmed { add(to: &replaceable[depositor]) }
     } else if deposit.review.state != .released {

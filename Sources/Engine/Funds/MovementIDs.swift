@@ -94,6 +94,7 @@ struct OpenWithdrawals {
   private(set) var hashes: [UInt128] = []
   private var indexes: [String: Int] = [:]
   private var counts: [AccountID: Int] = [:]
+  private var byAccount = IDsByAccount()
 
   static let countMax = 1_000_000
 
@@ -101,7 +102,13 @@ struct OpenWithdrawals {
 
   func count(_ account: AccountID) -> Int { counts[account] ?? 0 }
 
-  mutating func add(_ withdrawal: Withdrawal, hash: UInt128) {
+  /// Returns the withdrawals of a main account and its sub-accounts, in id order.
+  func all(of main: AccountIndex) -> [Withdrawal] {
+    byAccount.ids(of: main).compactMap { indexes[$0] }.map { all[$0] }
+  }
+
+  mutating func add(_ withdrawal: Withdrawal, of main: AccountIndex, hash: UInt128) {
+    byAccount.add(withdrawal.id, of: main)
     indexes[withdrawal.id] = all.count
     counts[withdrawal.account, default: 0] += 1
     all.append(withdrawal)
@@ -114,6 +121,7 @@ struct OpenWithdrawals {
   }
 
   mutating func remove(_ index: Int) {
+    byAccount.remove(all[index].id)
     indexes[all[index].id] = nil
     let count = count(all[index].account) - 1
     counts[all[index].account] = count == 0 ? nil : count

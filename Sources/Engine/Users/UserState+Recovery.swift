@@ -60,7 +60,8 @@ extension UserState {
       changes += payees.map { ("payee.remove", "payee=\($0.number)") }
       // The network's format is not consulted, because it may have changed since the request.
       let ignoresCase = shared.isAt(Behaviour.ethereum)
-      funds.cancelWithdrawals(of: user, audit: (id, cause), stamp, &shared, &events) { withdrawal in
+      funds.cancelWithdrawals(of: table[user], audit: (id, cause), stamp, &shared, &events) {
+        withdrawal in
         let fingerprint = PayeeFingerprint(
           withdrawal.network, withdrawal.address, withdrawal.tag)
         return payees.contains { $0.fingerprint.matches(fingerprint, ignoringCase: ignoresCase) }

@@ -156,7 +156,7 @@ extension UserState {
       endSessions(of: index, but: .edge, &shared, &events)
     }
     if user.state.isLocked, !old.state.isLocked {
-      funds.cancelWithdrawals(of: index, audit: (user.id, .lock), stamp, &shared, &events)
+      funds.cancelWithdrawals(of: table[index], audit: (user.id, .lock), stamp, &shared, &events)
     }
     if let cause = RecoveryCause(from: old, to: user) {
       secureAccount(of: index, after: cause, stamp, &funds, &shared, &events)
@@ -206,7 +206,7 @@ extension UserState {
     guard table[index].state != .erased else { return hadKeys }
     erase(index, &funds, &shared, &events)
     endSessions(of: index, but: .edge, &shared, &events)
-    funds.cancelWithdrawals(of: index, audit: nil, stamp, &shared, &events)
+    funds.cancelWithdrawals(of: table[index], audit: nil, stamp, &shared, &events)
     revokeOrphanedLinks(issuedBy: index, stamp, &shared, &events)
     return true
   }
