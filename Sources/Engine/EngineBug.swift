@@ -134,4 +134,8 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   case dailyTotalIgnored
   /// A deposit's id is not recorded, so every report credits it again.
   case creditTwice
+  /// A taker does not wait behind triggered stops.
+  case takerOvertakes
+  /// A waiting request is not stored.
+  case deferralUnstored
 }

@@ -337,4 +337,28 @@ extension World {
       [2, 2, 2, 3, 3].enumerated().map { World.market($1, .sell, 100, id: "t\($0)") })
     #expect(replies.map(\.reply.rejection) == [.tooManyWaitingRequests, .waitingRequestsFull])
   }
+
+  @Test func `a full queue of orders does not keep a cancel out`() {
+    var world = World(entry: 2)
+    world.exchange.workLimits.deferred = 1
+    world.begin([World.limit(3, .buy, 100, at: 1_000, id: "quote")])
+    world.offer(levels: 3)
+    let cancel = Command.cancelAllOrders(
+      CancelAllOrders(account: World.account(3), symbol: World.first, cancelClientOrderID: .empty))
+    let first = world.entry((0..<3).map { World.market(2, .buy, 100, id: "t\($0)") } + [cancel])
+    #expect(first.map(\.reply.rejection) == [nil, .waitingRequestsFull])
+    #expect(world.entry().map(\.command) == [cancel])
+  }
+
+  @Test(arguments: [nil, EngineBug.takerOvertakes, .deferralUnstored])
+  func `a late taker trades last after a restart, unless a bug is injected`(bug: EngineBug?) throws
+  {
+    var world = World(entry: 8)
+    world.crash(20)
+    world.exchange.injector = BugInjector(bug)
+    let takers = try world.finish(World.market(2, .sell, 100, id: "late")).compactMap {
+      if case .trade(let trade) = $0 { trade.taker.clientOrderID.string } else { nil }
+    }
+    #expect((takers.last == "late") == (bug == nil))
+  }
 }

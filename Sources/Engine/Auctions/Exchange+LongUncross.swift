@@ -73,10 +73,9 @@ extension Exchange {
       value.i64(price)
       return value.bytes
     }
-    var key = RowKey.start(RowKind.uncrossing)
-    key.u32(SymbolTable.id(symbol).value)
+    let key = RowKeys.of(RowKind.uncrossing, SymbolTable.id(symbol).value)
     let old = exchange(&symbols.calls[Int(symbol)].uncrossingPrice, with: price)
-    shared.writer.write(key.bytes, price.map(row), insteadOf: old.map(row))
+    shared.writer.write(key, price.map(row), insteadOf: old.map(row))
     work.uncrossing = (work.uncrossing + [symbol]).filter { isUncrossing($0) }.sorted()
   }
 

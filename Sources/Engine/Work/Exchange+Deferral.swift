@@ -50,7 +50,7 @@ extension Exchange {
     let isUrgent = isUrgent(command, account, symbol)
     let waits =
       isUncrossing(symbol) || !hasBudget && isLarge(command, account, symbol)
-      || !isUrgent && mustFollow(command, account, symbol)
+      || !isUrgent && mustFollow(command, account, symbol) && !injector.has(.takerOvertakes)
     guard waits else {
       if isUrgent { overtake(with: request, at: .max, stamp) }
       return .runsNow
@@ -67,7 +67,7 @@ extension Exchange {
       place: UInt128(index) << 64 | UInt128(position), account: account, symbol: symbol,
       isUrgent: isUrgent, stamp: stamp, request: request)
     deferred.append(new)
-    shared.writer.write(new.key, new.row, insteadOf: nil)
+    if !injector.has(.deferralUnstored) { shared.writer.write(new.key, new.row, insteadOf: nil) }
     return .waits
   }
 
