@@ -69,6 +69,7 @@ extension Coordinator {
       let request = batch.outcomes.request(position)
       queue.applied(request)
       if request.sharedID != nil, pending.contains(request),
+        !batch.outcomes.withReply(at: position, { ReplyCodec.cancelsAll($0.bytes) }),
         case .reply(let reply, _, _) = batch.outcomes.outcome(position),
         [.done, .rejected(.deadlinePassed)].contains(reply),
         retry(attempt: request, isExpired: reply != .done, &effects)

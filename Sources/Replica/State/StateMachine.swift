@@ -343,16 +343,19 @@ public struct StateMachine: ~Copyable {
     attempt header: CommandHeader, of shared: RequestID, at index: UInt64, _ stamp: Int64,
     _ outcomes: inout AppliedOutcomes, from start: Int
   ) {
-    var (reply, start) = (outcomes.reply(from: start, at: stamp), start)
-    if case .batch(let cancels, _) = reply, let only = cancels.first { reply = only }
-    switch reply {
-    case .cancelledAll where !duplicates.holds(shared):
-      outcomes.withReply(from: start) { store($0, as: shared, header, at: index, stamp) }
-    case .rejected(.noOpenOrders):
-      guard duplicates.holds(shared) else { break }
-      start = outcomes.bytes.count
-      ReplyCodec.pack(.done, at: stamp, into: &outcomes.bytes)
-    default: break
+    var start = start
+    // Decoding the cancelled orders would take as long as cancelling them.
+    if outcomes.withReply(from: start, ReplyCodec.cancelsAll) {
+      if !duplicates.holds(shared) {
+        outcomes.withReply(from: start) { store($0, as: shared, header, at: index, stamp) }
+      }
+    } else if duplicates.holds(shared) {
+      var reply = outcomes.reply(from: start, at: stamp)
+      if case .batch(let cancels, _) = reply, let only = cancels.first { reply = only }
+      if reply == .rejected(.noOpenOrders) {
+        start = outcomes.bytes.count
+        ReplyCodec.pack(.done, at: stamp, into: &outcomes.bytes)
+      }
     }
     outcomes.end(header.requestID, index: index, stamp: stamp, from: start)
     // No client sends an attempt's id again, so its own reply is never read.

@@ -75,7 +75,7 @@ package struct AppliedOutcomes: Sendable {
 
   /// Calls `body` with the bytes of the most recent reply, which begins at `start`.
   @inline(__always)
-  func withReply(from start: Int, _ body: (UnsafeRawBufferPointer) -> Void) {
+  func withReply<Result>(from start: Int, _ body: (UnsafeRawBufferPointer) -> Result) -> Result {
     bytes.withBytes(start..<bytes.count, body)
   }
 

@@ -176,6 +176,12 @@ public enum ReplyCodec {
     return reply
   }
 
+  /// Returns whether a reply is that of a successful mass cancel, or of a batch that begins with one. O(1).
+  package static func cancelsAll(_ bytes: UnsafeRawBufferPointer) -> Bool {
+    let tag = bytes.starts(with: [Tag.batch.rawValue]) ? bytes.dropFirst(3).first : bytes.first
+    return tag == Tag.cancelledAll.rawValue || tag == Tag.cancelledAllLists.rawValue
+  }
+
   /// Reads a new order in place. Returns `nil` for any other reply.
   package static func placed(in bytes: UnsafeRawBufferPointer, at stamp: Int64) -> Placed? {
     var reader = RawReader(bytes)
@@ -198,8 +204,9 @@ public enum ReplyCodec {
     case .placed: return .placed(try placed(&r, stamp))
     case .cancelled: return .cancelled(try cancelled(&r, stamp))
     case .cancelledAll, .cancelledAllLists:
-      var all: [Cancelled] = []
-      for _ in 0..<(try r.u32()) { all.append(try cancelled(&r, stamp)) }
+      var (all, count) = ([Cancelled](), Int(try r.u32()))
+      all.reserveCapacity(min(count, r.left / 16, Int(SymbolFilters.openOrdersMax)))
+      for _ in 0..<count { all.append(try cancelled(&r, stamp)) }
       var lists: [OrderListView] = []
       if tag == .cancelledAllLists {
         for _ in 0..<(try r.u32()) { lists.append(try OrderListCodec.decode(&r)) }
