@@ -41,14 +41,33 @@ import Wire
     #expect(count("", at: 1_000_000) == 5)
   }
 
+  @Test(arguments: [("{}", 5), (#"{"symbol":"BTCUSDT"}"#, 20)])
+  func `the WebSocket API shares only responses about all markets`(
+    parameters: String, expected: UInt64
+  ) throws {
+    let (responses, renderings) = (SharedResponses(), Counter())
+    let model = try ReadModel(rows: RowTable(), appliedIndex: 0, stamp: 0)
+    let request = WebSocketRequest(
+      utf8(#"{"id":1,"method":"ticker.24hr","params":\#(parameters)}"#))
+    let action = Action.read(linearizable: false) { _ in
+      renderings.add()
+      return Response(body: [])
+    }
+    for _ in 0..<20 {
+      if case .read(_, let render) = responses.sharing(
+        action, of: request, .millisecond, clock: { 0 })
+      {
+        _ = render(model)
+      }
+    }
+    #expect(renderings.current == expected)
+  }
+
   @Test func `the stream backlog is limited by size and age`() {
-    var backlog = StreamBacklog()
-    let message = StreamMessage(
-      key: StreamKey(name: "btcusdt@trade", unit: .millisecond),
-      payload: [UInt8](repeating: 0, count: 1 << 20))
-    for time in 0..<Int64(100) { backlog.append(message, at: time) }
-    #expect((backlog.start, backlog.end) == (37, 100))
-    backlog.trim(before: 0, at: StreamBacklog.ageMax + 90)
+    var backlog = StreamBacklog<Void>()
+    for time in 0..<Int64(100) { backlog.append((), bytes: 1 << 20, at: time) }
+    #expect((backlog.start, backlog.end) == (36, 100))
+    backlog.trim(before: 0, at: StreamBacklog<Void>.ageMax + 90)
     #expect(backlog.start == 90)
   }
 

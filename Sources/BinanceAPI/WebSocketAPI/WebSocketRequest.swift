@@ -62,7 +62,7 @@ public struct WebSocketRequest: Sendable {
 
   /// Returns the signed text: all parameters except `signature` as `name=value`, sorted by name and
   /// joined by `&`.
-  func signedText() -> [UInt8] { table.sortedText(omitting: .signature) }
+  package func signedText() -> [UInt8] { table.sortedText(omitting: .signature) }
 }
 
 /// The state of parsing one message. Of several errors, the last one wins.

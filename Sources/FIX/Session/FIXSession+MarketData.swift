@@ -1,7 +1,7 @@
 // Serves instrument lists and market data subscriptions.
 //
 // Invariants: snapshots are read one at a time and only while the client keeps up; a client that
-// falls behind is logged out rather than sent a gap.
+// falls too far behind is logged out rather than sent a gap.
 // Not here: the rules for subscriptions (Subscriptions), rendering (MarketStream).
 
 import BinanceAPI
@@ -24,13 +24,14 @@ struct PendingSnapshot {
 }
 
 extension FIXSession {
+  /// Whether updates must wait until the client has read more.
+  public var isFull: Bool { backlog > Self.bufferedBytesMax }
+
   /// Handles an update of a symbol that the session watches.
   public func deliver(_ update: MarketUpdate, of symbol: SymbolID) {
     guard let streams = subscriptions.bySymbol[symbol] else { return }
     for stream in streams { stream.write(update, &writer) }
-    guard writer.count > 0, backlog > Self.bufferedBytesMax else { return sendWritten() }
-    writer.removeAll()
-    closeSlowReader()
+    sendWritten()
   }
 
   /// Sends a SecurityStatus if the session watches the symbol and the client does not know its status.

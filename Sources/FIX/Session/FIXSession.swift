@@ -372,7 +372,8 @@ public final class FIXSession {
 
   func leave(_ error: FIXError) { leave(Ending(cause: .policy, text: error.summary)) }
 
-  func closeSlowReader() {
+  /// Logs out a client that would miss a message.
+  public func closeSlowReader() {
     close(.slowReader, FIXError(-1035, "The client is reading too slowly."))
   }
 

@@ -42,6 +42,8 @@ struct Query: Sendable {
   var blocksMissed = 0
   /// The connection that waits for the result, if the query can be dropped when it closes.
   var client: ClientPresence?
+  /// Whether it is a later step of a long read.
+  var isContinuation = false
   /// The last log index that the publisher had received before the query.
   var index: UInt64 = 0
 }

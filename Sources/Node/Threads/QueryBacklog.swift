@@ -13,7 +13,7 @@ struct QueryBacklog {
     case marketData
     /// Signed reads, such as balances, orders and history pages.
     case account
-    /// The steps of longer requests, such as the chunks of a statement.
+    /// The later steps of longer requests, such as the chunks of a statement.
     case step
   }
 
@@ -27,8 +27,7 @@ struct QueryBacklog {
 
   /// Adds a query. Returns `false` if its class is full.
   mutating func add(_ query: Query) -> Bool {
-    var kind = query.isLinearizable ? Class.account : .marketData
-    if case .next = query.kind { kind = .step }
+    let kind: Class = query.isContinuation ? .step : query.isLinearizable ? .account : .marketData
     guard queues[kind.rawValue].count < Self.countMax else { return false }
     queues[kind.rawValue].append(query)
     count += 1

@@ -7,6 +7,7 @@
 import FIX
 import Gateway
 import Logging
+import Market
 import NIOCore
 import Schema
 
@@ -29,6 +30,10 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
   private var isAdvancing = false
   private var isReadPending = false
   private var needsFlush = false
+  /// The next update in the hub's backlog, or `nil` if the client is not behind.
+  var backlogPosition: Int?
+  /// The end of the backlog when the session last began to watch each symbol.
+  var watchedSince: [SymbolID: Int] = [:]
   /// The access log records of pending requests, by request number.
   private var records: [UInt64: AccessRecord] = [:]
 
@@ -82,6 +87,12 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
     if context.channel.isWritable { update { _ in measureBacklog() } }
+    if context.channel.isWritable, backlogPosition != nil {
+      // This can be called from a flush within `catchUp`, which must not nest.
+      context.eventLoop.assumeIsolated().execute { [self] in
+        update { _ in loop.fix.catchUp(self) }
+      }
+    }
     context.fireChannelWritabilityChanged()
   }
 
@@ -102,6 +113,7 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
   func sweep(now: Int64) {
     update { session in
       measureBacklog()
+      loop.fix.catchUp(self)
       session.isDrained = Restart.isDrained.load(ordering: .relaxed)
       session.tick()
       // Without a leader, this node can neither trade nor learn of revocations.
@@ -193,6 +205,12 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
     advance()
   }
 
+  /// Sends an update, or without one the symbol's status.
+  func deliver(_ update: MarketUpdate?, of symbol: SymbolID) {
+    if let update { session.deliver(update, of: symbol) } else { session.reportStatus(of: symbol) }
+    flushBurst()
+  }
+
   /// Flushes without waiting for the end of the iteration if much output has accumulated.
   func flushBurst() {
     if session.output.count >= Self.burstBytes { flush() }
@@ -216,6 +234,7 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
   }
 
   private func close() {
+    backlogPosition = nil
     loop.fix.remove(self)
     guard let channel = context?.channel else { return }
     let written = channel.eventLoop.makePromise(of: Void.self)

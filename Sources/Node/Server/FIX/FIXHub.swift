@@ -56,6 +56,8 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except where noted
   private var followers: [AccountID: Set<FIXConnection>] = [:]
   /// The number of streams that each connection has on a symbol.
   private var watchers: [SymbolID: [FIXConnection: Int]] = [:]
+  /// An item without an update stands for a change of status.
+  private var backlog = StreamBacklog<(symbol: SymbolID, update: MarketUpdate?)>()
   private let openCount = Atomic<Int>(0)
   private let queuedBytes = Atomic<Int>(0)
 
@@ -85,13 +87,50 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except where noted
   }
 
   func watch(_ symbol: SymbolID, _ connection: FIXConnection, change: Int) {
+    if watchers[symbol]?[connection] == nil { connection.watchedSince[symbol] = backlog.end }
     watchers[symbol, default: [:]].adjust(connection, by: change)
     if watchers[symbol]?.isEmpty == true { watchers[symbol] = nil }
     feed.watch(symbol, change: change)
   }
 
   func sweep(now: Int64) {
+    backlog.trim(before: connections.compactMap(\.backlogPosition).min() ?? backlog.end, at: now)
     for connection in connections { connection.sweep(now: now) }
+  }
+
+  /// Sends a session what it has missed, while it can take more. Logs it out if an update is no longer kept.
+  func catchUp(_ connection: FIXConnection) {
+    while let position = connection.backlogPosition {
+      guard position >= backlog.start else {
+        connection.backlogPosition = nil
+        return connection.session.closeSlowReader()
+      }
+      guard !connection.session.isFull else { return }
+      connection.backlogPosition = position + 1 < backlog.end ? position + 1 : nil
+      let (symbol, update) = backlog[position]
+      if connection.watchedSince[symbol] ?? .max <= position {
+        connection.deliver(update, of: symbol)
+      }
+    }
+  }
+
+  /// Sends an update or the status to a symbol's watchers, and keeps it for those that are behind.
+  private func deliver(
+    _ update: MarketUpdate?, of symbol: SymbolID, _ touched: inout Set<FIXConnection>
+  ) {
+    var isKept = false
+    for connection in (watchers[symbol] ?? [:]).keys {
+      if touched.insert(connection).inserted { connection.readClock() }
+      if connection.backlogPosition != nil || connection.session.isFull {
+        connection.backlogPosition = connection.backlogPosition ?? backlog.end
+        isKept = true
+      } else {
+        connection.deliver(update, of: symbol)
+      }
+    }
+    if isKept {
+      backlog.append((symbol, update), bytes: Self.size(of: update), at: SystemClock.monotonic())
+    }
   }
 
   func announceShutdown() {
@@ -108,9 +147,9 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except where noted
   /// Lets the sessions that watch a symbol report its status. Thread-safe.
   func reportStatus(of symbol: SymbolID) {
     loop.execute { [self] in
-      for connection in (watchers[symbol] ?? [:]).keys {
-        connection.update { $0.reportStatus(of: symbol) }
-      }
+      var touched: Set<FIXConnection> = []
+      deliver(nil, of: symbol, &touched)
+      finish(touched)
     }
   }
 
@@ -141,21 +180,17 @@ final class FIXHub: @unchecked Sendable {  // loop-bound, except where noted
     }
   }
 
+  /// Estimates the memory of an update.
+  private static func size(of update: MarketUpdate?) -> Int {
+    guard case .depth(let diff) = update else { return 128 }
+    return 128 + 16 * (diff.bids.count + diff.asks.count)
+  }
+
   fileprivate func publish(_ updates: [MarketUpdate]) {
-    // An estimate: a trade holds two orders, and a depth diff its levels.
-    let bytes = updates.reduce(0) { bytes, update in
-      guard case .depth(let diff) = update else { return bytes + 512 }
-      return bytes + 16 * (diff.bids.count + diff.asks.count)
-    }
-    enqueue(bytes: bytes) { [self] in
+    enqueue(bytes: updates.reduce(0) { $0 + Self.size(of: $1) }) { [self] in
       var touched: Set<FIXConnection> = []
       for update in updates {
-        guard let symbol = update.symbol, let all = watchers[symbol] else { continue }
-        for connection in all.keys {
-          if touched.insert(connection).inserted { connection.readClock() }
-          connection.session.deliver(update, of: symbol)
-          connection.flushBurst()
-        }
+        if let symbol = update.symbol { deliver(update, of: symbol, &touched) }
       }
       finish(touched)
     } orLose: {

@@ -45,7 +45,8 @@ struct ActionRunner: Sendable {
 
   /// Runs one step of a multi-step action, then the action that it yields.
   private func runStep(
-    _ step: Action, _ slot: ResponseSlot, on loop: LoopState, retry: @escaping () -> Void
+    _ step: Action, _ slot: ResponseSlot, on loop: LoopState, followsRead: Bool = false,
+    retry: @escaping () -> Void
   ) {
     let resume: (Action) -> Void = { [unowned loop] next in
       run(next, slot, on: loop, retry: retry)
@@ -60,12 +61,16 @@ struct ActionRunner: Sendable {
       metrics.submitted.add()
       loop.submit(command, ticket: ticket, to: queues.core)
     case .readState(let then, let failure):
-      let waiting = LoopState.Waiting.step(slot, resume, failure: failure)
+      let resumeRead: (Action) -> Void = { [unowned loop] next in
+        guard case .readState = next else { return resume(next) }
+        runStep(next, slot, on: loop, followsRead: true, retry: retry)
+      }
+      let waiting = LoopState.Waiting.step(slot, resumeRead, failure: failure)
       guard let ticket = loop.issue(waiting) else { return slot.send(failure) }
       let query = Query(
         ticket: ticket, kind: .next(then), isLinearizable: true,
         until: SystemClock.monotonic() + LoopState.requestTimeout,
-        client: slot.connection.presence(for: slot.number))
+        client: slot.connection.presence(for: slot.number), isContinuation: followsRead)
       loop.offer(.read(query), to: queues.core)
     case .mail(let mail, isAwaited: false, let then):
       if !queues.mail.offer(.send(mail)) { metrics.mails.lost.add() }
@@ -133,7 +138,9 @@ struct ActionRunner: Sendable {
     let until = SystemClock.monotonic() + LoopState.requestTimeout
     let query = Query(
       ticket: ticket, kind: render.map { .response($0) } ?? .passage,
-      isLinearizable: linearizable, until: until, client: slot.connection.presence(for: slot.number)
+      isLinearizable: linearizable, until: until,
+      // A barrier may precede a write.
+      client: render == nil ? nil : slot.connection.presence(for: slot.number)
     )
     if linearizable { return loop.offer(.read(query), to: queues.core) }
     if !queues.publisher.offer(.query(query)) {

@@ -83,7 +83,8 @@ final class ClientService: HTTPService {
     let action = apis.api.handle(
       request, catalog: catalog, secrets: secrets, time: time, limiter: limiter, isRetry: isRetry)
     run(
-      responses.sharing(action, of: request), slot, on: loop, isCaughtUp: servesMarketData,
+      action, slot, on: loop, share: { responses.sharing($0, of: request) },
+      isCaughtUp: servesMarketData,
       mayBeRetry: apis.api.mayBeRetry(request, time: time),
       retry: { [self] in handle(request, slot, on: loop, isRetry: true) })
   }
@@ -100,7 +101,7 @@ final class ClientService: HTTPService {
       request, catalog: catalog, secrets: secrets, time: shared.clusterTime, limiter: limiter,
       loginAttempts: loginAttempts, isRetry: isRetry)
     run(
-      responses.sharing(action, of: request), slot, on: loop, isCaughtUp: true,
+      action, slot, on: loop, share: { responses.sharing($0, of: request) }, isCaughtUp: true,
       mayBeRetry: request.browser?.idempotencyKey != nil,
       retry: { [self] in handleCustomer(request, slot, on: loop, isRetry: true) })
   }
@@ -160,7 +161,8 @@ final class ClientService: HTTPService {
       request, of: sender, catalog: catalog, secrets: secrets, time: time, limiter: limiter,
       isRetry: isRetry)
     run(
-      action, slot, on: loop, isCaughtUp: servesMarketData,
+      action, slot, on: loop, share: { responses.sharing($0, of: request, sender.unit) },
+      isCaughtUp: servesMarketData,
       mayBeRetry: apis.webSocketAPI.mayBeRetry(request, of: sender, catalog: catalog, time: time),
       retry: { [self] in handle(request, of: sender, slot, on: loop, isRetry: true) })
   }
@@ -178,7 +180,8 @@ final class ClientService: HTTPService {
   /// Runs an action. If this node's state stops a write that may be a retry, the outcome is unknown,
   /// because another node may have executed it.
   private func run(
-    _ action: consuming Action, _ slot: ResponseSlot, on loop: LoopState, isCaughtUp: Bool,
+    _ action: consuming Action, _ slot: ResponseSlot, on loop: LoopState, share: (Action) -> Action,
+    isCaughtUp: Bool,
     mayBeRetry: @autoclosure () -> Bool, retry: @autoclosure () -> () -> Void
   ) {
     switch consume action {
@@ -186,7 +189,8 @@ final class ClientService: HTTPService {
     case .write(let request, let renderer): runner.write(request, renderer, slot, on: loop)
     case let other:
       runOther(
-        other, slot, on: loop, isCaughtUp: isCaughtUp, mayBeRetry: mayBeRetry(), retry: retry())
+        share(other), slot, on: loop, isCaughtUp: isCaughtUp, mayBeRetry: mayBeRetry(),
+        retry: retry())
     }
   }
 

@@ -293,14 +293,18 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       apiKey: head.headers.first(name: "x-mbx-apikey"))
   }
 
+  private func isPending(_ number: UInt64) -> Bool {
+    number >= firstSlot && number - firstSlot < UInt64(slots.count)
+  }
+
   /// Only a GET request can be dropped, because others may be half done.
   func presence(for number: UInt64) -> ClientPresence? {
-    guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return nil }
+    guard isPending(number) else { return nil }
     return slots[offset: Int(number - firstSlot)].headers == nil ? nil : presence
   }
 
   func setRequestID(_ number: UInt64, _ request: RequestID) {
-    guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
+    guard isPending(number) else { return }
     slots[offset: Int(number - firstSlot)].record?.request = request
   }
 
@@ -364,7 +368,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   /// Accepts the service's response to request `number`.
   func respond(_ number: UInt64, _ response: Response) {
-    guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
+    guard isPending(number) else { return }
     let offset = Int(number - firstSlot)
     let response = service.finish(response, address: slots[offset: offset].sender)
     guard let headers = slots[offset: offset].headers,
@@ -377,7 +381,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   /// Stores a response and sends it once all earlier ones have been sent.
   private func complete(_ number: UInt64, _ response: HTTPResponse) {
-    guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
+    guard isPending(number) else { return }
     guard number == firstSlot else {
       early[number] = response
       return

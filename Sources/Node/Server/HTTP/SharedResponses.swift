@@ -4,6 +4,7 @@
 // markets or settings. The first few requests of each second get their own, so a quiet node is always current.
 // Not here: rate limits, which apply before (BinanceAPI), and compression (Compression).
 
+import BinanceAPI
 import Gateway
 import Market
 import Synchronization
@@ -11,7 +12,8 @@ import Synchronization
 /// The responses of the current second. Thread-safe.
 final class SharedResponses: Sendable {
   private struct Key: Hashable {
-    let path: String
+    /// A path, or a method of the WebSocket API.
+    let name: String
     let query: [UInt8]
     let timeUnit: String?
   }
@@ -23,26 +25,46 @@ final class SharedResponses: Sendable {
   }
 
   static let renderingsMax = 5
-  private static let keysMax = 16
+  private static let keysMax = 32
   /// The queries that select all markets. Others are not shared, so that clients cannot displace these.
   private static let queries = [
     "/api/v3/exchangeInfo": ["", "showPermissionSets=false"],
     "/api/v3/ticker/24hr": ["", "type=FULL", "type=MINI"],
     "/castle/v1/rates": [""],
+    "exchangeInfo": [""],
+    "ticker.24hr": ["", "type=FULL", "type=MINI"],
   ]
 
   private let state = Mutex(State())
 
   /// Returns the action, changed to reuse an equal request's response if it is one of the shared ones.
   func sharing(
-    _ action: consuming Action, of request: HTTPRequest,
+    _ action: Action, of request: HTTPRequest,
     clock: @escaping @Sendable () -> Int64 = SystemClock.monotonic
   ) -> Action {
-    guard request.method == "GET",
-      Self.queries[request.path]?.contains(where: { $0.utf8.elementsEqual(request.query) }) == true,
-      case .read(linearizable: false, let render) = copy action
+    guard request.method == "GET" else { return action }
+    return sharing(
+      action, as: Key(name: request.path, query: Array(request.query), timeUnit: request.timeUnit),
+      clock)
+  }
+
+  func sharing(
+    _ action: Action, of request: WebSocketRequest, _ unit: TimeUnit,
+    clock: @escaping @Sendable () -> Int64 = SystemClock.monotonic
+  ) -> Action {
+    guard case .read(linearizable: false, _) = action else { return action }
+    let key = Key(
+      name: request.method, query: request.signedText(),
+      timeUnit: unit == .millisecond ? nil : "MICROSECOND")
+    return sharing(action, as: key, clock)
+  }
+
+  private func sharing(_ action: Action, as key: Key, _ clock: @escaping @Sendable () -> Int64)
+    -> Action
+  {
+    guard Self.queries[key.name]?.contains(where: { $0.utf8.elementsEqual(key.query) }) == true,
+      case .read(linearizable: false, let render) = action
     else { return action }
-    let key = Key(path: request.path, query: Array(request.query), timeUnit: request.timeUnit)
     return .read(linearizable: false) { [self] model in
       let (second, catalog) = (clock() / 1_000_000, model.catalog)
       let known = state.withLock { state in

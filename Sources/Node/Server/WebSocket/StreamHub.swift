@@ -82,7 +82,7 @@ final class StreamHub {
   private var lastPhase = 0
   private var connections: [ObjectIdentifier: WebSocketConnection] = [:]
   private var subscribers: [StreamKey: [ObjectIdentifier: Subscriber]] = [:]
-  private var backlog = StreamBacklog()
+  private var backlog = StreamBacklog<StreamMessage>()
   private let openCount = Atomic(0)
 
   init(feed: StreamFeed, metrics: Metrics) {
@@ -141,7 +141,9 @@ final class StreamHub {
           connection.deliver(frames)
         }
       }
-      if isKept { backlog.append(message, at: SystemClock.monotonic()) }
+      if isKept {
+        backlog.append(message, bytes: message.payload.capacity + 128, at: SystemClock.monotonic())
+      }
       metrics.streams.messages.add(UInt64(all.count))
     }
   }

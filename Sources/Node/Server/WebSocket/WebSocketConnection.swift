@@ -69,6 +69,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   /// The size of the last write, which the next one probably has too.
   private var lastWriteBytes = 0
   private var needsFlush = false
+  private let presence = ClientPresence()
   /// The next message in the event loop's `StreamBacklog`, or `nil` if the client is not behind.
   var backlogPosition: Int?
 
@@ -127,6 +128,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   private func end() {
     (state, backlogPosition) = (.closing, nil)
+    presence.end()
     loop.streams.remove(self, keys: session.keys)
   }
 
@@ -241,6 +243,9 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   func setRequestID(_ number: UInt64, _ request: RequestID) {
     session.setRequestID(number, request)
   }
+
+  /// No write over a WebSocket depends on a query.
+  func presence(for number: UInt64) -> ClientPresence? { presence }
 
   /// Sends a text message.
   func send(_ text: [UInt8]) { write(.text, text) }
