@@ -9,11 +9,15 @@ import Schema
 import Wire
 
 /// Reference data that is small and rarely changes. Copying is O(1); the first change after a copy
-/// is O(n).
+/// is O(n), except for a commission.
 public struct Catalog: Sendable {
-  fileprivate struct Terms: Hashable {
+  fileprivate struct Terms: Comparable {
     var account: AccountID
     var symbol: SymbolID
+
+    static func < (a: Self, b: Self) -> Bool {
+      (a.symbol.value, a.account) < (b.symbol.value, b.account)
+    }
   }
 
   fileprivate struct Contents {
@@ -24,9 +28,7 @@ public struct Catalog: Sendable {
     /// The names of `symbols`, which never change.
     var symbolNames = NameIndex()
     var assetNamed: [String: Int] = [:]
-    var commissions: [Terms: Commission] = [:]
-    /// The accounts that have a commission override on each symbol.
-    var overrideAccounts: [SymbolID: [AccountID]] = [:]
+    var commissions = SortedMap<Terms, Commission>()
     var discount = DiscountSettings.none
     var behaviour = Behaviour.first
     var disabledFeatures: Features = []
@@ -164,8 +166,15 @@ public struct Catalog: Sendable {
 
   /// Returns whether the account has its own rates on the symbol, which replace its fee tier.
   public func hasOwnRates(_ account: AccountID, _ symbol: SymbolID) -> Bool {
-    shared.contents.commissions[Terms(account: account, symbol: symbol)] != nil
+    ownRates(account, symbol) != nil
   }
+
+  func ownRates(_ account: AccountID, _ symbol: SymbolID) -> Commission? {
+    shared.contents.commissions[Terms(account: account, symbol: symbol)]
+  }
+
+  /// The number of commission overrides on all symbols.
+  package var commissionCount: Int { shared.contents.commissions.count }
 
   /// Returns the account's commission rates on the symbol without its fee tier, which
   /// `FeeStanding.commission` adds.
@@ -179,11 +188,14 @@ public struct Catalog: Sendable {
   /// Returns the symbol's commission overrides in account order. The entry for `.operator` applies
   /// to all accounts without their own.
   public func commissions(of symbol: SymbolID) -> [AccountCommission] {
-    (shared.contents.overrideAccounts[symbol] ?? []).sorted().compactMap { account in
-      shared.contents.commissions[Terms(account: account, symbol: symbol)].map {
-        AccountCommission(account: account, symbol: symbol, commission: $0)
-      }
+    var found: [AccountCommission] = []
+    shared.contents.commissions.each(from: Terms(account: AccountID(0), symbol: symbol)) {
+      terms, rates in
+      guard terms.symbol == symbol else { return false }
+      found.append(AccountCommission(account: terms.account, symbol: symbol, commission: rates))
+      return true
     }
+    return found
   }
 
   /// Returns the account's parent, or the account itself if it has none.
@@ -206,14 +218,10 @@ extension Catalog.Contents {
   fileprivate mutating func put(_ entry: AccountCommission) {
     let terms = Catalog.Terms(account: entry.account, symbol: entry.symbol)
     if entry.commission == .ended {
-      commissions[terms] = nil
-      overrideAccounts[entry.symbol]?.removeAll { $0 == entry.account }
-      return
+      commissions.remove(terms)
+    } else {
+      commissions.set(terms, entry.commission)
     }
-    if commissions[terms] == nil {
-      overrideAccounts[entry.symbol, default: []].append(entry.account)
-    }
-    commissions[terms] = entry.commission
   }
 
   fileprivate mutating func put(_ network: Network) {

@@ -16,6 +16,9 @@ extension PackedRowValue {
 }
 
 extension RowBatch {
+  /// Whether the batch should be drained. Up to this size, it stays in the processor's cache.
+  @inline(__always) var isLarge: Bool { byteCount >= 256 << 10 }
+
   /// Adds a row whose key and value are encoded in place.
   @inline(__always)
   mutating func put(_ value: some PackedRowValue, key: (inout Packer) -> Void) {

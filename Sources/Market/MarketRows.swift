@@ -11,7 +11,7 @@ import Wire
 /// Row layouts of Market.
 enum MarketRows {
   // Never reuse a prefix for another purpose.
-  static let statePrefix: UInt8 = 0x40  // symbol
+  static let statePrefix: UInt8 = 0x40  // symbol, number of a depth window's part
   static let levelPrefix: UInt8 = 0x41  // symbol, level name
   static let tradePrefix: UInt8 = 0x42  // symbol, trade id
   static let aggregatePrefix: UInt8 = 0x43  // symbol, aggregate id

@@ -51,7 +51,8 @@ public struct MarketState {
   ///
   /// - Complexity: O(events), and O(log levels) for each changed level.
   public mutating func fold(
-    _ events: EventBatch, into rows: inout RowBatch, updates: inout [MarketUpdate]
+    _ events: EventBatch, into rows: inout RowBatch, updates: inout [MarketUpdate],
+    drain: (inout RowBatch) -> Void = { _ in }
   ) {
     for position in events.entries.indices {
       let entry = events.entries[position]
@@ -61,6 +62,7 @@ public struct MarketState {
       for place in events.positions(of: position) {
         fold(place, of: events, entry, into: &rows, updates: &updates)
         self.events.splitIfFull(into: &rows)
+        if rows.isLarge { drain(&rows) }
       }
       endAggregate(into: &rows, updates: &updates)
       endLevels(updates: &updates)
@@ -68,14 +70,14 @@ public struct MarketState {
     }
     CrashContext.applying(
       from: events.entries.first?.index ?? 0, through: events.entries.last?.index ?? 0)
-    history.store(into: &rows)
+    history.store(into: &rows, drain: drain)
   }
 
   /// Appends the rows that are rewritten often, if they have changed since the last call.
   public mutating func collectChangingRows(into rows: inout RowBatch) {
     events.store(into: &rows)
     fees.store(into: &rows)
-    for position in symbols.indices { symbols[position].store(into: &rows) }
+    for position in symbols.indices { symbols[position].store(into: &rows, behaviour: behaviour) }
   }
 
   private mutating func advance(

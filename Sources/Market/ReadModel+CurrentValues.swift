@@ -19,6 +19,6 @@ extension ReadModel: CurrentValues {
   }
 
   package func currentCommission(_ account: AccountID, _ symbol: SymbolID) -> Commission? {
-    catalog.commissions(of: symbol).first { $0.account == account }?.commission
+    catalog.ownRates(account, symbol)
   }
 }

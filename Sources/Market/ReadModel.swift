@@ -26,6 +26,8 @@ public final class ReadModel {
   var search = SearchIndex()
   var withdrawalQueues = WithdrawalQueues()
   var depositQueues = DepositQueues()
+  private(set) var indexes: RowIndexes
+  var openLists = OpenItems()
   var bookmarks: [StatementBookmark] = []
   private var operatorRows: OperatorRows
 
@@ -42,16 +44,19 @@ public final class ReadModel {
     catalog = try Catalog(rows: rows, accounts: accounts)
     operatorRows = try OperatorRows(rows: rows, catalog: catalog)
     market = try MarketState(rows: rows, catalog: catalog)
+    indexes = try RowIndexes(rows: rows, catalog: catalog)
     market.events.daysMax = eventDays
     try loadFundsQueues()
+    try loadOpenLists()
   }
 
   /// Applies a batch of events, appending rows to `batch` and stream updates to `updates`. Returns
-  /// true if the catalog changed. Queries must wait until `batch` is stored.
+  /// true if the catalog changed. `batch` must begin with the engine's rows, and queries must wait until it is stored.
   public func fold(
     _ events: EventBatch, into batch: inout RowBatch, updates: inout [MarketUpdate]
   ) -> Bool {
     defer {
+      index(engineRows: batch)
       collectChangingRows(into: &batch)
       CrashContext.clear()
     }
@@ -60,8 +65,12 @@ public final class ReadModel {
 
   /// Like `fold`, but omits the rows that nearly every batch rewrites, such as price levels and running candles. Store
   /// the result of `collectChangingRows` before a query, and with the last batch of a commit.
+  /// Call `index(engineRows:)` next.
+  ///
+  /// `drain` can take the rows so far whenever they are many, so that `batch` need not grow with a command.
   public func foldHistory(
-    _ events: EventBatch, into batch: inout RowBatch, updates: inout [MarketUpdate]
+    _ events: EventBatch, into batch: inout RowBatch, updates: inout [MarketUpdate],
+    drain: (inout RowBatch) -> Void = { _ in }
   ) -> Bool {
     var changed = false
     var infrequent = events.infrequentPositions[...]
@@ -76,6 +85,7 @@ public final class ReadModel {
         if catalog.fold(event) { changed = true }
         search.note(event)
         switch event {
+        case .listChanged(let list): note(list, at: events.entries[entry].index)
         case .withdrawalChanged(let withdrawal): withdrawalQueues.note(withdrawal)
         case .money(.depositChanged(let deposit)): depositQueues.note(deposit)
         case .settingsChanged(let settings):
@@ -86,7 +96,7 @@ public final class ReadModel {
       }
       operatorRows.note(events, unread, behaviour: catalog.behaviour, into: &batch)
     }
-    market.fold(events, into: &batch, updates: &updates)
+    market.fold(events, into: &batch, updates: &updates, drain: drain)
     for entry in events.entries {
       if entry.stamp / DepthWindow.length > stamp / DepthWindow.length {
         updates.append(.timePassed(from: stamp, to: entry.stamp))
@@ -96,6 +106,9 @@ public final class ReadModel {
     }
     return changed
   }
+
+  /// Updates the in-memory indexes from the rows that the engine has changed in the latest batch.
+  public func index(engineRows: RowBatch) { indexes.note(engineRows, at: appliedIndex, catalog) }
 
   /// Appends the rows that `foldHistory` has omitted since the last call.
   public func collectChangingRows(into batch: inout RowBatch) {

@@ -1,6 +1,7 @@
 // SortedMap: an ordered map whose changes move a bounded number of elements.
 //
-// Invariant: the blocks are in key order, and each has from 1 to `blockMax` elements.
+// Invariant: the blocks are in key order, and each has at most `blockMax` elements. If there are several,
+// each has at least an eighth of that.
 
 import Wire
 
@@ -8,9 +9,11 @@ import Wire
 struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
   typealias Element = (key: Key, value: Value)
 
-  private static var blockMax: Int { 512 }
+  private static var blockMax: Int { 256 }
 
   private var blocks: [[Element]] = []
+  /// The lower bound of the keys in each block after the first.
+  private var bounds: [Key] = []
   private(set) var count = 0
 
   var first: Element? { blocks.first?.first }
@@ -31,18 +34,37 @@ struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
     if blocks.isEmpty { blocks.append([]) }
     blocks[block].insert((key, value), at: offset)
     count += 1
-    guard blocks[block].count > Self.blockMax else { return }
-    let (full, half) = (blocks[block], Self.blockMax / 2)
-    blocks.replaceSubrange(block...block, with: [Array(full[..<half]), Array(full[half...])])
+    if blocks[block].count > Self.blockMax { split(block) }
   }
 
   @discardableResult mutating func remove(_ key: Key) -> Value? {
     let (block, offset, isFound) = find(key)
     guard isFound else { return nil }
     count -= 1
-    return
-      (blocks[block].count == 1 ? blocks.remove(at: block)[0] : blocks[block].remove(at: offset))
-      .value
+    let old = blocks[block].remove(at: offset).value
+    if !bounds.isEmpty, blocks[block].count < Self.blockMax / 8 { mergeWithNext(max(0, block - 1)) }
+    return old
+  }
+
+  /// Visits the elements from `key` upwards, until `body` returns `false`.
+  func each(from key: Key, _ body: (Element) -> Bool) {
+    var (first, offset, _) = find(key)
+    for block in blocks[first...] {
+      guard block[offset...].allSatisfy(body) else { return }
+      offset = 0
+    }
+  }
+
+  /// Returns up to `limit` elements whose keys are less than `key`, greatest first.
+  func page(before key: Key?, limit: Int) -> [Element] {
+    guard let key, count > 0 else { return Array(descending.prefix(limit)) }
+    let (last, offset, _) = find(key)
+    var found = Array(blocks[last][..<offset].reversed().prefix(limit))
+    for block in blocks[..<last].reversed() {
+      guard found.count < limit else { break }
+      found += block.reversed().prefix(limit - found.count)
+    }
+    return found
   }
 
   /// Returns up to `limit` elements whose keys are greater than `key`, after skipping `skipped` of them.
@@ -57,10 +79,23 @@ struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
     return found
   }
 
+  private mutating func split(_ block: Int) {
+    let (full, half) = (blocks[block], blocks[block].count / 2)
+    blocks.replaceSubrange(block...block, with: [Array(full[..<half]), Array(full[half...])])
+    bounds.insert(full[half].key, at: block)
+  }
+
+  private mutating func mergeWithNext(_ block: Int) {
+    let next = blocks.remove(at: block + 1)
+    blocks[block] += next
+    bounds.remove(at: block)
+    if blocks[block].count > Self.blockMax { split(block) }
+  }
+
   /// Returns the position that the key has, or would get.
   @inline(__always) private func find(_ key: Key) -> (block: Int, offset: Int, isFound: Bool) {
     guard !blocks.isEmpty else { return (0, 0, false) }
-    let block = blocks.count == 1 ? 0 : max(0, blocks.partitionPoint { $0[0].key <= key } - 1)
+    let block = bounds.partitionPoint { $0 <= key }
     let offset = blocks[block].partitionPoint { $0.key < key }
     return (block, offset, offset < blocks[block].count && blocks[block][offset].key == key)
   }

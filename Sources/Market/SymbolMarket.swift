@@ -128,9 +128,10 @@ struct SymbolMarket {
   }
 
   /// Writes the rows that changed since the last call.
-  mutating func store(into rows: inout RowBatch) {
+  mutating func store(into rows: inout RowBatch, behaviour: UInt32) {
     guard stateIsDirty else { return }
     stateIsDirty = false
+    if behaviour >= Behaviour.boundedWork { window.storeParts(of: id, into: &rows) }
     rows.add(
       atMost: MarketRows.rowBytesMax + window.encodedBytes,
       key: { $0.key(MarketRows.statePrefix, id.value) },
@@ -169,7 +170,7 @@ struct SymbolMarket {
     lastStamp = try reader.i64()
     let lastUpdateID = try reader.i64()
     nextAggregate = try reader.i64(in: .counters)
-    window = try DepthWindow(from: &reader)
+    window = try DepthWindow(from: &reader, parts: DepthWindow.parts(of: id, rows))
     try reader.finish()
     depth = Depth(levels: try Self.levels(of: id, rows), lastUpdateID: lastUpdateID)
     reportedTop = top

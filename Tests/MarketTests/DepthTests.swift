@@ -1,6 +1,7 @@
 // DepthTests: order book price levels and windows of depth updates.
 
 import Schema
+import Storage
 import Testing
 import Wire
 
@@ -85,5 +86,27 @@ import Wire
     writer.u32(UInt32.max)
     var reader = ByteReader(writer.bytes)
     #expect(throws: WireError.self) { try DepthWindow(from: &reader) }
+  }
+
+  @Test(arguments: [Behaviour.boundedWork - 1, Behaviour.boundedWork])
+  func `a large window is stored in parts, which end with it`(version: UInt32) throws {
+    let (info, store) = (Fixture.symbols[0], MemoryStore())
+    var (market, updates) = (SymbolMarket(info), [MarketUpdate]())
+    for (stamp, prices, parts) in [
+      (1, 1...5_000, 1), (2, 4_000...13_000, 3), (100_000, 9...5_000, 1), (200_000, 1...2, 0),
+    ] as [(Int64, ClosedRange<Int64>, Int)] {
+      var rows = RowBatch()
+      market.advance(to: stamp, into: &rows, updates: &updates)
+      for price in prices { market.apply(change(.buy, price, stamp, stamp), stamp: stamp) }
+      market.store(into: &rows, behaviour: version)
+      store.write(rows)
+      let sizes = store.rows.filter { $0.key[0] == MarketRows.statePrefix }.map(\.value.count)
+      #expect(
+        version < Behaviour.boundedWork
+          ? sizes.count == 1 : sizes.count == parts + 1 && sizes.allSatisfy { $0 < 33 << 10 })
+      let window = market.window
+      market = try SymbolMarket(info, rows: store)
+      #expect(market.window == window)
+    }
   }
 }

@@ -112,7 +112,7 @@ struct Venue: ~Copyable {
     let symbol = SymbolID(1)
     var open: [OrderView] = []
     for (account, _) in venue.traders {
-      open += try model.openOrders(account, symbol, limit: 10_000)
+      open += try model.openOrderPage(account, symbol, from: [], limit: 10_000).orders
     }
     let depth = try #require(model.depth(symbol, limit: 5000))
     #expect(

@@ -82,3 +82,14 @@ final class Publisher {
     return fresh
   }
 }
+
+extension ReadModel {
+  /// Returns the account's latest `limit` funds movements, oldest first.
+  func transfers(_ account: AccountID, limit: Int) throws -> [Transfer] {
+    try movements(account, before: nil, limit: limit).entries.map(\.transfer).reversed()
+  }
+
+  func openWithdrawals(_ state: WithdrawalState) throws -> [Withdrawal] {
+    try payments(in: [state], limit: 100) { _ in true }.items
+  }
+}

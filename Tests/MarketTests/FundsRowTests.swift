@@ -62,8 +62,8 @@ import Wire
     let waiting = model.waitingWithdrawals()
     #expect(waiting[.requested]?.count == 1 && waiting[.approved]?.count == 1 && waiting.count == 2)
     #expect(waiting[.approved]?.since == (try model.withdrawal("y")?.updatedAt))
-    #expect(try model.openWithdrawals(of: account).map(\.id) == ["z", "y"])
-    #expect(try model.withdrawing(account) == [AssetID(1): 202])
+    #expect(model.openWithdrawalCount(of: account) == 2)
+    #expect(model.withdrawing(account) == [AssetID(1): 202])
     #expect(try model.withdrawals(account, limit: 10).map(\.id) == ["w", "x", "y", "z"])
   }
 

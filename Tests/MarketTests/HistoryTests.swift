@@ -43,7 +43,7 @@ import Wire
       for (symbol, quantity) in changes {
         history.note(Fixture.order(7, symbol: symbol, .buy, price: 1, quantity: quantity, at: 1))
       }
-      history.store(into: &rows)
+      history.store(into: &rows) { _ in }
       return (0..<rows.count).map {
         rows.withChange(at: $0) { Array($0) + ($1.map(Array.init) ?? []) }
       }

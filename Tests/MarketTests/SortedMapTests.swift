@@ -23,6 +23,15 @@ import Wire
       let (keys, skipped) = (model.keys.sorted(), Int(random.below(700)))
       #expect(map.descending.map(\.key) == keys.reversed())
       #expect(
+        map.page(before: key, limit: 600).map(\.key)
+          == keys.filter { $0 < key }.suffix(600).reversed())
+      var visited: [Int64] = []
+      map.each(from: key) {
+        visited.append($0.key)
+        return visited.count < 600
+      }
+      #expect(visited.elementsEqual(keys.filter { $0 >= key }.prefix(600)))
+      #expect(
         map.page(after: key, skipping: skipped, limit: 600).map(\.key)
           == Array(keys.filter { $0 > key }.dropFirst(skipped).prefix(600)))
     }

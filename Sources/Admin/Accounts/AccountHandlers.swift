@@ -109,13 +109,14 @@ struct AccountHandlers: AdminHandlers {
     let after = try context.queryInteger("after", in: 0...Int64.max) ?? -1
     let limit =
       try context.queryInteger("limit", in: 1...Self.accountsPerPageMax) ?? Self.accountsPerPageMax
-    return .read(linearizable: true) { model in
-      let page = model.catalog.directory.accounts(
-        after: after < 0 ? nil : AccountID(UInt64(after)), limit: Int(limit))
-      return AdminResponse.list("accounts", page, at: model.appliedIndex) {
-        Self.write($0, to: &$1)
-      }
-    }
+    return SteppedList<AccountInfo, AccountID>(
+      name: "accounts", cursor: after < 0 ? nil : AccountID(UInt64(after)), limit: Int(limit)
+    ) { model, after, limit in
+      let page = model.catalog.directory.accounts(after: after, limit: limit)
+      return ListPage(items: page, next: page.count < limit ? nil : page.last?.id)
+    } write: {
+      Self.write($0, to: &$2)
+    }.action
   }
 
   /// Returns an account with its balances and API keys, without their secrets. `?offset=N&limit=N` selects a

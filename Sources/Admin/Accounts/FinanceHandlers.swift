@@ -78,14 +78,13 @@ private struct FinanceReport: Sendable {
     .withState { model in
       var report = self
       let valuation = Valuation(model, in: target.id)
-      let end = start + Int64(max(1, Self.rowsPerStep / model.catalog.assets.count))
-      for fee in try model.fees(since: start, before: end) {
+      let page = try model.fees(since: start, limit: Self.rowsPerStep)
+      for fee in page.items {
         let sum = Int128(fee.ofTrades) + Int128(fee.ofWithdrawals)
         let value = report.value(sum, fee.asset, valuation, model)
         report.change(fee.day) { $0.fees += value }
       }
-      return end < firstDay + Int64(days.count)
-        ? report.addFees(from: end) : report.addCoverage(before: nil)
+      return page.next.map(report.addFees) ?? report.addCoverage(before: nil)
     }
   }
 

@@ -11,6 +11,8 @@ import Wire
 
 /// The routes for customers' open orders.
 struct OrderHandlers: AdminHandlers {
+  private typealias Position = (group: Int, after: OrderID?)
+
   let context: AdminContext
 
   private static let ordersPerPageMax: Int64 = 1_000
@@ -26,22 +28,32 @@ struct OrderHandlers: AdminHandlers {
     let after = try context.queryInteger("after", in: 0...Int64.max).map { AccountID(UInt64($0)) }
     let limit = Int(
       try context.queryInteger("limit", in: 1...Self.ordersPerPageMax) ?? Self.ordersPerPageMax)
-    return .read(linearizable: true) { model in
-      do {
-        let found: (orders: [OrderView], next: AccountID?)
-        if let account {
-          found = (try model.openOrders(account.id, symbol?.id, limit: Int.max), nil)
-        } else {
-          found = try model.openOrders(on: symbol?.id, after: after, limit: limit)
-        }
-        return AdminResponse.list(
-          "orders", found.orders, at: model.appliedIndex,
-          rest: { $0.field("next", optional: found.next?.value) }
-        ) { Self.write($0, model.catalog, to: &$1) }
-      } catch {
-        return AdminResponse.unreadable
-      }
+    return .step { model in
+      let (groups, next) =
+        account.map {
+          (model.orderGroups(of: $0.id).filter { $0.symbol == symbol?.id ?? $0.symbol }, nil)
+        } ?? model.orderGroups(on: symbol?.id, after: after, limit: limit)
+      return try SteppedList<OrderView, Position>(name: "orders") {
+        try Self.orders(in: groups, from: $1 ?? (0, nil), limit: $2, $0)
+      } write: {
+        Self.write($0, $1.catalog, to: &$2)
+      } rest: {
+        $1.field("next", optional: next?.value)
+      }.start(model)
     }
+  }
+
+  private static func orders(
+    in groups: [OrderGroup], from start: Position, limit: Int, _ model: ReadModel
+  ) throws -> ListPage<OrderView, Position> {
+    var found: [OrderView] = []
+    for position in start.group..<groups.count {
+      found += try model.openOrders(
+        in: groups[position], after: position == start.group ? start.after : nil,
+        limit: limit - found.count)
+      if found.count == limit { return ListPage(items: found, next: (position, found.last?.id)) }
+    }
+    return ListPage(items: found)
   }
 
   /// Like `listOrders`, but a page can end within an account: `?account=A&symbol=S&from=CURSOR&limit=N`.
@@ -85,15 +97,10 @@ struct OrderHandlers: AdminHandlers {
     if let symbolName {
       let symbol = try context.symbol(symbolName).id
       if let order { return cancel(OrderID(order), symbol, of: account) }
-      return cancel([Target(account: account.id, symbol: symbol)], then: respond)
+      return cancel([OrderGroup(account: account.id, symbol: symbol)], then: respond)
     }
     return .readState(
-      then: { model in
-        guard let orders = try? model.openOrders(account.id, nil, limit: Int.max) else {
-          return .respond(AdminResponse.unreadable)
-        }
-        return cancel(Self.targets(orders), then: respond)
-      },
+      then: { cancel($0.orderGroups(of: account.id)[...], then: respond) },
       failure: AdminResponse.error(
         AdminFailure(503, "not executed: the open orders could not be read")))
   }
@@ -101,9 +108,9 @@ struct OrderHandlers: AdminHandlers {
   /// Delists a symbol below `Behaviour.auctions`: sets its status to BREAK, then cancels a batch of its open orders.
   func delist(_ symbol: SymbolInfo, after: AccountID?) -> Action {
     let sweep = Action.withState { model in
-      let (orders, next) = try model.openOrders(
+      let (groups, next) = model.orderGroups(
         on: symbol.id, after: after, limit: Self.ordersPerDelisting)
-      return cancel(Self.targets(orders)) { count in
+      return cancel(groups[...]) { count in
         .respond(
           .json { w in
             w.object { w in
@@ -120,20 +127,6 @@ struct OrderHandlers: AdminHandlers {
   }
 
   // MARK: Cancelling
-
-  /// The orders of one account on one symbol.
-  private struct Target: Equatable {
-    let account: AccountID
-    let symbol: SymbolID
-  }
-
-  /// Returns the targets of orders that are sorted by account and symbol.
-  private static func targets(_ orders: [OrderView]) -> ArraySlice<Target> {
-    orders.reduce(into: []) { targets, order in
-      let target = Target(account: order.account, symbol: order.symbol)
-      if targets.last != target { targets.append(target) }
-    }
-  }
 
   private static func cancelled(_ count: Int, of account: AccountInfo) -> Action {
     .respond(
@@ -179,7 +172,7 @@ struct OrderHandlers: AdminHandlers {
 
   /// Cancels one target at a time, and continues with the number of cancelled orders.
   private func cancel(
-    _ targets: ArraySlice<Target>, count: Int = 0, then: @escaping @Sendable (Int) -> Action
+    _ targets: ArraySlice<OrderGroup>, count: Int = 0, then: @escaping @Sendable (Int) -> Action
   ) -> Action {
     guard let target = targets.first else { return then(count) }
     let cancel = CancelAllOrders(

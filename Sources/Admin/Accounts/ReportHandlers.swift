@@ -21,17 +21,16 @@ struct ReportHandlers: AdminHandlers {
   /// Lists the fees of the last `days` days, including today.
   func listFees() throws(AdminRequestError) -> Action {
     let first = context.time / microsecondsPerDay + 1 - (try days())
-    return .read(linearizable: true) { model in
-      guard let fees = try? model.fees(since: first) else { return AdminResponse.unreadable }
-      return AdminResponse.list("fees", fees, at: model.appliedIndex) { sum, w in
-        let asset = model.catalog.asset(sum.asset)
-        let scale = asset.map { Int($0.scale) } ?? 0
-        w.field("day", String(CivilTime.text(sum.day * microsecondsPerDay).prefix(10)))
-        w.field("asset", asset?.name ?? "")
-        w.field("trades", decimal: sum.ofTrades, scale: scale)
-        w.field("withdrawals", decimal: sum.ofWithdrawals, scale: scale)
-      }
-    }
+    return SteppedList<FeeDay, Int64>(name: "fees") {
+      try $0.fees(since: $1 ?? first, limit: $2)
+    } write: { sum, model, w in
+      let asset = model.catalog.asset(sum.asset)
+      let scale = asset.map { Int($0.scale) } ?? 0
+      w.field("day", String(CivilTime.text(sum.day * microsecondsPerDay).prefix(10)))
+      w.field("asset", asset?.name ?? "")
+      w.field("trades", decimal: sum.ofTrades, scale: scale)
+      w.field("withdrawals", decimal: sum.ofWithdrawals, scale: scale)
+    }.action
   }
 
   /// Returns the statement between `from` and `to` (microseconds), or for the last `days` days.

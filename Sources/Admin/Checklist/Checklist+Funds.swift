@@ -91,7 +91,7 @@ extension Checklist {
   }
 
   private mutating func checkConnectors(of networks: [Network], _ model: ReadModel) throws {
-    let (bindings, stock) = (try model.connectorBindings(), try model.unusedAddresses())
+    let (bindings, stock) = (model.connectorBindings(), model.unusedAddresses())
     let recent = try model.reserves().flatMap(\.wallets).filter {
       time - $0.reportedAt < Self.silentMinutes * Self.minute
     }

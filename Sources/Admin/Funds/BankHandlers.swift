@@ -120,7 +120,7 @@ extension AdminContext {
     guard !withdrawal.holder.isEmpty,
       (try? require(anyOf: [.approveWithdrawal, .settleWithdrawal])) != nil,
       !isConnector
-        || (try? model.connectorBindings().allow(connector, on: withdrawal.network)) == true,
+        || model.connectorBindings().allow(connector, on: withdrawal.network),
       let vault, let owner = model.catalog.directory.user(owning: withdrawal.account),
       let cipher = PersonalDataCipher(try? model.secrets(of: owner.id), vault)
     else { return }

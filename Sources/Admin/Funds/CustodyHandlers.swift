@@ -22,7 +22,7 @@ struct CustodyHandlers: AdminHandlers {
   /// Returns the number of unassigned deposit addresses per network.
   func listAddressPool() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
-      guard let stock = try? model.unusedAddresses() else { return AdminResponse.unreadable }
+      let stock = model.unusedAddresses()
       return AdminResponse.list("stock", stock, at: model.appliedIndex) {
         $1.field("network", $0.network)
         $1.field("unused", $0.unused)
@@ -68,18 +68,16 @@ struct CustodyHandlers: AdminHandlers {
   func listAddresses() throws(AdminRequestError) -> Action {
     let query = try PageQuery(context)
     let state = try context.queryChoice("state", of: DepositAddress.states)
-    return .reading { model in
-      let page = try model.addressPage(after: query.after, limit: query.limit) {
+    return query.scan("addresses") { model, after, limit in
+      try model.addressPage(after: after, limit: limit) {
         query.includes($0.network) && (state == nil || $0.state == state)
       }
-      return AdminResponse.page("addresses", page.items, next: page.next, at: model.appliedIndex) {
-        address, w in
-        w.field("network", address.network)
-        w.field("address", address.address)
-        w.field("state", address.state)
-        w.key("accountId")
-        if address.state == "assigned" { w.int(address.account.value) } else { w.null() }
-      }
+    } write: { address, _, w in
+      w.field("network", address.network)
+      w.field("address", address.address)
+      w.field("state", address.state)
+      w.key("accountId")
+      if address.state == "assigned" { w.int(address.account.value) } else { w.null() }
     }
   }
 
@@ -184,11 +182,14 @@ struct CustodyHandlers: AdminHandlers {
     else { return nil }
     let rejected = AdminResponse.rejected(rejection)
     return .withState { model in
-      guard let note = try UntaggedDeposit.note(of: report, model) else {
-        return .respond(rejected)
-      }
-      return context.submit(.people(.note(note))) { _, index in
-        .respond(AdminResponse.at(index, rejected))
+      guard try UntaggedDeposit.isQueued(report, model) else { return .respond(rejected) }
+      return UntaggedDeposit.scan().run { records, model in
+        guard let note = UntaggedDeposit.note(of: report, records, model) else {
+          return .respond(rejected)
+        }
+        return context.submit(.people(.note(note))) { _, index in
+          .respond(AdminResponse.at(index, rejected))
+        }
       }
     }
   }
@@ -197,13 +198,14 @@ struct CustodyHandlers: AdminHandlers {
   func listDeposits() throws(AdminRequestError) -> Action {
     let query = try PageQuery(context)
     let state = try context.queryChoice("state", of: DepositState.allCases.map(\.text))
-    return .reading { model in
-      let page = try model.depositPage(after: query.after, limit: query.limit) {
+    return query.scan("deposits") { model, after, limit in
+      try model.depositPage(
+        onlyPending: state == DepositState.pending.text, after: after, limit: limit
+      ) {
         query.includes($0.network) && (state == nil || $0.state.text == state)
       }
-      return AdminResponse.page("deposits", page.items, next: page.next, at: model.appliedIndex) {
-        FundsHandlers.write($0, model.catalog, at: context.time, to: &$1)
-      }
+    } write: {
+      FundsHandlers.write($0, $1.catalog, at: context.time, to: &$2)
     }
   }
 }

@@ -194,33 +194,25 @@ struct FundsHandlers: AdminHandlers {
     let (id, after) = (context.queryText("id"), context.queryText("after"))
     let maximum = try context.queryInteger("limit", in: 1...Self.withdrawalsPerPageMax)
     let limit = Int(maximum ?? Self.withdrawalsPerPageMax)
-    return .read(linearizable: true) { model in
+    return SteppedList(
+      name: "withdrawals", cursor: after.map { Array($0.utf8) }, limit: limit, stepsMax: 50
+    ) { model, after, limit in
       let wanted = { (withdrawal: Withdrawal) in
         (state == nil || withdrawal.state == state)
           && (account == nil || withdrawal.account == account?.id)
           && (network == nil || withdrawal.network == network)
       }
-      let found: (withdrawals: [Withdrawal], next: String?)
-      let reversed: Set<AccountID>
-      do {
-        reversed = Set(try model.openReversals().map { model.catalog.mainAccount(of: $0.account) })
-        if let id {
-          let one = try model.withdrawal(id).map { [$0] } ?? []
-          found = (one.filter(wanted), nil)
-        } else {
-          found = try model.withdrawals(after: after, limit: limit, where: wanted)
-        }
-      } catch {
-        return AdminResponse.unreadable
+      guard let id else {
+        return try model.withdrawalPage(in: state, after: after, limit: limit, where: wanted)
       }
-      return AdminResponse.page(
-        "withdrawals", found.withdrawals, next: found.next, at: model.appliedIndex
-      ) {
-        Self.write($0, model.catalog, to: &$1)
-        context.writeHolder(of: $0, model, to: &$1)
-        $1.field("depositReversed", reversed.contains(model.catalog.mainAccount(of: $0.account)))
-      }
-    }
+      return ListPage(items: try [id].compactMap(model.withdrawal).filter(wanted))
+    } write: { (withdrawal: Withdrawal, model, w) in
+      Self.write(withdrawal, model.catalog, to: &w)
+      context.writeHolder(of: withdrawal, model, to: &w)
+      w.field("depositReversed", model.hasOpenReversal(withdrawal.account))
+    } rest: { next, w in
+      w.field("next", optional: next.map { String(decoding: $0, as: UTF8.self) })
+    }.action
   }
 
   /// Lists pending deposits, newest first. With `?account=NAME`, lists that account's deposits in
@@ -240,24 +232,30 @@ struct FundsHandlers: AdminHandlers {
     }
     let maximum = try context.queryInteger("limit", in: 1...Self.withdrawalsPerPageMax)
     let limit = Int(maximum ?? Self.withdrawalsPerPageMax)
-    return .read(linearizable: true) { model in
-      do {
-        let isWanted: (Deposit) -> Bool = {
+    /// Responds with the matching ones of the deposits that `read` returns.
+    func list<Cursor: Sendable>(
+      _ read: @escaping @Sendable (ReadModel, Cursor?, Int) throws -> ListPage<Deposit, Cursor>
+    ) -> Action {
+      SteppedList<Deposit, Cursor>(name: "deposits", limit: limit) { model, cursor, left in
+        let page = try read(model, cursor, cursor == nil ? left : Int(Self.withdrawalsPerPageMax))
+        let wanted = page.items.filter {
           (state == nil || $0.state == state)
             && (review == nil || $0.review.state == reviewState
               || orLevel && model.catalog.directory.missingLevel(of: $0, at: context.time) != nil)
         }
-        let wanted =
-          try account.map { try model.deposits($0.id, before: nil, limit: limit).filter(isWanted) }
-          ?? model.pendingDeposits(limit: limit, where: isWanted)
-        return AdminResponse.list(
-          "deposits", wanted, at: model.appliedIndex
-        ) {
-          Self.write($0, model.catalog, at: context.time, to: &$1)
-        }
-      } catch {
-        return AdminResponse.unreadable
+        return ListPage(items: Array(wanted.prefix(left)), next: page.next)
+      } write: {
+        Self.write($0, $1.catalog, at: context.time, to: &$2)
+      }.action
+    }
+    guard let account else {
+      return list {
+        $0.pendingDeposits(onlyHeld: reviewState == .held && !orLevel, before: $1, limit: $2)
       }
+    }
+    return list { (model, before: Int64?, limit) in
+      let found = try model.deposits(account.id, before: before, limit: limit)
+      return ListPage(items: found, next: found.count < limit ? nil : found.last?.seenAt)
     }
   }
 

@@ -20,23 +20,34 @@ struct PaymentHandlers: AdminHandlers {
   func listPayments() throws(AdminRequestError) -> Action {
     let query = try PageQuery(context)
     let (connector, isConnector) = (context.connector, context.isConnector)
-    return .reading { model in
-      let bindings = isConnector ? try model.connectorBindings() : []
-      let isWanted = { (payment: PaymentClass) -> Bool in
+    return .step { model in
+      let bindings = isConnector ? model.connectorBindings() : []
+      let isWanted = { @Sendable (payment: PaymentClass) -> Bool in
         guard query.includes(payment.network), !payment.isPaidByHand else { return false }
         return payment.state == .approved
           ? bindings.allow(connector, on: payment.network) : payment.connector == connector
       }
-      var page = try model.payments(
+      let page = try model.payments(
         in: query.isEmpty ? [.approved] : [.approved, .sending, .sent], after: query.after,
         limit: query.limit, where: isWanted)
-      for state in [WithdrawalState.sending, .sent] where query.isEmpty {
-        page.items += try model.payments(in: [state], limit: .max, where: isWanted).items
+      let claims = (query.isEmpty ? [WithdrawalState.sending, .sent] : []).flatMap {
+        model.paymentIDs(in: $0, where: isWanted)
       }
-      return AdminResponse.page("withdrawals", page.items, next: page.next, at: model.appliedIndex)
-      {
-        write(payment: $0, model, to: &$1)
-      }
+      return try SteppedList<Withdrawal, Int>(name: "withdrawals") {
+        [first = page.items] model, start, limit in
+        let ids = claims.dropFirst(start ?? 0).prefix(limit)
+        // A claim may have ended since the first step.
+        let found = try ids.compactMap(model.withdrawal).filter {
+          ($0.state == .sending || $0.state == .sent) && isWanted(PaymentClass($0))
+        }
+        return ListPage(
+          items: start == nil ? first + found : found,
+          next: ids.endIndex < claims.count ? ids.endIndex : nil)
+      } write: {
+        write(payment: $0, $1, to: &$2)
+      } rest: { [next = page.next] in
+        $1.field("next", optional: next)
+      }.start(model)
     }
   }
 

@@ -23,14 +23,12 @@ struct QueueHandlers: AdminHandlers {
     return .read(linearizable: true) { model in
       guard
         let (items, total) = try? model.withdrawalQueue(
-          inReview: inReview, offset: page.offset, limit: page.limit),
-        let reversals = try? model.openReversals()
+          inReview: inReview, offset: page.offset, limit: page.limit)
       else { return AdminResponse.unreadable }
-      let reversed = Set(reversals.map { model.catalog.mainAccount(of: $0.account) })
       return AdminResponse.list(
         "withdrawals", items, at: model.appliedIndex, rest: { page.write(total: total, to: &$0) }
       ) { withdrawal, w in
-        let isReversed = reversed.contains(model.catalog.mainAccount(of: withdrawal.account))
+        let isReversed = model.hasOpenReversal(withdrawal.account)
         FundsHandlers.write(withdrawal, model.catalog, to: &w)
         context.writeHolder(of: withdrawal, model, to: &w)
         w.field("bank", model.catalog.network(withdrawal.asset, withdrawal.network)?.isBank == true)

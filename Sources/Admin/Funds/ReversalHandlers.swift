@@ -15,10 +15,12 @@ struct ReversalHandlers: AdminHandlers {
   /// the open reversals, oldest first. Accepts `?offset=N&limit=N`.
   func listReversals() throws(AdminRequestError) -> Action {
     let page = try context.optionalPage()
-    return .read(linearizable: true) { model in
-      guard let reversals = try? model.openReversals() else { return AdminResponse.unreadable }
-      return AdminResponse.list("reversals", reversals, page: page, at: model.appliedIndex) {
-        reversal, w in
+    return .step { model in
+      try SteppedList<DepositReversal, QueuePlace>(name: "reversals", limit: page?.limit ?? .max) {
+        model, after, limit in
+        model.openReversals(
+          after: after, skipping: after == nil ? page?.offset ?? 0 : 0, limit: limit)
+      } write: { reversal, model, w in
         let asset = model.catalog.asset(reversal.asset)
         w.field("id", reversal.id)
         w.field("status", "\(reversal.status)")
@@ -30,7 +32,9 @@ struct ReversalHandlers: AdminHandlers {
         w.field("txId", reversal.transaction)
         w.field("output", reversal.output)
         w.field("reportedAt", reversal.reportedAt)
-      }
+      } rest: { [total = model.openReversalCount] in
+        page?.write(total: total, to: &$1)
+      }.start(model)
     }
   }
 

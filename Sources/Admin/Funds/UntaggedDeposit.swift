@@ -3,14 +3,15 @@
 // The engine rejects the report of such a deposit and stores nothing, so the audit log is its only record.
 // Not here: the routes (UntaggedDepositHandlers).
 
+import Gateway
 import Market
 import Schema
 import Support
 import Wire
 
-/// The latest report of a deposit without a valid tag.
+/// A report or the dismissal of a deposit without a valid tag.
 struct UntaggedDeposit {
-  /// The number of audit records that are examined, newest first.
+  /// The number of audit records that the list examines, newest first.
   static let recordsMax = 2_000
   static let reportAction = "deposit.untagged"
   static let dismissAction = "deposit.dismiss"
@@ -29,22 +30,36 @@ struct UntaggedDeposit {
       ReportDeposit.hash(network: network, transaction: transaction, output: output).prefix(16))
   }
 
-  /// Returns the record to write for a report, or `nil` if the address is not shared, the amount is below the
-  /// minimum deposit, or the deposit's status and amount are already recorded.
-  static func note(of report: ReportDeposit, _ model: ReadModel) throws -> AuditNote? {
+  /// Returns whether a report is of at least the minimum deposit, and to a shared address.
+  static func isQueued(_ report: ReportDeposit, _ model: ReadModel) throws -> Bool {
     guard let network = model.catalog.network(report.asset, report.network),
-      report.amount >= network.depositMin,
-      try model.sharedAddresses(network: report.network).contains(where: {
-        $0.lowercased() == report.address.lowercased()
-      })
-    else { return nil }
+      report.amount >= network.depositMin
+    else { return false }
+    return try model.sharedAddresses(network: report.network).contains {
+      $0.lowercased() == report.address.lowercased()
+    }
+  }
+
+  /// Returns the search for the newest records of all deposits, or for one deposit's records of any age.
+  static func scan(id: String? = nil) -> AuditScan<Self> {
+    AuditScan(of: .untaggedDeposits, limit: recordsMax + 1) {
+      let record = Self($0)
+      return id == nil || record.id == id ? record : nil
+    }
+  }
+
+  /// Returns the record to write for a report, or `nil` if the deposit's status and amount are already recorded.
+  static func note(of report: ReportDeposit, _ records: [Self], _ model: ReadModel) -> AuditNote? {
+    guard let network = model.catalog.network(report.asset, report.network) else { return nil }
     let isConfirmed = report.confirmations >= network.confirmations
     let status = report.isGone ? "gone" : isConfirmed ? "confirmed" : "unconfirmed"
     let id = id(
       network: report.network, transaction: TransactionID.normalised(report.transaction),
       output: report.output)
     let (asset, amount) = texts(report.asset, report.amount, model)
-    if let known = try latest(id, model), known["status"] == status, known.isOf(asset, amount) {
+    if let known = latest(records).first(where: { $0.id == id }), known["status"] == status,
+      known.isOf(asset, amount)
+    {
       return nil
     }
     // The tag is last, because it may be cut.
@@ -57,11 +72,13 @@ struct UntaggedDeposit {
   }
 
   /// Returns the reason why the deposit's records forbid this booking, or `nil` if they allow it or there are none.
-  static func conflict(with funds: ManualMovement, evenIfDismissed: Bool, _ model: ReadModel) throws
+  static func conflict(
+    with funds: ManualMovement, evenIfDismissed: Bool, _ records: [Self], _ model: ReadModel
+  ) throws
     -> AdminFailure?
   {
     // A repeated request must get the engine's answer, even if the records have changed since.
-    guard try !model.isDepositBooked(funds.id), let known = try latest(funds.id, model) else {
+    guard try !model.isDepositBooked(funds.id), let known = latest(records).first else {
       return nil
     }
     if known["status"] == "gone" {
@@ -83,17 +100,15 @@ struct UntaggedDeposit {
         + "as an unlisted deposit (evenIfDismissed)", code: "dismissed")
   }
 
-  /// Returns the deposits that await a decision, oldest first, and whether older records were left unread.
-  static func queue(_ model: ReadModel) throws -> (deposits: [UntaggedDeposit], isTruncated: Bool) {
-    let (deposits, isTruncated) = try all(model)
-    let open = try deposits.reversed().filter { deposit in
+  /// Returns the deposits that await a decision, oldest first.
+  static func queue(_ records: [Self], _ model: ReadModel) throws -> [Self] {
+    try latest(records).reversed().filter { deposit in
       guard !deposit.isDismissed, deposit["status"] != "gone" else { return false }
       // A connector may have reported it again with a valid tag.
       let reported = id(
         network: deposit["network"], transaction: deposit["transaction"], output: deposit.output)
       return try !model.isDepositBooked(deposit.id) && model.deposit(reported) == nil
     }
-    return (open, isTruncated)
   }
 
   var output: UInt32 { UInt32(self["output"]) ?? 0 }
@@ -110,34 +125,29 @@ struct UntaggedDeposit {
     return (name, Decimal.text(amount, scale: scale, decimals: scale))
   }
 
-  private static func latest(_ id: String, _ model: ReadModel) throws -> UntaggedDeposit? {
-    try all(model).deposits.first { $0.id == id }
+  /// Returns the latest report of each deposit, newest first.
+  private static func latest(_ records: [Self]) -> [Self] {
+    let dismissed = Set(records.filter(\.isDismissed).map(\.id))
+    var seen: Set<String> = []
+    var found = records.prefix(recordsMax).filter { !$0.isDismissed && seen.insert($0.id).inserted }
+    for at in found.indices { found[at].isDismissed = dismissed.contains(found[at].id) }
+    return found
   }
 
-  /// Returns the latest report of each deposit, newest first, and whether older records were left unread.
-  private static func all(_ model: ReadModel) throws -> (
-    deposits: [UntaggedDeposit], isTruncated: Bool
-  ) {
-    let records = try model.records(of: .untaggedDeposits, before: nil, limit: recordsMax + 1)
-    var (found, seen, dismissed): ([UntaggedDeposit], Set<String>, Set<String>) = ([], [], [])
-    for record in records.prefix(recordsMax) {
-      var fields: [Substring: Substring] = [:]
-      for pair in record.note.details.utf8.split(separator: UInt8(ascii: " ")) {
-        let halves = pair.split(separator: UInt8(ascii: "="), maxSplits: 1)
-        if halves.count == 2 { fields[Substring(halves[0])] = Substring(halves[1]) }
-      }
-      guard record.note.action == reportAction else {
-        dismissed.insert(String(fields["id"] ?? ""))
-        continue
-      }
-      let id = id(
+  private init(_ record: AuditRecord) {
+    var fields: [Substring: Substring] = [:]
+    for pair in record.note.details.utf8.split(separator: UInt8(ascii: " ")) {
+      let halves = pair.split(separator: UInt8(ascii: "="), maxSplits: 1)
+      if halves.count == 2 { fields[Substring(halves[0])] = Substring(halves[1]) }
+    }
+    (self.fields, reportedAt) = (fields, record.stamp)
+    isDismissed = record.note.action != Self.reportAction
+    id =
+      isDismissed
+      ? String(fields["id"] ?? "")
+      : Self.id(
         network: String(fields["network"] ?? ""),
         transaction: TransactionID.normalised(String(fields["transaction"] ?? "")),
         output: UInt32(fields["output"] ?? "") ?? 0)
-      guard seen.insert(id).inserted else { continue }
-      found.append(UntaggedDeposit(id: id, fields: fields, reportedAt: record.stamp))
-    }
-    for at in found.indices { found[at].isDismissed = dismissed.contains(found[at].id) }
-    return (found, records.count > recordsMax)
   }
 }

@@ -16,13 +16,17 @@ struct UntaggedDepositHandlers: AdminHandlers {
   /// Lists the deposits that await a decision, oldest first: `?offset=N&limit=N`.
   func list() throws(AdminRequestError) -> Action {
     let page = try context.offsetPage()
-    return .reading { model in
-      let (all, isTruncated) = try UntaggedDeposit.queue(model)
+    return UntaggedDeposit.scan().run { records, model in
+      let (all, isTruncated) = (
+        try UntaggedDeposit.queue(records, model), records.count > UntaggedDeposit.recordsMax
+      )
       let rest: (inout JSONWriter) -> Void = { w in
-        page.write(total: all.count, to: &w)
+        page.write(total: all.count, isComplete: !isTruncated, to: &w)
         w.field("truncated", isTruncated)
       }
-      return AdminResponse.list("deposits", page.of(all), at: model.appliedIndex, rest: rest) {
+      let response = AdminResponse.list(
+        "deposits", page.of(all), at: model.appliedIndex, rest: rest
+      ) {
         deposit, w in
         w.field("id", deposit.id)
         w.field("asset", deposit["asset"])
@@ -34,6 +38,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
         w.field("confirmed", deposit["status"] == "confirmed")
         w.field("reportedAt", deposit.reportedAt)
       }
+      return .respond(response)
     }
   }
 
@@ -42,8 +47,8 @@ struct UntaggedDepositHandlers: AdminHandlers {
     let (id, reason) = try context.readBody { fields throws(AdminFailure) in
       (try fields.movementID(), try fields.note(at: context.catalog.behaviour))
     }
-    return .withState { model in
-      guard try UntaggedDeposit.queue(model).deposits.contains(where: { $0.id == id }) else {
+    return UntaggedDeposit.scan(id: id).run { records, model in
+      guard try !UntaggedDeposit.queue(records, model).isEmpty else {
         let problem = "no untagged deposit has the id \(id); it may have been assigned or dismissed"
         return .respond(AdminResponse.error(AdminFailure(404, problem)))
       }
@@ -89,7 +94,8 @@ struct UntaggedDepositHandlers: AdminHandlers {
     }
     let account = try context.account(name)
     let funds = ManualMovement(account: account.id, asset: terms.asset, amount: amount, id: ids[0])
-    return Action.withState { model in
+    return UntaggedDeposit.scan(id: funds.id).run {
+      records, model in
       if let known = try ids.compactMap({ try model.deposit($0) }).first {
         let owner = model.catalog.accountName(known.account)
         return .respond(
@@ -97,7 +103,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
             AdminFailure(409, "txId was already reported as a deposit of \(owner)")))
       }
       if let conflict = try UntaggedDeposit.conflict(
-        with: funds, evenIfDismissed: evenIfDismissed, model)
+        with: funds, evenIfDismissed: evenIfDismissed, records, model)
       {
         return .respond(AdminResponse.error(conflict))
       }

@@ -145,22 +145,19 @@ struct WalletHandlers: AdminHandlers {
       }
       return NetworkFee(network: network, transaction: transaction, asset: AssetID(0), amount: 0).id
     }
-    return .reading { model in
-      let page =
-        try id.map { try model.networkFeePage(id: $0) }
-        ?? model.networkFeePage(after: query.after, limit: query.limit) {
+    return query.scan("fees") { model, after, limit in
+      try id.map { try model.networkFeePage(id: $0) }
+        ?? model.networkFeePage(after: after, limit: limit) {
           query.includes($0.network)
         }
-      return AdminResponse.page("fees", page.items, next: page.next, at: model.appliedIndex) {
-        fee, w in
-        let asset = model.catalog.terms(of: fee.asset)
-        w.field("id", fee.id)
-        w.field("network", fee.network)
-        w.field("asset", asset.name)
-        w.field("amount", decimal: fee.amount, scale: asset.scale)
-        w.field("txId", fee.transaction)
-        w.field("bookedAt", fee.bookedAt)
-      }
+    } write: { fee, model, w in
+      let asset = model.catalog.terms(of: fee.asset)
+      w.field("id", fee.id)
+      w.field("network", fee.network)
+      w.field("asset", asset.name)
+      w.field("amount", decimal: fee.amount, scale: asset.scale)
+      w.field("txId", fee.transaction)
+      w.field("bookedAt", fee.bookedAt)
     }
   }
 

@@ -18,24 +18,27 @@ struct SymbolHandlers: AdminHandlers {
   /// Returns a symbol's filters, rules, self-trade prevention modes and commission overrides.
   func showSymbol(_ name: String) throws(AdminRequestError) -> Action {
     let id = try context.symbol(name).id
-    return .read(linearizable: true) { model in
+    return .step { model in
       guard let symbol = model.catalog.symbol(id), let base = model.catalog.asset(symbol.base),
         let quote = model.catalog.asset(symbol.quote)
-      else { return AdminResponse.unreadable }
-      return AdminResponse.at(
-        model.appliedIndex,
-        .json(capacity: 2048) { w in
-          w.object { w in
-            MarketHandlers.write(symbol, base: base, quote: quote, model, to: &w)
-            w.key("commissions")
-            w.array { w in
-              for entry in model.catalog.commissions(of: id) {
-                let account = model.catalog.directory.account(entry.account)?.name
-                w.object { Self.write(account, entry.commission, to: &$0) }
+      else { return .respond(AdminResponse.unreadable) }
+      var fields = JSONWriter(capacity: 2048)
+      MarketHandlers.write(symbol, base: base, quote: quote, model, to: &fields)
+      let (catalog, index) = (model.catalog, model.appliedIndex)
+      return .respond(isLong: catalog.commissionCount > 1_000) { [fields] in
+        AdminResponse.object(at: index) { w in
+          w.raw(fields.bytes)
+          w.key("commissions")
+          w.array { w in
+            for entry in catalog.commissions(of: id) {
+              w.object {
+                Self.write(
+                  catalog.directory.account(entry.account)?.name, entry.commission, to: &$0)
               }
             }
           }
-        })
+        }
+      }
     }
   }
 

@@ -10,10 +10,10 @@ struct OffsetPage: Sendable {
 
   func of<Element>(_ all: [Element]) -> [Element] { Array(all.dropFirst(offset).prefix(limit)) }
 
-  /// Writes `next` and `total`.
-  func write(total: Int, to w: inout JSONWriter) {
+  /// Writes `next` and `total`, which is null if the count has stopped at a limit.
+  func write(total: Int, isComplete: Bool = true, to w: inout JSONWriter) {
     w.field("next", optional: offset + limit < total ? offset + limit : nil)
-    w.field("total", total)
+    w.field("total", optional: isComplete ? total : nil)
   }
 }
 

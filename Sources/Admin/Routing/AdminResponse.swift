@@ -94,3 +94,13 @@ extension Action {
     .readState(then: { (try? then($0)) ?? .respond(failure) }, failure: failure)
   }
 }
+
+extension AuditScan {
+  /// Continues with the results. No change may precede it, because its failure says that nothing was executed.
+  func run(then: @escaping @Sendable ([Found], ReadModel) throws -> Action) -> Action {
+    run(
+      failure: AdminResponse.error(
+        AdminFailure(503, "not executed: the audit log could not be read; retry later")),
+      unreadable: .respond(AdminResponse.unreadable), then: then)
+  }
+}

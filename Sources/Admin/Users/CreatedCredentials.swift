@@ -24,9 +24,9 @@ struct CreatedCredentials: Sendable {
   ) -> Action {
     .withState(failure: respond(nil)) { model in
       let page = try model.records(of: creator, before: before, limit: recordsPerStep)
-      var found = found
+      var (found, known) = (found, [AccountID: [KeyInfo]]())
       for record in page where record.user == creator {
-        try found.add(record, model, authenticator)
+        try found.add(record, model, authenticator, &known)
       }
       guard page.count == recordsPerStep else { return .respond(respond(found)) }
       return find(
@@ -35,7 +35,8 @@ struct CreatedCredentials: Sendable {
   }
 
   private mutating func add(
-    _ record: AuditRecord, _ model: ReadModel, _ authenticator: OperatorAuthenticator?
+    _ record: AuditRecord, _ model: ReadModel, _ authenticator: OperatorAuthenticator?,
+    _ known: inout [AccountID: [KeyInfo]]
   ) throws {
     let directory = model.catalog.directory
     switch record.note.action {
@@ -52,8 +53,11 @@ struct CreatedCredentials: Sendable {
       }
       // Below `Behaviour.strictApprovals`, the record of a new account does not name its key, which is the first.
       let start = value("key")?.dropLast("...".count) ?? ""
-      guard let account = value("account").flatMap({ UInt64($0) }).map({ AccountID($0) }),
-        let key = directory.keys(of: account).first(where: { $0.apiKey.hasPrefix(start) }),
+      guard let account = value("account").flatMap({ UInt64($0) }).map({ AccountID($0) }) else {
+        return
+      }
+      if known[account] == nil { known[account] = directory.keys(of: account) }
+      guard let key = known[account]?.first(where: { $0.apiKey.hasPrefix(start) }),
         key.isActive(at: model.stamp)
       else { return }
       keys.append((key, model.catalog.accountName(account)))

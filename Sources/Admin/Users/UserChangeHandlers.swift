@@ -304,27 +304,17 @@ struct UserChangeHandlers: AdminHandlers {
       return issue
     }
     let action = user.state == .invited ? "person.add" : "person.factorEnds"
-    return Action.withState { model in
+    let scan = AuditScan(of: user.id, limit: 1) {
+      $0.note.action == action && $0.note.subject == user.id ? $0.user : nil
+    }
+    return scan.run { actors, model in
       guard try model.settings().behaviour >= Behaviour.strictApprovals,
-        try Self.lastActor(of: action, on: user.id, model) != login.user.id
+        actors.first != login.user.id
       else { return issue }
       let reason =
         "only the operator who invited this user, or proposed the second-factor reset, can print"
         + " this link; for a customer, use --mail"
       return .respond(AdminResponse.error(AdminFailure(403, reason, code: "role")))
-    }
-  }
-
-  /// Returns the operator in the newest audit record of `action` about `subject`.
-  private static func lastActor(
-    of action: String, on subject: UserID, _ model: ReadModel
-  ) throws -> UserID? {
-    var before: UInt64?
-    while true {
-      let page = try model.records(of: subject, before: before, limit: 500)
-      let found = page.first { $0.note.action == action && $0.note.subject == subject }
-      guard found == nil, let last = page.last else { return found?.user }
-      before = last.number
     }
   }
 

@@ -125,36 +125,14 @@ struct UserHandlers: AdminHandlers {
         }, failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")))
     }
     guard case .user(let login) = context.caller else { return open }
-    return .readState(
-      then: { model in
-        guard
-          let count = try? Self.profilesOpened(
-            by: login.user.id, since: context.time - microsecondsPerDay, model)
-        else { return .respond(AdminResponse.unreadable) }
-        guard count < Self.profilesPerDay else {
-          return .respond(
-            AdminResponse.error(
-              AdminFailure(
-                429,
-                "you have reached the limit of \(Self.profilesPerDay) profile views in 24 hours"
-              )))
-        }
-        return open
-      }, failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")))
-  }
-
-  private static func profilesOpened(
-    by reader: UserID, since start: Int64, _ model: ReadModel
-  ) throws -> Int {
-    var (count, before): (Int, UInt64?) = (0, nil)
-    while count < Self.profilesPerDay {
-      let page = try model.records(of: reader, before: before, limit: 500)
-      let recent = page.filter { $0.stamp >= start }
-      count += recent.count { $0.user == reader && $0.note.action == "profile.open" }
-      guard recent.count == page.count, let last = page.last else { break }
-      before = last.number
+    let scan = AuditScan(
+      of: login.user.id, since: context.time - microsecondsPerDay, limit: Self.profilesPerDay
+    ) { $0.user == login.user.id && $0.note.action == note.action ? $0.number : nil }
+    return scan.run { views, _ in
+      let problem = "you have reached the limit of \(Self.profilesPerDay) profile views in 24 hours"
+      return views.count < Self.profilesPerDay
+        ? open : .respond(AdminResponse.error(AdminFailure(429, problem)))
     }
-    return count
   }
 
   private static func profileResponse(

@@ -76,26 +76,25 @@ struct FundsHistory: Sendable {
     deposits: Bool, where isWanted: @escaping @Sendable (FundsEntry) -> Bool,
     write: @escaping @Sendable (FundsEntry, inout JSONWriter) -> Void
   ) -> HandlerResult {
-    .read(linearizable: true) { model in
-      let found = try entries(model, deposits: deposits, where: isWanted)
-        .dropFirst(offset).prefix(limit)
-      return .json(capacity: 16 + 384 * found.count) {
-        $0.array { for entry in found { write(entry, &$0) } }
-      }
+    var list = FundsList(account: account, areDeposits: deposits, limit: offset + limit)
+    (list.start, list.end) = (start, end)
+    list.filter = { (coin == nil || $0.asset.name == coin) && isWanted($0) }
+    return .inSteps(list) { list, model in
+      guard let found = try read(&list, model, deposits: deposits)?.dropFirst(offset).prefix(limit)
+      else { return nil }
+      return .respond(
+        .json(capacity: 16 + 384 * found.count) {
+          $0.array { for entry in found { write(entry, &$0) } }
+        })
     }
   }
 
-  /// Returns the entries that pass all filters, before `offset` and `limit` are applied.
-  private func entries(
-    _ model: ReadModel, deposits: Bool, where isWanted: @escaping (FundsEntry) -> Bool
-  ) throws -> [FundsEntry] {
-    var list = FundsList(model: model, account: account, areDeposits: deposits)
-    if let coin {
-      guard let asset = model.catalog.asset(named: coin) else { return [] }
-      list.asset = asset.id
-    }
-    (list.start, list.end, list.filter) = (start, end, isWanted)
-    guard let name, !deposits else { return try list.entries(limit: offset + limit) }
+  /// Returns the entries that pass all filters, before `offset` and `limit` are applied, or `nil` if more must be read.
+  private func read(_ list: inout FundsList, _ model: ReadModel, deposits: Bool) throws
+    -> [FundsEntry]?
+  {
+    if let coin, model.catalog.asset(named: coin) == nil { return [] }
+    guard let name, !deposits else { return try list.read(model) }
     guard let known = try model.withdrawal(WithdrawalID.of(account, program: name)),
       let entry = FundsEntry(known, model.catalog), list.isWanted(entry)
     else { return [] }

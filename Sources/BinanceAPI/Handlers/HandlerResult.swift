@@ -45,6 +45,23 @@ enum HandlerResult: Sendable {
 }
 
 extension HandlerResult {
+  /// Calls `step` in successive turns of the publisher until it returns a result. A turn that waits for the archive is
+  /// repeated with the same state.
+  static func inSteps<State: Sendable>(
+    _ state: State, _ step: @escaping @Sendable (inout State, ReadModel) throws -> Action?
+  ) -> HandlerResult {
+    .readState { model in
+      var state = state
+      guard let action = try step(&state, model) else { return inSteps(state, step) }
+      return .steps(
+        action.mapResponse { [index = model.appliedIndex] in
+          var response = $0
+          response.index = index
+          return response
+        })
+    }
+  }
+
   /// Returns a fixed JSON response.
   static func constant(_ json: StaticString) -> HandlerResult {
     .respond(Response(body: json.withUTF8Buffer { Array($0) }))

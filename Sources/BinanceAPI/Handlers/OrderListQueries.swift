@@ -34,13 +34,9 @@ enum OrderListQueries {
   static func open(_ parameters: Parameters, _: Catalog, _ caller: Caller) -> HandlerResult {
     let account = caller.account.id
     let unit = parameters.timeUnit
-    return .read(linearizable: true) { model in
-      let lists = try model.openOrderLists(account, limit: OrderQueries.openOrdersMax + 1)
-      guard lists.count <= OrderQueries.openOrdersMax else { return .error(.tooManyOpenOrders) }
-      var response = try respond(lists, model, unit)
-      response.weight = Weight.surcharge(items: lists.count)
-      return response
-    }
+    let reader = OpenItemReader(
+      listsOf: account, limit: OrderQueries.openOrdersMax + 1, arrange: stopFirst)
+    return .list(reader, of: account) { write($0, $1, unit, into: &$2) }
   }
 
   static func all(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
@@ -54,23 +50,19 @@ enum OrderListQueries {
     let unit = parameters.timeUnit
     return .read(linearizable: true) { model in
       let lists = try model.allOrderLists(
-        account, fromID: fromID, start: window.start, end: window.end, limit: limit)
-      return try respond(lists, model, unit)
+        account, fromID: fromID, start: window.start, end: window.end, limit: limit
+      ).map { try stopFirst($0, model) }
+      return .json(capacity: 16 + 512 * lists.count) {
+        $0.array { for list in lists { write(list, model.catalog, unit, into: &$0) } }
+      }
     }
   }
 
-  private static func respond(
-    _ lists: [OrderListView], _ model: ReadModel, _ unit: TimeUnit
-  ) throws -> Response {
-    let lists = try lists.map { try stopFirst($0, model) }
-    return .json(capacity: 16 + 512 * lists.count) {
-      $0.array {
-        for list in lists {
-          guard let symbol = model.catalog.symbol(list.symbol) else { continue }
-          OrderListJSON(symbol, model.catalog, unit).queried(list, into: &$0)
-        }
-      }
-    }
+  private static func write(
+    _ list: OrderListView, _ catalog: Catalog, _ unit: TimeUnit, into json: inout JSONWriter
+  ) {
+    guard let symbol = catalog.symbol(list.symbol) else { return }
+    OrderListJSON(symbol, catalog, unit).queried(list, into: &json)
   }
 
   private static func stopFirst(

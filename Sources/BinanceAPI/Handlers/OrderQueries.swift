@@ -41,20 +41,11 @@ enum OrderQueries {
     let symbol = try parameters.symbolIfSent(catalog)
     let account = caller.account.id
     let unit = parameters.timeUnit
-    return .read(linearizable: true) { model in
-      let orders = try model.openOrders(account, symbol?.id, limit: openOrdersMax + 1)
-      // Silently truncating the list would make open orders appear closed.
-      guard orders.count <= openOrdersMax else { return .error(.tooManyOpenOrders) }
-      var response = Response.json(capacity: 16 + 640 * orders.count) {
-        $0.array {
-          for order in orders {
-            guard let symbol = model.catalog.symbol(order.symbol) else { continue }
-            OrderJSON(symbol, model.catalog, unit).queried(order, into: &$0)
-          }
-        }
-      }
-      response.weight = Weight.surcharge(items: orders.count)
-      return response
+    let reader = OpenItemReader(ordersOf: account, on: symbol?.id, limit: openOrdersMax + 1)
+    return .list(reader, of: account) {
+      order, catalog, json in
+      guard let symbol = catalog.symbol(order.symbol) else { return }
+      OrderJSON(symbol, catalog, unit).queried(order, into: &json)
     }
   }
 

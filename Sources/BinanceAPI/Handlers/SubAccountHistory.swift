@@ -36,6 +36,8 @@ struct SubAccountHistory: Sendable {
   private var (from, to): (AccountID?, AccountID?)
   private var entries: [Entry] = []
   private var total = 0
+  /// Whether the whole period is counted, beyond the page.
+  private var needsTotal = false
 
   private init(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) {
     let end = MarketRoutes.inclusive(try parameters.time("endTime"))
@@ -51,7 +53,7 @@ struct SubAccountHistory: Sendable {
   static func universal(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> HandlerResult {
-    try ofMain(parameters, catalog, caller) { history, json in
+    try ofMain(parameters, catalog, caller, needsTotal: true) { history, json in
       json.object {
         $0.key("result")
         history.write(to: &$0) { entry, json in
@@ -104,7 +106,8 @@ struct SubAccountHistory: Sendable {
 
   /// Selects by `fromEmail` and `toEmail`. As at Binance, the default is the transfers from the main account.
   private static func ofMain(
-    _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller, _ render: @escaping Renderer
+    _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller, needsTotal: Bool = false,
+    _ render: @escaping Renderer
   ) throws(APIError) -> HandlerResult {
     try SubAccounts.requireMain(caller)
     let query = try Self(parameters, catalog)
@@ -117,6 +120,7 @@ struct SubAccountHistory: Sendable {
         return .respond(.error(SubAccounts.unknown("toEmail")))
       }
       var history = query
+      history.needsTotal = needsTotal
       if toName != nil { history.to = to.id }
       if fromName != nil || toName == nil { history.from = from.id }
       return history.read(toName == nil ? from : to, before: nil, render)
@@ -128,12 +132,15 @@ struct SubAccountHistory: Sendable {
   ) -> HandlerResult {
     .readState { model in
       var history = self
-      let rows = try model.movements(account.id, before: before, limit: 1_000)
+      let start = try before ?? model.movementCursor(account.id, through: period.upperBound)
+      let rows = try model.movements(account.id, before: start, limit: 1_000)
       for case (let transfer, .account(let other)) in rows.entries
       where period.contains(transfer.time) {
         history.add(transfer, account, other, model.catalog)
       }
-      if let next = rows.next, next.time >= period.lowerBound {
+      if let next = rows.next, next.time >= period.lowerBound,
+        needsTotal || history.total < page.upperBound
+      {
         return history.read(account, before: next, render)
       }
       return .respond(.json { render(history, &$0) })

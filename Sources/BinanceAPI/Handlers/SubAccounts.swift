@@ -21,13 +21,16 @@ enum SubAccounts {
     return .read(linearizable: true) { model in
       let directory = model.catalog.directory
       let isFrozen = directory.isLocked(caller.account.id)
-      let found = directory.subAccounts(of: caller.account.id).compactMap(directory.account)
-        .filter { name ?? $0.name == $0.name && frozen ?? isFrozen == isFrozen }
+      var found = frozen ?? isFrozen == isFrozen ? directory.subAccounts(of: caller.account.id) : []
+      if let name {
+        let named = directory.account(named: name)?.id
+        found = found.filter { $0 == named }
+      }
       return .json {
         $0.object {
           $0.key("subAccounts")
           $0.array { json in
-            for account in found[page.clamped(to: found.indices)] {
+            for account in found[page.clamped(to: found.indices)].compactMap(directory.account) {
               json.object {
                 $0.field("subUserId", account.id.value)
                 $0.field("email", account.name)

@@ -51,11 +51,10 @@ extension CustomerCall {
     let before = try Self.integer("before", parameters) ?? .max
     let limit = Int(min(max(1, try Self.integer("limit", parameters) ?? 50), Self.entriesMax))
     let areDeposits = "\(name)" == "deposits"
-    return read(caller) { model, user in
-      var list = FundsList(model: model, account: user.account, areDeposits: areDeposits)
-      list.end = before - 1
-      let entries = try list.entries(limit: limit)
-      return .json(capacity: 32 + 384 * entries.count) {
+    var list = FundsList(account: caller.user.account, areDeposits: areDeposits, limit: limit)
+    list.end = before - 1
+    return read(list, caller) { entries, model in
+      .json(capacity: 32 + 384 * entries.count) {
         $0.object {
           $0.key(name)
           $0.array { json in
@@ -80,6 +79,19 @@ extension CustomerCall {
           }
         }
       }
+    }
+  }
+
+  private func read(
+    _ list: FundsList, _ caller: AuthenticatedUser,
+    _ render: @escaping @Sendable ([FundsEntry], ReadModel) -> Response
+  ) -> Action {
+    readState(caller) { [self] model, _ in
+      var list = list
+      guard let entries = try list.read(model) else { return read(list, caller, render) }
+      var response = render(entries, model)
+      response.index = model.appliedIndex
+      return .respond(response)
     }
   }
 

@@ -42,6 +42,8 @@ public enum WorkQueue: CaseIterable, Sendable {
   case proof
   /// Waits for the OpenID Connect provider.
   case provider
+  /// Renders responses that would hold up the publisher.
+  case longResponse
 }
 
 extension Action {
@@ -50,6 +52,14 @@ extension Action {
     _ request: Request, render: @escaping @Sendable (WriteOutcome) -> Response
   ) -> Action {
     .write(request, renderer: WriteRenderer(render))
+  }
+
+  /// Responds with the result of `render`, which runs on a worker thread if the response is long.
+  package static func respond(isLong: Bool, _ render: @escaping @Sendable () -> Response) -> Action
+  {
+    guard isLong else { return .respond(render()) }
+    return .offload(
+      .longResponse, then: { .respond(render()) }, failure: .error(ErrorCode.overloaded))
   }
 
   /// Returns this action with `change` applied to its final response, including errors.

@@ -8,7 +8,7 @@ import Market
 import Schema
 
 /// One deposit or withdrawal.
-package struct FundsEntry {
+package struct FundsEntry: Sendable {
   package var id: String
   package var asset: AssetInfo
   /// The amount received, excluding fees.
@@ -44,94 +44,139 @@ extension FundsEntry {
   }
 }
 
-package struct FundsList {
-  /// The maximum number of rows scanned per query.
-  private static let scannedMax = 10_000
-  private static let page = 500
+/// A list that is read in several steps.
+package struct FundsList: Sendable {
+  /// The rows that come next.
+  private enum Source {
+    case unstarted
+    /// On-chain deposits or requested withdrawals, in any state.
+    case listed(before: Int64?)
+    /// The movements that changed the balance.
+    case booked(before: HistoryPosition?)
+    case finished
+  }
 
-  package let model: ReadModel
-  package let account: AccountID
-  let areDeposits: Bool
-  /// An optional asset filter.
-  package var asset: AssetID?
+  /// The number of rows of each source after which a query ends, and the number after which a step does.
+  private static let scannedMax = 10_000
+  private static let rowsPerStep = 1_000
+
+  private let account: AccountID
+  private let areDeposits: Bool
+  private let limit: Int
   /// The inclusive time range.
   package var start = Int64.min
   package var end = Int64.max
-
-  package init(model: ReadModel, account: AccountID, areDeposits: Bool) {
-    self.model = model
-    self.account = account
-    self.areDeposits = areDeposits
-  }
   /// A further condition that entries must meet.
-  package var filter: (FundsEntry) -> Bool = { _ in true }
+  package var filter: @Sendable (FundsEntry) -> Bool = { _ in true }
 
-  /// Returns up to `limit` entries, plus any with the same timestamp as the last.
-  package func entries(limit: Int) throws -> [FundsEntry] {
-    let isCustomer = model.catalog.directory.owner(of: account) != nil
-    let entries = try booked(limit: limit, byHand: isCustomer)
-    guard isCustomer else { return entries }
-    let all = (entries + (try listed(limit: limit))).sorted { $0.time > $1.time }
-    guard all.count > limit else { return all }
-    return Array(all.prefix { $0.time >= all[limit - 1].time })
+  private var source = Source.unstarted
+  private var isCustomer = false
+  private var scanned = 0
+  private var (listed, booked) = ([FundsEntry](), [FundsEntry]())
+
+  package init(account: AccountID, areDeposits: Bool, limit: Int) {
+    (self.account, self.areDeposits, self.limit) = (account, areDeposits, limit)
+  }
+
+  /// Returns up to `limit` entries, plus any with the same timestamp as the last, or `nil` if another call must follow.
+  package mutating func read(_ model: ReadModel) throws -> [FundsEntry]? {
+    var budget = Self.rowsPerStep
+    while budget > 0 {
+      // The pages double, so that a short list reads few rows.
+      let size = min(limit + scanned, Self.rowsPerStep / 2)
+      switch source {
+      case .unstarted:
+        isCustomer = model.catalog.directory.owner(of: account) != nil
+        if isCustomer {
+          source = .listed(before: end == .max ? nil : end + 1)
+        } else {
+          try startBooked(model)
+        }
+      case .listed(let before): budget -= try readListed(before, size, model)
+      case .booked(let before): budget -= try readBooked(before, size, model)
+      case .finished:
+        guard isCustomer else { return booked }
+        let all = (booked + listed).sorted { $0.time > $1.time }
+        return all.count > limit ? Array(all.prefix { $0.time >= all[limit - 1].time }) : all
+      }
+    }
+    return nil
   }
 
   /// Returns whether the entry meets all conditions.
   package func isWanted(_ entry: FundsEntry) -> Bool {
-    entry.time >= start && entry.time <= end && (asset == nil || entry.asset.id == asset)
-      && filter(entry)
+    entry.time >= start && entry.time <= end && filter(entry)
   }
 
-  /// Returns the entries that changed the balance; only manual bookings if `byHand`.
-  private func booked(limit: Int, byHand: Bool) throws -> [FundsEntry] {
-    var entries: [FundsEntry] = []
-    for transfer in try model.transfers(account, limit: Self.scannedMax).reversed() {
+  /// Reads a page, and returns its size.
+  private mutating func readListed(_ before: Int64?, _ size: Int, _ model: ReadModel) throws -> Int
+  {
+    let page =
+      areDeposits
+      ? try model.deposits(account, before: before, limit: size).compactMap {
+        FundsEntry($0, model.catalog)
+      }
+      : try model.withdrawals(account, before: before, limit: size).compactMap {
+        FundsEntry($0, model.catalog)
+      }
+    listed += page.filter(isWanted)
+    scanned += page.count
+    if listed.count < limit, scanned < Self.scannedMax, page.count >= size, let last = page.last,
+      last.time >= start
+    {
+      source = .listed(before: last.time)
+    } else {
+      try startBooked(model)
+    }
+    return page.count
+  }
+
+  private mutating func startBooked(_ model: ReadModel) throws {
+    if listed.count >= limit { start = listed[limit - 1].time }
+    // A withdrawal that was requested before the end may have been booked at any later time.
+    let last = isCustomer || areDeposits ? end : .max
+    (source, scanned) = (.booked(before: try model.movementCursor(account, through: last)), 0)
+  }
+
+  /// Reads a page, and returns its size.
+  private mutating func readBooked(_ before: HistoryPosition?, _ size: Int, _ model: ReadModel)
+    throws -> Int
+  {
+    let page = try model.movements(account, before: before, limit: size)
+    scanned += page.entries.count
+    source = page.next == nil || scanned >= Self.scannedMax ? .finished : .booked(before: page.next)
+    for (transfer, origin) in page.entries {
       // A request always precedes its booking, so older transfers cannot match.
-      guard transfer.time >= start else { break }
-      if entries.count >= limit, transfer.time != entries.last?.doneAt { break }
-      guard areDeposits == (transfer.amount > 0), let asset = model.catalog.asset(transfer.asset)
-      else { continue }
-      var entry = FundsEntry(
-        id: transfer.id, asset: asset, amount: abs(transfer.amount), time: transfer.time,
-        doneAt: transfer.time)
-      switch try model.origin(of: transfer, account) {
-      case .manual: break
-      case .account: continue
-      case .deposit where byHand, .withdrawal where byHand: continue
-      case .deposit(let deposit): entry.deposit = deposit
-      case .withdrawal(let withdrawal):
-        guard let whole = FundsEntry(withdrawal, model.catalog) else { continue }
-        entry = whole
+      guard transfer.time >= start, booked.count < limit || transfer.time == booked.last?.doneAt
+      else {
+        source = .finished
+        break
       }
-      if isWanted(entry) { entries.append(entry) }
+      if let entry = entry(transfer, origin, model.catalog), isWanted(entry) {
+        booked.append(entry)
+      }
     }
-    return entries
+    return page.entries.count
   }
 
-  /// Returns on-chain deposits or requested withdrawals, in any state.
-  private func listed(limit: Int) throws -> [FundsEntry] {
-    var entries: [FundsEntry] = []
-    var before = end == .max ? nil : end + 1
-    var scanned = 0
-    while entries.count < limit, scanned < Self.scannedMax {
-      let page = try page(before)
-      entries += page.filter(isWanted)
-      scanned += page.count
-      guard page.count >= Self.page, let last = page.last, last.time >= start else { break }
-      before = last.time
+  /// Returns the entry of a movement, unless it is of another kind or already listed.
+  private func entry(_ transfer: Transfer, _ origin: TransferOrigin, _ catalog: Catalog)
+    -> FundsEntry?
+  {
+    guard areDeposits == (transfer.amount > 0), let asset = catalog.asset(transfer.asset) else {
+      return nil
     }
-    return entries
-  }
-
-  private func page(_ before: Int64?) throws -> [FundsEntry] {
-    let catalog = model.catalog
-    return areDeposits
-      ? try model.deposits(account, before: before, limit: Self.page).compactMap {
-        FundsEntry($0, catalog)
-      }
-      : try model.withdrawals(account, before: before, limit: Self.page).compactMap {
-        FundsEntry($0, catalog)
-      }
+    var entry = FundsEntry(
+      id: transfer.id, asset: asset, amount: abs(transfer.amount), time: transfer.time,
+      doneAt: transfer.time)
+    switch origin {
+    case .manual: break
+    case .account: return nil
+    case .deposit where isCustomer, .withdrawal where isCustomer: return nil
+    case .deposit(let deposit): entry.deposit = deposit
+    case .withdrawal(let withdrawal): return FundsEntry(withdrawal, catalog)
+    }
+    return entry
   }
 }
 

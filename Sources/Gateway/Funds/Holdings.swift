@@ -22,7 +22,7 @@ package struct Holdings {
 
   package init(of account: AccountID, _ model: ReadModel) throws {
     isCustomer = model.catalog.directory.owner(of: account) != nil
-    let leaving = isCustomer ? try model.withdrawing(account) : [:]
+    let leaving = isCustomer ? model.withdrawing(account) : [:]
     for balance in try model.balances(account) where balance.free != 0 || balance.locked != 0 {
       let withdrawing = leaving[balance.asset] ?? 0
       all.append(

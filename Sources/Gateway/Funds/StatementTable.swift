@@ -39,12 +39,16 @@ public struct StatementTable: Sendable {
     let lines = try table.reader.read(model)
     if !lines.isEmpty { table.chunks.append(text(of: lines, model.catalog)) }
     guard table.reader.isDone else { return again { [table] in try table.step($0, next, again) } }
-    var response = Response(body: table.chunks.flatMap { $0 })
+    var response = Response(body: [])
     response.index = model.appliedIndex
     response.type = "text/csv; charset=utf-8; header=present"
     response.headers = [("Content-Disposition", "attachment; filename=\"statement.csv\"")]
     if let time = table.reader.next { response.headers.append(("X-Castle-Next", next(time))) }
-    return .respond(response)
+    return .respond(isLong: table.chunks.count > 32) { [response, chunks = table.chunks] in
+      var whole = response
+      whole.body = chunks.flatMap { $0 }
+      return whole
+    }
   }
 
   private func text(of lines: [Statement.Line], _ catalog: Catalog) -> [UInt8] {

@@ -35,7 +35,7 @@ package struct WithdrawalPrecheck {
       payeeUsableFrom: payee.usableFrom, dailyLimit: try limits.whole(pay.asset),
       dailyTotal: try limits.used(pay.asset),
       freeBalance: try model.balances(pay.account).first { $0.asset == pay.asset }?.free ?? 0,
-      openWithdrawals: try model.openWithdrawals(of: pay.account).count)
+      openWithdrawals: model.openWithdrawalCount(of: pay.account))
     do {
       try rules.check(amount: pay.amount, at: time)
       return nil

@@ -18,20 +18,23 @@ package enum KeyReminder {
     !key.revoked && time < key.terms.end && time >= start(key)
   }
 
-  /// Returns the record to write for a key that is due, or `nil` if it exists or the key has no active owner.
-  package static func note(for key: KeyInfo, _ model: ReadModel) throws -> AuditNote? {
+  /// Continues with the record for a key that is due, or with `nil` if it exists or the key has no active owner.
+  package static func note(
+    for key: KeyInfo, _ model: ReadModel, failure: Response,
+    then: @escaping @Sendable (AuditNote?) -> Action
+  ) -> Action {
     guard let owner = model.catalog.directory.owner(of: key.account), owner.state == .active else {
-      return nil
+      return then(nil)
     }
     let note = AuditNote(
       subject: owner.id, action: action,
       details: "id=\(key.id.value) key=\(key.apiKey.prefix(8))... until=\(key.terms.end)")
-    var before: UInt64?
-    while true {
-      let page = try model.records(of: owner.id, before: before, limit: 50)
-      if page.contains(where: { $0.note == note }) { return nil }
-      guard let last = page.last, last.stamp >= start(key) else { return note }
-      before = last.number
+    // A record's time can lag the clock that made the key due.
+    let scan = AuditScan(of: owner.id, since: start(key) - User.day, limit: 1) {
+      $0.note == note ? $0.number : nil
+    }
+    return scan.run(failure: failure, unreadable: then(nil)) { found, _ in
+      then(found.isEmpty ? note : nil)
     }
   }
 }

@@ -8,11 +8,11 @@ import Schema
 import Wire
 
 /// A position in a queue.
-struct QueuePlace: Comparable, Sendable {
+package struct QueuePlace: Comparable, Sendable {
   let time: Int64
   let id: String
 
-  static func < (a: Self, b: Self) -> Bool { (a.time, a.id) < (b.time, b.id) }
+  package static func < (a: Self, b: Self) -> Bool { (a.time, a.id) < (b.time, b.id) }
 }
 
 /// The properties by which queries select open withdrawals.
@@ -22,6 +22,11 @@ package struct PaymentClass: Hashable, Sendable {
   package let connector: UserID
   package let isPaidByHand: Bool
   let asset: AssetID
+
+  package init(_ withdrawal: Withdrawal) {
+    (state, network, connector) = (withdrawal.state, withdrawal.network, withdrawal.connector)
+    (isPaidByHand, asset) = (withdrawal.isPaidByHand, withdrawal.asset)
+  }
 }
 
 /// The open withdrawals.
@@ -40,11 +45,16 @@ struct WithdrawalQueues {
   private(set) var inReview = SortedMap<QueuePlace, Void>()
   private(set) var inPayment = SortedMap<QueuePlace, Void>()
   private var positions: [PaymentClass: Int] = [:]
-  private var open: [String: (queue: Int, updatedAt: Int64)] = [:]
+  private var open = SortedMap<String, (queue: Int, updatedAt: Int64)>()
+  private(set) var byState: [WithdrawalState: SortedMap<String, Void>] = [:]
+  /// Each account's number of open withdrawals, and the funds that they lock.
+  private(set) var byAccount: [AccountID: (count: Int, locked: [AssetID: Int64])] = [:]
 
   mutating func note(_ new: Withdrawal) {
     let place = QueuePlace(time: new.requestedAt, id: new.id)
-    if let old = open.removeValue(forKey: new.id) {
+    if let old = open.remove(new.id) {
+      byState[queues[old.queue].kind.state]?.remove(new.id)
+      count(new, -1)
       let amount = queues[old.queue].byUpdate.remove(QueuePlace(time: old.updatedAt, id: new.id))
       queues[old.queue].amount -= Int128(amount ?? 0)
       queues[old.queue].byRequest.remove(place)
@@ -52,27 +62,42 @@ struct WithdrawalQueues {
       inPayment.remove(place)
     }
     guard new.state.isOpen else { return }
-    let kind = PaymentClass(
-      state: new.state, network: new.network, connector: new.connector,
-      isPaidByHand: new.isPaidByHand, asset: new.asset)
+    let kind = PaymentClass(new)
     let position = positions[kind] ?? queues.count
     if positions.updateValue(position, forKey: kind) == nil { queues.append(Queue(kind: kind)) }
-    open[new.id] = (position, new.updatedAt)
+    open.set(new.id, (position, new.updatedAt))
+    byState[new.state, default: SortedMap()].set(new.id, ())
+    count(new, 1)
     queues[position].byRequest.set(place, ())
     queues[position].byUpdate.set(QueuePlace(time: new.updatedAt, id: new.id), new.amount)
     queues[position].amount += Int128(new.amount)
     if new.state == .requested { inReview.set(place, ()) } else { inPayment.set(place, ()) }
   }
 
-  /// Returns the first places after `start` in the wanted classes. O(`limit`) for each of them.
+  private mutating func count(_ withdrawal: Withdrawal, _ change: Int) {
+    var own = byAccount.removeValue(forKey: withdrawal.account) ?? (0, [:])
+    own.count += change
+    // Returns of deposits lock nothing, so the custody account's sum has no limit.
+    own.locked[withdrawal.asset, default: 0] &+=
+      Int64(change) &* (withdrawal.amount &+ withdrawal.fee)
+    if own.count > 0 { byAccount[withdrawal.account] = own }
+  }
+
+  /// Returns the first places after `start` in the wanted classes.
   func places(after start: QueuePlace?, limit: Int, where isWanted: (PaymentClass) -> Bool)
     -> [QueuePlace]
   {
-    queues.filter { $0.byRequest.count > 0 && isWanted($0.kind) }.reduce([]) { found, queue in
-      Array(
-        (found + queue.byRequest.page(after: start, limit: limit).map(\.key)).sorted().prefix(limit)
-      )
+    var found: [QueuePlace] = []
+    for queue in queues where queue.byRequest.count > 0 && isWanted(queue.kind) {
+      let (known, end) = (found.count, found.count == limit ? found.last : nil)
+      queue.byRequest.each(from: start ?? QueuePlace(time: .min, id: "")) { place, _ in
+        if let end, place > end { return false }
+        if place != start { found.append(place) }
+        return found.count - known < limit
+      }
+      if found.count >= limit, found.count > known { found = Array(found.sorted().prefix(limit)) }
     }
+    return found.sorted()
   }
 }
 
@@ -80,6 +105,7 @@ struct WithdrawalQueues {
 struct DepositQueues {
   private(set) var held = SortedMap<QueuePlace, Deposit>()
   private(set) var others = SortedMap<QueuePlace, Deposit>()
+  private(set) var ids = SortedMap<String, Void>()
   /// The total of the confirmed ones.
   private(set) var confirmed: [AssetID: Int128] = [:]
 
@@ -88,7 +114,9 @@ struct DepositQueues {
     if let old = held.remove(place) ?? others.remove(place), old.isConfirmed {
       confirmed[old.asset, default: 0] -= Int128(old.amount)
     }
+    ids.remove(new.id)
     guard new.state == .pending else { return }
+    ids.set(new.id, ())
     if new.review.state == .held { held.set(place, new) } else { others.set(place, new) }
     if new.isConfirmed { confirmed[new.asset, default: 0] += Int128(new.amount) }
   }
@@ -107,7 +135,7 @@ extension ReadModel {
   }
 
   /// Returns the ids that end the keys with a prefix.
-  func ids(_ prefix: ByteWriter, at offset: Int) throws -> [String] {
+  private func ids(_ prefix: ByteWriter, at offset: Int) throws -> [String] {
     try rows.collect(prefix: prefix.bytes) { key, _ throws(WireError) in
       try MarketRows.id(key, at: offset)
     }

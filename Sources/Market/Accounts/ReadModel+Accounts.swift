@@ -24,40 +24,6 @@ extension ReadModel {
     return try order(account, symbol, id: OrderID(try reader.i64()))
   }
 
-  /// Returns up to `limit` open orders on one or all symbols, sorted by symbol and id. To detect
-  /// truncation, request one more than needed.
-  public func openOrders(
-    _ account: AccountID, _ symbol: SymbolID?, limit: Int
-  ) throws -> [OrderView] {
-    let prefix =
-      symbol.map { EngineRows.openOrderPrefix(account: account, symbol: $0) }
-      ?? EngineRows.openOrderPrefix(account: account)
-    return try rows.collect(prefix: prefix, limit: limit, EngineRows.decodeOpenOrder)
-  }
-
-  /// Returns up to `limit` open orders of one or all accounts, starting at the cursor `from`, which is
-  /// empty for the first page. `next` is `nil` at the end. Examines at most 2,000 orders.
-  public func openOrderPage(
-    _ account: AccountID?, _ symbol: SymbolID?, from: [UInt8], limit: Int
-  ) throws -> (orders: [OrderView], next: [UInt8]?) {
-    let prefix = account.map { EngineRows.openOrderPrefix(account: $0) } ?? EngineRows.openOrders
-    let most = symbol == nil ? limit : max(limit, 2_000)
-    let examined = try rows.collect(
-      from: prefix + from, upTo: RowKey.after(prefix), reverse: false, limit: most + 1
-    ) { key, value throws(WireError) in
-      (key: key, order: try EngineRows.decodeOpenOrder(key: key, value: value))
-    }
-    var orders: [OrderView] = []
-    for (count, row) in examined.enumerated() {
-      let isWanted = symbol == nil || row.order.symbol == symbol
-      if count == most || isWanted && orders.count == limit {
-        return (orders, Array(row.key.dropFirst(prefix.count)))
-      }
-      if isWanted { orders.append(row.order) }
-    }
-    return (orders, nil)
-  }
-
   /// Returns orders of any status in id (creation) order, selected by the rules of `HistoryWindow`.
   public func allOrders(
     _ account: AccountID, _ symbol: SymbolID, fromID: OrderID?, start: Int64?, end: Int64?,

@@ -20,18 +20,6 @@ extension ReadModel {
     return try orderList(account, id: OrderListID(try reader.i64()))
   }
 
-  /// Returns up to `limit` open lists in id order. To detect truncation, request one more than
-  /// needed.
-  public func openOrderLists(_ account: AccountID, limit: Int) throws -> [OrderListView] {
-    let prefix = MarketRows.key(MarketRows.openListPrefix, account).bytes
-    let ids = try rows.collect(
-      from: prefix, upTo: RowKey.after(prefix), reverse: false, limit: limit
-    ) { key, _ throws(WireError) in
-      OrderListID(try MarketRows.number(key, at: prefix.count))
-    }
-    return try ids.compactMap { try orderList(account, id: $0) }
-  }
-
   /// Returns lists of any status in id (creation) order, selected by the rules of `HistoryWindow`.
   public func allOrderLists(
     _ account: AccountID, fromID: OrderListID?, start: Int64?, end: Int64?, limit: Int

@@ -27,13 +27,16 @@ extension Withdrawal {
 }
 
 extension ReadModel {
-  /// Returns the account's latest `limit` funds movements, oldest first.
-  public func transfers(_ account: AccountID, limit: Int) throws -> [Transfer] {
+  /// Returns the cursor before which the account's funds movements are no later than `time`.
+  package func movementCursor(_ account: AccountID, through time: Int64) throws -> HistoryPosition?
+  {
+    guard time < stamp else { return nil }
     let prefix = MarketRows.transferPrefix(account).bytes
-    let newest = try rows.collect(
-      from: prefix, upTo: RowKey.after(prefix), reverse: true, limit: limit
-    ) { key, value throws(WireError) in try Transfer(key: key, value: value) }
-    return newest.reversed()
+    let window = HistoryWindow(
+      rows: rows, prefix: prefix, decode: Transfer.init(key:value:), time: { $0.time })
+    return HistoryPosition(
+      time: time,
+      row: Array(window.key(try window.first(atOrAfter: time + 1)).dropFirst(prefix.count)))
   }
 
   /// Returns a page of the account's funds movements whose cause `isWanted`, newest first. The page may be short.
@@ -43,22 +46,23 @@ extension ReadModel {
   ) throws -> HistoryPage<(transfer: Transfer, origin: TransferOrigin)> {
     let prefix = MarketRows.transferPrefix(account).bytes
     var page = HistoryPage<(transfer: Transfer, origin: TransferOrigin)>()
-    let scanned = max(limit, Self.movementScanMin)
-    // One more row shows whether there is another page.
-    let found = try rows.collect(
-      from: prefix, upTo: before.map { prefix + $0.row } ?? RowKey.after(prefix), reverse: true,
-      limit: scanned + 1
-    ) { key, value throws(WireError) in (key, try Transfer(key: key, value: value)) }
-    for (count, (key, transfer)) in found.enumerated() {
-      guard count < scanned else { return page }
+    var (left, last) = (max(limit, Self.movementScanMin), before)
+    try rows.visit(
+      from: prefix, upTo: before.map { prefix + $0.row } ?? RowKey.after(prefix), reverse: true
+    ) { key, value in
+      let transfer = try Transfer(key: key, value: value)
       let origin = try origin(of: transfer, account)
-      if isWanted(origin) {
-        guard page.entries.count < limit else { return page }
-        page.entries.append((transfer, origin))
+      // One more row shows whether there is another page.
+      guard left > 0, page.entries.count < limit || !isWanted(origin) else {
+        page.next = last
+        return false
       }
-      page.next = HistoryPosition(time: transfer.time, row: Array(key.dropFirst(prefix.count)))
+      if isWanted(origin) { page.entries.append((transfer, origin)) }
+      (left, last) = (
+        left - 1, HistoryPosition(time: transfer.time, row: Array(key.dropFirst(prefix.count)))
+      )
+      return true
     }
-    page.next = nil
     return page
   }
 
@@ -105,8 +109,6 @@ extension ReadModel {
 
 // Two-phase withdrawals.
 extension ReadModel {
-  /// The maximum number of withdrawals scanned per page, including those filtered out.
-  private static let withdrawalScanMax = 100_000
 
   /// Returns the withdrawal with this id, in any state.
   public func withdrawal(_ id: String) throws -> Withdrawal? {
@@ -114,32 +116,4 @@ extension ReadModel {
     return try rows.row(key).map { try EngineRows.decodeWithdrawal(key: key, value: $0) }
   }
 
-  /// Returns up to `limit` matching withdrawals in id order, starting after `after`. `next` is the
-  /// cursor for the next page, or `nil` at the end.
-  public func withdrawals(
-    after: String?, limit: Int, where isWanted: (Withdrawal) -> Bool
-  ) throws -> (withdrawals: [Withdrawal], next: String?) {
-    let prefix = EngineRows.withdrawalPrefix
-    // Appending a zero byte gives the smallest greater key.
-    let from = after.map { EngineRows.withdrawalKey($0) + [0] } ?? prefix
-    var found: [Withdrawal] = []
-    var next: String?
-    var looks = 0
-    var failure: WireError?
-    try rows.scan(from: from, upTo: RowKey.after(prefix), reverse: false) { key, value in
-      do throws(WireError) {
-        let withdrawal = try EngineRows.decodeWithdrawal(key: key, value: value)
-        looks += 1
-        if isWanted(withdrawal) { found.append(withdrawal) }
-        next = withdrawal.id
-        return found.count < limit && looks < Self.withdrawalScanMax
-      } catch {
-        failure = error
-        return false
-      }
-    }
-    if let failure { throw failure }
-    let isCut = found.count >= limit || looks >= Self.withdrawalScanMax
-    return (found, isCut ? next : nil)
-  }
 }

@@ -99,8 +99,11 @@ extension ReadModel {
   }
 
   /// Returns up to `limit` audit records in which the user is the subject or actor, newest first,
-  /// starting below number `before` if it is given.
-  public func records(of user: UserID, before: UInt64?, limit: Int) throws -> [AuditRecord] {
-    try rows.auditRecords(of: user, from: firstRecord, upTo: before ?? .max, limit: limit)
+  /// starting below number `before` if it is given, and ending above number `after`.
+  public func records(of user: UserID, after: UInt64 = 0, before: UInt64?, limit: Int) throws
+    -> [AuditRecord]
+  {
+    try rows.auditRecords(
+      of: user, from: max(firstRecord, after + 1), upTo: before ?? .max, limit: limit)
   }
 }

@@ -80,13 +80,6 @@ extension ReadModel {
     }
   }
 
-  /// Returns up to `limit` withdrawals of all accounts in the given open state, oldest first.
-  public func openWithdrawals(
-    _ state: WithdrawalState, limit: Int = 1_000
-  ) throws -> [Withdrawal] {
-    try payments(in: [state], limit: limit) { _ in true }.items
-  }
-
   /// Returns a page of the withdrawals that await review, or of the other open ones, oldest first, and their number.
   public func withdrawalQueue(
     inReview: Bool, offset: Int, limit: Int
@@ -108,19 +101,14 @@ extension ReadModel {
     }
   }
 
-  /// Returns an account's open withdrawals, oldest first.
-  public func openWithdrawals(of account: AccountID) throws -> [Withdrawal] {
-    try ids(
-      MarketRows.key(MarketRows.openWithdrawalPrefix, account), at: MarketRows.afterAccountAndTime
-    ).compactMap { try withdrawal($0) }
+  public func openWithdrawalCount(of account: AccountID) -> Int {
+    withdrawalQueues.byAccount[account]?.count ?? 0
   }
 
   /// Returns the amount per asset locked by the account's open withdrawals, including fees. It is
   /// part of `BalanceChange.locked`.
-  public func withdrawing(_ account: AccountID) throws -> [AssetID: Int64] {
-    try openWithdrawals(of: account).reduce(into: [:]) {
-      $0[$1.asset, default: 0] += $1.amount + $1.fee
-    }
+  public func withdrawing(_ account: AccountID) -> [AssetID: Int64] {
+    withdrawalQueues.byAccount[account]?.locked ?? [:]
   }
 
   /// Returns a page of the pending deposits that are held, or of the others, oldest first, and their total number.
@@ -129,17 +117,14 @@ extension ReadModel {
     return (queue.page(skipping: offset, limit: limit).map(\.value), queue.count)
   }
 
-  /// Returns up to `limit` matching pending deposits, newest first. It examines them in memory.
-  public func pendingDeposits(limit: Int, where isWanted: (Deposit) -> Bool) -> [Deposit] {
-    var found: [(key: QueuePlace, value: Deposit)] = []
-    for queue in [depositQueues.held, depositQueues.others] {
-      let end = found.count + limit
-      for element in queue.descending where isWanted(element.value) {
-        found.append(element)
-        if found.count >= end { break }
-      }
-    }
-    return found.sorted { $0.key > $1.key }.prefix(limit).map(\.value)
+  /// Returns up to `limit` pending deposits, newest first.
+  package func pendingDeposits(onlyHeld: Bool, before: QueuePlace?, limit: Int) -> ListPage<
+    Deposit, QueuePlace
+  > {
+    let queues = onlyHeld ? [depositQueues.held] : [depositQueues.held, depositQueues.others]
+    let found = queues.flatMap { $0.page(before: before, limit: limit) }.sorted { $0.key > $1.key }
+      .prefix(limit)
+    return ListPage(items: found.map(\.value), next: found.count == limit ? found.last?.key : nil)
   }
 
   /// Indexes existing withdrawals when the cluster reaches `Behaviour.users`.
@@ -194,7 +179,7 @@ extension ReadModel {
   package func payments(
     in states: [WithdrawalState], after: [UInt8]? = nil, limit: Int,
     where isWanted: (PaymentClass) -> Bool
-  ) throws -> CustodyPage<Withdrawal> {
+  ) throws -> ListPage<Withdrawal, String> {
     let start = after.map { cursor in
       let time = cursor.prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
       return QueuePlace(
@@ -204,9 +189,16 @@ extension ReadModel {
       states.contains($0.state) && isWanted($0)
     }
     let last = places.count == limit ? places.last : nil
-    return CustodyPage(
+    return ListPage(
       items: try places.compactMap { try withdrawal($0.id) },
       next: last.map { Hex.encode(UInt64(bitPattern: $0.time)) + Hex.encode($0.id.utf8) })
+  }
+
+  /// Returns the ids of all matching withdrawals in an open state, oldest first.
+  package func paymentIDs(in state: WithdrawalState, where isWanted: (PaymentClass) -> Bool)
+    -> [String]
+  {
+    withdrawalQueues.places(after: nil, limit: .max) { $0.state == state && isWanted($0) }.map(\.id)
   }
 
   /// Returns the reversal of a deposit, open or cleared.
@@ -215,24 +207,26 @@ extension ReadModel {
     return try rows.row(key).map { try EngineRows.decodeReversal(key: key, value: $0) }
   }
 
-  /// Returns the deposit reversals that no operator has cleared, oldest first.
-  public func openReversals() throws -> [DepositReversal] {
-    try rows.collect(prefix: EngineRows.reversalPrefix, EngineRows.decodeReversal)
-      .filter { !$0.isCleared }.sorted { ($0.reportedAt, $0.id) < ($1.reportedAt, $1.id) }
+  /// Returns a page of the deposit reversals that no operator has cleared, oldest first.
+  package func openReversals(after: QueuePlace?, skipping: Int, limit: Int) -> ListPage<
+    DepositReversal, QueuePlace
+  > {
+    let found = indexes.reversals.page(after: after, skipping: skipping, limit: limit)
+    return ListPage(items: found.map(\.value), next: found.count == limit ? found.last?.key : nil)
+  }
+
+  package var openReversalCount: Int { indexes.reversals.count }
+
+  /// Returns whether the account's main account or one of its sub-accounts has an open reversal.
+  package func hasOpenReversal(_ account: AccountID) -> Bool {
+    indexes.reversalCounts[catalog.mainAccount(of: account)] ?? 0 > 0
   }
 
   /// Returns the number of unassigned addresses per network, in name order. Omits networks with
   /// none.
-  public func unusedAddresses() throws -> [(network: String, unused: Int)] {
-    var counts: [(network: String, unused: Int)] = []
-    for network in Set(catalog.networks.map(\.name)).sorted() {
-      var unused = 0
-      try rows.scan(prefix: EngineRows.addressPrefix(.operator, network)) { _, _ in
-        unused += 1
-        return true
-      }
-      if unused > 0 { counts.append((network, unused)) }
+  public func unusedAddresses() -> [(network: String, unused: Int)] {
+    Set(catalog.networks.map(\.name)).sorted().map { ($0, indexes.stock[$0]?.count ?? 0) }.filter {
+      $0.unused > 0
     }
-    return counts
   }
 }

@@ -73,13 +73,10 @@ extension ReadModel {
     _ page: inout EventPage, from: [UInt8], upTo: [UInt8],
     _ add: (_ page: inout EventPage, _ key: [UInt8], _ value: [UInt8]) throws -> Void
   ) throws {
-    var outcome = Result<Void, any Error>.success(())
-    try rows.scan(from: from, upTo: upTo, reverse: false) { key, value in
-      outcome = Result { try add(&page, key, value) }
-      if case .failure = outcome { return false }
+    try rows.visit(from: from, upTo: upTo) { key, value in
+      try add(&page, key, value)
       return !page.isFull
     }
-    try outcome.get()
   }
 
   /// Returns when the account's orders, balances, keys or settings last changed, or `nil` if no
@@ -112,7 +109,10 @@ private struct EventPage {
   mutating func add(_ key: [UInt8], _ value: [UInt8]) throws {
     let first = try EventPart(key: key, value: value)
     guard !first.isWhole else { return try add(first) }
-    let parts = try rows.collect(prefix: key, EventPart.init)
+    let parts =
+      try [first]
+      + rows.collect(
+        from: key + [0], upTo: RowKey.after(key), reverse: false, limit: .max, EventPart.init)
     var groups = group(parts)[...]
     while first.index == start.index, let second = groups.dropFirst().first,
       second[0].firstOrdinal <= start.ordinal

@@ -116,17 +116,22 @@ extension FeeDay {
 }
 
 extension ReadModel {
-  private static let feesMax = 10_000
-
-  /// Returns the fee totals from day `first` (days since 1970) until before day `before`, oldest first. At most
-  /// the latest 10,000 totals are returned.
-  public func fees(since first: Int64, before: Int64? = nil) throws -> [FeeDay] {
-    let end =
-      before.map { MarketRows.feeKey(max(0, $0)) }
-      ?? RowKey.after(RowKey.start(MarketRows.feePrefix).bytes)
-    return try rows.collect(
-      from: MarketRows.feeKey(max(0, first)), upTo: end, reverse: true, limit: Self.feesMax,
-      FeeDay.read
-    ).reversed()
+  /// Returns the fee totals from day `first` (days since 1970) on, oldest first. A page ends with the day that reaches
+  /// `limit`.
+  package func fees(since first: Int64, limit: Int) throws -> ListPage<FeeDay, Int64> {
+    var page = ListPage<FeeDay, Int64>(items: [])
+    try rows.visit(
+      from: MarketRows.feeKey(max(0, first)),
+      upTo: RowKey.after(RowKey.start(MarketRows.feePrefix).bytes)
+    ) { key, value in
+      let sum = try FeeDay.read(key, value)
+      if page.items.count < limit || page.items.last?.day == sum.day {
+        page.items.append(sum)
+      } else {
+        page.next = sum.day
+      }
+      return page.next == nil
+    }
+    return page
   }
 }

@@ -176,8 +176,9 @@ struct HistoryRows {
   }
 
   /// Writes the orders recorded since the last call.
-  mutating func store(into rows: inout RowBatch) {
+  mutating func store(into rows: inout RowBatch, drain: (inout RowBatch) -> Void) {
     for position in orders.indices {
+      if rows.isLarge { drain(&rows) }
       var order = orders[position]
       let (account, symbol, id, isPlain) = (order.account, order.symbol, order.id, order.isPlain)
       rows.add(

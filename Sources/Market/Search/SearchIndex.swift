@@ -24,7 +24,7 @@ struct SearchIndex {
   }
 
   /// Most terms have one account, which is kept apart to save an array for each.
-  private var first: [UInt64: AccountID] = [:]
+  private var first = SortedMap<UInt64, AccountID>()
   private var others: [UInt64: [AccountID]] = [:]
   fileprivate var isStarted = false
   fileprivate var unread = [
@@ -66,7 +66,7 @@ struct SearchIndex {
     guard !text.isEmpty, account >= .firstCustomer else { return }
     let term = kind.fingerprint(text)
     guard let known = first[term] else {
-      first[term] = account
+      first.set(term, account)
       return
     }
     let more = others[term] ?? []

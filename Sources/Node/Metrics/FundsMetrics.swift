@@ -52,12 +52,12 @@ struct FundsMetrics: Sendable {
       return "asset=\"\(asset)\",network=\"\(network.name)\""
     }
     held = model.depositQueue(held: true, offset: 0, limit: 0).total
-    let unused = try model.unusedAddresses()
+    let unused = model.unusedAddresses()
     let assigning = model.catalog.networks.filter { $0.takesDeposits && $0.sharedAddress.isEmpty }
     stock = Set(assigning.map(\.name)).sorted().map { name in
       (name, unused.first { $0.network == name }?.unused ?? 0)
     }
-    reversals = try model.openReversals().count
+    reversals = model.openReversalCount
     let open = model.waitingWithdrawals()
     waiting = Self.states.map { ($1, open[$0]?.count ?? 0, open[$0]?.since ?? 0) }
   }

@@ -26,8 +26,10 @@ enum KeyReminderScan {
           guard let key = model.catalog.directory.key(KeyID(id)) else { return .respond(end) }
           guard KeyReminder.isDue(key, at: time) else { continue }
           let next = step(from: id + 1, shared)
-          guard let note = try? KeyReminder.note(for: key, model) else { return next }
-          return .submit(AuditMailer.request(.people(.note(note)), at: time)) { _ in next }
+          return KeyReminder.note(for: key, model, failure: end) { note in
+            guard let note else { return next }
+            return .submit(AuditMailer.request(.people(.note(note)), at: time)) { _ in next }
+          }
         }
         return step(from: first + keysPerStep, shared)
       }, failure: end)

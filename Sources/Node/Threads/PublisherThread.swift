@@ -323,9 +323,15 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private func store(_ applied: AppliedBatch, _ updates: inout [MarketUpdate]) {
     marketRows.removeAll()
     heldSince = heldSince ?? model.stamp
-    let changed = model.foldHistory(applied.events, into: &marketRows, updates: &updates)
+    let since = applied.events.entries.first?.stamp ?? 0
+    let changed = model.foldHistory(applied.events, into: &marketRows, updates: &updates) { rows in
+      state.add(part: rows, since: since, at: applied.events.entries.last?.stamp ?? since)
+      shared.metrics.rowsStored.add(UInt64(rows.count))
+      rows.removeAll()
+    }
+    model.index(engineRows: applied.rows)
     state.segmentVersion = Behaviour.segmentVersion(at: model.catalog.behaviour)
-    write(applied.rows, upTo: applied.lastIndex, since: applied.events.entries.first?.stamp ?? 0)
+    write(applied.rows, upTo: applied.lastIndex, since: since)
     if applied.isComparisonPoint { pinHistory(at: applied.lastIndex) }
     streams.publish(applied.events, model.catalog)
     shared.metrics.batches.add()

@@ -36,6 +36,8 @@ final class WorkerPool: Sendable {
       // A hash takes about 40 ms and 19 MiB. LoginConcurrencyLimit admits fewer than the capacity.
       case .passwordHash:
         Settings(threadName: "vault", threads: hashThreads, capacity: 256, niceness: 10)
+      case .longResponse:
+        Settings(threadName: "responses", capacity: 256, queueTimeMax: LoopState.requestTimeout)
       case .proof: Settings(threadName: "reserves", capacity: 256)
       // The timeout covers the queue and the five requests that one job can make.
       case .provider:

@@ -168,6 +168,11 @@ public final class StoreBuffer: RowReader {
     while bytes > Self.sealedMax * limit, try sealed.commitNext() {}
   }
 
+  /// Buffers some of the changes that the next call of `write` completes. The buffer must not end in between.
+  public func add(part rows: RowBatch, since: Int64, at stamp: Int64) {
+    active.add(rows, since: since, at: stamp)
+  }
+
   /// Makes the `heldRows` readable. Ending a buffer does this too.
   public func addHeldRows() {
     var rows = RowBatch()

@@ -440,7 +440,7 @@ private final class NoRows: RowReader {
     var updates: [MarketUpdate] = []
     _ = model.fold(batch, into: &rows, updates: &updates)
     func read(_ path: String, query: String = "") throws -> JSONValue {
-      guard case .read(true, let result) = try action("GET", path, query: query) else {
+      guard let result = try action("GET", path, query: query).linearizableRead else {
         throw CancellationError()
       }
       let response = result(model)

@@ -315,8 +315,8 @@ import Wire
     #expect(field(admin.get("withdrawals"), "withdrawals", "0", "reason") == "why")
     #expect(field(post("withdrawals/approve", "'id':'w1'"), "state") == "approved")
     request("w2")
-    #expect(try admin.venue.model.screeningQueue(limit: 9).map(\.id) == ["w2"])
+    #expect(admin.venue.model.screeningQueue(limit: 9).map(\.id) == ["w2"])
     #expect(post("withdrawals/cancel", "'id':'w2'").status == 200)
-    #expect(try admin.venue.model.screeningQueue(limit: 9).isEmpty)
+    #expect(admin.venue.model.screeningQueue(limit: 9).isEmpty)
   }
 }

@@ -28,7 +28,8 @@ import Testing
     admin.venue.time += Self.day
     trade()
     trade()
-    let fees = try admin.venue.model.fees(since: 0)
+    let fees = try admin.venue.model.fees(since: 0, limit: 100).items
+    #expect(try admin.venue.model.fees(since: 0, limit: 1).next == fees.last?.day)
     #expect(Set(fees.map(\.day)).count == 2)
     var sums: [AssetID: Int64] = [:]
     for sum in fees { sums[sum.asset, default: 0] += sum.ofTrades + sum.ofWithdrawals }

@@ -312,8 +312,9 @@ import Testing
     }
     func list(_ query: String) throws -> [String?] {
       guard
-        case .read(true, let result) = try api.action(
-          "GET", "/admin/v1/withdrawals", query: query)
+        let result = try api.action(
+          "GET", "/admin/v1/withdrawals", query: query
+        ).linearizableRead
       else {
         Issue.record("not a read")
         return []
@@ -339,7 +340,7 @@ import Testing
     let venue = try DiscountTests.venue()
     try venue.administer(.setFeatures([.icebergs]))
     func read(_ path: String) throws -> Response {
-      guard case .read(true, let response) = try api.action("GET", "/admin/v1/\(path)") else {
+      guard let response = try api.action("GET", "/admin/v1/\(path)").linearizableRead else {
         Issue.record("not a read")
         throw CancellationError()
       }

@@ -22,6 +22,34 @@ import Testing
     #expect(field(full, "total") == "1" && field(full, "truncated") == "false")
     try record(UntaggedDeposit.dismissAction, "id=last")
     let over = admin.get("deposits/untagged")
-    #expect(field(over, "total") == "0" && field(over, "truncated") == "true")
+    #expect(over.json["total"] == .null && field(over, "truncated") == "true")
+    // The displaced report still guards an assignment.
+    try admin.venue.administer(.money(.setNetwork(Network(asset: AssetID(1), name: "XLM"))))
+    let assignment = #"{"account":"alice","asset":"BTC","network":"XLM","txId":"a1","amount":"2"}"#
+    #expect(field(admin.post("deposits/assign", assignment), "code") == "mismatch")
+  }
+
+  @Test(arguments: [1, 600]) func `a search sees the records that arrive between its steps`(
+    count: Int
+  ) throws {
+    let venue = try AdminFixture().venue
+    func dismiss(_ ids: Range<Int>) throws {
+      for id in ids {
+        try venue.administer(
+          .people(
+            .note(
+              AuditNote(
+                subject: .untaggedDeposits, action: UntaggedDeposit.dismissAction,
+                details: "id=\(id)"))))
+      }
+    }
+    try dismiss(0..<600)
+    let search = UntaggedDeposit.scan().run { records, _ in
+      .respond(Response(body: Array(records.map(\.id).joined().utf8)))
+    }
+    guard case .readState(let step, _) = search else { throw Venue.Unexpected(reply: .done) }
+    let rest = step(venue.model)
+    try dismiss(600..<600 + count)
+    #expect(venue.finish(rest).text == (0..<600 + count).reversed().map { "\($0)" }.joined())
   }
 }

@@ -195,6 +195,7 @@ struct APIConnection {
   private func outcome(_ action: Action, _ model: ReadModel) -> String {
     switch action {
     case .respond(let response): "\(response.status) \(response.text)"
+    case .readState: "true \(action.result(from: model)?.text ?? "")"
     case .read(let linearizable, let response): "\(linearizable) \(response(model).text)"
     // Mask generated ids, which differ for each request.
     case .write(let request, _):

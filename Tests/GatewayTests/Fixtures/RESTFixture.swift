@@ -158,8 +158,23 @@ extension Action {
 
   /// Returns a read's response from `model`.
   func result(from model: ReadModel) -> Response? {
-    guard case .read(_, let response) = self else { return nil }
-    return response(model)
+    let next: Action
+    switch self {
+    case .read(_, let response): return response(model)
+    case .readState(let then, _): next = then(model)
+    case .offload(.longResponse, let then, _): next = then()
+    default: return nil
+    }
+    return next.response ?? next.result(from: model)
+  }
+
+  /// Returns a function that runs a linearizable read, or `nil` for any other action.
+  var linearizableRead: ((ReadModel) -> Response)? {
+    switch self {
+    case .read(linearizable: true, _), .readState:
+      { result(from: $0) ?? Response(status: 0, body: []) }
+    default: nil
+    }
   }
 
   var isBarrier: Bool {

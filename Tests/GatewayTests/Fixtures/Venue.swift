@@ -16,7 +16,9 @@ final class Venue {
   static let bobKey = String(repeating: "B", count: 64)
 
   private var exchange = Exchange()
-  private let rows = MemoryStore()
+  let rows = CountedRows()
+  /// The highest cost in `rows` of one step of a query.
+  var costliestStep = 0
   let secrets = SecretBox(clusterKey: Array("a cluster key of the tests".utf8))
   private var api = RESTAPI()
   private var limiter = RateLimiter(
@@ -142,7 +144,7 @@ final class Venue {
     steps.append(action.kind)
     switch action {
     case .respond(let response): return response
-    case .read(_, let result): return result(model)
+    case .read(_, let result): return measure(result)
     case .write(let request, let render):
       return render(.reply(apply(request), index: index, stamp: time))
     case .submit(let request, let then) where request.isLookup:
@@ -151,13 +153,19 @@ final class Venue {
       let outcome = WriteOutcome.reply(apply(request), index: index, stamp: time)
       afterNextSubmit.take()?(self)
       return finish(then(outcome))
-    case .readState(let then, _): return finish(then(model))
+    case .readState(let then, _): return finish(measure(then))
     case .offload(_, let then, _): return finish(then())
     case .mail(let mail, _, let then):
       mails.append(mail)
       return finish(then(MailReceipt()))
     case .barrier: return Response(status: 0, body: [])
     }
+  }
+
+  private func measure<Result>(_ step: (ReadModel) -> Result) -> Result {
+    let before = rows.cost
+    defer { costliestStep = max(costliestStep, rows.cost - before) }
+    return step(model)
   }
 
   /// Returns the gateway's action for a signed request.

@@ -72,7 +72,10 @@ export const queues = () =>
     keep('queues', async () => (state.signUps = (await read('customers?state=pending&limit=1')).total)),
     keep('queues', async () => (state.withdrawals = (await read('withdrawals/queue?limit=1')).total)),
     keep('queues', async () => (state.held = (await read('deposits/queue?review=held&limit=1')).total)),
-    keep('queues', async () => (state.untagged = (await read('deposits/untagged?limit=1')).total)),
+    keep('queues', async () => {
+      const { total, deposits } = await read('deposits/untagged?limit=100');
+      state.untagged = total ?? deposits.length;
+    }),
   ]);
 
 /**
