@@ -129,7 +129,7 @@ const subscribe = calmly(() => {
   subscribed = wanted;
   if (dropped.length) socket.send({ method: 'UNSUBSCRIBE', params: dropped, id: -1 });
   if (added.length) socket.send({ method: 'SUBSCRIBE', params: added, id: -2 });
-  if (added.includes(wanted[0])) void refresh();
+  if (added.includes(wanted[2])) void refresh();
   if (added.includes(ALL_TICKERS)) void fetchTickers();
 }, SUBSCRIBE_PAUSE);
 
