@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures a market crash on three nodes, at a tenth of the size and then at the full size.
+"""Measures a market crash on three nodes, alone at two sizes, and then beside other trading.
 
 docs/internals/benchmarks.md describes the phases. CASTLE_BUILD names the folder with exnode and exbench.
 """
@@ -19,7 +19,7 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Tests" / "Cluster"))
 import crowd
-from castle import BUILD, Cluster, exchange, until
+from castle import BUILD, Cluster, Refused, exchange, until
 
 THREADS = "core", "publisher"
 PAGE = [
@@ -32,13 +32,15 @@ PAGE = [
 class Run:
     """One cluster and its results. A failed order, cancel or statement ends the run."""
 
-    def __init__(self, cluster: Cluster, tenths: int) -> None:
+    def __init__(self, cluster: Cluster, tenths: int, is_loaded: bool) -> None:
+        self.is_loaded = is_loaded
         self.cluster, self.tenths, self.stops = cluster, tenths, 10_000 * tenths
         first: Any = cluster.processes[0]
         self.process = pathlib.Path(f"/proc/{first.pid}")
-        self.result: dict[str, Any] = collections.defaultdict(dict, part="crash", stops=self.stops)
-        self.trader = crowd.list_markets(cluster, [f"M{number}" for number in range(30 * tenths)])
+        self.result: dict[str, Any] = collections.defaultdict(dict, part="crash", stops=self.stops, loaded=is_loaded)
+        self.trader = crowd.list_markets(cluster, [f"M{number}" for number in range(300)])
         crowd.place_stops(cluster, "M0", self.stops)
+        self.late = cluster.customer("late", M0=10**6)
         crowd.place_icebergs(cluster, "M1", 25 * tenths // 10)
         self.bids = crowd.place_all(cluster, [(self.trader, "M0", crowd.limit("BUY", 500))] * 10 * tenths)
 
@@ -49,7 +51,7 @@ class Run:
 
     @contextlib.contextmanager
     def phase(self, name: str) -> Iterator[None]:
-        """Records a phase's CPU time, which includes the background load, and the longest steps of any node."""
+        """Records a phase's CPU time, which includes any background load, and the longest steps of any node."""
         start, used = time.monotonic(), {thread: self.cpu(thread) for thread in THREADS}
         yield
         self.result[name]["seconds"] = round(time.monotonic() - start, 2)
@@ -62,6 +64,9 @@ class Run:
     @contextlib.contextmanager
     def trading(self, name: str, seconds: int) -> Iterator[None]:
         """Sends 500 orders and cancels per second on other markets, and records their p99."""
+        if not self.is_loaded:
+            yield
+            return
         urls, admin = (
             ",".join(f"http://127.0.0.1:{port}" for port in ports)
             for ports in (self.cluster.client_ports, self.cluster.admin_ports))
@@ -77,6 +82,13 @@ class Run:
             sys.exit(f"the background load failed in the phase '{name}'; see above")
         self.result[name]["p99ms"] = json.loads(output)["rounds"][0]["p99ms"]
 
+    def late_order(self) -> str:
+        """Sends a taker that waits behind the stops but cannot fill, and returns its status or error code."""
+        try:
+            return str(self.late.order("M0USDT", "SELL", price="900", quantity="500000", timeInForce="FOK")["status"])
+        except Refused as error:
+            return str(error.code)
+
     def cascade(self) -> None:
         port, last = self.cluster.client_ports[0], self.stops + 2
         with (crowd.Subscriber(port, "M0") as reader, crowd.Subscriber(port, "M0"),
@@ -84,9 +96,11 @@ class Run:
             received = pool.submit(reader.read_until, last)
             with self.phase("cascade"):
                 self.trader.order("M0USDT", "SELL", "MARKET", quantity="1")
+                late = pool.submit(self.late_order)
                 while crowd.trade_count(self.cluster, "M0") < last and self.bids:
                     self.trader.cancel("M0USDT", orderId=self.bids.pop()["orderId"])
                 until(60, "every stop has traded", lambda: crowd.trade_count(self.cluster, "M0") == last)
+            self.result["cascade"]["lateOrder"] = late.result()
             self.result["cascade"]["tradesNotStreamed"] = last - 1 - received.result().count(b'"e":"trade"')
 
     def statement(self) -> None:
@@ -131,12 +145,13 @@ class Run:
 
     def measure(self) -> dict[str, Any]:
         term, errors = self.cluster.metrics(0)["castle_term"], self.server_errors()
-        with self.trading("calm", 6 * self.tenths), self.phase("calm"):
-            time.sleep(6 * self.tenths - 3)
-        with self.trading("cascade", 6 * self.tenths):
+        if self.is_loaded:
+            with self.trading("calm", 60), self.phase("calm"):
+                time.sleep(57)
+        with self.trading("cascade", 60):
             self.cascade()
             self.statement()
-        with self.trading("pages", 3 * self.tenths + 3):
+        with self.trading("pages", 33):
             self.pages()
         self.sweep()
         self.result["elections"] = int(self.cluster.metrics(0)["castle_term"] - term)
@@ -149,11 +164,11 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--data-dir", required=True)
     folder, results = parser.parse_args().data_dir, []
-    for tenths in 1, 10:
+    for tenths, is_loaded in (1, False), (10, False), (10, True):
         with Cluster(folder=tempfile.mkdtemp(dir=folder), extra=crowd.FLAGS, own_session=False) as cluster:
-            results.append(Run(cluster, tenths).measure())
+            results.append(Run(cluster, tenths, is_loaded).measure())
         print(json.dumps(results[-1]), flush=True)
-    small, large = results
+    small, large, _ = results
     print(json.dumps({"part": "crash", "cpuRatios": {
         name: round(sum(large[name]["cpuSeconds"].values()) / sum(small[name]["cpuSeconds"].values()), 1)
         for name in ("cascade", "statement", "pages", "sweep")}}))
