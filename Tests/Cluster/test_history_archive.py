@@ -204,6 +204,9 @@ def test_a_damaged_or_missing_object_is_refused_and_named(cluster, traders, stor
     store.put(objects)
     assert answers(cluster, traders, 1) == before
     assert "restarting" not in cluster.log(1)
+    # Any node's background check may have seen the loss. It reports it, also after a restart, until its next step.
+    until(60, "a node still reports lost objects", lambda: not any(
+        cluster.metrics(node)["castle_archive_lost_objects"] for node in range(3)))
 
 
 def test_a_snapshot_leads_to_the_bucket_and_is_restored_without_it(cluster, traders, store, before):
