@@ -44,7 +44,7 @@ struct DepositCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "list", abstract: "List pending deposits, or all deposits of an account.")
+      commandName: "list", abstract: "List pending deposits, or the newest of an account.")
     @Option(help: "Show only this account (name or id).") var account: String?
     @Option(
       help: """
