@@ -138,4 +138,16 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   case takerOvertakes
   /// A waiting request is not stored.
   case deferralUnstored
+  /// A stop-market order on a protected market gets no limit.
+  case stopUnbounded
+  /// An order that does not join the call starts a halt.
+  case haltWithoutOrder
+  /// Takers can trade within twice the volatility band.
+  case bandDoubled
+  /// The anchor does not follow the quotes.
+  case quotesIgnored
+  /// A pending stop expires if the other leg of its pair fails.
+  case pairFailsTogether
+  /// A tiny fill that completes a BUY order rounds down.
+  case dustRoundsDown
 }

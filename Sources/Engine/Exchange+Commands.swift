@@ -79,14 +79,15 @@ extension Exchange {
     case .startAuction(let start): return try startAuction(start, stamp, &events)
     case .delistSymbol(let command): return try delist(command, stamp, &events)
     case .setSymbolStatus(let set): return try setSymbolStatus(set, stamp, &events)
-    case .setSymbolFilters(let set): return try setSymbolFilters(set, &events)
+    case .setSymbolFilters(let set): return try setSymbolFilters(set, stamp, &events)
+    case .protectSymbol(let command): return try protect(command, stamp, &events)
     case .setAssetLimit(let set): return try setAssetLimit(set, &events)
     case .setExchangeLimits(let limits): return setExchangeLimits(limits, &events)
     case .setCommission(let set): return try setCommission(set, &events)
     case .setFeeSchedule(let schedule): return try setFeeSchedule(schedule, &events)
     case .setDiscount(let set): return try setDiscount(set, &events)
     case .setSymbolDiscount(let set): return try setSymbolDiscount(set, &events)
-    case .setBehaviour(let set): return try setBehaviour(set, &events)
+    case .setBehaviour(let set): return try setBehaviour(set, stamp, &events)
     case .setFeatures(let refused): return try setFeatures(refused, &events)
     case .genesis(let mark): return try markGenesis(mark)
     case .setTradeGroup(let set): return try shared.setTradeGroup(set, &events)
@@ -122,7 +123,7 @@ extension Exchange {
       .batchOrders, .createAccount, .addAsset, .addSymbol, .setSymbolStatus, .setSelfTradeRules,
       .setSymbolFilters, .setAssetLimit, .setExchangeLimits, .setFeeSchedule, .setDiscount,
       .setSymbolDiscount, .setBehaviour, .setFeatures, .startAuction, .uncross, .delistSymbol,
-      .genesis, .proven:
+      .protectSymbol, .genesis, .proven:
       .nobody
     }
   }
@@ -158,6 +159,7 @@ extension Exchange {
     case .setSymbolStatus(let set):
       return ("symbol.status", "symbol=\(symbols.name(of: set.symbol)) status=\(set.status)")
     case .startAuction: return ("symbol.auction", "")
+    case .protectSymbol: return ("symbol.protect", "")
     case .delistSymbol(let delist):
       return (
         delist.time == nil ? "symbol.keep" : reply == .done ? "symbol.schedule" : "symbol.delist",

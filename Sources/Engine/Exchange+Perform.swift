@@ -109,6 +109,13 @@ extension Exchange {
     return index
   }
 
+  /// Returns the reason that an order shows its owner after a cancel with this key.
+  @inline(__always)
+  func cancelReason(_ key: KeyID, _ stamp: Int64) -> ExpiryReason {
+    guard !key.isPlain, isAt(Behaviour.protectedStops) else { return .none }
+    return (try? users.cancellingOperator(key, stamp, shared)) == nil ? .none : .operatorCanceled
+  }
+
   /// Writes an audit record for a cancel by an operator.
   mutating func recordCancel(
     _ command: Command, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch

@@ -110,7 +110,7 @@ public struct Exchange: ~Copyable {
     do {
       try dispatch(request, stamp, &events, &reply)
     } catch {
-      if activationsRun > 0 { report(&events) }
+      if activationsRun > 0 { report(stamp, &events) }
       if error == .engineFault { quarantine(request.command, &events) }
       ReplyCodec.pack(rejected: error, into: &reply)
     }
@@ -135,7 +135,7 @@ public struct Exchange: ~Copyable {
       case .other: try dispatch(batch[position], stamp, &events, &reply)
       }
     } catch {
-      if activationsRun > 0 { report(&events) }
+      if activationsRun > 0 { report(stamp, &events) }
       if error == .engineFault { quarantine(batch.command(position), &events) }
       ReplyCodec.pack(rejected: error, into: &reply)
     }
@@ -172,7 +172,9 @@ public struct Exchange: ~Copyable {
     case .cancelOrder(let cancel): try dispatch(cancel, key, stamp, &events, &reply)
     case .cancelAllOrders(let cancel):
       let account = try canceller(key, for: cancel.account, at: stamp)
-      ReplyCodec.pack(try cancelAll(cancel, account, stamp, &events), at: stamp, into: &reply)
+      let cancelled = try cancelAll(
+        cancel, reason: cancelReason(key, stamp), account, stamp, &events)
+      ReplyCodec.pack(cancelled, at: stamp, into: &reply)
       if !key.isPlain { recordCancel(request.command, key, stamp, &events) }
     case .cancelReplace, .amendOrder, .placeOrderList, .cancelOrderList:
       let result = try dispatch(conditional: request.command, key, stamp, &events)
@@ -207,18 +209,20 @@ public struct Exchange: ~Copyable {
   ) throws(Rejection) {
     let account = try canceller(key, for: cancel.account, at: stamp)
     let slot = try find(cancel, account)
+    let reason = cancelReason(key, stamp)
     if book.orders[slot].conditional < 0 {
       let symbol = book.orders[slot].symbol
       var view = book.orders.view(slot)
       let isPlain = book.orders.isPlain(slot, view)
-      end(slot, &view, cancel.cancelClientOrderID, stamp, &events)
+      end(slot, &view, cancel.cancelClientOrderID, reason: reason, stamp, &events)
       runActivations(symbol, stamp, &events)
-      report(&events)
+      report(stamp, &events)
       ReplyCodec.pack(
         cancelled: &view, isPlain: isPlain, cancel.cancelClientOrderID, at: stamp, into: &reply)
     } else {
       ReplyCodec.pack(
-        self.cancel(conditional: slot, cancel, stamp, &events), at: stamp, into: &reply)
+        self.cancel(conditional: slot, cancel, reason: reason, stamp, &events), at: stamp,
+        into: &reply)
     }
     if !key.isPlain { recordCancel(.cancelOrder(cancel), key, stamp, &events) }
   }
@@ -240,7 +244,8 @@ public struct Exchange: ~Copyable {
       return .listPlaced(try place(list, account, stamp, &events))
     case .cancelOrderList(let cancel):
       let account = try canceller(key, for: cancel.account, at: stamp)
-      let cancelled = try self.cancel(cancel, account, stamp, &events)
+      let cancelled = try self.cancel(
+        cancel, reason: cancelReason(key, stamp), account, stamp, &events)
       if !key.isPlain { recordCancel(command, key, stamp, &events) }
       return .cancelledList(cancelled)
     default: throw .permissionMissing
@@ -317,7 +322,7 @@ public struct Exchange: ~Copyable {
 
   /// Emits an event for each level and balance that the command changed, and clears both change
   /// lists.
-  mutating func report(_ events: inout EventBatch) {
+  mutating func report(_ stamp: Int64, _ events: inout EventBatch) {
     for i in 0..<book.touched.count {
       let change = book.untouch(i)
       if injector.has(.emptyLevelUnreported), change.quantity == 0 { continue }
@@ -328,6 +333,7 @@ public struct Exchange: ~Copyable {
           symbol: symbols.states[change.symbol].id, side: change.side, price: change.price,
           quantity: change.quantity,
           updateID: symbols.states[change.symbol].counters.depthUpdate))
+      if symbols.states[change.symbol].isProtected { watchQuotes(change.symbol, stamp) }
     }
     book.endTouched()
     shared.reportBalances(&events)

@@ -1,6 +1,6 @@
 // ReadModel+ReferencePrice: the price that the engine's bands and execution range surround.
 //
-// Invariant: it equals `SymbolTable.referencePrice` in the engine at the same log index and time.
+// Invariant: each price equals that of the engine at the same log index and time.
 // Not here: `avgPrice`, whose period is always five minutes (ReadModel+Market).
 
 import Schema
@@ -21,6 +21,21 @@ extension ReadModel {
     return ReferencePrice(
       price: average(symbol, minutes: Int(symbol.filters.averagePriceMinutes), at: time), time: time
     )
+  }
+
+  /// Returns the anchor of a protected symbol, or `nil` if it has none.
+  public func anchorPrice(_ symbol: SymbolInfo) throws -> Int64? {
+    guard symbol.filters.rules.volatilityBand > 0,
+      let row = try rows.row(EngineRows.anchorKey(symbol.id)),
+      case let price = try EngineRows.decodeAnchor(value: row).price, price > 0
+    else { return nil }
+    return price
+  }
+
+  /// Returns the price that the symbol's bands surround: its anchor, or else its reference price.
+  public func bandPrice(_ symbol: SymbolInfo, now: Int64) throws -> ReferencePrice {
+    try anchorPrice(symbol).map { ReferencePrice(price: $0, time: max(now, stamp)) }
+      ?? referencePrice(symbol, now: now)
   }
 
   /// Returns the volume-weighted average price of the last `count` minutes, or the last price if they had no trade.
@@ -46,6 +61,7 @@ extension ReadModel {
     }
     let average = Market.averagePrice(
       quote: total.quoteVolume, volume: total.volume, baseScale: catalog.baseScale(symbol))
-    return total.volume > 0 ? average : last
+    // Tiny fills that round up must not lift the average above every trade.
+    return total.volume > 0 ? min(average, total.high) : last
   }
 }

@@ -21,8 +21,14 @@ struct ConditionalRun: ~Copyable {
     var isWorking: Bool { view.status != .pendingNew && view.workingAt >= 0 }
     var left: Int64 { view.quantity - view.executed - view.extras.prevented }
     var slice: Int64 {
-      let iceberg = view.extras.terms.icebergQuantity
+      var iceberg = view.extras.terms.icebergQuantity
+      if isTiny(iceberg) { iceberg = (500 * unit + view.price * 10 - 1) / (view.price * 10) * 10 }
       return iceberg > 0 ? min(iceberg, left) : left
+    }
+    var unit: Int64 { view.symbol == World.first ? 10_000 : 100 }
+
+    func isTiny(_ quantity: Int64) -> Bool {
+      view.price * quantity % unit * 500 > view.price * quantity
     }
   }
 
@@ -200,7 +206,9 @@ struct ConditionalRun: ~Copyable {
   }
 
   private mutating func refill(_ key: Key) {
-    guard var order = known[key], order.visible == 0, order.left > 0 else { return }
+    guard var order = known[key], order.visible < order.left,
+      order.visible == 0 || order.isTiny(order.visible)
+    else { return }
     places += 1
     order.place = places
     order.visible = order.slice

@@ -73,6 +73,79 @@ import Wire
     #expect(world.collect() == world.rows.hash)
   }
 
+  @Test(arguments: seeds(1...20))
+  func `extreme stops on a protected market never trap`(seed: UInt64) throws {
+    var random = SeededRandom(test: seed)
+    var world = World()
+    world.begin(
+      World.setUp(accounts: 3, funds: 1 << 58) + [
+        .setBehaviour(SetBehaviour(version: Behaviour.newest))
+      ])
+    var triggered = 0
+    for step in 0..<4_000 {
+      let account = World.account(Int(random.pick(0...2)))
+      var command = Self.request(&random).command
+      if random.chance(60) { command = .placeOrder(Self.order(account, World.first, &random)) }
+      if random.chance(25), case .placeOrder(var order) = command {
+        (order.type, order.price, order.quoteOrderQuantity, order.conditional) = (
+          .stopLoss, 0, 0, .none
+        )
+        (order.conditional.stopPrice, order.conditional.trailingDelta) =
+          random.chance(50) ? (Self.value(&random), 0) : (0, [1, 9_999][Int(random.pick(0...1))])
+        command = .placeOrder(order)
+      }
+      if random.chance(2) {
+        let protection = MarketProtection(
+          anchor: Self.value(&random),
+          volatilityBand: [1, 500, 5_000, 9_999][Int(random.pick(0...3))],
+          selfTrade: .none, maxAlgoOrders: 0, maxIcebergOrders: 0, maxOrderLists: 0)
+        command = .protectSymbol(ProtectSymbol(symbol: World.first, protection: protection))
+      } else if let call = world.exchange.runningCalls.first, random.chance(20) {
+        (command, world.stamp) = (.uncross(call), max(world.stamp, call.ends))
+      } else if random.chance(5) {
+        world.stamp += 40_000_000
+        world.passTime()
+      }
+      if case .setFeatures = command { continue }
+      world.run(command)
+      triggered += world.lastEvents.count { if case .orderTriggered = $0 { true } else { false } }
+      guard step % 40 == 0 else { continue }
+      world.collect()
+      world.exchange = try Exchange(loading: world.rows)
+      let broken = world.exchange.checkInvariants()
+      try #require(broken == [], "seed \(seed) step \(step)")
+    }
+    #expect(triggered > 0)
+  }
+
+  @Test func `a stop that trades far above its limit does not overflow its total`() throws {
+    var world = World()
+    let protection = MarketProtection(
+      anchor: 10_000, volatilityBand: 500, selfTrade: .none, maxAlgoOrders: 0, maxIcebergOrders: 0,
+      maxOrderLists: 0)
+    var protect = ProtectSymbol(symbol: World.first, protection: protection)
+    let stop = PlaceOrder(
+      account: World.account(0), symbol: World.first, side: .sell, type: .stopLossLimit,
+      timeInForce: .gtc,
+      quantity: 1 << 40, quoteOrderQuantity: 0, price: 1, clientOrderID: World.text("stop"),
+      conditional: ConditionalTerms(stopPrice: 10_000))
+    world.begin(
+      World.setUp(accounts: 1, funds: 1 << 60, makerRate: 0, takerRate: 0) + [
+        .setBehaviour(SetBehaviour(version: Behaviour.newest)), .protectSymbol(protect),
+        .placeOrder(stop),
+        World.limit(0, .buy, 100, at: 10_000, id: "a"),
+        World.limit(0, .sell, 100, at: 10_000, id: "b"),
+      ])
+    world.stamp += CallAuction.haltDuration
+    protect.protection.anchor = 10_000 << 30
+    let calls = world.exchange.runningCalls.map { Command.uncross($0) }
+    world.begin(
+      calls + [.protectSymbol(protect)]
+        + (0..<20).map { World.market(0, .buy, 1 << 29, id: "m\($0)") })
+    let rest = world.exchange.queue(.sell, World.first)
+    #expect(rest.map(\.executedQuote) == [.max])
+  }
+
   static func value(_ random: inout SeededRandom) -> Int64 {
     switch random.pick(1...10) {
     case 1...5: extremes[Int(random.pick(0...Int64(extremes.count - 1)))]

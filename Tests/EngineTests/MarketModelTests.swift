@@ -12,17 +12,21 @@ private struct MarketRun: ~Copyable {
   /// The reasons for which an accepted order may fail on activation. All depend on the market or on the account.
   private static let marketReasons: Set<Rejection> = [
     .filterPercentPrice, .filterPercentPriceBySide, .insufficientBalance, .wouldTakeImmediately,
-    .wouldTriggerImmediately, .liquidityTooLowForPeg,
+    .wouldTriggerImmediately, .liquidityTooLowForPeg, .auctionSelfTrade,
   ]
 
   private var world = World(horizon: OracleTests.horizon)
   private var naive = NaiveExchange(horizon: OracleTests.horizon)
   private var commands: RandomCommands
   private let (seed, bug): (UInt64, EngineBug?)
+  /// Whether the run reaches `Behaviour.protectedStops`, with the orders and calls that earlier versions have left.
+  private let protects: Bool
+  private var clock = SeededRandom(test: 0)
   /// The situations that the run has reached.
   private(set) var reached: Set<String> = []
 
-  init(seed: UInt64, bug: EngineBug? = nil) {
+  init(seed: UInt64, protects: Bool = false, bug: EngineBug? = nil) {
+    (self.protects, clock) = (protects, SeededRandom(test: seed))
     (self.seed, self.bug, commands) = (seed, bug, RandomCommands(seed: seed, clientIDs: 4_000))
     var filters = World.filters(tick: 10, step: 10)
     filters.averagePriceMinutes = UInt32(seed % 3 * 5)
@@ -31,7 +35,7 @@ private struct MarketRun: ~Copyable {
       World.setUp(accounts: 4, funds: funds, filters: filters, limits: Self.limits)
         + World.bridge(accounts: 4, funds: funds, filters: filters))
     naive.mirror(world.rows, limits: Self.limits)
-    naive.activationsMax = seed % 5 == 0 ? 1 : Exchange.activationsPerCommandMax
+    naive.activationsMax = seed % 5 == 0 && !protects ? 1 : Exchange.activationsPerCommandMax
     (commands.symbols, commands.position) = (3, funds)
   }
 
@@ -39,13 +43,11 @@ private struct MarketRun: ~Copyable {
     for step in 0..<1_000 {
       let place = "seed \(seed) step \(step)"
       if step % 37 == 0 { try reload(place) }
-      world.stamp += commands.pause()
-      var before = naive
-      world.passTime()
-      naive.passTime(world.stamp)
-      try check(before, place, isIndicated: true)
+      try pass(commands.pause(), place)
+      // A longer pause is an outage, after which no call ends.
+      for _ in 0..<(naive.protectsStops && clock.chance(4) ? 31 : 0) { try pass(4_000_000, place) }
       let command = next(step)
-      before = naive
+      let before = naive
       let (hash, reply) = (world.collect(), world.run(command))
       try #require(reply == naive.apply(command, world.stamp), "\(place): \(command)")
       if let reason = reply.rejection, naive.activationsRun == 0 {
@@ -57,6 +59,17 @@ private struct MarketRun: ~Copyable {
     }
   }
 
+  /// Applies empty entries until no work is left at the new time.
+  private mutating func pass(_ time: Int64, _ place: String) throws {
+    world.stamp += time
+    repeat {
+      let before = naive
+      world.passTime()
+      naive.passTime(world.stamp)
+      try check(before, place, isIndicated: true)
+    } while world.exchange.nextDeadline == 0
+  }
+
   private mutating func next(_ step: Int) -> Command {
     if step < 5 { return commands.discount(step) }
     // Some runs begin with orders and delistings from the version before.
@@ -65,7 +78,11 @@ private struct MarketRun: ~Copyable {
         SetBehaviour(version: Behaviour.auctions - (step == 5 && seed % 2 == 1 ? 1 : 0)))
     }
     // The naive engine has no budget, so it must not have a limit of activations either.
-    if step == 500, naive.activationsMax > 1 {
+    if protects, step == 250 {
+      return .setBehaviour(SetBehaviour(version: Behaviour.protectedStops))
+    }
+    if protects, commands.random.chance(2) { return commands.protection() }
+    if step == 500, naive.activationsMax > 1, !protects {
       return .setBehaviour(SetBehaviour(version: Behaviour.boundedWork))
     }
     let symbols = naive.symbols.map(\.info)
@@ -93,7 +110,8 @@ private struct MarketRun: ~Copyable {
     for (old, new) in zip(before.symbols, naive.symbols) {
       let (info, filters) = (new.info, new.info.filters)
       let stored = world.exchange.currentSymbol(info.id)
-      try #require(stored == info, "\(place)")
+      let anchor = world.exchange.currentAnchor(info.id)
+      try #require(stored == info && anchor == new.anchor?.price ?? 0, "\(place)")
       try #require(
         new.orders.allSatisfy {
           $0.view.price % filters.tickSize == 0 && $0.left % Int128(filters.stepSize) == 0
@@ -130,6 +148,7 @@ private struct MarketRun: ~Copyable {
       reached.insert("finer")
     }
     if old.info.filters.tickSize < new.info.filters.tickSize { reached.insert("coarser") }
+    noteProtection(old, new, events)
     for case .orderTriggered(let view) in events where view.symbol == new.info.id {
       if view.quantity < new.info.filters.minQuantity {
         reached.insert("triggered outside the filters")
@@ -137,6 +156,22 @@ private struct MarketRun: ~Copyable {
     }
     for case .orderClosed(let view, _) in events where view.expiryReason == .exchangeCanceled {
       reached.insert(view.extras.list == .none ? "delisted order" : "delisted list")
+    }
+  }
+
+  private mutating func noteProtection(_ old: NaiveSymbol, _ new: NaiveSymbol, _ events: [Event]) {
+    if new.endsEarly { reached.insert("early end") }
+    if new.hasCalledStops { reached.insert("called stop") }
+    if let from = old.anchor, let to = new.anchor, from.minute < to.minute, from.price != to.price {
+      reached.insert("anchor moved")
+    }
+    for event in events {
+      switch event {
+      case .orderClosed(let view, _): reached.insert("\(view.expiryReason)")
+      case .trade(let trade) where trade.maker.type.isParked && trade.price != trade.maker.price:
+        if old.info.status == .trading { reached.insert("edge") }
+      default: break
+      }
     }
   }
 }
@@ -157,6 +192,22 @@ private struct MarketRun: ~Copyable {
       + 25
     {
       var run = MarketRun(seed: seed)
+      try run.run()
+      missing.subtract(run.reached)
+    }
+    #expect(missing == [])
+  }
+
+  @Test(arguments: seeds(3...4))
+  func `the engine agrees with the naive engine on protected markets`(part: UInt64) throws {
+    var missing: Set = [
+      "anchor", "midpoint", "volatility", "extendedVolatility", "early end", "called stop",
+      "anchor moved",
+      "edge", "insufficientFunds", "wouldTakeLiquidity", "countdownCanceled",
+      "icebergSliceTooSmall",
+    ]
+    for seed in part * 100..<part * 100 + 25 {
+      var run = MarketRun(seed: seed, protects: true)
       try run.run()
       missing.subtract(run.reached)
     }

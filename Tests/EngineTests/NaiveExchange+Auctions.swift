@@ -9,10 +9,22 @@ extension NaiveSymbol {
     trades.dropFirst(max(0, Int(info.schedule.firstPricedTrade) - 1))
   }
 
-  /// Tries every limit price against every order. `rule` is the step that left one price.
+  var isInVolatilityCall: Bool {
+    info.status == .auction && info.schedule.auction?.cause != .operator
+  }
+  var hasCalledStops: Bool { orders.contains { $0.state == .called && $0.view.type.isParked } }
+
+  /// Tries every limit price, or from version 20 every tick, against every order. `rule` is the step that left one
+  /// price.
   func clearing(_ stamp: Int64) -> (result: AuctionIndication, rule: String) {
     let all = orders.filter { $0.state == .book || $0.state == .called }
-    var found = Set(all.map(\.view.price)).sorted().map { price in
+    var prices = Set(all.map(\.view.price)).sorted()
+    if isAtVersion20, let low = all.filter({ $0.view.side == .sell }).map(\.view.price).min(),
+      let high = all.filter({ $0.view.side == .buy }).map(\.view.price).max()
+    {
+      prices = Array(stride(from: low, through: high, by: Int(tick)))
+    }
+    var found = prices.map { price in
       let demand = all.filter { $0.view.side == .buy && $0.view.price >= price }.map(\.left).reduce(
         0, +)
       let supply = all.filter { $0.view.side == .sell && $0.view.price <= price }.map(\.left)
@@ -29,11 +41,17 @@ extension NaiveSymbol {
     let least = found.map { abs($0.surplus) }.min()
     found = found.filter { abs($0.surplus) == least }
     if found.count == 1 { return (found[0], "surplus") }
-    if found.allSatisfy({ $0.surplus > 0 }) { return (found[found.count - 1], "buying") }
-    if found.allSatisfy({ $0.surplus < 0 }) { return (found[0], "selling") }
-    let reference = info.schedule.auction?.reference ?? 0
-    found.sort { (abs($0.price - reference), $0.price) < (abs($1.price - reference), $1.price) }
-    return (found[0], "reference")
+    if !isAtVersion20 || !isInVolatilityCall && (anchor == nil || pricedTrades.isEmpty) {
+      if found.allSatisfy({ $0.surplus > 0 }) { return (found[found.count - 1], "buying") }
+      if found.allSatisfy({ $0.surplus < 0 }) { return (found[0], "selling") }
+    }
+    var (target, rule) = (info.schedule.auction?.reference ?? 0, "reference")
+    if let price = anchor?.price, price > 0 { (target, rule) = (price, "anchor") }
+    if isAtVersion20, target == 0 {
+      (target, rule) = ((found[0].price + found[found.count - 1].price) / 2, "midpoint")
+    }
+    found.sort { (abs($0.price - target), $0.price) < (abs($1.price - target), $1.price) }
+    return (found[0], rule)
   }
 }
 
@@ -44,6 +62,7 @@ extension NaiveExchange {
     switch symbols[s].info.status {
     case .trading: return
     case .auction:
+      if protectsStops, order?.type.isParked == true { return }
       guard let order, order.type == .limit, order.timeInForce == .gtc,
         order.conditional.peg == .none
       else {
@@ -59,6 +78,9 @@ extension NaiveExchange {
     {
       symbols[s].info.schedule.firstPricedTrade = symbols[s].nextTrade
     }
+    if status == .break, symbols[s].info.status != .break { symbols[s].anchor?.price = 0 }
+    if call?.cause != .extendedVolatility { symbols[s].anchor?.extensions = 0 }
+    symbols[s].anchor?.uncrossedSince = nil
     (symbols[s].info.status, symbols[s].info.schedule.auction) = (status, call)
   }
 
@@ -68,7 +90,12 @@ extension NaiveExchange {
       throw .auctionRequired
     }
     let isNew = symbols[s].info.status != change.status
+    let wasDelisted = symbols[s].info.status == .break
+    let changes = isNew || symbols[s].info.schedule.auction != nil
     set(s, change.status)
+    if wasDelisted, changes, symbols[s].anchor?.price == 0 {
+      setAnchor(s, Int64(averagePrice(s, stamp) ?? 0))
+    }
     if isNew { runActivations(s, stamp) }
     return .done
   }
@@ -91,6 +118,8 @@ extension NaiveExchange {
     set(
       s, .auction,
       CallAuction(cause: .operator, begins: stamp, ends: stamp + duration, reference: reference))
+    symbols[s].indicatedAt = stamp
+    if symbols[s].anchor?.price == 0 { setAnchor(s, reference) }
   }
 
   mutating func apply(_ command: DelistSymbol, _ stamp: Int64) throws(Rejection) -> Reply {
@@ -127,20 +156,49 @@ extension NaiveExchange {
       {
         beginCall(s, call.ends - call.begins, stamp)
       }
+      if symbols[s].info.status == .auction, stamp / 1_000_000 > symbols[s].indicatedAt / 1_000_000
+      {
+        advanceCall(s, stamp)
+      }
+    }
+  }
+
+  private mutating func advanceCall(_ s: Int, _ stamp: Int64) {
+    let isAfterOutage = stamp - symbols[s].indicatedAt > 5_000_000
+    symbols[s].indicatedAt = stamp
+    guard protectsStops, let call = symbols[s].info.schedule.auction else { return }
+    if isAfterOutage {
+      symbols[s].info.schedule.auction?.ends = max(
+        call.ends, stamp + min(30_000_000, call.ends - call.begins))
+    }
+    guard symbols[s].isInVolatilityCall, let anchor = symbols[s].anchor else { return }
+    let isIdle =
+      !isAfterOutage && !symbols[s].hasCalledStops && symbols[s].clearing(stamp).result.volume == 0
+    let since = anchor.uncrossedSince ?? stamp
+    symbols[s].anchor?.uncrossedSince = isIdle ? since : nil
+    symbols[s].endsEarly = isIdle && stamp - since >= 5_000_000
+  }
+
+  mutating func reopen(_ s: Int) {
+    set(s, .trading)
+    symbols[s].endsEarly = false
+    for at in symbols[s].orders.indices where symbols[s].orders[at].state == .called {
+      symbols[s].orders[at].state = .book
+      symbols[s].orders[at].shown = symbols[s].slice(of: symbols[s].orders[at])
     }
   }
 
   // MARK: Calls
 
-  func crossesOwn(
+  /// Returns the trader's orders that a new one would cross, in matching priority.
+  func ownCrossed(
     _ account: AccountID, _ side: Side, _ price: Int64, _ mode: SelfTradePrevention, _ s: Int
-  ) -> Bool {
-    mode != .none
-      && symbols[s].orders.contains {
-        [.book, .called].contains($0.state) && $0.view.side != side
-          && isSelf(account, $0.view.account)
-          && crosses(side, price, $0.view.price)
-      }
+  ) -> [NaiveOrder] {
+    let sign: Int64 = side == .buy ? 1 : -1
+    return symbols[s].orders.filter {
+      mode != .none && [.book, .called].contains($0.state) && $0.view.side != side
+        && isSelf(account, $0.view.account) && crosses(side, price, $0.view.price)
+    }.sorted { (sign * $0.view.price, $0.position) < (sign * $1.view.price, $1.position) }
   }
 
   mutating func join(_ view: OrderView, _ left: Int128, _ s: Int) {
@@ -153,7 +211,7 @@ extension NaiveExchange {
   /// Narrows a plan to the volatility band.
   func applyBand(_ plan: inout NaivePlan, _ s: Int, _ stamp: Int64) {
     let width = symbols[s].info.filters.rules.volatilityBand
-    guard width > 0, stamp >= symbols[s].info.schedule.bandResumesAt,
+    guard width > 0, !protectsStops, stamp >= symbols[s].info.schedule.bandResumesAt,
       let reference = averagePrice(s, stamp),
       reference > 0
     else { return }
@@ -167,11 +225,16 @@ extension NaiveExchange {
       let next = symbols[s].queue(view.side.opposite).first?.view, halt.within.contains(next.price),
       plan.mode == .none || !isSelf(view.account, next.account)
     else { return false }
-    set(
-      s, .auction,
-      CallAuction(
-        cause: .volatility, begins: stamp, ends: stamp + 120_000_000, reference: halt.reference))
+    beginHalt(plan, s, stamp)
     return true
+  }
+
+  mutating func beginHalt(_ plan: NaivePlan, _ s: Int, _ stamp: Int64) {
+    let call = CallAuction(
+      cause: .volatility, begins: stamp, ends: stamp + 120_000_000,
+      reference: plan.halt?.reference ?? 0)
+    set(s, .auction, call)
+    symbols[s].indicatedAt = stamp
   }
 
   mutating func apply(_ uncross: Uncross, _ stamp: Int64) throws(Rejection) -> Reply {
@@ -183,19 +246,27 @@ extension NaiveExchange {
     let (price, width) = (
       symbols[s].clearing(stamp).result.price, symbols[s].info.filters.rules.volatilityBand
     )
-    if call.cause == .volatility, price > 0, width > 0,
-      abs(price - call.reference) * 10_000 > 2 * Int64(width) * call.reference
-    {
+    var isOutside =
+      call.cause == .volatility
+      && abs(price - call.reference) * 10_000 > 2 * Int64(width) * call.reference
+    if let anchor = symbols[s].anchor {
+      isOutside =
+        symbols[s].collar(anchor.extensions, around: anchor.price)?.contains(price) == false
+    }
+    if call.cause != .operator, price > 0, width > 0, isOutside {
       (call.cause, call.ends) = (.extendedVolatility, stamp + 120_000_000)
       set(s, .auction, call)
+      symbols[s].anchor?.extensions += 1
       return .done
     }
-    if call.cause != .operator { symbols[s].info.schedule.bandResumesAt = stamp + 300_000_000 }
-    if price > 0 { symbols[s].info.schedule.firstPricedTrade = symbols[s].nextTrade }
-    set(s, .trading)
-    for at in symbols[s].orders.indices where symbols[s].orders[at].state == .called {
-      symbols[s].orders[at].state = .book
+    if call.cause != .operator, !protectsStops {
+      symbols[s].info.schedule.bandResumesAt = stamp + 300_000_000
     }
+    if price > 0 {
+      symbols[s].info.schedule.firstPricedTrade = symbols[s].nextTrade
+      setAnchor(s, price)
+    }
+    reopen(s)
     while let buy = symbols[s].queue(.buy).first, let sell = symbols[s].queue(.sell).first,
       buy.view.price >= price,
       sell.view.price <= price
@@ -208,7 +279,8 @@ extension NaiveExchange {
 
   private mutating func execute(_ pair: [NaiveOrder], at price: Int64, _ s: Int, _ stamp: Int64) {
     let quantity = min(pair[0].left, pair[1].left)
-    let quote = Int128(price) * quantity / symbols[s].unit
+    let completesOnlyBuy = pair.allSatisfy { ($0.left == quantity) == ($0.view.side == .buy) }
+    let quote = symbols[s].quote(price, quantity, completesOnlyBuy: completesOnlyBuy)
     var views: [OrderView] = []
     for (var order, credit) in zip(pair, [5, 1]) {
       breakPair(order.view, s, stamp)

@@ -62,6 +62,11 @@ extension NaiveExchange {
     if order.type.isParked, order.type.isMarket, order.price != 0 {
       throw .combinationNotSupported
     }
+    if knowsQuantity, !isActivating, x.peg == .none, x.icebergQuantity < order.quantity,
+      symbols[s].isLossy(order.price, Int128(x.icebergQuantity))
+    {
+      throw .icebergSliceTooSmall
+    }
   }
 
   private func checkPrice(_ price: Int64, _ f: SymbolFilters) throws(Rejection) {
@@ -184,21 +189,26 @@ extension NaiveExchange {
   func park(_ order: PlaceOrder, _ plan: inout NaivePlan, _ s: Int) throws(Rejection) {
     let stop = order.conditional.stopPrice
     let last = symbols[s].pricedTrades.last?.price ?? 0
-    if stop > 0, last > 0, triggersAbove(order.side, order.type) ? last >= stop : last <= stop {
-      throw .wouldTriggerImmediately
-    }
     plan.state = stop > 0 ? .waiting : .following
-    if stop == 0 { plan.extreme = last }
-    let anchor = Int128(stop > 0 ? stop : last)
-    plan.holdPrice =
-      !order.type.isMarket && order.price > 0
-      ? order.price
-      : Int64(Self.ceilDivide(anchor * (10_000 + Int128(order.conditional.trailingDelta)), 10_000))
+    if stop > 0, last > 0, triggersAbove(order.side, order.type) ? last >= stop : last <= stop {
+      guard isActivating, protectsStops else { throw .wouldTriggerImmediately }
+      plan.state = order.conditional.trailingDelta > 0 ? .following : .fired
+    }
+    if plan.state == .following { plan.extreme = last }
+    plan.holdPrice = holdPrice(order, s)
     let most = Self.ceilDivide(Int128(plan.holdPrice) * plan.quantity, symbols[s].unit)
     let info = symbols[s].info
     let asset = order.side == .buy ? info.quote : info.base
     let free = balances[NaiveName(account: order.account, asset: asset)]?.free ?? 0
     if (order.side == .buy ? most : plan.quantity) > free { throw .insufficientBalance }
+  }
+
+  func holdPrice(_ order: PlaceOrder, _ s: Int) -> Int64 {
+    if !order.type.isMarket, order.price > 0 { return order.price }
+    let stop = order.conditional.stopPrice
+    let price = Int128(stop > 0 ? stop : symbols[s].pricedTrades.last?.price ?? 0)
+    return Int64(
+      Self.ceilDivide(price * (10_000 + Int128(order.conditional.trailingDelta)), 10_000))
   }
 
   /// Locks (`sign` 1) or releases (-1) the funds that an order currently holds.
@@ -221,7 +231,10 @@ extension NaiveExchange {
 
   /// Checks waiting orders against the trade prices since the last check.
   mutating func checkTriggers(_ s: Int, _ stamp: Int64) {
-    var met: [OrderID] = []
+    // A pending leg can be triggered by the price that it finds.
+    var met = symbols[s].orders.filter { $0.state == .fired }.map(\.view.id).filter { id in
+      !symbols[s].activations.contains { if case .order(id) = $0 { true } else { false } }
+    }
     for price in symbols[s].uncheckedPrices {
       for order in symbols[s].orders where order.state == .following {
         let at = symbols[s].index(of: order.view.id)
@@ -266,20 +279,33 @@ extension NaiveExchange {
   mutating func runActivations(_ s: Int, _ stamp: Int64) {
     let reported = (fills, preventions)
     checkTriggers(s, stamp)
-    while !symbols[s].activations.isEmpty, symbols[s].info.status == .trading,
+    while let next = symbols[s].activations.firstIndex(where: { mayRun($0, s) }),
       activationsRun < activationsMax
     {
       activationsRun += 1
-      switch symbols[s].activations.removeFirst() {
+      switch symbols[s].activations.remove(at: next) {
       case .order(let id):
         lock(id, s, -1)
         symbols[s].orders[symbols[s].index(of: id)].state = .pending
-        start(id, isTriggered: true, s, stamp)
+        if protectsStops { runStop(id, s, stamp) } else { start(id, isTriggered: true, s, stamp) }
       case .list(let id): placePending(id, stamp)
       }
       checkTriggers(s, stamp)
     }
     (fills, preventions) = reported
+  }
+
+  /// A protected market's call admits the stops that may rest, and the lists that have a stop.
+  private func mayRun(_ activation: NaiveActivation, _ s: Int) -> Bool {
+    guard symbols[s].info.status == .auction, symbols[s].anchor != nil else {
+      return symbols[s].info.status == .trading
+    }
+    return symbols[s].orders.map(\.view).contains {
+      switch activation {
+      case .order(let id): $0.id == id && $0.timeInForce == .gtc
+      case .list(let id): $0.extras.list == id && $0.type.isParked
+      }
+    }
   }
 
   /// Returns the remainder of an open order as a new order.
@@ -309,6 +335,7 @@ extension NaiveExchange {
   {
     let order = remainderCommand(id, isTriggered: isTriggered, s)
     var others = self
+    others.isActivating = true
     if settings.behaviour >= 17 {
       // Only the rules that depend on the market price remain.
       let old = symbols[s].info.filters
@@ -339,7 +366,7 @@ extension NaiveExchange {
     view.updatedAt = stamp
     view.price = plan.price
     if plan.state == .following { view.extras.trailingSince = stamp }
-    if plan.state == .book { view.workingAt = stamp }
+    if plan.state == .book || plan.state == .called { view.workingAt = stamp }
     events.append(.orderTriggered(view))
     enter(&view, plan, s, stamp)
   }
@@ -365,7 +392,12 @@ extension NaiveExchange {
     }
     var view = symbols[s].orders[symbols[s].index(of: id)].view
     view.status = .expired
-    view.expiryReason = .rejected
+    let reasons: [Rejection: ExpiryReason] = [
+      .insufficientBalance: .insufficientFunds, .filterLotSize: .insufficientFunds,
+      .priceTimesQuantityZero: .insufficientFunds, .wouldTakeImmediately: .wouldTakeLiquidity,
+      .auctionSelfTrade: .wouldTakeLiquidity, .liquidityTooLowForPeg: .insufficientLiquidity,
+    ]
+    view.expiryReason = protectsStops ? reasons[reason] ?? .rejected : .rejected
     view.updatedAt = stamp
     finish(view, s, stamp)
   }

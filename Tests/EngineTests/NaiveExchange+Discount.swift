@@ -52,7 +52,7 @@ extension NaiveExchange {
 
   /// Transfers both amounts, then charges the buyer's commission and the seller's.
   mutating func pay(
-    _ taker: OrderView, _ maker: OrderView, _ released: Int128, _ quantity: Int128,
+    _ taker: OrderView, _ maker: OrderView, _ price: Int64, _ released: Int128, _ quantity: Int128,
     _ quote: Int128, _ s: Int, _ stamp: Int64
   ) -> (maker: NaiveFee, taker: NaiveFee) {
     let info = symbols[s].info
@@ -74,7 +74,7 @@ extension NaiveExchange {
     let sold = charge(seller, isMaker: seller.id == maker.id, quantity, quote, s, stamp)
     let (making, taking) = taker.side == .buy ? (sold, bought) : (bought, sold)
     let fees = (maker: rebate(maker, from: taking) ?? making, taker: taking)
-    countVolume(taker.account, maker.account, Int128(maker.price), quantity, quote, fees, s, stamp)
+    countVolume(taker.account, maker.account, Int128(price), quantity, quote, fees, s, stamp)
     return fees
   }
 

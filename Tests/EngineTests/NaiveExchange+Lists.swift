@@ -51,7 +51,7 @@ extension NaiveExchange {
       throw .filterLotSize
     }
     var relaxed = self
-    relaxed.symbols[s].info.filters.marketStepSize = 0
+    (relaxed.symbols[s].info.filters.marketStepSize, relaxed.isActivating) = (0, true)
     for var leg in list.legs.dropFirst() {
       if list.kind.passesProceeds {
         leg.quantity = list.legs[0].quantity
@@ -246,19 +246,18 @@ extension NaiveExchange {
         symbols[s].orders[at].view.quantity = Int64(quantity)
       }
     }
+    reduceToFunds(ids, s, stamp)
     if ids.count == 1 { return start(ids[0], isTriggered: false, s, stamp) }
-    do throws(Rejection) {
-      // Both legs are planned before either is open.
-      let plans = [
-        try replan(ids[0], isTriggered: false, s, stamp),
-        try replan(ids[1], isTriggered: false, s, stamp),
-      ]
-      lists[l].isPair = true
-      for (id, plan) in zip(ids, plans) { begin(id, plan, s, stamp) }
-      lockPair(lists[l], 1)
-    } catch {
-      for id in ids { reject(id, error, s, stamp) }
+    // Both legs are planned before either is open.
+    var results = ids.map { id in
+      Result { () throws(Rejection) in try replan(id, isTriggered: false, s, stamp) }
     }
+    let failure = results.first { (try? $0.get()) == nil }
+    if let failure, !protectsStops { results = [failure, failure] }
+    lists[l].isPair = failure == nil
+    for case (let id, .failure(let reason)) in zip(ids, results) { reject(id, reason, s, stamp) }
+    for case (let id, .success(let plan)) in zip(ids, results) { begin(id, plan, s, stamp) }
+    if failure == nil { lockPair(lists[l], 1) }
   }
 
   // Returns the largest quantity that every leg may sell: a multiple of the lot size, and of the
@@ -328,7 +327,7 @@ extension NaiveExchange {
   mutating func replace(_ replace: CancelReplace, _ stamp: Int64) throws(Rejection) -> Replaced {
     let order = replace.order
     let s = Int(order.symbol.value) - 1
-    try checkStatus(s)
+    try checkStatus(s, for: order.type.isParked ? order : nil)
     if settings.disabledFeatures.contains(.cancelReplace) { throw .featureRefused }
     try checkFeatures(order)
     if replace.mode == .allOrNothing {
@@ -488,7 +487,7 @@ extension NaiveExchange {
     }
   }
 
-  private mutating func lower(
+  mutating func lower(
     _ id: OrderID, _ quantity: Int64, _ text: ShortText?, _ s: Int, _ stamp: Int64
   ) -> Amendment {
     let at = symbols[s].index(of: id)

@@ -7,6 +7,7 @@ import Schema
 struct NaivePlan {
   var quantity: Int128
   var price: Int64
+  var unfunded: Int128 = 0
   var exhaustedBook = false
   var killed = false
   /// The maximum cost of the whole order, in the asset that it spends.
@@ -48,16 +49,9 @@ extension NaiveExchange {
   /// Runs the checks that depend on the book, the last price or the account's funds.
   func plan(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection) -> NaivePlan {
     var order = order
-    var plan = NaivePlan(
-      quantity: Int128(order.quantity), price: order.type.isMarket ? 0 : order.price,
-      range: executionRange(order.side, s, stamp))
+    var plan = rangedPlan(
+      order.side, Int128(order.quantity), limit: order.type.isMarket ? 0 : order.price, s, stamp)
     plan.mode = order.selfTradePrevention ?? symbols[s].info.selfTrade.standard
-    if symbols[s].info.status == .auction {
-      if crossesOwn(order.account, order.side, order.price, plan.mode, s) {
-        throw .auctionSelfTrade
-      }
-      plan.state = .called
-    }
     if order.type.isParked {
       try checkWaitingPeg(order, s, stamp)
       try park(order, &plan, s)
@@ -71,6 +65,12 @@ extension NaiveExchange {
       try checkAssets(s, Int128(order.quantity), value)
       plan.price = order.price
     }
+    if symbols[s].info.status == .auction {
+      if !ownCrossed(order.account, order.side, order.price, plan.mode, s).isEmpty {
+        throw .auctionSelfTrade
+      }
+      plan.state = .called
+    }
     if order.type == .limitMaker, let best = symbols[s].queue(order.side.opposite).first,
       crosses(order.side, order.price, best.view.price)
     {
@@ -83,7 +83,7 @@ extension NaiveExchange {
     }
     applyBand(&plan, s, stamp)
     if order.type == .limit, order.timeInForce == .fok {
-      plan.killed = !isFillable(order, plan, s)
+      plan.killed = !isFillable(order.account, order.side, plan, s)
     }
     return plan
   }
@@ -130,25 +130,11 @@ extension NaiveExchange {
     }
     var left = plan.quantity
     if !plan.killed { match(&view, &left, plan, s, stamp) }
-    let best = symbols[s].queue(view.side.opposite).first?.view.price
-    let isOutOfRange =
-      (left > 0 || plan.exhaustedBook)
-      && best.map {
-        (plan.price == 0 || crosses(view.side, plan.price, $0)) && !plan.range.contains($0)
-      } ?? false
+    let isOutOfRange = (left > 0 || plan.exhaustedBook) && isOutOfRange(view.side, plan, s)
     let rests = view.type == .limitMaker || (view.type.hasLimit && view.timeInForce == .gtc)
-    if left > 0, rests, !isOutOfRange, view.status != .expiredInMatch {
-      let at = symbols[s].index(of: view.id)
-      symbols[s].orders[at].view = view
-      symbols[s].orders[at].left = left
-      symbols[s].show(at)
-      symbols[s].orders[at].state = .book
-      lock(view.id, s, 1)
-      return
-    }
-    if left > 0, isOutOfRange, halts(view, plan, s, stamp), rests,
-      !crossesOwn(view.account, view.side, plan.price, plan.mode, s)
-    {
+    if left > 0, rests, !isOutOfRange, view.status != .expiredInMatch { return rest(view, left, s) }
+    let joins = rests && ownCrossed(view.account, view.side, plan.price, plan.mode, s).isEmpty
+    if left > 0, isOutOfRange, joins || !protectsStops, halts(view, plan, s, stamp), joins {
       return join(view, left, s)
     }
     if view.status != .filled, view.status != .expiredInMatch {
@@ -163,6 +149,13 @@ extension NaiveExchange {
     finish(view, s, stamp)
   }
 
+  mutating func rest(_ view: OrderView, _ left: Int128, _ s: Int) {
+    let at = symbols[s].index(of: view.id)
+    symbols[s].orders[at] = NaiveOrder(view: view, left: left, state: .book)
+    symbols[s].show(at)
+    lock(view.id, s, 1)
+  }
+
   /// Removes an order whose funds are released, and advances its order list.
   mutating func finish(_ view: OrderView, _ s: Int, _ stamp: Int64) {
     symbols[s].orders.removeAll { $0.view.id == view.id }
@@ -175,13 +168,11 @@ extension NaiveExchange {
     guard let last = symbols[s].pricedTrades.last else { return nil }
     let minutes = Int64(symbols[s].info.filters.averagePriceMinutes)
     let now = stamp / 60_000_000
-    var quote: Int128 = 0
-    var base: Int128 = 0
-    for trade in symbols[s].pricedTrades where now - trade.stamp / 60_000_000 < minutes {
-      quote += trade.quote
-      base += trade.base
-    }
-    return base == 0 ? Int128(last.price) : quote * symbols[s].unit / base
+    let recent = symbols[s].pricedTrades.drop { now - $0.stamp / 60_000_000 >= minutes }
+    guard let high = recent.map(\.price).max() else { return Int128(last.price) }
+    let average =
+      recent.map(\.quote).reduce(0, +) * symbols[s].unit / recent.map(\.base).reduce(0, +)
+    return recent.startIndex < symbols[s].olderTrades ? average : min(average, Int128(high))
   }
 
   func checkCounts(
@@ -222,15 +213,10 @@ extension NaiveExchange {
     side == .buy ? price <= limit : price >= limit
   }
 
-  private func isFillable(_ order: PlaceOrder, _ plan: NaivePlan, _ s: Int) -> Bool {
-    var left = Int128(order.quantity)
-    for visit in symbols[s].visits(order.side.opposite) where left > 0 {
-      if !crosses(order.side, plan.price, visit.order.view.price)
-        || !plan.range.contains(visit.order.view.price)
-      {
-        return false
-      }
-      if plan.mode != .none, isSelf(order.account, visit.order.view.account) {
+  func isFillable(_ account: AccountID, _ side: Side, _ plan: NaivePlan, _ s: Int) -> Bool {
+    var left = plan.quantity
+    for visit in visits(side, plan, s) where left > 0 {
+      if plan.mode != .none, isSelf(account, visit.order.view.account) {
         if plan.mode == .expireMaker { continue }
         return false
       }
@@ -250,10 +236,7 @@ extension NaiveExchange {
       let free = balances[NaiveName(account: order.account, asset: symbols[s].info.quote)]?.free
       if (free ?? 0) < budget { throw .insufficientBalance }
     }
-    let range = plan.range
-    let visits = symbols[s].visits(order.side.opposite).prefix {
-      range.contains($0.order.view.price)
-    }
+    let visits = visits(order.side, plan, s)
     let others = visits.filter {
       plan.mode != .expireMaker || !isSelf(order.account, $0.order.view.account)
     }
@@ -263,11 +246,12 @@ extension NaiveExchange {
     for visit in others {
       var taken: Int128 = 0
       while taken + step <= visit.quantity,
-        Int128(visit.order.view.price) * (taken + step) <= budget * symbols[s].unit
+        Int128(visit.price) * (taken + step) <= budget * symbols[s].unit
       {
         taken += step
       }
-      budget -= Self.floorDivide(Int128(visit.order.view.price) * taken, symbols[s].unit)
+      budget -= symbols[s].quote(
+        visit.price, taken, completesOnlyBuy: order.side == .sell && taken == visit.order.left)
       total += taken
       if taken < visit.quantity {
         plan.exhaustedBook = false
@@ -275,7 +259,7 @@ extension NaiveExchange {
       }
     }
     if let last = others.last,
-      Int128(last.order.view.price) * step > budget * symbols[s].unit
+      Int128(last.price) * step > budget * symbols[s].unit
     {
       plan.exhaustedBook = false
     }
@@ -303,10 +287,10 @@ extension NaiveExchange {
       needed = Self.ceilDivide(Int128(plan.price) * plan.quantity, symbols[s].unit)
     } else if order.quoteOrderQuantity == 0 {
       var left = plan.quantity
-      for visit in symbols[s].visits(.sell) {
-        if left == 0 || !plan.range.contains(visit.order.view.price) { break }
+      for visit in visits(.buy, plan, s) where left > 0 {
         let taken = min(left, visit.quantity)
-        if plan.mode != .none, isSelf(order.account, visit.order.view.account) {
+        let isPrevented = plan.mode != .none && isSelf(order.account, visit.order.view.account)
+        if isPrevented {
           if plan.mode == .expireMaker { continue }
           if plan.mode == .expireTaker || plan.mode == .expireBoth { break }
           left -= taken
@@ -314,7 +298,9 @@ extension NaiveExchange {
         } else {
           left -= taken
         }
-        needed += Self.floorDivide(Int128(visit.order.view.price) * taken, symbols[s].unit)
+        needed += symbols[s].quote(
+          visit.price, taken,
+          completesOnlyBuy: !isPrevented && left == 0 && taken < visit.order.left)
       }
     }
     if needed > free { throw .insufficientBalance }

@@ -24,7 +24,7 @@ extension NaiveExchange {
       return try applyDiscount(command)
     case .setFeatures(let features): settings.disabledFeatures = features
     case .setBehaviour(let set):
-      guard set.version >= settings.behaviour, set.version <= 19 else { throw .levelRefused }
+      guard set.version >= settings.behaviour, set.version <= 20 else { throw .levelRefused }
       settings.behaviour = set.version
     default: preconditionFailure("not a command of the naive engine")
     }
@@ -77,7 +77,7 @@ extension NaiveExchange {
   }
 
   func band(_ band: PriceBand, _ s: Int, _ stamp: Int64) -> NaiveRange {
-    let reference = averagePrice(s, stamp) ?? 0
+    let reference = symbols[s].anchor.map { Int128($0.price) } ?? averagePrice(s, stamp) ?? 0
     guard reference > 0 else { return NaiveRange(low: 0, high: Int128(Int64.max)) }
     return NaiveRange(
       low: Self.ceilDivide(reference * Int128(band.down), 10_000),
@@ -109,6 +109,7 @@ extension NaiveExchange {
 
   func checkPercent(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection) {
     let rules = symbols[s].info.filters.rules
+    if isWidened(to: order.price, s) || isActivating && protectsStops { return }
     if !band(rules.percentPrice, s, stamp).contains(order.price) { throw .filterPercentPrice }
     let own = order.side == .buy ? rules.percentPriceBid : rules.percentPriceAsk
     if !band(own, s, stamp).contains(order.price) { throw .filterPercentPriceBySide }

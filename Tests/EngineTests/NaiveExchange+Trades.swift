@@ -17,26 +17,30 @@ extension NaiveExchange {
     _ view: inout OrderView, _ left: inout Int128, _ plan: NaivePlan, _ s: Int, _ stamp: Int64
   ) {
     feeBudget = budget(view, plan)
-    while left > 0, let maker = symbols[s].queue(view.side.opposite).first {
-      if plan.price > 0, !crosses(view.side, plan.price, maker.view.price) { return }
-      if !plan.range.contains(maker.view.price) { return }
+    while left > 0, let maker = symbols[s].queue(view.side.opposite).first,
+      let price = price(with: maker.view, plan, s)
+    {
       if plan.mode != .none, isSelf(view.account, maker.view.account) {
-        prevent(&view, &left, maker, plan.mode, s, stamp)
-        if view.status == .expiredInMatch { return }
+        prevent(&view, &left, maker, price, plan, s, stamp)
+        if view.status == .expiredInMatch { break }
       } else {
         breakPair(maker.view, s, stamp)
-        trade(&view, &left, maker, plan.exhaustedBook, s, stamp)
+        trade(&view, &left, maker, price, plan.exhaustedBook || plan.unfunded > 0, s, stamp)
       }
     }
+    if view.executed > 0, symbols[s].anchor?.price == 0 { setAnchor(s, plan.halt?.reference ?? 0) }
   }
 
   private mutating func trade(
-    _ view: inout OrderView, _ left: inout Int128, _ candidate: NaiveOrder, _ exhaustedBook: Bool,
+    _ view: inout OrderView, _ left: inout Int128, _ candidate: NaiveOrder, _ price: Int64,
+    _ exhaustedBook: Bool,
     _ s: Int, _ stamp: Int64
   ) {
     var maker = candidate
     let quantity = min(left, maker.shown)
-    let quote = Self.floorDivide(Int128(maker.view.price) * quantity, symbols[s].unit)
+    let (buys, sells) = view.side == .buy ? (left, maker.left) : (maker.left, left)
+    let quote = symbols[s].quote(
+      price, quantity, completesOnlyBuy: quantity == buys && quantity < sells)
     let before = hold(maker.view, maker.left)
     if settings.behaviour >= 2 {
       if view.executed == 0 { counted[view.account, default: []].append((stamp, -1)) }
@@ -60,22 +64,22 @@ extension NaiveExchange {
       if isMaker { maker.view = side } else { view = side }
     }
     let released = before - hold(maker.view, maker.left)
-    let fees = pay(view, maker.view, released, quantity, quote, s, stamp)
+    let fees = pay(view, maker.view, price, released, quantity, quote, s, stamp)
     let id = TradeID(symbols[s].nextTrade)
     symbols[s].nextTrade += 1
-    symbols[s].trades.append((stamp, maker.view.price, quantity, quote))
+    symbols[s].trades.append((stamp, price, quantity, quote))
     if settings.behaviour < 11 { tiers.tradesBefore[s] = symbols[s].trades.count }
-    symbols[s].uncheckedPrices.append(maker.view.price)
+    symbols[s].uncheckedPrices.append(price)
     events.append(
       .trade(
         Trade(
-          symbol: view.symbol, id: id, price: maker.view.price, quantity: Int64(quantity),
+          symbol: view.symbol, id: id, price: price, quantity: Int64(quantity),
           quoteQuantity: Int64(quote), maker: maker.view, taker: view,
           makerFee: Int64(fees.maker.amount), takerFee: Int64(fees.taker.amount),
           makerFeeAsset: fees.maker.asset, takerFeeAsset: fees.taker.asset, stamp: stamp)))
     fills.append(
       Fill(
-        price: maker.view.price, quantity: Int64(quantity),
+        price: price, quantity: Int64(quantity),
         commission: Int64(fees.taker.amount), commissionAsset: fees.taker.asset, trade: id))
     settle(maker, s, stamp)
   }
@@ -86,16 +90,18 @@ extension NaiveExchange {
     symbols[s].orders[at] = maker
     if maker.left == 0 {
       finish(maker.view, s, stamp)
-    } else if maker.shown == 0 {
+    } else if symbols[s].info.status != .auction, maker.shown < maker.left,
+      maker.shown == 0 || symbols[s].isLossy(maker.view.price, maker.shown)
+    {
       symbols[s].show(at)
     }
   }
 
-  private mutating func prevent(
+  mutating func prevent(
     _ view: inout OrderView, _ left: inout Int128, _ candidate: NaiveOrder,
-    _ mode: SelfTradePrevention, _ s: Int, _ stamp: Int64
+    _ price: Int64, _ plan: NaivePlan, _ s: Int, _ stamp: Int64
   ) {
-    var maker = candidate
+    var (maker, mode) = (candidate, plan.mode)
     let overlap = min(left, maker.shown)
     var makerLoss: Int128 = 0
     var takerLoss: Int128 = 0
@@ -116,13 +122,15 @@ extension NaiveExchange {
     let before = hold(maker.view, maker.left)
     left -= takerLoss
     maker.left -= makerLoss
-    maker.shown -= min(makerLoss, maker.shown)
+    maker.shown =
+      symbols[s].info.status == .auction
+      ? min(maker.shown, maker.left) : maker.shown - min(makerLoss, maker.shown)
     let released = before - hold(maker.view, maker.left)
     let name = held(maker.view)
     balances[name, default: NaiveBalance()].locked -= released
     balances[name, default: NaiveBalance()].free += released
     if transfersFunds(view.account, mode, maker.view) {
-      let quote = Self.floorDivide(Int128(maker.view.price) * overlap, symbols[s].unit)
+      let quote = Self.floorDivide(Int128(price) * overlap, symbols[s].unit)
       let buyer = view.side == .buy ? view.account : maker.view.account
       let seller = view.side == .buy ? maker.view.account : view.account
       give(overlap, symbols[s].info.base, from: seller, to: buyer)
@@ -135,7 +143,7 @@ extension NaiveExchange {
       if side.quoteOrderQuantity > 0, settings.behaviour < 7 {
         side.quantity = side.executed + side.extras.prevented
       }
-      if isMaker ? maker.left == 0 : left == 0 { side.status = .expiredInMatch }
+      if isMaker ? maker.left == 0 : left + plan.unfunded == 0 { side.status = .expiredInMatch }
       side.updatedAt = stamp
       if isMaker { maker.view = side } else { view = side }
     }
@@ -143,14 +151,14 @@ extension NaiveExchange {
     events.append(
       .matchPrevented(
         PreventedMatch(
-          symbol: view.symbol, id: id, price: maker.view.price, mode: mode, group: group,
+          symbol: view.symbol, id: id, price: price, mode: mode, group: group,
           maker: maker.view, taker: view, makerQuantity: Int64(makerLoss),
           takerQuantity: Int64(takerLoss), stamp: stamp)))
     preventions.append(
       Prevention(
-        id: id, maker: maker.view.id, price: maker.view.price, makerQuantity: Int64(makerLoss),
+        id: id, maker: maker.view.id, price: price, makerQuantity: Int64(makerLoss),
         takerQuantity: Int64(takerLoss)))
-    settle(maker, s, stamp)
+    if makerLoss > 0 { settle(maker, s, stamp) }
   }
 
   mutating func give(

@@ -60,6 +60,13 @@ struct NaiveSymbol {
   /// The reasons for which accepted orders failed on activation, from version 17 on.
   var disarmedBy: Set<Rejection> = []
   var trades: [(stamp: Int64, price: Int64, base: Int128, quote: Int128)] = []
+  var anchor: NaiveAnchor?
+  var isAtVersion20 = false
+  /// The number of trades from before that version, whose highest price is not stored.
+  var olderTrades = 0
+  /// The time of the running call's last indication, and whether the next entry ends the call without an auction.
+  var indicatedAt: Int64 = 0
+  var endsEarly = false
 
   /// Returns one side's orders in matching priority.
   func queue(_ side: Side) -> [NaiveOrder] {
@@ -81,7 +88,7 @@ struct NaiveSymbol {
       visits.append((order, order.shown))
       order.left -= order.shown
       guard order.left > 0 else { continue }
-      order.shown = min(order.left, Int128(order.view.extras.terms.icebergQuantity))
+      order.shown = slice(of: order)
       let end = queue.firstIndex { $0.view.price != order.view.price } ?? queue.count
       queue.insert(order, at: end)
     }
@@ -97,8 +104,7 @@ struct NaiveSymbol {
 
   /// Shows an order's next slice at the back of the queue.
   mutating func show(_ at: Int) {
-    let slice = Int128(orders[at].view.extras.terms.icebergQuantity)
-    orders[at].shown = slice == 0 ? orders[at].left : min(orders[at].left, slice)
+    orders[at].shown = slice(of: orders[at])
     orders[at].position = nextPosition
     nextPosition += 1
   }
@@ -173,6 +179,8 @@ struct NaiveExchange {
   /// The number of activations that the current command has run.
   var activationsRun = 0
   var activationsMax = Exchange.activationsPerCommandMax
+  /// Whether the checks are those of an accepted order.
+  var isActivating = false
   /// The fills of the current order.
   var fills: [Fill] = []
   var preventions: [Prevention] = []
@@ -187,6 +195,7 @@ struct NaiveExchange {
     activationsRun = 0
     if let symbol = command.placedSymbol { runActivations(Int(symbol.value) - 1, stamp) }
     let before = self
+    defer { watchAnchors(stamp) }
     do {
       switch command {
       case .placeOrder(let order): return .placed(try place(order, stamp))
@@ -213,6 +222,7 @@ struct NaiveExchange {
       case .startAuction(let start): return try apply(start, stamp)
       case .uncross(let uncross): return try apply(uncross, stamp)
       case .delistSymbol(let delist): return try apply(delist, stamp)
+      case .protectSymbol(let command): return try apply(command, stamp)
       default: return try applySetting(command)
       }
     } catch {
@@ -306,6 +316,8 @@ struct NaiveExchange {
   mutating func passTime(_ stamp: Int64) {
     events = []
     activationsRun = 0
+    for s in symbols.indices { moveAnchor(s, stamp) }
+    for s in symbols.indices where symbols[s].endsEarly { reopen(s) }
     runSchedules(stamp)
     let due = countdowns.filter { own in
       let isOutlasted = countdowns.contains {
@@ -323,6 +335,17 @@ struct NaiveExchange {
       where countdown.symbol == nil || countdown.symbol == symbols[s].info.id {
         _ = endAll(of: countdown.account, s, World.text("countdown"), stamp)
       }
+    }
+    if protectsStops { explainCountdowns() }
+    for s in symbols.indices where protectsStops { runActivations(s, stamp) }
+    watchAnchors(stamp)
+  }
+
+  private mutating func explainCountdowns() {
+    for case (let at, .orderClosed(var view, let text)) in events.enumerated()
+    where view.status == .canceled {
+      view.expiryReason = .countdownCanceled
+      events[at] = .orderClosed(view, cancelClientOrderID: text)
     }
   }
 

@@ -47,6 +47,16 @@ extension RandomCommands {
     }
   }
 
+  /// Returns a command that protects a market, or moves its anchor.
+  mutating func protection() -> Command {
+    let protection = MarketProtection(
+      anchor: random.chance(50) ? 0 : random.pick(9_960...10_040),
+      volatilityBand: UInt32(random.pick(3...30)),
+      selfTrade: random.chance(50) ? .none : .expireMaker,
+      maxAlgoOrders: UInt32(random.pick(0...1) * 20), maxIcebergOrders: 0, maxOrderLists: 0)
+    return .protectSymbol(ProtectSymbol(symbol: symbol(), protection: protection))
+  }
+
   private mutating func auction(_ symbol: SymbolID, _ stamp: Int64) -> Command {
     let period = CallPeriod(
       begins: random.chance(70) ? 0 : stamp + random.pick(1...200_000),
@@ -66,6 +76,8 @@ extension RandomCommands {
       (new.maxQuantity, new.marketMaxQuantity) = (random.pick(150...400), random.pick(50...200))
     case 6: (new.minPrice, new.maxPrice) = (9_985, 10_015)
     case 7: new.marketStepSize = 30
+    case 8 where old.rules.volatilityBand > 0:
+      new.rules.percentPrice = PriceBand(up: 10_020, down: 9_980)
     default: break
     }
     if random.chance(40) { new.rules.volatilityBand = UInt32(random.pick(3...30)) }

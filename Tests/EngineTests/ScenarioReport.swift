@@ -200,7 +200,7 @@ enum ScenarioCodes {
       .priceTimesQuantityZero, .selfTradePreventionNotAllowed, .marketClosed, .engineFault,
       .orderTypeNotSupported, .filterPercentPrice, .filterPercentPriceBySide, .filterIcebergParts,
       .filterTrailingDelta, .auctionRequired, .marketStateRefused, .delistingUnfinished,
-      .auctionUnfinished:
+      .auctionUnfinished, .icebergSliceTooSmall:
       -1013
     case .orderUnknown, .noOpenOrders, .cancelIDsDisagree, .cancelRestricted, .listUnknown: -2011
     case .amendIncreases, .amendChangesNothing, .amendPendingProceeds, .filterMaxAmendments: -2038

@@ -5,6 +5,7 @@
 //   alice buy 0.5 BTCUSDT limit 100 ioc id a1
 //   alice buy BTCUSDT market for 100        alice cancel BTCUSDT #3 (or: id a1, or: all)
 //   wait 10s                                status BTCUSDT HALT
+//   idle 10s (waits with a log entry per second)
 //   alice countdown 5s BTCUSDT (omit the symbol for all symbols)
 //   auction BTCUSDT 60s    uncross BTCUSDT    delist BTCUSDT 1h
 //   turns 2 (activations per command)       restart (reloads from rows, as a replica does)
@@ -51,6 +52,11 @@ struct ScenarioVenue: ~Copyable {
     case "wait":
       world.stamp += try duration(&tokens)
       return passTime()
+    case "idle":
+      return try (0..<duration(&tokens) / 1_000_000).flatMap { _ in
+        world.stamp += 1_000_000
+        return passTime()
+      }
     case "status":
       let symbol = try symbolNamed(tokens.word(), tokens)
       let name = try tokens.word("a market state")

@@ -19,7 +19,8 @@ struct TriggerChecker {
     var follows: Bool
     /// The best price since the order began trailing, or 0 if there is none yet.
     var extreme: Int64
-    /// The index of the current command's price that triggered the order.
+    /// The index of the current command's price that triggered the order, or -1 if a pending leg has found its stop price
+    /// passed.
     var met: Int?
   }
 
@@ -50,10 +51,12 @@ struct TriggerChecker {
 
   /// Starts tracking an order that waits for a price.
   mutating func add(_ view: OrderView) {
-    let follows = view.extras.terms.stopPrice == 0
+    let (terms, price) = (view.extras.terms, last[view.symbol] ?? 0)
+    let isPassed = terms.stopPrice > 0 && price > 0 && Self.meets(view, price)
+    let follows = terms.trailingDelta > 0 && (terms.stopPrice == 0 || isPassed)
     waiting[Key(symbol: view.symbol, id: view.id)] = Waiting(
       view: view, since: view.symbol == symbol ? prices.count : 0, follows: follows,
-      extreme: follows ? last[view.symbol] ?? 0 : 0)
+      extreme: follows ? price : 0, met: isPassed && !follows ? -1 : nil)
   }
 
   mutating func remove(_ key: Key) { waiting[key] = nil }
@@ -70,6 +73,7 @@ struct TriggerChecker {
       wrong = wrong ?? "order \(key.id.value) fired, and no trade met it"
       return
     }
+    if met < 0 { return }
     if order.follows { trails += 1 }
     let checkTriggers = evaluations.count { $0 <= met }
     if let activation, (checkTriggers, key.id) < activation {

@@ -16,7 +16,7 @@ extension World {
     self.init()
     begin(
       Self.setUp(accounts: 4, funds: funds, filters: Self.filters(step: 10)) + [
-        .setBehaviour(SetBehaviour(version: Behaviour.boundedWork))
+        .setBehaviour(SetBehaviour(version: Behaviour.newest))
       ])
     exchange.workLimits.entry = entry
     exchange.workLimits.matches = matches
@@ -84,8 +84,15 @@ extension World {
     begin((0..<levels).map { Self.limit(0, .sell, 100, at: 10_000 + $0, id: "a\($0)") })
   }
 
-  /// Triggers `count` stops of account 1 above a large bid.
-  fileprivate mutating func crash(_ count: Int) {
+  fileprivate static func protect(at anchor: Int64, band: UInt32) -> Command {
+    let protection = MarketProtection(
+      anchor: anchor, volatilityBand: band, selfTrade: .none, maxAlgoOrders: 0, maxIcebergOrders: 0,
+      maxOrderLists: 0)
+    return .protectSymbol(ProtectSymbol(symbol: first, protection: protection))
+  }
+
+  /// Triggers `count` stops of account 1 above a large bid. With a `band`, the bid lies beyond it.
+  fileprivate mutating func crash(_ count: Int, band: UInt32 = 0) {
     begin(
       [
         Self.limit(0, .buy, 100, at: 10_000, id: "top"), Self.market(2, .sell, 100, id: "first"),
@@ -95,6 +102,9 @@ extension World {
           Self.stop(
             .sell, 100, at: $0 % 2 == 0 ? 9_000 : 0, delta: $0 % 2 == 0 ? 0 : 100, id: "s\($0)")
         })
+    if band > 0 {
+      begin([Self.protect(at: 9_000, band: band), Self.limit(0, .buy, 100, at: 9_000, id: "edge")])
+    }
     entry([Self.market(2, .sell, 100, id: "move")])
   }
 }
@@ -142,6 +152,40 @@ extension World {
       }
     }
     #expect(steps.joined() == "m!aaaaa!b")
+  }
+
+  @Test func `a later item of a batch does not trade ahead of the stops that it finds`() throws {
+    var world = World(entry: 2)
+    world.offer(levels: 9)
+    world.begin((0..<4).map { World.stop(.buy, 100, at: 10_000, id: "s\($0)") })
+    var batch = BatchOrders(account: World.account(2), symbol: World.first, orders: [])
+    let items = [
+      World.market(2, .buy, 100, id: "first"), World.market(2, .buy, 100, id: "late"),
+      World.limit(2, .buy, 100, at: 9_000, id: "quote"),
+    ]
+    for case .placeOrder(let order) in items { batch.orders.append(order) }
+    guard case .batch(_, let replies)? = world.entry([.batchOrders(batch)]).first?.reply else {
+      throw ScenarioError("the batch did not run")
+    }
+    #expect(replies.map(\.rejection) == [nil, .stopsUnfinished, nil])
+  }
+
+  @Test(arguments: [rounds(3_000), rounds(30_000)])
+  func `stops join a call within the budget, and before it can end`(count: Int) throws {
+    var world = World(entry: 200)
+    world.crash(count, band: 500)
+    var (entries, most) = (0, world.exchange.entryWork)
+    while world.isBusy {
+      let calls = world.exchange.runningCalls
+      #expect(calls.isEmpty)
+      world.entry()
+      (entries, most) = (entries + 1, max(most, world.exchange.entryWork))
+    }
+    try world.restart()
+    let joined = world.exchange.symbols.calls[0].all.stops
+    #expect(joined == count && entries > count / 100 && most <= 202)
+    // They use none of the call's capacity, also for their own account.
+    #expect(world.run(World.limit(1, .sell, 100, at: 20_000, id: "more")).placed != nil)
   }
 
   @Test(arguments: [rounds(3_000), rounds(30_000)])
@@ -247,9 +291,15 @@ extension World {
     var restarted = World(entry: budget, matches: 2, funds: funds)
     var (commands, busy) = (RandomCommands(seed: seed, clientIDs: 4_000), 0)
     for step in 0..<600 {
-      let entry: [Command] = (0..<commands.random.pick(0...(steady.isBusy ? 1 : 4))).map { _ in
+      var entry: [Command] = (0..<commands.random.pick(0...(steady.isBusy ? 1 : 4))).map { _ in
         commands.random.chance(8)
           ? .batchOrders(commands.batch(of: [])) : commands.nextConditional()
+      }
+      if seed % 4 < 2, step >= 300 {
+        (steady.stamp, restarted.stamp) = (steady.stamp + 4_000_000, steady.stamp + 4_000_000)
+        entry +=
+          step == 300
+          ? [World.protect(at: 0, band: 25)] : steady.exchange.runningCalls.map { .uncross($0) }
       }
       let replies = [steady.entry(entry).map(\.reply), restarted.entry(entry).map(\.reply)]
       let isSame =

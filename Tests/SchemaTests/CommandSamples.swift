@@ -128,6 +128,9 @@ extension Sample {
   private static var marketCommands: [Sample] {
     let add = AddSymbol(
       name: "BTCUSD", base: "BTC", quote: "USD", filters: V.filters, makerRate: 41, takerRate: 42)
+    let protection = MarketProtection(
+      anchor: 2, volatilityBand: 3, selfTrade: .expireMaker, maxAlgoOrders: 4, maxIcebergOrders: 5,
+      maxOrderLists: 6)
     let (period, banded) = (CallPeriod(begins: 5, duration: 6), V.scheduledSymbol.filters)
     return [
       command("addAsset", .addAsset(AddAsset(name: "BTC", scale: 8))),
@@ -142,6 +145,9 @@ extension Sample {
         "setSymbolFilters.v2",
         .setSymbolFilters(SetSymbolFilters(symbol: V.symbol, filters: banded))),
       command("startAuction", .startAuction(StartAuction(symbol: V.symbol, period: period))),
+      command("addSymbol.v5", .addSymbol(V.with(add) { $0.protection = protection })),
+      command(
+        "protectSymbol", .protectSymbol(ProtectSymbol(symbol: V.symbol, protection: protection))),
       command("uncross", .uncross(Uncross(symbol: V.symbol, ends: 7))),
       command("delistSymbol", .delistSymbol(DelistSymbol(symbol: V.symbol, time: 7))),
       command("delistSymbol.cancel", .delistSymbol(DelistSymbol(symbol: V.symbol, time: nil))),

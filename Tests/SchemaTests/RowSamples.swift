@@ -99,6 +99,13 @@ extension Sample {
         "row.indication",
         V.with(AuctionIndication(time: 1)) { ($0.price, $0.volume, $0.surplus) = (2, 3, -4) },
         encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeIndication(value: $0) }),
+      Sample(
+        "row.anchor",
+        V.with(PriceAnchor()) {
+          ($0.price, $0.staleMinutes, $0.periodBegins, $0.firstTrade, $0.bid) = (1, 2, 3, 4, 5)
+          ($0.ask, $0.quotedSince, $0.quotedFor, $0.extensions, $0.uncrossedSince) = (6, 7, 8, 1, 9)
+        },
+        encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeAnchor(value: $0) }),
     ]
   }
 

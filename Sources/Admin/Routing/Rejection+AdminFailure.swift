@@ -111,7 +111,7 @@ extension Rejection {
       AdminFailure(409, "the delisting is still expiring the market's orders; retry in a moment")
     case .auctionUnfinished:
       AdminFailure(409, "the auction is still executing its trades; retry in a moment")
-    case .overtakenByCancel, .tooManyWaitingRequests:
+    case .overtakenByCancel, .tooManyWaitingRequests, .stopsUnfinished:
       AdminFailure(503, "not executed: the market is busy")
     // These concern customers' requests, or a handler words them itself.
     case .timestampAhead, .keyRevoked, .permissionMissing, .tooManyOrders10Seconds,
@@ -130,7 +130,7 @@ extension Rejection {
       .auctionFull, .auctionSelfTrade, .invitationDelayed, .verificationMissing,
       .notMainAccount, .factorMissing, .withdrawalsHeld, .payeeUnknown, .payeeTooNew,
       .withdrawalSize, .allowanceExceeded, .withdrawalsOpen, .payeesFull,
-      .payeeExists:
+      .payeeExists, .icebergSliceTooSmall:
       AdminFailure(400, "rejected: \(self)")
     case .withdrawalStep:
       AdminFailure(

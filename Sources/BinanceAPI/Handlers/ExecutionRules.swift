@@ -14,6 +14,7 @@ enum ExecutionRules {
   /// The values of `calculationType`.
   static let volumeWeighted = "VOLUME_WEIGHTED_MEAN"
   static let lastPrice = "LAST_PRICE"
+  static let anchor = "ANCHOR"
 
   private static let noReferencePrice = APIError(
     400, -2043, "This symbol doesn't have a reference price.")
@@ -29,7 +30,9 @@ enum ExecutionRules {
     return MarketRoutes.read { model in
       let symbols =
         named?.compactMap { model.catalog.symbol($0) }
-        ?? model.catalog.symbols.filter { status == nil || $0.status.published == status }
+        ?? model.catalog.symbols.filter {
+          status == nil || model.catalog.publishedStatus(of: $0) == status
+        }
       return .json(capacity: 32 + 192 * symbols.count) {
         $0.object {
           $0.key("symbolRules")
@@ -70,7 +73,7 @@ enum ExecutionRules {
     let unit = parameters.timeUnit
     let now = parameters.now
     return MarketRoutes.read { model in
-      let reference = model.referencePrice(symbol, now: now)
+      let reference = try model.bandPrice(symbol, now: now)
       guard let price = reference.price else { return .error(noReferencePrice) }
       return .json(capacity: 128) {
         $0.object {
@@ -84,16 +87,18 @@ enum ExecutionRules {
 
   static func calculation(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
     let symbol = try parameters.symbol(catalog)
-    if let status = try parameters.symbolStatus(), status != symbol.status.published {
+    if let status = try parameters.symbolStatus(), status != catalog.publishedStatus(of: symbol) {
       throw .symbolStatusMismatch
     }
     let minutes = symbol.filters.averagePriceMinutes
-    return MarketRoutes.read { _ in
-      .json(capacity: 128) {
+    return MarketRoutes.read { model in
+      let isAnchored = try model.anchorPrice(symbol) != nil
+      return .json(capacity: 128) {
         $0.object {
           $0.field("symbol", symbol.name)
-          $0.field("calculationType", minutes > 0 ? volumeWeighted : lastPrice)
-          guard minutes > 0 else { return }
+          $0.field(
+            "calculationType", isAnchored ? anchor : minutes > 0 ? volumeWeighted : lastPrice)
+          guard minutes > 0, !isAnchored else { return }
           $0.field("bucketCount", minutes)
           $0.field("bucketWidthMs", 60_000)
         }

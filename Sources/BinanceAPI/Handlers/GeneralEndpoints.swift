@@ -56,7 +56,8 @@ enum GeneralEndpoints {
         switch selection {
         case .all: catalog.symbols
         case .symbols(let ids): ids.compactMap { catalog.symbol($0) }
-        case .status(let status): catalog.symbols.filter { $0.status.published == status }
+        case .status(let status):
+          catalog.symbols.filter { catalog.publishedStatus(of: $0) == status }
         case .none: [SymbolInfo]()
         }
       return .json(capacity: 1024 + 1536 * symbols.count) {
@@ -133,6 +134,7 @@ enum GeneralEndpoints {
 /// Writes a symbol as exchangeInfo shows it.
 struct SymbolJSON {
   let symbol: SymbolInfo
+  let status: SymbolStatus
   /// The features that an operator has disabled.
   let disabled: Features
   let base: AssetInfo?
@@ -143,6 +145,7 @@ struct SymbolJSON {
   init(_ symbol: SymbolInfo, _ catalog: Catalog, disabled: Features) {
     self.symbol = symbol
     self.disabled = disabled
+    status = catalog.publishedStatus(of: symbol)
     base = catalog.asset(symbol.base)
     quote = catalog.asset(symbol.quote)
     baseScale = catalog.baseScale(symbol)
@@ -152,7 +155,7 @@ struct SymbolJSON {
   func write(permissionSets: Bool, _ unit: TimeUnit, into json: inout JSONWriter) {
     json.object {
       $0.field("symbol", symbol.name)
-      $0.field("status", symbol.status.published.text)
+      $0.field("status", status.text)
       $0.field("baseAsset", base?.name ?? "")
       $0.field("baseAssetPrecision", baseScale)
       $0.field("quoteAsset", quote?.name ?? "")

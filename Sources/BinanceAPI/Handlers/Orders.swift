@@ -49,10 +49,11 @@ enum Orders {
   private static func check(
     _ order: PlaceOrder, on symbol: SymbolInfo, _ catalog: Catalog
   ) throws(Rejection) {
-    try order.check(status: symbol.status)
+    try order.check(status: symbol.status, behaviour: catalog.behaviour)
     try order.checkFeatures(disabled: catalog.disabledFeatures)
     let unit = Amounts.unit(scale: UInt8(catalog.baseScale(symbol)))
     try symbol.filters.check(order, baseUnit: unit, referencePrice: nil)
+    try order.checkSlice(baseUnit: unit, behaviour: catalog.behaviour)
     try catalog.assetLimits(symbol).check(
       quantity: order.quantity, notional: order.notional(baseUnit: unit, referencePrice: nil))
     try symbol.selfTrade.mode(of: order)

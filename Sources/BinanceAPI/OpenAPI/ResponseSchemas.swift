@@ -70,7 +70,9 @@ extension Endpoint {
     case .referenceCalculation:
       .object([
         "symbol": .text,
-        "calculationType": .choice([ExecutionRules.volumeWeighted, ExecutionRules.lastPrice]),
+        "calculationType": .choice([
+          ExecutionRules.volumeWeighted, ExecutionRules.lastPrice, ExecutionRules.anchor,
+        ]),
         "bucketCount?": .integer(), "bucketWidthMs?": .integer(),
       ])
     default: nil

@@ -97,8 +97,8 @@ extension StreamPayload {
     }
   }
 
-  private func referencePrice(_ time: Int64, _ unit: TimeUnit) -> [UInt8] {
-    let reference = model.referencePrice(symbol, now: time)
+  private func referencePrice(_ time: Int64, _ unit: TimeUnit) -> [UInt8]? {
+    guard let reference = try? model.bandPrice(symbol, now: time) else { return nil }
     return object {
       $0.field("e", "referencePrice")
       $0.field("s", symbol.name)

@@ -161,7 +161,7 @@ package struct ExecutionReport {
   package var isOnBook: Bool {
     guard order.workingAt >= 0, order.status.isOpen else { return false }
     if case .new = kind { return true }
-    return order.type.working != .market && order.timeInForce == .gtc
+    return order.price > 0 && order.timeInForce == .gtc
   }
 
   /// Returns an amendment's stored execution id, or else derives one from the event number.

@@ -48,7 +48,8 @@ extension Exchange {
     guard Names.isValid(add.name, Names.isMarketByte, CommandCodec.Limit.symbol),
       add.filters.isValid, add.makerRate >= 0, add.makerRate <= Amounts.rateMax,
       add.takerRate >= 0, add.takerRate <= Amounts.rateMax, add.base != add.quote,
-      add.auction?.isValid ?? true
+      add.auction?.isValid ?? true,
+      let filters = add.protection.map({ $0.applied(to: add.filters) }) ?? add.filters
     else { throw .invalidDefinition }
     guard let base = symbols.asset(named: add.base), let quote = symbols.asset(named: add.quote)
     else { throw .assetUnknown }
@@ -57,15 +58,15 @@ extension Exchange {
     let info = SymbolInfo(
       id: symbols.nextSymbol, name: add.name, base: base.id, quote: quote.id,
       status: add.isHalted || add.auction != nil ? .halt : .trading,
-      filters: add.filters, makerRate: add.makerRate, takerRate: add.takerRate)
+      filters: filters, makerRate: add.makerRate, takerRate: add.takerRate)
     symbols.add(info)
     findPriceRoutes()
-    symbolHashes.append(
-      shared.writer.write(EngineRows.symbolKey(info.id), EngineRows.row(info), replacing: 0))
-    events.append(.symbolChanged(info))
-    if let period = add.auction {
-      schedule(period, SymbolIndex(symbols.states.count - 1), stamp, &events)
-    }
+    let symbol = SymbolIndex(symbols.states.count - 1)
+    updateProtection(symbol, stamp)
+    if let protection = add.protection { apply(protection, to: symbol, stamp) }
+    symbolHashes.append(0)
+    publishSymbol(symbol, &events)
+    if let period = add.auction { schedule(period, symbol, stamp, &events) }
     return .symbol(info.id)
   }
 

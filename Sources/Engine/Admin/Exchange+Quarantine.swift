@@ -24,6 +24,14 @@ extension Exchange {
     setStatus(symbol, .halt, &events)
   }
 
+  /// Checks the book before an open order is activated.
+  func checkActivation(_ admission: OrderAdmission, _ side: Side) throws(Rejection) {
+    if injector.has(.activationFault), SymbolTable.id(admission.symbol) == injectedSymbol {
+      throw .engineFault
+    }
+    try checkConsistency(admission, side)
+  }
+
   /// Checks in O(1) that the book is not crossed, and that the best opposite level starts with a
   /// live order whose account has locked funds.
   @inline(__always)

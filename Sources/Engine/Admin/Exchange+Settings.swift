@@ -9,7 +9,7 @@ import Schema
 
 extension Exchange {
   mutating func setSymbolFilters(
-    _ set: SetSymbolFilters, _ events: inout EventBatch
+    _ set: SetSymbolFilters, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let symbol = symbols.index(of: set.symbol) else { throw .symbolUnknown }
     guard isAt(Command.setSymbolFilters(set).behaviour) else { throw .levelRefused }
@@ -20,8 +20,31 @@ extension Exchange {
     if set.filters == old { return .done }
     symbols.setFilters(symbol, set.filters)
     if set.filters.tickSize != old.tickSize, !injector.has(.ticksKept) { reindexLevels(symbol) }
+    updateProtection(symbol, stamp)
     publishSymbol(symbol, &events)
     return .done
+  }
+
+  mutating func protect(
+    _ command: ProtectSymbol, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard let symbol = symbols.index(of: command.symbol) else { throw .symbolUnknown }
+    guard let filters = command.protection.applied(to: symbols.states[symbol].filters) else {
+      throw .invalidDefinition
+    }
+    let old = symbols.infos[Int(symbol)]
+    symbols.setFilters(symbol, filters)
+    apply(command.protection, to: symbol, stamp)
+    if symbols.infos[Int(symbol)] != old { publishSymbol(symbol, &events) }
+    return .done
+  }
+
+  /// Applies the parts of a protection that are not filters.
+  mutating func apply(_ protection: MarketProtection, to symbol: SymbolIndex, _ stamp: Int64) {
+    let allowed = symbols.states[symbol].selfTrade.allowed | 1 << protection.selfTrade.rawValue
+    symbols.setSelfTrade(symbol, SelfTradeRules(allowed: allowed, standard: protection.selfTrade))
+    updateProtection(symbol, stamp)
+    if protection.anchor > 0 { setAnchor(symbol, to: protection.anchor, stamp) }
   }
 
   /// Returns whether the symbol can change to the tick and step size of `new`.
@@ -58,7 +81,7 @@ extension Exchange {
   }
 
   mutating func setBehaviour(
-    _ set: SetBehaviour, _ events: inout EventBatch
+    _ set: SetBehaviour, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard set.version >= settings.behaviour, set.version <= newestBehaviour else {
       throw .levelRefused
@@ -69,7 +92,10 @@ extension Exchange {
     clientIDs.packs = set.version >= Behaviour.compactOutcomes
     var new = settings
     new.behaviour = set.version
-    defer { findPriceRoutes() }
+    defer {
+      findPriceRoutes()
+      for symbol in symbols.states.indices { updateProtection(symbol, stamp) }
+    }
     return change(new, &events)
   }
 

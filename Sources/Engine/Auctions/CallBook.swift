@@ -8,15 +8,23 @@ import Schema
 
 /// One symbol's waiting orders. They stay if an operator halts the call.
 struct CallBook {
+  struct Count {
+    var orders = 0
+    /// The triggered stops among the orders.
+    var stops = 0
+  }
+
   var bids = Ladder()
   var asks = Ladder()
-  var count = 0
-  /// The number of orders by main account. It is never iterated.
-  var counts: [AccountIndex: Int] = [:]
+  var all = Count()
+  /// The counts by main account. It is never iterated.
+  var counts: [AccountIndex: Count] = [:]
   /// The stored indication, which exists only during a call.
   var indication: AuctionIndication?
   /// The auction price while the call ends over several entries, or 0 if nothing crosses.
   var uncrossingPrice: Int64?
+
+  var count: Int { all.orders }
 
   subscript(side: Side) -> Ladder {
     get { side == .buy ? bids : asks }
@@ -27,20 +35,37 @@ struct CallBook {
 extension Exchange {
   /// Checks an order for a running call: its limits, self-trade prevention and the order's funds.
   func plan(call order: PlaceOrder, _ admission: inout OrderAdmission) throws(Rejection) {
-    let (symbol, call) = (admission.symbol, symbols.calls[Int(admission.symbol)])
-    let own = call.counts[shared.accounts.main(admission.account)] ?? 0
-    let isReserved = own < CallAuction.ordersReserved && isAt(Behaviour.boundedWork)
-    guard call.count < CallAuction.ordersMax || isReserved, own < CallAuction.ordersPerAccountMax
-    else { throw .auctionFull }
-    guard !crossesOwnOrder(order.side, admission) else { throw .auctionSelfTrade }
+    if !admission.isAccepted { try checkCallLimits(admission) }
+    guard ownCrossedOrders(order.side, admission, atMost: 1).isEmpty else {
+      throw .auctionSelfTrade
+    }
     try plan(limit: order, &admission)
-    // The two levels at this price are merged when the call ends.
-    let tick = UInt64(order.price / symbols.states[symbol].filters.tickSize)
-    let levels = [admission.level, book.levels.find(call[order.side], tick: tick)]
-    guard levels.reduce(order.quantity, { $0 + total(ofLevel: $1) }) <= Amounts.amountMax else {
+    guard order.quantity <= room(at: admission.price, order.side, admission.symbol) else {
       throw .quantityTooLarge
     }
     admission.phase = .called
+  }
+
+  private func checkCallLimits(_ admission: OrderAdmission) throws(Rejection) {
+    func limited(_ count: CallBook.Count?) -> Int {
+      count.map { $0.orders - (isAt(Behaviour.protectedStops) ? $0.stops : 0) } ?? 0
+    }
+    let call = symbols.calls[Int(admission.symbol)]
+    let own = limited(call.counts[shared.accounts.main(admission.account)])
+    let isReserved = own < CallAuction.ordersReserved && isAt(Behaviour.boundedWork)
+    guard limited(call.all) < CallAuction.ordersMax || isReserved,
+      own < CallAuction.ordersPerAccountMax
+    else { throw .auctionFull }
+  }
+
+  /// Returns the quantity that can be added at a price. The call's level and the public one are merged when it ends.
+  func room(at price: Int64, _ side: Side, _ symbol: SymbolIndex) -> Int64 {
+    // The supply of the base asset bounds the SELL levels.
+    guard side == .buy else { return Amounts.amountMax }
+    let (state, call) = (symbols.states[symbol], symbols.calls[Int(symbol)])
+    let tick = UInt64(price / state.filters.tickSize)
+    return Amounts.amountMax - total(ofLevel: book.levels.find(state.bids, tick: tick))
+      - total(ofLevel: book.levels.find(call.bids, tick: tick))
   }
 
   /// Returns a level's visible and hidden quantity, or 0 for level -1.
@@ -48,34 +73,38 @@ extension Exchange {
     level < 0 ? 0 : book.levels[level].quantity + book.levels[level].hidden
   }
 
-  /// Returns whether self-trade prevention keeps an order out of a call.
+  /// Returns the orders in the book and the call with which self-trade prevention would keep an order from trading.
   ///
   /// - Complexity: O(the account's orders), or O(crossed orders) for an account in a trade group.
-  func crossesOwnOrder(_ side: Side, _ admission: OrderAdmission) -> Bool {
-    guard admission.mode != .none else { return false }
+  func ownCrossedOrders(_ side: Side, _ admission: OrderAdmission, atMost count: Int) -> [Int32] {
+    guard admission.mode != .none else { return [] }
     let (symbol, limit) = (admission.symbol, admission.price)
+    var (found, visits) = ([Int32](), 0)
+    defer { if isAt(Behaviour.protectedStops) { work.visits.count += visits } }
     guard shared.accounts.states[admission.account].tradeGroup != .none else {
       var slot = shared.accounts.openOrderList(admission.account, symbol).head
-      while slot >= 0 {
+      while slot >= 0, found.count < count {
         if book.orders[slot].side != side, phase(slot).isWorking,
           Self.crosses(side, limit: limit, price: book.orders[slot].price)
         {
-          return true
+          found.append(slot)
         }
-        slot = book.orders[slot].nextOpenOrder
+        (slot, visits) = (book.orders[slot].nextOpenOrder, visits + 1)
       }
-      return false
+      return found
     }
     for var level in [bestOpposite(side, symbol), symbols.calls[Int(symbol)][side.opposite].best] {
-      while case var slot = book.nextMaker(level, for: side, limit: limit), slot >= 0 {
-        while slot >= 0 {
-          if isSelf(admission, slot) { return true }
-          slot = book.orders[slot].newer
+      while found.count < count, case var slot = book.nextMaker(level, for: side, limit: limit),
+        slot >= 0
+      {
+        while slot >= 0, found.count < count {
+          if isSelf(admission, slot) { found.append(slot) }
+          (slot, visits) = (book.orders[slot].newer, visits + 1)
         }
         level = book.levels[level].worse
       }
     }
-    return false
+    return found
   }
 
   /// Locks the funds for an order's remainder and adds it to the call.
@@ -96,7 +125,7 @@ extension Exchange {
       side: record.side)
     book.append(slot, to: level)
     book.levels[level].quantity += record.remaining
-    count(called: record, by: 1)
+    count(called: slot, by: 1)
   }
 
   mutating func dequeue(called slot: Int32) {
@@ -106,14 +135,18 @@ extension Exchange {
     if book.levels[record.level].count == 0 {
       book.levels.remove(&symbols.calls[Int(record.symbol)][record.side], record.level)
     }
-    count(called: record, by: -1)
+    count(called: slot, by: -1)
   }
 
-  private mutating func count(called record: OrderRecord, by change: Int) {
+  private mutating func count(called slot: Int32, by change: Int) {
+    let record = book.orders[slot]
     let (symbol, main) = (Int(record.symbol), shared.accounts.main(record.account))
-    let count = (symbols.calls[symbol].counts[main] ?? 0) + change
-    symbols.calls[symbol].counts[main] = count == 0 ? nil : count
-    symbols.calls[symbol].count += change
+    let stops = book.orders[view: slot].type.waitsForPrice ? change : 0
+    var own = symbols.calls[symbol].counts[main] ?? CallBook.Count()
+    (own.orders, own.stops) = (own.orders + change, own.stops + stops)
+    symbols.calls[symbol].counts[main] = own.orders == 0 ? nil : own
+    symbols.calls[symbol].all.orders += change
+    symbols.calls[symbol].all.stops += stops
   }
 
   /// Moves all waiting orders behind those in the public book, which can then be crossed.
@@ -131,14 +164,13 @@ extension Exchange {
         book.levels.remove(&symbols.calls[Int(symbol)][side], level)
       }
     }
-    symbols.calls[Int(symbol)].count = 0
+    symbols.calls[Int(symbol)].all = CallBook.Count()
     symbols.calls[Int(symbol)].counts = [:]
   }
 
   mutating func makeWorking(_ slot: Int32) {
     let index = book.orders[slot].conditional
-    let slice =
-      book.orders.hasTerms(slot) ? book.orders[view: slot].extras.terms.icebergQuantity : 0
+    let slice = slice(slot)
     let hidden = slice > 0 ? max(0, book.orders[slot].remaining - slice) : 0
     book.orders[slot].remaining -= hidden
     book.conditionals[index].hidden = hidden

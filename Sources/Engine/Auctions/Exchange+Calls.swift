@@ -1,7 +1,8 @@
-// Exchange+Calls: starts call auctions, by an operator's command or by a volatility halt (circuit breaker).
+// Exchange+Calls: starts an operator's call auction, and advances all calls once per second.
 //
 // Invariant: a symbol has an indication if and only if its status is `auction`.
-// Not here: the waiting orders (CallBook), the end of a call (Exchange+Uncross), planned calls (Exchange+Schedule).
+// Not here: the waiting orders (CallBook), volatility halts (Exchange+Halts), the end of a call (Exchange+Uncross),
+// planned calls (Exchange+Schedule).
 
 import Schema
 import Wire
@@ -11,7 +12,7 @@ extension Exchange {
   /// `ends`.
   public var runningCalls: [Uncross] {
     symbols.scheduled.compactMap { symbol in
-      guard symbols.states[symbol].status == .auction, !isUncrossing(symbol) else { return nil }
+      guard symbols.states[symbol].status == .auction, mayUncross(symbol) else { return nil }
       return symbols[schedule: symbol].auction.map {
         Uncross(symbol: SymbolTable.id(symbol), ends: $0.ends)
       }
@@ -44,51 +45,37 @@ extension Exchange {
     if !losesPrices(symbol) { call.reference = symbols.referencePrice(symbol, at: stamp) ?? 0 }
     setStatus(symbol, .auction, call: call, &events)
     indicate(symbol, clearing(symbol, stamp))
+    if anchorPrice(symbol) == 0 { setAnchor(symbol, to: call.reference, stamp) }
+    watchQuotes(symbol, stamp)
+    noteTriggerWork(symbol)
   }
 
-  // MARK: Volatility halts
-
-  /// Narrows a taker's price range to the volatility band. The order's funds were checked for the wider range, so an
-  /// order that could not pay for its next fill halts nothing.
-  @inline(never)
-  func applyBand(
-    _ order: PlaceOrder, _ admission: inout OrderAdmission, _ stamp: Int64
-  ) throws(Rejection) {
-    let symbol = admission.symbol
-    let band = symbols.states[symbol].filters.rules.volatilityBand
-    guard band > 0, stamp >= symbols[schedule: symbol].bandResumesAt,
-      let reference = symbols.referencePrice(symbol, at: stamp), reference > 0
-    else { return }
-    admission.range = PriceBand(width: band).range(around: reference)
-    if order.type == .limit, order.timeInForce == .fok {
-      try plan(limit: order, &admission)
-    } else {
-      admission.bandReference = reference
+  /// Updates a running call's indication, extends the call after an outage, and ends a halt that has no purpose left.
+  mutating func advanceCall(_ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch) {
+    let (result, last) = (clearing(symbol, stamp), symbols.calls[Int(symbol)].indication?.time)
+    indicate(symbol, result)
+    guard isAt(Behaviour.protectedStops), var call = symbols[schedule: symbol].auction else {
+      return
     }
-  }
-
-  /// Begins a call if the band has prevented the taker's next fill. Returns whether its remainder joins the call.
-  @inline(never)
-  mutating func haltIfVolatile(
-    _ taker: OrderView, _ admission: OrderAdmission, left: Int64, _ stamp: Int64,
-    _ events: inout EventBatch
-  ) -> Bool {
-    guard left > 0, taker.status != .expiredInMatch, isStoppedByRange(taker.side, admission) else {
-      return false
+    // The leader appends an entry every second, so no trader could cancel during a longer gap.
+    let isAfterOutage = stamp - (last ?? stamp) > CallAuction.outageMin
+    let ends = stamp + min(CallAuction.outageGrace, call.ends - call.begins)
+    if isAfterOutage, ends > call.ends {
+      call.ends = ends
+      setStatus(symbol, .auction, call: call, &events)
     }
-    let (symbol, reference) = (admission.symbol, admission.bandReference)
-    let next = book.levels[bestOpposite(taker.side, symbol)]
-    let range = symbols.states[symbol].filters.rules.execution(taker.side).range(around: reference)
-    guard range.contains(next.price), admission.mode == .none || !isSelf(admission, next.head)
-    else {
-      return false
+    guard let since = symbols[anchor: symbol]?.uncrossedSince, call.cause != .operator else {
+      return
     }
-    let call = CallAuction(
-      cause: .volatility, begins: stamp, ends: stamp + CallAuction.haltDuration,
-      reference: reference)
-    setStatus(symbol, .auction, call: call, &events)
-    indicate(symbol, AuctionIndication(time: stamp))
-    return admission.rests && !crossesOwnOrder(taker.side, admission)
+    if isAfterOutage || result.volume > 0 || symbols.calls[Int(symbol)].all.stops > 0
+      || hasTriggerWork(symbol)
+    {
+      symbols[anchor: symbol]?.uncrossedSince = 0
+    } else if since == 0 {
+      symbols[anchor: symbol]?.uncrossedSince = stamp
+    } else if stamp - since >= CallAuction.idleMax {
+      setUncrossingPrice(symbol, 0)
+    }
   }
 
   // MARK: Indications

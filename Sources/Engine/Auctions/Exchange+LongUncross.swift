@@ -40,7 +40,7 @@ extension Exchange {
       }
       noteTriggerWork(symbol)
     }
-    report(&events)
+    report(stamp, &events)
   }
 
   /// Makes the next trade, moves the next remainder to the public book, or reopens the market.
@@ -61,6 +61,7 @@ extension Exchange {
     } else {
       setUncrossingPrice(symbol, nil)
       setStatus(symbol, .trading, &events)
+      watchQuotes(symbol, stamp)
     }
   }
 

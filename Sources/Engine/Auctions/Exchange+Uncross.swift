@@ -13,19 +13,20 @@ extension Exchange {
     guard let symbol = symbols.index(of: uncross.symbol) else { throw .symbolUnknown }
     guard symbols.states[symbol].status == .auction,
       var call = symbols.infos[Int(symbol)].schedule.auction, call.ends == uncross.ends,
-      call.ends <= stamp, !isUncrossing(symbol)
+      call.ends <= stamp, mayUncross(symbol)
     else { throw .marketStateRefused }
     let result = clearing(symbol, stamp)
-    if call.cause == .volatility, result.volume > 0, needsExtension(call, at: result.price, symbol)
-    {
+    if result.volume > 0, needsExtension(call, at: result.price, symbol) {
+      symbols[anchor: symbol]?.extensions += 1
       (call.cause, call.ends) = (.extendedVolatility, stamp + CallAuction.haltDuration)
       setStatus(symbol, .auction, call: call, &events)
       return .done
     }
-    if call.cause != .operator {
+    if call.cause != .operator, !isAt(Behaviour.protectedStops) {
       symbols[schedule: symbol].bandResumesAt = stamp + CallAuction.haltPause
     }
     if result.volume > 0, !injector.has(.referenceKept) { symbols.restartPrices(symbol) }
+    if result.volume > 0 { setAnchor(symbol, to: result.price, stamp) }
     guard fitsBudget(symbol, at: result.price) else {
       publishSymbol(symbol, &events)
       setUncrossingPrice(symbol, result.price)
@@ -42,14 +43,26 @@ extension Exchange {
       left -= trade(buy, sell, at: result.price, stamp, &events)
     }
     resumeActivations(symbol, stamp, &events)
-    report(&events)
+    watchQuotes(symbol, stamp)
+    report(stamp, &events)
     return .done
   }
 
-  /// Returns whether the price is further from the reference price than twice the volatility band.
+  /// Returns whether the call is not ending already, and all triggered stops have joined it.
+  func mayUncross(_ symbol: SymbolIndex) -> Bool {
+    !isUncrossing(symbol) && !(isAt(Behaviour.protectedStops) && hasTriggerWork(symbol))
+  }
+
+  /// Returns whether the price lies outside a volatility call's collar. Below `Behaviour.protectedStops`, the only
+  /// collar is twice the band from the reference price.
   private func needsExtension(_ call: CallAuction, at price: Int64, _ symbol: SymbolIndex) -> Bool {
     let band = symbols.states[symbol].filters.rules.volatilityBand
-    return band > 0 && !PriceBand(width: 2 * band).range(around: call.reference).contains(price)
+    guard call.cause != .operator, band > 0 else { return false }
+    if let anchor = symbols[anchor: symbol] {
+      return !Collar.range(anchor.extensions, band: band, around: anchor.price).contains(price)
+    }
+    return call.cause == .volatility
+      && !PriceBand(width: 2 * band).range(around: call.reference).contains(price)
   }
 
   /// Returns the first bid and the first ask that can trade at `price`, from the public book or the call.
@@ -75,10 +88,10 @@ extension Exchange {
     work.spend()
     let isBuyerMaker = book.orders[detail: buy].priority < book.orders[detail: sell].priority
     let (maker, taker) = isBuyerMaker ? (buy, sell) : (sell, buy)
-    // The taker joined the call, so it is in no OCO pair.
     touchLeg(maker, stamp, &events)
+    touchLeg(taker, stamp, &events)
     let quantity = min(left(buy), left(sell))
-    guard let quote = Amounts.scaled(price, times: quantity, over: symbols.states[symbol].baseUnit)
+    guard let quote = quoteAmount(price, quantity, symbol, completesOnlyBuy: left(buy) < left(sell))
     else { preconditionFailure("the trade's quote amount overflows") }
     let fees = settleAuction(buy, sell, isBuyerMaker: isBuyerMaker, quantity, quote, stamp)
     let id = record(

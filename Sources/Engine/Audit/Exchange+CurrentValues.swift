@@ -15,6 +15,10 @@ extension Exchange: CurrentValues {
     symbols.index(of: id).map { symbols.infos[Int($0)] }
   }
 
+  package func currentAnchor(_ id: SymbolID) -> Int64 {
+    symbols.index(of: id).map { anchorPrice($0) } ?? 0
+  }
+
   package func currentAccount(_ id: AccountID) -> AccountInfo? {
     shared.customer(id).map { shared.accounts.info($0) }
   }

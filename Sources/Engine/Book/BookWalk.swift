@@ -22,6 +22,11 @@ struct BookVisit {
   var slot: Int32
   var quantity: Int64
   var price: Int64
+  /// Whether the order has no further slice.
+  fileprivate var isLast = true
+
+  /// Returns whether a fill of `traded` completes the resting order.
+  func completesOrder(_ traded: Int64) -> Bool { isLast && traded == quantity }
 }
 
 extension Exchange {
@@ -44,10 +49,14 @@ extension Exchange {
   func next(_ walk: inout BookWalk, for admission: OrderAdmission) -> BookVisit? {
     // A maker that expires shows no further slice.
     let expires = admission.mode == .expireMaker && walk.slot >= 0 && isSelf(admission, walk.slot)
-    guard let visit = next(&walk, replenishes: !expires), admission.range.contains(visit.price),
+    guard var visit = next(&walk, replenishes: !expires),
       Self.crosses(
         book.orders[visit.slot].side.opposite, limit: admission.price, price: visit.price)
     else { return nil }
+    if !admission.range.contains(visit.price) {
+      guard let edge = edgePrice(visit.slot, admission) else { return nil }
+      visit.price = edge
+    }
     work.visits.count += 1
     walk.visits += 1
     walk.isCutOff = walk.visits > matchesLeft
@@ -58,7 +67,7 @@ extension Exchange {
   private func next(_ walk: inout BookWalk, replenishes: Bool = true) -> BookVisit? {
     guard walk.level >= 0 else { return nil }
     let price = book.levels[walk.level].price
-    let visit: BookVisit
+    var visit: BookVisit
     let hidden: Int64
     if walk.slot >= 0 {
       let slot = walk.slot
@@ -68,10 +77,11 @@ extension Exchange {
     } else {
       let (slot, rest) = walk.replenished[walk.activation]
       walk.activation += 1
-      let slice = min(rest, book.orders[view: slot].extras.terms.icebergQuantity)
+      let slice = min(rest, slice(slot))
       visit = BookVisit(slot: slot, quantity: slice, price: price)
       hidden = rest - slice
     }
+    visit.isLast = hidden == 0
     if hidden > 0, replenishes { walk.replenished.append((visit.slot, hidden)) }
     if walk.slot < 0, walk.activation == walk.replenished.count {
       walk.replenished.removeAll()

@@ -8,15 +8,23 @@
 import Schema
 
 extension Exchange {
-  /// Replaces an iceberg's filled slice with a new one at the back of the queue.
-  mutating func replenish(_ slot: Int32) {
+  /// Shows an iceberg's next slice if the current one is used up, or too small to be rounded fairly.
+  @inline(__always)
+  mutating func replenishIfNeeded(_ slot: Int32) {
+    let record = book.orders[slot]
+    guard record.conditional >= 0, book.conditionals[record.conditional].hidden > 0,
+      record.remaining == 0 || isLossy(record.price, record.remaining, record.symbol)
+    else { return }
+    replenish(slot)
+  }
+
+  /// Fills up an iceberg's slice, and moves it to the back of the queue.
+  private mutating func replenish(_ slot: Int32) {
     let index = book.orders[slot].conditional
-    precondition(
-      index >= 0 && book.conditionals[index].hidden > 0, "the order has no hidden quantity")
     let slice =
       injector.has(.sliceWhole)
       ? book.conditionals[index].hidden
-      : min(book.orders[view: slot].extras.terms.icebergQuantity, book.conditionals[index].hidden)
+      : min(max(0, slice(slot) - book.orders[slot].remaining), book.conditionals[index].hidden)
     book.conditionals[index].hidden -= slice
     book.reveal(slot, slice)
     let symbol = book.orders[slot].symbol

@@ -1,7 +1,7 @@
 // Exchange+Matching: matches a taker against the opposite side of the book in price-time priority. Settlement
 // is immediate: each trade is posted to the ledger as it is matched.
 //
-// Invariants: trades execute at the maker's price and are rounded by `Amounts`. A fill never
+// Invariants: trades execute at the maker's price, or at the band's edge (Exchange+Halts). A fill never
 // exceeds either order's remaining quantity. Matching cannot fail, because the taker's funds were
 // already checked (Exchange+Plan).
 // Not here: the taker's remainder (Exchange+Orders), commission in the discount asset (TradeFees),
@@ -22,8 +22,11 @@ extension Exchange {
       let maker = book.nextMaker(
         bestOpposite(taker.side, admission.symbol), for: taker.side, limit: admission.price)
       guard maker >= 0 else { break }
-      let price = book.orders[maker].price
-      guard admission.range.contains(price) || injector.has(.rangeIgnored) else { break }
+      var price = book.orders[maker].price
+      if !admission.range.contains(price), !injector.has(.rangeIgnored) {
+        guard let edge = edgePrice(maker, admission) else { break }
+        price = edge
+      }
       guard matchesLeft > 0 else {
         work.isCutOff = true
         break
@@ -40,33 +43,38 @@ extension Exchange {
       touchLeg(maker, stamp, &events)
       let quantity = min(left, book.orders[maker].remaining)
       left -= quantity
-      let isDone = left == 0 && !admission.exhaustedBook
-      trade(&taker, admission, maker, price, quantity, isDone, stamp, &events)
+      trade(&taker, admission, maker, price, quantity, isLast: left == 0, stamp, &events)
+    }
+    if admission.bandReference > 0, left < admission.quantity, taker.executed > 0,
+      anchorPrice(admission.symbol) == 0
+    {
+      setAnchor(admission.symbol, to: admission.bandReference, stamp)
     }
     return left
   }
 
   private mutating func trade(
     _ taker: inout OrderView, _ admission: OrderAdmission, _ maker: Int32, _ price: Int64,
-    _ quantity: Int64, _ isDone: Bool, _ stamp: Int64, _ events: inout EventBatch
+    _ quantity: Int64, isLast: Bool, _ stamp: Int64, _ events: inout EventBatch
   ) {
     let symbol = admission.symbol
-    let unit = symbols.states[symbol].baseUnit
-    guard let quote = Amounts.scaled(price, times: quantity, over: unit) else {
+    let isFilled = quantity == left(maker)
+    let completesOnlyBuy = isLast != isFilled && isLast == (taker.side == .buy)
+    guard let quote = quoteAmount(price, quantity, symbol, completesOnlyBuy: completesOnlyBuy)
+    else {
       preconditionFailure("the trade's quote amount overflows")
     }
     var fees =
       isDiscounted(taker, maker)
-      ? settleDiscounted(taker, admission, maker, price, quantity, quote, stamp)
-      : settle(taker, admission, maker, price, quantity, quote)
+      ? settleDiscounted(taker, admission, maker, quantity, quote, stamp)
+      : settle(taker, admission, maker, quantity, quote)
     if book.orders[detail: maker].rebateRate > 0 { payRebate(to: maker, &fees) }
     let id = record(
       tradeOf: admission.account, isFirstFill: taker.executed == 0, maker, price, quantity, quote,
       fees, stamp)
+    let isDone = isLast && !admission.exhaustedBook && admission.unfunded == 0
     taker.fill(quantity, quote, isDone: isDone, stamp)
     book.reduce(maker, by: quantity, side: taker.side.opposite)
-    let isUsedUp = book.orders[maker].remaining == 0
-    let isFilled = isUsedUp && left(maker) == 0
     book.orders.fill(maker, quantity, quote, isDone: isFilled, stamp)
     events.noteTrade(
       Trade(
@@ -83,7 +91,7 @@ extension Exchange {
     if isFilled {
       close(filled: maker, stamp, &events)
     } else {
-      if isUsedUp { replenish(maker) }
+      replenishIfNeeded(maker)
       book.orders.markDirty(maker)
     }
   }
@@ -102,7 +110,9 @@ extension Exchange {
     if tiers.isOn { countVolume(taker, maker, price, quantity, quote, fees, stamp) }
     let id = TradeID(symbols.states[symbol].counters.nextTrade)
     symbols.states[symbol].counters.nextTrade += injector.has(.tradeIDSkips) ? 2 : 1
-    symbols.recordTrade(symbol, price: price, base: quantity, quote: quote, stamp: stamp)
+    symbols.recordTrade(
+      symbol, price: price, base: quantity, quote: quote, stamp: stamp,
+      keepsHigh: isAt(Behaviour.fairRounding))
     if symbols.states[symbol].waitingOrders > 0 {
       triggers[symbol].prices.append(TradePrice(trade: id.value, price: price))
     }
@@ -131,7 +141,7 @@ extension Exchange {
   // recipient's fee.
   @inline(__always)
   private mutating func settle(
-    _ taker: OrderView, _ admission: OrderAdmission, _ maker: Int32, _ price: Int64,
+    _ taker: OrderView, _ admission: OrderAdmission, _ maker: Int32,
     _ quantity: Int64, _ quote: Int64
   ) -> TradeFees {
     let symbol = admission.symbol
@@ -158,6 +168,7 @@ extension Exchange {
     }
     let takerFee = Amounts.commission(on: quote, rate: taker.takerRate)
     let makerFee = Amounts.commission(on: quantity, rate: makerRate)
+    let price = book.orders[maker].price
     var unlocked =
       hold(.buy, price: price, left: left, symbol)
       - hold(.buy, price: price, left: left - quantity, symbol)
@@ -182,7 +193,7 @@ extension OrderView {
   @inline(__always)
   mutating func fill(_ quantity: Int64, _ quote: Int64, isDone: Bool, _ stamp: Int64) {
     executed += quantity
-    executedQuote += quote
+    executedQuote = Amounts.saturatingSum(executedQuote, quote)
     if quoteOrderQuantity > 0 { self.quantity = max(self.quantity, executed + extras.prevented) }
     status = isDone ? .filled : .partiallyFilled
     updatedAt = stamp

@@ -26,7 +26,13 @@ extension Exchange {
     guard best >= 0 else { return false }
     let price = book.levels[best].price
     return Self.crosses(side, limit: admission.price, price: price)
-      && !admission.range.contains(price)
+      && !isInRange(best, admission)
+  }
+
+  /// Returns whether the taker's range lets it trade with the first order of a level.
+  private func isInRange(_ level: Int32, _ admission: OrderAdmission) -> Bool {
+    admission.range.contains(book.levels[level].price)
+      || edgePrice(book.levels[level].head, admission) != nil
   }
 
   /// Checks a LIMIT or LIMIT_MAKER order: funds at the limit price, overflow of the level's total,
@@ -56,7 +62,7 @@ extension Exchange {
       }
     }
     if order.type == .limit, order.timeInForce == .fok {
-      let reason = injector.has(.fokPartial) ? nil : reasonToKill(order, admission)
+      let reason = injector.has(.fokPartial) ? nil : reasonToKill(order.side, admission)
       admission.killed = reason != nil
       admission.expiry = reason ?? admission.expiry
     }
@@ -64,12 +70,12 @@ extension Exchange {
 
   // Returns why a FOK order cannot fill completely, or `nil` if it can. A prevented match
   // would reduce or expire the taker, so it is acceptable only in mode EXPIRE_MAKER.
-  private func reasonToKill(_ order: PlaceOrder, _ admission: OrderAdmission) -> ExpiryReason? {
-    var left = order.quantity
+  func reasonToKill(_ side: Side, _ admission: OrderAdmission) -> ExpiryReason? {
+    var left = admission.quantity
     // Without a limit of matches, the levels' totals suffice, and a walk would be unbounded.
     if admission.mode == .none, !isAt(Behaviour.boundedWork) {
-      var level = bestOpposite(order.side, admission.symbol)
-      while left > 0, book.nextMaker(level, for: order.side, limit: admission.price) >= 0,
+      var level = bestOpposite(side, admission.symbol)
+      while left > 0, book.nextMaker(level, for: side, limit: admission.price) >= 0,
         admission.range.contains(book.levels[level].price)
       {
         left -= min(left, total(ofLevel: level))
@@ -77,7 +83,7 @@ extension Exchange {
       }
       return left == 0 ? nil : .unfilledFOK
     }
-    var visits = self.walk(against: order.side, admission.symbol)
+    var visits = self.walk(against: side, admission.symbol)
     while left > 0, let visit = next(&visits, for: admission) {
       if admission.mode != .none, isSelf(admission, visit.slot) {
         if admission.mode == .expireMaker { continue }
@@ -108,7 +114,6 @@ extension Exchange {
   private func checkCost(
     of quantity: Int64, within free: Int64, _ admission: OrderAdmission
   ) throws(Rejection) -> Int64 {
-    let unit = symbols.states[admission.symbol].baseUnit
     var left = quantity
     var budget = free
     var visits = self.walk(against: .buy, admission.symbol)
@@ -125,8 +130,11 @@ extension Exchange {
           }
         }
       }
-      guard let cost = Amounts.scaled(visit.price, times: traded, over: unit), cost <= budget
-      else { throw .insufficientBalance }
+      let isTrade = admission.mode == .none || !isSelf(admission, visit.slot)
+      let cost = quoteAmount(
+        visit.price, traded, admission.symbol,
+        completesOnlyBuy: isTrade && traded == left && !visit.completesOrder(traded))
+      guard let cost, cost <= budget else { throw .insufficientBalance }
       budget -= cost
       left -= traded
     }
@@ -146,7 +154,7 @@ extension Exchange {
     admission.exhaustedBook = walk.exhaustedBook
     if visits.isCutOff { admission.expiry = .matchLimitReached }
     let best = bestOpposite(order.side, symbol)
-    guard best >= 0, matchesLeft > 0, admission.range.contains(book.levels[best].price) else {
+    guard best >= 0, matchesLeft > 0, isInRange(best, admission) else {
       return
     }
     guard admission.quantity > 0, admission.quantity >= filters.minQuantity else {
@@ -169,7 +177,6 @@ extension Exchange {
     _ budget: Int64, on visits: inout BookWalk, _ admission: OrderAdmission
   ) -> (quantity: Int64, exhaustedBook: Bool) {
     let symbol = admission.symbol
-    let unit = symbols.states[symbol].baseUnit
     let step = symbols.states[symbol].filters.stepSize
     var budget = budget
     var quantity: Int64 = 0
@@ -177,10 +184,11 @@ extension Exchange {
     while let visit = next(&visits, for: admission) {
       if admission.mode == .expireMaker, isSelf(admission, visit.slot) { continue }
       price = visit.price
-      let affordable = Self.steps(budget, unit, price, step)
-      let traded = min(affordable, visit.quantity)
-      guard let cost = Amounts.scaled(price, times: traded, over: unit), cost <= budget,
-        quantity <= Amounts.amountMax - traded
+      let traded = min(affordable(at: price, budget, symbol), visit.quantity)
+      let cost = quoteAmount(
+        price, traded, symbol,
+        completesOnlyBuy: book.orders[visit.slot].side == .buy && visit.completesOrder(traded))
+      guard let cost, cost <= budget, quantity <= Amounts.amountMax - traded
       else { return (quantity, false) }
       budget -= cost
       quantity += traded
@@ -189,13 +197,6 @@ extension Exchange {
         return (quantity + more, false)
       }
     }
-    return (quantity, price == 0 || Self.steps(budget, unit, price, step) > 0)
-  }
-
-  // The base quantity, in whole steps, that `budget` buys at `price`.
-  private static func steps(_ budget: Int64, _ unit: Int64, _ price: Int64, _ step: Int64) -> Int64
-  {
-    let affordable = Amounts.scaled(budget, times: unit, over: price) ?? Amounts.amountMax
-    return affordable - affordable % step
+    return (quantity, price == 0 || affordable(at: price, budget, symbol) > 0)
   }
 }

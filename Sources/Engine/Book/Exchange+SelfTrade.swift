@@ -49,7 +49,7 @@ extension Exchange {
     var group = TradeGroupID.none
     if makerAccount != admission.account { group = shared.accounts.states[makerAccount].tradeGroup }
     if loss.maker > 0 { unlock(maker, loss.maker, makerLeft, price, admission, taker.side) }
-    Self.lose(&taker, loss.taker, id, isEnded: loss.taker > 0 && loss.taker == left, stamp)
+    Self.lose(&taker, loss.taker, id, isEnded: loss.taker == left + admission.unfunded, stamp)
     left -= loss.taker
     Self.lose(
       &book.orders[view: maker], loss.maker, id, isEnded: loss.maker == makerLeft, stamp)
@@ -68,8 +68,13 @@ extension Exchange {
     if loss.maker == makerLeft {
       expire(maker, book.orders[view: maker], stamp, &events)
     } else if loss.maker > 0 {
-      book.reduce(maker, by: loss.maker, side: taker.side.opposite)
-      if book.orders[maker].remaining == 0 { replenish(maker) }
+      // In a call, a new slice would get a later priority than the called orders that will queue behind it.
+      if symbols.states[symbol].status == .auction {
+        reduceRemainder(maker, loss.maker)
+      } else {
+        book.reduce(maker, by: loss.maker, side: taker.side.opposite)
+        replenishIfNeeded(maker)
+      }
       book.orders.markDirty(maker)
     }
   }

@@ -55,9 +55,13 @@ extension Exchange {
       return
     }
     let need: Int64
-    if taker.side == .sell || admission.price > 0 {
-      need = hold(
-        taker.side, price: admission.price, left: admission.quantity, admission.symbol)
+    if taker.side == .sell {
+      need = admission.quantity
+    } else if admission.price > 0 {
+      // A triggered stop's limit can be far beyond its funds.
+      let unit = symbols.states[admission.symbol].baseUnit
+      need =
+        Amounts.scaled(admission.price, times: admission.quantity, over: unit, up: true) ?? .max
     } else if taker.quoteOrderQuantity > 0 {
       need = taker.quoteOrderQuantity
     } else {
@@ -68,7 +72,7 @@ extension Exchange {
 
   /// Settles both legs of a trade, then charges the commissions, buyer first.
   mutating func settleDiscounted(
-    _ taker: OrderView, _ admission: OrderAdmission, _ maker: Int32, _ price: Int64,
+    _ taker: OrderView, _ admission: OrderAdmission, _ maker: Int32,
     _ quantity: Int64, _ quote: Int64, _ stamp: Int64
   ) -> TradeFees {
     let symbol = admission.symbol
@@ -76,7 +80,7 @@ extension Exchange {
     let resting = book.orders[maker].account
     var unlocked = quantity
     if !isBuyer {
-      let left = self.left(maker)
+      let (left, price) = (self.left(maker), book.orders[maker].price)
       unlocked =
         hold(.buy, price: price, left: left, symbol)
         - hold(.buy, price: price, left: left - quantity, symbol)

@@ -6,7 +6,7 @@
 // Invariants: at most one leg of a pair trades. A pair locks the larger of its legs' holds.
 // Proceeds (the base that an OPO or OPOCO list has bought) stay locked until the pending legs are
 // placed.
-// Not here: placing lists (Exchange+Lists).
+// Not here: placing lists (Exchange+Lists) and their pending legs (Exchange+PendingLegs).
 
 import Schema
 
@@ -93,7 +93,7 @@ extension Exchange {
     return view
   }
 
-  /// Cancels a list and all of its remaining legs. With a `reason`, the legs expire instead.
+  /// Cancels a list and all of its remaining legs. The `reason` decides whether the legs expire instead.
   mutating func cancel(
     list: Int32, _ cancelID: ShortText, reason: ExpiryReason = .none, _ stamp: Int64,
     _ events: inout EventBatch
@@ -114,7 +114,7 @@ extension Exchange {
       if amount > 0 { shared.ledger.release(account, heldAsset(side, symbol), amount: amount) }
       lists[list].slots[leg] = -1
       let view = end(
-        pending: slot, reason == .none ? .canceled : .expired, reason, cancelID, stamp, &events)
+        pending: slot, reason.status, reason, cancelID, stamp, &events)
       cancelled.append(Cancelled(order: view, cancelClientOrderID: cancelID))
     }
     return ListCancelled(list: end(list: list, stamp, &events), orders: cancelled)
@@ -167,76 +167,12 @@ extension Exchange {
     save(list, lists[list].updatedAt)
   }
 
-  private mutating func releaseProceeds(_ list: Int32) {
+  mutating func releaseProceeds(_ list: Int32) {
     let amount = lists[list].proceeds
     guard amount > 0 else { return }
     lists[list].proceeds = 0
     shared.ledger.release(
       lists[list].account, symbols.states[lists[list].symbol].base, amount: amount)
-  }
-
-  /// Places the pending legs after the first leg has filled.
-  mutating func placePending(_ list: Int32, _ stamp: Int64, _ events: inout EventBatch) {
-    let proceeds = lists[list].proceeds
-    releaseProceeds(list)
-    lists[list].activation = 0
-    if !lists[list].kind.hasPair { lists[list].phase = .single }
-    save(list, stamp)
-    if lists[list].kind.passesProceeds {
-      let quantity = sellable(proceeds, by: list)
-      for leg in 1..<lists[list].kind.legCount {
-        let slot = lists[list].slots[leg]
-        book.orders[slot].remaining = quantity
-        book.orders[view: slot].quantity = quantity
-        book.orders.markDirty(slot)
-      }
-    }
-    if !lists[list].kind.hasPair {
-      let slot = lists[list].slots[1]
-      enter(slot, type: book.orders[view: slot].type, stamp, &events)
-    } else {
-      placePair(list, lists[list].slots[1], lists[list].slots[2], stamp, &events)
-    }
-  }
-
-  // Returns the whole steps of the proceeds; the rest stays free. Below `Behaviour.liveFilters`, the result also
-  // satisfies the maximum of LOT_SIZE, and MARKET_LOT_SIZE if either pending leg executes at market.
-  private func sellable(_ proceeds: Int64, by list: Int32) -> Int64 {
-    let filters = symbols.states[lists[list].symbol].filters
-    var step = filters.stepSize
-    if isAt(Behaviour.liveFilters) { return proceeds - proceeds % step }
-    var most = filters.maxQuantity > 0 ? min(proceeds, filters.maxQuantity) : proceeds
-    for leg in 1..<lists[list].kind.legCount
-    where book.orders[view: lists[list].slots[leg]].type.working == .market {
-      step = filters.marketStep
-      if filters.marketMaxQuantity > 0 { most = min(most, filters.marketMaxQuantity) }
-    }
-    return most - most % step
-  }
-
-  private mutating func placePair(
-    _ list: Int32, _ above: Int32, _ below: Int32, _ stamp: Int64, _ events: inout EventBatch
-  ) {
-    let account = lists[list].account
-    let types = (book.orders[view: above].type, book.orders[view: below].type)
-    let admissions: (OrderAdmission, OrderAdmission)
-    do throws(Rejection) {
-      admissions = (
-        try evaluate(remainderCommand(above, types.0), account, stamp, slot: above),
-        try evaluate(remainderCommand(below, types.1), account, stamp, slot: below)
-      )
-    } catch {
-      halt(lists[list].symbol, after: error, &events)
-      lists[list].phase = .single
-      reject(above, stamp, &events)
-      reject(below, stamp, &events)
-      return
-    }
-    lists[list].phase = .pair
-    start(above, admissions.0, stamp, &events)
-    start(below, admissions.1, stamp, &events)
-    lockPair(list)
-    save(list, stamp)
   }
 
   mutating func lockPair(_ list: Int32) {

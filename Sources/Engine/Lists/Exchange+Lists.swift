@@ -137,7 +137,7 @@ extension Exchange {
       list: view, orders: views, fills: fills.array, counts: counts,
       preventions: preventions.array)
     runActivations(symbol, stamp, &events)
-    report(&events)
+    report(stamp, &events)
     return result
   }
 
@@ -179,13 +179,15 @@ extension Exchange {
   }
 
   mutating func cancel(
-    _ cancel: CancelOrderList, _ account: AccountIndex, _ stamp: Int64, _ events: inout EventBatch
+    _ cancel: CancelOrderList, reason: ExpiryReason, _ account: AccountIndex, _ stamp: Int64,
+    _ events: inout EventBatch
   ) throws(Rejection) -> ListCancelled {
     let list = try find(cancel, account)
     let symbol = lists[list].symbol
-    let cancelled = self.cancel(list: list, cancel.cancelClientOrderID, stamp, &events)
+    let cancelled = self.cancel(
+      list: list, cancel.cancelClientOrderID, reason: reason, stamp, &events)
     runActivations(symbol, stamp, &events)
-    report(&events)
+    report(stamp, &events)
     return cancelled
   }
 

@@ -1,12 +1,12 @@
 // Exchange+Activations: activates orders that enter the market later than the command that placed them:
 // triggered conditional orders and pending list legs.
 //
-// An activated order is checked against the price bands, the book and its funds. Below `Behaviour.liveFilters`, the
-// filters are checked again too. If it fails, it expires with reason REJECTED. An engine fault also halts the symbol,
-// so later activations wait for the operator. Later entries run the activations that exceed the budget
-// (WorkBudget). Below `Behaviour.boundedWork`, the next command on the symbol does.
+// A pending leg is checked against the book and its funds, and expires if it fails. Below `Behaviour.protectedStops`,
+// so is a triggered stop, and PERCENT_PRICE applies. Below `Behaviour.liveFilters`, all filters do. An engine fault also
+// halts the symbol, so later activations wait for the operator. Later entries run the activations that exceed the
+// budget (WorkBudget). Below `Behaviour.boundedWork`, the next command on the symbol does.
 // Invariant: an order keeps its id, its slot and its position among the account's open orders.
-// Not here: trigger conditions (SymbolTriggers).
+// Not here: trigger conditions (SymbolTriggers), executing a triggered stop (Exchange+TriggeredStops).
 
 import Schema
 
@@ -34,9 +34,9 @@ extension Exchange {
   {
     guard symbols.states[symbol].waitingOrders > 0, !isUncrossing(symbol) else { return }
     let (result, matches) = ((fills.count, preventions.count), work.matches)
-    while checkTriggers(symbol, stamp, &events), symbols.states[symbol].status == .trading,
+    while checkTriggers(symbol, stamp, &events),
       isAt(Behaviour.boundedWork) ? hasBudget : activationsRun < activationsMax,
-      let next = triggers.heaps.first(triggers[symbol].activations)?.value
+      let next = nextActivation(symbol)
     {
       work.matches = 0
       work.spend()
@@ -64,6 +64,7 @@ extension Exchange {
       $0.phase = .pending
       $0.activation = 0
     }
+    if isAt(Behaviour.protectedStops) { return runTriggered(slot, stamp, &events) }
     enter(slot, type: book.orders[view: slot].type.working, stamp, &events)
   }
 
@@ -71,7 +72,7 @@ extension Exchange {
   func hasBegun(_ slot: Int32) -> Bool { book.orders[view: slot].workingAt >= 0 }
 
   /// Puts an interrupted stop back at the front of the activation queue, and locks its funds again.
-  private mutating func interrupt(_ slot: Int32, left: Int64) {
+  mutating func interrupt(_ slot: Int32, left: Int64) {
     let record = book.orders[slot]
     book.orders[slot].remaining = left
     // Its trades may have cost more than it had locked for them.
@@ -100,16 +101,18 @@ extension Exchange {
         start(slot, admission, stamp, &events)
       }
     } catch {
-      halt(book.orders[slot].symbol, after: error, &events)
-      reject(slot, stamp, &events)
+      reject(slot, for: error, stamp, &events)
     }
   }
 
   /// Expires an order that failed validation on activation.
-  mutating func reject(_ slot: Int32, _ stamp: Int64, _ events: inout EventBatch) {
+  mutating func reject(
+    _ slot: Int32, for reason: Rejection, _ stamp: Int64, _ events: inout EventBatch
+  ) {
+    halt(book.orders[slot].symbol, after: reason, &events)
     var view = book.orders[view: slot]
     view.status = .expired
-    view.expiryReason = .rejected
+    view.expiryReason = isAt(Behaviour.protectedStops) ? reason.expiryReason : .rejected
     view.updatedAt = stamp
     expire(slot, view, stamp, &events)
   }
@@ -141,7 +144,7 @@ extension Exchange {
     view.status = .new
     view.updatedAt = stamp
     view.price = admission.price
-    if admission.phase != .working {
+    if !admission.phase.isWorking {
       if admission.phase == .following { view.extras.trailingSince = stamp }
       book.orders[view: slot] = view
       events.append(.orderTriggered(view))
@@ -151,6 +154,7 @@ extension Exchange {
     view.workingAt = stamp
     book.orders[view: slot] = view
     events.append(.orderTriggered(view))
+    if admission.phase == .called { return joinCall(slot, left: admission.quantity) }
     _ = run(slot, admission, stamp, &events)
   }
 
@@ -191,7 +195,7 @@ extension Exchange {
       isAt(Behaviour.boundedWork) ? symbols.states[admission.symbol].counters.nextTrade : 0
     withConditional(slot) {
       $0.phase = admission.phase
-      $0.activation = UInt64(since)
+      $0.activation = admission.phase == .fired ? 0 : UInt64(since)
       $0.holdPrice = admission.holdPrice
       $0.extreme = admission.extreme
     }
@@ -201,7 +205,7 @@ extension Exchange {
 
   /// Locks the funds for an order's remainder and adds it to the book.
   mutating func addToBook(_ slot: Int32, _ admission: OrderAdmission, left: Int64) {
-    let iceberg = book.orders[view: slot].extras.terms.icebergQuantity
+    let iceberg = slice(slot)
     let hidden = iceberg > 0 ? max(0, left - iceberg) : 0
     book.orders[slot].remaining = left - hidden
     book.orders[slot].price = book.orders[view: slot].price
@@ -235,6 +239,19 @@ extension Exchange {
     if view.status != .filled { events.append(.orderClosed(view, cancelClientOrderID: .empty)) }
     if let conditional, conditional.list >= 0 {
       legEnded(conditional.list, Int(conditional.leg), view.status, stamp, &events)
+    }
+  }
+}
+
+extension Rejection {
+  /// The reason that an accepted order shows if this check fails on its activation.
+  fileprivate var expiryReason: ExpiryReason {
+    switch self {
+    // Only a leg that was reduced to its funds or proceeds can be too small.
+    case .insufficientBalance, .filterLotSize, .priceTimesQuantityZero: .insufficientFunds
+    case .wouldTakeImmediately, .auctionSelfTrade: .wouldTakeLiquidity
+    case .liquidityTooLowForPeg: .insufficientLiquidity
+    default: .rejected
     }
   }
 }

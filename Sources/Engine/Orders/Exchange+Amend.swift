@@ -49,7 +49,7 @@ extension Exchange {
       expire(slot, ended, stamp, &events)
     }
     runActivations(symbol, stamp, &events)
-    report(&events)
+    report(stamp, &events)
     return result
   }
 
@@ -118,7 +118,7 @@ extension Exchange {
   }
 
   // Reduces one order and optionally changes its client order id. The caller adjusts the hold.
-  private mutating func reduceOrder(
+  mutating func reduceOrder(
     _ slot: Int32, to quantity: Int64, _ name: (text: ShortText, fingerprint: UInt64)?,
     _ stamp: Int64, _ events: inout EventBatch
   ) -> Amendment {

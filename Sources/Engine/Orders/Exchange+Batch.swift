@@ -3,7 +3,7 @@
 // Invariants: each item has the effect, events and reply of the single command, except that the
 // orders share the limits on matches and listed fills, and a mass quote keeps the open orders that it repeats.
 // A batch that is rejected as a whole changes nothing.
-// No item waits, even if an earlier one has left stops for the next entry.
+// No item waits. If an earlier one has left stops for the next entry, an item that would trade is rejected.
 // Not here: the rules for an item (Exchange+Cancels, Exchange+Orders).
 
 import Schema
@@ -35,7 +35,7 @@ extension Exchange {
         let cancelled = try cancelAll(all, sparing: spared, account, stamp, &events)
         ReplyCodec.pack(cancelled, at: stamp, into: &reply)
       } catch {
-        reject(itemOf: batch, error, &events, &reply)
+        reject(itemOf: batch, error, stamp, &events, &reply)
       }
     }
     for cancel in batch.cancels {
@@ -43,7 +43,7 @@ extension Exchange {
       do {
         try dispatch(cancel, key, stamp, &events, &reply)
       } catch {
-        reject(itemOf: batch, error, &events, &reply)
+        reject(itemOf: batch, error, stamp, &events, &reply)
       }
     }
     var listable = (fills: Self.fillsPerReplyMax, preventions: Self.fillsPerReplyMax)
@@ -62,7 +62,7 @@ extension Exchange {
       do {
         try place(item: order, &listable, key, stamp, &events, &reply)
       } catch {
-        reject(itemOf: batch, error, &events, &reply)
+        reject(itemOf: batch, error, stamp, &events, &reply)
       }
     }
   }
@@ -89,7 +89,9 @@ extension Exchange {
       let slot = try? find(nil, order.clientOrderID, order.account, order.symbol, account)
     else { return nil }
     let open = book.orders.view(slot)
-    let price = open.extras.terms.peg == .none ? open.price : open.extras.sentPrice
+    // The engine sets the price of a pegged order, and of a triggered stop-market order.
+    let isAsSent = open.extras.terms.peg == .none && open.type.working != .market
+    let price = isAsSent ? open.price : open.extras.sentPrice
     let mode = order.selfTradePrevention ?? symbols.states[symbol].selfTrade.standard
     let hasTime = order.type == .limit || order.type.working == .limit
     guard open.extras.list == .none, open.extras.terms == order.conditional,
@@ -111,6 +113,7 @@ extension Exchange {
   ) throws(Rejection) {
     let account = try unlockedTrader(key, for: order.account, at: stamp)
     finishActivations(order.symbol, stamp, &events)
+    if !triggers.backlog.isEmpty, overtakesStops(order) { throw .stopsUnfinished }
     var view = OrderView.blank
     let fingerprint = ShortText.fingerprint(order.account, order.symbol, order.clientOrderID)
     let placed = try place(order, fingerprint, account, stamp, &events, into: &view)
@@ -124,10 +127,10 @@ extension Exchange {
   }
 
   private mutating func reject(
-    itemOf batch: BatchOrders, _ reason: Rejection, _ events: inout EventBatch,
+    itemOf batch: BatchOrders, _ reason: Rejection, _ stamp: Int64, _ events: inout EventBatch,
     _ reply: inout PackedBytes
   ) {
-    if activationsRun > 0 { report(&events) }
+    if activationsRun > 0 { report(stamp, &events) }
     if let symbol = symbols.index(of: batch.symbol) { halt(symbol, after: reason, &events) }
     ReplyCodec.pack(rejected: reason, into: &reply)
   }

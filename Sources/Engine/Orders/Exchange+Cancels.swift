@@ -10,18 +10,20 @@ import Schema
 extension Exchange {
   /// Cancels an order that may belong to a list.
   mutating func cancel(
-    conditional slot: Int32, _ cancel: CancelOrder, _ stamp: Int64, _ events: inout EventBatch
+    conditional slot: Int32, _ cancel: CancelOrder, reason: ExpiryReason, _ stamp: Int64,
+    _ events: inout EventBatch
   ) -> Reply {
     let reply: Reply
     let symbol = book.orders[slot].symbol
     if let conditional = conditional(slot), conditional.list >= 0 {
       reply = .cancelledList(
-        self.cancel(list: conditional.list, cancel.cancelClientOrderID, stamp, &events))
+        self.cancel(
+          list: conditional.list, cancel.cancelClientOrderID, reason: reason, stamp, &events))
     } else {
-      reply = .cancelled(end(slot, cancel.cancelClientOrderID, stamp, &events))
+      reply = .cancelled(end(slot, cancel.cancelClientOrderID, reason: reason, stamp, &events))
     }
     runActivations(symbol, stamp, &events)
-    report(&events)
+    report(stamp, &events)
     return reply
   }
 
@@ -33,7 +35,8 @@ extension Exchange {
 
   /// Cancels the account's open orders on a symbol, except for `spared`, which must be open and in no list.
   mutating func cancelAll(
-    _ cancel: CancelAllOrders, sparing spared: [OrderID] = [], _ account: AccountIndex,
+    _ cancel: CancelAllOrders, sparing spared: [OrderID] = [], reason: ExpiryReason = .none,
+    _ account: AccountIndex,
     _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let symbol = symbols.index(of: cancel.symbol) else { throw .symbolUnknown }
@@ -50,18 +53,18 @@ extension Exchange {
       }
       if let conditional = conditional(slot), conditional.list >= 0 {
         let list = self.cancel(
-          list: conditional.list, cancel.cancelClientOrderID, stamp, &events)
+          list: conditional.list, cancel.cancelClientOrderID, reason: reason, stamp, &events)
         all.append(contentsOf: list.orders)
         ended.append(list.list)
       } else {
-        all.append(end(slot, cancel.cancelClientOrderID, stamp, &events))
+        all.append(end(slot, cancel.cancelClientOrderID, reason: reason, stamp, &events))
       }
       // Cancelling a list can close several orders, so restart from the oldest remaining one.
       slot = shared.accounts.openOrderList(account, symbol).head
     }
     work.spend(all.count)
     runActivations(symbol, stamp, &events)
-    report(&events)
+    report(stamp, &events)
     return .cancelledAll(all, lists: ended)
   }
 
@@ -104,23 +107,25 @@ extension Exchange {
 
   /// Cancels an order that belongs to no list.
   mutating func end(
-    _ slot: Int32, _ cancelID: ShortText, _ stamp: Int64, _ events: inout EventBatch
+    _ slot: Int32, _ cancelID: ShortText, reason: ExpiryReason = .none, _ stamp: Int64,
+    _ events: inout EventBatch
   ) -> Cancelled {
     var view = book.orders.view(slot)
-    end(slot, &view, cancelID, stamp, &events)
+    end(slot, &view, cancelID, reason: reason, stamp, &events)
     return Cancelled(order: view, cancelClientOrderID: cancelID)
   }
 
   /// Cancels the order in `slot`. `view` must be its current state and is updated in place.
   mutating func end(
-    _ slot: Int32, _ view: inout OrderView, _ cancelID: ShortText, _ stamp: Int64,
+    _ slot: Int32, _ view: inout OrderView, _ cancelID: ShortText, reason: ExpiryReason = .none,
+    _ stamp: Int64,
     _ events: inout EventBatch
   ) {
     let record = book.orders[slot]
     if !injector.has(.cancelKeepsHold) {
       shared.ledger.release(record.account, heldAsset(view.side, record.symbol), amount: held(slot))
     }
-    view.status = .canceled
+    (view.status, view.expiryReason) = (.canceled, reason)
     view.updatedAt = stamp
     close(slot, side: view.side, stamp)
     events.noteClosed(&view, cancelID)

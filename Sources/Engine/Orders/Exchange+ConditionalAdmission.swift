@@ -12,39 +12,48 @@ extension Exchange {
     _ order: PlaceOrder, _ admission: inout OrderAdmission, _ stamp: Int64
   ) throws(Rejection) {
     let symbol = admission.symbol
-    let side = order.conditional.peg == .primary ? order.side : order.side.opposite
-    var level = bestOpposite(side.opposite, symbol)
-    for _ in 0..<(order.conditional.pegLevels ?? 0) where level >= 0 {
-      level = book.levels[level].worse
+    guard let price = pegPrice(order.side, order.conditional, symbol) else {
+      throw .liquidityTooLowForPeg
     }
-    guard level >= 0 else { throw .liquidityTooLowForPeg }
     var pegged = order
-    pegged.price = book.levels[level].price
+    pegged.price = price
     let unit = symbols.states[symbol].baseUnit
     let filters = symbols.states[symbol].filters
     try (admission.isAccepted ? filters.unbounded : filters).checkLimitOrder(pegged, baseUnit: unit)
     admission.price = pegged.price
+    if admission.isAccepted, isAt(Behaviour.protectedStops) { return }
     try checkPercentPrice(pegged.price, order.side, symbol, stamp)
     if admission.isAccepted { return }
     try symbols.assetLimits(symbol).check(
       quantity: order.quantity, notional: pegged.notional(baseUnit: unit, referencePrice: nil))
   }
 
-  /// Checks that a stop-loss or take-profit order would not trigger immediately, and that the
-  /// account can fund it.
+  /// Returns the price of the level to which an order is pegged, or `nil` if the book has no such level.
+  func pegPrice(_ side: Side, _ terms: ConditionalTerms, _ symbol: SymbolIndex) -> Int64? {
+    var level = bestOpposite(terms.peg == .primary ? side.opposite : side, symbol)
+    for _ in 0..<(terms.pegLevels ?? 0) where level >= 0 { level = book.levels[level].worse }
+    return level < 0 ? nil : book.levels[level].price
+  }
+
+  /// Checks that the account can fund a stop-loss or take-profit order. If the last price meets its stop price, a new
+  /// order is rejected, and a pending leg triggers.
   func plan(stop order: PlaceOrder, _ admission: inout OrderAdmission) throws(Rejection) {
     let symbol = admission.symbol
     let stop = order.conditional.stopPrice
     let last = symbols.states[symbol].counters.lastPrice
-    if stop > 0, last > 0 {
-      let isMet = order.type.triggersAbove(order.side) ? last >= stop : last <= stop
-      guard !isMet else { throw .wouldTriggerImmediately }
+    let isMet =
+      stop > 0 && last > 0 && (order.type.triggersAbove(order.side) ? last >= stop : last <= stop)
+    guard !isMet || admission.isAccepted && isAt(Behaviour.protectedStops) else {
+      throw .wouldTriggerImmediately
     }
-    admission.phase = stop > 0 ? .waiting : .following
-    if stop == 0 {
-      admission.extreme = last
+    if stop > 0, !isMet {
+      admission.phase = .waiting
+    } else if order.conditional.trailingDelta > 0 {
+      (admission.phase, admission.extreme) = (.following, last)
+    } else {
+      admission.phase = .fired
     }
-    let price = try holdPrice(order, stop > 0 ? stop : last)
+    guard let price = holdPrice(order, symbol) else { throw .quantityTooLarge }
     admission.holdPrice = price
     let unit = symbols.states[symbol].baseUnit
     guard let most = Amounts.scaled(price, times: order.quantity, over: unit, up: true),
@@ -56,14 +65,12 @@ extension Exchange {
     }
   }
 
-  // Returns the price for a BUY's hold: its limit price if it has one, otherwise `anchor` (the stop
-  // price or last price) raised by the trailing delta.
-  private func holdPrice(_ order: PlaceOrder, _ anchor: Int64) throws(Rejection) -> Int64 {
+  /// Returns the price for a waiting BUY's hold: its limit price if it has one, otherwise the stop price or the last
+  /// price, raised by the trailing delta. Returns `nil` if that overflows.
+  func holdPrice(_ order: PlaceOrder, _ symbol: SymbolIndex) -> Int64? {
     if order.type.working != .market, order.price > 0 { return order.price }
+    let (stop, last) = (order.conditional.stopPrice, symbols.states[symbol].counters.lastPrice)
     let factor = 10_000 + Int64(order.conditional.trailingDelta)
-    guard let price = Amounts.scaled(anchor, times: factor, over: 10_000, up: true) else {
-      throw .quantityTooLarge
-    }
-    return price
+    return Amounts.scaled(stop > 0 ? stop : last, times: factor, over: 10_000, up: true)
   }
 }

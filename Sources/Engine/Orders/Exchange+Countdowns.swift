@@ -153,10 +153,11 @@ extension Exchange {
           break
         }
         left -= 1
+        let reason: ExpiryReason = isAt(Behaviour.protectedStops) ? .countdownCanceled : .none
         if let conditional = conditional(slot), conditional.list >= 0 {
-          _ = cancel(list: conditional.list, Self.countdownName, stamp, &events)
+          _ = cancel(list: conditional.list, Self.countdownName, reason: reason, stamp, &events)
         } else {
-          _ = end(slot, Self.countdownName, stamp, &events)
+          _ = end(slot, Self.countdownName, reason: reason, stamp, &events)
         }
         slot = shared.accounts.openOrderList(due.account, symbol).head
       }

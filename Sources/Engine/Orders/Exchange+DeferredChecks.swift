@@ -7,15 +7,17 @@
 import Schema
 
 extension Exchange {
-  /// Validates the terms of an accepted order on its activation. Of the symbol's rules, only the price bands apply,
-  /// and PERCENT_PRICE only until the order has begun to match.
+  /// Validates the terms of an accepted order on its activation. Of the symbol's rules, only the price bands apply.
+  /// PERCENT_PRICE does so only below `Behaviour.protectedStops`, until the order has begun to match.
   func terms(
     ofAccepted order: PlaceOrder, hasBegun: Bool, _ account: AccountIndex, _ symbol: SymbolIndex,
     _ stamp: Int64
   ) throws(Rejection) -> OrderAdmission {
     let needed = try symbols.states[symbol].filters.unbounded.check(
       order, baseUnit: symbols.states[symbol].baseUnit, referencePrice: nil)
-    if order.type.working != .market, order.hasKnownPrice, !hasBegun {
+    if order.type.working != .market, order.hasKnownPrice, !hasBegun,
+      !isAt(Behaviour.protectedStops)
+    {
       try checkPercentPrice(order.price, order.side, symbol, stamp)
     }
     var admission = OrderAdmission(order, account, symbol, needed: needed)

@@ -15,7 +15,7 @@ extension Exchange {
     let admission = try admit(order, fingerprint, account, stamp)
     let placed = execute(order, admission, stamp, &events, into: &view)
     runActivations(admission.symbol, stamp, &events)
-    report(&events)
+    report(stamp, &events)
     return placed
   }
 
@@ -26,11 +26,13 @@ extension Exchange {
   ) throws(Rejection) -> OrderAdmission {
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
     let status = symbols.states[symbol].status
-    if status != .trading, !injector.has(.statusIgnored) { try order.check(status: status) }
+    if status != .trading, !injector.has(.statusIgnored) {
+      try order.check(status: status, behaviour: settings.behaviour)
+    }
     try order.checkFeatures(disabled: shared.settings.disabledFeatures)
     var admission = try terms(of: order, account, symbol, stamp)
     try checkRules(order, account, symbol, stamp)
-    admission.range = executionRange(order.side, symbol, stamp)
+    limitRange(order.side, &admission, stamp)
     admission.mode = try symbols.states[symbol].selfTrade.mode(of: order)
     try checkCounts(account, symbol, rests: admission.rests, stamp)
     if !order.conditional.isPlain {
@@ -40,11 +42,7 @@ extension Exchange {
     try checkID(order, fingerprint, account, symbol, stamp)
     if injector.has(.strategyMatters), order.strategyID != 0 { admission.rests = false }
     try checkConsistency(admission, order.side)
-    if status == .auction {
-      try plan(call: order, &admission)
-    } else {
-      try plan(order, &admission, stamp)
-    }
+    try plan(order, &admission, stamp)
     if injector.has(.bookCrossed), order.type == .limit, admission.rests { admission.killed = true }
     return admission
   }
@@ -54,9 +52,6 @@ extension Exchange {
     _ order: PlaceOrder, _ account: AccountIndex, _ stamp: Int64, slot: Int32 = -1
   ) throws(Rejection) -> OrderAdmission {
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
-    if injector.has(.activationFault), slot >= 0, order.symbol == injectedSymbol {
-      throw .engineFault
-    }
     var admission: OrderAdmission
     if slot >= 0, isAt(Behaviour.liveFilters), !injector.has(.filtersRechecked) {
       admission = try terms(ofAccepted: order, hasBegun: hasBegun(slot), account, symbol, stamp)
@@ -64,9 +59,9 @@ extension Exchange {
       admission = try terms(of: order, account, symbol, stamp)
       try checkRules(order, account, symbol, stamp, excluding: slot)
     }
-    admission.range = executionRange(order.side, symbol, stamp)
+    limitRange(order.side, &admission, stamp)
     admission.mode = order.selfTradePrevention ?? symbols.states[symbol].selfTrade.standard
-    try checkConsistency(admission, order.side)
+    try slot < 0 ? checkConsistency(admission, order.side) : checkActivation(admission, order.side)
     try plan(order, &admission, stamp)
     return admission
   }
@@ -83,6 +78,7 @@ extension Exchange {
         try symbols.states[symbol].filters.check(
           order, baseUnit: unit, referencePrice: symbols.referencePrice(symbol, at: stamp))
       }
+    try order.checkSlice(baseUnit: unit, behaviour: settings.behaviour)
     return OrderAdmission(order, account, symbol, needed: needed)
   }
 
@@ -105,6 +101,9 @@ extension Exchange {
       if order.conditional.peg != .none {
         try peg(order, &admission, stamp)
         admission.needed = -1
+      }
+      if symbols.states[admission.symbol].status == .auction {
+        return try plan(call: order, &admission)
       }
       try plan(limit: order, &admission)
     case .market: try plan(market: order, &admission)

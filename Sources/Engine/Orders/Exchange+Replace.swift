@@ -18,9 +18,9 @@ extension Exchange {
       throw .combinationNotSupported
     }
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
-    guard symbols.states[symbol].status == .trading else {
-      throw symbols.states[symbol].status.orderRejection
-    }
+    let status = symbols.states[symbol].status
+    guard status == .trading || order.type.waitsForPrice else { throw status.orderRejection }
+    try order.check(status: status, behaviour: settings.behaviour)
     try shared.checkFeature(.cancelReplace)
     try order.checkFeatures(disabled: shared.settings.disabledFeatures)
     if replace.mode == .allOrNothing {
@@ -41,7 +41,7 @@ extension Exchange {
       slot = try find(replace.cancel, account)
     } catch {
       let replaced = withoutCancel(replace, error, overLimit, account, stamp, &events)
-      report(&events)
+      report(stamp, &events)
       return .replaced(replaced)
     }
     if isAt(Behaviour.atomicReplace), overLimit == nil {
@@ -112,7 +112,7 @@ extension Exchange {
       events.append(.orderRejected(rejectedView(replace.order, symbol, stamp), reason: reason))
     }
     runActivations(symbol, stamp, &events)
-    report(&events)
+    report(stamp, &events)
     return .replaced(Replaced(cancel: cancelled, order: placed))
   }
 

@@ -13,11 +13,13 @@ struct OrderAdmission {
   var fingerprint: UInt64 = 0
   /// Base quantity that may trade.
   var quantity: Int64
+  /// The further quantity of a triggered stop that its owner cannot pay for.
+  var unfunded: Int64 = 0
   /// The limit or pegged price, or 0 for MARKET.
   var price: Int64
   /// The prices at which the order may trade.
   var range = PriceRange.open
-  /// The reference price if `range` is the volatility band and the order can start a halt, and otherwise 0.
+  /// The price that `range` surrounds if it is the volatility band, and otherwise 0.
   var bandReference: Int64 = 0
   /// Whether the remainder rests in the book after matching.
   var rests: Bool

@@ -111,7 +111,7 @@ struct OrderDetail {
   @inline(__always)
   mutating func fill(_ quantity: Int64, _ quote: Int64, isDone: Bool, _ stamp: Int64) {
     executed += quantity
-    executedQuote += quote
+    executedQuote = Amounts.saturatingSum(executedQuote, quote)
     status = isDone ? .filled : .partiallyFilled
     updatedAt = stamp
   }

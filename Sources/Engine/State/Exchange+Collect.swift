@@ -13,6 +13,7 @@ extension Exchange {
   ///
   /// - Complexity: O(changed rows).
   public mutating func collectRows(into batch: inout RowBatch) {
+    collectAnchors()
     batch.take(&shared.writer.batch)
     collectBalances(&batch)
     collectOrders(&batch)

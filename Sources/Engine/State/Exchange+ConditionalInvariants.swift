@@ -69,7 +69,7 @@ extension Exchange {
       let own = triggers[symbol]
       var heaps: [(Heaps.Heap, OrderPhase)] = [
         (own.above, .waiting), (own.below, .waiting), (own.triggered, .fired),
-        (own.activations, .fired),
+        (own.activations, .fired), (own.continuousActivations, .fired),
       ]
       for side in Side.allCases {
         heaps += triggers.heaps.values(own[trailing: side].byExtreme).map {

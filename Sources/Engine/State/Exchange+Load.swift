@@ -24,6 +24,7 @@ extension Exchange {
     try shared.audit.load(rows, &shared.writer)
     try loadBalances(rows)
     try loadCounters(rows)
+    try loadAnchors(rows)
     try loadUncrossingPrices(rows)
     try loadUncheckedPrices(rows)
     try loadTrailingGroups(rows) { try $0.loadOrders(rows) }

@@ -46,6 +46,8 @@ struct PriceBucket {
   var minute: Int64 = 0
   var quote: UInt128 = 0
   var base: UInt128 = 0
+  /// The highest trade price, or 0 if the minute has a trade from below `Behaviour.fairRounding`.
+  var high: Int64 = 0
   var hash = RowTag()
 }
 
@@ -155,16 +157,21 @@ enum RowValues {
   }
 
   static func bucket(_ bucket: PriceBucket, into packer: inout Packer) {
-    packer.u8(version)
+    packer.u8(bucket.high == 0 ? 1 : 2)
     packer.i64(bucket.minute)
     packer.u128(bucket.quote)
     packer.u128(bucket.base)
+    if bucket.high != 0 { packer.i64(bucket.high) }
   }
 
   static func bucket(_ value: [UInt8]) throws(WireError) -> PriceBucket {
     var v = ByteReader(value)
-    try v.rowVersion()
-    let bucket = PriceBucket(minute: try v.i64(), quote: try v.u128(), base: try v.u128())
+    let version = try v.rowVersion(upTo: 2)
+    var bucket = PriceBucket(minute: try v.i64(), quote: try v.u128(), base: try v.u128())
+    if version > 1 {
+      bucket.high = try v.i64()
+      guard bucket.high > 0 else { throw .invalid("average price row") }
+    }
     try v.finish()
     return bucket
   }

@@ -1,10 +1,10 @@
 // Exchange+Rules: checks new orders against price bands and against asset, position and
 // exchange-wide limits.
 //
-// All checks are read-only. Price bands surround the current reference price: the average over
-// `averagePriceMinutes`, or the last price. Before the first trade, the bands do not apply.
+// All checks are read-only. Price bands surround a protected market's anchor, and otherwise the reference
+// price: the average over `averagePriceMinutes`, or the last price. Without that price, the bands do not apply.
 // Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (Schema's SymbolFilters+Checks), order rate limits
-// (AccountTable), volatility halts (Exchange+Calls).
+// (AccountTable), volatility halts (Exchange+Halts).
 
 import Schema
 
@@ -16,27 +16,38 @@ extension Exchange {
     let rules = symbols.states[symbol].filters.rules
     let own = side == .buy ? rules.percentPriceBid : rules.percentPriceAsk
     if rules.percentPrice.isOpen, own.isOpen { return }
-    guard let reference = symbols.referencePrice(symbol, at: stamp), reference > 0 else { return }
+    let anchor = symbols[anchor: symbol]
+    guard let reference = anchor?.price ?? symbols.referencePrice(symbol, at: stamp), reference > 0
+    else { return }
+    if let anchor {
+      // The filter must not reject the orders that would move the anchor to the real price.
+      let collars = max(anchor.staleMinutes, isInVolatilityCall(symbol) ? anchor.extensions + 2 : 0)
+      if collars > 0,
+        Collar.range(collars - 1, band: rules.volatilityBand, around: reference).contains(price)
+      {
+        return
+      }
+    }
     guard rules.percentPrice.range(around: reference).contains(price) else {
       throw .filterPercentPrice
     }
     guard own.range(around: reference).contains(price) else { throw .filterPercentPriceBySide }
   }
 
-  /// Returns the prices at which a taker on `side` may trade (the PRICE_RANGE execution rule). The
-  /// range is fixed when matching starts.
+  /// Sets the prices at which a taker on `side` may trade: the volatility band of a protected market, or the PRICE_RANGE
+  /// execution rule, which is always wider. The range is fixed when matching starts.
   @inline(__always)
-  func executionRange(_ side: Side, _ symbol: SymbolIndex, _ stamp: Int64) -> PriceRange {
-    symbols.states[symbol].hasRules ? configuredRange(side, symbol, stamp) : .open
+  func limitRange(_ side: Side, _ admission: inout OrderAdmission, _ stamp: Int64) {
+    if symbols.states[admission.symbol].hasRules { limitRange(byRules: side, &admission, stamp) }
   }
 
-  private func configuredRange(_ side: Side, _ symbol: SymbolIndex, _ stamp: Int64) -> PriceRange {
+  private func limitRange(byRules side: Side, _ admission: inout OrderAdmission, _ stamp: Int64) {
+    let symbol = admission.symbol
+    if symbols.states[symbol].isProtected { return limitToBand(side, &admission) }
     let band = symbols.states[symbol].filters.rules.execution(side)
-    if band.isOpen { return .open }
-    guard let reference = symbols.referencePrice(symbol, at: stamp), reference > 0 else {
-      return .open
-    }
-    return band.range(around: reference)
+    guard !band.isOpen, let reference = symbols.referencePrice(symbol, at: stamp), reference > 0
+    else { return }
+    admission.range = band.range(around: reference)
   }
 
   /// Checks MAX_POSITION: the free and locked base balance plus the remainder of all BUY orders,

@@ -10,16 +10,17 @@ extension Exchange {
   /// The time from which `passTime` has work to do, if any.
   public var nextDeadline: Int64? {
     if hasUnfinishedWork { return 0 }
-    let deadline = min(nextCountdown ?? .max, symbols.deadline)
+    let deadline = min(nextCountdown ?? .max, symbols.deadline, symbols.anchors.deadline)
     return deadline == .max ? nil : deadline
   }
 
-  /// Makes the changes that are due at `stamp`: expired countdowns, delistings, planned calls, indications and
-  /// triggered stops. Call this once per log entry, before applying its requests.
+  /// Makes the changes that are due at `stamp`: anchors, expired countdowns, delistings, planned calls, indications
+  /// and triggered stops. Call this once per log entry, before applying its requests.
   ///
   /// - Complexity: O(1) if nothing is due.
   public mutating func passTime(to stamp: Int64, _ events: inout EventBatch) {
     work.beginEntry()
+    if symbols.anchors.deadline <= stamp { moveAnchors(stamp) }
     if !work.uncrossing.isEmpty { continueUncrossing(stamp, &events) }
     if min(countdowns.first?.deadline ?? .max, symbols.deadline) <= stamp {
       makeDueChanges(stamp, &events)
@@ -38,14 +39,14 @@ extension Exchange {
       if isDelisting(symbol, stamp) {
         continueDelisting(symbol, &budget, stamp, &events)
       } else if symbols.states[symbol].status == .auction {
-        indicate(symbol, clearing(symbol, stamp))
+        advanceCall(symbol, stamp, &events)
       } else if let call = symbols[schedule: symbol].auction {
         // The call gets its whole duration even if the cluster was down at its start.
         schedule(CallPeriod(duration: call.ends - call.begins), symbol, stamp, &events)
       }
     }
     expireCountdowns(stamp, &events)
-    report(&events)
+    report(stamp, &events)
   }
 
   // MARK: Status
@@ -63,9 +64,14 @@ extension Exchange {
     guard set.status != .trading || symbols.calls[Int(symbol)].count == 0 else {
       throw .auctionRequired
     }
+    let wasDelisted = symbols.states[symbol].status == .break
     setStatus(symbol, set.status, &events)
+    if wasDelisted, anchorPrice(symbol) == 0 {
+      setAnchor(symbol, to: symbols.referencePrice(symbol, at: stamp) ?? 0, stamp)
+    }
+    watchQuotes(symbol, stamp)
     resumeActivations(symbol, stamp, &events)
-    report(&events)
+    report(stamp, &events)
     return .done
   }
 
@@ -79,6 +85,12 @@ extension Exchange {
     symbols.setStatus(symbol, status)
     symbols[schedule: symbol].auction = call
     if status != .auction { indicate(symbol, nil) }
+    if var anchor = symbols[anchor: symbol] {
+      if status == .break, !wasDelisted { anchor.price = 0 }
+      if call?.cause != .extendedVolatility { anchor.extensions = 0 }
+      anchor.uncrossedSince = 0
+      symbols[anchor: symbol] = anchor
+    }
     if isAt(Behaviour.auctions), wasDelisted != (status == .break) { findPriceRoutes() }
     publishSymbol(symbol, &events)
   }
@@ -106,7 +118,7 @@ extension Exchange {
       symbols.expiring[symbol] = open
       var budget = countdownCancelsMax
       continueDelisting(symbol, &budget, stamp, &events)
-      report(&events)
+      report(stamp, &events)
       return .delisted(orders: UInt32(open.count))
     }
     guard !isDelisting(symbol, stamp) else { throw .delistingUnfinished }

@@ -23,6 +23,8 @@ struct SymbolState {
   var filters: SymbolFilters
   /// Whether any of `filters.rules` is enabled.
   var hasRules = false
+  /// Whether the symbol has a `PriceAnchor`.
+  var isProtected = false
   var status: SymbolStatus
   var selfTrade = SelfTradeRules.all
   var offersDiscount = false
@@ -55,6 +57,7 @@ struct SymbolTable: ~Copyable {
   private(set) var infos: [SymbolInfo] = []
   /// The orders that wait for each symbol's call auction.
   var calls: [CallBook] = []
+  var anchors = AnchorTable()
   /// The symbols that have a call or a delisting time, in ascending order.
   private(set) var scheduled: [SymbolIndex] = []
   /// The earliest `deadline(of:)` of all symbols.
@@ -129,6 +132,7 @@ struct SymbolTable: ~Copyable {
       bucketOwners.append((index, number))
     }
     calls.append(CallBook())
+    anchors.addSymbol()
     reschedule(index)
   }
 
@@ -234,7 +238,7 @@ extension SymbolTable {
     let first = Int(states[index].buckets)
     for at in first..<first + Int(states[index].filters.averagePriceMinutes)
     where buckets[at].base > 0 {
-      (buckets[at].quote, buckets[at].base) = (0, 0)
+      (buckets[at].quote, buckets[at].base, buckets[at].high) = (0, 0, 0)
       markBucket(at)
     }
   }
@@ -249,7 +253,7 @@ extension SymbolTable {
   /// Records a trade at `stamp` for the symbol's average price.
   @inline(__always)
   mutating func recordTrade(
-    _ index: SymbolIndex, price: Int64, base: Int64, quote: Int64, stamp: Int64
+    _ index: SymbolIndex, price: Int64, base: Int64, quote: Int64, stamp: Int64, keepsHigh: Bool
   ) {
     states[index].counters.lastPrice = price
     let width = states[index].filters.averagePriceMinutes
@@ -260,8 +264,10 @@ extension SymbolTable {
     let at = Int(bucket)
     if buckets[at].minute != minute {
       buckets[at].minute = minute
-      buckets[at].quote = 0
-      buckets[at].base = 0
+      (buckets[at].quote, buckets[at].base, buckets[at].high) = (0, 0, 0)
+    }
+    if keepsHigh, buckets[at].base == 0 || buckets[at].high > 0 {
+      buckets[at].high = max(buckets[at].high, price)
     }
     buckets[at].quote += UInt128(UInt64(quote))
     buckets[at].base += UInt128(UInt64(base))
@@ -277,19 +283,22 @@ extension SymbolTable {
     let minute = stamp / Self.minute
     var quote: UInt128 = 0
     var base: UInt128 = 0
+    var high: Int64 = 0
     for i in 0..<Int(width) {
       let bucket = buckets[Int(states[index].buckets) + i]
       let (age, overflow) = minute.subtractingReportingOverflow(bucket.minute)
       if overflow || age < 0 || age >= width { continue }
       quote &+= bucket.quote
       base &+= bucket.base
+      if bucket.base > 0 { high = max(high, bucket.high == 0 ? .max : bucket.high) }
     }
     let unit = UInt128(UInt64(states[index].baseUnit))
     let (product, overflow) = quote.multipliedReportingOverflow(by: unit)
     guard base > 0, !overflow, let price = Int64(exactly: product / base) else {
       return counters.lastPrice
     }
-    return price
+    // Tiny fills that round up must not lift the average above every trade.
+    return min(price, high)
   }
 
   /// Returns the calendar minutes since the last trade, or `nil` if the symbol has no price

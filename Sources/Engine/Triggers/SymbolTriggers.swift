@@ -21,14 +21,20 @@ struct SymbolTriggers {
   let triggered: Heaps.Heap
   /// Order slots, and the complements of list slots, by activation number.
   let activations: Heaps.Heap
+  /// The same for activations that cannot take part in a call, and so wait for its end.
+  let continuousActivations: Heaps.Heap
   var prices = UncheckedPrices()
   private var trailingBuys: TrailingStops
   private var trailingSells: TrailingStops
 
   init(_ heaps: inout Heaps) {
     (above, below, unarmed) = (heaps.make(), heaps.make(), heaps.make())
-    (triggered, activations) = (heaps.make(), heaps.make())
+    (triggered, activations, continuousActivations) = (heaps.make(), heaps.make(), heaps.make())
     (trailingBuys, trailingSells) = (TrailingStops(&heaps), TrailingStops(&heaps))
+  }
+
+  func activations(joiningCall: Bool) -> Heaps.Heap {
+    joiningCall ? activations : continuousActivations
   }
 
   subscript(trailing side: Side) -> TrailingStops {
@@ -76,8 +82,22 @@ extension Exchange {
     let (symbol, number) = (lists[list].symbol, Int64(clamping: lists[list].activation))
     triggers.open(symbol)
     symbols.states[symbol].waitingOrders += 1
-    lists[list].node = triggers.heaps.insert(
-      ~list, key: (number, 0), into: triggers[symbol].activations)
+    let heap = triggers[symbol].activations(joiningCall: !pendingStops(list).isEmpty)
+    lists[list].node = triggers.heaps.insert(~list, key: (number, 0), into: heap)
+  }
+
+  /// Returns the first activation that can run in the symbol's status: an order slot, or the complement of a list slot.
+  func nextActivation(_ symbol: SymbolIndex) -> Int32? {
+    let first = triggers.heaps.first(triggers[symbol].activations)
+    guard symbols.states[symbol].status == .trading else {
+      let joinsCall =
+        symbols.states[symbol].status == .auction && symbols.states[symbol].isProtected
+      return joinsCall ? first?.value : nil
+    }
+    guard let other = triggers.heaps.first(triggers[symbol].continuousActivations) else {
+      return first?.value
+    }
+    return first.map { $0.key < other.key ? $0.value : other.value } ?? other.value
   }
 
   /// Removes an order from the call or from the triggers.
@@ -114,7 +134,8 @@ extension Exchange {
     if state.phase == .fired, number == 0 {
       place = (triggers[symbol].triggered, injector.has(.activationsReversed) ? -id : id)
     } else if state.phase == .fired {
-      place = (triggers[symbol].activations, number)
+      let mayRest = book.orders[view: slot].timeInForce == .gtc
+      place = (triggers[symbol].activations(joiningCall: mayRest), number)
     } else if number > triggers[symbol].prices.first?.trade ?? .max {
       place = (triggers[symbol].unarmed, number)
     } else if state.phase == .following {
@@ -144,7 +165,25 @@ extension Exchange {
     addToHeap(slot)
   }
 
-  mutating func fire(_ slot: Int32) { repark(slot) { ($0.phase, $0.activation) = (.fired, 0) } }
+  /// Marks an order as triggered. A trailing order keeps its `extreme`, from which its trigger price follows.
+  mutating func fire(_ slot: Int32, extreme: Int64 = 0) {
+    let keepsExtreme = isAt(Behaviour.protectedStops)
+    repark(slot) {
+      ($0.phase, $0.activation) = (.fired, 0)
+      if keepsExtreme { $0.extreme = extreme }
+    }
+  }
+
+  /// Returns the price at which a triggered order was due to trigger.
+  func triggerPrice(_ slot: Int32) -> Int64 {
+    let (terms, record) = (book.orders[view: slot].extras.terms, book.orders[slot])
+    guard terms.trailingDelta > 0 else { return terms.stopPrice }
+    guard let extreme = conditional(slot)?.extreme, extreme > 0 else {
+      return symbols.states[record.symbol].counters.lastPrice
+    }
+    return Int64(
+      clamping: record.side.threshold(Int64(terms.trailingDelta), from: extreme).magnitude)
+  }
 
   /// Queues the orders that the recorded trade prices trigger. Returns `false` if the budget has run out first.
   mutating func checkTriggers(_ symbol: SymbolIndex, _ stamp: Int64, _ events: inout EventBatch)

@@ -51,14 +51,18 @@ struct TrailingGroup {
 
   /// Returns the `favour` at or below which an order with `delta` basis points triggers.
   fileprivate func threshold(_ delta: Int64) -> Int128 {
-    guard extreme > 0 else { return -Int128.max }
-    return side == .sell
-      ? Int128(extreme) * Int128(10_000 - delta) / 10_000
-      : -((Int128(extreme) * Int128(10_000 + delta) + 9_999) / 10_000)
+    extreme > 0 ? side.threshold(delta, from: extreme) : -Int128.max
   }
 }
 
 extension Side {
+  /// Returns the `favour` of the price that is `delta` basis points worse than `extreme`.
+  func threshold(_ delta: Int64, from extreme: Int64) -> Int128 {
+    self == .sell
+      ? Int128(extreme) * Int128(10_000 - delta) / 10_000
+      : -((Int128(extreme) * Int128(10_000 + delta) + 9_999) / 10_000)
+  }
+
   /// Maps prices to numbers that rise as the price improves for this side. Any price improves on 0.
   fileprivate func favour(_ price: Int64) -> Int64 {
     price == 0 ? .min : self == .sell ? price : -price
@@ -121,7 +125,7 @@ extension Exchange {
       favour <= triggers.groups[group].threshold(order.0)
     {
       guard hasBudget else { return false }
-      fire(slot)
+      fire(slot, extreme: triggers.groups[group].extreme)
     }
     // A sweep moves the extremes only once, at its best price.
     if let next = triggers[symbol].prices.second, side.favour(next.price) > favour { return true }

@@ -156,6 +156,15 @@ extension Exchange {
     }
   }
 
+  /// Returns whether an item of a batch would trade ahead of triggered stops.
+  func overtakesStops(_ order: PlaceOrder) -> Bool {
+    guard isAt(Behaviour.protectedStops), let symbol = symbols.index(of: order.symbol) else {
+      return false
+    }
+    return symbols.states[symbol].status == .trading && hasTriggerWork(symbol)
+      && mayTake([order], symbol)
+  }
+
   /// Returns whether a command ends a call, or only cancels orders that are open.
   private func isUrgent(_ command: Command, _ account: AccountIndex, _ symbol: SymbolIndex) -> Bool
   {

@@ -89,8 +89,7 @@ extension Exchange {
     guard symbols.states[symbol].waitingOrders > 0, !isUncrossing(symbol) else { return false }
     return triggers[symbol].prices.first != nil
       || triggers.heaps.first(triggers[symbol].triggered) != nil
-      || symbols.states[symbol].status == .trading
-        && triggers.heaps.first(triggers[symbol].activations) != nil
+      || nextActivation(symbol) != nil
   }
 
   /// Adds the symbol to the backlog if it has unfinished work.
@@ -114,6 +113,6 @@ extension Exchange {
       work.allow(max(1, share / busy.count))
       resumeActivations(symbol, stamp, &events)
     }
-    report(&events)
+    report(stamp, &events)
   }
 }

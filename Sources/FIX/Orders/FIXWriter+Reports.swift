@@ -59,7 +59,12 @@ extension FIXWriter {
     if order.extras.prevented > 0 { prevention(report, symbol) }
     // The raw values are Binance's.
     // A client that validates messages would reject a value that Binance does not define.
-    let reason = order.expiryReason == .matchLimitReached ? .exchangeCanceled : order.expiryReason
+    let reason: ExpiryReason =
+      switch order.expiryReason {
+      case .matchLimitReached, .operatorCanceled, .countdownCanceled: .exchangeCanceled
+      case .insufficientFunds, .wouldTakeLiquidity: .rejected
+      default: order.expiryReason
+      }
     if reason != .none { int(.expiryReason, Int64(reason.rawValue)) }
   }
 

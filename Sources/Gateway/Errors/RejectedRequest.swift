@@ -27,6 +27,8 @@ struct RejectedRequest {
       rejected("The exchange has reached \(rejection.limitText).", .capacity)
     case .tooManyWaitingRequests:
       rejected("The account has reached its limit of waiting requests.", .busy)
+    case .stopsUnfinished:
+      rejected("Stop orders that this batch triggered trade first. Send the order again.", .busy)
     case .overtakenByCancel:
       rejected("A mass cancel or a countdown took effect while the request was waiting.", .expired)
     case .timestampAhead: .timestampAhead
@@ -56,7 +58,8 @@ struct RejectedRequest {
       .auctionUnfinished:
       invalid("Market is closed.", .halted)
     case .auctionOrderRefused:
-      rejected("The market is in an auction, which accepts only LIMIT GTC orders.", .auction)
+      rejected(
+        "The market is in an auction, which accepts only LIMIT GTC and stop orders.", .auction)
     case .auctionFull:
       rejected(
         "Too many orders wait for the auction. Cancel one, or wait until it ends.", .auctionFull)
@@ -66,6 +69,10 @@ struct RejectedRequest {
     case .filterLotSize, .quantityTooLarge: invalid("Filter failure: LOT_SIZE", .amount, "quantity")
     case .filterMarketLotSize: invalid("Filter failure: MARKET_LOT_SIZE", .marketAmount, "quantity")
     case .filterNotional: invalid("Filter failure: NOTIONAL", .total, "quantity")
+    case .icebergSliceTooSmall:
+      invalid(
+        "Rounding would take more than 0.2% of a slice's value. Increase icebergQty.", .visible,
+        "icebergQty")
     case .priceTimesQuantityZero: invalid("Price * QTY is zero or less.", .zero, "quantity")
     case .selfTradePreventionNotAllowed:
       invalid(

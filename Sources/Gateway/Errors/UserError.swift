@@ -112,7 +112,7 @@ extension UserError {
         .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused, .auctionOrderRefused,
         .auctionFull, .auctionSelfTrade, .auctionRequired, .marketStateRefused,
         .delistingUnfinished, .auctionUnfinished, .overtakenByCancel, .tooManyWaitingRequests,
-        .verificationMissing, .engineFault:
+        .stopsUnfinished, .icebergSliceTooSmall, .verificationMissing, .engineFault:
         .state()
       }
   }

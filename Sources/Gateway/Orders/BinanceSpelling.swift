@@ -2,6 +2,7 @@
 //
 // Not here: their meaning (Schema/Values/Terms).
 
+import Market
 import Schema
 import Wire
 
@@ -122,6 +123,10 @@ extension ExpiryReason {
     case .insufficientLiquidity: "INSUFFICIENT_LIQUIDITY"
     case .executionRulePriceRangeExceeded: "EXECUTION_RULE_PRICE_RANGE_EXCEEDED"
     case .matchLimitReached: "MATCH_LIMIT_REACHED"
+    case .insufficientFunds: "INSUFFICIENT_FUNDS"
+    case .wouldTakeLiquidity: "WOULD_TAKE_LIQUIDITY"
+    case .operatorCanceled: "OPERATOR_CANCELED"
+    case .countdownCanceled: "COUNTDOWN_CANCELED"
     }
   }
 }
@@ -147,8 +152,18 @@ extension SelfTradePrevention {
   }
 }
 
+extension Catalog {
+  /// Returns the status that Binance's clients see. They cache it, so a volatility halt must not look like a closed
+  /// market.
+  package func publishedStatus(of symbol: SymbolInfo) -> SymbolStatus {
+    guard symbol.status == .auction else { return symbol.status }
+    let isHalt = symbol.schedule.auction?.cause != .operator
+    return isHalt && behaviour >= Behaviour.protectedStops ? .trading : .break
+  }
+}
+
 extension SymbolStatus {
-  /// The name of the status. Binance's API shows that of `published`.
+  /// The name of the status. Binance's API shows that of `Catalog.publishedStatus(of:)`.
   package var text: String {
     switch self {
     case .trading: "TRADING"
@@ -160,11 +175,8 @@ extension SymbolStatus {
     }
   }
 
-  /// The status that Binance's clients see.
-  package var published: SymbolStatus { self == .auction ? .break : self }
-
   /// The statuses that Binance has.
-  package static let allPublished = allCases.filter { $0.published == $0 }
+  package static let allPublished = allCases.filter { $0 != .auction }
 
   package init?(text: String) {
     guard let status = Self.allPublished.first(where: { $0.text == text }) else { return nil }

@@ -113,6 +113,5 @@ func averagePrice(quote: Int128, volume: Int128, baseScale: Int) -> Int64 {
   let product = quote.magnitude.multipliedFullWidth(
     by: UInt128(Amounts.unit(scale: UInt8(baseScale))))
   guard volume.magnitude > product.high else { return 0 }
-  // The average is at most the highest price.
   return Int64(clamping: volume.magnitude.dividingFullWidth(product).quotient)
 }

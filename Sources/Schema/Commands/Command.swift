@@ -97,6 +97,7 @@ public enum Command: Hashable, Sendable {
   case startAuction(StartAuction)
   case uncross(Uncross)
   case delistSymbol(DelistSymbol)
+  case protectSymbol(ProtectSymbol)
   case setTradeGroup(SetTradeGroup)
   case setSelfTradeRules(SetSelfTradeRules)
   indirect case setSymbolFilters(SetSymbolFilters)
@@ -150,6 +151,7 @@ package enum CommandKind: UInt16, CaseIterable {
   case startAuction = 81
   case uncross = 82
   case delistSymbol = 83
+  case protectSymbol = 84
   case setSymbolFilters = 23
   case setAssetLimit = 24
   case setExchangeLimits = 25
@@ -172,8 +174,8 @@ package enum CommandKind: UInt16, CaseIterable {
   var newestVersion: UInt16 {
     switch self {
     // Version 2 adds the symbol rules. Version 3 has the same fields and lists the symbol as halted.
-    // Version 4 adds the volatility band and the opening auction.
-    case .addSymbol: 4
+    // Version 4 adds the volatility band and the opening auction, and version 5 the protection.
+    case .addSymbol: 5
     // Version 2 adds the volatility band.
     case .setSymbolFilters: 2
     // Version 2 adds order flags, the parent account, the key terms and the session, respectively.
@@ -226,6 +228,7 @@ extension Command {
     case .startAuction(let body): (.startAuction, .admin(body))
     case .uncross(let body): (.uncross, .admin(body))
     case .delistSymbol(let body): (.delistSymbol, .admin(body))
+    case .protectSymbol(let body): (.protectSymbol, .admin(body))
     case .setSymbolFilters(let body): (.setSymbolFilters, .admin(body))
     case .setAssetLimit(let body): (.setAssetLimit, .admin(body))
     case .setExchangeLimits(let body): (.setExchangeLimits, .admin(body))
@@ -275,6 +278,7 @@ extension Command {
     case .startAuction: try .startAuction(.decode(&r, version: version))
     case .uncross: try .uncross(.decode(&r, version: version))
     case .delistSymbol: try .delistSymbol(.decode(&r, version: version))
+    case .protectSymbol: try .protectSymbol(.decode(&r, version: version))
     case .setSymbolFilters: try .setSymbolFilters(.decode(&r, version: version))
     case .setAssetLimit: try .setAssetLimit(.decode(&r, version: version))
     case .setExchangeLimits: try .setExchangeLimits(.decode(&r, version: version))

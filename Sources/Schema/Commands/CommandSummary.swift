@@ -163,7 +163,7 @@ extension Command {
     switch self {
     case .addAsset, .addSymbol, .setSymbolStatus, .startAuction, .uncross, .delistSymbol,
       .setSelfTradeRules, .setSymbolFilters, .setAssetLimit, .setExchangeLimits, .setCommission,
-      .setFeeSchedule, .setDiscount, .setSymbolDiscount, .setFeatures:
+      .setFeeSchedule, .setDiscount, .setSymbolDiscount, .setFeatures, .protectSymbol:
       true
     default: false
     }

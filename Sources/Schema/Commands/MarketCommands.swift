@@ -72,6 +72,8 @@ public struct AddSymbol: Hashable, Sendable {
   public var isHalted = false
   /// Opens the symbol with a call auction. It is halted until the call begins. Requires `Behaviour.auctions`.
   public var auction: CallPeriod?
+  /// Protects the symbol from its first order on. Requires `Behaviour.protectedStops`.
+  public var protection: MarketProtection?
 
   public init(
     name: String, base: String, quote: String, filters: SymbolFilters, makerRate: Int64,
@@ -89,9 +91,11 @@ public struct AddSymbol: Hashable, Sendable {
 extension AddSymbol: AdminCommand {
   var privilege: Privilege { .configureMarkets }
   var behaviour: UInt32 {
-    usesAuctions ? Behaviour.auctions : isHalted ? Behaviour.symbolCorrections : Behaviour.first
+    if protection != nil { return Behaviour.protectedStops }
+    return usesAuctions
+      ? Behaviour.auctions : isHalted ? Behaviour.symbolCorrections : Behaviour.first
   }
-  var layoutVersion: UInt16 { usesAuctions ? 4 : isHalted ? 3 : 2 }
+  var layoutVersion: UInt16 { protection != nil ? 5 : usesAuctions ? 4 : isHalted ? 3 : 2 }
   private var usesAuctions: Bool { auction != nil || filters.rules.volatilityBand != 0 }
 
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
@@ -106,8 +110,9 @@ extension AddSymbol: AdminCommand {
       let flags = try c.flags(v?.isHalted, v?.auction != nil)
       add.isHalted = flags[0]
       if flags[1] { add.auction = try c.field(v?.auction) as CallPeriod }
-      try c.check(add.usesAuctions, "symbol auction")
+      try c.check(add.usesAuctions || c.version > 4, "symbol auction")
     }
+    if c.version >= 5 { add.protection = try c.field(v?.protection) as MarketProtection }
     return add
   }
 
@@ -117,6 +122,7 @@ extension AddSymbol: AdminCommand {
     fields.add("quote", quote)
     fields.add("halted", isHalted)
     auction?.describe(in: &fields)
+    protection?.describe(in: &fields, quoteScale: fields.scale(named: quote))
     fields.add("makerFee", makerRate, scale: 8)
     fields.add("takerFee", takerRate, scale: 8)
     fields.add(filters, base: base, quote: quote)

@@ -18,10 +18,14 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case overtakenByCancel = 267
   /// The account has its maximum number of waiting requests.
   case tooManyWaitingRequests = 268
+  /// An earlier item of the batch has triggered stops that have not finished, and must trade first.
+  case stopsUnfinished = 270
 
   // Orders
   case symbolUnknown = 20
   case marketClosed = 21
+  /// Rounding would take more than 0.2 % of the value of an iceberg's slice.
+  case icebergSliceTooSmall = 271
   case orderTypeNotSupported = 22
   case filterPrice = 23
   case filterLotSize = 24
@@ -74,7 +78,7 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case featureRefused = 153
 
   // Auctions and delistings
-  /// A call accepts only LIMIT GTC orders without a peg, cancels and amendments.
+  /// A call accepts only LIMIT GTC orders without a peg, stop orders, cancels and amendments.
   case auctionOrderRefused = 260
   /// The call, or the account's share of it, has its maximum number of orders.
   case auctionFull = 261

@@ -14,8 +14,9 @@ extension PlaceOrder {
 
   /// Rejects the order unless a market with this status accepts it.
   @inlinable @inline(__always)
-  package func check(status: SymbolStatus) throws(Rejection) {
+  package func check(status: SymbolStatus, behaviour: UInt32) throws(Rejection) {
     if status == .trading { return }
+    if status == .auction, type.waitsForPrice, behaviour >= Behaviour.protectedStops { return }
     guard status == .auction, type == .limit, timeInForce == .gtc, conditional.peg == .none else {
       throw status.orderRejection
     }
@@ -41,6 +42,21 @@ extension PlaceOrder {
     guard disabled.rawValue == 0 || disabled.isDisjoint(with: requiredFeatures) else {
       throw .featureRefused
     }
+  }
+
+  /// Rejects an iceberg whose slices would lose more than 0.2 % to rounding. Call it after the symbol's filters.
+  @inlinable @inline(__always)
+  package func checkSlice(baseUnit: Int64, behaviour: UInt32) throws(Rejection) {
+    if conditional.icebergQuantity > 0, behaviour >= Behaviour.fairRounding,
+      hasLossySlices(baseUnit)
+    {
+      throw .icebergSliceTooSmall
+    }
+  }
+
+  @usableFromInline func hasLossySlices(_ baseUnit: Int64) -> Bool {
+    conditional.peg == .none && conditional.icebergQuantity < quantity
+      && Amounts.isLossy(price, times: conditional.icebergQuantity, over: baseUnit)
   }
 
   /// Returns the order's value in quote units, or `nil` if it is unknown or overflows.

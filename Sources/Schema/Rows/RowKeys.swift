@@ -63,6 +63,7 @@ package enum RowKind {
   package static let trailingGroup: UInt8 = 0x83
   package static let deferredRequest: UInt8 = 0x84
   package static let uncrossing: UInt8 = 0x85
+  package static let anchor: UInt8 = 0x86
 
   /// Every prefix that Engine owns, whether or not it is in use, so that the state hash cannot miss a new kind.
   package static let all = Array(RowPrefix.engine) + RowPrefix.engineExtension

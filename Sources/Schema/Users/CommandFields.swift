@@ -256,8 +256,7 @@ package struct CommandFields {
 
   /// Adds the filters of a new symbol, given the names of its assets.
   mutating func add(_ filters: SymbolFilters, base: String, quote: String) {
-    let scales = [base, quote].map { name in scale(assets.first { $0.name == name }?.id) }
-    add(filters, base: scales[0], quote: scales[1])
+    add(filters, base: scale(named: base), quote: scale(named: quote))
   }
 
   /// Adds the filters that are switched on.
@@ -325,6 +324,10 @@ package struct CommandFields {
   func name(of id: SymbolID) -> String { symbols.first { $0.id == id }?.name ?? String(id.value) }
 
   func scale(_ id: AssetID?) -> Int { Int(assets.first { $0.id == id }?.scale ?? 0) }
+
+  func scale(named name: String) -> Int { scale(assets.first { $0.name == name }?.id) }
+
+  func quoteScale(of id: SymbolID) -> Int { scale(symbols.first { $0.id == id }?.quote) }
 }
 
 extension Command {

@@ -11,6 +11,8 @@ package protocol CurrentValues: ~Copyable {
   func currentFeeSchedule() throws -> FeeSchedule
   func currentAsset(_ id: AssetID) -> AssetInfo?
   func currentSymbol(_ id: SymbolID) -> SymbolInfo?
+  /// Returns the anchor price of a protected symbol, or 0.
+  func currentAnchor(_ id: SymbolID) throws -> Int64
   func currentAccount(_ id: AccountID) -> AccountInfo?
   func currentUser(_ id: UserID) -> User?
   func currentNetworks() -> [Network]
@@ -45,6 +47,11 @@ extension CurrentValues where Self: ~Copyable {
       guard let old = currentSymbol(set.symbol) else { return nil }
       set.filters = old.filters
       return .setSymbolFilters(set)
+    case .protectSymbol(var set):
+      guard let old = currentSymbol(set.symbol) else { return nil }
+      let anchor = set.protection.anchor == 0 ? 0 : try currentAnchor(set.symbol)
+      set.protection = MarketProtection(of: old, anchor: anchor)
+      return .protectSymbol(set)
     case .setSelfTradeRules(var set):
       guard let old = currentSymbol(set.symbol) else { return nil }
       set.rules = old.selfTrade

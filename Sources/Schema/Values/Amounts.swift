@@ -61,6 +61,25 @@ public enum Amounts {
     return (Int64(quotient), remainder == 0)
   }
 
+  /// The quote amount from which rounding down loses at most 0.2 %.
+  @inlinable package static var fairQuoteMin: Int64 { 500 }
+
+  /// Returns whether rounding `a * b / divisor` down loses more than 0.2 % of it. No argument may be negative.
+  package static func isLossy(_ a: Int64, times b: Int64, over divisor: Int64) -> Bool {
+    let product = Int128(a) * Int128(b)
+    return product % Int128(divisor) * Int128(fairQuoteMin) > product
+  }
+
+  /// Returns the sum of two non-negative amounts, or `Int64.max` if it is larger.
+  @inlinable @inline(__always)
+  package static func saturatingSum(_ a: Int64, _ b: Int64) -> Int64 { a &+ b < 0 ? .max : a &+ b }
+
+  /// Rounds a non-negative value up to a multiple of `size`, or down if that would overflow.
+  package static func rounded(_ value: Int64, upTo size: Int64) -> Int64 {
+    let below = value - value % size
+    return below == value || below > .max - size ? below : below + size
+  }
+
   /// Returns the commission on `amount`, converted to an asset that costs `price` per `unit` units.
   ///
   /// The result is `amount * rate * unit / (rateUnit * price)`, rounded down, or `nil` if it

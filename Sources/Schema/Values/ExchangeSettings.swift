@@ -202,8 +202,16 @@ public enum Behaviour {
 
   /// An entry has a budget of work, and an order a limit of matches. Takers wait behind triggered stops.
   @inlinable public static var boundedWork: UInt32 { 19 }
+
+  /// A triggered stop trades as far as its funds allow, and joins a call. A volatility band surrounds an anchor, and
+  /// limits the price of stop-market orders. An auction can trade between the limit prices.
+  @inlinable public static var protectedStops: UInt32 { 20 }
+
+  /// A buyer cannot gain from the rounding of tiny fills.
+  @inlinable public static var fairRounding: UInt32 { 20 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 19 }
+  @inlinable public static var newest: UInt32 { 20 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {

@@ -11,7 +11,7 @@ public struct CallAuction: Hashable, Sendable {
   public enum Cause: UInt8, Sendable {
     case `operator` = 1
     case volatility = 2
-    /// A volatility halt that has had its one extension.
+    /// A volatility halt that has been extended.
     case extendedVolatility = 3
   }
 
@@ -31,9 +31,14 @@ public struct CallAuction: Hashable, Sendable {
 
   /// The longest delay after `ends`. It is random, so that no trader can be sure to send the last order.
   public static let randomEndMax: Int64 = 5_000_000
-  /// The length of a volatility halt, and of its extension.
+  /// The length of a volatility halt, and of each extension.
   public static let haltDuration: Int64 = 120_000_000
-  /// The time after a volatility halt in which no other one begins.
+  /// The time after which a volatility call without triggered stops ends if no orders cross.
+  package static let idleMax: Int64 = 5_000_000
+  /// The time without a log entry that counts as an outage, and the time for which a call then still runs.
+  package static let outageMin: Int64 = 5_000_000
+  package static let outageGrace: Int64 = 30_000_000
+  /// The time after a volatility halt in which no other one begins, below `Behaviour.protectedStops`.
   public static let haltPause: Int64 = 300_000_000
   /// The maximum number of orders that a call adds to those in the book.
   public static let ordersMax = 10_000
@@ -61,7 +66,7 @@ public struct MarketSchedule: Hashable, Sendable {
   public var auction: CallAuction?
   /// The time of the delisting, or 0. It returns to 0 once all open orders have expired.
   public var delistsAt: Int64 = 0
-  /// The time from which the volatility band applies again.
+  /// The time from which the volatility band applies again, below `Behaviour.protectedStops`.
   public var bandResumesAt: Int64 = 0
   /// The id of the first trade that counts for the symbol's prices. An auction and a relisting advance it.
   public var firstPricedTrade: Int64 = 0

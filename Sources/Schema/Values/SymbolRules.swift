@@ -125,7 +125,7 @@ public struct SymbolRules: Hashable, Sendable {
   public var maxPosition: Int64 = 0
   /// TRAILING_DELTA: the allowed range of a trailing stop's delta.
   public var trailing = TrailingBounds.none
-  /// The distance from the reference price, in basis points, beyond which a fill starts a volatility halt instead.
+  /// The distance from the anchor, in basis points, beyond which a fill starts a volatility halt instead.
   /// It requires `Behaviour.auctions`, so each enclosing layout stores it separately.
   public var volatilityBand: UInt32 = 0
 

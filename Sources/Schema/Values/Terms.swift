@@ -77,7 +77,7 @@ public enum OrderStatus: UInt8, Sendable, CaseIterable {
   }
 }
 
-/// Why an order expired (Binance's `expiryReason`).
+/// Why the exchange ended an order (Binance's `expiryReason`).
 public enum ExpiryReason: UInt8, Sendable, CaseIterable {
   case none = 0
   case rejected = 1
@@ -88,8 +88,22 @@ public enum ExpiryReason: UInt8, Sendable, CaseIterable {
   case unfilledFOK = 6
   case insufficientLiquidity = 7
   case executionRulePriceRangeExceeded = 8
-  /// The order has made the most matches allowed. Binance has no such reason.
+  // Binance has none of the following reasons.
+  /// The order has made the most matches allowed.
   case matchLimitReached = 9
+  /// The owner's funds did not cover the remainder of a triggered stop or a pending leg.
+  case insufficientFunds = 10
+  /// A pending post-only leg would have traded immediately.
+  case wouldTakeLiquidity = 11
+  /// An operator cancelled the order, whose status is `canceled`.
+  case operatorCanceled = 12
+  /// The account's countdown (dead man's switch) cancelled the order, whose status is `canceled`.
+  case countdownCanceled = 13
+
+  /// The status of an order that a cancel or an expiry ends for this reason.
+  package var status: OrderStatus {
+    self == .none || self == .operatorCanceled || self == .countdownCanceled ? .canceled : .expired
+  }
 }
 
 /// The action taken when two orders of the same account or trade group would match. The taker's
@@ -124,7 +138,7 @@ public enum SymbolStatus: UInt8, Sendable, CaseIterable {
   case `break` = 3
   case cancelOnly = 4
   case endOfDay = 5
-  /// A call auction is collecting orders. Binance has no such status, so its clients see BREAK.
+  /// A call auction is collecting orders. Binance has no such status, so its clients see another.
   case auction = 6
 
   /// Whether the market accepts new orders of any kind.
