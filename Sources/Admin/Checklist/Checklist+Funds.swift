@@ -38,7 +38,7 @@ extension Checklist {
       try checkAllowances(of: asset, model)
     }
     try checkConnectors(of: open.filter { !$0.isBank }, model)
-    let markets = catalog.symbols.filter { $0.status == .trading || $0.schedule.auction != nil }
+    let markets = catalog.symbols.filter(\.isOpenOrOpening)
     for asset in catalog.assets where !inbound.contains(asset.id) {
       let names = markets.filter { $0.base == asset.id || $0.quote == asset.id }.map(\.name)
       guard let first = names.first else { continue }

@@ -1,7 +1,8 @@
 // Checklist: finds unfinished go-live tasks by checking the replicated state and each node's status report.
 //
 // Invariant: a node that could not be checked counts as a danger.
-// Not here: networks, allowances, connectors and markets (Checklist+Funds), the cluster's health (exctl health).
+// Not here: networks, allowances and connectors (Checklist+Funds), protection and quotes (Checklist+Markets), the
+// cluster's health (exctl health).
 
 import Market
 import Raft
@@ -13,7 +14,7 @@ import Support
 struct Checklist {
   enum Topic: String, CaseIterable {
     case nodes, tls, proxies, mail, backups, restore, logins, customers, networks, allowances,
-      connectors, markets
+      connectors, markets, protection, quotes
   }
 
   enum Severity: String {
@@ -61,6 +62,8 @@ struct Checklist {
     try checkBackups(restorable: reports.values.map(\.restorableTime).max() ?? 0, model)
     check(model.catalog.directory.policy)
     try checkFunds(model)
+    try checkProtection(model)
+    checkQuotes(model)
   }
 
   mutating func add(_ severity: Severity, _ topic: Topic, _ problem: String, _ remedy: String) {

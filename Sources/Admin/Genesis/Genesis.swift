@@ -162,6 +162,13 @@ public enum Genesis {
     for (i, value) in symbolValues.enumerated() {
       var item = try AdminFields(value, prefix: "symbols[\(i)].")
       let symbol = try SymbolDefinition.symbol(&item) { scales[$0] }
+      // The symbols are added before the behaviour version is set.
+      for name in ["protect", "volatilityBand"] where item.value(name) != nil {
+        throw item.invalid(
+          name,
+          "cannot be set in a genesis; remove it, and run 'exctl symbol protect \(symbol.name) --price PRICE' "
+            + "when the cluster is running")
+      }
       if try item.optionalFlag("discount") ?? false {
         guard discount != nil else {
           throw item.invalid("discount", "is true, but the genesis names no discount asset")

@@ -61,7 +61,11 @@ enum EventSchemas {
       "`minAbove`, `maxAbove`, `minBelow` and `maxBelow`", .map(.integer())),
     "selfTrade": .object(["allowed": .list(.text), "standard": .text]),
     "auction": .nullable(
-      .object(["reason": .text, "running": .flag, "startTime": .time, "endTime": .time])),
+      .object([
+        "reason": .described("`VOLATILITY` for a volatility halt, otherwise `OPENING`", .text),
+        "running": .flag, "startTime": .time, "endTime": .time,
+        "extended": .described("Whether a volatility halt has been extended", .flag),
+      ])),
     "delistsAt": .nullable(.time),
   ])
 

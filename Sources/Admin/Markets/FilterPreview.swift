@@ -22,9 +22,10 @@ struct FilterPreview: Sendable {
       let page = try model.openOrderPage(nil, symbol.id, from: cursor, limit: 2_000)
       if let rejection, !page.orders.isEmpty { return .respond(rejection) }
       let reference = model.referencePrice(symbol, now: 0).price
+      let centre = try model.bandPrice(symbol, now: 0).price
       let unit = Amounts.unit(scale: UInt8(model.catalog.baseScale(symbol)))
       preview.open += page.orders.count
-      preview.outside += page.orders.count { !accepts($0, unit, reference) }
+      preview.outside += page.orders.count { !accepts($0, unit, reference, centre) }
       if let next = page.next { return preview.count(from: next, rejection: rejection) }
       let response = Response.json { w in
         w.object { w in
@@ -37,8 +38,10 @@ struct FilterPreview: Sendable {
     }
   }
 
-  /// Returns whether an order with these terms would pass the filters and price bands now.
-  private func accepts(_ open: OrderView, _ baseUnit: Int64, _ reference: Int64?) -> Bool {
+  /// Returns whether an order with these terms would pass the filters and price bands now. The bands surround `centre`.
+  private func accepts(_ open: OrderView, _ baseUnit: Int64, _ reference: Int64?, _ centre: Int64?)
+    -> Bool
+  {
     var order = PlaceOrder(
       account: open.account, symbol: open.symbol, side: open.side, type: open.type,
       timeInForce: open.timeInForce, quantity: open.quantity, quoteOrderQuantity: 0,
@@ -52,9 +55,9 @@ struct FilterPreview: Sendable {
         try filters.check(order, baseUnit: baseUnit, referencePrice: reference)
       }
     } catch { return false }
-    guard open.price > 0, let reference, reference > 0 else { return true }
+    guard open.price > 0, let centre, centre > 0 else { return true }
     let rules = filters.rules
     return [rules.percentPrice, open.side == .buy ? rules.percentPriceBid : rules.percentPriceAsk]
-      .allSatisfy { $0.range(around: reference).contains(open.price) }
+      .allSatisfy { $0.range(around: centre).contains(open.price) }
   }
 }

@@ -25,7 +25,8 @@ struct MarketHandlers: AdminHandlers {
     }
   }
 
-  /// Adds a symbol with filters, fees, `halted?` and `auction?`. Returns its definition, including defaults.
+  /// Adds a symbol with filters, fees, `halted?`, `auction?` and `protect?`. Returns its definition, including
+  /// defaults.
   func addSymbol() throws(AdminRequestError) -> Action {
     let (base, quote) = try symbolAssets()
     let assets = (try context.asset(base), try context.asset(quote))
@@ -43,17 +44,27 @@ struct MarketHandlers: AdminHandlers {
         symbol.auction = try inner.callPeriod(now: context.time)
         try inner.finish()
       }
+      if let value = fields.value("protect") {
+        var inner = try AdminFields(value, prefix: "protect.")
+        symbol.protection = try inner.protection(
+          of: symbol.filters, selfTrade: .none, quoteScale: Int(assets.1.scale))
+        try inner.finish()
+        guard symbol.protection?.anchor != 0 else {
+          throw inner.invalid("price", "is missing; give the price at which the market should open")
+        }
+      }
       return symbol
+    }
+    if symbol.protection != nil {
+      try context.require(behaviour: Behaviour.protectedStops, "a market cannot be protected")
     }
     if symbol.isHalted {
       try context.requireSymbolCorrections("a symbol cannot be added in the halted state")
     }
-    guard symbol.auction == nil else {
+    guard symbol.auction == nil, symbol.protection == nil else {
       return context.submit(.addSymbol(symbol)) { reply, _ in
         guard case .symbol(let id) = reply else { return .respond(AdminResponse.unreadable) }
-        return ScheduleHandlers.show(id) {
-          Self.write($0, base: assets.0, quote: assets.1, $1, to: &$2)
-        }
+        return Self.show(id)
       }
     }
     return context.write(.addSymbol(symbol)) { reply, w in
@@ -143,6 +154,16 @@ struct MarketHandlers: AdminHandlers {
 
   // MARK: Rendering
 
+  /// Responds with the whole symbol after a change.
+  static func show(_ id: SymbolID) -> Action {
+    ScheduleHandlers.show(id) { symbol, model, w in
+      guard let base = model.catalog.asset(symbol.base),
+        let quote = model.catalog.asset(symbol.quote)
+      else { return }
+      write(symbol, base: base, quote: quote, model, to: &w)
+    }
+  }
+
   /// Writes `name`, `status`, `auction` and `delistsAt`.
   static func write(scheduleOf symbol: SymbolInfo, _ model: ReadModel, to w: inout JSONWriter) {
     w.field("name", symbol.name)
@@ -157,6 +178,7 @@ struct MarketHandlers: AdminHandlers {
     if let call = symbol.schedule.auction {
       w.object { w in
         AuctionJSON.write(call, of: symbol, .microsecond, to: &w)
+        w.field("extended", call.cause == .extendedVolatility)
         guard let model, let indication = try? model.indication(symbol) else { return }
         let scales = (model.catalog.baseScale(symbol), model.catalog.quoteScale(symbol))
         AuctionJSON.write(indication, of: call, scales: scales, .microsecond, to: &w)
@@ -167,8 +189,23 @@ struct MarketHandlers: AdminHandlers {
     w.field("delistsAt", optional: symbol.schedule.delistsAt == 0 ? nil : symbol.schedule.delistsAt)
   }
 
+  /// Writes a symbol for a response. Only a symbol without an anchor can be written without a model.
   static func write(
     _ symbol: SymbolInfo, base: AssetInfo, quote: AssetInfo, _ model: ReadModel? = nil,
+    to w: inout JSONWriter
+  ) {
+    write(definitionOf: symbol, base: base, quote: quote, model, to: &w)
+    w.key("anchorPrice")
+    if let price = try? model?.anchorPrice(symbol) {
+      w.decimal(price, scale: Int(quote.scale))
+    } else {
+      w.null()
+    }
+  }
+
+  /// Writes the fields that a `symbolChanged` event has too.
+  static func write(
+    definitionOf symbol: SymbolInfo, base: AssetInfo, quote: AssetInfo, _ model: ReadModel? = nil,
     to w: inout JSONWriter
   ) {
     let filters = symbol.filters

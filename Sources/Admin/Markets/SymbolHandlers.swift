@@ -65,13 +65,19 @@ struct SymbolHandlers: AdminHandlers {
       new.filters = filters
       MarketHandlers.write(new, base: base, quote: quote, to: &w)
     }
-    guard let sizeError else {
+    // Only the state has the anchor of a protected market.
+    let isProtected = filters.rules.volatilityBand > 0
+    guard sizeError != nil || isProtected else {
       return context.write(command) { _, w in writeSymbol(&w) }
     }
     // The filters were validated above, so the engine rejects them only because of an order.
     return context.submit(
-      command, rejected: { $0 == .invalidDefinition ? .respond(sizeError) : nil },
-      then: { _, index in .respond(AdminResponse.at(index, .json { w in w.object(writeSymbol) })) })
+      command, rejected: { $0 == .invalidDefinition ? sizeError.map { .respond($0) } : nil },
+      then: { _, index in
+        isProtected
+          ? MarketHandlers.show(old.id)
+          : .respond(AdminResponse.at(index, .json { w in w.object(writeSymbol) }))
+      })
   }
 
   /// Returns the error for new tick and step sizes that orders stand in the way of, or `nil` if none can.

@@ -61,7 +61,7 @@ extension SymbolDefinition {
     try inner.finish()
   }
 
-  /// Parses `volatilityBand`, a fraction of the reference price such as "0.05". Call it after `rules`. A genesis
+  /// Parses `volatilityBand`, a fraction of the anchor price such as "0.05". Call it after `rules`. A genesis
   /// cannot set it, because its symbols are added before the behaviour version is known.
   static func band(_ fields: inout AdminFields, into rules: inout SymbolRules) throws(AdminFailure)
   {

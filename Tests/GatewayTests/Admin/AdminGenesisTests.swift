@@ -78,6 +78,10 @@ import Wire
       "unknown field symbols[0].lotSize"
     ),
     (
+      #"{"clusterId":"a","assets":[{"name":"B"},{"name":"C"}],"symbols":[{"base":"B","quote":"C","tickSize":"1","stepSize":"1","protect":{"price":"1"}}]}"#,
+      "symbols[0].protect cannot be set in a genesis; remove it, and run 'exctl symbol protect BC"
+    ),
+    (
       #"{"clusterId":"a","assets":[{"name":"B"},{"name":"C"}],"symbols":[{"base":"B","quote":"C","tickSize":"1","stepSize":"1","minPrice":"3","maxPrice":"2"}]}"#,
       "symbols[0].name has filters that contradict each other"
     ),

@@ -92,6 +92,7 @@ def market_life(s):
             **dict.fromkeys(BANDS, {"up": Amount(10**7, 4), "down": Amount(1, 4)}),
             **dict.fromkeys(("maxOrderAmends", *ORDER_COUNTS), UINT32))
     trade()
+    staff("POST symbols/{symbol}/protect", m.name, **s.one({}, {"price": limit(s, m, "BUY", 100)["price"]}))
     staff("POST orders/cancel", account=buyer.name)
     staff("POST symbols/{symbol}/status", m.name, status=s.one("CANCEL_ONLY", "END_OF_DAY"))
     staff("POST symbols/{symbol}/auction", m.name, seconds=s.one(1, 86_400))

@@ -1,0 +1,74 @@
+// Checklist+Markets: checks that each open market is protected and has orders on both sides.
+//
+// Invariant: there is one item for each kind of problem, however many markets have it.
+// Not here: whether the traded assets can be deposited (Checklist+Funds).
+
+import Market
+import Schema
+
+extension Checklist {
+  private static let namesMax = 20
+
+  mutating func checkProtection(_ model: ReadModel) throws {
+    let open = model.catalog.symbols.filter(\.isOpenOrOpening)
+    let needed = Behaviour.protectedStops
+    let isAvailable = model.catalog.behaviour >= needed
+    let upgrade = isAvailable ? "" : "`exctl settings behaviour \(needed)`, and then "
+    func remedy(_ name: String) -> String {
+      "Run \(upgrade)`exctl symbol protect \(name) --price PRICE` with the current market price."
+    }
+    warn(
+      .protection, of: open.filter { !isAvailable || $0.filters.rules.volatilityBand == 0 },
+      { "Stop orders and market orders on \($0) can trade at any price." }, remedy)
+    guard isAvailable else { return }
+    // A last price takes the place of a missing anchor, so most rows need not be read.
+    let unanchored = try open.filter {
+      try $0.filters.rules.volatilityBand > 0 && model.lastPrice($0.id) == nil
+        && model.anchorPrice($0) == nil
+    }
+    warn(
+      .protection, of: unanchored,
+      { "No anchor is set on \($0), so the first trade can have any price." }, remedy)
+  }
+
+  mutating func checkQuotes(_ model: ReadModel) {
+    let empty = model.marketsWithEmptySide()
+    func remedy(_ name: String) -> String {
+      "Let a market maker quote both sides, or close each market, as in `exctl symbol halt \(name)`."
+    }
+    warn(
+      .quotes, of: empty.filter(\.lacksBids).map(\.symbol),
+      { "There are no bids on \($0), so customers cannot sell." }, remedy)
+    warn(
+      .quotes, of: empty.filter(\.lacksAsks).map(\.symbol),
+      { "There are no offers on \($0), so customers cannot buy." }, remedy)
+  }
+
+  /// Adds a warning if there are markets. `problem` gets their names, and `remedy` the first name.
+  private mutating func warn(
+    _ topic: Topic, of markets: [SymbolInfo], _ problem: (String) -> String,
+    _ remedy: (String) -> String
+  ) {
+    guard let first = markets.first else { return }
+    let names = markets.prefix(Self.namesMax).map(\.name).joined(separator: ", ")
+    let rest = markets.count > Self.namesMax ? " and \(markets.count - Self.namesMax) more" : ""
+    add(.warning, topic, problem(names + rest), remedy(first.name))
+  }
+}
+
+extension SymbolInfo {
+  /// Whether the market trades, or has a running or planned call.
+  var isOpenOrOpening: Bool { status == .trading || schedule.auction != nil }
+}
+
+extension ReadModel {
+  /// Returns the markets in continuous trading that have no bids or no asks, in id order. O(symbols), in memory.
+  package func marketsWithEmptySide() -> [(symbol: SymbolInfo, lacksBids: Bool, lacksAsks: Bool)] {
+    catalog.symbols.compactMap { symbol in
+      guard symbol.status == .trading, let top = bookTicker(symbol.id),
+        top.bid.quantity == 0 || top.ask.quantity == 0
+      else { return nil }
+      return (symbol, top.bid.quantity == 0, top.ask.quantity == 0)
+    }
+  }
+}
