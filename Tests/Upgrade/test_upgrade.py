@@ -24,13 +24,15 @@ from test_handover import Crowd
 from test_passkeys import challenge
 
 RELEASE = pathlib.Path(os.environ["CASTLE_RELEASE"])
-# The behaviour versions that introduced passkeys, revoked links and user verification, auctions, and bank transfers.
-PASSKEYS, REVOKED_ACCESS, AUCTIONS, BANKS = 14, 15, 17, 18
+# The behaviour versions that introduced passkeys, revoked links and user verification, auctions, bank transfers and
+# protected markets.
+PASSKEYS, REVOKED_ACCESS, AUCTIONS, BANKS, PROTECTION = 14, 15, 17, 18, 20
 REQUIRE_LEVEL = ["people", "policy", "depositLevel=2", "tradeLevel=2"]
 # Commands with the behaviour version that each needs. None affects the customers of the test.
 GATED = [
     (AUCTIONS, ["symbol", "auction", "IDLEUSDT", "--duration", "1h"]),
     (AUCTIONS, ["symbol", "filters", "IDLEUSDT", "volatilityBand=5%"]),
+    (PROTECTION, ["symbol", "protect", "IDLEUSDT", "--price", "100"]),
     (BANKS, ["people", "policy", "tradeLevel=2"]),
     (BANKS, ["service", "create", "books", "--role", "reporting"]),
     (BANKS, ["network", "set", "USDT", "SEPA", "addressFormat=iban"])]

@@ -70,9 +70,10 @@ extension AssetCommand {
 struct SymbolCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "symbol",
-    abstract: "Add, configure, halt, resume and delist symbols (trading pairs).",
+    abstract: "Add, protect, configure, halt, resume and delist symbols (trading pairs).",
     subcommands: [
-      Add.self, List.self, Show.self, Halt.self, Resume.self, CancelOnly.self, Status.self,
+      Add.self, Protect.self, List.self, Show.self, Halt.self, Resume.self, CancelOnly.self,
+      Status.self,
       Auction.self, Delist.self,
       Filters.self, SelfTrade.self, Commission.self, Discount.self,
     ])
@@ -83,7 +84,7 @@ struct SymbolCommand: ParsableCommand {
       abstract: "Add a symbol. Trading starts immediately unless you pass --halted or --auction.",
       discussion: """
         Amounts are decimal numbers, and 0 disables a limit. 'exctl symbol filters' can \
-        change them later.
+        change them later. A new symbol is not protected until you run 'exctl symbol protect'.
         """)
     @Argument(help: "The symbol name, usually base plus quote, for example BTCUSDT.") var name:
       String
@@ -144,6 +145,10 @@ struct SymbolCommand: ParsableCommand {
             $0.field("at", optional: at)
           }
         })
+      guard !halted else { return }
+      printError(
+        "exctl: warning: \(name) is not protected, so stop orders and market orders can trade at any price; "
+          + "run 'exctl symbol protect \(name) --price PRICE'\n")
     }
   }
 
@@ -154,12 +159,14 @@ struct SymbolCommand: ParsableCommand {
     func run() throws {
       try cluster.show(.get("symbols")) { response in
         var table = Table(
-          "ID", "NAME", "STATUS", "TICK", "STEP", "MIN NOTIONAL", "MAKER FEE", "TAKER FEE")
+          "ID", "NAME", "STATUS", "TICK", "STEP", "MIN NOTIONAL", "MAKER FEE", "TAKER FEE", "BAND",
+          "ANCHOR")
         for symbol in response["symbols"]?.elements ?? [] {
           table.add(
             symbol.cell("symbolId"), symbol.cell("name"), symbol.cell("status"),
             symbol.cell("tickSize"), symbol.cell("stepSize"), symbol.cell("minNotional"),
-            symbol.cell("makerFee"), symbol.cell("takerFee"))
+            symbol.cell("makerFee"), symbol.cell("takerFee"), symbol.cell("volatilityBand"),
+            symbol.cell("anchorPrice"))
         }
         return table.text
       }
