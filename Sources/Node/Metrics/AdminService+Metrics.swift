@@ -80,7 +80,8 @@ extension AdminService {
   }
 
   private func labelledLines(_ status: ReplicaStatus) -> String {
-    peerLines(status) + shedLines(status) + fundsLines + limitLines + shared.bans.metrics
+    peerLines(status) + shedLines(status) + shared.stateMetrics.text(at: shared.clusterTime)
+      + limitLines + shared.bans.metrics
   }
 
   private var storeGauges: [(name: String, help: String, value: String)] {
@@ -229,10 +230,6 @@ extension AdminService {
       + WriteClass.allCases.map {
         "\(name){class=\"\($0.rawValue)\"} \(status.load.shed[$0] ?? 0)\n"
       }.joined()
-  }
-
-  private var fundsLines: String {
-    shared.funds.withLock { $0 }.text(at: shared.clusterTime)
   }
 
   /// Returns the labelled gauges. Only the leader knows the peers' replication progress.

@@ -102,7 +102,7 @@ extension AdminService {
     }
     if isDue {
       reading.commands = load
-      refreshFundsMetrics()
+      refreshStateMetrics()
     }
     reading.turns += 1
     let message = PeerMessage(wall: SystemClock.wall(), .statusReport(statusReport))

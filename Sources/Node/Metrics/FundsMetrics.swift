@@ -6,7 +6,6 @@ import Gateway
 import Market
 import Schema
 import Support
-import Synchronization
 
 /// Reserve and withdrawal figures, refreshed every few seconds.
 struct FundsMetrics: Sendable {
@@ -96,18 +95,5 @@ struct FundsMetrics: Sendable {
         ("state=\"\($0.state)\"", "\($0.count == 0 ? 0 : max(0, time - $0.since) / 1_000_000)")
       })
     return out
-  }
-}
-
-extension AdminService {
-  /// Asks the publisher to refresh `shared.funds` in the background.
-  func refreshFundsMetrics() {
-    let query = Query(
-      ticket: 0,
-      kind: .response { [shared] model in
-        if let figures = try? FundsMetrics(model) { shared.funds.withLock { $0 = figures } }
-        return Response(body: [])
-      }, isLinearizable: false, until: SystemClock.monotonic() + LoopState.requestTimeout)
-    _ = queues.publisher.offer(.query(query))
   }
 }

@@ -56,8 +56,8 @@ final class NodeShared: Sendable {
   let tracer: Tracer?
   /// The members' status reports.
   let watch = ClusterStatistics()
-  /// The reserve and withdrawal metrics, which the publisher replaces every few seconds.
-  let funds = Mutex(FundsMetrics())
+  /// The metrics of funds and markets, which the publisher replaces every few seconds.
+  let stateMetrics = StateMetrics()
   /// The results of the periodic checks of the state store.
   let findings = Mutex(StoreFindings())
   /// Until when the publisher pins the rows of comparison points, on the monotonic clock.
