@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Measures a market crash on three nodes, alone at two sizes, and then beside other trading.
 
+It does so on an unprotected market, and then on a protected one.
+
 docs/internals/benchmarks.md describes the phases. CASTLE_BUILD names the folder with exnode and exbench.
 """
 
@@ -14,7 +16,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Tests" / "Cluster"))
@@ -32,12 +34,19 @@ PAGE = [
 class Run:
     """One cluster and its results. A failed order, cancel or statement ends the run."""
 
+    market = "unprotected"
+    # The seconds for which a subscriber waits for the next trade.
+    silence = 15
+
     def __init__(self, cluster: Cluster, tenths: int, is_loaded: bool) -> None:
         self.is_loaded = is_loaded
         self.cluster, self.tenths, self.stops = cluster, tenths, 10_000 * tenths
         first: Any = cluster.processes[0]
         self.process = pathlib.Path(f"/proc/{first.pid}")
-        self.result: dict[str, Any] = collections.defaultdict(dict, part="crash", stops=self.stops, loaded=is_loaded)
+        self.result: dict[str, Any] = collections.defaultdict(
+            dict, part="crash", market=self.market, stops=self.stops, loaded=is_loaded)
+        # The trades that the market and its maker have after the crash, if no stop is lost.
+        self.trades, self.maker_trades = self.stops + 2, self.stops + 1
         self.trader = crowd.list_markets(cluster, [f"M{number}" for number in range(300)])
         crowd.place_stops(cluster, "M0", self.stops)
         self.late = cluster.customer("late", M0=10**6)
@@ -89,17 +98,31 @@ class Run:
         except Refused as error:
             return str(error.code)
 
+    def cancel_until(self, what: str, is_done: Callable[[], bool], cancels: int) -> None:
+        """Waits for a condition, and meanwhile cancels up to this many bids."""
+        for _ in range(cancels):
+            if is_done():
+                break
+            self.trader.cancel("M0USDT", orderId=self.bids.pop()["orderId"])
+        until(60, what, is_done)
+
+    def trigger(self) -> None:
+        self.trader.order("M0USDT", "SELL", "MARKET", quantity="1")
+
+    def wait_traded(self) -> None:
+        self.cancel_until(
+            "every stop has traded", lambda: crowd.trade_count(self.cluster, "M0") == self.trades, len(self.bids))
+
     def cascade(self) -> None:
-        port, last = self.cluster.client_ports[0], self.stops + 2
+        port, last = self.cluster.client_ports[0], self.trades
         with (crowd.Subscriber(port, "M0") as reader, crowd.Subscriber(port, "M0"),
               concurrent.futures.ThreadPoolExecutor() as pool):
+            reader.socket.settimeout(self.silence)
             received = pool.submit(reader.read_until, last)
             with self.phase("cascade"):
-                self.trader.order("M0USDT", "SELL", "MARKET", quantity="1")
+                self.trigger()
                 late = pool.submit(self.late_order)
-                while crowd.trade_count(self.cluster, "M0") < last and self.bids:
-                    self.trader.cancel("M0USDT", orderId=self.bids.pop()["orderId"])
-                until(60, "every stop has traded", lambda: crowd.trade_count(self.cluster, "M0") == last)
+                self.wait_traded()
             self.result["cascade"]["lateOrder"] = late.result()
             self.result["cascade"]["tradesNotStreamed"] = last - 1 - received.result().count(b'"e":"trade"')
 
@@ -113,8 +136,8 @@ class Run:
                 if status != 200:
                     sys.exit(f"the statement failed with status {status}: {body}")
                 query, lines = headers.get("X-Castle-Next"), lines + body.count(b",trade,M0,")
-        if lines != self.stops + 1:
-            sys.exit(f"the statement has {lines} trades instead of {self.stops + 1}")
+        if lines != self.maker_trades:
+            sys.exit(f"the statement has {lines} trades instead of {self.maker_trades}")
         result = self.result["statement"]
         result["microsPerTrade"] = round(result["cpuSeconds"]["publisher"] * 1e6 / lines)
 
@@ -143,35 +166,88 @@ class Run:
     def server_errors(self) -> int:
         return sum(int(self.cluster.metrics(node)['castle_http_responses_total{class="5xx"}']) for node in range(3))
 
-    def measure(self) -> dict[str, Any]:
-        term, errors = self.cluster.metrics(0)["castle_term"], self.server_errors()
-        if self.is_loaded:
-            with self.trading("calm", 60), self.phase("calm"):
-                time.sleep(57)
+    def crash(self) -> None:
         with self.trading("cascade", 60):
             self.cascade()
             self.statement()
+
+    def run_phases(self) -> None:
+        if self.is_loaded:
+            with self.trading("calm", 60), self.phase("calm"):
+                time.sleep(57)
+        self.crash()
         with self.trading("pages", 33):
             self.pages()
         self.sweep()
+
+    def measure(self) -> dict[str, Any]:
+        term, errors = self.cluster.metrics(0)["castle_term"], self.server_errors()
+        self.run_phases()
         self.result["elections"] = int(self.cluster.metrics(0)["castle_term"] - term)
         self.result["serverErrors"] = self.server_errors() - errors
         self.cluster.check_hashes()
         return self.result
 
 
+class ProtectedRun(Run):
+    """The same stops join a volatility call, and trade in its auction."""
+
+    market = "protected"
+    # Nothing trades during the call.
+    silence = 120
+
+    def __init__(self, cluster: Cluster, tenths: int, is_loaded: bool) -> None:
+        super().__init__(cluster, tenths, is_loaded)
+        # The band ends at the maker's best bid.
+        crowd.post_all(cluster, "symbols/M0USDT/filters", [{"volatilityBand": "0.01"}])
+        crowd.post_all(cluster, "symbols/M0USDT/protect", [{"price": "1000"}])
+        buys = sum(crowd.STOPS[number % len(crowd.STOPS)]["side"] == "BUY" for number in range(self.stops))
+        # Each selling stop, and the rest of the triggering order, is one trade. The buying stops precede the maker.
+        self.volume = self.stops - buys + 1
+        self.trades, self.maker_trades = self.volume + 2, self.volume - buys + 1
+
+    def trigger(self) -> None:
+        """Takes the best bid, which triggers every stop, and starts the halt with one more unit."""
+        best = self.cluster.public("/api/v3/ticker/bookTicker?symbol=M0USDT")["bidQty"]
+        self.trader.order("M0USDT", "SELL", price="980", quantity=str(int(float(best)) + 1))
+
+    def has_joined(self) -> bool:
+        call = self.cluster.admin("GET", "/admin/v1/symbols/M0USDT")["auction"]
+        return bool(call and call["reason"] == "VOLATILITY" and float(call.get("volume", 0)) == self.volume)
+
+    def wait_traded(self) -> None:
+        start = time.monotonic()
+        self.cancel_until("every stop has joined the call", self.has_joined, len(self.bids) // 2)
+        self.result["cascade"]["joinSeconds"] = round(time.monotonic() - start, 2)
+        # The rest of the halt's two minutes would measure nothing.
+        crowd.post_all(self.cluster, "symbols/M0USDT/auction", [{"seconds": 1}])
+        until(60, "the auction has begun to trade", lambda: crowd.trade_count(self.cluster, "M0") > 2)
+        start = time.monotonic()
+        super().wait_traded()
+        self.result["cascade"]["auctionSeconds"] = round(time.monotonic() - start, 2)
+
+    def run_phases(self) -> None:
+        """Omits the phases that do not depend on the protection."""
+        self.crash()
+
+
 def main() -> None:
+    kinds = {kind.market: kind for kind in (Run, ProtectedRun)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--data-dir", required=True)
-    folder, results = parser.parse_args().data_dir, []
-    for tenths, is_loaded in (1, False), (10, False), (10, True):
-        with Cluster(folder=tempfile.mkdtemp(dir=folder), extra=crowd.FLAGS, own_session=False) as cluster:
-            results.append(Run(cluster, tenths, is_loaded).measure())
-        print(json.dumps(results[-1]), flush=True)
-    small, large, _ = results
-    print(json.dumps({"part": "crash", "cpuRatios": {
-        name: round(sum(large[name]["cpuSeconds"].values()) / sum(small[name]["cpuSeconds"].values()), 1)
-        for name in ("cascade", "statement", "pages", "sweep")}}))
+    parser.add_argument("--market", choices=kinds, help="measure only this kind of market")
+    options = parser.parse_args()
+    for market in [options.market] if options.market else kinds:
+        results = []
+        for tenths, is_loaded in (1, False), (10, False), (10, True):
+            folder = tempfile.mkdtemp(dir=options.data_dir)
+            with Cluster(folder=folder, extra=crowd.FLAGS, own_session=False) as cluster:
+                results.append(kinds[market](cluster, tenths, is_loaded).measure())
+            print(json.dumps(results[-1]), flush=True)
+        small, large, _ = results
+        print(json.dumps({"part": "crash", "market": market, "cpuRatios": {
+            name: round(sum(large[name]["cpuSeconds"].values()) / sum(small[name]["cpuSeconds"].values()), 1)
+            for name in ("cascade", "statement", "pages", "sweep") if name in large}}), flush=True)
 
 
 if __name__ == "__main__":

@@ -46,7 +46,7 @@ def accepted(port, requests):
     return [json.loads(body) for _, body in results]
 
 
-def post_all(cluster, path, bodies):
+def post_all(cluster: Cluster, path: str, bodies: Iterable[dict[str, Any]]) -> list[Any]:
     header = f"Authorization: Bearer {cluster.token}"
     return accepted(cluster.admin_ports[0], (("POST", f"/admin/v1/{path}", header, json.dumps(one)) for one in bodies))
 
