@@ -96,7 +96,9 @@ struct MarketMaker {
       quotes.removeFirst(reached.count)
     }
     let taker = side == .buy ? Side.sell : .buy
-    let order = "symbol=\(symbol)&side=\(taker.rawValue)&type=LIMIT&timeInForce=IOC"
+    // By default, a protected market would expire the quotes instead.
+    let order =
+      "symbol=\(symbol)&side=\(taker.rawValue)&type=LIMIT&timeInForce=IOC&selfTradePreventionMode=NONE"
     let request = signer.request(
       "POST", "/api/v3/order", "\(order)&quantity=\(text(amount))&price=\(price(limit))")
     return send(clients, [request]) != nil
