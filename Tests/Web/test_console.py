@@ -78,7 +78,7 @@ def list_market(console: Console) -> None:
     console.press("Review")
     console.confirm("List asset")
     console.press("List market", console.page)
-    console.fill(Tick_size="0", Step_size="1,234", Taker_fee="0,2 %")
+    console.fill(Tick_size="0", Step_size="1,234", Taker_fee="0,2 %", Anchor_price="5")
     console.press("Review")
     expect(console.dialog.locator(".control", has_text="Step size")).to_contain_text("Write either 1234 or 1.234.")
     console.fill(Step_size="0,01")

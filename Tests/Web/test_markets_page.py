@@ -41,6 +41,20 @@ def without_the_leader(cluster):
     cluster.serve(leader)
 
 
+def finish_call(venue, seconds):
+    """Moves the clock past a call's end. The jump counts as an outage, whose extension passes in short steps."""
+    cluster = venue.cluster
+    node = cluster.alive()[0]
+    venue.clock.move(seconds)
+    for _ in range(30):
+        # A write puts each step into the log.
+        cluster.admin("POST", "/admin/v1/features", {"refused": []}, node)
+        if "auction" not in cluster.public(f"/api/v3/exchangeInfo?symbol={SYMBOL}", node)["symbols"][0]:
+            return
+        venue.clock.move(4)
+    raise AssertionError("the call does not end")
+
+
 def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
     cluster, clock = venue.cluster, venue.clock
     console = Console(browser, cluster).with_token(cluster.token)
@@ -53,8 +67,12 @@ def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
     console.press("List market", console.page)
     console.fill(Tick_size="1", Step_size="0.01", Auction_length="600")
     console.press("Review")
+    expect(console.dialog).to_contain_text("Anchor price is missing")
+    console.fill(Anchor_price="100")
+    console.press("Review")
     console.confirm("List market")
     expect(row).to_contain_text("No orders cross")
+    expect(row).to_contain_text("Anchor 100 USDT")
 
     buyer, seller, ada = (cluster.customer(name, SOL=1000, USDT=1_000_000) for name in ("buyer", "seller", "ada"))
     follow(clock, buyer, seller, ada)
@@ -71,13 +89,13 @@ def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
         desk.placed(1)
         look(console, desk, "auction")
         with without_the_leader(cluster):
-            clock.move(610)
+            finish_call(venue, 610)
             expect(site).not_to_contain_text("Auction:")
         expect(row).to_contain_text("Trading")
         desk.chart()
 
         console.press("Filters", row)
-        console.fill(Tick_size="0.25", Volatility_band="5 %", Minimum_price="99")
+        console.fill(Tick_size="0.25", Volatility_band="6 %", Minimum_price="99")
         console.press("Review")
         expect(console.dialog).to_contain_text("Outside the new filters: 1 of")
         console.confirm("Save")
@@ -88,7 +106,7 @@ def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
         expect(site).to_contain_text("Trading is paused after a large price move")
         expect(site).to_contain_text("Indicative price 106.25 USDT")
         look(console, desk, "volatility")
-        clock.move(130)
+        finish_call(venue, 130)
         expect(row).to_contain_text("Trading")
         expect(site).not_to_contain_text("Trading is paused")
         assert "106.25000000" in [trade["price"] for trade in buyer.trades(SYMBOL)]

@@ -1,4 +1,4 @@
-// markets: lists assets and markets, and changes their filters and fees.
+// markets: lists assets and markets, and changes their filters, protection and fees.
 // Not here: their status (schedule), networks and withdrawal limits (settings).
 
 import { el } from '../core/dom.js';
@@ -6,10 +6,10 @@ import { desk } from '../text/operator-desk.js';
 import { schedule } from '../text/operator-schedule.js';
 import { words } from '../text/operator.js';
 import { needs } from './access.js';
-import { read, write } from './api.js';
+import { Refused, read, write } from './api.js';
 import { confirm, prepare } from './forms.js';
 import { PAGE, byOffset, list } from './list.js';
-import { action, actions, button, field, filters, number } from './parts.js';
+import { action, actions, badge, button, field, filters, number } from './parts.js';
 import { auctionAction, delistAction, haltAction, pair, statusCell } from './schedule.js';
 import { percent } from './values.js';
 
@@ -88,8 +88,44 @@ function editFees(market) {
 }
 
 /** @param {import('./forms.js').Values} values @returns {object} the request that lists a market */
-const listing = ({ 'auction.seconds': seconds, 'auction.at': at, ...rest }) =>
-  seconds === undefined && !at ? { ...rest, halted: true } : { ...rest, auction: { seconds, at } };
+const listing = ({ 'auction.seconds': seconds, 'auction.at': at, protect, 'protect.price': price, ...rest }) => ({
+  ...rest,
+  ...(protect ? { protect: { price } } : {}),
+  ...(seconds === undefined && !at ? { halted: true } : { auction: { seconds, at } }),
+});
+
+/** @param {Market} market */
+const isProtected = (market) => Number(market.volatilityBand) > 0;
+
+/** @param {Market} market */
+function protectionCell(market) {
+  if (!isProtected(market)) return badge(w.unprotected);
+  const anchor = Number(market.anchorPrice) ? w.anchor(`${number(market.anchorPrice)} ${market.quote}`) : w.noAnchor;
+  const lines = [w.band(percent(market.volatilityBand)), anchor].map((line) => el('div', { class: 'soft' }, line));
+  return el('div', { class: 'lines' }, w.protected, ...lines);
+}
+
+/** @param {Market} market */
+function protect(market) {
+  const verb = isProtected(market) ? w.setAnchor : w.protect;
+  confirm({
+    title: `${verb}: ${pair(market)}`,
+    text: isProtected(market) ? w.anchorText : w.protectText,
+    fields: [
+      {
+        name: 'price',
+        label: w.anchorPrice,
+        kind: 'amount',
+        unit: market.quote,
+        isOptional: !isProtected(market),
+        hint: isProtected(market) ? undefined : w.priceHint,
+      },
+    ],
+    review: 'all',
+    yes: verb,
+    change: (values) => write(`symbols/${market.name}/protect`, values),
+  });
+}
 
 async function addMarket() {
   const options = await assetOptions();
@@ -111,6 +147,15 @@ async function addMarket() {
         isOptional: true,
         hint: w.notionalHint,
       },
+      { name: 'protect', label: w.protectMarket, kind: 'flag', value: true, hint: w.protectText },
+      {
+        name: 'protect.price',
+        label: w.anchorPrice,
+        kind: 'amount',
+        unitFrom: 'quote',
+        isOptional: true,
+        hint: w.listingPriceHint,
+      },
       {
         name: 'auction.seconds',
         label: schedule.duration,
@@ -121,7 +166,10 @@ async function addMarket() {
       { name: 'auction.at', label: schedule.start, kind: 'time', isOptional: true, hint: schedule.nowHint },
     ],
     review: 'all',
-    effect: (values) => w.addEffect(values.base + values.quote, 'auction' in listing(values)),
+    effect(values) {
+      if (values.protect && !values['protect.price']) throw new Refused(400, `protect.price ${w.priceMissing}`);
+      return w.addEffect(values.base + values.quote, 'auction' in listing(values), values.protect);
+    },
     yes: w.add,
     change: (values) => write('symbols', listing(values)),
   });
@@ -159,11 +207,16 @@ export function markets(isShort = false) {
       if (isShort) return [...first, status];
       return [
         ...first,
+        protectionCell(market),
         ...[market.tickSize, market.stepSize, market.minNotional].map(number),
         ...[market.commission.standard.maker, market.commission.standard.taker].map((rate) => feeText(market, rate)),
         actions(
           needs(
             action(w.editFilters, () => editFilters(market)),
+            'configureMarkets',
+          ),
+          needs(
+            action(isProtected(market) ? w.setAnchor : w.protect, () => protect(market)),
             'configureMarkets',
           ),
           needs(

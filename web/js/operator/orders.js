@@ -18,11 +18,27 @@ const w = words.orders;
 /**
  * @typedef {{ orderId: number, orderListId: number, symbol: string, side: string, type: string, status: string,
  *   price: string, stopPrice: string, origQty: string, executedQty: string, cummulativeQuoteQty: string,
- *   time: number }} Order
+ *   time: number, isWorking: boolean, expiryReason?: string, preventedQuantity?: string }} Order
  */
 
 /** @param {string} constant such as "STOP_LOSS" */
 const spoken = (constant) => constant[0] + constant.slice(1).toLowerCase().replaceAll('_', ' ');
+
+/** @param {string} name @param {string} detail */
+const explained = (name, detail) =>
+  detail ? el('div', { class: 'lines' }, name, el('div', { class: 'soft' }, detail)) : name;
+
+/** @param {Order} order */
+function triggerOf({ type, isWorking, status }) {
+  if (!isWorking || !/^(STOP_LOSS|TAKE_PROFIT)/.test(type)) return '';
+  return status === 'NEW' || status === 'PARTIALLY_FILLED' ? w.rests : w.triggered;
+}
+
+/** @param {Order} order */
+function statusOf({ status, expiryReason, preventedQuantity }) {
+  const reason = expiryReason && (w.reasons[expiryReason] ?? spoken(expiryReason));
+  return explained(w.states[status] ?? spoken(status), reason || (preventedQuantity ? w.selfTrade : ''));
+}
 
 /** @param {Order} order */
 function cellsOf(order) {
@@ -31,7 +47,7 @@ function cellsOf(order) {
     String(order.orderId),
     marketName(order.symbol),
     el('span', { class: order.side === 'BUY' ? 'buy' : 'sell' }, spoken(order.side)),
-    spoken(order.type),
+    explained(spoken(order.type), triggerOf(order)),
     units(order.stopPrice ?? '0') ? number(order.stopPrice) : words.none,
     units(order.price) ? number(order.price) : words.none,
     number(order.origQty),
@@ -151,7 +167,7 @@ export const orderHistory = (account) =>
     name: 'history',
     columns: [w.time, ...w.columns, w.status],
     none: w.noHistory,
-    cells: ({ order }) => [when(order.time), ...cellsOf(order), w.states[order.status] ?? spoken(order.status)],
+    cells: ({ order }) => [when(order.time), ...cellsOf(order), statusOf(order)],
   });
 
 /** @param {string} account as it is written in a URL */

@@ -311,12 +311,29 @@ const deposits = {
 };
 
 const markets = {
-  columns: ['Tick size>', 'Step size>', 'Minimum value>', 'Maker fee>', 'Taker fee>'],
+  columns: ['Protection', 'Tick size>', 'Step size>', 'Minimum value>', 'Maker fee>', 'Taker fee>'],
   add: 'List market',
   addText: 'The market opens with an auction, or starts halted so that you can check it before the first order.',
-  /** @param {string} name @param {boolean} hasAuction */
-  addEffect: (name, hasAuction) =>
-    `${name} ${hasAuction ? 'opens with an auction' : 'appears to customers as halted'}.`,
+  /** @param {string} name @param {boolean} hasAuction @param {boolean} isProtected */
+  addEffect: (name, hasAuction, isProtected) =>
+    `${name} ${hasAuction ? 'opens with an auction' : 'appears to customers as halted'}.` +
+    (isProtected ? '' : ' Without protection, one small trade can make stop orders from the API trade at any price.'),
+  protect: 'Protect',
+  protectMarket: 'Protect the market',
+  protectText:
+    'A move of more than 5 % from the anchor price pauses trading, and stops trade within 10 % of their trigger. ' +
+    'Self-trades are prevented by default, and each customer’s stops, icebergs and lists are limited.',
+  protected: 'Protected',
+  unprotected: 'Not protected',
+  /** @param {string} band */ band: (band) => `Band ${band}`,
+  /** @param {string} price */ anchor: (price) => `Anchor ${price}`,
+  noAnchor: 'No anchor yet',
+  setAnchor: 'Set anchor',
+  anchorText: 'The volatility band moves to this price at once. Open orders are not affected.',
+  anchorPrice: 'Anchor price',
+  priceHint: 'The fair price now. Leave it empty to use the market’s own price.',
+  listingPriceHint: 'The price at which the market should open. Protection needs it.',
+  priceMissing: 'is missing. Enter it, or turn protection off',
   base: 'Base asset',
   quote: 'Quote asset',
   tickHint: 'The price increment, in the quote asset.',
@@ -340,7 +357,7 @@ const markets = {
     volatilityBand: 'Volatility band',
   },
   noBand: 'Off',
-  bandHint: 'A larger move from the average price starts an auction. 0 turns this off.',
+  bandHint: 'A larger move from the anchor price starts an auction. 0 turns this off.',
   /** @param {number} outside @param {number} open */
   filtersEffect: (outside, open) =>
     `Outside the new filters: ${outside} of ${many(open, 'open order')}.${outside ? ' They stay open.' : ''}`,

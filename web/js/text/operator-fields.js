@@ -132,6 +132,7 @@ const FIELDS = {
   begins: ['Start', time],
   auctionSeconds: ['Auction length', counted('second')],
   delistsAt: ['Delisting time', time],
+  anchorPrice: ['Anchor price', quote],
   volatilityBand: ['Volatility band', rate],
   ends: ['End', time],
   delayedUntil: ['Usable from', time],

@@ -107,6 +107,7 @@ export const SENTENCES = {
   'symbol.discount': 'Set|Set the fee discount on {symbol}',
   'symbol.filters': 'Set|Set the filters of {symbol}',
   'symbol.keep': 'Cancel|Cancelled the delisting of {symbol}',
+  'symbol.protect': 'Protect|Protected {symbol}[ around {anchorPrice}]',
   'symbol.schedule': 'Schedule|Scheduled the delisting of {symbol}',
   'symbol.selfTrade': 'Set|Set the self-trade prevention of {symbol}',
   'symbol.status': 'Set|Set {symbol} to {status}',
