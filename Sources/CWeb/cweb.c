@@ -56,8 +56,12 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/market/candles.js"
 }, js_market_convert_js[] = {
 #embed "../../web/js/market/convert.js"
+}, js_market_doubts_js[] = {
+#embed "../../web/js/market/doubts.js"
 }, js_market_draft_js[] = {
 #embed "../../web/js/market/draft.js"
+}, js_market_endings_js[] = {
+#embed "../../web/js/market/endings.js"
 }, js_market_exits_js[] = {
 #embed "../../web/js/market/exits.js"
 }, js_market_feed_js[] = {
@@ -74,6 +78,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/market/orders.js"
 }, js_market_past_js[] = {
 #embed "../../web/js/market/past.js"
+}, js_market_range_js[] = {
+#embed "../../web/js/market/range.js"
 }, js_market_rules_js[] = {
 #embed "../../web/js/market/rules.js"
 }, js_market_state_js[] = {
@@ -298,10 +304,14 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/views/options.js"
 }, js_views_orders_js[] = {
 #embed "../../web/js/views/orders.js"
+}, js_views_outcomes_js[] = {
+#embed "../../web/js/views/outcomes.js"
 }, js_views_past_js[] = {
 #embed "../../web/js/views/past.js"
 }, js_views_proof_js[] = {
 #embed "../../web/js/views/proof.js"
+}, js_views_review_js[] = {
+#embed "../../web/js/views/review.js"
 }, js_views_session_js[] = {
 #embed "../../web/js/views/session.js"
 }, js_views_signin_js[] = {
@@ -357,7 +367,9 @@ static const cweb_file files[] = {
   {"js/market/book.js", js_market_book_js, sizeof js_market_book_js},
   {"js/market/candles.js", js_market_candles_js, sizeof js_market_candles_js},
   {"js/market/convert.js", js_market_convert_js, sizeof js_market_convert_js},
+  {"js/market/doubts.js", js_market_doubts_js, sizeof js_market_doubts_js},
   {"js/market/draft.js", js_market_draft_js, sizeof js_market_draft_js},
+  {"js/market/endings.js", js_market_endings_js, sizeof js_market_endings_js},
   {"js/market/exits.js", js_market_exits_js, sizeof js_market_exits_js},
   {"js/market/feed.js", js_market_feed_js, sizeof js_market_feed_js},
   {"js/market/fees.js", js_market_fees_js, sizeof js_market_fees_js},
@@ -366,6 +378,7 @@ static const cweb_file files[] = {
   {"js/market/money.js", js_market_money_js, sizeof js_market_money_js},
   {"js/market/orders.js", js_market_orders_js, sizeof js_market_orders_js},
   {"js/market/past.js", js_market_past_js, sizeof js_market_past_js},
+  {"js/market/range.js", js_market_range_js, sizeof js_market_range_js},
   {"js/market/rules.js", js_market_rules_js, sizeof js_market_rules_js},
   {"js/market/state.js", js_market_state_js, sizeof js_market_state_js},
   {"js/market/trade.js", js_market_trade_js, sizeof js_market_trade_js},
@@ -478,8 +491,10 @@ static const cweb_file files[] = {
   {"js/views/notice.js", js_views_notice_js, sizeof js_views_notice_js},
   {"js/views/options.js", js_views_options_js, sizeof js_views_options_js},
   {"js/views/orders.js", js_views_orders_js, sizeof js_views_orders_js},
+  {"js/views/outcomes.js", js_views_outcomes_js, sizeof js_views_outcomes_js},
   {"js/views/past.js", js_views_past_js, sizeof js_views_past_js},
   {"js/views/proof.js", js_views_proof_js, sizeof js_views_proof_js},
+  {"js/views/review.js", js_views_review_js, sizeof js_views_review_js},
   {"js/views/session.js", js_views_session_js, sizeof js_views_session_js},
   {"js/views/signin.js", js_views_signin_js, sizeof js_views_signin_js},
   {"js/views/slider.js", js_views_slider_js, sizeof js_views_slider_js},

@@ -135,8 +135,8 @@ def test_special_orders_show_their_type_and_linked_ones_end_together(desk: Desk,
         "pendingPrice": "74000", "pendingQuantity": "0.1", "pendingTimeInForce": "GTC"})
     desk.log_in(trader, money="995,000.00").placed(6)
     for order, parts in [(iceberg, ["Iceberg", "Visible 0.1"]), (trailing, ["Trailing stop", "Trail 1.5 %"]),
-                         *[(leg, [f"OCO {pair['orderListId']}"]) for leg in pair["orders"]],
-                         (chain["orders"][1], [f"OTO {chain['orderListId']} · Pending"])]:
+                         *[(leg, [f"Linked ({pair['orderListId']})"]) for leg in pair["orders"]],
+                         (chain["orders"][1], [f"Linked ({chain['orderListId']}) · Pending"])]:
         shown = " ".join(row(desk, order).inner_text().split())
         assert all(part in shown for part in parts) and str(order["orderId"]) in shown.split(), shown
     review(page, "open-orders", ".orders-body")
@@ -197,7 +197,8 @@ def test_triggers_are_edited_and_a_triggered_order_does_not_wait_again(desk: Des
     assert [one["orderId"] for one in trader.get("/api/v3/openOrders")] == [stop["orderId"]]
     edit(stop, Trigger_price=" 58 000,5 USDT")
     order = replacement()
-    assert (order["type"], order["stopPrice"]) == ("STOP_LOSS", "58000.50000000")
+    assert (order["type"], order["stopPrice"], order["price"]) == (
+        "STOP_LOSS_LIMIT", "58000.50000000", "52200.45000000")
     trader.cancel("BTCUSDT", orderId=order["orderId"])
 
     trailing = trader.order("BTCUSDT", "SELL", "STOP_LOSS", quantity="0.1", trailingDelta=150)
@@ -206,6 +207,7 @@ def test_triggers_are_edited_and_a_triggered_order_does_not_wait_again(desk: Des
     edit(trailing, Trailing_distance="2,25 %")
     order = replacement()
     assert (order["trailingDelta"], order["stopPrice"]) == (225, "0.00000000")
+    assert order["type"] == "STOP_LOSS_LIMIT" and 52_700 < float(order["price"]) < 52_800, "it has a worst price now"
     trader.cancel("BTCUSDT", orderId=order["orderId"])
 
     limit = trader.order("BTCUSDT", "SELL", "STOP_LOSS_LIMIT", timeInForce="GTC", quantity="0.1", stopPrice="60000",

@@ -4,10 +4,14 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import { units } from '../../../web/js/core/decimal.js';
-import { FIELDS, affordable, farPrices, faultsOf, kindsOf, requestOf } from '../../../web/js/market/draft.js';
+import { Book } from '../../../web/js/market/book.js';
+import { farPrices } from '../../../web/js/market/doubts.js';
+import { FIELDS, affordable, bounded, faultsOf, kindsOf, requestOf } from '../../../web/js/market/draft.js';
+import { listOf } from '../../../web/js/market/exits.js';
+import { fitted } from '../../../web/js/market/range.js';
 import { marketOf } from '../../../web/js/market/rules.js';
 
-const market = marketOf({
+const symbol = {
   symbol: 'BTCUSDT',
   baseAsset: 'BTC',
   quoteAsset: 'USDT',
@@ -24,7 +28,18 @@ const market = marketOf({
     { filterType: 'LOT_SIZE', minQty: '0.00010000', maxQty: '100.00000000', stepSize: '0.00010000' },
     { filterType: 'NOTIONAL', minNotional: '5.00000000' },
   ],
-});
+};
+const market = marketOf(symbol);
+const guarded = marketOf({ ...symbol, volatilityBand: '0.0200' });
+
+/** @param {string} bids @param {string} asks levels such as "99:1 98:2" */
+function bookOf(bids, asks) {
+  const book = new Book();
+  const levels = (text) => (text.match(/\S+/g) ?? []).map((level) => level.split(':').map(units));
+  book.load(1, levels(bids), levels(asks));
+  return book;
+}
+const usual = bookOf('99:1 98:1 50:100', '100:1 102:1 200:100');
 
 /** @param {Partial<import('../../../web/js/market/draft.js').Draft>} changes */
 const draft = (changes) => ({
@@ -43,8 +58,11 @@ const draft = (changes) => ({
 });
 
 /** @param {Parameters<typeof draft>[0]} changes */
-const sent = (changes) => {
-  const { path, params } = requestOf(draft(changes), market, 'web-1');
+const ready = (changes, on = market, book = usual, last = '100') => bounded(draft(changes), on, book, units(last));
+
+/** @param {Parameters<typeof draft>[0]} changes */
+const sent = (changes, on = market) => {
+  const { path, params } = requestOf(ready(changes, on), on, 'web-1');
   return [
     path,
     Object.entries(params)
@@ -65,20 +83,28 @@ test('each kind is the request that Binance documents', () => {
     order,
     `${common} price=100 quantity=0.5 side=BUY symbol=BTCUSDT type=LIMIT_MAKER`,
   ]);
-  assert.deepEqual(sent({ kind: 'market' }), [order, `${common} quantity=0.5 side=BUY symbol=BTCUSDT type=MARKET`]);
+  assert.deepEqual(sent({ kind: 'market' }), [
+    order,
+    `${common} price=100.5 quantity=0.5 side=BUY symbol=BTCUSDT timeInForce=IOC type=LIMIT`,
+  ]);
   assert.deepEqual(sent({ kind: 'market', total: units('20') }), [
     order,
-    `${common} quoteOrderQty=20 side=BUY symbol=BTCUSDT type=MARKET`,
+    `${common} price=100.5 quantity=0.199 side=BUY symbol=BTCUSDT timeInForce=IOC type=LIMIT`,
   ]);
   assert.deepEqual(sent({ kind: 'stopLimit', stop: units('90') }), [
     order,
     `${common} price=100 quantity=0.5 side=BUY stopPrice=90 symbol=BTCUSDT timeInForce=GTC type=STOP_LOSS_LIMIT`,
   ]);
-  assert.deepEqual(sent({ kind: 'takeMarket', stop: units('90') }), [
+  assert.deepEqual(sent({ kind: 'takeMarket', stop: units('90'), force: 'FOK' }), [
     order,
-    `${common} quantity=0.5 side=BUY stopPrice=90 symbol=BTCUSDT type=TAKE_PROFIT`,
+    `${common} price=99 quantity=0.5 side=BUY stopPrice=90 symbol=BTCUSDT timeInForce=GTC type=TAKE_PROFIT_LIMIT`,
   ]);
   assert.deepEqual(sent({ kind: 'trail', trail: 150 }), [
+    order,
+    `${common} price=111.65 quantity=0.5 side=BUY symbol=BTCUSDT timeInForce=GTC trailingDelta=150 ` +
+      'type=STOP_LOSS_LIMIT',
+  ]);
+  assert.deepEqual(sent({ kind: 'trail', trail: 150 }, guarded), [
     order,
     `${common} quantity=0.5 side=BUY symbol=BTCUSDT trailingDelta=150 type=STOP_LOSS`,
   ]);
@@ -101,7 +127,7 @@ test('of a pair the stop stands where the market would lose', () => {
 test('faults are told before anything is sent', () => {
   /** @param {Parameters<typeof draft>[0]} changes @param {string} [free] */
   const fault = (changes, free) =>
-    faultsOf(draft(changes), market, free ? units(free) : undefined, units('100'))
+    faultsOf(ready(changes), market, free ? units(free) : undefined)
       .map((one) => `${one.field} ${one.fault}`)
       .join();
   assert.equal(fault({}), '');
@@ -114,6 +140,59 @@ test('faults are told before anything is sent', () => {
   assert.equal(fault({}, '50'), '');
   assert.equal(fault({ side: 'SELL' }, '0.4'), 'amount funds');
   assert.equal(fault({ kind: 'iceberg', shown: units('0.6') }), 'shown most');
+  assert.equal(fault({ kind: 'stopMarket', stop: units('110') }, '60'), 'total funds', 'the limit is what is locked');
+  assert.equal(fault({ kind: 'stopMarket' }), 'stop missing');
+  assert.equal(fault({ kind: 'market', total: units('0.001') }), 'total worth');
+});
+
+test('a market order reaches just past the levels that it needs, and never far from the best price', () => {
+  const worst = (side, amount) => ready({ kind: 'market', side, amount: units(amount) }).worst;
+  const limits = (side) => ['1', '2', '3'].map((amount) => worst(side, amount));
+  assert.deepEqual(limits('SELL'), ['98.51', '97.51', '97.51'].map(units));
+  assert.deepEqual(limits('BUY'), ['100.5', '102.51', '102.51'].map(units));
+  assert.equal(ready({ kind: 'market', amount: units('2') }, market, bookOf('', '100:1 105:1')).worst, units('105'));
+  for (const total of ['5.01', '100', '150', '202', '9000'].map(units)) {
+    const { amount, worst: price } = ready({ kind: 'market', total });
+    assert.ok(amount % market.step === 0n && amount * price <= total * units('1'), 'it costs at most the total');
+  }
+  assert.equal(ready({ kind: 'market', side: 'SELL', total: units('148') }).amount, units('1.5'));
+});
+
+test('an order without a price to start from is not sent', () => {
+  const faults = (changes, book) => faultsOf(ready(changes, market, book, '0'), market, undefined);
+  const none = [{ field: 'amount', fault: 'liquidity', value: undefined }];
+  assert.deepEqual(faults({ kind: 'market', side: 'SELL' }, bookOf('', '100:1')), none);
+  assert.deepEqual(faults({ kind: 'market', total: units('50') }, bookOf('99:1', '')), none);
+  assert.deepEqual(faults({ kind: 'trail', trail: 100 }, bookOf('', '')), none);
+});
+
+test('the limit of a stop is a valid price, rounded towards its trigger', () => {
+  const worst = (side, stop, on) => ready({ kind: 'stopMarket', side, stop: units(stop) }, on).worst;
+  assert.deepEqual([worst('SELL', '75.05'), worst('BUY', '75.05')], ['67.55', '82.55'].map(units));
+  assert.deepEqual([worst('SELL', '75', guarded), worst('BUY', '75', guarded)], ['72', '78'].map(units));
+  assert.equal(worst('SELL', '75', { ...market, band: units('0.6') }), market.tick);
+  const narrow = { ...market, lowest: units('70'), highest: units('80') };
+  assert.deepEqual([worst('SELL', '75', narrow), worst('BUY', '75', narrow)], ['70', '80'].map(units));
+  const entry = requestOf(draft({}), market, 'id').params;
+  const { params } = listOf(entry, units('120'), units('75'), units('67.5'));
+  assert.deepEqual([params.pendingBelowType, params.pendingBelowPrice], ['STOP_LOSS_LIMIT', '67.5']);
+});
+
+test('PERCENT_PRICE narrows the worst price, and never widens it', () => {
+  const filters = [
+    ...symbol.filters,
+    { filterType: 'PERCENT_PRICE', multiplierUp: '1.2', multiplierDown: '0.8' },
+    { filterType: 'PERCENT_PRICE_BY_SIDE', bidMultiplierUp: '1.002', bidMultiplierDown: '0.1' },
+  ];
+  const [plain, banded] = [{}, { volatilityBand: '0.05' }].map((more) => marketOf({ ...symbol, filters, ...more }));
+  const fit = (changes, on = plain, reference = '100') => fitted(ready(changes, on), on, units(reference));
+  const stop = (price) => ({ kind: 'stopMarket', side: 'SELL', stop: units(price) });
+  assert.equal(fit({ kind: 'market' }).worst, units('100.2'));
+  assert.equal(fit({ kind: 'market' }, plain, '200').worst, units('100.5'));
+  assert.equal(fit({ kind: 'market' }, plain, '0').worst, units('100.5'));
+  assert.deepEqual(['95', '85', '75'].map((price) => fit(stop(price)).worst), ['85.5', '80', '67.5'].map(units));
+  const type = (price) => requestOf(fit(stop(price), banded), banded, 'id').params.type;
+  assert.deepEqual(['95', '85', '75'].map(type), ['STOP_LOSS_LIMIT', 'STOP_LOSS', 'STOP_LOSS']);
 });
 
 test('all of a balance buys what it can, and no more', () => {
@@ -131,7 +210,8 @@ test('every price that a request carries is checked', () => {
       const fields = ['price', 'stop', 'below'].filter((name) => FIELDS[kind].includes(name));
       const near = draft({ kind, side, price: 0n, ...Object.fromEntries(fields.map((name) => [name, last])) });
       const sent = Object.keys(requestOf(near, market, 'id').params).filter((name) => /price$/i.test(name));
-      assert.equal(sent.length, fields.length, kind);
+      // A kind without a price field gets its worst price.
+      assert.equal(sent.length, fields.length + !fields.includes('price'), kind);
       assert.deepEqual(farPrices(near, last), [], kind);
       for (const name of fields) {
         const slipped = { ...near, [name]: side === 'BUY' ? last * 10n : last / 10n };

@@ -33,13 +33,13 @@ let known = -1;
 /** @type {any[]} */
 let held = [];
 /**
- * Who wants to know of an order that was filled.
- * @type {((order: import('./orders.js').Order, part: any) => void)[]}
+ * Who wants to know of each change of an order.
+ * @type {((order: import('./orders.js').Order, before?: import('./orders.js').Order) => void)[]}
  */
 const listeners = [];
 
 /** @param {typeof listeners[0]} listener */
-export const onFill = (listener) => void listeners.push(listener);
+export const onReport = (listener) => void listeners.push(listener);
 
 /**
  * Reads something of the account.
@@ -183,9 +183,10 @@ function takeEvent(event) {
 /** @param {any} report */
 function takeReport(report) {
   const order = reportedOrder(report);
+  const before = state.orders.get(order.id);
   state.sent.delete(order.client);
   if (isOpen(order)) state.orders.set(order.id, order);
   else state.orders.delete(order.id);
-  if (report.x === 'TRADE') for (const listener of listeners) listener(order, report);
+  for (const listener of listeners) listener(order, before);
   mark('orders', 'history');
 }

@@ -1,6 +1,7 @@
 // amend: changes the price, trigger or amount of an open order. It is loaded with the dialog (views/change).
 
 import { plain } from '../core/decimal.js';
+import { isStop } from './orders.js';
 import { change, newID } from './trade.js';
 
 /** @typedef {import('./orders.js').Order} Order */
@@ -14,6 +15,14 @@ import { change, newID } from './trade.js';
  */
 export const keepsPlace = (order, { price, amount, stop, trail }) =>
   price === order.price && stop === order.stop && trail === order.trail && amount < order.amount;
+
+/** @param {Order} order @param {Terms} terms */
+function typeOf(order, { price }) {
+  if (!isStop(order)) return order.type;
+  // A stop that has triggered must not wait for its trigger again.
+  if (order.isWorking) return 'LIMIT';
+  return price && !order.type.endsWith('_LIMIT') ? `${order.type}_LIMIT` : order.type;
+}
 
 /**
  * Changes an order. A smaller amount alone keeps its place in the queue; any other change replaces it.
@@ -34,14 +43,13 @@ export function amend(order, terms, mode) {
   const params = {
     ...own,
     side: order.side,
-    // A stop-limit order that has triggered must not wait for its trigger again.
-    type: order.isWorking && order.type.endsWith('_LIMIT') ? 'LIMIT' : order.type,
+    type: typeOf(order, terms),
     quantity: plain(left),
     cancelReplaceMode: mode,
     cancelOrderId: String(order.id),
   };
   if (terms.price > 0n) params.price = plain(terms.price);
-  if (params.type.endsWith('LIMIT')) params.timeInForce = order.force;
+  if (params.type.endsWith('LIMIT')) params.timeInForce = order.type.endsWith('LIMIT') ? order.force : 'GTC';
   if (!order.isWorking) {
     if (terms.stop > 0n) params.stopPrice = plain(terms.stop);
     if (terms.trail > 0) params.trailingDelta = String(terms.trail);

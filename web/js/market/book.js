@@ -138,15 +138,16 @@ export class Book {
   /**
    * What an order at market would meet.
    * @param {'BUY' | 'SELL'} side
-   * @param {{ amount?: bigint, total?: bigint, step?: bigint }} order in the one or the other asset; an order by total
-   *   trades a multiple of `step`
+   * @param {{ amount?: bigint, total?: bigint, step?: bigint, limit?: bigint }} order in the one or the other asset; an
+   *   order by total trades a multiple of `step`; prices beyond a `limit` are left out
    * @param {bigint} one how many units are a whole
    * @returns {{ amount: bigint, total: bigint, worst: bigint, isWhole: boolean }}
    */
-  meet(side, { amount, total, step = 1n }, one) {
+  meet(side, { amount, total, step = 1n, limit }, one) {
     const { prices, amounts } = side === 'BUY' ? this.asks : this.bids;
     const found = { amount: 0n, total: 0n, worst: 0n, isWhole: false };
     for (let i = 0; i < prices.length && !found.isWhole; i += 1) {
+      if (limit && (side === 'BUY' ? prices[i] > limit : prices[i] < limit)) break;
       const wanted = amount !== undefined ? amount - found.amount : (((total ?? 0n) - found.total) * one) / prices[i];
       found.isWhole = wanted <= amounts[i];
       const taken = found.isWhole ? wanted : amounts[i];

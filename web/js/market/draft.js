@@ -1,8 +1,9 @@
 // draft: an order as people have it in mind, and the request that says so.
 //
+// Invariant: every request has a limit price, unless the exchange sets one when the order triggers.
 // Not here: fields and texts (views/ticket), sending (market/account).
 
-import { ONE, floor, over, plain, times } from '../core/decimal.js';
+import { ONE, floor, plain, times } from '../core/decimal.js';
 import { amountFault, isWorthy, priceFault } from './rules.js';
 
 /**
@@ -24,6 +25,8 @@ import { amountFault, isWorthy, priceFault } from './rules.js';
  * @property {boolean} isPostOnly
  * @property {string} force
  * @property {bigint} shown of an iceberg: the part that others see
+ * @property {bigint} [worst] the limit of a kind without a price field (see `bounded`); 0 if the market has no price
+ * @property {boolean} [isLimitedLater] a protected market sets that limit, when the order triggers
  * @property {(params: Record<string, string>) => ReturnType<typeof requestOf>} [asList] adds the order's exits
  *
  * @typedef {import('./rules.js').Market} Market
@@ -59,6 +62,60 @@ const TYPES = {
   iceberg: 'LIMIT',
 };
 
+/** A market order may trade this far beyond the last price level that it needs now, as a part of one. */
+const TOLERANCE = ONE / 200n;
+/** It never trades further than this from the best price. */
+const REACH = ONE / 20n;
+
+/**
+ * Returns how far beyond its trigger a stop may trade, as a part of one. A protected market has the same rule.
+ * @param {Market} market
+ */
+export const stopMargin = (market) => 2n * market.band || ONE / 10n;
+
+/**
+ * Returns the valid price that is at most `part` worse than `price`, or 0 without a price.
+ * @param {Market} market @param {'BUY' | 'SELL'} side @param {bigint} price @param {bigint} part
+ */
+export function beyond({ tick, lowest, highest }, side, price, part) {
+  if (price <= 0n) return 0n;
+  const [up, down, least] = [price + times(price, part), price - times(price, part), lowest || 1n];
+  if (side === 'BUY') return floor(highest && up > highest ? highest : up, tick);
+  return -floor(down > least ? -down : -least, tick);
+}
+
+/**
+ * Returns the worst price of a stop without a price of its own. The trigger of a trailing stop only improves, so its
+ * first one counts.
+ * @param {Pick<Draft, 'side' | 'stop' | 'trail'>} order @param {Market} market @param {bigint} last
+ */
+export function stopLimit({ side, stop, trail }, market, last) {
+  const distance = ((stop || last) * BigInt(trail)) / 10_000n;
+  return beyond(market, side, (stop || last) + (side === 'BUY' ? distance : -distance), stopMargin(market));
+}
+
+/**
+ * Gives an order without a price field its worst price, and a market order by total its amount.
+ * @param {Draft} draft @param {Market} market @param {import('./book.js').Book} book @param {bigint} last
+ * @returns {Draft}
+ */
+export function bounded(draft, market, book, last) {
+  const { kind, side, total } = draft;
+  if (FIELDS[kind].includes('price')) return draft;
+  if (kind !== 'market') {
+    const worst = draft.stop || draft.trail ? stopLimit(draft, market, last) : 0n;
+    // A fixed limit would stay behind while the trigger follows the price.
+    return { ...draft, worst, isLimitedLater: kind === 'trail' && market.band > 0n };
+  }
+  const limit = beyond(market, side, (side === 'BUY' ? book.asks : book.bids).prices[0] ?? 0n, REACH);
+  const met = book.meet(side, { ...sizeOf(draft, market), limit }, ONE);
+  const near = beyond(market, side, met.worst, TOLERANCE);
+  const worst = near > limit === (side === 'BUY') ? limit : near;
+  // A purchase must not cost more than its total at any price that it allows.
+  const amount = !total ? draft.amount : side === 'BUY' ? affordable(market, total, worst) : met.amount;
+  return { ...draft, worst, amount };
+}
+
 /**
  * What the market offers.
  * @param {Market} market @returns {Kind[]}
@@ -87,11 +144,14 @@ export function requestOf(draft, market, id) {
     return { path: '/api/v3/orderList/oco', params: { ...params, ...pairOf(draft), listClientOrderId: id } };
   }
   params.type = kind === 'limit' && draft.isPostOnly ? 'LIMIT_MAKER' : TYPES[kind];
-  if (kind === 'market' && draft.total > 0n) params.quoteOrderQty = plain(draft.total);
-  else params.quantity = plain(draft.amount);
+  params.quantity = plain(draft.amount);
   if (FIELDS[kind].includes('price')) {
     params.price = plain(draft.price);
     if (params.type !== 'LIMIT_MAKER') params.timeInForce = draft.force;
+  } else if (!draft.isLimitedLater) {
+    params.type = kind === 'market' ? 'LIMIT' : `${params.type}_LIMIT`;
+    params.price = plain(draft.worst ?? 0n);
+    params.timeInForce = kind === 'market' ? 'IOC' : 'GTC';
   }
   if (FIELDS[kind].includes('stop')) params.stopPrice = plain(draft.stop);
   if (kind === 'trail') params.trailingDelta = String(draft.trail);
@@ -119,12 +179,11 @@ function pairOf({ side, amount, price, stop, below }) {
 
 /**
  * What is wrong with it, as far as can be said here. The exchange has the last word.
- * @param {Draft} draft @param {Market} market
+ * @param {Draft} draft as `bounded` returns it @param {Market} market
  * @param {bigint | undefined} free what can be spent, in the asset that the side spends
- * @param {bigint} last the market's price
  * @returns {Fault[]}
  */
-export function faultsOf(draft, market, free, last) {
+export function faultsOf(draft, market, free) {
   /** @type {Fault[]} */
   const faults = [];
   /** @param {string} field @param {[string] | [string, bigint] | undefined} found */
@@ -133,53 +192,26 @@ export function faultsOf(draft, market, free, last) {
     if (FIELDS[draft.kind].includes(field)) note(field, priceFault(market, draft[field]));
   }
   if (draft.kind === 'trail' && !(draft.trail >= 1)) note('trail', ['missing']);
-  const isByTotal = draft.kind === 'market' && draft.total > 0n;
-  if (!isByTotal) note('amount', amountFault(market, draft.amount));
+  const price = draft.worst ?? draft.price;
+  if (!price && !faults.length) note('amount', ['liquidity']);
+  else if (draft.total && !draft.amount) note('total', ['worth', market.worth || times(price, market.step)]);
+  else note('amount', amountFault(market, draft.amount));
   if (draft.kind === 'iceberg') {
     note('shown', draft.shown > draft.amount ? ['most', draft.amount] : amountFault(market, draft.shown));
   }
   if (faults.length) return faults;
-  const price = draft.price > 0n && FIELDS[draft.kind].includes('price') ? draft.price : draft.stop || last;
-  const total = isByTotal ? draft.total : times(price, draft.amount);
-  if (isByTotal ? total < market.worth : !isWorthy(market, price, draft.amount)) note('total', ['worth', market.worth]);
-  const spent = draft.side === 'SELL' ? draft.amount : total;
+  if (!isWorthy(market, price, draft.amount)) note('total', ['worth', market.worth]);
+  const spent = draft.side === 'SELL' ? draft.amount : draft.total || times(price, draft.amount);
   if (free !== undefined && !faults.length && spent > free)
     note(draft.side === 'SELL' ? 'amount' : 'total', ['funds', free]);
   return faults;
-}
-
-/** A limit price that is this much worse than the price at which its order starts looks like a mistake. */
-const FAR = ONE / 50n;
-
-/**
- * Returns the prices of an order that look like mistakes. Every price is checked, whatever the kind of order.
- * @param {Pick<Draft, 'side' | 'price' | 'stop'> & Partial<Draft>} order a price that it lacks is 0
- * @param {bigint} last the market's price, or 0 if it has none
- * @returns {{ field: 'price' | 'stop' | 'below', from: 'market' | 'trigger', off: bigint }[]} `off` is a part of one
- */
-export function farPrices({ side, price, stop, below = 0n }, last) {
-  /** @type {ReturnType<typeof farPrices>} */
-  const found = [];
-  /** @param {'price' | 'below'} field @param {bigint} limit @param {bigint} trigger */
-  function check(field, limit, trigger) {
-    const start = trigger || last;
-    const off = limit && start ? over(limit - start, start) : 0n;
-    if (side === 'BUY' ? off > FAR : off < -FAR) found.push({ field, from: trigger ? 'trigger' : 'market', off });
-  }
-  // The trigger of an OCO belongs to its other leg.
-  check('price', price, below ? 0n : stop);
-  if (stop && last && (stop > last * 2n || stop * 2n < last)) {
-    found.push({ field: 'stop', from: 'market', off: over(stop - last, last) });
-  }
-  check('below', below, stop);
-  return found;
 }
 
 /**
  * Returns the size of a market order in the form that `Book.meet` takes.
  * @param {Partial<Draft>} draft @param {Market} market
  */
-export const sizeOf = ({ amount = 0n, total }, market) => (total ? { total, step: market.marketStep } : { amount });
+export const sizeOf = ({ amount = 0n, total }, market) => (total ? { total, step: market.step } : { amount });
 
 /**
  * The largest amount that a balance pays for.

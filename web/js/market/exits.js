@@ -8,10 +8,17 @@ import { plain } from '../core/decimal.js';
  * than the amount that was ordered.
  * @param {Record<string, string>} entry the parameters of the order without exits
  * @param {bigint} profit @param {bigint} loss prices; one of them may be 0
+ * @param {bigint} worst the limit of the stop loss
  */
-export function listOf({ symbol, side, type, price, quantity, timeInForce, newClientOrderId }, profit, loss) {
+export function listOf({ symbol, side, type, price, quantity, timeInForce, newClientOrderId }, profit, loss, worst) {
   const isBuying = side === 'BUY';
   const [gains, loses] = !profit || !loss ? ['', ''] : isBuying ? ['Above', 'Below'] : ['Below', 'Above'];
+  const stop = {
+    [`pending${loses}Type`]: 'STOP_LOSS_LIMIT',
+    [`pending${loses}StopPrice`]: plain(loss),
+    [`pending${loses}Price`]: plain(worst),
+    [`pending${loses}TimeInForce`]: 'GTC',
+  };
   /** @type {Record<string, string>} */
   const params = {
     symbol,
@@ -23,7 +30,7 @@ export function listOf({ symbol, side, type, price, quantity, timeInForce, newCl
     ...(timeInForce ? { workingTimeInForce: timeInForce } : {}),
     ...(isBuying ? {} : { pendingQuantity: quantity }),
     ...(profit ? { [`pending${gains}Type`]: 'LIMIT_MAKER', [`pending${gains}Price`]: plain(profit) } : {}),
-    ...(loss ? { [`pending${loses}Type`]: 'STOP_LOSS', [`pending${loses}StopPrice`]: plain(loss) } : {}),
+    ...(loss ? stop : {}),
     pendingSide: isBuying ? 'SELL' : 'BUY',
   };
   return { path: `/api/v3/orderList/${isBuying ? 'opo' : 'oto'}${gains && 'co'}`, params };

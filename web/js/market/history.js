@@ -3,6 +3,7 @@
 
 import { units } from '../core/decimal.js';
 import { query } from './account.js';
+import { mayBeReduced, wasReduced } from './endings.js';
 import { orderOf } from './orders.js';
 
 /**
@@ -40,6 +41,28 @@ async function past(kind, read, filter, count, before) {
  * @param {Filter} filter @param {number} count @param {string} [before]
  */
 export const pastOrders = (filter, count, before) => past('orders', orderOf, filter, count, before);
+
+/** The most orders of one page whose amendments are fetched, because each takes a request. */
+const LOOKUPS = 20;
+/**
+ * The results so far, by market and order id.
+ * @type {Map<string, boolean>}
+ */
+const reduced = new Map();
+
+/**
+ * Finds out whether the exchange reduced a closed order for lack of funds.
+ * @param {Order} order @param {Order[]} page
+ */
+export async function isReduced(order, page) {
+  const key = `${order.symbol} ${order.id}`;
+  if (!reduced.has(key) && mayBeReduced(order, page)) {
+    if (page.filter((one) => mayBeReduced(one, page)).indexOf(order) >= LOOKUPS) return false;
+    const { body } = await query('/api/v3/order/amendments', { symbol: order.symbol, orderId: String(order.id) });
+    reduced.set(key, wasReduced(order, page, body));
+  }
+  return reduced.get(key) ?? false;
+}
 
 /**
  * Trades.

@@ -20,11 +20,15 @@ import { units } from '../core/decimal.js';
  * @property {bigint} amount
  * @property {bigint} filled
  * @property {bigint} paid what was filled, in the quote asset
+ * @property {bigint} prevented what self-trade prevention has removed
  * @property {string} status
+ * @property {string} reason why it expired, as the exchange names it; empty otherwise
  * @property {boolean} isWorking false while it waits for its trigger or for another order
  * @property {number} list the list that it belongs to; -1: none
  * @property {number} time
+ * @property {number} started when it began to work; -1: not yet
  * @property {number} changed
+ * @property {string} [event] the execution type of the report that it comes from
  *
  * @typedef {{ id: number, order: number, symbol: string, side: Way, price: bigint, amount: bigint, total: bigint,
  *   fee: bigint, feeAsset: string, isMaker: boolean, time: number }} Fill
@@ -47,10 +51,13 @@ export function orderOf(one) {
     amount: units(one.origQty ?? '0'),
     filled: units(one.executedQty),
     paid: units(one.cummulativeQuoteQty),
+    prevented: units(one.preventedQuantity ?? '0'),
     status: one.status,
+    reason: one.expiryReason ?? '',
     isWorking: one.isWorking,
     list: one.orderListId ?? -1,
     time: one.time ?? one.transactTime,
+    started: one.workingTime ?? -1,
     changed: one.updateTime ?? one.transactTime,
   };
 }
@@ -71,17 +78,33 @@ export function reportedOrder(report) {
     amount: units(report.q),
     filled: units(report.z),
     paid: units(report.Z),
+    prevented: units(report.A ?? '0'),
     status: report.X,
+    reason: report.eR ?? '',
     isWorking: 'W' in report,
     list: report.g,
     time: report.O,
+    started: report.W ?? -1,
     changed: report.T,
+    event: report.x,
   };
 }
 
 /** @param {Order} order */
 export const isOpen = (order) =>
   order.status === 'NEW' || order.status === 'PARTIALLY_FILLED' || order.status === 'PENDING_NEW';
+
+/** @param {{ type: string }} order */
+export const isStop = ({ type }) => /^(STOP_LOSS|TAKE_PROFIT)/.test(type);
+
+/**
+ * Whether a post-only order is the take profit of its list. It is the entry if a later order of the list reverses it.
+ * @param {Order} order @param {Iterable<Order>} others
+ */
+export const isTakeProfit = (order, others) =>
+  order.type === 'LIMIT_MAKER' &&
+  order.list >= 0 &&
+  ![...others].some((one) => one.list === order.list && one.id > order.id && one.side !== order.side);
 
 /**
  * How much of an order is filled, in whole percent; only a whole one shows 100.

@@ -16,7 +16,11 @@ import { decimalsOf, floor, times, units } from '../core/decimal.js';
  * @property {boolean} isListed
  * @property {bigint} tick
  * @property {bigint} step
- * @property {bigint} marketStep the amount step of market orders
+ * @property {bigint} lowest the smallest price
+ * @property {bigint} highest the largest price, or 0
+ * @property {bigint} band the volatility band of a protected market, as a part of one; otherwise 0
+ * @property {Record<'BUY' | 'SELL', bigint[]>} range the lowest and the highest limit price, as multiples of the
+ *   reference price; 0: none
  * @property {bigint} least the smallest amount
  * @property {bigint} most
  * @property {bigint} worth the smallest total
@@ -38,6 +42,13 @@ export function marketOf(one) {
   const filters = Object.fromEntries(one.filters.map((/** @type {any} */ filter) => [filter.filterType, filter]));
   const tick = units(filters.PRICE_FILTER.tickSize);
   const step = units(filters.LOT_SIZE.stepSize);
+  /** @param {string} side */
+  const range = (side) =>
+    ['Down', 'Up'].map((way) => {
+      const a = units(filters.PERCENT_PRICE?.[`multiplier${way}`] ?? '0');
+      const b = units(filters.PERCENT_PRICE_BY_SIDE?.[`${side}Multiplier${way}`] ?? '0');
+      return a && b ? (a < b === (way === 'Up') ? a : b) : a || b;
+    });
   return {
     symbol: one.symbol,
     base: one.baseAsset,
@@ -49,7 +60,10 @@ export function marketOf(one) {
     isListed: one.status !== 'BREAK' || one.auction !== undefined,
     tick,
     step,
-    marketStep: units(filters.MARKET_LOT_SIZE?.stepSize ?? '0') || step,
+    lowest: units(filters.PRICE_FILTER.minPrice ?? '0'),
+    highest: units(filters.PRICE_FILTER.maxPrice ?? '0'),
+    band: units(one.volatilityBand ?? '0'),
+    range: { BUY: range('bid'), SELL: range('ask') },
     least: units(filters.LOT_SIZE.minQty),
     most: units(filters.LOT_SIZE.maxQty),
     worth: units(filters.NOTIONAL?.minNotional ?? filters.MIN_NOTIONAL?.minNotional ?? '0'),

@@ -7,6 +7,7 @@ import { calmly } from '../core/time.js';
 import { query } from '../market/account.js';
 import { Book } from '../market/book.js';
 import { quoteOf, routesFrom } from '../market/convert.js';
+import { orderOf } from '../market/orders.js';
 import { feesOf } from '../market/rules.js';
 import { feesOn, isLive, store } from '../market/state.js';
 import { place } from '../market/trade.js';
@@ -14,11 +15,13 @@ import { quote as usualQuote } from '../market/worth.js';
 import { read } from '../net/cluster.js';
 import { t } from '../text/more.js';
 import { brokenRule } from '../text/problems.js';
-import { ask, doubtsOf } from '../views/confirm.js';
-import { factList } from '../views/facts.js';
+import { ask } from '../views/confirm.js';
+import { factList, spreadText } from '../views/facts.js';
 import { amountField, choiceField } from '../views/field.js';
 import { setOptions, tellFailure } from '../views/form.js';
-import { note, tellFound, tellOutcome } from '../views/messages.js';
+import { note } from '../views/messages.js';
+import { tellFound, tellOutcome, whyText } from '../views/outcomes.js';
+import { doubtsOf } from '../views/review.js';
 import { signin } from '../views/signin.js';
 
 const { state } = store;
@@ -50,6 +53,7 @@ function factsOf(quote, market) {
   const [from, to] = assetsOf(quote, market);
   return [
     [t('convert.price'), `1 ${market.base} ≈ ${text(quote.average, market.priceDecimals)} ${market.quote}`],
+    [t('ticket.worst'), `1 ${market.base} = ${text(quote.price, market.priceDecimals)} ${market.quote}`],
     [t('convert.fee'), `${text(quote.fee)} ${to}`],
     [t('convert.pays'), `${text(quote.pays)} ${from}`],
     [t('convert.gets'), `${text(quote.gets)} ${to}`],
@@ -58,31 +62,31 @@ function factsOf(quote, market) {
 
 /**
  * Asks for confirmation, and places the order.
- * @param {Quote} quote @param {Market} market @param {bigint} rate
+ * @param {Quote} quote @param {Market} market @param {bigint} rate @param {string} warning about the spread
  * @returns {Promise<string | undefined>} the result, or `undefined` if it is certain that nothing was converted
  */
-async function execute(quote, market, rate) {
+async function execute(quote, market, rate, warning) {
   const { session } = state;
   const { side, price, amount } = quote;
   const unused = { stop: 0n, below: 0n, total: 0n, trail: 0, shown: 0n, isPostOnly: false };
   /** @type {import('../market/draft.js').Draft} */
   const draft = { ...unused, kind: 'limit', force: 'FOK', side, price, amount };
   const [from, to] = assetsOf(quote, market);
-  const list = factList(4);
+  const list = factList(5);
   list.set(factsOf(quote, market));
-  const doubts = doubtsOf(draft, market, state.tickers.get(market.symbol)?.last ?? 0n);
+  const doubts = [warning, ...doubtsOf(draft, market, state.tickers.get(market.symbol)?.last ?? 0n)].filter(Boolean);
   const body = [...doubts.map((doubt) => el('p', { class: 'doubt' }, doubt)), list.element];
   if (!(await ask({ title: t('convert.title', { from, to }), body, yes: t('page.convert') }))) return undefined;
-  const moved = () => void note('bad', t('convert.failed'), t('convert.moved'), 10_000);
-  if (session !== state.session || (await fetchRate(market)) > rate) return moved();
+  const failed = (why = t('convert.moved')) => void note('bad', t('convert.failed'), why, 10_000);
+  if (session !== state.session || (await fetchRate(market)) > rate) return failed();
   const outcome = await place(draft, market, tellFound);
   if (outcome.result !== 'done') {
     tellOutcome(draft, market, outcome);
     return outcome.result === 'unknown' ? t('order.checkHistory', { id: outcome.id }) : undefined;
   }
-  const traded = [units(outcome.body.executedQty), units(outcome.body.cummulativeQuoteQty)];
-  if (!traded[0]) return moved();
-  const [paid, gross] = side === 'BUY' ? traded.reverse() : traded;
+  const order = orderOf(outcome.body);
+  if (!order.filled) return failed(order.reason === 'UNFILLED_FOK_ORDER_EXPIRED' ? undefined : whyText(order));
+  const [paid, gross] = side === 'BUY' ? [order.paid, order.filled] : [order.filled, order.paid];
   /** @type {{ commission: string, commissionAsset: string }[]} */
   const fills = outcome.body.fills;
   const got = fills.reduce((sum, fill) => sum - (fill.commissionAsset === to ? units(fill.commission) : 0n), gross);
@@ -95,7 +99,7 @@ export function convert() {
   const to = choiceField(t('convert.to'), [], turn, swap);
   const all = el('button', { type: 'button', class: 'link', onclick: () => (amount.set(free()), turn()) });
   const amount = amountField({ name: t('transfer.amount'), onchange: turn, extra: all });
-  const facts = factList(4);
+  const facts = factList(5);
   const doubt = el('p', { class: 'doubt', role: 'status', hidden: true });
   const result = el('p', { class: 'convert-result', role: 'status' });
   const go = el('button', { class: 'button' });
@@ -148,11 +152,11 @@ export function convert() {
     all.hidden = !state.hasBalances;
     say(all, t('withdraw.max', { amount: text(free()) }));
     const market = chosen();
-    const isOpen = market?.status === 'TRADING';
+    const isOpen = market?.status === 'TRADING' && !market.auction?.running;
     const found = isOpen ? offer(market, feesOn(market.symbol)?.taker ?? 0n) : market ? t('convert.closed') : '';
     facts.set(market && typeof found !== 'string' ? factsOf(found, market) : []);
     facts.element.hidden = typeof found === 'string';
-    say(doubt, typeof found === 'string' ? found : '');
+    say(doubt, typeof found === 'string' ? found : market && known ? spreadText(known.book, market) : '');
     doubt.hidden = !doubt.textContent;
     say(go, !state.session ? t('ticket.logIn') : isLive() ? t('convert.review') : t('ticket.waiting'));
     go.disabled = !!state.session && (isBusy || !isOpen || !isLive());
@@ -195,7 +199,7 @@ export function convert() {
       const [book, rate] = await Promise.all([fetchBook(market), fetchRate(market)]);
       known = { symbol: market.symbol, book };
       const found = chosen()?.symbol === market.symbol ? offer(market, rate) : '';
-      const done = typeof found === 'string' ? undefined : await execute(found, market, rate);
+      const done = typeof found === 'string' ? undefined : await execute(found, market, rate, spreadText(book, market));
       if (done) amount.set(undefined);
       say(result, done ?? '');
     } catch (error) {

@@ -4,9 +4,10 @@
 import { ONE, plain } from '../core/decimal.js';
 import { download } from '../core/csv.js';
 import { isoMoment } from '../core/time.js';
-import { average } from '../market/orders.js';
+import { average, isTakeProfit } from '../market/orders.js';
 import { t } from '../text/more.js';
 import { marketName } from '../views/lists.js';
+import { whyText } from '../views/outcomes.js';
 
 /** @param {import('../market/orders.js').Order[]} orders */
 export const saveOrders = (orders) =>
@@ -15,17 +16,19 @@ export const saveOrders = (orders) =>
       ...['time', 'market', 'side', 'type', 'price', 'amount', 'filled'].map((name) => t(`column.${name}`)),
       t('ticket.average'),
       t('column.state'),
+      t('history.reason'),
     ],
     ...orders.map((one) => [
       isoMoment(one.time),
       marketName(one.symbol),
       t(`side.${one.side}`),
-      t(`type.${one.type}`),
+      t(`type.${isTakeProfit(one, orders) ? 'TAKE_PROFIT' : one.type}`),
       plain(one.price),
       plain(one.amount),
       plain(one.filled),
       plain(average(one, ONE)),
       t(`status.${one.status}`),
+      whyText(one),
     ]),
   ]);
 

@@ -120,7 +120,7 @@ export function history() {
       const page = await fetch(filter(), PAGE, next);
       if (turn !== asked) return;
       next = page.next;
-      views[kind].body.append(...page.entries.map((one) => row(/** @type {any} */ (one))));
+      views[kind].body.append(.../** @type {any[]} */ (page.entries).map(/** @type {typeof pastRow} */ (row)));
       paint();
     } catch {
       if (turn === asked) paint(t('connection.noResponse'));

@@ -4,17 +4,22 @@
 import { ONE, text } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
 import { amend, keepsPlace, lacksAllOrNothing } from '../market/amend.js';
+import { stopLimit } from '../market/draft.js';
 import { needTickers } from '../market/feed.js';
+import { isStop } from '../market/orders.js';
 import { amountFault, priceFault } from '../market/rules.js';
 import { store } from '../market/state.js';
 import { canChange, legsOf } from '../market/trade.js';
 import { t } from '../text/more.js';
 import { brokenRule, rejection } from '../text/problems.js';
-import { ask, doubtsOf } from './confirm.js';
+import { ask } from './confirm.js';
+import { worstText } from './facts.js';
 import { amountField } from './field.js';
 import { openForm } from './form.js';
 import { orderText } from './lists.js';
-import { LONG, clearResult, note, tellAccepted, tellUnknown } from './messages.js';
+import { LONG, clearResult, note, tellUnknown } from './messages.js';
+import { tellAccepted } from './outcomes.js';
+import { doubtsOf } from './review.js';
 import { signin } from './signin.js';
 
 const { state } = store;
@@ -139,6 +144,9 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
   const names = /** @type {Name[]} */ (Object.keys(fields)).filter((name) => offered[name]);
   const effect = el('p', { class: 'soft' });
   const doubt = el('p', { class: 'doubt', hidden: true });
+  const limit = el('p', { class: 'soft' });
+  /** The worst price that the dialog shows, if the replacement needs it as its limit. */
+  let worst = 0n;
 
   /** @returns {Terms} */
   const terms = () => ({
@@ -153,7 +161,19 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
     const last = state.tickers.get(order.symbol)?.last ?? 0n;
     // The trigger of an order that has triggered no longer counts.
     const draft = { ...terms(), side: order.side, stop: waits ? terms().stop : 0n };
-    say(doubt, isFree ? doubtsOf(draft, /** @type {Market} */ (market), last).join(' ') : '');
+    const known = /** @type {Market} */ (market);
+    const doubts = isFree ? doubtsOf(draft, known, last) : [];
+    // A trigger that is moved on its own can pass the limit.
+    const isPassed = order.side === 'BUY' ? draft.price < draft.stop : draft.price > draft.stop;
+    if (order.type === 'STOP_LOSS_LIMIT' && draft.stop && !order.trail && isPassed) doubts.push(t('amend.passed'));
+    say(doubt, doubts.join(' '));
+    // A stop without a price keeps its lack of a limit only if it is merely reduced, or if the market sets one.
+    const isBounded = waits && !order.price && (known.band > 0n || !keepsPlace(order, terms()));
+    const bound = { trail: draft.trail, worst: stopLimit(draft, known, last), isLimitedLater: known.band > 0n };
+    worst = isBounded && !bound.isLimitedLater ? bound.worst : 0n;
+    const mayRest = isBounded || (waits && isStop(order) && order.price > 0n && order.force === 'GTC');
+    say(limit, `${isBounded ? `${t('ticket.worst')}: ${worstText(bound, known)}. ` : ''}${t('ticket.gap')}`);
+    limit.hidden = !mayRest;
     doubt.hidden = !doubt.textContent;
   }
   tell();
@@ -176,6 +196,7 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
       if (names.every((name) => wanted[name] === order[name])) return true;
       if (!state.session) return (signin(), false);
       if (waits && latest(order).isWorking) return note('bad', t('form.failed'), t('amend.triggered'), 10_000);
+      wanted.price ||= worst;
       const outcome = await apply(order, wanted);
       if (!outcome) return false;
       const error = tellChange({ ...order, ...wanted }, market, outcome);
@@ -187,7 +208,7 @@ export function changeOrder(order, at = order.price, onclose = () => {}) {
       return name && offered[name] ? fields[name] : undefined;
     },
   });
-  fields.amount.element.after(effect, doubt);
+  fields.amount.element.after(effect, limit, doubt);
   onprice = tell;
   needTickers(dialog, market !== state.market);
   dialog.addEventListener('close', () => {

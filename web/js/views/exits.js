@@ -2,9 +2,10 @@
 // Not here: the request (market/exits).
 
 import { ONE, text, times } from '../core/decimal.js';
-import { el } from '../core/dom.js';
+import { el, say } from '../core/dom.js';
+import { stopLimit } from '../market/draft.js';
 import { listOf } from '../market/exits.js';
-import { priceFault } from '../market/rules.js';
+import { isWorthy, priceFault } from '../market/rules.js';
 import { feesOn, store } from '../market/state.js';
 import { t } from '../text/more.js';
 import { brokenRule } from '../text/problems.js';
@@ -16,10 +17,30 @@ const { state } = store;
 /** @typedef {import('../market/rules.js').Market} Market */
 
 const fields = [t('exits.profit'), t('exits.loss')].map((name) =>
-  amountField({ name, step: () => state.market?.tick ?? 0n, onchange() {} }),
+  amountField({ name, step: () => state.market?.tick ?? 0n, onchange: () => paint(entrySide) }),
 );
 
-export const elements = [...fields.map((field) => field.element), el('p', { class: 'soft' }, t('exits.text'))];
+const explanation = el('p', { class: 'soft' });
+export const elements = [...fields.map((field) => field.element), explanation];
+
+/** @type {Draft['side']} */
+let entrySide = 'BUY';
+
+/** @param {bigint} stop @param {Draft['side']} side of the entry @param {Market} market */
+const worstOf = (stop, side, market) =>
+  stopLimit({ side: side === 'BUY' ? 'SELL' : 'BUY', stop, trail: 0 }, market, 0n);
+
+/**
+ * Shows the worst price of the stop loss.
+ * @param {Draft['side']} side of the entry
+ */
+export function paint(side) {
+  entrySide = side;
+  const { market } = state;
+  const worst = market && worstOf(fields[1].value() ?? 0n, side, market);
+  const limit = worst ? t('exits.worst', { price: `${text(worst, market.priceDecimals)} ${market.quote}` }) : '';
+  say(explanation, `${t('exits.text')} ${limit}`);
+}
 
 let symbol = '';
 store.on(['market'], () => {
@@ -47,7 +68,9 @@ function faultOf(exit, isLoss, { side, price, amount }, market) {
     return t(isAbove ? 'exits.above' : 'exits.below', { price: text(bound, market.priceDecimals) });
   }
   const proceeds = times(times(price, amount), ONE - (feesOn(market.symbol)?.taker ?? 0n));
-  const lacking = times(exit, amount) - proceeds - (state.balances.get(market.quote)?.free ?? 0n);
+  const worst = isLoss ? worstOf(exit, side, market) : exit;
+  if (!isWorthy(market, worst, amount)) return brokenRule('worth', market.worth, 'total', market);
+  const lacking = times(worst, amount) - proceeds - (state.balances.get(market.quote)?.free ?? 0n);
   return !isBuying && lacking > 0n ? t('exits.funds', { amount: `${text(lacking)} ${market.quote}` }) : '';
 }
 
@@ -68,6 +91,6 @@ export function attach(entry, market) {
     return fault;
   });
   wrong[0]?.input.focus();
-  entry.asList = (params) => listOf(params, profit, loss);
+  entry.asList = (params) => listOf(params, profit, loss, worstOf(loss, entry.side, market));
   return !wrong.length;
 }

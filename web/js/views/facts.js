@@ -4,12 +4,17 @@
 
 import { ONE, over, text, times } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
-import { sizeOf } from '../market/draft.js';
+import { FIELDS, stopMargin } from '../market/draft.js';
 import { feesOn, store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { t } from '../text/text.js';
 
 const { state } = store;
+/** A larger spread gets a warning, as a part of the best ask. */
+const WIDE = ONE / 50n;
+
+/** @typedef {import('../market/draft.js').Draft} Draft */
+/** @typedef {import('../market/state.js').Market} Market */
 
 /**
  * A list of so many lines.
@@ -45,19 +50,52 @@ export const fieldName = (name, kind) =>
       ? t('ticket.pairStop')
       : t(`ticket.${name}`);
 
+/**
+ * Warns if the best prices say little about what the asset is worth.
+ * @param {import('../market/book.js').Book} book @param {Market} market
+ */
+export function spreadText({ bids, asks }, { priceDecimals }) {
+  const [bid, ask] = [bids.prices[0], asks.prices[0]];
+  if (!bid || !ask) return bid || ask ? t('ticket.oneSided') : '';
+  const prices = { bid: text(bid, priceDecimals), ask: text(ask, priceDecimals) };
+  return over(ask - bid, ask) > WIDE ? t('ticket.wideSpread', prices) : '';
+}
+
+/** @param {Pick<Draft, 'worst' | 'trail' | 'isLimitedLater'>} order @param {Market} market */
+export const worstText = ({ worst, trail, isLimitedLater }, market) =>
+  trail && isLimitedLater
+    ? t('ticket.fromTrigger', { part: rateText(stopMargin(market)) })
+    : worst
+      ? `${text(worst, market.priceDecimals)} ${market.quote}`
+      : '–';
+
+/**
+ * Whether the order is a stop that stays open if it cannot trade at its limit.
+ * @param {Draft} draft
+ */
+export const mayRest = ({ kind, force }) =>
+  kind === 'trail' || (FIELDS[kind].includes('stop') && (force === 'GTC' || !kind.endsWith('Limit')));
+
 /** What an order would cost and bring. */
 export function estimate() {
-  const { element, set } = factList(3);
+  const { element, set } = factList(4);
   const pairText = el('p', { class: 'soft', hidden: true }, t('ticket.pairText'));
+  const gap = el('p', { class: 'soft', hidden: true }, t('ticket.gap'));
+  const spread = el('p', { class: 'doubt', role: 'status', hidden: true });
   return {
-    elements: [pairText, element],
+    elements: [pairText, element, gap, spread],
     /**
-     * @param {import('../market/draft.js').Draft} draft @param {import('../market/state.js').Market} market
+     * @param {Draft} draft as `bounded` returns it @param {Market} market
      * @param {bigint} price that it is reckoned with
      */
     update(draft, market, price) {
       const isBuying = draft.side === 'BUY';
-      const met = draft.kind === 'market' ? state.book.meet(draft.side, sizeOf(draft, market), ONE) : undefined;
+      const size = { amount: draft.amount, limit: draft.worst };
+      const met = draft.kind === 'market' ? state.book.meet(draft.side, size, ONE) : undefined;
+      say(spread, met ? spreadText(state.book, market) : '');
+      [gap.hidden, spread.hidden] = [!mayRest(draft), !spread.textContent];
+      // A phone has room only for the worst price.
+      mood(element, { bounded: draft.worst !== undefined });
       pairText.hidden = draft.kind !== 'pair';
       const { amount, total } = met ?? { amount: draft.amount, total: times(draft.amount, price) };
       const [asset, decimals, all] = isBuying ? [market.base, 8, amount] : [market.quote, market.quoteDecimals, total];
@@ -72,6 +110,7 @@ export function estimate() {
       const known = (value) => (amount > 0n ? value : '–');
       set([
         [met ? t('ticket.average') : '', known(`${text(over(total, amount), market.priceDecimals)} ${market.quote}`)],
+        [draft.worst === undefined ? '' : t('ticket.worst'), worstText(draft, market)],
         [t('ticket.fee'), known(`${text(feeOn(all), shown)} ${asset}`)],
         [t('ticket.receive'), known(`${text(least - feeOn(least), shown)} ${asset}`)],
       ]);

@@ -5,7 +5,7 @@
 import { ONE, floor, fromFloat, text, units } from '../core/decimal.js';
 import { colour } from '../core/dom.js';
 import { store } from '../market/state.js';
-import { canChange, legsOf } from '../market/trade.js';
+import { canChange } from '../market/trade.js';
 import { t } from '../text/more.js';
 import { joined, typeText } from './lists.js';
 import { later } from './messages.js';
@@ -31,8 +31,7 @@ function wanted() {
    */
   function add(kind, price, order) {
     const isPending = waits(order);
-    const isExit = order.list >= 0 && (isPending || !legsOf(order).some(waits));
-    const name = isExit && order.type === 'LIMIT_MAKER' ? t('type.TAKE_PROFIT') : typeText(order);
+    const name = typeText(order);
     const type = kind === 'stop' ? t('lines.trigger', { type: name }) : name;
     const key = `${order.side} ${price} ${type} ${isPending}`;
     const amount = (all.get(key)?.amount ?? 0n) + order.amount - order.filled;

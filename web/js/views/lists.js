@@ -3,6 +3,7 @@
 
 import { local, text, units } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
+import { isTakeProfit } from '../market/orders.js';
 import { store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { t } from '../text/text.js';
@@ -68,8 +69,11 @@ export function saySide(cell, side) {
 /**
  * Returns an order's type as the form names it. The API has no separate types for trailing and iceberg orders.
  * @param {import('../market/orders.js').Order} order
+ * @param {Iterable<import('../market/orders.js').Order>} [others] in which to look for the rest of its list
  */
-export function typeText({ type, trail, shown }) {
+export function typeText(order, others = state.orders.values()) {
+  const { trail, shown } = order;
+  const type = isTakeProfit(order, others) ? 'TAKE_PROFIT' : order.type;
   const name = t(!trail ? `type.${type}` : type.endsWith('LIMIT') ? 'kind.trailLimit' : 'kind.trail');
   return !shown ? name : t(type === 'LIMIT' ? 'kind.iceberg' : 'kind.icebergOf', { type: name });
 }

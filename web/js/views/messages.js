@@ -1,19 +1,16 @@
 // messages: short notes of what happened. They lie over the chart, where they cover nothing that somebody is about to
 // press, and push nothing aside.
-// Not here: faults of a field, which stand beside it (views/field).
+// Not here: faults of a field, which stand beside it (views/field), what became of an order (views/outcomes).
 
-import { ONE, text } from '../core/decimal.js';
 import { el, rows } from '../core/dom.js';
-import { onFill } from '../market/account.js';
-import { average, partText } from '../market/orders.js';
 import { store } from '../market/state.js';
 import { t } from '../text/text.js';
 import { rejection } from '../text/problems.js';
 import { ask } from './confirm.js';
-import { alertPrice, joined, marketName, orderText, trailText } from './lists.js';
+import { alertPrice, marketName } from './lists.js';
 
 const { state, mark } = store;
-const LIFE = 6000;
+export const LIFE = 6000;
 /** For an outcome that is not known. */
 export const WARNING = 60_000;
 /** For what somebody waited for, and may come back to. */
@@ -23,7 +20,6 @@ const RESULT = 'result';
 let count = 0;
 
 /** @typedef {import('../market/state.js').Note} Note */
-/** @typedef {import('../market/state.js').Market} Market */
 /** @typedef {import('../market/trade.js').Outcome} Outcome */
 
 /**
@@ -61,32 +57,6 @@ export function messages() {
     ),
   );
 
-  /**
-   * One note an order, however many parts it is filled in.
-   * @type {Map<number, ReturnType<typeof setTimeout>>}
-   */
-  const filling = new Map();
-  onFill((order) => {
-    clearTimeout(filling.get(order.id));
-    filling.set(
-      order.id,
-      setTimeout(() => {
-        filling.delete(order.id);
-        const market = state.markets.get(order.symbol);
-        if (!market) return;
-        const filled =
-          order.filled === order.amount ? t('status.FILLED') : t('order.filledPart', { part: partText(order) });
-        const body = t('order.atAverage', {
-          order: orderText({ side: order.side, amount: order.filled, price: 0n, stop: 0n }, order.symbol),
-          price: text(average(order, ONE), market.priceDecimals),
-        });
-        note('good', filled, body, LIFE, `order ${order.id}`);
-        if (document.hidden && state.choices.notices && globalThis.Notification?.permission === 'granted') {
-          new Notification(filled, { body, tag: String(order.id) });
-        }
-      }, 250),
-    );
-  });
   /** @param {import('../market/state.js').Alert} alert */
   const tellAlert = (alert) => {
     const title = t('chart.reached', { market: marketName(alert.symbol), price: alertPrice(alert) });
@@ -132,43 +102,9 @@ export const later = (opening, hash = location.hash) =>
     isOffering = false;
   });
 
-/** Removes the note about the previous action, after a success that the page shows in another way. */
-export function clearResult() {
-  for (const one of state.notes) if (one.about === RESULT) dismiss(one.id);
-}
-
-/**
- * Reports an order that the exchange accepted. Its fills have their own notes.
- * @param {string} title
- * @param {{ side: 'BUY' | 'SELL', amount: bigint, price: bigint, stop: bigint, below?: bigint, trail: number }} order
- * @param {Market} market @param {any} response has no status for stop orders and lists
- */
-export function tellAccepted(title, order, market, response) {
-  const status = response?.status;
-  if (status?.startsWith('EXPIRED') && !Number(response.executedQty)) {
-    return note('bad', t(`status.${status}`), status === 'EXPIRED' ? t('order.expired') : '');
-  }
-  if (status === 'FILLED' || status?.startsWith('EXPIRED')) return clearResult();
-  note('good', title, joined(orderText(order, market.symbol), trailText(order)));
-}
-
-/**
- * Reports the result of placing an order.
- * @param {import('../market/draft.js').Draft} draft @param {Market} market @param {Outcome} outcome
- */
-export function tellOutcome(draft, market, outcome) {
-  if (outcome.result === 'done') return tellAccepted(t('order.placed'), draft, market, outcome.body);
-  if (outcome.result === 'refused') return note('bad', t('order.notPlaced'), rejection(outcome.error), 10_000);
-  note('bad', t('order.unknown'), t('order.checkHistory', { id: outcome.id }), WARNING, outcome.id);
-}
-
-/**
- * Reports what became of an order whose outcome was unknown, in place of the note that said so.
- * @param {import('../market/state.js').Sent} sent @param {Outcome} outcome
- */
-export function tellFound({ id, symbol }, { result }) {
-  if (result === 'done') note('good', t('order.wasPlaced'), marketName(symbol), WARNING, id);
-  else note('plain', t('order.neverArrived'), `${marketName(symbol)}. ${t('rejected.lost')}`, WARNING, id);
+/** Removes a note that is out of date: by default, that about the previous action. */
+export function clearResult(about = RESULT) {
+  for (const one of state.notes) if (one.about === about) dismiss(one.id);
 }
 
 /**

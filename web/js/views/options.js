@@ -42,14 +42,15 @@ export function orderOptions(onchange) {
      * @param {import('../market/draft.js').Draft} draft @param {Market} market
      */
     attach: (draft, market) => lacksExits() || exits?.attach(draft, market),
-    /** @param {Kind} kind @param {Market} market */
-    paint(kind, market) {
+    /** @param {Kind} kind @param {Market} market @param {'BUY' | 'SELL'} side */
+    paint(kind, market, side) {
       row.hidden = !['limit', 'stopLimit', 'takeLimit'].includes(kind);
       label.hidden = kind !== 'limit';
       select.hidden = kind === 'limit' && postOnly.checked;
       // The exits wait for a complete fill, so they would not protect the part that an IOC order fills.
       exitsRow.hidden = kind !== 'limit' || !market.hasExits || (!select.hidden && select.value === 'IOC');
       for (const part of exits?.elements ?? []) part.hidden = lacksExits();
+      exits?.paint(side);
     },
   };
 }

@@ -47,18 +47,6 @@ const OPEN = [
 ];
 
 /**
- * Names the list that links an order to others, such as "OCO 7". Orders do not report the kind, but the legs show it.
- * @param {Order} order
- */
-function listText(order) {
-  const legs = legsOf(order);
-  if (legs.length < 2) return '';
-  const waiting = legs.find((one) => one.status === 'PENDING_NEW');
-  const kind = !waiting ? 'OCO' : (waiting.amount ? 'OTO' : 'OPO') + (legs.length > 2 ? 'CO' : '');
-  return `${kind}\u00a0${order.list}`;
-}
-
-/**
  * Whether the user accepts that the other legs of an order's list are cancelled too.
  * @param {Order} order
  */
@@ -123,7 +111,8 @@ function openRow(first) {
       say(cells.id, String(order.id));
       say(delisting, delistingText(market));
       saySide(cells.side, order.side);
-      const link = joined(listText(order), order.status === 'PENDING_NEW' && t('status.PENDING_NEW'));
+      const list = legsOf(order).length > 1 && t('order.list', { id: order.list });
+      const link = joined(list, order.status === 'PENDING_NEW' && t('status.PENDING_NEW'));
       type(typeText(order), link);
       say(summary, `${typeText(order)} #${order.id}\n${link}`);
       const trigger = joined(order.stop && t('order.trigger', { price: text(order.stop, decimals) }), trailText(order));

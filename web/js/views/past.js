@@ -2,13 +2,14 @@
 // Not here: fetching the entries (market/history).
 
 import { ONE, text } from '../core/decimal.js';
-import { say } from '../core/dom.js';
+import { el, say } from '../core/dom.js';
 import { recent } from '../core/time.js';
-import { pastFills, pastOrders } from '../market/history.js';
+import { isReduced, pastFills, pastOrders } from '../market/history.js';
 import { average } from '../market/orders.js';
 import { store } from '../market/state.js';
 import { t } from '../text/more.js';
 import { marketName, row, saySide, table, totalText, typeText } from './lists.js';
+import { whyText } from './outcomes.js';
 
 const { state } = store;
 /** The number of entries beside the chart. */
@@ -38,15 +39,18 @@ const FILLS = [
   ['total', 'number'],
 ];
 
-/** @param {Order} order */
-export function pastRow(order) {
+/**
+ * Returns the row of an order, followed by one that explains its fate if that is not obvious.
+ * @param {Order} order @param {number} _ @param {Order[]} page
+ */
+export function pastRow(order, _, page) {
   const { cells, element } = row(PAST);
   const market = state.markets.get(order.symbol);
   const decimals = market?.priceDecimals ?? 2;
   say(cells.time, recent(order.time));
   say(cells.market, marketName(order.symbol));
   saySide(cells.side, order.side);
-  say(cells.type, typeText(order));
+  say(cells.type, typeText(order, [...page, ...state.orders.values()]));
   say(
     cells.average,
     order.filled ? text(average(order, ONE), decimals) : order.price ? text(order.price, decimals) : '–',
@@ -54,7 +58,13 @@ export function pastRow(order) {
   say(cells.filled, `${text(order.filled, market?.amountDecimals)} / ${text(order.amount, market?.amountDecimals)}`);
   say(cells.total, order.paid ? totalText(order.paid, order.symbol) : '–');
   say(cells.state, t(`status.${order.status}`));
-  return element;
+  const both = new DocumentFragment();
+  both.append(element);
+  /** @param {string} why */
+  const explain = (why) => why && element.after(el('tr', { class: 'why' }, el('td', { colspan: PAST.length }, why)));
+  explain(whyText(order));
+  isReduced(order, page).then((found) => found && explain(t('why.reduced')), () => {});
+  return both;
 }
 
 /** @param {Fill} fill */

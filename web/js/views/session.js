@@ -6,7 +6,7 @@ import { choose, store } from '../market/state.js';
 import { resume } from '../market/trade.js';
 import { present } from '../net/person.js';
 import { t } from '../text/text.js';
-import { LONG, note, tellFound } from './messages.js';
+import { LONG, later, note } from './messages.js';
 
 const { state } = store;
 
@@ -17,7 +17,10 @@ const { state } = store;
 export function begin(session) {
   choose({ isPerson: session.kind === 'person' });
   enter(session);
-  resume(tellFound);
+  // Neither is needed before a login, and an order must not wait for them.
+  const loading = Promise.all([import('./outcomes.js'), import('./review.js')]);
+  void later(loading);
+  resume((sent, outcome) => void loading.then(([it]) => it.tellFound(sent, outcome)));
 }
 
 /** Goes on with the login that the browser remembers. */

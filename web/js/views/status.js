@@ -13,7 +13,7 @@ const { state } = store;
 
 /** @param {Market} market @returns {string} a word for the status, or nothing during continuous trading */
 export function statusName({ isOpen, isListed, auction }) {
-  if (auction?.running) return t('market.auction');
+  if (auction?.running) return t(auction.reason === 'VOLATILITY' ? 'market.paused' : 'market.auction');
   return isOpen ? '' : t(isListed ? 'market.halted' : 'market.delisted');
 }
 

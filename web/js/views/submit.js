@@ -4,7 +4,7 @@ import { el, mood, say } from '../core/dom.js';
 import { store } from '../market/state.js';
 import { place } from '../market/trade.js';
 import { t } from '../text/text.js';
-import { tellFound, tellOutcome } from './messages.js';
+import { later } from './messages.js';
 
 const { state } = store;
 /** For so many milliseconds after its response, submitting the same order again counts as a double click. */
@@ -15,11 +15,14 @@ const REPEAT_WINDOW = 700;
 /** Whether the prices that an order would be checked against are old or have not arrived. */
 export const lacksPrices = () => state.isOld || state.link === 'connecting';
 
-/** @param {() => Draft} draft returns the order in the form @param {() => boolean} followsMarket */
-export function submitButton(draft, followsMarket) {
+/**
+ * @param {() => Draft} draft returns the order in the form @param {() => boolean} followsMarket
+ * @param {() => void} onlogin
+ */
+export function submitButton(draft, followsMarket, onlogin) {
   const element = el('button', { class: 'button ticket-go' });
   /** The latest order, and the time until which it is not submitted again. */
-  let latest = { input: '', until: 0 };
+  let latest = { input: '', until: 0, isSending: false };
 
   /** Identifies the order by what the user entered: derived values can change between two clicks. */
   function input() {
@@ -38,7 +41,7 @@ export function submitButton(draft, followsMarket) {
     else if (isPending) say(element, t('ticket.pending'));
     else if (isOld) say(element, t('ticket.waiting'));
     else if (isHalted) say(element, t(market.isListed ? 'ticket.halted' : 'market.delisted'));
-    else if (latest.until === Infinity && latest.input === input()) say(element, t('sent.sending'));
+    else if (latest.isSending && latest.input === input()) say(element, t('sent.sending'));
     else say(element, t(`submit.${side}`, { asset: market.base }));
     element.disabled = !!session && (isOld || isHalted || isPending);
   }
@@ -48,15 +51,24 @@ export function submitButton(draft, followsMarket) {
     paint,
     /** @param {Event} event a submit */
     isRepeat: (event) => latest.input === input() && event.timeStamp < latest.until,
-    /** @param {Draft} order @param {import('../market/state.js').Market} market */
-    async send(order, market) {
-      const attempt = { input: input(), until: Infinity };
+    /** @param {Draft} wanted @param {import('../market/state.js').Market} market @param {bigint} last */
+    async send(wanted, market, last) {
+      const attempt = { input: input(), until: Infinity, isSending: false };
       latest = attempt;
-      paint();
       try {
-        tellOutcome(order, market, await place(order, market, tellFound));
+        const loading = Promise.all([import('./outcomes.js'), import('./review.js')]);
+        void later(loading);
+        const [outcomes, review] = await loading.catch(() => []);
+        const order = await review?.reviewed(wanted, market, last);
+        if (!order || !outcomes) return;
+        // The session may have ended during the confirmation.
+        if (!state.session) return onlogin();
+        attempt.isSending = true;
+        paint();
+        outcomes.tellOutcome(order, market, await place(order, market, outcomes.tellFound));
       } finally {
-        attempt.until = performance.now() + REPEAT_WINDOW;
+        attempt.until = attempt.isSending ? performance.now() + REPEAT_WINDOW : 0;
+        attempt.isSending = false;
         paint();
       }
     },

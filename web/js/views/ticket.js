@@ -4,12 +4,11 @@
 
 import { ONE, floor, over, times } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
-import { FIELDS, affordable, faultsOf, kindsOf, sizeOf } from '../market/draft.js';
+import { FIELDS, affordable, bounded, faultsOf, kindsOf } from '../market/draft.js';
 import { store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { t } from '../text/text.js';
 import { brokenRule } from '../text/problems.js';
-import { confirmOrder, doubtsOf } from './confirm.js';
 import { estimate, fieldName, freeText, marketFacts } from './facts.js';
 import { amountField } from './field.js';
 import { orderOptions } from './options.js';
@@ -34,6 +33,11 @@ export function ticket({ onlogin }) {
    * @type {'amount' | 'total'}
    */
   let basis = 'amount';
+  /**
+   * The order with the worst price that the form shows. The book may have changed since.
+   * @type {import('../market/draft.js').Draft | undefined}
+   */
+  let shown;
 
   const best = el('button', {
     class: 'link',
@@ -80,7 +84,7 @@ export function ticket({ onlogin }) {
   const portion = slider(part);
   const options = orderOptions(reckon);
   const outlook = estimate();
-  const button = submitButton(draft, () => followsMarket);
+  const button = submitButton(draft, () => followsMarket, onlogin);
   const form = el(
     'form',
     { class: 'ticket-form', novalidate: true, onsubmit: submit },
@@ -122,9 +126,11 @@ export function ticket({ onlogin }) {
     const { market } = state;
     const free = balance();
     if (!market || free === undefined) return;
-    const most = side === 'SELL' ? floor(free, market.step) : affordable(market, free, price());
-    basis = 'amount';
-    fields.amount.set(floor((most * BigInt(percent)) / 100n, market.step));
+    const most = side === 'SELL' ? floor(free, market.step) : affordable(market, free, shown?.worst || price());
+    // The worst price of a purchase at market depends on its size.
+    basis = side === 'BUY' && kind === 'market' ? 'total' : 'amount';
+    if (basis === 'total') fields.total.set((free * BigInt(percent)) / 100n, usual(market.quote));
+    else fields.amount.set(floor((most * BigInt(percent)) / 100n, market.step));
     reckon();
     portion.set(percent);
   }
@@ -186,7 +192,7 @@ export function ticket({ onlogin }) {
     const at = price();
     if (basis === 'amount') fields.total.set(amount ? times(amount, at) : undefined, usual(market.quote));
     else if (!total) fields.amount.set(undefined);
-    else if (kind === 'market') fields.amount.set(state.book.meet(side, sizeOf({ total }, market), ONE).amount);
+    else if (kind === 'market') fields.amount.set(bounded(draft(), market, state.book, last()).amount);
     else fields.amount.set(floor((total * ONE) / (at || 1n), market.step));
     const free = balance();
     const spent = side === 'SELL' ? fields.amount.value() : fields.total.value();
@@ -217,8 +223,9 @@ export function ticket({ onlogin }) {
     fields.trail.setUnit('%');
     say(spendable, freeText(side === 'BUY' ? market.quote : market.base));
     say(best, side === 'BUY' ? t('ticket.bestBid') : t('ticket.bestAsk'));
-    options.paint(kind, market);
-    outlook.update({ ...draft(), amount: fields.amount.value() ?? 0n }, market, price());
+    options.paint(kind, market, side);
+    shown = bounded(draft(), market, state.book, last());
+    outlook.update(shown, market, price());
   }
 
   // MARK: Placing
@@ -228,9 +235,9 @@ export function ticket({ onlogin }) {
     event.preventDefault();
     const { market } = state;
     if (!state.session) return onlogin();
-    if (!market?.isOpen || lacksPrices() || button.isRepeat(event)) return;
-    const one = draft();
-    const faults = faultsOf(one, market, balance(), last());
+    if (!market?.isOpen || !shown || lacksPrices() || button.isRepeat(event)) return;
+    const one = { ...shown };
+    const faults = faultsOf(one, market, balance());
     const unread = NAMES.find((name) => FIELDS[kind].includes(name) && fields[name].value() === undefined);
     if (unread) return fields[unread].input.focus();
     if (faults.length) {
@@ -241,13 +248,7 @@ export function ticket({ onlogin }) {
       const first = /** @type {typeof NAMES[number]} */ (faults[0].field);
       return fields[FIELDS[kind].includes(first) ? first : 'amount'].input.focus();
     }
-    if (!options.attach(one, market)) return;
-    const doubts = doubtsOf(one, market, last());
-    if ((doubts.length || (kind === 'market' && state.choices.confirm)) && !(await confirmOrder(one, market, doubts)))
-      return;
-    // The session may have ended during the confirmation.
-    if (!state.session) return onlogin();
-    await button.send(one, market);
+    if (options.attach(one, market)) await button.send(one, market, last());
   }
 
   /** @type {unknown} */
