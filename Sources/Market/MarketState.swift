@@ -14,6 +14,7 @@ public struct MarketState {
   private var history = HistoryRows()
   private var fees = FeeDays()
   var events: EventRows
+  var noticeEntries = NoticeEntries(unknownUpTo: 0)
   private var behaviour = Behaviour.first
   /// The earliest time at which a candle or depth window of any symbol ends.
   private var deadline = Int64.max
@@ -111,6 +112,7 @@ public struct MarketState {
       closed: {
         events.note(closed: $0, $1)
         history.note($0)
+        if OrderNotice.cause(closing: $0) != nil { noticeEntries.insert(entry.index) }
       },
       level: {
         endAggregate(into: &rows, updates: &updates)
@@ -127,6 +129,7 @@ public struct MarketState {
     _ event: Event, _ entry: EventBatch.Entry, _ ordinal: UInt32, into rows: inout RowBatch
   ) {
     events.note(event)
+    if OrderNotice.candidate(event) != nil { noticeEntries.insert(entry.index) }
     switch event {
     case .fundsMoved(let funds):
       history.moved(funds, index: entry.index, ordinal: ordinal, into: &rows)

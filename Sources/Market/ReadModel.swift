@@ -46,6 +46,7 @@ public final class ReadModel {
     market = try MarketState(rows: rows, catalog: catalog)
     indexes = try RowIndexes(rows: rows, catalog: catalog)
     market.events.daysMax = eventDays
+    market.noticeEntries = NoticeEntries(unknownUpTo: appliedIndex)
     try loadFundsQueues()
     try loadOpenLists()
   }

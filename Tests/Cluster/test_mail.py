@@ -311,3 +311,43 @@ def test_one_reminder_precedes_the_expiry_of_an_api_key(mailbox):
         mailbox.to(name, "... (second)")
         records = cluster.admin("GET", "/admin/v1/audit/search?action=key.expiring", node=leader)["records"]
         assert len(records) == 2, records
+
+
+def test_a_crash_brings_each_customer_one_email_also_after_a_failover(mailbox):
+    cluster, names = Cluster(extra=flags(mailbox.port)), ["stopped@example.com", "filled@example.com"]
+    clock = Clock(cluster)
+    with cluster.environment(clock.variables), cluster:
+        maker = cluster.customer("maker", BTC=100, USDT=1_000_000)
+        stopped, filled = (cluster.customer(name.split("@")[0], BTC=20) for name in names)
+        for name, account in zip(names, (stopped, filled), strict=True):
+            customer(cluster, name, account.name)
+        for price in (80, 74):
+            maker.order("BTCUSDT", "BUY", price=price, quantity=2)
+        maker.order("BTCUSDT", "SELL", price=80, quantity=2)
+
+        def stop(owner, trigger, limit):
+            owner.order("BTCUSDT", "SELL", "STOP_LOSS_LIMIT", timeInForce="GTC", stopPrice=trigger, price=limit,
+                        quantity=1)
+
+        stop(filled, 75, 70)
+        filled.order("BTCUSDT", "SELL", price=90, quantity=1, timeInForce="IOC")
+        for _ in range(12):
+            stop(stopped, 75, "74.5")
+        maker.order("BTCUSDT", "SELL", price=74, quantity=1)
+        clock.move(10)
+        [text] = mailbox.to(names[0], "not filled as placed")
+        assert text.count("could not fill completely at 74.5 USDT") == 10 and "not listed here: 2" in text, text
+
+        def rounds():
+            found = cluster.admin("GET", "/admin/v1/audit/search?action=mail.orders", node=cluster.leader())
+            return [one for one in found["records"] if "sent=true" in one["details"]]
+
+        until(30, "the round does not end", rounds)
+        cluster.admin("POST", "/admin/v1/symbols/BTCUSDT/delist", {})
+        cluster.kill(cluster.leader())
+        cluster.leader()
+        clock.move(300)
+        until(30, "no second round", lambda: len(rounds()) == 2)
+        first, second = mailbox.to(names[0], "not filled as placed")
+        assert first == text and second.count("the market was delisted") == 10 and "could not fill" not in second
+        assert not [mail for to, mail in mailbox.mails if to == [names[1]] and "not filled" in mail["Subject"]]

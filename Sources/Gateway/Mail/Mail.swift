@@ -18,14 +18,19 @@ public struct Mail: Hashable, Sendable {
   /// The HTML version of `text`, if there is one.
   public var html: String?
   /// The number of the audit record that this email reports; `nil` for an email that a user
-  /// requested.
+  /// requested, and for a digest.
   public var record: UInt64?
+  /// The name in the Message-ID of a digest, which is an email about a customer's orders.
+  package var digestName: String?
   /// Whether this is one of many equal notifications, which must not delay any other email.
   public var isAnnouncement = false
   /// The recipient of a notification.
   public var user = UserID.nobody
   /// The expiry, in microseconds since 1970.
   public var end: Int64
+
+  /// Whether a user asked for this email, and is waiting for it.
+  var isRequested: Bool { record == nil && digestName == nil }
 
   /// Stands for a test of the connection to the mail server, which sends nothing.
   package static let probe = Mail(to: "", subject: "", text: "", end: 0)

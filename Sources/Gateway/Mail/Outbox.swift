@@ -2,8 +2,8 @@
 //
 // Invariants: while the server is unreachable, one email is retried after a minute, with the delay
 // doubling up to an hour; an email rejected three times is dropped and blocks no others; link
-// requests are capped at `countMax` and cannot crowd out notifications; announcements enter the queue one at a
-// time, when no other email is due.
+// requests are capped at `countMax` and cannot crowd out notifications; announcements and digests enter the
+// queue one at a time, when no other email is due.
 // Not here: sending (Node), choosing notifications (MailComposer+Notifications).
 
 /// The result of an attempt to send an email.
@@ -28,6 +28,8 @@ public struct Outbox: Sendable {
 
   private var entries: [Entry] = []
   private var announcements: ArraySlice<Mail> = []
+  /// The number of digests among `announcements`.
+  private var waitingDigests = 0
   private var pause: Int64 = 0
   private var unavailableUntil: Int64 = 0
 
@@ -37,16 +39,22 @@ public struct Outbox: Sendable {
   /// The number of queued notifications, except announcements.
   public var recordCount: Int { entries.count { $0.mail.record != nil && !$0.mail.isAnnouncement } }
 
+  /// Whether a digest awaits its first answer from the server. A rejected one must not hold up the others.
+  package var hasUntriedDigests: Bool {
+    waitingDigests > 0 || entries.contains { $0.mail.digestName != nil && $0.attempts == 0 }
+  }
+
   /// Queues an email. Returns `false` if the queue is full.
   public mutating func add(_ mail: Mail, at time: Int64) -> Bool {
     guard !mail.isAnnouncement else {
       announcements.append(mail)
+      if mail.digestName != nil { waitingDigests += 1 }
       return true
     }
     guard entries.count < Self.countMax || mail.record != nil else { return false }
     // Users are waiting for links, so these go first unless there is a flood of them.
-    let isFirst = mail.record == nil && entries.count - recordCount < Self.firstMax
-    let index = isFirst ? entries.firstIndex { $0.mail.record != nil } : nil
+    let isFirst = mail.isRequested && entries.count(where: \.mail.isRequested) < Self.firstMax
+    let index = isFirst ? entries.firstIndex { !$0.mail.isRequested } : nil
     entries.insert(Entry(mail: mail, due: time), at: index ?? entries.count)
     return true
   }
@@ -63,10 +71,11 @@ public struct Outbox: Sendable {
   /// Drops expired links and returns the next email that is due. It stays queued until its outcome
   /// is passed to `record`.
   public mutating func next(at time: Int64) -> Mail? {
-    entries.removeAll { $0.mail.end <= time && $0.mail.record == nil }
+    entries.removeAll { $0.mail.end <= time && $0.mail.isRequested }
     guard time >= unavailableUntil else { return nil }
     if let entry = entries.first(where: { $0.due <= time }) { return entry.mail }
     guard admitsAnnouncement, let mail = announcements.popFirst() else { return nil }
+    if mail.digestName != nil { waitingDigests -= 1 }
     // A slice keeps its removed elements.
     if announcements.isEmpty { announcements = [] }
     entries.append(Entry(mail: mail, due: time))
@@ -101,12 +110,12 @@ public struct Outbox: Sendable {
 
   /// The oldest audit record with an unsent email, if any.
   public var firstRecord: UInt64? {
-    (entries.map(\.mail) + announcements.prefix(1)).compactMap(\.record).min()
+    (entries.compactMap(\.mail.record) + announcements.lazy.compactMap(\.record).prefix(1)).min()
   }
 
   /// Drops all notifications, when another node takes over sending them.
   public mutating func dropRecords() {
-    entries.removeAll { $0.mail.record != nil }
-    announcements = []
+    entries.removeAll { !$0.mail.isRequested }
+    (announcements, waitingDigests) = ([], 0)
   }
 }

@@ -1,8 +1,8 @@
-// AuditTopics: audit records that the admin API reads back as state.
+// AuditTopics: audit records that a node reads back as state.
 //
 // The audit log is indexed by subject. A topic is a subject id that no user can have, so its records are
 // found without a scan. Every release stores and indexes them alike.
-// Not here: writing the records (Admin).
+// Not here: writing the records (Admin, Gateway).
 
 import Schema
 import Wire
@@ -16,6 +16,8 @@ extension UserID {
   package static let dailyReserves = UserID(4_294_967_298)
   /// The subject of the records of verified backups.
   package static let restoreTests = UserID(4_294_967_299)
+  /// The subject of the records of how far customers have been told about their orders.
+  package static let orderMails = UserID(4_294_967_300)
 }
 
 /// The console tickets that were most recently ended.

@@ -115,7 +115,7 @@ extension ReadModel {
     return try keys.compactMap(openOrder)
   }
 
-  fileprivate func openOrder(_ key: OpenKey) throws -> OrderView? {
+  func openOrder(_ key: OpenKey) throws -> OrderView? {
     let row = key.orderRow
     return try rows.row(row).map { try EngineRows.decodeOpenOrder(key: row, value: $0) }
   }

@@ -152,9 +152,17 @@ struct AuditMailer {
   }
 
   private func run(_ action: Action, orElse failed: @escaping @Sendable () -> Void) {
-    loop.loop.execute { [runner, loop] in
-      runner.run(action, ResponseSlot(connection: InternalConnection(failed), number: 0), on: loop)
-      {}
+    runner.runInternally(action, on: loop, orElse: failed)
+  }
+}
+
+extension ActionRunner {
+  /// Runs an action that has no client, from any thread.
+  func runInternally(
+    _ action: Action, on loop: LoopState, orElse failed: @escaping @Sendable () -> Void
+  ) {
+    loop.loop.execute {
+      run(action, ResponseSlot(connection: InternalConnection(failed), number: 0), on: loop) {}
     }
   }
 }

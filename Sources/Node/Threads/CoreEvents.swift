@@ -169,6 +169,8 @@ enum MailEvent: Sendable {
   case sendNow(Mail, ticket: UInt64)
   /// Notifications from the audit log; `nil` if the read failed.
   case trail(AuditMailPage?)
+  /// The result of a step of the emails about orders.
+  case orders(OrderMails.Result, step: UInt64)
   case stop
 }
 

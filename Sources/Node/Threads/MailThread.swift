@@ -1,8 +1,8 @@
 // Sends the node's emails one at a time.
 //
 // Invariants: only this thread blocks on the mail server; without one, nothing is sent.
-// Not here: notifications from the audit log (AuditMailer), queueing and retries (CustomerAPI's Outbox),
-// email texts (CustomerAPI's MailComposer).
+// Not here: notifications from the audit log (AuditMailer), emails about orders (OrderMailer), queueing and retries
+// (Outbox), email texts (MailComposer).
 
 import Gateway
 import Glibc
@@ -44,6 +44,9 @@ final class MailThread: Sendable {
     var auditMailer = composer.map {
       AuditMailer($0, queues: queues, shared: shared, loop: loops[0])
     }
+    var orderMailer = composer.map {
+      OrderMailer($0, runner: ActionRunner(queues: queues, metrics: shared.metrics), loop: loops[0])
+    }
     while true {
       var pause = outbox.due.map { max(0, $0 - shared.clusterTime) }
       if auditMailer != nil { pause = min(pause ?? .max, Self.second) }
@@ -51,17 +54,14 @@ final class MailThread: Sendable {
       for event in batch {
         switch event {
         case .stop: return
-        case .send(let mail):
-          if !outbox.add(mail, at: shared.clusterTime) { shared.metrics.mails.lost.add() }
+        case .send(let mail): queue([mail], in: &outbox)
         case .sendNow(let mail, let ticket):
           let (outcome, receipt) = send(mail)
           if outcome == .accepted { outbox.wake() }
           loops[LoopState.index(of: ticket)].deliver([.mailed(ticket, receipt)])
-        case .trail(let page):
-          for mail in auditMailer?.receive(page) ?? []
-          where !outbox.add(mail, at: shared.clusterTime) {
-            shared.metrics.mails.lost.add()
-          }
+        case .trail(let page): queue(auditMailer?.receive(page) ?? [], in: &outbox)
+        case .orders(let result, let step):
+          queue(orderMailer?.receive(result, step: step, at: shared.clusterTime) ?? [], in: &outbox)
         }
       }
       batch.removeAll(keepingCapacity: true)
@@ -70,18 +70,29 @@ final class MailThread: Sendable {
       {
         auditMailer?.recordUndeliverable(mail, at: shared.clusterTime)
       }
-      follow(&auditMailer, &outbox)
-      shared.mailsWaiting.store(outbox.count, ordering: .relaxed)
+      follow(&auditMailer, &orderMailer, &outbox)
+      shared.mailsWaiting.store(outbox.count + (orderMailer?.count ?? 0), ordering: .relaxed)
     }
   }
 
-  private func follow(_ auditMailer: inout AuditMailer?, _ outbox: inout Outbox) {
-    guard shared.status.withLock({ $0.role == .leader }) else {
+  private func queue(_ mails: [Mail], in outbox: inout Outbox) {
+    for mail in mails where !outbox.add(mail, at: shared.clusterTime) {
+      shared.metrics.mails.lost.add()
+    }
+  }
+
+  private func follow(
+    _ auditMailer: inout AuditMailer?, _ orderMailer: inout OrderMailer?, _ outbox: inout Outbox
+  ) {
+    guard let term = shared.status.withLock({ $0.role == .leader ? $0.term : nil }) else {
       auditMailer?.reset()
+      orderMailer?.reset()
       return outbox.dropRecords()
     }
     let newest = shared.catalog.withLock { $0 }.directory.auditHead?.number ?? 0
-    if newest > 0 { auditMailer?.advance(outbox, newest: newest, at: shared.clusterTime) }
+    guard newest > 0 else { return }
+    auditMailer?.advance(outbox, newest: newest, at: shared.clusterTime)
+    orderMailer?.advance(outbox, term: term, at: shared.clusterTime)
   }
 
   /// Sends a queued email. Returns whether it was abandoned.
@@ -107,7 +118,7 @@ final class MailThread: Sendable {
       let failure = smtp.client.probe()
       return (failure == nil ? .accepted : .unavailable, MailReceipt(failure: failure))
     }
-    let name = mail.record.map { "record-\($0)" } ?? Random.alphanumeric(24)
+    let name = mail.record.map { "record-\($0)" } ?? mail.digestName ?? Random.alphanumeric(24)
     var mail = mail
     mail.senderName = smtp.senderName ?? mail.senderName
     let message = mail.message(from: smtp.sender, name: name, at: SystemClock.wall())

@@ -62,6 +62,26 @@ struct MailTests {
     #expect(box.due == nil && box.firstRecord == nil)
   }
 
+  @Test func `a link overtakes digests, and a rejected digest holds up no other`() throws {
+    let box = TestBox()
+    for number in 0..<30 {
+      var digest = mail("trader\(number)")
+      (digest.isAnnouncement, digest.digestName) = (true, "orders-\(number)")
+      #expect(box.add(digest, at: 0))
+    }
+    var announcement = mail("holder", record: 7)
+    announcement.isAnnouncement = true
+    #expect(box.add(announcement, at: 0) && box.firstRecord == 7)
+    for _ in 0..<30 {
+      #expect(box.hasUntriedDigests)
+      #expect(!box.record(.rejected, of: try #require(box.next(at: 0)), at: 0))
+    }
+    #expect(!box.hasUntriedDigests && box.add(mail("link"), at: Self.minute))
+    #expect(box.next(at: Self.minute) == mail("link"))
+    box.dropRecords()
+    #expect(box.count == 1)
+  }
+
   @Test func `backs off up to an hour while the server is unavailable`() {
     let box = TestBox()
     #expect(box.due == nil)
@@ -117,7 +137,9 @@ private final class TestBox {
   var due: Int64? { box.due }
   var count: Int { box.count }
   var firstRecord: UInt64? { box.firstRecord }
+  var hasUntriedDigests: Bool { box.hasUntriedDigests }
 
+  func dropRecords() { box.dropRecords() }
   func add(_ mail: Mail, at time: Int64) -> Bool { box.add(mail, at: time) }
   func next(at time: Int64) -> Mail? { box.next(at: time) }
   func record(_ outcome: MailResult, of mail: Mail, at time: Int64) -> Bool {
