@@ -430,8 +430,8 @@ make_market() {
   maker_pid=$!
 }
 
-# Funds, protects and quotes the symbols that seed-demo adds to the standard genesis. It runs in the background, so that the start
-# does not wait for it. A demo with another genesis lacks these symbols, and the first deposit fails.
+# Funds, protects and quotes the symbols that seed-demo adds to the standard genesis. It runs in the background, so that
+# the start does not wait for it. A demo with another genesis lacks these symbols, and the first deposit fails.
 make_small_markets() {
   local asset symbol symbols=ADAUSDT,DOGEUSDT,LINKUSDT,XRPUSDT,ETHBTC,LINKBTC
   for asset in ADA DOGE LINK XRP; do
