@@ -74,7 +74,7 @@ run_suite() {
     compat)
       suite compat python_tests Compat 2
       # Each trading bot's test runs in the Python environment that contains the bot.
-      for pair in ${ALL:+freqtrade:bots hummingbot:bots nautilus1:nautilus1 nautilus2:nautilus2}; do
+      for pair in ${ALL:+freqtrade:bots hummingbot:bots fall:bots nautilus1:nautilus1 nautilus2:nautilus2}; do
         suite "${pair%:*}" ".build/python/${pair#*:}/bin/python3" -m pytest "${pytest_options[@]}" \
           "Tests/Compat/test_${pair%:*}.py"
       done

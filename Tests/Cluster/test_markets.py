@@ -81,6 +81,16 @@ class Market:
     def wait_status(self, status):
         until(30, self.info, lambda: self.info()["status"] == status, pause=0.2)
 
+    def finish_call(self, seconds):
+        """Moves the clock in steps that are too short for an outage, until the call has ended."""
+        for _ in range(seconds // 4):
+            if "auction" not in self.info():
+                return
+            self.cluster.clock.move(4)
+            # A write puts each step into the log.
+            self.cluster.admin("POST", "/admin/v1/features", {"refused": []})
+        assert "auction" not in self.info()
+
     def trades(self):
         return [(float(one["qty"]), float(one["price"])) for one in self.public("trades")]
 
@@ -107,8 +117,12 @@ def test_an_opening_auction_survives_the_leader(cluster):
         assert (float(shown["price"]), float(shown["surplus"]), shown["reason"]) == (101, 1, "OPENING")
         assert 500_000 < shown["remainingTime"] <= 600_000
     cluster.serve(leader)
+    # The jump counts as an outage, after which traders get 30 seconds to cancel.
+    ends = market.info()["auction"]["endTime"]
     cluster.clock.move(610)
-    market.wait_status("TRADING")
+    until(30, market.info, lambda: market.info()["auction"]["endTime"] > ends + 30_000)
+    assert market.trades() == []
+    market.finish_call(200)
     assert market.trades() == [(2, 101), (1, 101), (3, 101)] and "auction" not in market.info()
     assert [float(one) for one in market.buyer.balances()["USDT"]] == [1_000_000 - 606 - 596, 596]
     assert float(market.public("referencePrice")["referencePrice"]) == 101
@@ -128,8 +142,33 @@ def test_a_volatility_halt_keeps_the_price_and_survives_a_restart(cluster):
     cluster.serve(0, 1, 2)
     assert market.info()["auction"]["reason"] == "VOLATILITY" and float(market.public("ticker/price")["price"]) == 105
     cluster.clock.move(130)
-    market.wait_status("TRADING")
+    market.finish_call(200)
     assert market.trades()[-1] == (1, 106)
+
+
+def test_stops_join_a_halt_survive_the_leader_and_rest_at_their_limit(cluster):
+    market = Market(cluster, "STP")
+    market.ctl("protect", "--price", "100")
+    assert market.public("referencePrice/calculation")["calculationType"] == "ANCHOR"
+    for price in (96, 94, 60, 1):
+        market.buy(1, price)
+    for _ in range(3):
+        market.seller.order(market.name, "SELL", "STOP_LOSS", quantity=1, stopPrice=97)
+    market.seller.order(market.name, "SELL", "MARKET", quantity=1)
+    leader = cluster.leader()
+    cluster.kill(leader)
+    cluster.serve(leader)
+    assert (market.info()["status"], market.info()["auction"]["reason"]) == ("TRADING", "VOLATILITY")
+    late = market.seller.order(market.name, "SELL", "STOP_LOSS", quantity=1, stopPrice=50)
+    cluster.clock.move(130)
+    market.finish_call(200)
+    assert market.trades() == [(1, 96), (1, 94)] and float(market.public("referencePrice")["referencePrice"]) == 94
+    orders = market.seller.send("GET", "/api/v3/openOrders", {"symbol": market.name})
+    assert [(one["type"], float(one["price"]), one["isWorking"]) for one in orders] == [
+        ("STOP_LOSS", 88, True), ("STOP_LOSS", 88, True), ("STOP_LOSS", 0, False)]
+    cluster.admin("POST", "/admin/v1/orders/cancel", {"account": market.seller.name, "symbol": market.name})
+    ended = market.seller.send("GET", "/api/v3/order", {"symbol": market.name, "orderId": late["orderId"]})
+    assert (ended["status"], ended["expiryReason"]) == ("CANCELED", "OPERATOR_CANCELED")
 
 
 def test_open_orders_execute_after_the_rules_change(cluster):

@@ -13,8 +13,8 @@ HERE = pathlib.Path(__file__).parent
 TRIED = {
     "ccxt": ["ccxt", "ccxt_pro"], "python-binance": ["python_binance"], "binance-sdk-spot": ["binance_sdk"],
     "binance-connector": ["binance_connector"], "unicorn-binance-websocket-api": ["unicorn"],
-    "unicorn-binance-local-depth-cache": ["unicorn"], "freqtrade": ["freqtrade"], "hummingbot": ["hummingbot"],
-    "nautilus_trader": ["nautilus1", "nautilus2"]}
+    "unicorn-binance-local-depth-cache": ["unicorn"], "freqtrade": ["freqtrade", "fall"],
+    "hummingbot": ["hummingbot", "fall"], "nautilus_trader": ["nautilus1", "nautilus2"]}
 
 
 def listed():

@@ -1,10 +1,8 @@
 """freqtrade: the whole bot, live, pointed here by its configuration alone, trades through a failover and an auction."""
 
-import json
 import sqlite3
-import subprocess
-import sys
 
+from bots import configuration, freqtrade
 from venue import SYMBOL, until
 
 # Buys at the first candle, then more and less in turn at each look.
@@ -33,25 +31,9 @@ class Eager(IStrategy):
 """
 
 
-def configuration(venue, customer, node):
-    return {
-        "dry_run": False, "stake_currency": "USDT", "stake_amount": 1000, "max_open_trades": 1,
-        "initial_state": "running", "internals": {"process_throttle_secs": 1},
-        "entry_pricing": {"price_side": "other", "use_order_book": True, "order_book_top": 1},
-        "exit_pricing": {"price_side": "other", "use_order_book": True, "order_book_top": 1},
-        "unfilledtimeout": {"entry": 10, "exit": 10, "unit": "minutes"},
-        "pairlists": [{"method": "StaticPairList"}, {"method": "DelistFilter"}],
-        "exchange": {
-            "name": "binance", "key": customer.key, "secret": customer.secret,
-            "pair_whitelist": ["BTC/USDT", "ETH/USDT"], "enable_ws": False, "only_from_ccxt": True,
-            "ccxt_config": {"options": {"fetchMarkets": {"types": ["spot"]}}, "urls": venue.ccxt_urls(node)}}}
-
-
 def test_a_live_bot_trades_across_an_outage_and_an_auction(venue, tmp_path):
     # One node for all: after the kill "the follower" may be the one that is dead.
     customer, node = venue.customer("freqtrade", USDT=100_000), venue.follower()
-    (tmp_path / "eager.py").write_text(STRATEGY)
-    (tmp_path / "config.json").write_text(json.dumps(configuration(venue, customer, node)))
     log = tmp_path / "log"
     venue.admin("POST", "/admin/v1/symbols/ETHUSDT/delist", {"at": "2999-01-01"}, node)
 
@@ -67,12 +49,7 @@ def test_a_live_bot_trades_across_an_outage_and_an_auction(venue, tmp_path):
         assert bot.poll() is None, log.read_text()[-3000:]
         return len(customer.orders(SYMBOL, node))
 
-    with log.open("w") as output:
-        bot = subprocess.Popen(
-            [sys.executable, "-m", "freqtrade", "trade", "--config", "config.json", "--strategy", "Eager",
-             "--strategy-path", ".", "--userdir", ".", "--db-url", "sqlite:///trades.sqlite"],
-            cwd=tmp_path, stdout=output, stderr=subprocess.STDOUT)
-    try:
+    with freqtrade(tmp_path, STRATEGY, configuration(venue, customer, node)) as bot:
         until(lambda: trade_and_count() >= 6, said, 300, pause=1)
         leader = venue.leader_to_kill()
         venue.kill(leader)
@@ -84,9 +61,6 @@ def test_a_live_bot_trades_across_an_outage_and_an_auction(venue, tmp_path):
         until(lambda: market()["status"] == "TRADING", "the auction did not end", pause=1)
         count = trade_and_count()
         until(lambda: trade_and_count() >= count + 4, said, 200, pause=1)
-    finally:
-        bot.terminate()
-        bot.wait(30)
     venue.serve(leader)
     venue.check_hashes()
     assert "Removed ETH/USDT from whitelist" in log.read_text()

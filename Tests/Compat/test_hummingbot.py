@@ -1,95 +1,15 @@
 """hummingbot: its Binance connector, live and unchanged but for the three addresses that its constants hold."""
 
-import asyncio
 from decimal import Decimal
 
-import hummingbot.connector.exchange.binance.binance_constants as constants
-from hummingbot.connector import exchange_py_base
-from hummingbot.connector.exchange.binance.binance_exchange import BinanceExchange
-from hummingbot.core.clock import Clock
-from hummingbot.core.clock_mode import ClockMode
-from hummingbot.core.data_type.common import OrderType
-from hummingbot.core.data_type.in_flight_order import OrderState
-from hummingbot.core.event.event_logger import EventLogger
-from hummingbot.core.event.events import MarketEvent
-
-from venue import SYMBOL, Loop, Orders, live, until
-
-PAIR = "BTC-USDT"
-
-
-def status(order):
-    """Binance's name of the state that the connector sees; `None` on the way to it.
-
-    It goes by what is executed: where the report of a fill overtakes the answer to the order, its own state says open.
-    """
-    if order is None or order.is_filled:
-        return order and "FILLED"
-    return {OrderState.OPEN: "NEW", OrderState.CANCELED: "CANCELED"}.get(order.current_state)
-
-
-class Bot:
-    """The connector as hummingbot runs it: on a clock, in an event loop."""
-
-    def __init__(self, loop, customer):
-        self.loop, self.fills, self.orders = loop, EventLogger(), {}
-        loop(self.start(customer))
-        until(lambda: self.connector.ready, lambda: f"the connector is not ready: {self.connector.status_dict}", 60)
-
-    async def start(self, customer):
-        self.connector = BinanceExchange(customer.key, customer.secret, trading_pairs=[PAIR])
-        self.connector.add_listener(MarketEvent.OrderFilled, self.fills)
-        self.clock = Clock(ClockMode.REALTIME, tick_size=0.1)
-        self.clock.add_iterator(self.connector)
-        self.running = asyncio.create_task(self.run())
-
-    async def run(self):
-        with self.clock:
-            await self.clock.run()
-
-    async def stop(self):
-        self.running.cancel()
-        await self.connector.stop_network()
-
-    def order(self, name):
-        """The connector's own record; it forgets those of closed orders after 30 seconds."""
-        if found := self.connector._order_tracker.fetch_order(client_order_id=name):
-            self.orders[name] = found
-        return self.orders.get(name)
-
-    def place(self, **p):
-        async def send():
-            # The connector draws its ids; the test has to know them.
-            exchange_py_base.get_new_client_order_id = lambda **_: p["newClientOrderId"]
-            order = self.connector.buy if p["side"] == "BUY" else self.connector.sell
-            order(PAIR, Decimal(p["quantity"]), OrderType.LIMIT, Decimal(p["price"]))
-        self.loop(send())
-        crosses = p["side"] == "BUY" and Decimal(p["price"]) > 60000
-        self.hear(p["newClientOrderId"], "FILLED" if crosses else "NEW")
-
-    def cancel(self, **p):
-        async def send():
-            self.connector.cancel(PAIR, p["origClientOrderId"])
-        self.loop(send())
-        self.hear(p["origClientOrderId"], "CANCELED")
-
-    def hear(self, name, wanted):
-        until(
-            lambda: status(self.order(name)) == wanted,
-            lambda: f"{name} is not {wanted}: {self.order(name).to_json()}")
-
-    def get(self, **p):
-        order = self.order(p["origClientOrderId"])
-        return {"status": status(order), "executedQty": order.executed_amount_base}
+from bots import Bot
+from venue import SYMBOL, Loop, Orders, live
 
 
 def test_orders_across_an_outage(venue):
     customer, node = venue.customer("hummingbot", USDT=100_000, BTC=1), venue.follower()
-    constants.REST_URL = venue.http(node) + "/api/"
-    constants.WSS_URL = venue.ws(node) + "/ws"
-    constants.WSS_API_URL = venue.ws(node) + "/ws-api/v3"
     with Loop() as loop:
-        bot = Bot(loop, customer)
+        bot = Bot(loop, venue, customer, node)
         try:
             live(venue, customer, Orders(place=bot.place, cancel=bot.cancel, get=bot.get))
             told = sorted((int(fill.exchange_trade_id), fill.amount) for fill in bot.fills.event_log)

@@ -19,8 +19,8 @@ struct TriggerChecker {
     var follows: Bool
     /// The best price since the order began trailing, or 0 if there is none yet.
     var extreme: Int64
-    /// The index of the current command's price that triggered the order, or -1 if a pending leg has found its stop price
-    /// passed.
+    /// The index of the current command's price that triggered the order, or -1 if a pending leg has found its stop
+    /// price passed.
     var met: Int?
   }
 

@@ -6,6 +6,7 @@ from comparison import assert_none, differences, wait_for
 from release import DAY
 
 HALT_SECONDS = 126
+PROTECTED_STOPS = 20
 
 
 def market(cluster, base):
@@ -44,6 +45,27 @@ def check_halts(release):
         place(cluster, side, "PAUSE", 1, 130)
     wait_for_trading(cluster, "PAUSE", 130, 1)
     cluster.clock.move(HALT_SECONDS)
+    wait_for_end_of_halt(cluster)
+    wait_for_trading(cluster, "LONG", 120, 1)
+
+
+def check_raised_version(release):
+    """The stored halts and stops follow the rules for protected markets once the version is raised."""
+    cluster = release.cluster
+    release.use_exctl_as("token")
+    cluster.ctl("settings", "behaviour", str(PROTECTED_STOPS))
+    wait_for(lambda: market(cluster, "HALT"), {"status": "TRADING", "auction": {"reason": "VOLATILITY"}})
+    # The pause after a halt no longer switches the band off.
+    for side in ("SELL", "BUY"):
+        place(cluster, side, "PAUSE", 1, 130)
+    wait_for(lambda: market(cluster, "PAUSE"), {"auction": {"running": True}})
+    check_changed_markets(release)
+    # The jump is an outage, so the calls run for another 30 seconds. The extended one ends within its second collar.
+    cluster.clock.move(HALT_SECONDS)
+    for _ in range(12):
+        cluster.clock.move(3)
+        # A write puts each step into the log.
+        cluster.ctl("settings", "behaviour", str(PROTECTED_STOPS))
     wait_for_end_of_halt(cluster)
     wait_for_trading(cluster, "LONG", 120, 1)
 

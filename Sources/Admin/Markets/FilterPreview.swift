@@ -42,11 +42,12 @@ struct FilterPreview: Sendable {
   private func accepts(_ open: OrderView, _ baseUnit: Int64, _ reference: Int64?, _ centre: Int64?)
     -> Bool
   {
+    // The limit of a triggered stop-market order is not one of its terms.
+    let price = open.type.working == .market ? 0 : open.price
     var order = PlaceOrder(
       account: open.account, symbol: open.symbol, side: open.side, type: open.type,
       timeInForce: open.timeInForce, quantity: open.quantity, quoteOrderQuantity: 0,
-      price: open.price,
-      clientOrderID: open.clientOrderID, conditional: open.extras.terms)
+      price: price, clientOrderID: open.clientOrderID, conditional: open.extras.terms)
     do {
       if open.quantity == 0 {
         try filters.checkWithoutQuantity(order)
@@ -55,9 +56,9 @@ struct FilterPreview: Sendable {
         try filters.check(order, baseUnit: baseUnit, referencePrice: reference)
       }
     } catch { return false }
-    guard open.price > 0, let centre, centre > 0 else { return true }
+    guard price > 0, let centre, centre > 0 else { return true }
     let rules = filters.rules
     return [rules.percentPrice, open.side == .buy ? rules.percentPriceBid : rules.percentPriceAsk]
-      .allSatisfy { $0.range(around: centre).contains(open.price) }
+      .allSatisfy { $0.range(around: centre).contains(price) }
   }
 }

@@ -2,9 +2,9 @@
 // triggered conditional orders and pending list legs.
 //
 // A pending leg is checked against the book and its funds, and expires if it fails. Below `Behaviour.protectedStops`,
-// so is a triggered stop, and PERCENT_PRICE applies. Below `Behaviour.liveFilters`, all filters do. An engine fault also
-// halts the symbol, so later activations wait for the operator. Later entries run the activations that exceed the
-// budget (WorkBudget). Below `Behaviour.boundedWork`, the next command on the symbol does.
+// so is a triggered stop, and PERCENT_PRICE applies. Below `Behaviour.liveFilters`, all filters do. An engine fault
+// also halts the symbol, so later activations wait for the operator. Later entries run the activations that exceed
+// the budget (WorkBudget). Below `Behaviour.boundedWork`, the next command on the symbol does.
 // Invariant: an order keeps its id, its slot and its position among the account's open orders.
 // Not here: trigger conditions (SymbolTriggers), executing a triggered stop (Exchange+TriggeredStops).
 

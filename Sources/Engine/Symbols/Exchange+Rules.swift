@@ -34,8 +34,8 @@ extension Exchange {
     guard own.range(around: reference).contains(price) else { throw .filterPercentPriceBySide }
   }
 
-  /// Sets the prices at which a taker on `side` may trade: the volatility band of a protected market, or the PRICE_RANGE
-  /// execution rule, which is always wider. The range is fixed when matching starts.
+  /// Sets the prices at which a taker on `side` may trade: the volatility band of a protected market, or the
+  /// PRICE_RANGE execution rule, which is always wider. The range is fixed when matching starts.
   @inline(__always)
   func limitRange(_ side: Side, _ admission: inout OrderAdmission, _ stamp: Int64) {
     if symbols.states[admission.symbol].hasRules { limitRange(byRules: side, &admission, stamp) }
