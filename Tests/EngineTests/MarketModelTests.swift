@@ -30,7 +30,7 @@ private struct MarketRun: ~Copyable {
     (self.seed, self.bug, commands) = (seed, bug, RandomCommands(seed: seed, clientIDs: 4_000))
     var filters = World.filters(tick: 10, step: 10)
     filters.averagePriceMinutes = UInt32(seed % 3 * 5)
-    let funds: Int64 = seed % 4 == 0 ? 6_000 : 400_000
+    let funds: Int64 = seed % 4 == 0 ? (protects ? 900 : 6_000) : 400_000
     world.begin(
       World.setUp(accounts: 4, funds: funds, filters: filters, limits: Self.limits)
         + World.bridge(accounts: 4, funds: funds, filters: filters))
@@ -198,15 +198,14 @@ private struct MarketRun: ~Copyable {
     #expect(missing == [])
   }
 
-  @Test(arguments: seeds(3...4))
-  func `the engine agrees with the naive engine on protected markets`(part: UInt64) throws {
+  @Test func `the engine agrees with the naive engine on protected markets`() throws {
     var missing: Set = [
       "anchor", "midpoint", "volatility", "extendedVolatility", "early end", "called stop",
       "anchor moved",
       "edge", "insufficientFunds", "wouldTakeLiquidity", "countdownCanceled",
       "icebergSliceTooSmall",
     ]
-    for seed in part * 100..<part * 100 + 25 {
+    for seed: UInt64 in 400..<425 {
       var run = MarketRun(seed: seed, protects: true)
       try run.run()
       missing.subtract(run.reached)

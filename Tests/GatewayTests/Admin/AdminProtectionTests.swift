@@ -122,7 +122,8 @@ import Testing
 
   @Test func `an event shows whether a halt is extended`() throws {
     var symbol = try #require(admin.venue.model.catalog.symbols.first)
-    for (cause, isExtended) in [(CallAuction.Cause.volatility, false), (.extendedVolatility, true)] {
+    for (cause, isExtended) in [(CallAuction.Cause.volatility, false), (.extendedVolatility, true)]
+    {
       symbol.schedule.auction = CallAuction(cause: cause, begins: 1, ends: 2)
       let event = Response.json { w in
         w.object {
