@@ -143,7 +143,7 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   /// An order that does not join the call starts a halt.
   case haltWithoutOrder
   /// Takers can trade within twice the volatility band.
-  case bandDoubled
+  case bandTooWide
   /// The anchor does not follow the quotes.
   case quotesIgnored
   /// A pending stop expires if the other leg of its pair fails.

@@ -261,7 +261,7 @@ private struct Attack: ~Copyable {
   }
 
   @Test(arguments: [
-    (EngineBug.pairFailsTogether, 1), (.takerOvertakes, 2), (.stopUnbounded, 1), (.bandDoubled, 5),
+    (EngineBug.pairFailsTogether, 1), (.takerOvertakes, 2), (.stopUnbounded, 1), (.bandTooWide, 5),
   ])
   func `the traders find an injected bug`(bug: EngineBug, guarantee: Int) throws {
     #expect(try Attack.run(seeds: 0..<12, bug: bug).violated[guarantee] != nil)

@@ -30,7 +30,7 @@ private struct MarketRun: ~Copyable {
     (self.seed, self.bug, commands) = (seed, bug, RandomCommands(seed: seed, clientIDs: 4_000))
     var filters = World.filters(tick: 10, step: 10)
     filters.averagePriceMinutes = UInt32(seed % 3 * 5)
-    let funds: Int64 = seed % 4 == 0 ? (protects ? 900 : 6_000) : 400_000
+    let funds: Int64 = seed % 4 == 0 ? 6_000 : 400_000
     world.begin(
       World.setUp(accounts: 4, funds: funds, filters: filters, limits: Self.limits)
         + World.bridge(accounts: 4, funds: funds, filters: filters))
@@ -82,6 +82,7 @@ private struct MarketRun: ~Copyable {
       return .setBehaviour(SetBehaviour(version: Behaviour.protectedStops))
     }
     if protects, commands.random.chance(2) { return commands.protection() }
+    if protects, seed % 2 == 0, let command = withdrawalBehindStop(step) { return command }
     if step == 500, naive.activationsMax > 1, !protects {
       return .setBehaviour(SetBehaviour(version: Behaviour.boundedWork))
     }
@@ -91,6 +92,20 @@ private struct MarketRun: ~Copyable {
     }
     return commands.random.chance(10)
       ? commands.operation(symbols, world.stamp) : commands.trading(naive)
+  }
+
+  /// Withdraws the free funds of an account with a BUY stop, so that it cannot pay more than its trigger price.
+  private func withdrawalBehindStop(_ step: Int) -> Command? {
+    for symbol in naive.symbols {
+      for view in symbol.orders.map(\.view)
+      where view.side == .buy && view.type.isParked && view.type.working == .market {
+        guard case let free = Int64(naive.free(view)), free > 0, step % 3 == 0 else { continue }
+        return .withdraw(
+          ManualMovement(
+            account: view.account, asset: naive.held(view).asset, amount: free, id: "all\(step)"))
+      }
+    }
+    return nil
   }
 
   private mutating func reload(_ place: String) throws {

@@ -20,7 +20,7 @@ extension Exchange {
     if anchor == 0, best >= 0 { anchor = book.levels[best].price }
     guard anchor > 0 else { return }
     let filters = symbols.states[symbol].filters
-    let width = filters.rules.volatilityBand * (injector.has(.bandDoubled) ? 2 : 1)
+    let width = filters.rules.volatilityBand * (injector.has(.bandTooWide) ? 2 : 1)
     let range = PriceBand(width: width).range(around: anchor)
     admission.range.low = Amounts.rounded(range.low, upTo: filters.tickSize)
     admission.range.high = range.high - range.high % filters.tickSize
