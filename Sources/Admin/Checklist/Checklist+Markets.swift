@@ -9,6 +9,15 @@ import Schema
 extension Checklist {
   private static let namesMax = 20
 
+  static func outsideBand(_ names: String) -> String {
+    "On \(names), a best price or the next tick is outside the volatility band, so market orders expire."
+  }
+
+  static func outsideBandRemedy(_ name: String) -> String {
+    "If the anchor is wrong, run `exctl symbol protect \(name) --price PRICE`. Otherwise let a market maker quote "
+      + "within the band, or set a wider volatilityBand or a finer tickSize."
+  }
+
   mutating func checkProtection(_ model: ReadModel) throws {
     let open = model.catalog.symbols.filter(\.isOpenOrOpening)
     let needed = Behaviour.protectedStops
@@ -21,14 +30,15 @@ extension Checklist {
       .protection, of: open.filter { !isAvailable || $0.filters.rules.volatilityBand == 0 },
       { "Stop orders and market orders on \($0) can trade at any price." }, remedy)
     guard isAvailable else { return }
-    // A last price takes the place of a missing anchor, so most rows need not be read.
     let unanchored = try open.filter {
-      try $0.filters.rules.volatilityBand > 0 && model.lastPrice($0.id) == nil
-        && model.anchorPrice($0) == nil
+      try $0.filters.rules.volatilityBand > 0 && model.anchorPrice($0) == nil
     }
     warn(
       .protection, of: unanchored,
       { "No anchor is set on \($0), so the first trade can have any price." }, remedy)
+    warn(
+      .protection, of: try open.filter { try $0.status == .trading && model.isOutsideBand($0) },
+      Self.outsideBand, Self.outsideBandRemedy)
   }
 
   mutating func checkQuotes(_ model: ReadModel) {
@@ -62,6 +72,15 @@ extension SymbolInfo {
 }
 
 extension ReadModel {
+  /// Returns whether a protected market's band is narrower than a tick, or excludes its best bid or ask.
+  func isOutsideBand(_ symbol: SymbolInfo) throws -> Bool {
+    guard let anchor = try anchorPrice(symbol) else { return false }
+    let band = PriceBand(width: symbol.filters.rules.volatilityBand).range(around: anchor)
+    let best = bookTicker(symbol.id).map { [$0.bid, $0.ask] } ?? []
+    return anchor - band.low < symbol.filters.tickSize
+      || best.contains { $0.quantity > 0 && !band.contains($0.price) }
+  }
+
   /// Returns the markets in continuous trading that have no bids or no asks, in id order. O(symbols), in memory.
   package func marketsWithEmptySide() -> [(symbol: SymbolInfo, lacksBids: Bool, lacksAsks: Bool)] {
     catalog.symbols.compactMap { symbol in

@@ -154,13 +154,17 @@ struct MarketHandlers: AdminHandlers {
 
   // MARK: Rendering
 
-  /// Responds with the whole symbol after a change.
+  /// Responds with the whole symbol after a change, and with a warning if its band keeps it from trading.
   static func show(_ id: SymbolID) -> Action {
     ScheduleHandlers.show(id) { symbol, model, w in
       guard let base = model.catalog.asset(symbol.base),
         let quote = model.catalog.asset(symbol.quote)
       else { return }
       write(symbol, base: base, quote: quote, model, to: &w)
+      guard (try? model.isOutsideBand(symbol)) == true else { return }
+      w.field(
+        "warning",
+        "\(Checklist.outsideBand(symbol.name)) \(Checklist.outsideBandRemedy(symbol.name))")
     }
   }
 

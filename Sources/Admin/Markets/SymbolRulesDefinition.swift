@@ -71,7 +71,8 @@ extension SymbolDefinition {
     guard rules.isBandValid else {
       throw fields.invalid(
         "volatilityBand",
-        "must be a fraction below 1, such as 0.05, and narrower than executionBid and executionAsk")
+        "must be a fraction below 1, such as 0.05, and narrower than executionBid and executionAsk, "
+          + "but is \(CommandFields.decimal(Int64(rules.volatilityBand), scale: 4))")
     }
   }
 

@@ -102,7 +102,8 @@ extension Rejection {
     case .auctionRequired:
       AdminFailure(
         409,
-        "orders are waiting for an auction; start one to reopen the market ('exctl symbol auction')"
+        "orders are waiting for an auction; a running one reopens the market by itself, "
+          + "otherwise start one with 'exctl symbol auction'"
       )
     case .marketStateRefused:
       AdminFailure(

@@ -142,6 +142,18 @@ import Testing
     #expect(field(preview, "outside") == "1")
   }
 
+  @Test func `warns of a band that keeps the market from trading`() throws {
+    func warning(at price: Int) -> Bool {
+      field(protect(#"{"price":"\#(price)"}"#), "warning")?.contains("market orders expire") == true
+    }
+    place("BUY", at: 79)
+    place("SELL", at: 81)
+    #expect(try warning(at: 800) && warnings(.protection).count == 1)
+    #expect(try !warning(at: 80) && warnings(.protection) == [])
+    #expect(field(add("CHEAP", #","protect":{"price":"19"}"#), "warning") != nil)
+    #expect(field(add("DEAR", #","protect":{"price":"20"}"#), "warning") == nil)
+  }
+
   @Test func `the checklist warns until a market has a band, an anchor and quotes`() throws {
     #expect(try warnings(.protection).map { $0.contains("on BTCUSDT can trade at any") } == [true])
     #expect(setFilters(#"{"volatilityBand":"0.05"}"#).status == 200)
