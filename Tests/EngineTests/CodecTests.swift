@@ -37,6 +37,12 @@ import Wire
       .startAuction(StartAuction(symbol: World.first, period: CallPeriod(duration: 1_000_000))),
       .uncross(Uncross(symbol: World.first, ends: 1)),
       .delistSymbol(DelistSymbol(symbol: World.second, time: MarketSchedule.timeMax)),
+      .protectSymbol(
+        ProtectSymbol(
+          symbol: World.second,
+          protection: MarketProtection(
+            anchor: 100, volatilityBand: 500, selfTrade: .expireMaker, maxAlgoOrders: 25,
+            maxIcebergOrders: 10, maxOrderLists: 25))),
       ForfeitTests.close(givingUp: []), IdentityCheckTests.require(deposits: 1, trading: 2),
       BankTransferTests.book("T", 50), BankTransferTests.save(holder: [7]),
       .setDiscount(DiscountSettings(asset: World.other, factor: 75_000_000)),

@@ -137,7 +137,7 @@ private struct BreachChecker {
     RowKind.asset, RowKind.symbol, RowKind.settings, RowKind.notice, RowKind.symbolCounters,
     RowKind.averagePrice, RowKind.engineCounters, RowKind.orderCounts, RowKind.countdown,
     RowKind.trail, RowKind.trailDay, RowKind.attempt, RowKind.proposal, RowKind.withdrawn,
-    RowKind.issuedLink, RowKind.indication,
+    RowKind.issuedLink, RowKind.indication, RowKind.anchor,
   ]
 
   /// Returns the kind of breach, or `nil` if the change is allowed.

@@ -30,7 +30,7 @@ private struct MarketRun: ~Copyable {
     (self.seed, self.bug, commands) = (seed, bug, RandomCommands(seed: seed, clientIDs: 4_000))
     var filters = World.filters(tick: 10, step: 10)
     filters.averagePriceMinutes = UInt32(seed % 3 * 5)
-    let funds: Int64 = seed % 4 == 0 ? 6_000 : 400_000
+    let funds: Int64 = seed % 4 == 0 ? (protects ? 900 : 6_000) : 400_000
     world.begin(
       World.setUp(accounts: 4, funds: funds, filters: filters, limits: Self.limits)
         + World.bridge(accounts: 4, funds: funds, filters: filters))
@@ -82,7 +82,7 @@ private struct MarketRun: ~Copyable {
       return .setBehaviour(SetBehaviour(version: Behaviour.protectedStops))
     }
     if protects, commands.random.chance(2) { return commands.protection() }
-    if protects, seed % 2 == 0, let command = withdrawalBehindStop(step) { return command }
+    if protects, seed % 4 == 2, let command = withdrawalBehindStop(step) { return command }
     if step == 500, naive.activationsMax > 1, !protects {
       return .setBehaviour(SetBehaviour(version: Behaviour.boundedWork))
     }
@@ -220,7 +220,8 @@ private struct MarketRun: ~Copyable {
       "edge", "insufficientFunds", "wouldTakeLiquidity", "countdownCanceled",
       "icebergSliceTooSmall",
     ]
-    for seed: UInt64 in 400..<425 {
+    // Some of these situations are rare, so the search goes on until it has seen them.
+    for seed: UInt64 in 400..<500 where seed < 425 || !missing.isEmpty {
       var run = MarketRun(seed: seed, protects: true)
       try run.run()
       missing.subtract(run.reached)
