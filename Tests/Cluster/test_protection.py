@@ -38,10 +38,10 @@ def test_a_new_market_is_warned_of_until_it_is_protected(cluster):
     assert exctl(cluster, "symbol", "add", "BTCETH", "--base", "BTC", "--quote", "ETH", *sizes, "--halted")[2] == ""
     assert "ETHBTC" in unprotected() and "BTCETH" not in unprotected()
     assert "price is missing" in refused(cluster, "symbol", "protect", "ETHBTC")
-    ok(cluster, "symbol", "protect", "ETHBTC", "--price", "0.04")
+    ok(cluster, "symbol", "protect", "ETHBTC", "--price", "0.4")
     assert "ETHBTC" not in unprotected()
     row = next(line.split() for line in exctl(cluster, "symbol", "list")[1].splitlines() if "ETHBTC" in line)
-    assert [float(cell) for cell in row[-2:]] == [0.05, 0.04]
+    assert [float(cell) for cell in row[-2:]] == [0.05, 0.4]
 
 
 def test_a_halt_and_an_empty_side_are_reported(cluster, tmp_path):

@@ -58,8 +58,7 @@ struct RejectedRequest {
       .auctionUnfinished:
       invalid("Market is closed.", .halted)
     case .auctionOrderRefused:
-      rejected(
-        "The market is in an auction, which accepts only LIMIT GTC and stop orders.", .auction)
+      rejected("The market is in an auction, which accepts only LIMIT GTC orders.", .auction)
     case .auctionFull:
       rejected(
         "Too many orders wait for the auction. Cancel one, or wait until it ends.", .auctionFull)
