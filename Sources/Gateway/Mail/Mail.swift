@@ -29,7 +29,7 @@ public struct Mail: Hashable, Sendable {
   /// The expiry, in microseconds since 1970.
   public var end: Int64
 
-  /// Whether a user asked for this email, and is waiting for it.
+  /// Whether a user requested this email, such as a login link. It is sent before notifications and digests.
   var isRequested: Bool { record == nil && digestName == nil }
 
   /// Stands for a test of the connection to the mail server, which sends nothing.

@@ -1,7 +1,7 @@
-// OrderNotice: what the exchange did to an order while its owner was not waiting for a response.
+// OrderNotice: finds the open orders that the exchange has ended or reduced, and the triggered stops that remain open.
 //
 // Invariant: `NoticeEntries` may include log entries without a notice, but never omits one that has a notice.
-// Not here: telling the owner (Gateway's OrderMails).
+// Not here: the emails to the owners (Gateway's OrderMails).
 
 import Schema
 
