@@ -95,11 +95,8 @@ import Wire
         command = .placeOrder(order)
       }
       if random.chance(2) {
-        let protection = MarketProtection(
-          anchor: Self.value(&random),
-          volatilityBand: [1, 500, 5_000, 9_999][Int(random.pick(0...3))],
-          selfTrade: .none, maxAlgoOrders: 0, maxIcebergOrders: 0, maxOrderLists: 0)
-        command = .protectSymbol(ProtectSymbol(symbol: World.first, protection: protection))
+        command = World.protect(
+          at: Self.value(&random), band: [1, 500, 5_000, 9_999][Int(random.pick(0...3))])
       } else if let call = world.exchange.runningCalls.first, random.chance(20) {
         (command, world.stamp) = (.uncross(call), max(world.stamp, call.ends))
       } else if random.chance(5) {
@@ -120,10 +117,6 @@ import Wire
 
   @Test func `a stop that trades far above its limit does not overflow its total`() throws {
     var world = World()
-    let protection = MarketProtection(
-      anchor: 10_000, volatilityBand: 500, selfTrade: .none, maxAlgoOrders: 0, maxIcebergOrders: 0,
-      maxOrderLists: 0)
-    var protect = ProtectSymbol(symbol: World.first, protection: protection)
     let stop = PlaceOrder(
       account: World.account(0), symbol: World.first, side: .sell, type: .stopLossLimit,
       timeInForce: .gtc,
@@ -131,16 +124,16 @@ import Wire
       conditional: ConditionalTerms(stopPrice: 10_000))
     world.begin(
       World.setUp(accounts: 1, funds: 1 << 60, makerRate: 0, takerRate: 0) + [
-        .setBehaviour(SetBehaviour(version: Behaviour.newest)), .protectSymbol(protect),
+        .setBehaviour(SetBehaviour(version: Behaviour.newest)),
+        World.protect(at: 10_000, band: 500),
         .placeOrder(stop),
         World.limit(0, .buy, 100, at: 10_000, id: "a"),
         World.limit(0, .sell, 100, at: 10_000, id: "b"),
       ])
     world.stamp += CallAuction.haltDuration
-    protect.protection.anchor = 10_000 << 30
     let calls = world.exchange.runningCalls.map { Command.uncross($0) }
     world.begin(
-      calls + [.protectSymbol(protect)]
+      calls + [World.protect(at: 10_000 << 30, band: 500)]
         + (0..<20).map { World.market(0, .buy, 1 << 29, id: "m\($0)") })
     let rest = world.exchange.queue(.sell, World.first)
     #expect(rest.map(\.executedQuote) == [.max])

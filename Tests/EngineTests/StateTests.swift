@@ -132,10 +132,7 @@ import Wire
     let newest = Command.setBehaviour(SetBehaviour(version: Behaviour.newest))
     add([newest])
     for anchor: Int64 in [0, 1, 2] {
-      let protection = MarketProtection(
-        anchor: anchor, volatilityBand: 500, selfTrade: .none, maxAlgoOrders: 0,
-        maxIcebergOrders: 0, maxOrderLists: 0)
-      add([newest, .protectSymbol(ProtectSymbol(symbol: World.first, protection: protection))])
+      add([newest, World.protect(at: anchor, band: 500)])
     }
     add([newest, World.countdown(0, 1)])
     add([newest, World.countdown(0, 2)])

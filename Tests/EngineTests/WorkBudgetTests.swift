@@ -11,12 +11,13 @@ import Wire
 
 extension World {
   fileprivate init(
-    entry: Int = WorkLimits().entry, matches: Int = WorkLimits().matches, funds: Int64 = 1 << 40
+    entry: Int = WorkLimits().entry, matches: Int = WorkLimits().matches, funds: Int64 = 1 << 40,
+    version: UInt32 = Behaviour.newest
   ) {
     self.init()
     begin(
       Self.setUp(accounts: 4, funds: funds, filters: Self.filters(step: 10)) + [
-        .setBehaviour(SetBehaviour(version: Behaviour.newest))
+        .setBehaviour(SetBehaviour(version: version))
       ])
     exchange.workLimits.entry = entry
     exchange.workLimits.matches = matches
@@ -82,13 +83,6 @@ extension World {
 
   fileprivate mutating func offer(levels: Int64) {
     begin((0..<levels).map { Self.limit(0, .sell, 100, at: 10_000 + $0, id: "a\($0)") })
-  }
-
-  fileprivate static func protect(at anchor: Int64, band: UInt32) -> Command {
-    let protection = MarketProtection(
-      anchor: anchor, volatilityBand: band, selfTrade: .none, maxAlgoOrders: 0, maxIcebergOrders: 0,
-      maxOrderLists: 0)
-    return .protectSymbol(ProtectSymbol(symbol: first, protection: protection))
   }
 
   /// Triggers `count` stops of account 1 above a large bid. With a `band`, the bid lies beyond it.
@@ -359,6 +353,67 @@ extension World {
       #expect(world.exchange.entryWork <= 16)
     }
     #expect(trades == count / 2 && rejections == [.orderUnknown, nil])
+  }
+
+  @Test(arguments: [Behaviour.boundedWork, Behaviour.protectedStops])
+  func `a cancel waits for an auction only if its orders can trade in it`(version: UInt32) throws {
+    var world = World(entry: 16, version: version)
+    func list(_ name: String, _ side: Side, at price: Int64) -> Command {
+      var list = PlaceOrderList(
+        account: World.account(3), symbol: World.first, kind: .oto,
+        clientListID: World.text(name), legs: [])
+      for case .placeOrder(let leg) in [
+        World.limit(3, side, 100, at: price, id: "\(name)1"),
+        World.limit(3, .sell, 100, at: 30_000, id: "\(name)2"),
+      ] { list.legs.append(leg) }
+      return .placeOrderList(list)
+    }
+    func cancel(list name: String) -> Command {
+      .cancelOrderList(
+        CancelOrderList(
+          account: World.account(3), symbol: World.first, list: nil,
+          clientListID: World.text(name), cancelClientOrderID: .empty))
+    }
+    func batch(_ ids: String...) -> Command {
+      var batch = BatchOrders(account: World.account(2), symbol: World.first)
+      for case .cancelOrder(let cancel) in ids.map({ World.cancel(2, id: $0) }) {
+        batch.cancels.append(cancel)
+      }
+      return .batchOrders(batch)
+    }
+    world.begin(
+      [
+        list("far", .buy, at: 5_000), list("near", .sell, at: 10_000),
+        World.limit(2, .buy, 100, at: 9_999, id: "book"),
+        World.stop(.sell, 100, at: 9_000, id: "stop"), Self.call,
+        World.limit(2, .sell, 100, at: 10_001, id: "call"),
+        World.limit(2, .sell, 100, at: 10_002, id: "kept"),
+      ]
+        + (0..<61).map {
+          World.limit($0 % 2, $0 % 2 == 0 ? .buy : .sell, 100, at: 10_000, id: "o\($0)")
+        } + [
+          World.limit(2, .buy, 100, at: 10_000, id: "last"),
+          World.limit(1, .sell, 100, at: 10_000, id: "pair"),
+        ])
+    world.stamp += 1_000_000
+    let uncross = Command.uncross(Uncross(symbol: World.first, ends: world.stamp))
+    let waiting = [
+      cancel(list: "near"), World.cancel(3, id: "near2"), World.cancel(2, id: "last"),
+      batch("kept", "last"),
+    ]
+    let proceeding = [
+      World.cancel(2, id: "book"), batch("call"), World.cancel(1, id: "stop"), cancel(list: "far"),
+    ]
+    var (ran, trades) = (world.entry([uncross] + waiting + proceeding).dropFirst(), 0)
+    #expect(ran.map(\.command) == (version == Behaviour.protectedStops ? proceeding : []))
+    #expect(ran.allSatisfy { $0.reply.rejection == nil })
+    while true {
+      trades += world.trades.count
+      guard world.isBusy else { break }
+      try world.restart()
+      ran += world.entry()
+    }
+    #expect(trades == 32 && ran.count == 8)
   }
 
   @Test func `a mass cancel beyond the budget waits, and no later taker meets its orders`() throws {

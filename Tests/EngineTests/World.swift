@@ -247,6 +247,13 @@ struct World: ~Copyable {
         originalClientOrderID: text(id), cancelClientOrderID: text("c"), restriction: restriction))
   }
 
+  static func protect(at anchor: Int64, band: UInt32) -> Command {
+    let protection = MarketProtection(
+      anchor: anchor, volatilityBand: band, selfTrade: .none, maxAlgoOrders: 0, maxIcebergOrders: 0,
+      maxOrderLists: 0)
+    return .protectSymbol(ProtectSymbol(symbol: first, protection: protection))
+  }
+
   static func text(_ text: String) -> ShortText {
     guard let short = ShortText(text) else { preconditionFailure("a test text that is too long") }
     return short

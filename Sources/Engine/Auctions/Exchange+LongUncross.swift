@@ -2,7 +2,7 @@
 //
 // The orders trade where they are, and only the remainders join the public book, which is therefore never crossed.
 // Invariants: the trades and the final book are those of a call that ends in one command. Until then the status stays
-// `auction`, and no request, countdown, trigger or delisting changes the symbol's orders.
+// `auction`, and no request, countdown, trigger or delisting changes an order that can trade in the auction.
 // Not here: the trades (Exchange+Uncross), the requests that wait (Exchange+Deferral).
 
 import Schema
@@ -11,6 +11,30 @@ import Wire
 extension Exchange {
   func isUncrossing(_ symbol: SymbolIndex) -> Bool {
     symbols.calls[Int(symbol)].uncrossingPrice != nil
+  }
+
+  /// Returns whether a command must wait for the end of the symbol's call. A cancel of orders that cannot trade in the
+  /// auction need not, because a large auction can outlast its deadline.
+  func waitsForAuction(_ command: Command, _ account: AccountIndex, _ symbol: SymbolIndex) -> Bool {
+    guard let price = symbols.calls[Int(symbol)].uncrossingPrice else { return false }
+    guard isAt(Behaviour.protectedStops) else { return true }
+    func mayTrade(_ slot: Int32) -> Bool {
+      slot >= 0 && phase(slot).isWorking && firstOrders(symbol, at: price) != nil
+        && Self.crosses(book.orders[slot].side, limit: book.orders[slot].price, price: price)
+    }
+    func mayTrade(list: Int32) -> Bool { (0..<3).contains { mayTrade(lists[list].slots[$0]) } }
+    func waits(_ cancel: CancelOrder) -> Bool {
+      guard let slot = try? find(cancel, account) else { return true }
+      guard let list = conditional(slot)?.list, list >= 0 else { return mayTrade(slot) }
+      return mayTrade(list: list)
+    }
+    return switch command {
+    case .cancelOrder(let cancel): waits(cancel)
+    case .cancelOrderList(let cancel): (try? find(cancel, account)).map(mayTrade(list:)) ?? true
+    case .batchOrders(let batch):
+      !batch.orders.isEmpty || batch.cancelAll != nil || batch.cancels.contains(where: waits)
+    default: true
+    }
   }
 
   /// Returns whether the call can end within one command. Each of its trades closes an order.

@@ -1,7 +1,7 @@
 // Exchange+Deferral: lets requests wait behind triggered stops or the end of a call, or for lack of budget.
 //
 // Invariants: the takers of a symbol run in log order, and after all earlier cancels of open orders. The requests of
-// one account on one symbol run in log order too, except that such cancels overtake the others.
+// one account on one symbol run in log order too, except that such a cancel overtakes any that wait.
 // Not here: deadlines, duplicates and replies (Replica's StateMachine).
 
 import Schema
@@ -49,7 +49,7 @@ extension Exchange {
     guard mayDefer, let (account, symbol) = market(of: command) else { return .runsNow }
     let isUrgent = isUrgent(command, account, symbol)
     let waits =
-      isUncrossing(symbol) || !hasBudget && isLarge(command, account, symbol)
+      waitsForAuction(command, account, symbol) || !hasBudget && isLarge(command, account, symbol)
       || !isUrgent && mustFollow(command, account, symbol) && !injector.has(.takerOvertakes)
     guard waits else {
       if isUrgent { overtake(with: request, at: .max, stamp) }
