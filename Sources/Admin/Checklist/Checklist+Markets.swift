@@ -30,15 +30,20 @@ extension Checklist {
       .protection, of: open.filter { !isAvailable || $0.filters.rules.volatilityBand == 0 },
       { "Stop orders and market orders on \($0) can trade at any price." }, remedy)
     guard isAvailable else { return }
-    let unanchored = try open.filter {
-      try $0.filters.rules.volatilityBand > 0 && model.anchorPrice($0) == nil
+    var (unanchored, stuck) = ([SymbolInfo](), [SymbolInfo]())
+    for symbol in open where symbol.filters.rules.volatilityBand > 0 {
+      guard let anchor = try model.anchorPrice(symbol) else {
+        unanchored.append(symbol)
+        continue
+      }
+      if symbol.status == .trading, model.isOutsideBand(symbol, around: anchor) {
+        stuck.append(symbol)
+      }
     }
     warn(
       .protection, of: unanchored,
       { "No anchor is set on \($0), so the first trade can have any price." }, remedy)
-    warn(
-      .protection, of: try open.filter { try $0.status == .trading && model.isOutsideBand($0) },
-      Self.outsideBand, Self.outsideBandRemedy)
+    warn(.protection, of: stuck, Self.outsideBand, Self.outsideBandRemedy)
   }
 
   mutating func checkQuotes(_ model: ReadModel) {
@@ -73,8 +78,7 @@ extension SymbolInfo {
 
 extension ReadModel {
   /// Returns whether a protected market's band is narrower than a tick, or excludes its best bid or ask.
-  func isOutsideBand(_ symbol: SymbolInfo) throws -> Bool {
-    guard let anchor = try anchorPrice(symbol) else { return false }
+  func isOutsideBand(_ symbol: SymbolInfo, around anchor: Int64) -> Bool {
     let band = PriceBand(width: symbol.filters.rules.volatilityBand).range(around: anchor)
     let best = bookTicker(symbol.id).map { [$0.bid, $0.ask] } ?? []
     return anchor - band.low < symbol.filters.tickSize

@@ -161,7 +161,8 @@ struct MarketHandlers: AdminHandlers {
         let quote = model.catalog.asset(symbol.quote)
       else { return }
       write(symbol, base: base, quote: quote, model, to: &w)
-      guard (try? model.isOutsideBand(symbol)) == true else { return }
+      guard let anchor = try? model.anchorPrice(symbol), model.isOutsideBand(symbol, around: anchor)
+      else { return }
       w.field(
         "warning",
         "\(Checklist.outsideBand(symbol.name)) \(Checklist.outsideBandRemedy(symbol.name))")

@@ -8,8 +8,7 @@ import Schema
 
 extension Exchange {
   func isInVolatilityCall(_ symbol: SymbolIndex) -> Bool {
-    symbols.states[symbol].status == .auction
-      && symbols[schedule: symbol].auction?.cause != .operator
+    symbols.infos[Int(symbol)].volatilityHalt != nil
   }
 
   /// Limits a taker on a protected market to the ticks within the band. Without an anchor, the band surrounds the

@@ -58,10 +58,13 @@ extension Exchange {
   /// Returns the anchor price, or 0 if the symbol has none.
   func anchorPrice(_ symbol: SymbolIndex) -> Int64 { symbols[anchor: symbol]?.price ?? 0 }
 
+  private func needsAnchor(_ symbol: SymbolIndex) -> Bool {
+    symbols.states[symbol].filters.rules.volatilityBand > 0 && isAt(Behaviour.protectedStops)
+  }
+
   /// Adds or removes the anchor after a change of the volatility band or of the behaviour version.
   mutating func updateProtection(_ symbol: SymbolIndex, _ stamp: Int64) {
-    let isProtected =
-      symbols.states[symbol].filters.rules.volatilityBand > 0 && isAt(Behaviour.protectedStops)
+    let isProtected = needsAnchor(symbol)
     guard isProtected != symbols.states[symbol].isProtected else {
       return watchQuotes(symbol, stamp)
     }
@@ -173,10 +176,7 @@ extension Exchange {
       exchange.symbols.place(anchor, symbol)
       exchange.symbols.anchors.stored[Int(symbol)] = anchor
     }
-    for symbol in symbols.states.indices {
-      let state = symbols.states[symbol]
-      let hasBand = state.filters.rules.volatilityBand > 0 && isAt(Behaviour.protectedStops)
-      guard state.isProtected == hasBand else { throw WireError.invalid("anchor row") }
-    }
+    guard symbols.states.indices.allSatisfy({ symbols.states[$0].isProtected == needsAnchor($0) })
+    else { throw WireError.invalid("anchor row") }
   }
 }

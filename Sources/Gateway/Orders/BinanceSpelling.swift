@@ -157,8 +157,7 @@ extension Catalog {
   /// market.
   package func publishedStatus(of symbol: SymbolInfo) -> SymbolStatus {
     guard symbol.status == .auction else { return symbol.status }
-    let isHalt = symbol.schedule.auction?.cause != .operator
-    return isHalt && behaviour >= Behaviour.protectedStops ? .trading : .break
+    return symbol.volatilityHalt != nil && behaviour >= Behaviour.protectedStops ? .trading : .break
   }
 }
 

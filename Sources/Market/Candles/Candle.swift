@@ -101,7 +101,7 @@ public struct Candle: Hashable, Sendable {
   }
 }
 
-/// Adds two non-negative amounts, saturating at `Int64.max`.
+/// Adds two amounts, saturating at `Int64.max`. Unlike `Amounts.saturatingSum`, it accepts a rebate, which is negative.
 func saturating(_ a: Int64, _ b: Int64) -> Int64 {
   let (sum, overflow) = a.addingReportingOverflow(b)
   return overflow ? Int64.max : sum

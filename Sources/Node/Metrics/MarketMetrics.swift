@@ -74,10 +74,3 @@ struct HaltChange {
       + "its call is planned until \(CivilTime.text(new.ends)) UTC"
   }
 }
-
-extension SymbolInfo {
-  /// The running call, if the volatility band has started it.
-  fileprivate var volatilityHalt: CallAuction? {
-    status == .auction && schedule.auction?.cause != .operator ? schedule.auction : nil
-  }
-}

@@ -176,6 +176,11 @@ public struct SymbolInfo: Hashable, Sendable {
     self.selfTrade = selfTrade
     self.offersDiscount = offersDiscount
   }
+
+  /// The running call, if the volatility band has started it.
+  package var volatilityHalt: CallAuction? {
+    status == .auction && schedule.auction?.cause != .operator ? schedule.auction : nil
+  }
 }
 
 extension SymbolInfo: RowRecord {
