@@ -50,6 +50,17 @@ class Clock:
         until(60, "the exchange's time stays behind", is_there)
         self.cluster.wait_ready()
 
+    def finish_call(self, symbol, seconds):
+        """Moves in steps that are too short for an outage, until the call has ended within this time."""
+        node = self.cluster.alive()[0]
+        for _ in range(seconds // 4):
+            # A write puts each step into the log.
+            self.cluster.admin("POST", "/admin/v1/features", {"refused": []}, node)
+            if "auction" not in self.cluster.public(f"/api/v3/exchangeInfo?symbol={symbol}", node)["symbols"][0]:
+                return
+            self.move(4)
+        raise AssertionError(f"the call of {symbol} does not end")
+
 
 class App:
     """An authenticator app (RFC 6238), which gives out each code once."""

@@ -81,16 +81,6 @@ class Market:
     def wait_status(self, status):
         until(30, self.info, lambda: self.info()["status"] == status, pause=0.2)
 
-    def finish_call(self, seconds):
-        """Moves the clock in steps that are too short for an outage, until the call has ended."""
-        for _ in range(seconds // 4):
-            if "auction" not in self.info():
-                return
-            self.cluster.clock.move(4)
-            # A write puts each step into the log.
-            self.cluster.admin("POST", "/admin/v1/features", {"refused": []})
-        assert "auction" not in self.info()
-
     def trades(self):
         return [(float(one["qty"]), float(one["price"])) for one in self.public("trades")]
 
@@ -122,7 +112,7 @@ def test_an_opening_auction_survives_the_leader(cluster):
     cluster.clock.move(610)
     until(30, market.info, lambda: market.info()["auction"]["endTime"] > ends + 30_000)
     assert market.trades() == []
-    market.finish_call(200)
+    market.cluster.clock.finish_call(market.name, 200)
     assert market.trades() == [(2, 101), (1, 101), (3, 101)] and "auction" not in market.info()
     assert [float(one) for one in market.buyer.balances()["USDT"]] == [1_000_000 - 606 - 596, 596]
     assert float(market.public("referencePrice")["referencePrice"]) == 101
@@ -142,7 +132,7 @@ def test_a_volatility_halt_keeps_the_price_and_survives_a_restart(cluster):
     cluster.serve(0, 1, 2)
     assert market.info()["auction"]["reason"] == "VOLATILITY" and float(market.public("ticker/price")["price"]) == 105
     cluster.clock.move(130)
-    market.finish_call(200)
+    market.cluster.clock.finish_call(market.name, 200)
     assert market.trades()[-1] == (1, 106)
 
 
@@ -161,7 +151,7 @@ def test_stops_join_a_halt_survive_the_leader_and_rest_at_their_limit(cluster):
     assert (market.info()["status"], market.info()["auction"]["reason"]) == ("TRADING", "VOLATILITY")
     late = market.seller.order(market.name, "SELL", "STOP_LOSS", quantity=1, stopPrice=50)
     cluster.clock.move(130)
-    market.finish_call(200)
+    market.cluster.clock.finish_call(market.name, 200)
     assert market.trades() == [(1, 96), (1, 94)] and float(market.public("referencePrice")["referencePrice"]) == 94
     orders = market.seller.send("GET", "/api/v3/openOrders", {"symbol": market.name})
     assert [(one["type"], float(one["price"]), one["isWorking"]) for one in orders] == [

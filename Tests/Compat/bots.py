@@ -20,6 +20,24 @@ from hummingbot.core.event.events import MarketEvent
 from venue import until
 
 PAIR = "BTC-USDT"
+EAGER = """
+from freqtrade.strategy import IStrategy
+
+class Eager(IStrategy):
+    timeframe = "1m"
+    startup_candle_count = 0
+    minimal_roi = {}
+
+    def populate_indicators(self, frame, metadata):
+        return frame
+
+    def populate_entry_trend(self, frame, metadata):
+        frame["enter_long"] = 1
+        return frame
+
+    def populate_exit_trend(self, frame, metadata):
+        return frame
+"""
 
 
 def status(order):
@@ -106,8 +124,8 @@ def configuration(venue, customer, node):
 
 @contextlib.contextmanager
 def freqtrade(folder, strategy, settings):
-    """Runs the strategy `Eager`. The bot writes `log` and `trades.sqlite` into the folder."""
-    (folder / "eager.py").write_text(strategy)
+    """Runs `Eager` with the further members in `strategy`. The bot writes `log` and `trades.sqlite` into the folder."""
+    (folder / "eager.py").write_text(EAGER + strategy)
     (folder / "config.json").write_text(json.dumps(settings))
     with (folder / "log").open("w") as output:
         bot = subprocess.Popen(

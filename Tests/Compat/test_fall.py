@@ -11,26 +11,10 @@ from venue import SYMBOL, Loop, until
 
 # Always wants a position, and leaves it only through the stop.
 STRATEGY = """
-from freqtrade.strategy import IStrategy
-
-class Eager(IStrategy):
-    timeframe = "1m"
-    startup_candle_count = 0
-    minimal_roi = {}
     stoploss = -0.03
     order_types = {
         "entry": "limit", "exit": "limit", "stoploss": "limit", "stoploss_on_exchange": True,
         "stoploss_on_exchange_limit_ratio": 0.5}
-
-    def populate_indicators(self, frame, metadata):
-        return frame
-
-    def populate_entry_trend(self, frame, metadata):
-        frame["enter_long"] = 1
-        return frame
-
-    def populate_exit_trend(self, frame, metadata):
-        return frame
 """
 
 

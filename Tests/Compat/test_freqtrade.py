@@ -7,24 +7,8 @@ from venue import SYMBOL, until
 
 # Buys at the first candle, then more and less in turn at each look.
 STRATEGY = """
-from freqtrade.strategy import IStrategy
-
-class Eager(IStrategy):
-    timeframe = "1m"
-    startup_candle_count = 0
-    minimal_roi = {}
     stoploss = -0.9
     position_adjustment_enable = True
-
-    def populate_indicators(self, frame, metadata):
-        return frame
-
-    def populate_entry_trend(self, frame, metadata):
-        frame["enter_long"] = 1
-        return frame
-
-    def populate_exit_trend(self, frame, metadata):
-        return frame
 
     def adjust_trade_position(self, trade, **_):
         return -50 if len(trade.orders) % 2 else 100

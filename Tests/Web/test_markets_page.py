@@ -43,16 +43,8 @@ def without_the_leader(cluster):
 
 def finish_call(venue, seconds):
     """Moves the clock past a call's end. The jump counts as an outage, whose extension passes in short steps."""
-    cluster = venue.cluster
-    node = cluster.alive()[0]
     venue.clock.move(seconds)
-    for _ in range(30):
-        # A write puts each step into the log.
-        cluster.admin("POST", "/admin/v1/features", {"refused": []}, node)
-        if "auction" not in cluster.public(f"/api/v3/exchangeInfo?symbol={SYMBOL}", node)["symbols"][0]:
-            return
-        venue.clock.move(4)
-    raise AssertionError("the call does not end")
+    venue.clock.finish_call(SYMBOL, 120)
 
 
 def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
