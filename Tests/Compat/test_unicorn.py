@@ -45,7 +45,10 @@ def test_streams(venue, node):
 @pytest.mark.skipif(not os.environ.get("ALL"), reason="the library sends ten requests a second: make compat ALL=1")
 def test_orders_of_the_websocket_api(venue, node):
     customer = venue.customer("unicorn", USDT=100_000, BTC=1)
-    with BinanceWebSocketApiManager(warn_on_update=False) as manager:
+    # The library registers a request's own callback after sending it, and so can miss a quick response.
+    responses, ids = [], map(str, itertools.count())
+    with BinanceWebSocketApiManager(
+        process_stream_data=lambda text, **_: responses.append(json.loads(text)), warn_on_update=False) as manager:
         stream = manager.create_stream(api=True, api_key=customer.key, api_secret=customer.secret)
         assert manager.wait_till_stream_has_started(stream, timeout=30)
 
@@ -55,9 +58,11 @@ def test_orders_of_the_websocket_api(venue, node):
                 if "type" in named:
                     named["order_type"] = named.pop("type")
                 named |= {name: float(named[name]) for name in ("price", "quantity") if name in named}
-                answers = []
-                call(stream_id=stream, process_response=lambda text: answers.append(json.loads(text)), **named)
-                answer, = until(lambda: answers, f"no answer to {parameters}", pause=0.001)
+                request = next(ids)
+                call(stream_id=stream, request_id=request, **named)
+                answer, = until(
+                    lambda: [one for one in responses if one["id"] == request], f"no answer to {parameters}",
+                    pause=0.001)
                 assert answer["status"] == 200, answer
                 return answer["result"]
             return ask
