@@ -5,6 +5,7 @@ Not here: installing it (Tests/Kubernetes).
 
 import json
 import re
+import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -42,6 +43,16 @@ EVERYTHING = {
     "webhooks": {"books": {"url": "https://b.example", "existingSecret": "b", "caSecret": "ca", "types": ["trade"]}},
     "monitoring": {"podMonitor": {"enabled": True, "labels": {"release": "p"}}, "rules": {"enabled": True}}}
 
+VOTERS = [{"region": region, "host": f"{region}{n}.example"} for region, n in ("a0", "b0", "a1", "b1", "c0")]
+# The features that several regions support.
+SHARED = EVERYTHING | {"existingSecret": "shared", "readers": {}, "reserves": {}, "restore": {},
+                       "monitoring": {"podMonitor": {"enabled": True}}}
+
+
+def in_region(local: str, **changes: Any) -> dict[str, Any]:
+    return {"existingSecret": "shared", "regions": {
+        "local": local, "primary": "a", "voters": VOTERS, "networks": ["10.0.0.0/8"], **changes}}
+
 
 def helm(values: dict[str, Any], *words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(["helm", *words, "-f", "-"], input=json.dumps(values), capture_output=True, text=True)
@@ -68,7 +79,8 @@ def alerts(found: list[dict[str, Any]]) -> dict[str, dict[str, Any]]:
     return {rule["alert"]: rule for group in one(found, "PrometheusRule")["spec"]["groups"] for rule in group["rules"]}
 
 
-@pytest.mark.parametrize("values", [{}, EVERYTHING], ids=["defaults", "everything"])
+@pytest.mark.parametrize("values", [{}, EVERYTHING, SHARED | in_region("a", service={"type": "LoadBalancer"})],
+                         ids=["defaults", "everything", "regions"])
 def test_the_chart_passes_lint_and_the_schemas_of_kubernetes(values: dict[str, Any]) -> None:
     done = helm(values, "lint", "--strict", str(CHART))
     assert done.returncode == 0, done.stdout
@@ -108,6 +120,21 @@ def test_the_chart_passes_lint_and_the_schemas_of_kubernetes(values: dict[str, A
      "requires networkPolicy.enabled"),
     ({"patches": {"pods": {"voters": {}}}}, "'voters'"),
     ({"fullnameOverride": "9lives"}, "fullnameOverride"),
+    ({"regions": {"local": "a"}}, "regions.voters has 0 entries"),
+    (in_region("a", voters=VOTERS[:4]), "regions.voters has 4 entries"),
+    (in_region("a", voters=VOTERS[:3]), "2 of 3 voters in the region 'a'"),
+    (in_region("a", voters=VOTERS[:4] + [{"region": "c", "host": "a0.example"}]), "the host 'a0.example' twice"),
+    (in_region("a", voters=VOTERS[:4] + [{"region": "c", "host": "c0.example:9081"}]), "/regions/voters/4/host"),
+    (in_region("a", voters=VOTERS[:4] + [VOTERS[4] | {"priority": 256}]), "/regions/voters/4/priority"),
+    (in_region(""), "regions.local is ''"),
+    (in_region("a", primary="d"), "regions.primary is 'd', which is no region of regions.voters; set it to one of a,"),
+    (in_region("a", networks=[]), "regions.networks is empty"),
+    (in_region("a", networks=["10.0.0.1"]), "/regions/networks/0"),
+    (in_region("a") | {"existingSecret": ""}, "existingSecret is empty"),
+    (in_region("b") | {"restore": {"enabled": True, **STORE}}, "restore.enabled is set in the region 'b'"),
+    (in_region("a") | {"readers": {"enabled": True}}, "readers.enabled is true"),
+    (in_region("a") | {"reserves": {"enabled": True}}, "reserves.enabled is true"),
+    (in_region("a") | {"monitoring": {"rules": {"enabled": True}}}, "monitoring.rules.enabled is true"),
 ])
 def test_a_wrong_value_is_named(values: dict[str, Any], words: str) -> None:
     done = helm(values, "template", "castle", str(CHART))
@@ -270,3 +297,62 @@ def test_the_upgrade_steps_keep_tls_on_all_ports_behind_an_ingress() -> None:
     setting, = re.findall(r"`(tls\.ports): (\w+)`", (ROOT / "docs" / "operating" / "older-releases.md").read_text())
     default, kept = (one(render(values, *flags), "Service") for flags in ((), ("--set", "=".join(setting))))
     assert [service["spec"]["ports"][0]["port"] for service in (default, kept)] == [80, 443]
+
+
+@pytest.mark.parametrize("values, flags", [
+    ({}, []),
+    (EVERYTHING, []),
+    (EVERYTHING | {"patches": {"pods": {"all": {"metadata": {"labels": {"a": "b"}}}}}}, ["--namespace", "venue"]),
+    ({}, ["-f", str(ROOT / "deploy" / "kubernetes" / "values.yaml")]),
+    ({}, ["-f", str(CHART / "values-eks.yaml"), "--skip-schema-validation"]),
+], ids=["defaults", "everything", "patches", "kustomize", "eks"])
+def test_values_for_one_region_render_as_in_release_0_5(values: dict[str, Any], flags: list[str], tmp_path) -> None:
+    """The archive has that release's templates, values and schema. Both charts get today's version, scripts and rules.
+
+    git archive b500a80:deploy/helm/castle templates values.yaml values.schema.json files/defaults.yaml | xz
+    """
+    shutil.copytree(CHART, tmp_path / "castle", ignore=shutil.ignore_patterns("templates"))
+    shutil.unpack_archive(Path(__file__).with_name("chart-0.5.tar.xz"), tmp_path / "castle")
+    old, new = (helm(values, "template", "castle", str(chart), *flags) for chart in (tmp_path / "castle", CHART))
+    assert old.returncode == 0, old.stderr
+    assert new.stdout.splitlines() == old.stdout.splitlines()
+
+
+def test_the_regions_agree_on_the_voters_and_each_runs_its_own() -> None:
+    for local, count in (("a", 2), ("b", 2), ("c", 1)):
+        found = render(in_region(local))
+        variables = environment(found)
+        voters = json.loads(variables["REGION_VOTERS"])
+        assert [(voter["region"], voter["name"], voter["host"]) for voter in voters] == [
+            (voter["region"], f"castle-{voter['host'][1]}", voter["host"]) for voter in VOTERS]
+        assert {voter["region"] for voter in voters if voter["is_local"]} == {local}
+        own = [f"http://castle-{n}.castle-nodes:7081" for n in range(count)]
+        others = [f"http://{voter['host']}:7081" for voter in VOTERS if voter["region"] != local]
+        assert variables["CASTLE_ADMIN_URLS"].split(",") == own + others
+        assert one(found, "StatefulSet")["spec"]["replicas"] == count
+        assert one(found, "PodDisruptionBudget")["spec"]["maxUnavailable"] == 0
+
+
+def test_only_the_listed_networks_reach_a_regions_voters() -> None:
+    patches = {"services": {"voters": {"spec": {"loadBalancerClass": "own"}}}}
+    found = render(in_region("b", service={"type": "LoadBalancer", "annotations": {"private": True}}) | {
+        "patches": patches})
+    for name in ("castle-0", "castle-1"):
+        service = one(found, "Service", name)
+        assert service["metadata"]["annotations"] == {"private": "true"}
+        assert service["spec"]["selector"] == {"statefulset.kubernetes.io/pod-name": name}
+        assert service["spec"]["loadBalancerSourceRanges"] == ["10.0.0.0/8"]
+        assert service["spec"]["loadBalancerClass"] == "own"
+    rules = [rule for rule in one(found, "NetworkPolicy")["spec"]["ingress"]
+             if rule not in one(render({}), "NetworkPolicy")["spec"]["ingress"]]
+    assert rules == [{"ports": [{"port": 9081}, {"port": 7081}], "from": [{"ipBlock": {"cidr": "10.0.0.0/8"}}]}]
+
+
+def test_only_the_primary_region_runs_connectors_and_webhooks() -> None:
+    primary, other = (render(SHARED | in_region(local)) for local in "ab")
+    assert {name for name in pods(primary).keys() - pods(other).keys() if "preflight" not in name} == {
+        "castle-connector-ltc", "castle-webhook-books"}
+    assert "castle-backup" in pods(other)
+    assert "connectors.ltc" not in one(other, "ConfigMap", "castle-preflight")["data"]["preflight.json"]
+    instance = one(other, "PodMonitor")["spec"]["podMetricsEndpoints"][0]["relabelings"][-1]
+    assert (instance["targetLabel"], instance["replacement"]) == ("instance", "b/$1")

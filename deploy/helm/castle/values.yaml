@@ -35,20 +35,37 @@ branding:
   # A ConfigMap with the files of the branding directory. See docs/operating/branding.md.
   existingConfigMap: ""
 
-# The three voters.
+# The voters of this release: three, unless regions.voters is set.
 nodes:
   # Neither value can change after installation. docs/operating/deploy.md explains how to choose the size.
   volume: {size: 100Gi, storageClass: ""}
   resources:
     requests: {cpu: "1", memory: 2Gi}
     limits: {memory: 4Gi}
-  # The pods always run on different workers, and prefer different zones. If true, they require three zones.
+  # The pods always run on different workers, and prefer different zones. If true, each requires its own zone.
   requireZones: false
   # With OnDelete, a pod changes only when you delete it.
   updateStrategy: RollingUpdate
   # The read replicas use this service account too. Give it access to the history archive.
   serviceAccount: {create: true, name: "", annotations: {}}
   podAnnotations: {}
+
+# One exchange in several regions, with one release of the same name in each. Only `local` differs between them.
+regions:
+  # The region of this release.
+  local: ""
+  # The only region whose release runs the connectors, the webhooks and a restore.
+  primary: ""
+  # The three or five voters of all regions. A region's entries are its pods NAME-0 and NAME-1, in that order. `host` is
+  # a DNS name or IPv4 address that leads to the Service of that pod from every region. `priority` is optional, and
+  # overrides settings.priority. For example:
+  #
+  #   - {region: a, host: castle-0.a.castle.internal, priority: 200}
+  voters: []
+  # The CIDR ranges from which the regions connect to the peer and admin ports.
+  networks: []
+  # The Service of each voter, which has the name of its pod. patches.services.voters applies to it.
+  service: {type: ClusterIP, annotations: {}}
 
 # These apply to all pods.
 nodeSelector: {}

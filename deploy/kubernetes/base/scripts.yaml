@@ -262,7 +262,7 @@ data:
     import pod
     from pod import CONFIG, VOLUME, Failure, Voter, log
   
-    FOUNDER_IDS = [1, 2, 3]
+    FOUNDER_IDS = [voter.ordinal + 1 for voter in pod.voters()]
     # Exists from the moment that this pod may found a cluster until it has been ready once.
     FOUNDER = VOLUME / "founder"
     # Exists from a new node's first start until the cluster has admitted it.
@@ -295,10 +295,10 @@ data:
   
   
     def next_id(voter: Voter, highest: int) -> int:
-        """Returns an unused id. Each pod takes every third number, so that pods need not agree on their choices."""
+        """Returns an unused id. Of n voters, each takes every nth number, so they need not agree on their choices."""
         highest = max([highest, *directories()])
         configured = configured_ids()[voter.ordinal]
-        return configured if configured > highest else highest + 1 + (voter.ordinal - highest) % 3
+        return configured if configured > highest else highest + 1 + (voter.ordinal - highest) % len(FOUNDER_IDS)
   
   
     def remove_abandoned_node() -> None:
@@ -344,7 +344,7 @@ data:
     #!/usr/bin/env python3
     """Admits every pod that has started with an empty volume, in place of its lost node. Run it in any voter's pod.
   
-    It is safe to run again, and exits with 0 only when all three pods are ready voters.
+    It is safe to run again, and exits with 0 only when the pods of all regions are ready voters.
     """
   
     import argparse
@@ -374,19 +374,19 @@ data:
         """Returns the reason why the membership cannot be changed yet."""
         for voter, status in statuses.items():
             if "id" not in status:
-                return f"{voter.name} runs no node: {status.get('error')}"
+                return f"{voter} runs no node: {status.get('error')}"
         leader = leader_among(statuses)
         if leader["role"] != "leader":
             return f"the cluster has no leader. If two volumes are lost, follow 'Recover from two lost volumes' in {GUIDE}"
         for voter, status in statuses.items():
             if status["id"] not in pod.member_ids(leader) and status["id"] <= pod.highest_id(leader):
-                return (f"{voter.name} runs node {status['id']}, which the cluster can no longer admit. If the pod does not"
+                return (f"{voter} runs node {status['id']}, which the cluster can no longer admit. If the pod does not"
                         f" take a new id, run `kubectl delete pvc/data-{voter.name} pod/{voter.name}`")
         return None
   
   
     def wait_for_nodes(seconds: int = START_SECONDS) -> tuple[dict[Voter, Status], Status]:
-        """Returns the statuses of the three pods, and that of the leader."""
+        """Returns the statuses of all pods, and that of the leader."""
         statuses: dict[Voter, Status] = {}
   
         def poll() -> str | None:
@@ -421,13 +421,13 @@ data:
             behind = {voter: status for voter, status in statuses.items()
                       if not status["ready"] or members.get(status["id"], {}).get("standing") != "voter"}
             if not behind:
-                return log("all three pods are ready voters: " + ", ".join(
-                    f"{voter.name} is node {status['id']}" for voter, status in statuses.items()))
+                return log("all pods are ready voters: " + ", ".join(
+                    f"{voter} is node {status['id']}" for voter, status in statuses.items()))
             if any(members.get(status["id"], {}).get("replication") == "snapshot" for status in behind.values()):
                 deadline = time.monotonic() + START_SECONDS
             if time.monotonic() > deadline:
                 raise Failure("; ".join(
-                    f"{voter.name} is not a ready voter: {status['reason'] or 'see exctl member list'}"
+                    f"{voter} is not a ready voter: {status['reason'] or 'see exctl member list'}"
                     for voter, status in behind.items()))
             time.sleep(1)
   
@@ -572,6 +572,7 @@ data:
     import time
     import urllib.parse
     from collections.abc import Callable, Iterator
+    from concurrent.futures import ThreadPoolExecutor
     from dataclasses import dataclass
     from pathlib import Path
     from typing import Any
@@ -590,18 +591,24 @@ data:
   
     @dataclass(frozen=True)
     class Voter:
-        """A pod of the StatefulSet."""
+        """A pod of the StatefulSet, or of that in another region."""
   
+        # The position among the voters of all regions.
         ordinal: int
         url: urllib.parse.SplitResult
+        name: str
+        # The host at which the other nodes reach this one.
+        host: str
+        region: str = ""
+        is_local: bool = True
+        priority: int | None = None
   
-        @property
-        def name(self) -> str:
-            return str(self.url.hostname).split(".")[0]
+        def __str__(self) -> str:
+            return describe(self.name, self.region)
   
         @property
         def peer_address(self) -> str:
-            return ".".join(str(self.url.hostname).split(".")[:2]) + ":9081"
+            return f"{self.host}:9081"
   
         def get(self, path: str, headers: dict[str, str] | None = None) -> tuple[int, bytes]:
             """Returns the HTTP status and the body, or status 0 and the reason if the pod does not respond."""
@@ -627,9 +634,13 @@ data:
             except (TypeError, ValueError):
                 return {"error": body.decode(errors="replace").strip()}
             # DNS caches an address that another pod may have taken over.
-            if status.get("pod", self.name) != self.name:
-                return {"error": f"its address still leads to the pod {status['pod']}"}
+            if (found := describe(status.get("pod", self.name), status.get("region", self.region))) != str(self):
+                return {"error": f"its address still leads to the pod {found}"}
             return status
+  
+  
+    def describe(name: str, region: str) -> str:
+        return f"{name} in region {region}" if region else name
   
   
     def token_text(file: Path) -> str:
@@ -639,13 +650,27 @@ data:
   
   
     def voters() -> list[Voter]:
+        """Returns the voters of all regions, in the same order in each."""
+        if listed := os.environ.get("REGION_VOTERS"):
+            return [Voter(ordinal, **entry | {"url": urllib.parse.urlsplit(entry["url"])})
+                    for ordinal, entry in enumerate(json.loads(listed))]
         # The read replicas of release 0.3 lack the variable.
         urls = os.environ.get("CASTLE_ADMIN_URLS") or ",".join(f"http://castle-{n}.castle-nodes:7081" for n in range(3))
-        return [Voter(ordinal, urllib.parse.urlsplit(url)) for ordinal, url in enumerate(urls.split(","))]
+        found = []
+        for ordinal, url in enumerate(map(urllib.parse.urlsplit, urls.split(","))):
+            labels = str(url.hostname).split(".")
+            found.append(Voter(ordinal, url, name=labels[0], host=".".join(labels[:2])))
+        return found
+  
+  
+    def local_voters() -> list[Voter]:
+        return [voter for voter in voters() if voter.is_local]
   
   
     def statuses() -> list[Status]:
-        return [voter.status() for voter in voters()]
+        # The timeouts of a lost region's voters must not add up.
+        with ThreadPoolExecutor() as pool:
+            return list(pool.map(Voter.status, voters()))
   
   
     def release() -> str:
@@ -655,10 +680,11 @@ data:
   
     def own_voter() -> Voter:
         name = os.environ["POD"]
-        for voter in voters():
+        for voter in local_voters():
             if voter.name == name:
                 return voter
-        raise Failure(f"pod {name} is not one of the three voters; scale the StatefulSet to 3, and add read replicas")
+        remedy = "" if voters()[0].region else ", and add read replicas"
+        raise Failure(f"pod {name} is not one of the voters; scale the StatefulSet to {len(local_voters())}{remedy}")
   
   
     def member_ids(status: Status) -> list[int]:
@@ -786,10 +812,12 @@ data:
   
     def check_certificate() -> None:
         """Checks that the pods will trust each other's admin ports."""
-        for voter in pod.voters():
-            check(f"tls.existingSecret: with tls.ports=all, the certificate must be valid for {voter.url.hostname}", [
+        local = pod.local_voters()
+        for host in [str(voter.url.hostname) for voter in local] + [voter.host for voter in local if voter.region]:
+            option = "-verify_ip" if host.replace(".", "").isdigit() else "-verify_hostname"
+            check(f"tls.existingSecret: with tls.ports=all, the certificate must be valid for {host}", [
                 "openssl", "verify", "-CAfile", f"{MOUNTED}/ca.crt", "-untrusted", f"{MOUNTED}/tls.crt",
-                "-purpose", "sslserver", "-verify_hostname", str(voter.url.hostname), f"{MOUNTED}/tls.crt"])
+                "-purpose", "sslserver", option, host, f"{MOUNTED}/tls.crt"])
   
   
     def is_ready(voter: pod.Voter) -> bool:
@@ -805,10 +833,11 @@ data:
         return not live.exists() or live.read_text() != (CONFIG / "voters").read_text()
   
   
-    def check_quorum(ready: dict[str, bool]) -> None:
+    def check_quorum(ready: dict[pod.Voter, bool]) -> None:
         """Rejects a rolling update that would stop trading. Kubernetes replaces the last pod whatever the others' state."""
-        down = [name for name in list(ready)[:-1] if not ready[name]]
-        if down and any(ready.values()):
+        local = pod.local_voters()
+        down = [voter for voter in ready if voter != local[-1] and not ready[voter]]
+        if 2 * (len(down) + 1) > len(ready) and any(ready[voter] for voter in local):
             raise Failure(
                 f"{down[0]} is not ready, and this change restarts the other voters, which would stop trading. Repair it"
                 " first, or run `helm upgrade` with the wanted values and nodes.updateStrategy=OnDelete, and delete the"
@@ -827,7 +856,7 @@ data:
             secret_files.write(name, content)
         if pod.voters()[0].url.scheme == "https":
             check_certificate()
-        ready = {voter.name: is_ready(voter) for voter in pod.voters()}
+        ready = {voter: is_ready(voter) for voter in pod.voters()}
         # A running exchange no longer reads its genesis, which may predate stricter rules.
         state = ["existing"]
         if not any(ready.values()):
@@ -853,9 +882,9 @@ data:
         pod.run(main)
   restore.py: |
     #!/usr/bin/env python3
-    """Restores a backup to the first voter's volume, and admits the other two pods to the restored cluster.
+    """Restores a backup to the volume of this release's first voter, and admits the other pods to the restored cluster.
   
-    The arguments are those of `exctl snapshot restore`. Nothing is restored unless all three pods report an empty volume:
+    The arguments are those of `exctl snapshot restore`. Nothing is restored unless all pods report an empty volume:
     two pods with old data could form a second exchange.
     """
   
@@ -869,7 +898,7 @@ data:
     import pod
     from pod import GUIDE, VOLUME, Failure, log
   
-    # The time for the three pods to be scheduled and started.
+    # The time for the pods to be scheduled and started.
     START_SECONDS = 600
     # The time for the restored node to load a large state. Its startup probe has the same limit.
     LOAD_SECONDS = 3600
@@ -877,7 +906,7 @@ data:
   
     def unconfirmed_volumes() -> str | None:
         """Describes the pods that have not reported an empty volume. Fails if a volume has data."""
-        statuses = {voter.name: voter.status() for voter in pod.voters()}
+        statuses = {str(voter): voter.status() for voter in pod.voters()}
         for name, status in statuses.items():
             if pod.member_ids(status) or status.get("waiting") == "paused":
                 raise Failure(f"the volume of {name} is not empty; see 'Restore a backup' in {GUIDE}")
@@ -895,7 +924,7 @@ data:
     def main() -> None:
         log("checking that all volumes are empty")
         require_empty_volumes()
-        number = identity.next_id(pod.voters()[0], 0)
+        number = identity.next_id(pod.local_voters()[0], 0)
         # The waiting pod starts its node as soon as the directory has its final name.
         partial = VOLUME / "restoring"
         shutil.rmtree(partial, ignore_errors=True)
@@ -978,6 +1007,7 @@ data:
     """
   
     import contextlib
+    import hashlib
     import json
     import os
     import signal
@@ -986,6 +1016,7 @@ data:
     import sys
     import time
     from collections.abc import Iterator
+    from pathlib import Path
     from typing import NoReturn
   
     import backup_guard
@@ -1000,15 +1031,19 @@ data:
   
   
     @contextlib.contextmanager
-    def waiting(cause: str, reason: str) -> Iterator[None]:
-        """Logs why no node runs, and meanwhile gives that reason to every request on the admin port."""
+    def waiting(cause: str, reason: str) -> Iterator[Status]:
+        """Logs why no node runs, and meanwhile gives that reason to every request on the admin port.
+  
+        Yields the response, which the caller may change.
+        """
         log(reason)
         tls = None
         if pod.voters()[0].url.scheme == "https":
             tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
             tls.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
-        with pod.serving(7081, 503, lambda: {"pod": os.environ.get("POD"), "waiting": cause, "error": reason}, tls):
-            yield
+        body = {"pod": os.environ.get("POD"), "region": pod.local_voters()[0].region, "waiting": cause, "error": reason}
+        with pod.serving(7081, 503, lambda: body, tls):
+            yield body
   
   
     def wait_while_paused() -> None:
@@ -1029,13 +1064,41 @@ data:
         return statuses
   
   
-    def wait_to_found() -> bool:
-        """Waits until the backups allow a new exchange. Returns `False` if one is restored meanwhile."""
-        while reason := backup_guard.obstacle():
-            with waiting("empty", reason):
-                while backup_guard.obstacle() == reason:
+    def founding_obstacle(own: Voter) -> tuple[str, str] | None:
+        """Returns the cause and the reason for which this pod must not found an exchange now.
+  
+        A rebuilt region has lost its record of the exchange, and another region's backup may hold one. With several
+        regions, every voter must therefore be about to found the same exchange.
+        """
+        if reason := backup_guard.obstacle():
+            return "empty", reason
+        if not own.region:
+            return None
+        hosts = " ".join(voter.host for voter in pod.voters())
+        cause = "founding " + hashlib.sha256(hosts.encode() + Path(genesis()).read_bytes()).hexdigest()
+        for voter, status in zip(pod.voters(), pod.statuses(), strict=True):
+            has_started = status.get("id") == identity.FOUNDER_IDS[voter.ordinal] and not pod.member_ids(status)
+            if voter == own or has_started or status.get("waiting") == cause:
+                continue
+            problem = status.get("error", "it already runs a node")
+            if status.get("waiting", "").startswith("founding"):
+                problem = "its genesis or its regions.voters differ; give all regions the same values"
+            return cause, f"waiting for {voter} at {voter.url.hostname}: {problem}"
+        return None
+  
+  
+    def wait_to_found(own: Voter) -> bool:
+        """Waits until the backups and the other regions allow a new exchange. Returns `False` if one appears meanwhile."""
+        if obstacle := founding_obstacle(own):
+            # The port stays open when the reason changes, or the regions could keep missing each other.
+            with waiting(*obstacle) as response:
+                while obstacle := founding_obstacle(own):
                     if identity.stored_id() is not None or pod.has_cluster():
                         return False
+                    cause, reason = obstacle
+                    if reason != response["error"]:
+                        log(reason)
+                    response.update(waiting=cause, error=reason)
                     time.sleep(2)
         return True
   
@@ -1068,8 +1131,8 @@ data:
         identity.remove_abandoned_node()
         if (number := identity.stored_id()) is not None:
             return number, pod.statuses()
-        if FOUNDER.exists() and wait_to_found():
-            return identity.FOUNDER_IDS[voter.ordinal], [{}] * 3
+        if FOUNDER.exists() and wait_to_found(voter):
+            return identity.FOUNDER_IDS[voter.ordinal], [{}] * len(identity.FOUNDER_IDS)
         FOUNDER.unlink(missing_ok=True)
         statuses = wait_for_cluster(
             f"refusing to start: the volume of {voter.name} is empty, this exchange was created earlier, and no other pod"
@@ -1108,6 +1171,8 @@ data:
         voter = pod.own_voter()
         number, statuses = choose_id(voter)
         is_founder = FOUNDER.exists() and number == identity.FOUNDER_IDS[voter.ordinal]
+        if voter.priority is not None:
+            os.environ["EXNODE_PRIORITY"] = str(voter.priority)
         state = ["new", "--genesis", genesis()] if is_founder else ["existing"]
         command = exnode(
             "--id", str(number), "--data-dir", f"{VOLUME}/node{number}", "--peer-listen", "0.0.0.0:9081",

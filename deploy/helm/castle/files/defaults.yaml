@@ -22,6 +22,12 @@ nodes:
   updateStrategy: RollingUpdate
   serviceAccount: {create: true, name: "", annotations: {}}
   podAnnotations: {}
+regions:
+  local: ""
+  primary: ""
+  voters: []
+  networks: []
+  service: {type: ClusterIP, annotations: {}}
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""

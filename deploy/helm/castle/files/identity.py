@@ -8,7 +8,7 @@ from pathlib import Path
 import pod
 from pod import CONFIG, VOLUME, Failure, Voter, log
 
-FOUNDER_IDS = [1, 2, 3]
+FOUNDER_IDS = [voter.ordinal + 1 for voter in pod.voters()]
 # Exists from the moment that this pod may found a cluster until it has been ready once.
 FOUNDER = VOLUME / "founder"
 # Exists from a new node's first start until the cluster has admitted it.
@@ -41,10 +41,10 @@ def stored_id() -> int | None:
 
 
 def next_id(voter: Voter, highest: int) -> int:
-    """Returns an unused id. Each pod takes every third number, so that pods need not agree on their choices."""
+    """Returns an unused id. Of n voters, each takes every nth number, so they need not agree on their choices."""
     highest = max([highest, *directories()])
     configured = configured_ids()[voter.ordinal]
-    return configured if configured > highest else highest + 1 + (voter.ordinal - highest) % 3
+    return configured if configured > highest else highest + 1 + (voter.ordinal - highest) % len(FOUNDER_IDS)
 
 
 def remove_abandoned_node() -> None:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Admits every pod that has started with an empty volume, in place of its lost node. Run it in any voter's pod.
 
-It is safe to run again, and exits with 0 only when all three pods are ready voters.
+It is safe to run again, and exits with 0 only when the pods of all regions are ready voters.
 """
 
 import argparse
@@ -31,19 +31,19 @@ def obstacle(statuses: dict[Voter, Status]) -> str | None:
     """Returns the reason why the membership cannot be changed yet."""
     for voter, status in statuses.items():
         if "id" not in status:
-            return f"{voter.name} runs no node: {status.get('error')}"
+            return f"{voter} runs no node: {status.get('error')}"
     leader = leader_among(statuses)
     if leader["role"] != "leader":
         return f"the cluster has no leader. If two volumes are lost, follow 'Recover from two lost volumes' in {GUIDE}"
     for voter, status in statuses.items():
         if status["id"] not in pod.member_ids(leader) and status["id"] <= pod.highest_id(leader):
-            return (f"{voter.name} runs node {status['id']}, which the cluster can no longer admit. If the pod does not"
+            return (f"{voter} runs node {status['id']}, which the cluster can no longer admit. If the pod does not"
                     f" take a new id, run `kubectl delete pvc/data-{voter.name} pod/{voter.name}`")
     return None
 
 
 def wait_for_nodes(seconds: int = START_SECONDS) -> tuple[dict[Voter, Status], Status]:
-    """Returns the statuses of the three pods, and that of the leader."""
+    """Returns the statuses of all pods, and that of the leader."""
     statuses: dict[Voter, Status] = {}
 
     def poll() -> str | None:
@@ -78,13 +78,13 @@ def wait_until_ready() -> None:
         behind = {voter: status for voter, status in statuses.items()
                   if not status["ready"] or members.get(status["id"], {}).get("standing") != "voter"}
         if not behind:
-            return log("all three pods are ready voters: " + ", ".join(
-                f"{voter.name} is node {status['id']}" for voter, status in statuses.items()))
+            return log("all pods are ready voters: " + ", ".join(
+                f"{voter} is node {status['id']}" for voter, status in statuses.items()))
         if any(members.get(status["id"], {}).get("replication") == "snapshot" for status in behind.values()):
             deadline = time.monotonic() + START_SECONDS
         if time.monotonic() > deadline:
             raise Failure("; ".join(
-                f"{voter.name} is not a ready voter: {status['reason'] or 'see exctl member list'}"
+                f"{voter} is not a ready voter: {status['reason'] or 'see exctl member list'}"
                 for voter, status in behind.items()))
         time.sleep(1)
 

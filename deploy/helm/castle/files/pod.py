@@ -17,6 +17,7 @@ import threading
 import time
 import urllib.parse
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -35,18 +36,24 @@ class Failure(Exception):
 
 @dataclass(frozen=True)
 class Voter:
-    """A pod of the StatefulSet."""
+    """A pod of the StatefulSet, or of that in another region."""
 
+    # The position among the voters of all regions.
     ordinal: int
     url: urllib.parse.SplitResult
+    name: str
+    # The host at which the other nodes reach this one.
+    host: str
+    region: str = ""
+    is_local: bool = True
+    priority: int | None = None
 
-    @property
-    def name(self) -> str:
-        return str(self.url.hostname).split(".")[0]
+    def __str__(self) -> str:
+        return describe(self.name, self.region)
 
     @property
     def peer_address(self) -> str:
-        return ".".join(str(self.url.hostname).split(".")[:2]) + ":9081"
+        return f"{self.host}:9081"
 
     def get(self, path: str, headers: dict[str, str] | None = None) -> tuple[int, bytes]:
         """Returns the HTTP status and the body, or status 0 and the reason if the pod does not respond."""
@@ -72,9 +79,13 @@ class Voter:
         except (TypeError, ValueError):
             return {"error": body.decode(errors="replace").strip()}
         # DNS caches an address that another pod may have taken over.
-        if status.get("pod", self.name) != self.name:
-            return {"error": f"its address still leads to the pod {status['pod']}"}
+        if (found := describe(status.get("pod", self.name), status.get("region", self.region))) != str(self):
+            return {"error": f"its address still leads to the pod {found}"}
         return status
+
+
+def describe(name: str, region: str) -> str:
+    return f"{name} in region {region}" if region else name
 
 
 def token_text(file: Path) -> str:
@@ -84,13 +95,27 @@ def token_text(file: Path) -> str:
 
 
 def voters() -> list[Voter]:
+    """Returns the voters of all regions, in the same order in each."""
+    if listed := os.environ.get("REGION_VOTERS"):
+        return [Voter(ordinal, **entry | {"url": urllib.parse.urlsplit(entry["url"])})
+                for ordinal, entry in enumerate(json.loads(listed))]
     # The read replicas of release 0.3 lack the variable.
     urls = os.environ.get("CASTLE_ADMIN_URLS") or ",".join(f"http://castle-{n}.castle-nodes:7081" for n in range(3))
-    return [Voter(ordinal, urllib.parse.urlsplit(url)) for ordinal, url in enumerate(urls.split(","))]
+    found = []
+    for ordinal, url in enumerate(map(urllib.parse.urlsplit, urls.split(","))):
+        labels = str(url.hostname).split(".")
+        found.append(Voter(ordinal, url, name=labels[0], host=".".join(labels[:2])))
+    return found
+
+
+def local_voters() -> list[Voter]:
+    return [voter for voter in voters() if voter.is_local]
 
 
 def statuses() -> list[Status]:
-    return [voter.status() for voter in voters()]
+    # The timeouts of a lost region's voters must not add up.
+    with ThreadPoolExecutor() as pool:
+        return list(pool.map(Voter.status, voters()))
 
 
 def release() -> str:
@@ -100,10 +125,11 @@ def release() -> str:
 
 def own_voter() -> Voter:
     name = os.environ["POD"]
-    for voter in voters():
+    for voter in local_voters():
         if voter.name == name:
             return voter
-    raise Failure(f"pod {name} is not one of the three voters; scale the StatefulSet to 3, and add read replicas")
+    remedy = "" if voters()[0].region else ", and add read replicas"
+    raise Failure(f"pod {name} is not one of the voters; scale the StatefulSet to {len(local_voters())}{remedy}")
 
 
 def member_ids(status: Status) -> list[int]:

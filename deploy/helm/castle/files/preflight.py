@@ -59,10 +59,12 @@ def new_secret(is_restoring: bool) -> dict[str, bytes]:
 
 def check_certificate() -> None:
     """Checks that the pods will trust each other's admin ports."""
-    for voter in pod.voters():
-        check(f"tls.existingSecret: with tls.ports=all, the certificate must be valid for {voter.url.hostname}", [
+    local = pod.local_voters()
+    for host in [str(voter.url.hostname) for voter in local] + [voter.host for voter in local if voter.region]:
+        option = "-verify_ip" if host.replace(".", "").isdigit() else "-verify_hostname"
+        check(f"tls.existingSecret: with tls.ports=all, the certificate must be valid for {host}", [
             "openssl", "verify", "-CAfile", f"{MOUNTED}/ca.crt", "-untrusted", f"{MOUNTED}/tls.crt",
-            "-purpose", "sslserver", "-verify_hostname", str(voter.url.hostname), f"{MOUNTED}/tls.crt"])
+            "-purpose", "sslserver", option, host, f"{MOUNTED}/tls.crt"])
 
 
 def is_ready(voter: pod.Voter) -> bool:
@@ -78,10 +80,11 @@ def replaces_voters() -> bool:
     return not live.exists() or live.read_text() != (CONFIG / "voters").read_text()
 
 
-def check_quorum(ready: dict[str, bool]) -> None:
+def check_quorum(ready: dict[pod.Voter, bool]) -> None:
     """Rejects a rolling update that would stop trading. Kubernetes replaces the last pod whatever the others' state."""
-    down = [name for name in list(ready)[:-1] if not ready[name]]
-    if down and any(ready.values()):
+    local = pod.local_voters()
+    down = [voter for voter in ready if voter != local[-1] and not ready[voter]]
+    if 2 * (len(down) + 1) > len(ready) and any(ready[voter] for voter in local):
         raise Failure(
             f"{down[0]} is not ready, and this change restarts the other voters, which would stop trading. Repair it"
             " first, or run `helm upgrade` with the wanted values and nodes.updateStrategy=OnDelete, and delete the"
@@ -100,7 +103,7 @@ def main() -> None:
         secret_files.write(name, content)
     if pod.voters()[0].url.scheme == "https":
         check_certificate()
-    ready = {voter.name: is_ready(voter) for voter in pod.voters()}
+    ready = {voter: is_ready(voter) for voter in pod.voters()}
     # A running exchange no longer reads its genesis, which may predate stricter rules.
     state = ["existing"]
     if not any(ready.values()):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Restores a backup to the first voter's volume, and admits the other two pods to the restored cluster.
+"""Restores a backup to the volume of this release's first voter, and admits the other pods to the restored cluster.
 
-The arguments are those of `exctl snapshot restore`. Nothing is restored unless all three pods report an empty volume:
+The arguments are those of `exctl snapshot restore`. Nothing is restored unless all pods report an empty volume:
 two pods with old data could form a second exchange.
 """
 
@@ -15,7 +15,7 @@ import join
 import pod
 from pod import GUIDE, VOLUME, Failure, log
 
-# The time for the three pods to be scheduled and started.
+# The time for the pods to be scheduled and started.
 START_SECONDS = 600
 # The time for the restored node to load a large state. Its startup probe has the same limit.
 LOAD_SECONDS = 3600
@@ -23,7 +23,7 @@ LOAD_SECONDS = 3600
 
 def unconfirmed_volumes() -> str | None:
     """Describes the pods that have not reported an empty volume. Fails if a volume has data."""
-    statuses = {voter.name: voter.status() for voter in pod.voters()}
+    statuses = {str(voter): voter.status() for voter in pod.voters()}
     for name, status in statuses.items():
         if pod.member_ids(status) or status.get("waiting") == "paused":
             raise Failure(f"the volume of {name} is not empty; see 'Restore a backup' in {GUIDE}")
@@ -41,7 +41,7 @@ def require_empty_volumes() -> None:
 def main() -> None:
     log("checking that all volumes are empty")
     require_empty_volumes()
-    number = identity.next_id(pod.voters()[0], 0)
+    number = identity.next_id(pod.local_voters()[0], 0)
     # The waiting pod starts its node as soon as the directory has its final name.
     partial = VOLUME / "restoring"
     shutil.rmtree(partial, ignore_errors=True)

@@ -6,6 +6,7 @@ admits it.
 """
 
 import contextlib
+import hashlib
 import json
 import os
 import signal
@@ -14,6 +15,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
+from pathlib import Path
 from typing import NoReturn
 
 import backup_guard
@@ -28,15 +30,19 @@ PAUSE = VOLUME / "pause"
 
 
 @contextlib.contextmanager
-def waiting(cause: str, reason: str) -> Iterator[None]:
-    """Logs why no node runs, and meanwhile gives that reason to every request on the admin port."""
+def waiting(cause: str, reason: str) -> Iterator[Status]:
+    """Logs why no node runs, and meanwhile gives that reason to every request on the admin port.
+
+    Yields the response, which the caller may change.
+    """
     log(reason)
     tls = None
     if pod.voters()[0].url.scheme == "https":
         tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         tls.load_cert_chain(MOUNTED / "tls.crt", MOUNTED / "tls.key")
-    with pod.serving(7081, 503, lambda: {"pod": os.environ.get("POD"), "waiting": cause, "error": reason}, tls):
-        yield
+    body = {"pod": os.environ.get("POD"), "region": pod.local_voters()[0].region, "waiting": cause, "error": reason}
+    with pod.serving(7081, 503, lambda: body, tls):
+        yield body
 
 
 def wait_while_paused() -> None:
@@ -57,13 +63,41 @@ def wait_for_cluster(reason: str) -> list[Status]:
     return statuses
 
 
-def wait_to_found() -> bool:
-    """Waits until the backups allow a new exchange. Returns `False` if one is restored meanwhile."""
-    while reason := backup_guard.obstacle():
-        with waiting("empty", reason):
-            while backup_guard.obstacle() == reason:
+def founding_obstacle(own: Voter) -> tuple[str, str] | None:
+    """Returns the cause and the reason for which this pod must not found an exchange now.
+
+    A rebuilt region has lost its record of the exchange, and another region's backup may hold one. With several
+    regions, every voter must therefore be about to found the same exchange.
+    """
+    if reason := backup_guard.obstacle():
+        return "empty", reason
+    if not own.region:
+        return None
+    hosts = " ".join(voter.host for voter in pod.voters())
+    cause = "founding " + hashlib.sha256(hosts.encode() + Path(genesis()).read_bytes()).hexdigest()
+    for voter, status in zip(pod.voters(), pod.statuses(), strict=True):
+        has_started = status.get("id") == identity.FOUNDER_IDS[voter.ordinal] and not pod.member_ids(status)
+        if voter == own or has_started or status.get("waiting") == cause:
+            continue
+        problem = status.get("error", "it already runs a node")
+        if status.get("waiting", "").startswith("founding"):
+            problem = "its genesis or its regions.voters differ; give all regions the same values"
+        return cause, f"waiting for {voter} at {voter.url.hostname}: {problem}"
+    return None
+
+
+def wait_to_found(own: Voter) -> bool:
+    """Waits until the backups and the other regions allow a new exchange. Returns `False` if one appears meanwhile."""
+    if obstacle := founding_obstacle(own):
+        # The port stays open when the reason changes, or the regions could keep missing each other.
+        with waiting(*obstacle) as response:
+            while obstacle := founding_obstacle(own):
                 if identity.stored_id() is not None or pod.has_cluster():
                     return False
+                cause, reason = obstacle
+                if reason != response["error"]:
+                    log(reason)
+                response.update(waiting=cause, error=reason)
                 time.sleep(2)
     return True
 
@@ -96,8 +130,8 @@ def choose_id(voter: Voter) -> tuple[int, list[Status]]:
     identity.remove_abandoned_node()
     if (number := identity.stored_id()) is not None:
         return number, pod.statuses()
-    if FOUNDER.exists() and wait_to_found():
-        return identity.FOUNDER_IDS[voter.ordinal], [{}] * 3
+    if FOUNDER.exists() and wait_to_found(voter):
+        return identity.FOUNDER_IDS[voter.ordinal], [{}] * len(identity.FOUNDER_IDS)
     FOUNDER.unlink(missing_ok=True)
     statuses = wait_for_cluster(
         f"refusing to start: the volume of {voter.name} is empty, this exchange was created earlier, and no other pod"
@@ -136,6 +170,8 @@ def start_voter() -> NoReturn:
     voter = pod.own_voter()
     number, statuses = choose_id(voter)
     is_founder = FOUNDER.exists() and number == identity.FOUNDER_IDS[voter.ordinal]
+    if voter.priority is not None:
+        os.environ["EXNODE_PRIORITY"] = str(voter.priority)
     state = ["new", "--genesis", genesis()] if is_founder else ["existing"]
     command = exnode(
         "--id", str(number), "--data-dir", f"{VOLUME}/node{number}", "--peer-listen", "0.0.0.0:9081",

@@ -45,9 +45,13 @@ http://{{ index . 1 }}.{{ include "castle.name" $ }}-nodes:7081
 {{- end -}}
 {{- end -}}
 
+{{/* This release's voters come first, so that clients prefer them. */}}
 {{- define "castle.adminURLs" -}}
-{{- range $n := until 3 -}}
+{{- range $n := include "castle.localVoterCount" . | int | until -}}
 {{ if $n }},{{ end }}{{ include "castle.adminURL" (list $ (printf "%s-%d" (include "castle.name" $) $n)) }}
+{{- end -}}
+{{- range .Values.regions.voters -}}
+{{ if ne .region $.Values.regions.local }},{{ include "castle.remoteAdminURL" (list $ .host) }}{{ end }}
 {{- end -}}
 {{- end -}}
 
@@ -57,6 +61,9 @@ http://{{ index . 1 }}.{{ include "castle.name" $ }}-nodes:7081
 - {name: CASTLE_ADMIN_TOKEN_FILE, value: /etc/castle-secrets/admin.token}
 {{- if include "castle.https" . }}
 - {name: CASTLE_CA, value: /etc/castle-secrets/ca.crt}
+{{- end }}
+{{- if .Values.regions.voters }}
+- {name: REGION_VOTERS, value: {{ include "castle.regionVoters" . | squote }}}
 {{- end }}
 {{- end -}}
 
@@ -78,7 +85,8 @@ each set of values gets its own.
 */}}
 {{- define "castle.hookName" -}}
 {{- $ := first . -}}
-{{- index . 1 }}{{ if include "castle.isOffline" $ }}-{{ print (toJson $.Values) $.Chart.Version | sha256sum | trunc 8 }}{{ end -}}
+{{- $values := ternary (omit $.Values "regions") $.Values (empty $.Values.regions.voters) -}}
+{{- index . 1 }}{{ if include "castle.isOffline" $ }}-{{ print (toJson $values) $.Chart.Version | sha256sum | trunc 8 }}{{ end -}}
 {{- end -}}
 
 {{/* (list $ VALUES DEFAULT): the name of a service account. */}}

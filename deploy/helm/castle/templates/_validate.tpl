@@ -17,6 +17,9 @@
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,28}[a-z0-9])?$" $name) -}}
   {{- fail (printf "fullnameOverride: the name '%s' is unusable; set one of up to 30 lower-case letters, digits and dashes that starts with a letter" $name) -}}
 {{- end -}}
+{{- if or $v.regions.voters $v.regions.local $v.regions.primary $v.regions.networks -}}
+  {{- include "castle.validateRegions" . -}}
+{{- end -}}
 {{- /* Under another name, the pods would find neither their volumes nor the record of the bootstrap. */ -}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
   {{- $isOwn := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name -}}
@@ -25,6 +28,11 @@
     {{- fail (printf "fullnameOverride: the name '%s' would replace the exchange '%s' with an empty one; set it to '%s'" $name .metadata.name .metadata.name) -}}
   {{- end -}}
   {{- if eq .metadata.name $name -}}
+    {{- $installed := dig "metadata" "annotations" "castle/layout" "" . -}}
+    {{- $layout := include "castle.layout" $ -}}
+    {{- if ne $installed $layout -}}
+      {{- fail (printf "regions.voters and regions.local cannot change this release from %s to %s; pass its original values, or restore a backup into new releases as in 'Several regions' in docs/operating/kubernetes.md" ($installed | default "all three voters") ($layout | default "all three voters")) -}}
+    {{- end -}}
     {{- $claim := (first .spec.volumeClaimTemplates).spec -}}
     {{- if ne ($claim.storageClassName | default "") $v.nodes.volume.storageClass -}}
       {{- fail (printf "nodes.volume.storageClass cannot change from '%s' to '%s'; if the exchange has never run, see 'Start again' in docs/operating/kubernetes.md" ($claim.storageClassName | default "") $v.nodes.volume.storageClass) -}}

@@ -52,7 +52,8 @@ all
   {{- /* Kubernetes accepts only text in these, whereas YAML reads `true` and `30` as other types. */ -}}
   {{- range $texts := list $v.nodeSelector $v.nodes.podAnnotations $v.service.annotations $v.ingress.annotations
       $v.fix.service.annotations $v.nodes.serviceAccount.annotations $v.backup.serviceAccount.annotations
-      $v.restore.serviceAccount.annotations $v.monitoring.podMonitor.labels $v.monitoring.rules.labels -}}
+      $v.restore.serviceAccount.annotations $v.monitoring.podMonitor.labels $v.monitoring.rules.labels
+      $v.regions.service.annotations -}}
     {{- range $key, $value := $texts -}}
       {{- $_ = set $texts $key (include "castle.text" $value) -}}
       {{- if kindIs "invalid" $value }}{{ $_ = unset $texts $key }}{{ end -}}
@@ -62,6 +63,11 @@ all
   {{- include "castle.toWords" (list $v "trustedProxies") -}}
   {{- include "castle.toWords" (list $v.backup "existingExchanges") -}}
 
+  {{- /* A second connector could pay a withdrawal twice, and a second exporter would repeat every event. */ -}}
+  {{- if ne $v.regions.local $v.regions.primary -}}
+    {{- $_ = set $v "connectors" dict -}}
+    {{- $_ = set $v "webhooks" dict -}}
+  {{- end -}}
   {{- if kindIs "invalid" $v.backup.enabled }}{{ $_ = set $v.backup "enabled" (ne $v.backup.url "") }}{{ end -}}
   {{- if not $v.tls.ports }}{{ $_ = set $v.tls "ports" (include "castle.defaultPorts" .) }}{{ end -}}
   {{- if and $v.ingress.enabled $v.ingress.controllerNamespace (not $v.trustedProxies) -}}

@@ -28,6 +28,10 @@ spec:
       relabelings:
         - {action: replace, targetLabel: job, replacement: {{ $job }}}
         - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+        {{- with $.Values.regions.local }}
+        # The pods of all regions have the same names.
+        - {action: replace, targetLabel: instance, sourceLabels: [instance], replacement: "{{ . }}/$1"}
+        {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

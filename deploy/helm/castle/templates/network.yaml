@@ -63,6 +63,13 @@ spec:
         - podSelector: {}
         - namespaceSelector:
             matchLabels: {castle-metrics: "yes"}
+    {{- with .Values.regions.networks }}
+    - ports: [{port: 9081}, {port: 7081}]
+      from:
+        {{- range . }}
+        - ipBlock: {cidr: {{ . }}}
+        {{- end }}
+    {{- end }}
     {{- if .Values.fix.enabled }}
     - ports: [{port: 9000}, {port: 9001}]
     {{- end }}

@@ -26,8 +26,11 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "castle.labels" (list . $name) | nindent 4 }}
+  {{- with include "castle.layout" . }}
+  annotations: {castle/layout: {{ quote . }}}
+  {{- end }}
 spec:
-  replicas: 3
+  replicas: {{ include "castle.localVoterCount" . }}
   serviceName: {{ $name }}-nodes
   selector:
     matchLabels: {app: {{ $name }}}
@@ -51,6 +54,11 @@ metadata:
   name: {{ $name }}
   labels: {{- include "castle.labels" (list . $name) | nindent 4 }}
 spec:
+  {{- if .Values.regions.voters }}
+  # A budget cannot count the voters of other regions, so any eviction could stop trading.
+  maxUnavailable: 0
+  {{- else }}
   maxUnavailable: 1
+  {{- end }}
   selector:
     matchLabels: {app: {{ $name }}}
