@@ -1,4 +1,4 @@
-# Castle on AWS: three nodes in three zones. docs/operating/aws.md describes the components and their cost.
+# Castle on AWS: three nodes in three zones of one region. docs/operating/aws.md describes the components and cost.
 #
 #   cd secrets && terraform init && terraform apply -var region=eu-central-1
 #   cd ..      && terraform init && terraform apply          (terraform.tfvars.example shows the settings)

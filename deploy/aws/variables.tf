@@ -1,7 +1,7 @@
 # Inputs of the root module. Null selects the default of cluster/variables.tf, which documents and validates each one.
 
 variable "region" {
-  description = "The AWS region."
+  description = "The AWS region of all nodes. The module cannot span regions."
   type        = string
 }
 
