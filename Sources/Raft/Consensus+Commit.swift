@@ -145,7 +145,7 @@ extension Consensus {
       hit(.diskHung)
       return becomeFollower(term, leader: nil, &out)
     }
-    if silence > UInt64(settings.electionTicks), !has(.ignoreLostQuorum) {
+    if silence > UInt64(settings.electionTicks + election.roundTrip), !has(.ignoreLostQuorum) {
       hit(.quorumLost)
       return becomeFollower(term, leader: nil, &out)
     }

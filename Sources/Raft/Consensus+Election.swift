@@ -17,10 +17,16 @@ extension Consensus {
     role == .leader || (leader != nil && election.elapsed < settings.electionTicks)
   }
 
-  /// Restarts the election timer with a random duration of one to two election timeouts.
+  /// Sets the round trip that an election must allow for, which is capped at an election timeout.
+  public mutating func learnRoundTrip(ticks: Int) {
+    election.roundTrip = min(max(ticks, 0), settings.electionTicks)
+  }
+
+  /// Restarts the election timer with a random duration of one to two election timeouts, plus a round trip.
   mutating func resetElectionTimer() {
     election.elapsed = 0
     election.timeout = settings.electionTicks + Int(jitter.next() % UInt64(settings.electionTicks))
+    election.timeout += election.roundTrip
     if !priorities.isEmpty || settings.priority != 100 { election.timeout += priorityWait() }
   }
 
@@ -45,7 +51,7 @@ extension Consensus {
     failForwardedReads(&out)
     let rank = rank(among: configuration.voters.filter { $0.id != peer }, ties: true)
     election.elapsed = 0
-    election.timeout = 1 + 2 * rank
+    election.timeout = 1 + (2 + election.roundTrip) * rank
   }
 
   mutating func tickElection(_ out: inout Output) {
@@ -99,11 +105,12 @@ extension Consensus {
   }
 
   /// Shortens the election timeout for the first attempts after the leader disconnects or falls silent:
-  /// to between 2 and 6 ticks, and proportionally more on a network that needs long timeouts.
+  /// to between 2 and 6 ticks after the responses are due, and proportionally more if timeouts are long.
   private mutating func shortenTimeout() {
     guard election.fastAttempts > 0 else { return }
     election.fastAttempts -= 1
     election.timeout = (2 + Int(jitter.next() % 5)) * max(1, settings.electionTicks / 40)
+    election.timeout += election.roundTrip
   }
 
   /// The time to allow for a vote's two syncs, and for one that is already in progress.
@@ -200,7 +207,7 @@ extension Consensus {
     if election.fastAttempts > 0, role == .follower {
       hit(.campaignHeldForAnother)
       election.elapsed = 0  // Delay this node's campaign in favour of the other one.
-      election.timeout = max(election.timeout, 6 + voteTicks)
+      election.timeout = max(election.timeout, 6 + voteTicks + election.roundTrip)
     }
     out.messages.append(
       Message(

@@ -3,7 +3,8 @@
 // Invariants:
 //   * The leader accepts no proposals during a transfer, so that the target can catch up.
 //   * The target is told to campaign only after it has durably stored the leader's whole log.
-//   * If the transfer does not complete within an election timeout, the leader resumes normal work.
+//   * If the transfer does not complete within an election timeout and two round trips, the leader
+//     resumes normal work.
 //   * A node that is unable to lead is never the target. A node in poor health is chosen only if no
 //     healthy node has caught up.
 //   * A lower-priority node waits longer before campaigning. The extra wait halves after each
@@ -13,6 +14,8 @@
 /// A node's suitability as leader, regardless of its log.
 public enum Fitness: Sendable {
   case able
+  /// The node is healthy, but its priority does not count, for example because it keeps failing.
+  case avoided
   /// The node can lead but would soon transfer leadership, for example because its disk is nearly
   /// full or its store has stalled.
   case poor
@@ -34,15 +37,20 @@ extension Consensus {
   /// the leader and not be transferring to another node. The target must be a responsive voter that
   /// is able to lead and has an intact log.
   public mutating func transferLeadership(to target: NodeID, _ out: inout Output) -> Bool {
-    guard role == .leader, target != id, let configuration = configurations.effective,
-      configuration.voters.contains(where: { $0.id == target }), isResponsive(target),
-      fitness(of: target) != .unable,
-      position(of: target).map({ !progress[$0].isSuspect }) ?? false,
-      leading.transfer == nil || leading.transfer?.target == target
+    guard mayTakeOver(target), leading.transfer == nil || leading.transfer?.target == target
     else { return false }
     beginTransfer(to: target, &out)
     finish(&out)
     return true
+  }
+
+  /// Returns whether this node is the leader and could transfer leadership to `target`.
+  public func mayTakeOver(_ target: NodeID) -> Bool {
+    guard role == .leader, let configuration = configurations.effective,
+      let i = position(of: target)
+    else { return false }
+    return configuration.voters.contains { $0.id == target } && isResponsive(target)
+      && fitness(of: target) != .unable && !progress[i].isSuspect
   }
 
   /// Whether a leadership transfer is in progress.
@@ -55,16 +63,16 @@ extension Consensus {
     continueTransfer(&out)
   }
 
-  /// Returns the best transfer target. Healthy, caught-up voters rank first, then caught-up voters
-  /// in poor health, then lagging voters. Ties are broken by priority (among caught-up voters),
-  /// match index and id.
+  /// Returns the best transfer target. Caught-up voters rank by their fitness, and lagging voters
+  /// last. Ties are broken by priority (among caught-up voters), match index and id.
   func bestTarget(among voters: [Member]) -> NodeID? {
     var best: (i: Int, grade: Int, priority: UInt8)?
     for voter in voters {
       guard voter.id != id, isResponsive(voter.id), let i = position(of: voter.id),
         !progress[i].isSuspect, progress[i].state != .snapshot, fitness(of: voter.id) != .unable
       else { continue }
-      let grade = !hasCaughtUp(i) ? 0 : fitness(of: voter.id) == .poor ? 1 : 2
+      let fitness = fitness(of: voter.id)
+      let grade = !hasCaughtUp(i) ? 0 : fitness == .poor ? 1 : fitness == .avoided ? 2 : 3
       let candidate = (i: i, grade: grade, priority: grade == 0 ? 0 : priority(of: voter.id))
       guard let present = best else {
         best = candidate
@@ -112,9 +120,9 @@ extension Consensus {
 
   /// Aborts a transfer that has timed out.
   mutating func expireTransfer() {
-    guard let since = leading.transfer?.since, now - since > UInt64(settings.electionTicks) else {
-      return
-    }
+    guard let since = leading.transfer?.since,
+      now - since > UInt64(settings.electionTicks + 2 * election.roundTrip)
+    else { return }
     hit(.transferAborted)
     leading.transfer = nil
     leading.priorityTransferDelay = min(
@@ -148,7 +156,7 @@ extension Consensus {
   }
 
   /// Returns a node's priority, or 100 if it is unknown.
-  func priority(of node: NodeID) -> UInt8 {
+  public func priority(of node: NodeID) -> UInt8 {
     for known in priorities where known.id == node { return known.priority }
     return node == id ? settings.priority : 100
   }

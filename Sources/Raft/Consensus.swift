@@ -193,7 +193,7 @@ public struct Consensus: ~Copyable {
   public mutating func stepDown(_ out: inout Output) {
     guard role == .leader else { return }
     becomeFollower(term, leader: nil, &out)
-    election.timeout = 2 * settings.electionTicks
+    election.timeout = 2 * (settings.electionTicks + election.roundTrip)
     finish(&out)
   }
 
