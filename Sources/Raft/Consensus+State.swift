@@ -51,7 +51,7 @@ extension Consensus {
     /// The last term in which the leader disconnected. Limits early elections to one per term.
     var lostTerm = Term.zero
     var fastAttempts = 0
-    /// The ticks in which a majority responds even without the nearest voter (`learnRoundTrip`).
+    /// The round trip to the most distant voter, in ticks (`learnRoundTrip`).
     var roundTrip = 0
     var votes = Votes()
     var sequence: UInt64 = 0

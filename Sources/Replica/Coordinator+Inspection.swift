@@ -28,6 +28,14 @@ extension Coordinator {
   /// The last Raft message that this process has rejected as impossible.
   package var rejectedMessage: RejectedMessage? { consensus.rejected }
 
+  /// Whether this leader stays although another voter seems faster.
+  package var isExcusedLeader: Bool { health.probes.placement.isExcused }
+
+  /// Whether a recent round trip was long enough to count against a leader.
+  package var hasSlowLink: Bool {
+    health.probes.peers.all.contains { Latency.isMuchLonger(tail: $0.roundTrips.peak, than: 0) }
+  }
+
   /// Describes a queue or table that exceeds its limit, or `nil` if none does.
   package var exceededLimit: String? {
     if pending.count > settings.pendingMax { return "\(pending.count) writes are pending" }

@@ -21,10 +21,13 @@ extension Coordinator {
 
   /// Whether this node can serve clients: it knows the leader, has applied the genesis and an entry
   /// of the current term, and has no fault that forbids serving.
-  public var ready: Bool {
+  public var canServe: Bool {
     consensus.leader != nil && machine.marker.applied.term == consensus.term
       && !machine.marker.genesisHash.isEmpty && mayServe
   }
+
+  /// Whether clients should be sent to this node: it can serve them, and is neither stale nor slow.
+  public var ready: Bool { canServe && !isStale && !isSlow }
 
   /// Returns the cluster time in microseconds since 1970. It is never before the last applied
   /// timestamp. Every node uses it for /time and to validate request timestamps.
@@ -46,8 +49,8 @@ extension Coordinator {
     status.durableIndex = consensus.durableIndex.value
     status.flushedIndex = retention.flushed
     status.stateHash = marker.stateHash
-    status.stateHashIndex = marker.applied.index.value
     status.ready = ready
+    status.lag = lagStatus
     status.clusterID = clusterName(consensus.configuration)
     status.exchangeID = exchangeID
     status.configuration = consensus.configuration
@@ -58,10 +61,11 @@ extension Coordinator {
     status.load = presentLoad
     let known = consensus.configuration?.members.map(\.id) ?? admission.voters
     status.peers = known.filter { $0 != identity.id }.map { peer in
-      ReplicaStatus.Peer(
+      let roundTrip = health.probes.peers.roundTrip(to: peer, now.monotonic)
+      return ReplicaStatus.Peer(
         id: peer,
         match: consensus.matchIndex(of: peer)?.value, clockOffset: clock.offset(of: peer, now),
-        health: health.of(peer))
+        health: health.of(peer), roundTrip: roundTrip == .unknown ? nil : roundTrip)
     }
     fillSafety(&status)
     let passing = passingFaults

@@ -24,6 +24,8 @@ struct ProposedStamps {
   var last: Int64 = 0
   /// The end of the latest market data depth window. An order book change opens a window.
   var windowEnd: Int64 = 0
+  /// When the last entry with requests was proposed, on the monotonic clock.
+  var proposedAt: Int64 = 0
 }
 
 /// The replication logic of one node.
@@ -158,6 +160,7 @@ public struct Coordinator: ~Copyable {
     watchOrigin(now, &effects)
     consensus.tick(&output)
     collect(now, &effects)
+    tickProbes(now, &effects)
     watchLeadership(now, &effects)
     announceHealth(now, &effects)
     tickSnapshots(now, &effects)
@@ -198,7 +201,9 @@ public struct Coordinator: ~Copyable {
     case .report(let report):
       take(report, from: peer)
     case .health(let health):
-      note(health, of: peer)
+      note(health, of: peer, now)
+    case .probe(let probe):
+      take(probe, from: peer, now, &effects)
     case .snapshot(let message):
       take(message, from: peer, now, &effects)
     case .refusal(let refusal):

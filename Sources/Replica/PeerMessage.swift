@@ -52,6 +52,7 @@ public struct PeerMessage: Sendable {
     /// The sender's status report for operators. Older versions ignore it.
     case statusReport(NodeStatusReport)
     case repair(RepairMessage)
+    case probe(Probe)
   }
 
   /// The leader's reason for not logging a forwarded write.
@@ -169,6 +170,10 @@ public enum PeerCodec {
       writer.u8(12)
       writer.i64(message.wall)
       body.encode(into: &writer)
+    case .probe(let probe):
+      writer.u8(13)
+      writer.i64(message.wall)
+      writer.blob16(probe.encoded)
     }
   }
 
@@ -204,6 +209,7 @@ public enum PeerCodec {
       body = .statusReport(
         try NodeStatusReport(decoding: try reader.blob32(limit: NodeStatusReport.bytesMax)))
     case 12: body = .repair(try RepairMessage(decoding: &reader))
+    case 13: body = .probe(try Probe(decoding: try reader.blob16(limit: Probe.bytesMax)))
     default: throw .invalid("peer message kind")
     }
     try reader.finish()

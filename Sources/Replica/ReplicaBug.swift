@@ -55,6 +55,10 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
   case sharesCancelReserve
   /// Rejects a retry as overloaded without checking whether it was executed.
   case shedsRetries
+  /// Stays ready although its data is much older than the majority's.
+  case servesStale
+  /// Keeps leadership although another voter would be much faster.
+  case keepsSlowLeader
 }
 
 extension Coordinator {

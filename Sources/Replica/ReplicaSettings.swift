@@ -15,7 +15,8 @@ public struct ReplicaSettings: Sendable {
   public var commandsPerEntryMax = 512
   public var bytesPerEntryMax = Entry.payloadBytesMax / 2
   /// While this many entries are uncommitted, the leader proposes only full ones. Each entry costs every node
-  /// messages and wake-ups, and further entries would wait for the same disk sync anyway.
+  /// messages and wake-ups, and further entries would wait for the same disk sync anyway. A distant majority
+  /// allows more (`Coordinator.hasEntryToPropose`).
   public var eagerEntriesMax: UInt64 = 2
   /// The maximum number of commands and bytes that the leader queues while Raft is not accepting
   /// entries.
@@ -23,7 +24,8 @@ public struct ReplicaSettings: Sendable {
   public var queueBytesMax = 32 << 20
   /// The request timeout. After it, a write's outcome is unknown and a read fails.
   public var requestTimeout: Int64 = 10_000_000
-  /// How long to wait for a forwarded request to complete before resending it to the leader.
+  /// How long to wait for a forwarded request to complete before resending it to the leader, in addition to two round
+  /// trips.
   public var resendAfter: Int64 = 300_000
   /// The maximum number of entries in an applied batch, and of unstored batches before `apply`
   /// pauses.

@@ -20,11 +20,11 @@ public struct ReplicaStatus: Sendable {
   public var durableIndex: UInt64 = 0
   /// The last index covered by a completed flush of the store.
   public var flushedIndex: UInt64 = 0
-  /// The state hash at `stateHashIndex`. All replicas have the same hash at the same index.
+  /// The state hash at `appliedIndex`. All replicas have the same hash at the same index.
   public var stateHash: UInt128 = 0
-  public var stateHashIndex: UInt64 = 0
-  /// Whether the node can serve clients (see `Coordinator.ready`).
+  /// Whether clients should be sent to the node (see `Coordinator.ready`).
   public var ready = false
+  public var lag = Lag()
   /// The cluster's name from the genesis, followed by the lineage if the cluster was restored or
   /// recovered.
   public var clusterID = ""
@@ -55,6 +55,33 @@ public struct ReplicaStatus: Sendable {
   public var faults: [String] = []
   /// How many of `faults` need no operator: they pass by themselves, or are part of a membership change.
   public var passingFaults = 0
+
+  /// How far the node is behind, and why.
+  public struct Lag: Sendable {
+    /// A reason to keep clients away from a node that could serve them.
+    public enum State: Sendable {
+      /// The node's data is much older than the majority's.
+      case stale
+      /// The node is the one voter that is out of service for being much slower than the others.
+      case slow
+    }
+
+    /// The age of the node's data.
+    public var staleness: Int64 = 0
+    /// The part of `staleness` that the majority does not share.
+    public var behindMajority: Int64 = 0
+    public var state: State?
+    /// The likely cause of `state`.
+    public var cause = LagCause.backlog
+
+    /// Describes the state with its cause and remedy, or is `nil` without a state.
+    public var reason: String? {
+      state.map {
+        ($0 == .stale ? "its data is stale" : "it is much slower than the other voters")
+          + ", probably because \(cause.advice)"
+      }
+    }
+  }
 
   /// Cluster time and its offset from the wall clocks.
   public struct Clock: Sendable {
@@ -102,6 +129,8 @@ public struct ReplicaStatus: Sendable {
     public var clockOffset: Int64?
     /// The health flags that the peer last reported.
     public var health: NodeHealth = []
+    /// The round trip to the peer, or `nil` while it does not respond to probes.
+    public var roundTrip: Latency?
   }
 
   public init(id: NodeID, incarnation: UInt64) {

@@ -112,6 +112,13 @@ import Wire
       .repair(.request(number: 1, RowRequest(from: [1], upTo: [2]), atLeast: 6, isLarge: true)),
       .repair(.chunk(number: 1, .init(offset: 2, isLast: true, bytes: [3]))),
       .repair(.chunkRequest(number: 1, offset: 2)),
+      .probe(Probe(sentAt: 1)),
+      .probe(
+        Probe(
+          isResponse: true, sentAt: -1,
+          report: .init(staleness: 2, applyTail: 3, toMajority: Latency(best: 4, tail: 5)),
+          commit: 6,
+          slowVoter: NodeID(7), handOver: .manual)),
     ]
     var random = SeededRandom(6)
     for body in bodies {

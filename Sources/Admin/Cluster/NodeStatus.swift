@@ -60,7 +60,7 @@ public struct NodeStatus: Sendable {
   public var version = ""
   /// The highest behaviour version that the node supports.
   public var newestBehaviour = Behaviour.newest
-  /// True if the node serves clients: it knows a leader and has caught up.
+  /// True if the node serves clients: it knows a leader, has caught up, and is neither stale nor slow.
   public var ready = false
   /// A short reason why the node is not ready; empty if it is ready.
   public var reason = ""
@@ -116,6 +116,7 @@ public struct NodeStatus: Sendable {
       problems.write(to: &w)
       w.field("clusterTime", clusterTime)
       w.field("timeAhead", replica.clock.ahead)
+      w.field("staleness", replica.lag.staleness)
       w.field("uptimeSeconds", uptimeSeconds)
       w.field("residentBytes", residentBytes)
       w.field("pid", processID)
@@ -180,7 +181,7 @@ public struct NodeStatus: Sendable {
     w.field("appliedIndex", replica.appliedIndex)
     w.field("storedIndex", replica.storedIndex)
     w.field("stateHash", Hex.encode(replica.stateHash))
-    w.field("stateHashIndex", replica.stateHashIndex)
+    w.field("stateHashIndex", replica.appliedIndex)
   }
 
   static func write(_ node: NodeID?, to w: inout JSONWriter) {
@@ -193,6 +194,8 @@ public struct NodeStatus: Sendable {
       w.field("address", addresses[peer.id] ?? "")
       w.field("connected", connected.contains(peer.id))
       w.field("matchIndex", peer.match ?? 0)
+      w.key("roundTrip")
+      if let roundTrip = peer.roundTrip { w.int(roundTrip.best) } else { w.null() }
     }
   }
 

@@ -80,7 +80,8 @@ extension AdminService {
   }
 
   private func labelledLines(_ status: ReplicaStatus) -> String {
-    peerLines(status) + shedLines(status) + shared.stateMetrics.text(at: shared.clusterTime)
+    peerLines(status) + lagLines(status) + shedLines(status)
+      + shared.stateMetrics.text(at: shared.clusterTime)
       + limitLines + shared.bans.metrics
   }
 
@@ -230,40 +231,5 @@ extension AdminService {
       + WriteClass.allCases.map {
         "\(name){class=\"\($0.rawValue)\"} \(status.load.shed[$0] ?? 0)\n"
       }.joined()
-  }
-
-  /// Returns the labelled gauges. Only the leader knows the peers' replication progress.
-  private func peerLines(_ status: ReplicaStatus) -> String {
-    let connected = peers.connected.withLock { $0 }
-    var out = ""
-    func head(_ name: String, _ help: String) {
-      out += "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) gauge\n"
-    }
-    head("build_info", "Always 1; the label is the binary's version.")
-    out += "castle_build_info{version=\"\(ProductVersion.current)\"} 1\n"
-    head("role", "Always 1; the label is the node's Raft role.")
-    out += "castle_role{role=\"\(status.role.rawValue)\"} 1\n"
-    head("peer_connected", "1 if this node can send to the peer.")
-    for peer in status.peers {
-      let isConnected = connected.contains(peer.id)
-      out += "castle_peer_connected{peer=\"\(peer.id)\"} \(isConnected ? 1 : 0)\n"
-    }
-    let sending = status.members.compactMap { member in
-      member.replication.map { (member.member.id, $0.rawValue) }
-    }
-    if !sending.isEmpty {
-      head("peer_state", "Always 1; the label is the peer's replication state.")
-    }
-    for (id, state) in sending {
-      out += "castle_peer_state{peer=\"\(id)\",state=\"\(state)\"} 1\n"
-    }
-    let matches = status.peers.compactMap { peer in peer.match.map { (peer.id, $0) } }
-    guard !matches.isEmpty else { return out }
-    head("peer_match_lag", "Entries by which the peer's log lags the leader's.")
-    for (id, match) in matches {
-      let lag = status.lastIndex > match ? status.lastIndex - match : 0
-      out += "castle_peer_match_lag{peer=\"\(id)\"} \(lag)\n"
-    }
-    return out
   }
 }

@@ -27,6 +27,9 @@ struct NodeInfo: Sendable {
 
 /// Serves `/admin/v1`, `/metrics` and `/health`.
 final class AdminService: HTTPService {
+  /// How long the replica's status counts without an update, in microseconds.
+  private static let stallLimit: Int64 = 3_000_000
+
   private let api: Mutex<AdminAPI>
   private let explicitSettings: Mutex<[NodeSetting]>
   let proxies: Mutex<TrustedProxies>
@@ -155,6 +158,7 @@ final class AdminService: HTTPService {
   /// Returns the replica's status, with the faults that the node detects outside the replica.
   func replicaStatus(with problems: NodeProblems) -> ReplicaStatus {
     var replica = shared.status.withLock { $0 }
+    replica.lag.staleness += shared.contact.statusAge
     if let fault = shared.secretFault.withLock({ $0 }) { replica.faults.append(fault.description) }
     replica.faults += problems.storeFaults + problems.clientFaults
     return replica
@@ -170,7 +174,7 @@ final class AdminService: HTTPService {
     problems.clientFaults = [shared.bans.fault(at: shared.clusterTime)].compactMap { $0 }
     problems.warnings =
       [shared.bans.warning, shared.backup.withLock { $0.damage }].compactMap { $0 }
-      + facts.settings.web.branding.ignoredErrors
+      + facts.settings.web.branding.ignoredErrors + peers.nameWarnings
     return problems
   }
 
@@ -184,6 +188,9 @@ final class AdminService: HTTPService {
   private var obstacle: String? {
     if stopping.load(ordering: .relaxed) { return "this node is shutting down" }
     if shared.lacksSpace { return "the disk is full: free some space" }
+    if shared.contact.statusAge >= Self.stallLimit {
+      return "its core thread has stalled: check the disk, the CPU quota and swap"
+    }
     if let fault = shared.secretFault.withLock({ $0 }), fault.preventsServing {
       return fault.description
     }
@@ -194,6 +201,7 @@ final class AdminService: HTTPService {
     if let fault = status.faults.first { return fault }
     if let fence = status.fence { return fence }
     if isReady { return "" }
+    if let reason = status.lag.reason { return reason }
     return status.leader == nil ? "no leader is known" : "catching up"
   }
 

@@ -24,7 +24,7 @@ enum CatchUp {
 extension CoreThread {
   /// Requests a read index once the publisher is up to date. Called in every iteration.
   func requestCatchUp(_ now: Moment) {
-    guard catchUp == .isBehind, coordinator.ready, isPublished else { return }
+    guard catchUp == .isBehind, coordinator.canServe, isPublished else { return }
     catchUp = .hasAsked
     coordinator.read(CatchUp.ticket, now, &effects)
   }

@@ -44,6 +44,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   var readersDue: Int64 = 0
   var forwardedRequests = ForwardedRequests()
   private var lastFaults: [String] = []
+  private var lastLag: String?
   private var lastContacts: Contacts?
   private var isTimeAhead = false
   private var commits = CommitTimer()
@@ -151,7 +152,12 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     if stateCorrupter?.consumeTrigger() == true { coordinator.corruptState() }
     coordinator.watchTime(feed.isTimed)
     coordinator.setStoreDebt(shared.compactionDebt.load(ordering: .relaxed))
+    for peer in peers.takeBulkSenders() { coordinator.bulkArrived(from: peer, now) }
+    let faster = coordinator.fasterVoter
     coordinator.tick(now, &effects)
+    if faster == nil, let voter = coordinator.fasterVoter {
+      shared.log.warning("handing over leadership, because node \(voter) would be much faster")
+    }
     updateReadReplicas(now)
     guard now.monotonic >= limitsDue else { return }
     limitsDue = now.monotonic + 1_000_000
@@ -388,6 +394,18 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     }
   }
 
+  /// Logs when this node leaves the balancer as stale or slow, and when it returns.
+  private func note(_ lag: ReplicaStatus.Lag) {
+    let reason = lag.reason
+    guard reason != lastLag else { return }
+    lastLag = reason
+    if let reason {
+      shared.log.warning("this node is not ready: \(reason)")
+    } else {
+      shared.log.notice("this node is no longer stale or slow")
+    }
+  }
+
   /// Logs when cluster time gets ahead of the clocks and when they catch up.
   private func note(timeAhead: Int64) {
     guard isTimeAhead != (timeAhead > 0) else { return }
@@ -406,7 +424,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private func showStatus(_ now: Moment) {
     let status = coordinator.status(now)
     shared.setClusterTime(status.clock.time, at: now.monotonic)
-    if status.leader != nil { shared.leaderKnownAt.store(now.monotonic, ordering: .relaxed) }
+    shared.contact.update(status, at: now.monotonic)
+    note(status.lag)
     if status.faults != lastFaults {
       for fault in status.faults where !lastFaults.contains(fault) {
         shared.log.warning("\(fault)")

@@ -29,8 +29,7 @@ final class NodeShared: Sendable {
   let servesMarketData = Atomic<Bool>(false)
   /// Set by the publisher while the state needs a cluster secret that this node lacks.
   let secretFault = Mutex<SecretCheck.Fault?>(nil)
-  /// When this node last knew a leader, on the monotonic clock.
-  let leaderKnownAt = Atomic<Int64>(SystemClock.monotonic())
+  let contact = ClusterContact()
   /// Free disk space; `UInt64.max` before the first check.
   let freeBytes = Atomic<UInt64>(.max)
   let spaceIsLow = Atomic<Bool>(false)
@@ -81,9 +80,6 @@ final class NodeShared: Sendable {
     bans = BanWatch(log: log)
     clusterOffset = Atomic(SystemClock.wall() - SystemClock.monotonic())
   }
-
-  /// The microseconds since this node last knew a leader.
-  var leaderlessTime: Int64 { SystemClock.monotonic() - leaderKnownAt.load(ordering: .relaxed) }
 
   /// Whether the node has stalled because its disk is full.
   var lacksSpace: Bool {

@@ -71,7 +71,7 @@ extension Coordinator {
   /// Reports that the peer closed the connection on which it sends to this node.
   public mutating func peerLost(_ peer: NodeID, _ now: Moment, _ effects: inout Effects) {
     peers.disconnect(peer)
-    note([], of: peer)
+    note([], of: peer, now)
     consensus.peerLost(peer, &output)
     collect(now, &effects)
   }

@@ -72,7 +72,7 @@ extension Coordinator {
     if storeStalls { present.insert(.stalled) }
     if health.isDraining { present.insert(.draining) }
     if hasObsoleteReport { present.insert(.stateReplaced) }
-    if isBehind || health.isResting { present.insert(.behind) }
+    if isBehind || isStale || isSlow || health.isResting { present.insert(.behind) }
     if clock.isOff { present.insert(.clockOff) }
     if health.watchesTime { present.insert(.watchesTime) }
     return present
@@ -84,17 +84,17 @@ extension Coordinator {
     consensus.commit.value - machine.marker.applied.index.value > Self.behindMax
   }
 
-  /// Whether this leader should yield because it was asked to avoid leadership (`rest`) or is still
-  /// catching up, and another node could lead immediately.
+  /// Whether this leader should yield because it was asked to avoid leadership (`rest`), is stale or
+  /// is still catching up, and another node could lead immediately.
   private var shouldYieldLeadership: Bool {
-    (health.isResting || isBehind && !mayPropose)
+    (health.isResting || isStale || isBehind && !mayPropose)
       && hasOtherVoter { member, health in !member.isSuspect && health.fitness == .able }
   }
 
   /// Records a peer's health. The flags are empty after the peer disconnects.
-  mutating func note(_ health: NodeHealth, of peer: NodeID) {
+  mutating func note(_ health: NodeHealth, of peer: NodeID, _ now: Moment) {
     self.health.note(health, of: peer)
-    consensus.learnFitness(of: peer, health.fitness)
+    updateFitness(of: peer, now.monotonic)
   }
 
   /// Whether new orders are rejected because this node or the leader is low on disk space.
@@ -114,18 +114,20 @@ extension Coordinator {
 
   // MARK: Leadership
 
-  /// Transfers leadership to the best candidate, if this node is the leader.
+  /// Transfers leadership to the best candidate for an operator, if this node is the leader.
   public mutating func transferLeadership(_ now: Moment, _ effects: inout Effects) {
     consensus.transferLeadership(&output)
+    if consensus.isTransferring { announce(.manual, now, &effects) }
     collect(now, &effects)
   }
 
-  /// Transfers leadership to `target`. Returns `false` if this node is not the leader or the target
-  /// cannot lead now.
+  /// Transfers leadership to `target` for an operator. Returns `false` if this node is not the
+  /// leader or the target cannot lead now.
   public mutating func transferLeadership(
     to target: NodeID, _ now: Moment, _ effects: inout Effects
   ) -> Bool {
     let isBegun = consensus.transferLeadership(to: target, &output)
+    if isBegun { announce(.manual, now, &effects) }
     collect(now, &effects)
     return isBegun
   }
@@ -138,12 +140,15 @@ extension Coordinator {
 
   /// Gives up leadership if this leader cannot serve well. The triggers are a wrong clock, a
   /// hanging disk, a stalled store, low disk space while another voter has enough, an apply
-  /// backlog, a diverged state, a halted `apply`, and a call to `drain` or `rest`.
+  /// backlog, a diverged state, a halted `apply`, a much faster voter, and a call to `drain` or
+  /// `rest`.
   mutating func watchLeadership(_ now: Moment, _ effects: inout Effects) {
     health.disk.check(against: applied, now.monotonic)
     guard consensus.role == .leader else { return health.markFit() }
     let hangs = diskHangs(now)
-    let mustGo = clock.isOff || !may(.apply)
+    // A transfer may never finish over the link that makes this leader slow.
+    let faster = fasterVoter
+    let mustGo = clock.isOff || !may(.apply) || faster != nil
     let shouldGo =
       storeStalls || health.isDraining || (health.isSpaceLow && otherVoterHasSpace)
       || shouldYieldLeadership
@@ -155,7 +160,13 @@ extension Coordinator {
         mustGo: mustGo, isTransferring: consensus.isTransferring, now.monotonic)
     switch nextAction {
     case .stay: break
-    case .transfer: consensus.transferLeadership(&output)
+    case .transfer:
+      if let faster {
+        _ = consensus.transferLeadership(to: faster, &output)
+      } else {
+        consensus.transferLeadership(&output)
+      }
+      if health.isDraining || health.isResting { announce(.drain, now, &effects) }
     case .stepDown:
       health.markFit()
       consensus.stepDown(&output)
@@ -169,7 +180,7 @@ extension Coordinator {
   }
 
   func diskHangs(_ now: Moment) -> Bool {
-    health.disk.hangs(now.monotonic, limit: settings.diskHangLimit)
+    health.disk.oldestWriteAge(now.monotonic) > settings.diskHangLimit
   }
 
   var storeStalls: Bool { health.disk.storeStalls(limit: settings.storeStallLimit) }

@@ -23,8 +23,8 @@ public struct NodeHealth: OptionSet, Hashable, Sendable {
   /// is obsolete.
   public static let stateReplaced = NodeHealth(rawValue: 16)
 
-  /// The node should lead only if no other can, because it has an apply backlog or an operator
-  /// drained it.
+  /// The node should lead only if no other can, because it has an apply backlog, is stale or slow,
+  /// or an operator drained it.
   public static let behind = NodeHealth(rawValue: 32)
   /// The clock is wrong, so the node would give up leadership immediately.
   public static let clockOff = NodeHealth(rawValue: 64)
@@ -69,6 +69,7 @@ struct Health {
   /// Whether `Effects.rebuild` has already been emitted.
   var hasRequestedRebuild = false
   var disk = DiskLatencyMonitor()
+  var probes = Probes()
   private var peers: [(node: NodeID, health: NodeHealth)] = []
   private var announced: NodeHealth = []
   private var announcedAt: Int64 = 0
@@ -141,10 +142,8 @@ struct DiskLatencyMonitor {
     writes.removeFirst(writes.firstIndex { $0.sequence > sequence } ?? writes.count)
   }
 
-  /// Returns whether the oldest log write has been pending for longer than `limit`.
-  func hangs(_ now: Int64, limit: Int64) -> Bool {
-    writes.first.map { now - $0.since > limit } ?? false
-  }
+  /// Returns how long the oldest log write has been pending, or 0 if there is none.
+  func oldestWriteAge(_ now: Int64) -> Int64 { writes.first.map { now - $0.since } ?? 0 }
 
   /// Checks whether the store is making progress. Call it on every tick.
   mutating func check(against applied: borrowing AppliedQueue, _ now: Int64) {

@@ -58,6 +58,8 @@ extension Coordinator {
     endNeedlessFetch(now, &effects)
     guard client.isActive else { return }
     client.recentIndex = retention.index(keeping: settings.replayBytesMax)
+    let roundTrip = client.source.map { health.probes.peers.roundTrip(to: $0, now.monotonic).best }
+    if let roundTrip, roundTrip != Latency.never { client.roundTrip = roundTrip }
     client.tick(now, &effects)
     guard let transfer = client.keepalive(now.monotonic) else { return }
     for peer in Set([client.source, consensus.leader].compactMap { $0 }).sorted() {
@@ -163,6 +165,11 @@ extension Coordinator {
   }
 
   // MARK: 5. The member writes chunks
+
+  /// Reports that bytes of a bulk message (`PeerMessage.isBulk`) have arrived from a peer.
+  public mutating func bulkArrived(from peer: NodeID, _ now: Moment) {
+    if peer == client.source { client.heardAt = now.monotonic }
+  }
 
   /// Reports that a chunk is written. `again` lists chunks to refetch because their file failed its
   /// checksum.

@@ -4,6 +4,7 @@
 //   * One transfer runs at a time, and a process never reuses a transfer number.
 //   * At most `windowMax` chunks are requested but not yet written. A lost chunk is retried a few
 //     times.
+//   * A request times out only while no bytes arrive, because a chunk can take long on a slow link.
 //   * The client moves on to the next source after a timeout, a rejection or invalid data. A source
 //     that had delivered chunks is retried once first, because its chunks are useless for another
 //     source's snapshot.
@@ -62,6 +63,10 @@ struct SnapshotClient: Sendable {
   var isReplacingStore = false
   /// A snapshot before this index leaves too much of the local log to replay.
   var recentIndex: UInt64 = 0
+  /// The round trip to the source.
+  var roundTrip: Int64 = 0
+  /// When bytes last arrived from the source, even if they did not complete a message.
+  var heardAt = Int64.min / 2
   private var refreshes = 0
   /// The attempts left to get a newer snapshot from the source whose files have all arrived.
   private var refreshAttempts = 0
@@ -260,7 +265,7 @@ struct SnapshotClient: Sendable {
       if let source, now.monotonic >= at {
         stage = .asking(since: now.monotonic, at: .max)
         effects.send(.snapshot(request), to: source, now)
-      } else if now.monotonic - since > Self.responseMax, at == .max {
+      } else if hasTimedOut(since, now), at == .max {
         leave(now.monotonic)
       }
     case .beginning, .finishing: break
@@ -268,10 +273,14 @@ struct SnapshotClient: Sendable {
     }
   }
 
+  /// Returns whether to give up on a request. The first response needs several round trips to open a connection.
+  private func hasTimedOut(_ sentAt: Int64, _ now: Moment) -> Bool {
+    now.monotonic - max(sentAt, heardAt) > Self.responseMax + 6 * roundTrip
+  }
+
   private mutating func repeatLost(_ now: Moment, _ effects: inout Effects) {
     guard let source else { return }
-    for i in asked.indices where !asked[i].isHere && now.monotonic - asked[i].at > Self.responseMax
-    {
+    for i in asked.indices where !asked[i].isHere && hasTimedOut(asked[i].at, now) {
       guard asked[i].attempts < Self.attemptsMax else { return leave(now.monotonic) }
       asked[i].attempts += 1
       asked[i].at = now.monotonic

@@ -23,6 +23,9 @@ extension Coordinator {
   /// The interval between empty entries while an idle log's time is ahead of all clocks, in
   /// microseconds.
   private static let aheadPause: Int64 = 450_000
+  /// The limits on entries that are spread over a round trip. The spacing is in microseconds.
+  private static let entrySpacingMin: Int64 = 1_000
+  private static let entriesPerRoundTripMax: Int64 = 24
 
   /// Submits writes from local clients. Each is answered exactly once, in these or later effects.
   public mutating func submit(
@@ -191,22 +194,32 @@ extension Coordinator {
     return request.encoded[...]
   }
 
-  /// Whether the queued requests should be proposed now, rather than wait for more to join them.
-  private var hasEntryToPropose: Bool {
+  /// Returns whether the queued requests should be proposed now, rather than wait for more to join them.
+  ///
+  /// With a distant majority, waiting for a commit would add half a round trip. The leader then spreads further entries
+  /// over the round trip, because entries that leave together also commit together.
+  private func hasEntryToPropose(_ now: Moment) -> Bool {
+    guard queue.count > 0 else { return false }
     let uncommitted = consensus.lastID.index.value - consensus.commit.value
-    return queue.count
-      >= (uncommitted < settings.eagerEntriesMax ? 1 : settings.commandsPerEntryMax)
+    if uncommitted < settings.eagerEntriesMax || queue.count >= settings.commandsPerEntryMax {
+      return true
+    }
+    let distance = health.probes.distance
+    let entries = min(distance / Self.entrySpacingMin, Self.entriesPerRoundTripMax)
+    // The factor leaves room for the time on the disks.
+    return uncommitted < settings.eagerEntriesMax + 2 * UInt64(entries)
+      && now.monotonic - stamps.proposedAt >= distance / entries
   }
 
   private mutating func proposeQueued(_ now: Moment, _ effects: inout Effects) {
     guard machine.agreement.divided == nil else { return }
-    while hasEntryToPropose, consensus.canPropose {
+    while hasEntryToPropose(now), consensus.canPropose {
       let batch = queue.batch(
         countMax: settings.commandsPerEntryMax, bytesMax: settings.bytesPerEntryMax)
       let stamp = nextStamp(now)
       let payload = EntryPayload.encode(stamp: stamp, slices: batch)
       guard consensus.propose(payload, .command, &output) != nil else { return }
-      stamps.last = stamp
+      (stamps.last, stamps.proposedAt) = (stamp, now.monotonic)
       queue.drop(batch.count)
       collect(now, &effects)
     }
@@ -259,7 +272,9 @@ extension Coordinator {
       return
     }
     setLeader(to: RoleChange(role: .follower, term: consensus.term, leader: leader))
-    if let oldest = pending.oldestDispatchTime, now.monotonic - oldest >= settings.resendAfter {
+    if let oldest = pending.oldestDispatchTime,
+      now.monotonic - oldest >= settings.resendAfter + 2 * health.probes.distance
+    {
       resendPending()
     }
     if forwarding.needsEpoch { resendPending() }

@@ -76,7 +76,9 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     update { session in
-      session.isServing = shared.servesMarketData.load(ordering: .acquiring) && !loop.isDraining
+      session.isServing =
+        shared.servesMarketData.load(ordering: .acquiring) && !loop.isDraining
+        && !shared.contact.isLost
       Self.unwrapInboundIn(data).withUnsafeReadableBytes { session.receive($0) }
     }
   }
@@ -117,7 +119,7 @@ final class FIXConnection: ChannelDuplexHandler, ResponseSink {
       session.isDrained = Restart.isDrained.load(ordering: .relaxed)
       session.tick()
       // Without a leader, this node can neither trade nor learn of revocations.
-      guard shared.leaderlessTime >= 10_000_000 else { return }
+      guard shared.contact.leaderlessTime >= 10_000_000 || shared.contact.isLost else { return }
       session.end(reason: "This server lost contact with its cluster. Use another server.")
     }
   }

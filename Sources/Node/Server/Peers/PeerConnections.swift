@@ -83,6 +83,7 @@ final class AcceptedPeer: ChannelInboundHandler {
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    if case .open(let node, .bulk) = state { network?.receivedBulk(from: node) }
     frames.append(Self.unwrapInboundIn(data))
     do {
       while let payload = try frames.next() { receive(payload, context) }
@@ -170,6 +171,7 @@ final class AcceptedPeer: ChannelInboundHandler {
       network.accepted(call.from, context.channel, connection)
       network.learn(
         PeerAddress(id: call.from, address: introduction.address), book: introduction.book)
+      network.learn(source: context.remoteAddress, of: call.from)
     case .bulk: network.acceptedBulk(call.from, context.channel)
     }
     let handshake = network.introduction(introduction.lane).encoded

@@ -1,7 +1,7 @@
 // The outbound connection to one peer on one lane.
 //
 // Invariant: messages that cannot be sent are dropped, so buffers stay bounded.
-// Not here: the set of peers (PeerNetwork), the handshake (PeerConnections).
+// Not here: the set of peers (PeerNetwork), their socket addresses (PeerRoute), the handshake (PeerConnections).
 
 import Glibc
 import Logging
@@ -26,6 +26,8 @@ final class PeerLink {
   private static let backoffMax = 200
 
   private(set) var peer: PeerAddress
+  /// Shared by both lanes. The bulk lane only follows the address that the consensus lane has found.
+  private(set) var route: PeerRoute
   private let lane: PeerLane
   private let context: PeerContext
   private unowned let network: PeerNetwork
@@ -37,12 +39,17 @@ final class PeerLink {
   private var held: [Outgoing] = []
   private var stopped = false
   private var isDialling = false
-  private var lastFailure = ""
-  /// The number of failed handshakes, which selects the secret to try next.
-  private var failures = 0
+  /// The address of the current dial or connection, unless the peer has moved since.
+  private var dialled: SocketAddress?
+  /// The latest reasons for failure, which are not logged again. Each address can have its own.
+  private var lastFailures: [String] = []
 
-  init(_ peer: PeerAddress, lane: PeerLane, context: PeerContext, network: PeerNetwork) {
+  init(
+    _ peer: PeerAddress, by route: PeerRoute, lane: PeerLane, context: PeerContext,
+    network: PeerNetwork
+  ) {
     self.peer = peer
+    self.route = route
     self.lane = lane
     self.context = context
     self.network = network
@@ -55,22 +62,22 @@ final class PeerLink {
   func learn(of others: [PeerAddress]) { network.learn(of: others) }
 
   /// Reconnects to the peer at a new address.
-  func move(to address: NodeAddress) {
-    guard address != peer.address else { return }
-    context.log.notice("node \(peer.id) moved from \(peer.address) to \(address)")
-    peer.address = address
+  func move(to address: NodeAddress, by route: PeerRoute) {
+    (peer.address, self.route, dialled) = (address, route, nil)
     channel?.close(promise: nil)
     attempt?.close(promise: nil)
   }
 
   func dial() {
     guard !stopped else { return }
-    isDialling = true
+    if lane == .consensus { route.refresh() }
+    guard let target = lane == .bulk ? route.proven : route.next else { return redial() }
+    (isDialling, dialled) = (true, target.address)
     let bound = NIOLoopBound(self, eventLoop: network.loop)
     let peers = context
     let peer = peer
     let lane = lane
-    let secret = peers.secrets[failures % peers.secrets.count]
+    let secret = peers.secrets[target.failures % peers.secrets.count]
     // TCP_USER_TIMEOUT (18) detects a dead connection in seconds instead of minutes.
     ClientBootstrap(group: network.loop)
       .channelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -84,17 +91,17 @@ final class PeerLink {
             DialledPeer(peers, to: peer, lane: lane, secret: secret, link: link))
         }
       }
-      .connect(host: peer.address.host, port: peer.address.port)
+      .connect(to: target.address)
       .whenFailure { error in
-        bound.value.logFailure("cannot connect: \(Self.describe(error))")
-        bound.value.redial()
+        let reason = (error as? IOError).map { String(cString: strerror($0.errnoCode)) }
+        bound.value.logFailure("cannot connect: \(reason ?? "\(error)")")
+        bound.value.failed(inHandshake: false)
       }
   }
 
-  private static func describe(_ error: any Error) -> String {
-    guard let connection = error as? NIOConnectionError else { return "\(error)" }
-    guard let first = connection.connectionErrors.first?.error else { return "no such host" }
-    return (first as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(first)"
+  private func failed(inHandshake: Bool) {
+    if lane == .consensus, let dialled { route.failed(at: dialled, inHandshake: inHandshake) }
+    redial()
   }
 
   private func redial() {
@@ -110,12 +117,13 @@ final class PeerLink {
   func ready(_ channel: any Channel, _ introduction: PeerIntroduction) {
     self.channel = channel
     backoff = Self.backoffMin
-    lastFailure = ""
+    lastFailures = []
     guard lane == .consensus else {
       let waiting = held
       held = []
       return send(waiting)
     }
+    if let dialled { route.connected(at: dialled) }
     network.learn(PeerAddress(id: peer.id, address: introduction.address), book: introduction.book)
     network.connected.withLock { _ = $0.insert(peer.id) }
     let isEncrypted =
@@ -125,26 +133,18 @@ final class PeerLink {
   }
 
   func closed() {
-    if channel != nil {
-      channel = nil
-      if lane == .bulk { return closedForBulk() }
-      network.connected.withLock { _ = $0.remove(peer.id) }
-      if !stopped { context.log.info("connection to node \(peer.id) closed") }
-    } else {
-      failures += 1
-    }
     attempt = nil
+    guard channel != nil else { return failed(inHandshake: true) }
+    (channel, isDialling) = (nil, false)
+    guard lane == .consensus else { return }
+    network.connected.withLock { _ = $0.remove(peer.id) }
+    if !stopped { context.log.info("connection to node \(peer.id) closed") }
     redial()
   }
 
-  private func closedForBulk() {
-    attempt = nil
-    isDialling = false
-  }
-
   func logFailure(_ reason: String) {
-    guard reason != lastFailure else { return }
-    lastFailure = reason
+    guard !lastFailures.contains(reason) else { return }
+    lastFailures = lastFailures.suffix(7) + [reason]
     context.log.warning("node \(peer.id) at \(peer.address): \(reason)")
   }
 
@@ -197,6 +197,7 @@ final class PeerLink {
 
   func stop() {
     stopped = true
+    route.stop()
     channel?.close(promise: nil)
     attempt?.close(promise: nil)
   }

@@ -42,6 +42,10 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   let connected = Mutex<Set<NodeID>>([])
   /// The last known address of each node; readable from any thread.
   let addresses = Mutex<[NodeID: NodeAddress]>([:])
+  /// A warning for each node whose name does not resolve; readable from any thread.
+  let unresolved = Mutex<[NodeID: String]>([:])
+  /// The nodes from which bulk data has arrived since the last tick.
+  private var bulkSenders: [NodeID] = []
 
   init(context: PeerContext, own: NodeAddress, others: [PeerAddress]) {
     loop = group.next()
@@ -96,9 +100,32 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   /// Records an authenticated peer's address and the peers that it dials.
   func learn(_ speaker: PeerAddress, book others: [PeerAddress]) {
     change { $0.hear(from: speaker, of: others) }
-    links[speaker.id]?.move(to: speaker.address)
-    bulkLinks[speaker.id]?.move(to: speaker.address)
+    guard let link = links[speaker.id], link.peer.address != speaker.address else { return }
+    context.log.notice("node \(speaker.id) moved from \(link.peer.address) to \(speaker.address)")
+    link.route.stop()
+    let route = route(to: speaker)
+    route.inherit(from: link.route)
+    link.move(to: speaker.address, by: route)
+    bulkLinks[speaker.id]?.move(to: speaker.address, by: route)
   }
+
+  /// Records the address from which an authenticated peer has connected.
+  func learn(source: SocketAddress?, of node: NodeID) {
+    if let source { links[node]?.route.accepted(from: source) }
+  }
+
+  private func route(to peer: PeerAddress) -> PeerRoute {
+    PeerRoute(to: peer.address, on: loop) { [unowned self] problem in
+      let warning = problem.map {
+        "the name \(peer.address.host) of node \(peer.id) does not resolve (\($0)): check DNS"
+      }
+      let before = unresolved.withLock { exchange(&$0[peer.id], with: warning) }
+      if let warning, before == nil { context.log.warning("\(warning)") }
+    }
+  }
+
+  /// The warnings about names that do not resolve. Thread-safe.
+  var nameWarnings: [String] { unresolved.withLock { $0.values.sorted() } }
 
   /// Records the peers listed in a rejection.
   func learn(of others: [PeerAddress]) { change { $0.hear(of: others) } }
@@ -132,9 +159,10 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   }
 
   private func addLink(_ peer: PeerAddress) {
-    let link = PeerLink(peer, lane: .consensus, context: context, network: self)
+    let route = route(to: peer)
+    let link = PeerLink(peer, by: route, lane: .consensus, context: context, network: self)
     links[peer.id] = link
-    bulkLinks[peer.id] = PeerLink(peer, lane: .bulk, context: context, network: self)
+    bulkLinks[peer.id] = PeerLink(peer, by: route, lane: .bulk, context: context, network: self)
     if started { link.dial() }
   }
 
@@ -181,6 +209,13 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   func acceptedBulk(_ node: NodeID, _ channel: any Channel) {
     if let old = inboundBulk.updateValue(channel, forKey: node) { old.close(promise: nil) }
   }
+
+  func receivedBulk(from node: NodeID) {
+    if !bulkSenders.contains(node) { bulkSenders.append(node) }
+  }
+
+  /// Returns the nodes from which bulk data has arrived since the last call.
+  func takeBulkSenders() -> [NodeID] { exchange(&bulkSenders, with: []) }
 
   func closed(_ node: NodeID, _ channel: any Channel) {
     if let current = inbound[node], current.channel === channel { inbound[node] = nil }

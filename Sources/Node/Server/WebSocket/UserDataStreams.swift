@@ -128,7 +128,7 @@ final class UserDataStreams {
   func sweep(on connection: WebSocketConnection) {
     if listeners.isEmpty { return }
     // Without a leader this node cannot learn of revocations.
-    guard shared.leaderlessTime < Self.leaderlessTimeout else {
+    guard shared.contact.leaderlessTime < Self.leaderlessTimeout else {
       return connection.closeForLostLeader()
     }
     revokeEnded(numbers, on: connection)

@@ -22,8 +22,8 @@ struct WebSocketUpgrade: Sendable {
     var isStale: () -> Bool
   }
 
-  /// How long a node without a leader still serves connections with `requireLeader`, in microseconds. An election takes
-  /// less.
+  /// How long a node without a leader still serves connections with `requireLeader=true`, in microseconds. An election
+  /// takes less.
   private static let leaderlessMax: Int64 = 1_500_000
 
   let client: ClientService
@@ -37,7 +37,7 @@ struct WebSocketUpgrade: Sendable {
     let protocols = head.headers[canonicalForm: "upgrade"]
     guard protocols.contains(where: { $0.lowercased() == "websocket" }) else { return nil }
     let session: any WebSocketSession
-    let requiresLeader: Bool
+    let requiresLeader: Bool?
     do throws(APIError) {
       let browser = BrowserHeaders(head.headers, path: path)
       guard
@@ -60,7 +60,10 @@ struct WebSocketUpgrade: Sendable {
     guard shared.servesMarketData.load(ordering: .relaxed) else {
       return .rejected(ServiceResponse.catchingUp)
     }
-    let isStale = { [shared] in requiresLeader && shared.leaderlessTime >= Self.leaderlessMax }
+    let isStale = { [contact = shared.contact] in
+      requiresLeader == true && contact.leaderlessTime >= Self.leaderlessMax
+        || requiresLeader != false && contact.isLost
+    }
     guard !isStale() else { return .rejected(ServiceResponse.readFailed) }
     // A WebSocket belongs to a single client even if a proxy opened the connection.
     guard loop.streams.count < WebSocketLimits.connectionsPerLoop, permit.attribute(to: address),
@@ -73,11 +76,11 @@ struct WebSocketUpgrade: Sendable {
   }
 
   /// Reads only this parameter, because a list of streams may exceed the limits of `Parameters`.
-  private static func requiresLeader(_ query: [UInt8]) throws(APIError) -> Bool {
+  private static func requiresLeader(_ query: [UInt8]) throws(APIError) -> Bool? {
     let pair = query.split(separator: UInt8(ascii: "&")).first {
       $0.starts(with: "requireLeader=".utf8)
     }
-    return try Parameters(query: Array(pair ?? [])).flag("requireLeader") ?? false
+    return try Parameters(query: Array(pair ?? [])).flag("requireLeader")
   }
 
   private func session(
