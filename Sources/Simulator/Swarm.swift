@@ -16,9 +16,10 @@ import Wire
 package enum FaultKind: String, CaseIterable, Sendable {
   // Processes and machines
   case crashPower, crashProcess, crashLeader, crashAll, crashAfterOne, shortReigns, pause
-  case pauseLeader
+  case pauseLeader, slowNode
   // The network
   case partition, oneWay, bridge, isolateLeader, isolateClients, clog, loss, duplication, reordering
+  case slowLink
   // Clocks
   case clockJump, clockDrift, allClocks
   // Disks

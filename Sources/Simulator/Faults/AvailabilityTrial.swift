@@ -3,7 +3,7 @@
 //
 // Safety checks cannot detect a cluster that is correct but makes no progress. A trial suspends all
 // other faults and injects one partial (grey) failure. Depending on the failure, clients must be
-// served within a time limit or the leader must keep its role.
+// served within a time limit, the leader must keep or lose its role, or a node must leave service.
 // Invariant: a trial starts and ends with all nodes running, and no other fault occurs during it.
 // Not here: faults whose impact is unlimited (World+Faults).
 
@@ -20,6 +20,10 @@ struct AvailabilityTrial {
     case leaderIsMute
     /// A follower can send messages but not receive them. The leader must not change.
     case followerIsDeaf
+    /// A follower can receive messages but not send them. It must leave service.
+    case followerIsMute
+    /// The leader's link has a long round trip. Another node must take over.
+    case leaderIsSlow
     /// The leader and one follower cannot reach each other. All other links work.
     case bridge
     /// The leader transfers leadership. Another node must lead the next term.
@@ -27,16 +31,13 @@ struct AvailabilityTrial {
     /// All clocks move to an hour behind the log, as when fast clocks are corrected. Clients that
     /// use the exchange's time must still be served.
     case clocksPutRight
-
-    /// Whether the trial checks which node ends up leading. If so, it cannot run with leader
-    /// priorities.
-    var fixesLeader: Bool { self == .followerIsDeaf || self == .handOver }
   }
 
   var kind: Kind
   var commit: Int
   var term: UInt64
   var position: Int
+  var follower: Int
   /// The time after which requests timestamped with the exchange's time must be accepted.
   var settled: Int64
 }
@@ -76,13 +77,19 @@ extension World {
     let others = nodes.filter { $0.position != leader.position && $0.standing == .running }
     let other = chance.pick(others)
     let kinds = AvailabilityTrial.Kind.allCases.filter {
-      swarm.preference.priorities.isEmpty || !$0.fixesLeader
+      mayRun($0, on: boot)
     }
     let kind = chance.pick(kinds)
-    let length = bound + (kind == .clocksPutRight ? 6_000_000 : 0)
+    let length =
+      switch kind {
+      case .clocksPutRight: bound + 6_000_000
+      case .followerIsMute: Int64(5_000_000)
+      case .leaderIsSlow: Int64(15_000_000)
+      default: bound
+      }
     let trial = AvailabilityTrial(
       kind: kind, commit: checker.canonical.count, term: boot.coordinator.term,
-      position: leader.position,
+      position: leader.position, follower: other.position,
       settled: time + bound)
     switch kind {
     case .leaderDiskHangs: leader.machine.diskHangsUntil = time + length + 1_000_000
@@ -93,6 +100,10 @@ extension World {
         nodes.filter { $0.position != other.position && $0.standing == .running }.map {
           ($0.position, other.position)
         }, for: length)
+    case .followerIsMute: cut(nodes.map { (other.position, $0.position) }, for: length)
+    case .leaderIsSlow:
+      leader.machine.link.delay = 75_000
+      later(length) { leader.machine.link.delay = 0 }
     case .bridge:
       cut([(leader.position, other.position), (other.position, leader.position)], for: length)
     case .handOver:
@@ -108,6 +119,21 @@ extension World {
     trialEnds = time + length
     later(length - 1_000) { [unowned self] in if phase == .active { verify(trial) } }
     return length + 2_000_000
+  }
+
+  /// Returns whether the outcome of a trial is determined by its own fault.
+  private func mayRun(_ kind: AvailabilityTrial.Kind, on leader: Boot) -> Bool {
+    switch kind {
+    case .followerIsMute, .leaderIsSlow:
+      // Older binaries send no probes, and the delay must stand out from the network's own.
+      swarm.oldBinaries.isEmpty && swarm.network.delay.upperBound <= 10_000
+        && !leader.coordinator.isExcusedLeader
+    case .followerIsDeaf, .handOver:
+      // Priorities and the slowness of a recent fault would move leadership too.
+      swarm.preference.priorities.isEmpty
+        && nodes.allSatisfy { $0.boot?.coordinator.hasSlowLink != true }
+    default: true
+    }
   }
 
   private func cut(_ ways: [(Int, Int)], for length: Int64) {
@@ -140,6 +166,14 @@ extension World {
     case .followerIsDeaf:
       if term != trial.term || leader?.position != trial.position {
         checker.fail("availability", "a deaf follower unseated the leader of term \(trial.term)")
+      }
+    case .followerIsMute:
+      if nodes[trial.follower].boot?.coordinator.ready == true {
+        checker.fail("availability", "node \(trial.follower + 1) is ready though it cannot send")
+      }
+    case .leaderIsSlow:
+      if leader?.position == trial.position {
+        checker.fail("availability", "node \(trial.position + 1) leads though its link is slow")
       }
     case .handOver:
       if leader?.position == trial.position || term != trial.term + 1 {

@@ -101,6 +101,9 @@ extension World {
       guard let node = randomLiveNode() else { return false }
       return strikeClock(kind, node)
     case .allClocks: return strikeAllClocks()
+    case .slowNode, .slowLink:
+      guard let node = chance.chance(50) ? leader : randomLiveNode() else { return false }
+      return slowDown(node, kind, for: chance.among(2_000_000..<12_000_000))
     default:
       guard let node = randomLiveNode() else { return false }
       return strikeDisk(kind, node)
@@ -192,6 +195,23 @@ extension World {
     for position in node.machine.wakeLag.indices {
       node.machine.wakeLag[position] = chance.pick([0, 0, 500, 5_000])
     }
+  }
+
+  /// Starves a node's CPU, or gives its link a delay or packet loss. The node still responds within its timeouts.
+  func slowDown(_ node: SimNode, _ kind: FaultKind, for length: Int64) -> Bool {
+    let link = node.machine.link
+    guard node.machine.starvation == nil, link.delay == 0, link.lossPercent == 0 else {
+      return false
+    }
+    if kind == .slowNode {
+      node.machine.starvation = (120_000, 170_000)
+    } else if chance.chance(50) {
+      node.machine.link.delay = 75_000
+    } else {
+      node.machine.link.lossPercent = 5
+    }
+    later(length) { (node.machine.starvation, node.machine.link) = (nil, SimNode.Link()) }
+    return true
   }
 
   private var faultLength: Int64 {

@@ -24,6 +24,8 @@ struct SimNetwork {
   var linked: [Bool]
   var clogged: [Int64]
   var lastArrival: [Int64]
+  /// The delay of each link between regions.
+  var distances: [Int64]
   /// The time at which each pair of nodes retries after a rejected handshake.
   var retryAt: [Int64]
   var extraLoss = 0
@@ -42,6 +44,7 @@ struct SimNetwork {
     linked = Array(repeating: false, count: pairs)
     clogged = Array(repeating: 0, count: pairs)
     lastArrival = Array(repeating: 0, count: pairs)
+    distances = Array(repeating: 0, count: pairs)
     retryAt = Array(repeating: 0, count: pairs)
     unreachable = Array(repeating: 0, count: machines)
   }

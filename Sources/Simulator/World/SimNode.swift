@@ -122,6 +122,17 @@ final class SimNode {
     var outdatedFor: Set<Int> = []
   }
 
+  /// The faults of the machine's link, which delay messages as TCP does instead of dropping them.
+  struct Link {
+    /// The extra delay in each direction.
+    var delay: Int64 = 0
+    /// The percentage of messages that wait for a retransmission.
+    var lossPercent = 0
+    /// The limit on outgoing bytes per second, and the time until which the link is busy.
+    var bandwidth: Int64?
+    var busyUntil: Int64 = 0
+  }
+
   /// The machine's clock and latency faults.
   struct Machine {
     var wallOffset: Int64 = 0
@@ -131,6 +142,9 @@ final class SimNode {
     /// The delay after a pause before input from each peer is processed. The last element is for
     /// clients.
     var wakeLag: [Int64] = Array(repeating: 0, count: 17)
+    /// The process stands still for the first `stopped` microseconds of each period, as under a CPU quota.
+    var starvation: (stopped: Int64, period: Int64)?
+    var link = Link()
     var diskSlowness: Int64 = 1
     var diskHangsUntil: Int64 = 0
     /// While set, the state store accepts no writes.

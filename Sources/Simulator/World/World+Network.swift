@@ -45,7 +45,7 @@ extension World {
   }
 
   private func transmit(_ node: SimNode, _ peer: SimNode, _ way: Int, _ message: PeerMessage) {
-    var at = time + network.chance.among(swarm.network.delay)
+    var at = time + network.chance.among(swarm.network.delay) + linkDelay(node, peer, message)
     if network.extraDelay > 0 { at += network.chance.among(0..<network.extraDelay) }
     if network.clogged[way] > time {
       at = max(at, network.clogged[way] + network.chance.among(swarm.network.delay))
@@ -66,6 +66,22 @@ extension World {
     }
     queue.add(at, .deliver, slot, way)
   }
+
+  /// Returns the delay that the two machines' links and the distance between them add to a message.
+  private func linkDelay(_ node: SimNode, _ peer: SimNode, _ message: PeerMessage) -> Int64 {
+    let (near, far) = (node.machine.link, peer.machine.link)
+    var delay = near.delay + far.delay + network.distances[pair(node.position, peer.position)]
+    let loss = near.lossPercent + far.lossPercent
+    if loss > 0, network.chance.chance(loss) { delay += Self.retransmissionTimeout }
+    guard let bandwidth = near.bandwidth else { return delay }
+    var writer = ByteWriter()
+    PeerCodec.encode(message, into: &writer)
+    let sent = max(time, near.busyUntil) + Int64(writer.count) * 1_000_000 / bandwidth
+    node.machine.link.busyUntil = sent
+    return delay + sent - time
+  }
+
+  private static let retransmissionTimeout: Int64 = 200_000
 
   func deliver(_ slot: Int) {
     guard let flight = network.flights[slot].take() else { return }
@@ -224,6 +240,7 @@ extension World {
     case .adminResponse: return "adminResponse"
     case .statusReport: return "news"
     case .repair: return "repair"
+    case .probe: return "probe"
     }
   }
 }

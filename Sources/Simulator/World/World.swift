@@ -128,6 +128,9 @@ package final class World {
       event.kind == .deliver
       ? Int(event.b).quotientAndRemainder(dividingBy: nodes.count) : (0, Int(event.a))
     let node = nodes[to]
+    if let (stopped, period) = node.machine.starvation, time % period < stopped {
+      node.machine.pausedUntil = max(node.machine.pausedUntil, time - time % period + stopped)
+    }
     if node.machine.pausedUntil > time, node.boot != nil {
       // After a pause, connections are read in any order, but each keeps its own message order.
       let lag = event.kind == .deliver ? node.machine.wakeLag[from] : 0
