@@ -120,6 +120,7 @@ tests:
       - {eval_time: 1h, alertname: CastleRestarts}
       - {eval_time: 1h, alertname: CastleElections}
       - {eval_time: 1h, alertname: CastleCutOff}
+      - {eval_time: 1h, alertname: CastlePeerName}
       - {eval_time: 1h, alertname: CastleLagging}
       - {eval_time: 1h, alertname: CastleLogUnderRepair}
       - {eval_time: 1h, alertname: CastleDiskFull}
@@ -358,6 +359,65 @@ tests:
           - exp_labels: {severity: ticket, job: "castle", instance: "n2"}
             exp_annotations: {summary: "n2 is running but not ready."}
 
+  - name: CastleNextFailureStopsTrading with five voters, of which one is slow
+    interval: 15s
+    input_series:
+      - {series: 'castle_voters{job="castle", instance="n1"}', values: "5x120"}
+      - {series: 'castle_is_leader{job="castle", instance="n1"}', values: "1x120"}
+      - {series: 'castle_ready{job="castle", instance="n1"}', values: "1x120"}
+      - {series: 'castle_ready{job="castle", instance="n2"}', values: "1x120"}
+      - {series: 'castle_ready{job="castle", instance="n3"}', values: "0x120"}
+      - {series: 'castle_slow{job="castle", instance="n3", cause="loss"}', values: "1x120"}
+      - {series: 'castle_ready{job="castle", instance="n4"}', values: "1x40 0x80"}
+      - {series: 'castle_ready{job="castle", instance="n5"}', values: "0x120"}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CastleNextFailureStopsTrading}
+      - eval_time: 17m
+        alertname: CastleNextFailureStopsTrading
+        exp_alerts:
+          - exp_labels: {severity: page, job: "castle"}
+            exp_annotations: {summary: "Ready voters: 3. Another failure will stop trading."}
+
+  - name: CastleNodeStale, whose cause changes
+    interval: 15s
+    input_series:
+      - {series: 'castle_ready{job="castle", instance="n2"}', values: "1x4 0x40"}
+      - {series: 'castle_stale{job="castle", instance="n2", cause="delay"}', values: "0x4 1x9 0x30"}
+      - {series: 'castle_stale{job="castle", instance="n2", cause="loss"}', values: "0x14 1x30"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: CastleNodeStale}
+      - eval_time: 3m
+        alertname: CastleNodeStale
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n2", cause: "delay"}
+            exp_annotations: {summary: "n2 is behind the majority and not ready. Likely cause: delay."}
+      - eval_time: 4m
+        alertname: CastleNodeStale
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n2", cause: "loss"}
+            exp_annotations: {summary: "n2 is behind the majority and not ready. Likely cause: loss."}
+      - {eval_time: 6m, alertname: CastleNodeNotReady}
+
+  - name: CastleNodeSlow, whose cause changes
+    interval: 15s
+    input_series:
+      - {series: 'castle_ready{job="castle", instance="n2"}', values: "1x4 0x40"}
+      - {series: 'castle_slow{job="castle", instance="n2", cause="delay"}', values: "0x4 1x9 0x30"}
+      - {series: 'castle_slow{job="castle", instance="n2", cause="loss"}', values: "0x14 1x30"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: CastleNodeSlow}
+      - eval_time: 3m
+        alertname: CastleNodeSlow
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n2", cause: "delay"}
+            exp_annotations: {summary: "n2 is much slower than the other voters and not ready. Likely cause: delay."}
+      - eval_time: 4m
+        alertname: CastleNodeSlow
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n2", cause: "loss"}
+            exp_annotations: {summary: "n2 is much slower than the other voters and not ready. Likely cause: loss."}
+      - {eval_time: 6m, alertname: CastleNodeNotReady}
+
   - name: CastleWrongState
     interval: 15s
     input_series:
@@ -460,6 +520,42 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n2"}
             exp_annotations: {summary: "n2 is connected to only 1 of the voters."}
+
+  - name: CastleCutOff with five voters and a learner
+    interval: 15s
+    input_series:
+      - {series: 'castle_voters{job="castle", instance="n1"}', values: "5x40"}
+      - {series: 'castle_is_learner{job="castle", instance="n1"}', values: "0x40"}
+      - {series: 'castle_peers_connected{job="castle", instance="n1"}', values: "4x40"}
+      - {series: 'castle_voters{job="castle", instance="n2"}', values: "5x40"}
+      - {series: 'castle_is_learner{job="castle", instance="n2"}', values: "0x40"}
+      - {series: 'castle_peers_connected{job="castle", instance="n2"}', values: "3x16 4x24"}
+      - {series: 'castle_voters{job="castle", instance="n6"}', values: "5x40"}
+      - {series: 'castle_is_learner{job="castle", instance="n6"}', values: "1x40"}
+      - {series: 'castle_peers_connected{job="castle", instance="n6"}', values: "5x16 4x24"}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: CastleCutOff
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n2"}
+            exp_annotations: {summary: "n2 is connected to only 3 of the voters."}
+      - eval_time: 8m
+        alertname: CastleCutOff
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n6"}
+            exp_annotations: {summary: "n6 is connected to only 4 of the voters."}
+
+  - name: CastlePeerName
+    interval: 15s
+    input_series:
+      - {series: 'castle_peer_name_unresolved{job="castle", instance="n1", peer="3"}', values: "1x60"}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CastlePeerName}
+      - eval_time: 11m
+        alertname: CastlePeerName
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", instance: "n1", peer: "3"}
+            exp_annotations: {summary: "n1 cannot resolve the name of node 3."}
 
   - name: CastleLagging
     interval: 15s

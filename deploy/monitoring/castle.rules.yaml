@@ -12,9 +12,11 @@ groups:
         annotations:
           summary: "The cluster has no leader, so trading has stopped."
 
-      # Assumes three voters. With five, use "< 4".
+      # A slow voter is not ready, but still counts for a majority. Release 0.5 exports neither castle_slow nor castle_voters.
       - alert: CastleNextFailureStopsTrading
-        expr: sum by (job) (castle_ready unless castle_is_learner == 1) < 3
+        expr: |
+          sum by (job) ((castle_ready + sum without (cause) (castle_slow) or castle_ready) unless castle_is_learner == 1)
+            <= (floor(max by (job) (castle_voters and castle_is_leader == 1) / 2) + 1 or 2 * group by (job) (castle_ready))
         for: 5m
         labels: {severity: page}
         annotations:
@@ -135,11 +137,24 @@ groups:
           summary: "{{ $labels.instance }} is not responding."
 
       - alert: CastleNodeNotReady
-        expr: castle_ready == 0
+        expr: castle_ready == 0 unless ignoring (cause) (castle_stale == 1 or castle_slow == 1)
         for: 2m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} is running but not ready."
+
+      # The cause can change, which must not restart the wait.
+      - alert: CastleNodeStale
+        expr: castle_stale == 1 and ignoring (cause) min_over_time((sum without (cause) (castle_stale))[1m:15s]) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is behind the majority and not ready. Likely cause: {{ $labels.cause }}."
+
+      - alert: CastleNodeSlow
+        expr: castle_slow == 1 and ignoring (cause) min_over_time((sum without (cause) (castle_slow))[1m:15s]) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is much slower than the other voters and not ready. Likely cause: {{ $labels.cause }}."
 
       - alert: CastleWrongState
         expr: castle_fenced == 1 or castle_hash_mismatches > 0
@@ -183,12 +198,20 @@ groups:
         annotations:
           summary: "The Raft term changed {{ $value }} times in 15 minutes."
 
+      # Release 0.5 does not export castle_voters.
       - alert: CastleCutOff
-        expr: castle_peers_connected < 2
+        expr: castle_peers_connected < castle_voters - 1 + castle_is_learner or castle_peers_connected < 2 unless castle_voters
         for: 2m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} is connected to only {{ $value }} of the voters."
+
+      - alert: CastlePeerName
+        expr: castle_peer_name_unresolved == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot resolve the name of node {{ $labels.peer }}."
 
       - alert: CastleLagging
         expr: castle_peer_match_lag > 100000
