@@ -1,6 +1,6 @@
 # Entry points for building, testing and packaging. Most targets run a script in scripts/.
 
-.PHONY: help run test test-all unit test-chain test-web test-upgrade test-packages test-kubernetes deploy-check drill soak check build docs site manifests install deb bench compat sim mutants rules fuzz clean
+.PHONY: help run test test-all unit test-chain test-web test-upgrade test-packages test-kubernetes test-network deploy-check drill soak check build docs site manifests install deb bench compat sim mutants rules fuzz clean
 
 help:
 	@echo "make run            start a local three-node demo with funded accounts and a market maker"
@@ -14,6 +14,7 @@ help:
 	@echo "make test-upgrade   test a rolling upgrade from the last release under load"
 	@echo "make test-packages  test the package, archive, image and library on a clean Debian system"
 	@echo "make test-kubernetes  follow the Kubernetes guide on a real cluster in namespaces; needs root"
+	@echo "make test-network   test packet loss, delays, hung disks, DNS faults and three regions; needs root (ONLY=words)"
 	@echo "make deploy-check   check the files in deploy/; PARTS=\"moto root\" runs the slow checks"
 	@echo "make drill          restore a backup into three new nodes and trade (PLACE=s3://... SECRET=FILE)"
 	@echo "make soak           run for 30 minutes under load with every feature on, killing nodes (MINUTES=n)"
@@ -67,6 +68,9 @@ test-packages:
 
 test-kubernetes:
 	@exec scripts/test-kubernetes.sh $(PARTS)
+
+test-network:
+	@RATE="$(RATE)" exec scripts/network.sh $(if $(ONLY),-k '$(ONLY)')
 
 check:
 	@exec scripts/check.sh
