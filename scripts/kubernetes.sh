@@ -160,6 +160,9 @@ start_worker() {
   ip link add "worker$1" type veth peer name eth0 netns "$child"
   ip link set "worker$1" master workers up
   ip route replace "10.244.$1.0/24" via "10.77.0.1$1"
+  # Services are translated here, so traffic to a pod on the client's own worker must pass here in both directions.
+  ip link set "worker$1" type bridge_slave hairpin on
+  iptables -t nat -A POSTROUTING -s "10.244.$1.0/24" -d "10.244.$1.0/24" -j MASQUERADE
 }
 
 # -- the control plane, DNS, and the service proxy for clients

@@ -84,7 +84,7 @@ build_images() {
   rm -rf "$root" "$work"/{image,old,pause}
 }
 
-all=(bootstrap gitops ingress operations features kustomize)
+all=(bootstrap gitops ingress operations features kustomize regions)
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=("${all[@]}")
 modules=()

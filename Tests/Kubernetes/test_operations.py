@@ -22,14 +22,16 @@ def readers(count):
     return {"enabled": True, "autoscaling": {"enabled": False}, "replicas": count, "resources": SMALL}
 
 
-def metric(castle, name, pod="castle-0"):
-    found = re.search(rf"^{name} (\S+)$", castle.exec("curl", "-s", "127.0.0.1:7081/metrics", pod=pod), re.M)
+def metric(castle, name, pod="castle-0", scheme="http"):
+    text = castle.exec("curl", "-s", "--insecure", f"{scheme}://127.0.0.1:7081/metrics", pod=pod)
+    found = re.search(rf"^{name} (\S+)$", text, re.M)
     return found and float(found[1])
 
 
-def wait_for_backup(castle):
+def wait_for_backup(castle, scheme="http"):
     committed = max(status["commitIndex"] for status in castle.statuses())
-    eventually(120, "the backup is behind", lambda: (metric(castle, "castle_archived_index") or 0) >= committed)
+    eventually(120, "the backup is behind", lambda: (
+        metric(castle, "castle_archived_index", scheme=scheme) or 0) >= committed)
 
 
 class Availability(Worker):
