@@ -184,7 +184,7 @@ extension Consensus {
       ?? false
   }
 
-  /// Returns whether a member has the whole log, or kept up during the last heartbeat interval.
+  /// Returns whether a member has the whole log, or kept up during the last interval.
   func hasCaughtUp(_ i: Int) -> Bool {
     progress[i].state == .replicate && !progress[i].isSuspect
       && (progress[i].match == log.last.index || progress[i].caughtUpIntervals > 0)
@@ -272,15 +272,25 @@ extension Consensus {
     _ = append(next, &out)
   }
 
-  /// The number of consecutive heartbeat intervals that a learner must keep up before promotion.
+  /// The number of consecutive intervals that a learner must keep up before promotion.
   static let intervalsForPromotion = 3
 
-  /// Records which members kept up during the last heartbeat interval.
+  /// Tells the leader its round trip to a member, which is capped at an election timeout.
+  public mutating func learnRoundTrip(to node: NodeID, ticks: Int) {
+    guard role == .leader, let i = position(of: node) else { return }
+    progress[i].roundTrip = min(max(ticks, 0), settings.electionTicks)
+  }
+
+  /// Records which members kept up during the last interval. An interval is that of the heartbeats, plus the
+  /// member's round trip if it needs that: under load, a distant member never has the newest entries.
   mutating func measureIntervals() {
     for i in progress.indices {
-      let keptUp = progress[i].state == .replicate && progress[i].match >= progress[i].intervalLast
+      let isReplicating = progress[i].state == .replicate
+      let keptUp = isReplicating && progress[i].match >= progress[i].intervalLast
+      let end = progress[i].intervalStart + UInt64(settings.heartbeatTicks + progress[i].roundTrip)
+      if isReplicating, !keptUp, now < end { continue }
       progress[i].caughtUpIntervals = keptUp ? progress[i].caughtUpIntervals + 1 : 0
-      progress[i].intervalLast = log.last.index
+      (progress[i].intervalLast, progress[i].intervalStart) = (log.last.index, now)
     }
   }
 }

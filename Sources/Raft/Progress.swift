@@ -47,10 +47,13 @@ struct Progress: Sendable {
   var snapshotAsked: UInt64 = 0
   /// Whether the follower reported that its log is corrupt.
   var isSuspect = false
-  /// The leader's last index one heartbeat interval ago. `caughtUpIntervals` counts the consecutive
+  /// The leader's last index at the tick `intervalStart`. `caughtUpIntervals` counts the consecutive
   /// intervals in which the follower reached it.
   var intervalLast = LogIndex.zero
+  var intervalStart: UInt64 = 0
   var caughtUpIntervals = 0
+  /// The round trip to the follower, in ticks.
+  var roundTrip = 0
   /// The tick at which the pending `LogFetch` for this follower was issued, if any.
   var fetchSince: UInt64?
 

@@ -96,7 +96,7 @@ def test_the_distant_voter_serves_but_does_not_keep_leading(hosts):
 
 
 def test_a_cluster_moves_to_three_regions_without_a_failed_order(hosts):
-    hosts.separate(distances("aaabc", 20, 20))
+    hosts.separate(distances("aaabc", 20, 70))
     with Exchange(hosts, regions="aaabc") as exchange:
         with Load(exchange, exchange.balancer([0, 1, 2]).plain, rate=100) as load:
             new = [exchange.grow(), exchange.grow()]

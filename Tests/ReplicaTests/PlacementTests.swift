@@ -46,9 +46,9 @@ import Testing
     #expect(world.serve(seconds: 15, rate: 100) { world.leader != nil && world.leader !== node })
   }
 
-  @Test(arguments: Slowness.allCases)
-  func `equally slow nodes do not trade places`(fault: Slowness) throws {
-    let world = try World.warm(24) {
+  @Test(arguments: Slowness.allCases, [24, 33, 34] as [UInt64])
+  func `equally slow nodes do not trade places`(fault: Slowness, seed: UInt64) throws {
+    let world = try World.warm(seed) {
       $0.silenceTicks = 100
       $0.electionTicks = 200
     }
@@ -56,8 +56,7 @@ import Testing
     for node in world.nodes { fault.inject(into: node) }
     #expect(
       !world.serve(seconds: 120) { world.nodes.contains { $0.boot?.coordinator.isSlow == true } })
-    // The leader's links carry more messages and so lose more, which costs the one trial.
-    #expect(world.term <= term + (fault == .loss ? 1 : 0))
+    #expect(world.term == term)
   }
 
   @Test func `leadership moves at most once if leading is what makes a node slow`() throws {
@@ -192,6 +191,49 @@ import Testing
     #expect(world.run(upTo: 700_000) { world.leader != nil && world.leader !== leader })
     world.run(2_000_000)
     #expect(world.term == term + 1)
+  }
+
+  @Test(arguments: 48...53 as ClosedRange<UInt64>)
+  func `two of five voters fail over to a distant majority in one term`(seed: UInt64) throws {
+    let world = try World.warm(seed) {
+      ($0.nodes, $0.network.delay) = (5, 100..<200)
+      $0.preference.priorities = [200, 200, 150, 150, 100]
+    }
+    for (a, b) in (0..<25).map({ ($0 / 5, $0 % 5) }) where a / 2 != b / 2 {
+      world.network.distances[world.pair(a, b)] = max(a, b) == 4 ? 35_000 : 10_000
+    }
+    world.run(6_000_000)
+    let term = world.term
+    try #require(world.leader?.position ?? 2 < 2)
+    for node in world.nodes.prefix(2) { world.isolate(node, both: true, for: 5_000_000) }
+    world.run(1_000_000)
+    #expect(world.leader?.position ?? 0 >= 2 && world.term == term + 1)
+  }
+
+  @Test func `a distant preferred voter leads again under load`() throws {
+    let world = try World.warm(54) { $0.preference.priorities = [200, 100, 100] }
+    let node = world.nodes[0]
+    world.network.distances = world.network.distances.map { _ in 35_000 }
+    node.boot?.coordinator.rest(true)
+    world.run(6_000_000)
+    world.serve(seconds: 1, rate: 200)
+    try #require(world.leader !== node)
+    node.boot?.coordinator.rest(false)
+    #expect(world.serve(seconds: 3, rate: 200) { world.leader === node })
+  }
+
+  @Test func `a distant learner is promoted under load`() throws {
+    let world = try World.warm(55) { $0.spares = 1 }
+    let (leader, node) = (try #require(world.leader), try world.startSpare())
+    node.machine.link.delay = 75_000
+    world.run(2_000_000)
+    let boot = try #require(leader.boot)
+    boot.coordinator.changeMembers(
+      .add(node.id, address: "4", promote: true), 1, leader.now(world.time), &boot.effects)
+    #expect(
+      world.serve(seconds: 5, rate: 200) {
+        boot.coordinator.configuration?.isVoter(node.id) == true
+      })
   }
 
   @Test func `a chunk is requested again only once no bytes have arrived for a second`() {
