@@ -342,6 +342,7 @@ def test_only_the_listed_networks_reach_a_regions_voters() -> None:
         assert service["metadata"]["annotations"] == {"private": "true"}
         assert service["spec"]["selector"] == {"statefulset.kubernetes.io/pod-name": name}
         assert service["spec"]["loadBalancerSourceRanges"] == ["10.0.0.0/8"]
+        assert service["spec"]["externalTrafficPolicy"] == "Local"
         assert service["spec"]["loadBalancerClass"] == "own"
     rules = [rule for rule in one(found, "NetworkPolicy")["spec"]["ingress"]
              if rule not in one(render({}), "NetworkPolicy")["spec"]["ingress"]]

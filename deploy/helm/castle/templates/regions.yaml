@@ -15,6 +15,8 @@ spec:
   type: {{ $regions.service.type }}
   {{- if eq $regions.service.type "LoadBalancer" }}
   loadBalancerSourceRanges: {{ toJson $regions.networks }}
+  # Otherwise a stranger who connects to a node port would pass the NetworkPolicy with a worker's address.
+  externalTrafficPolicy: Local
   {{- end }}
   publishNotReadyAddresses: true
   selector: {statefulset.kubernetes.io/pod-name: {{ index . 1 }}}
