@@ -130,6 +130,7 @@ def test_the_chart_passes_lint_and_the_schemas_of_kubernetes(values: dict[str, A
     (in_region("a", primary="d"), "regions.primary is 'd', which is no region of regions.voters; set it to one of a,"),
     (in_region("a", networks=[]), "regions.networks is empty"),
     (in_region("a", networks=["10.0.0.1"]), "/regions/networks/0"),
+    (in_region("a", networks=["10.0.0.0/33"]), "/regions/networks/0"),
     (in_region("a") | {"existingSecret": ""}, "existingSecret is empty"),
     (in_region("b") | {"restore": {"enabled": True, **STORE}}, "restore.enabled is set in the region 'b'"),
     (in_region("a") | {"readers": {"enabled": True}}, "readers.enabled is true"),
