@@ -120,9 +120,9 @@ extension Consensus {
 
   /// Aborts a transfer that has timed out.
   mutating func expireTransfer() {
-    guard let since = leading.transfer?.since,
-      now - since > UInt64(settings.electionTicks + 2 * election.roundTrip)
-    else { return }
+    guard let transfer = leading.transfer else { return }
+    let roundTrip = position(of: transfer.target).map { progress[$0].roundTrip } ?? 0
+    guard now - transfer.since > UInt64(settings.electionTicks + 2 * roundTrip) else { return }
     hit(.transferAborted)
     leading.transfer = nil
     leading.priorityTransferDelay = min(
