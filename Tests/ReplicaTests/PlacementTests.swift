@@ -96,6 +96,42 @@ import Testing
     #expect(world.serve(seconds: 30) { world.leader === node })
   }
 
+  @Test func `a preferred node waits after a long outage, even if its probes arrive first`() throws
+  {
+    let world = try preferring(35)
+    let node = world.nodes[0]
+    world.isolate(node, both: true, for: 10_000_000)
+    world.run(9_000_000)
+    let leader = try #require(world.leader)
+    world.setBlocked(leader.position, node.position, 1)
+    world.run(2_000_000)
+    #expect(leader.boot?.coordinator.avoids(node.id, leader.now(world.time).monotonic) == true)
+    world.setBlocked(leader.position, node.position, -1)
+    #expect(!world.serve(seconds: 3) { world.leader === node })
+    #expect(world.serve(seconds: 5) { world.leader === node })
+  }
+
+  @Test func `a voter that was slow under a slow leader is not blamed for it`() throws {
+    let world = try World.warm(36)
+    let (leader, node) = (try #require(world.leader), world.followers[0])
+    let links = [
+      world.pair(leader.position, node.position), world.pair(node.position, leader.position),
+    ]
+    for link in links { world.network.distances[link] = 200_000 }
+    #expect(world.serve(seconds: 15) { world.unready == [node.id] })
+    Slowness.delay.inject(into: leader)
+    #expect(world.serve(seconds: 15) { world.leader != nil && world.leader !== leader })
+    Slowness.heal(leader)
+    for link in links { world.network.distances[link] = 0 }
+    world.run(60_000_000)
+    let next = try #require(world.leader)
+    if next === node { try transfer(world, to: leader) }
+    Slowness.delay.inject(into: node)
+    #expect(world.run(upTo: 15_000_000) { world.unready == [node.id] })
+    Slowness.heal(node)
+    #expect(world.run(upTo: 32_000_000) { world.unready.isEmpty })
+  }
+
   @Test func `draining the preferred node is no failure, and keeps it from leading`() throws {
     let world = try preferring(28)
     let node = world.nodes[0]

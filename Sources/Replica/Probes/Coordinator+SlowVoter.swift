@@ -36,6 +36,14 @@ extension Coordinator {
     health.probes.peers.all[i].wasSlow.fail(now)
   }
 
+  /// Releases the slow voter, and forgets that it was slow.
+  mutating func pardonSlowVoter(_ now: Int64) {
+    if let slow = health.probes.slowVoter.node, let i = health.probes.peers.position(of: slow) {
+      health.probes.peers.all[i].wasSlow = Backoff()
+    }
+    setSlowVoter(nil, now)
+  }
+
   /// On the leader, selects or releases the slow voter.
   mutating func watchSlowVoter(_ configuration: Configuration, _ now: Int64) {
     if let slow = health.probes.slowVoter.node, let i = health.probes.peers.position(of: slow) {

@@ -36,7 +36,7 @@ struct PeerProbes {
   }
 
   /// The delay of a response that counts as an interruption.
-  private static let interruption: Int64 = 400_000
+  static let interruption: Int64 = 400_000
 
   var all: [Peer] = []
 
