@@ -119,7 +119,10 @@ class Regions:
 
 
 class RoamingTrader(Trader):
-    """Moves to the next region after a failure, as a balancer would make it."""
+    """Moves to the next region after a failure, as a balancer would make it.
+
+    A balancer also tries the next region if a connection is refused, because no order has been sent yet.
+    """
 
     def __init__(self, regions, *arguments):
         super().__init__(regions.b, *arguments)
@@ -137,12 +140,14 @@ class RoamingTrader(Trader):
         else:
             super().connect(next(self.addresses))
 
-    def place(self):
+    def place(self, attempts=2):
         try:
             super().place()
-        except Refused:
+        except Refused as failure:
             self.move()
-            raise
+            if attempts == 1 or not isinstance(failure.__cause__, ConnectionRefusedError):
+                raise
+            self.place(attempts - 1)
 
 
 class GlobalMarket(Market):
