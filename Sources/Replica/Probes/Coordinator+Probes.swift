@@ -21,7 +21,7 @@ struct Probes {
   var causes = LagCauses()
   /// This node's round trip to a majority of the voters.
   fileprivate(set) var toMajority = Latency.unknown
-  /// What this node tells its peers.
+  /// The measurements that this node sends in its probes.
   fileprivate(set) var report = Probe.Report()
   /// When this node began to send probes, and when it last did.
   fileprivate var startedAt: Int64?
@@ -43,7 +43,7 @@ extension Coordinator {
   /// The length of a tick, in microseconds.
   private static let tick: Int64 = 10_000
 
-  /// Returns whether this node and `peer` both know probes. They came with the release that added this version.
+  /// Returns whether this node and `peer` both support probes. Every binary that supports `boundedWork` does.
   func probes(_ peer: NodeID) -> Bool {
     settings.newestBehaviour >= Behaviour.boundedWork
       && (peer == identity.id || peers.handshake(of: peer)?.applies(Behaviour.boundedWork) == true)
@@ -62,8 +62,8 @@ extension Coordinator {
       applied: appliedIndex, stored: min(applied.stored, consensus.durableIndex.value),
       since: start, interval: Probe.interval(amongVoters: configuration.isVoter(identity.id)), now)
     guard isDue || health.probes.staleness.state != .current else { return }
-    // A voter that is not heard counts as current, or a node that hears nobody would never be stale. Of an even
-    // number of voters, half are enough, so that one of two can be stale.
+    // A voter without a recent report counts as current. Otherwise an isolated node would never be stale. With an
+    // even number of voters, half stand in for the majority, so that one of two voters can be stale.
     let majority = configuration.lowestOfMajority(orHalf: true) {
       $0 == identity.id
         ? health.probes.staleness.age : health.probes.peers.report(of: $0, now)?.staleness ?? 0
@@ -95,7 +95,7 @@ extension Coordinator {
     leaderChanged(from: last?.id, to: leader, now)
   }
 
-  /// Measures against this node's own commit index if no leader will tell it one.
+  /// Sets the index that this node must reach if it is the leader, or if the leader does not support probes.
   private mutating func expectOwnCommit(_ now: Int64) {
     guard let leader = consensus.leader else { return }
     if !probes(leader) {

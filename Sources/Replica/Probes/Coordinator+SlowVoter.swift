@@ -60,7 +60,7 @@ extension Coordinator {
       return
     }
     let others = applyTail(ofMajority: configuration, without: slow, now)
-    // A voter that is silent is out of service anyway, and must not keep the place from another.
+    // A voter that sends no reports is unready anyway. Releasing it lets another voter be selected as slow.
     guard configuration.isVoter(slow), others != Latency.never,
       let i = health.probes.peers.position(of: slow),
       let tail = health.probes.peers.all[i].report(now)?.applyTail

@@ -14,7 +14,7 @@ public struct Probe: Hashable, Sendable {
     case none, drain, manual
   }
 
-  /// What the sender has measured.
+  /// The sender's staleness and latencies.
   struct Report: Hashable {
     /// The age of the sender's data.
     var staleness: Int64 = 0

@@ -4,7 +4,7 @@
 // new as the probe. Whatever stops the probe, the response or the entries therefore makes the data age, even on an idle
 // cluster.
 //
-// Invariant: a node is stale only relative to the majority, so the freshest node that hears a majority never is.
+// Invariant: a node is stale only relative to the majority, so of a connected majority, the freshest node never is.
 // Not here: sending probes (Coordinator+Probes), and naming the cause (Coordinator+Lag).
 
 /// The age of this node's data. Times are in monotonic microseconds.
