@@ -8,36 +8,31 @@ extension AdminService {
   /// Returns the labelled gauges. Only the leader knows the peers' replication progress.
   func peerLines(_ status: ReplicaStatus) -> String {
     let connected = peers.connected.withLock { $0 }
-    var out = ""
-    func head(_ name: String, _ help: String) {
-      out += "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) gauge\n"
+    let states = status.members.compactMap { member in
+      member.replication.map { ("peer=\"\(member.member.id)\",state=\"\($0.rawValue)\"", "1") }
     }
-    head("build_info", "Always 1; the label is the binary's version.")
-    out += "castle_build_info{version=\"\(ProductVersion.current)\"} 1\n"
-    head("role", "Always 1; the label is the node's Raft role.")
-    out += "castle_role{role=\"\(status.role.rawValue)\"} 1\n"
-    head("peer_connected", "1 if this node can send to the peer.")
-    for peer in status.peers {
-      let isConnected = connected.contains(peer.id)
-      out += "castle_peer_connected{peer=\"\(peer.id)\"} \(isConnected ? 1 : 0)\n"
+    let lags = status.peers.compactMap { peer in
+      peer.match.map {
+        ("peer=\"\(peer.id)\"", "\(status.lastIndex > $0 ? status.lastIndex - $0 : 0)")
+      }
     }
-    let sending = status.members.compactMap { member in
-      member.replication.map { (member.member.id, $0.rawValue) }
-    }
-    if !sending.isEmpty {
-      head("peer_state", "Always 1; the label is the peer's replication state.")
-    }
-    for (id, state) in sending {
-      out += "castle_peer_state{peer=\"\(id)\",state=\"\(state)\"} 1\n"
-    }
-    let matches = status.peers.compactMap { peer in peer.match.map { (peer.id, $0) } }
-    guard !matches.isEmpty else { return out }
-    head("peer_match_lag", "Entries by which the peer's log lags the leader's.")
-    for (id, match) in matches {
-      let lag = status.lastIndex > match ? status.lastIndex - match : 0
-      out += "castle_peer_match_lag{peer=\"\(id)\"} \(lag)\n"
-    }
-    return out
+    let gauges: [(name: String, help: String, values: [(String, String)])] = [
+      (
+        "build_info", "Always 1; the label is the binary's version.",
+        [("version=\"\(ProductVersion.current)\"", "1")]
+      ),
+      (
+        "role", "Always 1; the label is the node's Raft role.",
+        [("role=\"\(status.role.rawValue)\"", "1")]
+      ),
+      (
+        "peer_connected", "1 if this node can send to the peer.",
+        status.peers.map { ("peer=\"\($0.id)\"", connected.contains($0.id) ? "1" : "0") }
+      ),
+      ("peer_state", "Always 1; the label is the peer's replication state.", states),
+      ("peer_match_lag", "Entries by which the peer's log lags the leader's.", lags),
+    ]
+    return gauges.map { Metrics.gauge($0.name, $0.help, $0.values) }.joined()
   }
 
   /// Returns the gauges that show a stale or slow node, and the link behind it.
