@@ -235,7 +235,7 @@ struct NodeFiles {
     }
     if let interval = Drills.hashInterval() { replica.hashInterval = UInt64(interval) }
     if let timeout = Drills.readerMilliseconds() {
-      replica.readReplicaTimeoutTicks = timeout * 1000 / Int(CoreThread.tick)
+      replica.readReplicaTimeoutTicks = timeout * 1000 / Int(Coordinator.tickInterval)
     }
     replica.newestBehaviour = Drills.newestBehaviour()
     replica.mayBootstrap = settings.mayBootstrap && genesis.mayBootstrap
@@ -262,12 +262,13 @@ struct NodeFiles {
 
   private static func consensus(_ settings: NodeSettings) -> Settings {
     let absence = Drills.absenceMilliseconds() ?? 600_000
-    let silenceTicks = settings.election.leaderTimeoutMilliseconds * 1000 / Int(CoreThread.tick)
+    let silenceTicks =
+      settings.election.leaderTimeoutMilliseconds * 1000 / Int(Coordinator.tickInterval)
     return Settings(
       electionTicks: max(40, 2 * silenceTicks), silenceTicks: silenceTicks,
       entriesPerAppendMax: 64, bytesPerAppendMax: PeerCodec.chunkBytesMax, inflightAppendsMax: 64,
       windowBytesMax: Drills.keptBytes().map { max($0, 256 << 10) } ?? 64 << 20,
       priority: settings.election.priority,
-      logRetentionTicks: max(1, absence * 1000 / Int(CoreThread.tick)))
+      logRetentionTicks: max(1, absence * 1000 / Int(Coordinator.tickInterval)))
   }
 }

@@ -35,8 +35,15 @@ enum Quorum {
   }
 
   static func reached(of voters: [Member], _ value: (NodeID) -> UInt64) -> UInt64 {
+    descending(voters, value)[voters.count / 2]
+  }
+
+  /// Returns the voters' values from the largest to the smallest, followed by zeros.
+  fileprivate static func descending<Value: BinaryInteger>(
+    _ voters: [Member], _ value: (NodeID) -> Value
+  ) -> InlineArray<7, Value> {
     precondition(!voters.isEmpty && voters.count <= Configuration.votersMax)
-    var sorted = InlineArray<7, UInt64>(repeating: 0)
+    var sorted = InlineArray<7, Value>(repeating: 0)
     for i in 0..<voters.count {
       let new = value(voters[i].id)
       var k = i
@@ -46,7 +53,7 @@ enum Quorum {
       }
       sorted[k] = new
     }
-    return sorted[voters.count / 2]
+    return sorted
   }
 
   /// Returns whether a quorum satisfies `test`. It counts voters directly, so it also serves as an
@@ -66,5 +73,12 @@ enum Quorum {
   static func result(_ configuration: Configuration, _ votes: Votes) -> VoteResult {
     if holds(configuration, { votes.of($0) == true }) { return .won }
     return holds(configuration, { votes.of($0) != false }) ? .pending : .lost
+  }
+}
+
+extension Configuration {
+  /// Returns the lowest value that a majority of the voters does not exceed, or with `orHalf` at least half of them.
+  public func lowestOfMajority(orHalf: Bool = false, _ value: (NodeID) -> Int64) -> Int64 {
+    Quorum.descending(voters, value)[(voters.count - (orHalf ? 0 : 1)) / 2]
   }
 }

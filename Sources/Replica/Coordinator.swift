@@ -153,7 +153,10 @@ public struct Coordinator: ~Copyable {
 
   // MARK: Inputs
 
-  /// Advances timers and then flushes. Call it every 10 ms.
+  /// The time between two calls of `tick`, in microseconds.
+  public static let tickInterval: Int64 = 10_000
+
+  /// Advances timers and then flushes. Call it every `tickInterval`.
   public mutating func tick(_ now: Moment, _ effects: inout Effects) {
     clock.advance(now, leading: consensus.role == .leader)
     startAdmission(now, &effects)

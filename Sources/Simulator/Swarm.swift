@@ -92,7 +92,7 @@ struct Swarm {
   /// The number of spare nodes that may join later.
   var spares = 0
   // Raft and Replica
-  var tick: Int64 = 10_000
+  var tick = Coordinator.tickInterval
   var heartbeatTicks = 5
   var electionTicks = 40
   var silenceTicks = Int.max

@@ -18,9 +18,6 @@ import Wire
 
 /// The thread that owns the Coordinator.
 final class CoreThread: @unchecked Sendable {  // used by its own thread only, after `init`
-  /// Microseconds between two ticks of the replica.
-  static let tick: Int64 = 10_000
-
   var coordinator: Coordinator
   let queues: NodeQueues
   let shared: NodeShared
@@ -96,7 +93,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   /// they would count as the leader's silence.
   private func postTick(due: NIODeadline = .now()) {
     guard running != nil else { return }
-    let next = max(due + .microseconds(Self.tick), .now() + .microseconds(Self.tick / 2))
+    let interval = Coordinator.tickInterval
+    let next = max(due + .microseconds(interval), .now() + .microseconds(interval / 2))
     peers.loop.scheduleTask(deadline: next) { [self] in postTick(due: next) }
     queues.core.post(.tick)
   }

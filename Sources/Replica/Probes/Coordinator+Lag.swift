@@ -79,10 +79,10 @@ extension Coordinator {
     guard let leader = isStale ? consensus.leader : health.probes.leader?.id else {
       return .blocked
     }
-    if let i = health.probes.peers.position(of: leader) {
-      guard health.probes.peers.all[i].hasResponded(since: now - 1_000_000) else { return .blocked }
-      if health.probes.peers.all[i].roundTrip(now).best >= half { return .delay }
-      if explains(health.probes.peers.all[i].roundTrips) { return .loss }
+    if let link = health.probes.peers[leader] {
+      guard link.hasResponded(since: now - 1_000_000) else { return .blocked }
+      if link.roundTrip(now).best >= half { return .delay }
+      if explains(link.roundTrips) { return .loss }
     }
     return storeStalls || isStale && appliedIndex == commitIndex && storedIndex < appliedIndex
       ? .store : .backlog

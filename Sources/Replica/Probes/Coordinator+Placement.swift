@@ -71,14 +71,14 @@ extension Coordinator {
       placement.isExcused =
         health.probes.slowVoter.node == identity.id
         || voters.contains { own.isMuchSlower(than: latency(of: $0.id)) }
-    } else if reason == .none, let last, let i = health.probes.peers.position(of: last) {
+    } else if reason == .none, let last, health.probes.peers[last] != nil {
       placement.isExcused =
         latency(of: last) != .unknown && latency(of: last).isMuchSlower(than: own)
       // A voter may only have seemed slow because its leader was.
       if placement.isExcused { pardonSlowVoter(now) }
       // Yielding to a preferred voter is no failure.
       if consensus.priority(of: leader) <= consensus.priority(of: last) {
-        health.probes.peers.all[i].lostLeadership.fail(now)
+        health.probes.peers[last]?.lostLeadership.fail(now)
       }
     }
     health.probes.placement = placement
@@ -93,16 +93,14 @@ extension Coordinator {
   /// Returns whether priority alone must not move leadership to a member.
   func avoids(_ peer: NodeID, _ now: Int64) -> Bool {
     if health.probes.placement.isManual { return true }
-    guard let i = health.probes.peers.position(of: peer) else { return false }
-    let backoff = health.probes.peers.all[i].lostLeadership
-    let stableSince = max(backoff.failedAt, health.probes.peers.all[i].interruptedAt)
+    guard let measured = health.probes.peers[peer] else { return false }
+    let backoff = measured.lostLeadership
+    let stableSince = max(backoff.failedAt, measured.interruptedAt)
     if now - stableSince < backoff.delay(first: LeaderPlacement.firstDelay, now) { return true }
     guard probes(peer) else { return false }
     // An interruption is recorded only when it ends, and the member's own probes can arrive first.
-    guard health.probes.peers.all[i].hasResponded(since: now - PeerProbes.interruption) else {
-      return true
-    }
-    let theirs = health.probes.peers.all[i].report(now)?.toMajority ?? .unknown
+    guard measured.hasResponded(since: now - PeerProbes.interruption) else { return true }
+    let theirs = measured.report(now)?.toMajority ?? .unknown
     return theirs.isMuchSlower(than: health.probes.toMajority)
   }
 

@@ -40,9 +40,6 @@ struct Probes {
 }
 
 extension Coordinator {
-  /// The length of a tick, in microseconds.
-  private static let tick: Int64 = 10_000
-
   /// Returns whether this node and `peer` both support probes. Every binary that supports `boundedWork` does.
   func probes(_ peer: NodeID) -> Bool {
     settings.newestBehaviour >= Behaviour.boundedWork
@@ -80,7 +77,7 @@ extension Coordinator {
   }
 
   private static func isDue(_ last: Int64?, _ interval: Int64, _ now: Int64) -> Bool {
-    last.map { now - $0 >= interval - tick / 2 } ?? true
+    last.map { now - $0 >= interval - tickInterval / 2 } ?? true
   }
 
   private mutating func followLeader(_ now: Int64) {
@@ -119,8 +116,8 @@ extension Coordinator {
       let peer = health.probes.peers.all[i].id
       let best = health.probes.peers.all[i].roundTrip(now).best
       guard best != Latency.never else { continue }
-      consensus.learnRoundTrip(to: peer, ticks: Int(best / Self.tick))
-      if configuration.isVoter(peer) { longest = max(longest, Int(best / Self.tick)) }
+      consensus.learnRoundTrip(to: peer, ticks: Int(best / Self.tickInterval))
+      if configuration.isVoter(peer) { longest = max(longest, Int(best / Self.tickInterval)) }
     }
     consensus.learnRoundTrip(ticks: longest)
     health.probes.toMajority = toMajority

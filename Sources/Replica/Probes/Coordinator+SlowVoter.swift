@@ -32,23 +32,18 @@ extension Coordinator {
     guard node != health.probes.slowVoter.node else { return }
     health.probes.slowVoter = SlowVoter(node: node)
     updateLagCause(now)
-    guard let node, let i = health.probes.peers.position(of: node) else { return }
-    health.probes.peers.all[i].wasSlow.fail(now)
+    if let node { health.probes.peers[node]?.wasSlow.fail(now) }
   }
 
   /// Releases the slow voter, and forgets that it was slow.
   mutating func pardonSlowVoter(_ now: Int64) {
-    if let slow = health.probes.slowVoter.node, let i = health.probes.peers.position(of: slow) {
-      health.probes.peers.all[i].wasSlow = Backoff()
-    }
+    if let slow = health.probes.slowVoter.node { health.probes.peers[slow]?.wasSlow = Backoff() }
     setSlowVoter(nil, now)
   }
 
   /// On the leader, selects or releases the slow voter.
   mutating func watchSlowVoter(_ configuration: Configuration, _ now: Int64) {
-    if let slow = health.probes.slowVoter.node, let i = health.probes.peers.position(of: slow) {
-      health.probes.peers.all[i].wasSlow.prolong(now)
-    }
+    if let slow = health.probes.slowVoter.node { health.probes.peers[slow]?.wasSlow.prolong(now) }
     guard consensus.role == .leader else { return }
     let since = health.probes.slowVoter.since ?? now
     health.probes.slowVoter.since = since
@@ -62,10 +57,9 @@ extension Coordinator {
     let others = applyTail(ofMajority: configuration, without: slow, now)
     // A voter that sends no reports is unready anyway. Releasing it lets another voter be selected as slow.
     guard configuration.isVoter(slow), others != Latency.never,
-      let i = health.probes.peers.position(of: slow),
-      let tail = health.probes.peers.all[i].report(now)?.applyTail
+      let peer = health.probes.peers[slow], let tail = peer.report(now)?.applyTail
     else { return setSlowVoter(nil, now) }
-    let delay = health.probes.peers.all[i].wasSlow.delay(first: SlowVoter.firstDelay, now)
+    let delay = peer.wasSlow.delay(first: SlowVoter.firstDelay, now)
     if tail != Latency.never, Latency.isMuchLonger(tail: tail, than: others) {
       health.probes.slowVoter.restartTimer()
     } else if tail == Latency.never || now - since >= delay {

@@ -40,14 +40,20 @@ struct PeerProbes {
 
   var all: [Peer] = []
 
-  func position(of node: NodeID) -> Int? { all.firstIndex { $0.id == node } }
+  /// The member with this ID. An assignment changes only a member that is tracked.
+  subscript(node: NodeID) -> Peer? {
+    get { all.first { $0.id == node } }
+    set { if let i = position(of: node), let newValue { all[i] = newValue } }
+  }
+
+  private func position(of node: NodeID) -> Int? { all.firstIndex { $0.id == node } }
 
   func roundTrip(to node: NodeID, _ now: Int64) -> Latency {
-    position(of: node).map { all[$0].roundTrip(now) } ?? .unknown
+    self[node]?.roundTrip(now) ?? .unknown
   }
 
   func report(of node: NodeID, _ now: Int64) -> Probe.Report? {
-    position(of: node).flatMap { all[$0].report(now) }
+    self[node]?.report(now)
   }
 
   /// Tracks the members that `own` probes. Members without a vote do not probe each other.
@@ -80,20 +86,5 @@ struct PeerProbes {
     if longest >= Self.interruption { all[i].interruptedAt = now }
     all[i].response = (probe.sentAt, now)
     return true
-  }
-}
-
-extension Configuration {
-  /// Returns the lowest value that a majority of the voters does not exceed, or with `orHalf` at least half of them.
-  func lowestOfMajority(orHalf: Bool = false, _ value: (NodeID) -> Int64) -> Int64 {
-    var sorted = InlineArray<7, Int64>(repeating: .max)
-    for count in voters.indices {
-      var (new, i) = (value(voters[count].id), 0)
-      while i <= count {
-        if new < sorted[i] { swap(&new, &sorted[i]) }
-        i += 1
-      }
-    }
-    return sorted[(voters.count - (orHalf ? 1 : 0)) / 2]
   }
 }
