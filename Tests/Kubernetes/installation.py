@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import subprocess
 import time
 
@@ -138,6 +139,19 @@ class Installation:
 
     def lose_volumes(self, *pods):
         self.kubectl("delete", *(f"pvc/data-{pod}" for pod in pods), *(f"pod/{pod}" for pod in pods))
+
+    def pause(self, pod):
+        self.exec("touch", "/var/lib/castle/pause", pod=pod)
+        self.kubectl("delete", "pod", pod)
+        self.wait_log(pod, "paused for maintenance")
+
+    def force_new_cluster(self, pod, node):
+        """Makes the node of a paused pod the only voter, and admits the other pods."""
+        recover = ["exctl", "recover", "force-new-cluster", "--data-dir", f"/var/lib/castle/node{node}"]
+        phrase = re.search(r"Type '(.*)' to go on", self.try_exec(*recover, pod=pod).stdout)[1]
+        self.exec(*recover, "--confirm", phrase, pod=pod)
+        self.exec("rm", "/var/lib/castle/pause", pod=pod)
+        self.exec("/etc/castle/join.py", pod=pod)
 
     def expect_refusal(self, contents=()):
         """Checks that no pod starts a node, and that each one names the remedy."""

@@ -202,16 +202,9 @@ def test_a_restore_leaves_a_running_exchange_alone(castle, market):
 def test_recover_from_two_lost_volumes(castle, market, prometheus):
     # Without load, the survivor has every acknowledged order.
     castle.lose_volumes("castle-0", "castle-2")
-    survivor = {"pod": "castle-1"}
-    castle.exec("touch", "/var/lib/castle/pause", **survivor)
-    castle.kubectl("delete", "pod", "castle-1")
-    castle.wait_log("castle-1", "paused for maintenance")
+    castle.pause("castle-1")
     prometheus.wait_alert("CastleNoLeader")
-    recover = ["exctl", "recover", "force-new-cluster", "--data-dir", "/var/lib/castle/node5"]
-    phrase = re.search(r"Type '(.*)' to go on", castle.try_exec(*recover, **survivor).stdout)[1]
-    castle.exec(*recover, "--confirm", phrase, **survivor)
-    castle.exec("rm", "/var/lib/castle/pause", **survivor)
-    castle.exec("/etc/castle/join.py", **survivor)
+    castle.force_new_cluster("castle-1", 5)
     castle.kubectl("rollout", "restart", "deployment/castle-readers")
     castle.kubectl("rollout", "status", "--timeout=5m", "deployment/castle-readers")
     castle.wait_ready()

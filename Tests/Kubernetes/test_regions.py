@@ -256,6 +256,20 @@ def test_replace_a_lost_volume(castle, market):
     assert kept == others and new > max(*others, lost)
 
 
+def test_recover_from_the_loss_of_two_regions(castle, market):
+    # Without load, the survivor has every acknowledged order.
+    *_, survivor = castle.ids()
+    castle.delete(castle.a, castle.b)
+    for release in (castle.a, castle.b):
+        castle.create(release)
+        castle.install(release)
+    castle.c.pause("castle-0")
+    castle.c.force_new_cluster("castle-0", survivor)
+    assert castle.ids()[-1] == survivor
+    with market.trading():
+        pass
+
+
 def test_the_backup_of_one_region_keeps_all_from_founding_an_exchange_until_it_is_restored(castle, market):
     exchange = castle.statuses()[0]["exchangeId"]
     wait_for_backup(castle.b, scheme="https" if castle.issuer else "http")
