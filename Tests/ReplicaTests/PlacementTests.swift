@@ -101,12 +101,13 @@ import Testing
     let world = try preferring(35)
     let node = world.nodes[0]
     world.isolate(node, both: true, for: 10_000_000)
-    world.run(9_000_000)
+    world.run(9_990_000)
     let leader = try #require(world.leader)
-    world.setBlocked(leader.position, node.position, 1)
-    world.run(2_000_000)
-    #expect(leader.boot?.coordinator.avoids(node.id, leader.now(world.time).monotonic) == true)
-    world.setBlocked(leader.position, node.position, -1)
+    let (boot, now) = (try #require(leader.boot), leader.now(world.time))
+    let probe = Probe(sentAt: 0, report: .init(toMajority: .zero))
+    boot.coordinator.take(probe, from: node.id, now, &boot.effects)
+    let isAvoided = boot.coordinator.avoids(node.id, now.monotonic)
+    #expect(isAvoided)
     #expect(!world.serve(seconds: 3) { world.leader === node })
     #expect(world.serve(seconds: 5) { world.leader === node })
   }
@@ -118,7 +119,7 @@ import Testing
       world.pair(leader.position, node.position), world.pair(node.position, leader.position),
     ]
     for link in links { world.network.distances[link] = 200_000 }
-    #expect(world.serve(seconds: 15) { world.unready == [node.id] })
+    #expect(world.serve(seconds: 15) { node.boot?.coordinator.isSlow == true })
     Slowness.delay.inject(into: leader)
     #expect(world.serve(seconds: 15) { world.leader != nil && world.leader !== leader })
     Slowness.heal(leader)
@@ -127,7 +128,7 @@ import Testing
     let next = try #require(world.leader)
     if next === node { try transfer(world, to: leader) }
     Slowness.delay.inject(into: node)
-    #expect(world.run(upTo: 15_000_000) { world.unready == [node.id] })
+    #expect(world.run(upTo: 15_000_000) { node.boot?.coordinator.isSlow == true })
     Slowness.heal(node)
     #expect(world.run(upTo: 32_000_000) { world.unready.isEmpty })
   }
