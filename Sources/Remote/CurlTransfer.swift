@@ -89,6 +89,8 @@ final class CurlTransfer {
     // libcurl reads 0 as "no timeout".
     set(CURLOPT_TIMEOUT_MS, max(1, Int(request.seconds * 1000)))
     set(CURLOPT_CONNECTTIMEOUT_MS, max(1, Int(request.connectSeconds * 1000)))
+    // By default, retries would use the old address of a restarted pod for a minute.
+    set(CURLOPT_DNS_CACHE_TIMEOUT, 1)
     if !request.reusesConnection {
       set(CURLOPT_FRESH_CONNECT, 1)
       set(CURLOPT_FORBID_REUSE, 1)

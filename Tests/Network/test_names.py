@@ -1,10 +1,12 @@
 """No state of the name service separates nodes that can resolve each other, or that know a working address."""
 
+import threading
+
 import pytest
 
 from castle import until
-from exchange import Exchange
-from hosts import peer_address
+from exchange import ADMIN, Exchange
+from hosts import front_address, peer_address
 from name_server import SILENT, UNKNOWN, name
 
 
@@ -44,3 +46,11 @@ def test_the_warning_ends_when_the_name_resolves_again(hosts):
         assert exchange.metrics(0)['castle_peer_name_unresolved{peer="2"}'] == 1
         hosts.heal()
         until(15, "the warning stays", lambda: not exchange.told(0)["warnings"], pause=0.2)
+
+
+def test_exctl_follows_a_name_to_its_new_address(hosts):
+    with Exchange(hosts) as exchange:
+        hosts.names.faults[0] = "10.88.9.2"
+        threading.Timer(2, hosts.names.faults.update, [{0: front_address(0)}]).start()
+        code, said = exchange.shell(f"exctl health --wait 15 --admin-urls http://{name(0)}:{ADMIN}")
+        assert code == 0, said
