@@ -120,8 +120,12 @@ class Installation:
         self.wait_ready()
 
     def statuses(self):
-        """Returns the voters' statuses, in the order of the pods."""
-        return self.exctl("status")[:3]
+        """Returns the voters' statuses, in the order of the pods. DNS keeps a pod's old address for 30 seconds."""
+        def reached():
+            statuses = self.exctl("status")[:3]
+            return all("id" in status for status in statuses) and statuses
+
+        return eventually(45, "a voter does not respond", reached)
 
     def leader(self):
         status, = (status for status in self.statuses() if status.get("role") == "leader")
