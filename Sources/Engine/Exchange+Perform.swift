@@ -91,11 +91,6 @@ extension Exchange {
     users.reapplyErasure(id, stamp, &funds, &shared, &events)
   }
 
-  /// Prepares a restored or recovered state, which may lack the old cluster's last entries.
-  package mutating func resumeAfterRestore(stamp: Int64, _ events: inout EventBatch) {
-    funds.holdWaitingDeposits(stamp, users, symbols, &shared, &events)
-  }
-
   // MARK: Cancels
 
   /// Authorises a cancel sent with a session or the admin token, and returns the index of the orders' account.

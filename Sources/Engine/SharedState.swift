@@ -13,6 +13,11 @@ struct SharedState: ~Copyable {
   var accounts: AccountTable
   var ledger = Ledger()
   var settings = ExchangeSettings()
+  var restore = Restore.none
+  /// The next execution id, or 0 if the cluster was never restored.
+  var nextExecution: Int64 = 0
+  /// A copy of `UserTable.ids`.
+  var userIDs = SerialIDs()
   /// The hash of the fee schedule's row, or 0. Proposals use it to detect a change.
   var feeScheduleHash: UInt128 = 0
   var writer = RowWriter()

@@ -32,6 +32,7 @@ public struct Catalog: Sendable {
     var discount = DiscountSettings.none
     var behaviour = Behaviour.first
     var disabledFeatures: Features = []
+    var restore = Restore.none
   }
 
   /// Every request copies the catalog several times, which must cost only one reference.
@@ -60,6 +61,8 @@ public struct Catalog: Sendable {
   public var behaviour: UInt32 { shared.contents.behaviour }
   /// The features that an operator has disabled.
   public var disabledFeatures: Features { shared.contents.disabledFeatures }
+  /// The last restore or forced recovery.
+  package var restore: Restore { shared.contents.restore }
 
   /// An empty catalog.
   public init() { shared = Shared(Contents(), Directory(accounts: nil)) }
@@ -87,6 +90,9 @@ public struct Catalog: Sendable {
         settings.behaviour, settings.disabledFeatures
       )
     }
+    if let row = try rows.row(EngineRows.restoreKey) {
+      contents.restore = try EngineRows.decodeRestore(value: row)
+    }
     shared = Shared(contents, Directory(accounts: accounts))
     try directory.load(rows)
   }
@@ -112,6 +118,7 @@ public struct Catalog: Sendable {
         ($0.behaviour, $0.disabledFeatures) = (settings.behaviour, settings.disabledFeatures)
       }
     case .money(.networkChanged(let network)): change { $0.put(network) }
+    case .restored(let restore): change { $0.restore = restore }
     default: return false
     }
     return true

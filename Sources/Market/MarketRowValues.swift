@@ -75,8 +75,8 @@ extension AggregateTrade: PackedRowValue {
 
 extension Candle: PackedRowValue {
   func pack(into packer: inout Packer) {
-    // Layout 2 has volumes of 128 bits.
-    let isWide = max(volume, quoteVolume) > Int128(Int64.max)
+    // Layout 2 has volumes of 128 bits. Layout 3 adds the number of skipped trade ids to that.
+    let isWide = skippedIDs > 0 || max(volume, quoteVolume) > Int128(Int64.max)
     func put(_ sum: Int128) {
       if isWide {
         packer.u128(UInt128(truncatingIfNeeded: sum))
@@ -84,7 +84,7 @@ extension Candle: PackedRowValue {
         packer.i64(Int64(truncatingIfNeeded: sum))
       }
     }
-    packer.u8(isWide ? 2 : 1)
+    packer.u8(skippedIDs > 0 ? 3 : isWide ? 2 : 1)
     packer.i64(open)
     packer.i64(high)
     packer.i64(low)
@@ -95,13 +95,14 @@ extension Candle: PackedRowValue {
     put(takerBuyQuoteVolume)
     packer.i64(firstTrade)
     packer.i64(lastTrade)
+    if skippedIDs > 0 { packer.i64(skippedIDs) }
   }
 
   init(key: [UInt8], value: [UInt8]) throws(WireError) {
     openTime = try MarketRows.number(key, at: MarketRows.afterSymbol + 1)
-    var (reader, version) = try MarketRows.openVersioned(value)
+    var (reader, version) = try MarketRows.openVersioned(value, upTo: 3)
     func sum() throws(WireError) -> Int128 {
-      try version == 2 ? Int128(bitPattern: reader.u128()) : Int128(reader.i64())
+      try version >= 2 ? Int128(bitPattern: reader.u128()) : Int128(reader.i64())
     }
     open = try reader.i64(in: .amounts)
     high = try reader.i64(in: .amounts)
@@ -113,6 +114,7 @@ extension Candle: PackedRowValue {
     takerBuyQuoteVolume = try sum()
     firstTrade = try reader.i64(in: .countersOrNone)
     lastTrade = try reader.i64(in: .countersOrNone)
+    if version == 3 { skippedIDs = try reader.i64(in: .counters) }
     try reader.finish()
   }
 }

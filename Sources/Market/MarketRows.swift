@@ -246,13 +246,13 @@ enum MarketRows {
     return writer
   }
 
-  /// Returns a reader and the version for a value that may have layout 1 or 2.
+  /// Returns a reader and the version for a value that may have any layout from 1 to `newest`.
   static func openVersioned(
-    _ value: [UInt8]
+    _ value: [UInt8], upTo newest: UInt8 = 2
   ) throws(WireError) -> (reader: ByteReader, version: UInt8) {
     var reader = ByteReader(value)
     let version = try reader.u8()
-    guard version == 1 || version == 2 else { throw .invalid("market row version") }
+    guard version >= 1, version <= newest else { throw .invalid("market row version") }
     return (reader, version)
   }
 

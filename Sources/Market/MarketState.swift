@@ -16,6 +16,7 @@ public struct MarketState {
   var events: EventRows
   var noticeEntries = NoticeEntries(unknownUpTo: 0)
   private var behaviour = Behaviour.first
+  private var restore = Restore.none
   /// The earliest time at which a candle or depth window of any symbol ends.
   private var deadline = Int64.max
   private var aggregate: PendingAggregate?
@@ -33,7 +34,7 @@ public struct MarketState {
   public init(rows: any RowReader, catalog: Catalog) throws {
     events = try EventRows(rows: rows)
     fees = try FeeDays(rows: rows)
-    behaviour = catalog.behaviour
+    (behaviour, restore) = (catalog.behaviour, catalog.restore)
     for info in catalog.symbols { add(try SymbolMarket(info, rows: rows)) }
     findDeadline()
   }
@@ -133,7 +134,13 @@ public struct MarketState {
     switch event {
     case .fundsMoved(let funds):
       history.moved(funds, index: entry.index, ordinal: ordinal, into: &rows)
-    case .symbolChanged(let info): if positions[info.id] == nil { add(SymbolMarket(info)) }
+    case .symbolChanged(let info):
+      guard positions[info.id] == nil else { break }
+      add(SymbolMarket(info))
+      symbols[symbols.count - 1].skipLostNumbers(restore, stamp: entry.stamp)
+    case .restored(let new):
+      restore = new
+      for position in symbols.indices { symbols[position].skipLostNumbers(new, stamp: entry.stamp) }
     case .orderTriggered(let order): history.note(order)
     case .orderRejected: break
     case .matchPrevented(let match): history.prevented(match, into: &rows)

@@ -47,7 +47,7 @@ extension ReadModel {
     guard let recent = market.symbol(symbol)?.recent, recent.count > 0 else { return [] }
     let oldest = recent[0].id.value
     if let fromID, fromID.value >= oldest {
-      let from = min(Int(fromID.value - oldest), recent.count)
+      let from = (0..<recent.count).partitionPoint { recent[$0].id < fromID }
       return recent.part(from..<from + min(limit, recent.count - from))
     }
     if fromID == nil, limit <= recent.count || oldest == 1 {

@@ -97,6 +97,14 @@ struct SymbolMarket {
     return record
   }
 
+  /// Moves the aggregate trade ids and depth update ids past those that a restore has lost.
+  mutating func skipLostNumbers(_ restore: Restore, stamp: Int64) {
+    guard restore.counterBase > 0 else { return }
+    touch(stamp)
+    nextAggregate = max(nextAggregate, restore.counterBase + 1)
+    depth.lastUpdateID = max(depth.lastUpdateID, restore.counterBase)
+  }
+
   /// Returns the best bid and ask if they have changed since they were last published.
   mutating func newTop() -> BookTicker? {
     let now = top

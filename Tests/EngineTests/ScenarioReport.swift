@@ -71,7 +71,8 @@ extension ScenarioVenue {
       let note = withdrawal.note.isEmpty ? "" : ", note \(withdrawal.note)"
       lines.append("withdrawal \(withdrawal.id) \(withdrawal.state)\(note)")
     case .fundsMoved, .commissionChanged, .discountChanged, .settingsChanged, .assetAdded,
-      .symbolChanged, .accountChanged, .keyChanged, .feeScheduleChanged, .customerChanged:
+      .symbolChanged, .accountChanged, .keyChanged, .feeScheduleChanged, .customerChanged,
+      .restored:
       break
     case .people(let event): describe(event, &lines)
     case .money(let event): describe(event, &lines)

@@ -85,7 +85,8 @@ import Wire
       #expect(throws: WireError.self) { try Self.load(versioned) }
     }
     #expect(
-      kinds == Set(0x10...0x1E).union([0x24]).union(0x28...0x2E).union(0x31...0x3F).union([0x80]),
+      kinds
+        == Set(0x10...0x1E).union([0x24]).union(0x28...0x2E).union(0x31...0x3F).union([0x80, 0x87]),
       "a kind of row is missing from this test")
   }
 
@@ -216,6 +217,7 @@ import Wire
     world.run(.people(.issueLink(IssueLink(user: UserID(1), version: 1, details: ""))))
     precondition(world.lastReply == .done)
     world.run(.people(.setSecret(SecretName(5))))
+    world.exchange.beginRestore(lastIndex: 9, stamp: world.stamp)
     world.collect()
     return world
   }

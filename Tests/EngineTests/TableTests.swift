@@ -119,7 +119,7 @@ import Wire
   private static func validOrder(_ view: OrderView, _ id: OrderID) -> OrderView {
     var view = view
     view.id = id
-    view.account = AccountTable.id(AccountIndex(7))
+    view.account = AccountID(AccountIndex(7), SerialIDs())
     view.symbol = SymbolTable.id(SymbolIndex(8))
     view.makerRate = Int64(UInt64(bitPattern: view.makerRate) % UInt64(Amounts.rateMax + 1))
     view.takerRate = Int64(UInt64(bitPattern: view.takerRate) % UInt64(Amounts.rateMax + 1))

@@ -67,6 +67,7 @@ extension Sample {
           CustomerChange(
             kind: .levelChanged, user: V.user, account: V.account, state: .active, level: 2,
             levelEnds: 9))),
+      event("restored", .restored(Restore(lastIndex: 3, lastTime: 4, epoch: 5_000))),
       event("assetAdded", .assetAdded(V.assetInfo)),
       event("symbolChanged", .symbolChanged(V.symbolInfo)),
       event("accountChanged", .accountChanged(V.accountInfo)),

@@ -173,6 +173,12 @@ extension Sample {
           try EngineRows.decodeIssuedLink(key: EngineRows.issuedLinkKey(V.user), value: $0)
         }),
       Sample(
+        "row.restore", Restore(lastIndex: 3, lastTime: 4, isPending: true, epoch: 5_000),
+        encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeRestore(value: $0) }),
+      Sample(
+        "row.nextExecution", Int64(1 << 52), encode: { EngineRows.row(nextExecution: $0) },
+        decode: { try EngineRows.decodeNextExecution(value: $0) }),
+      Sample(
         "row.identityDetails", IdentityDetails(linkedAt: 9, sealed: V.bytes("identity")),
         encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeIdentityDetails(value: $0) }),
       Sample(

@@ -86,7 +86,7 @@ struct EventHandlers: AdminHandlers {
         for (ordinal, event) in entry.events where left > 0 {
           let number = EventNumber(index: entry.index, ordinal: ordinal)
           guard number >= start else { continue }
-          lines += line(number, entry.stamp, event, model.catalog)
+          lines += try line(number, entry.stamp, event, model)
           left -= 1
         }
       }
@@ -99,14 +99,19 @@ struct EventHandlers: AdminHandlers {
   // MARK: Lines
 
   private static func line(
-    _ number: EventNumber, _ stamp: Int64, _ event: Event, _ catalog: Catalog
-  ) -> [UInt8] {
+    _ number: EventNumber, _ stamp: Int64, _ event: Event, _ model: ReadModel
+  ) throws -> [UInt8] {
+    var lastValid: EventMark?
+    if case .restored(let restore) = event {
+      lastValid = try model.lastEvent(upTo: restore.lastIndex)
+    }
     var w = JSONWriter(capacity: 512)
     w.object { w in
       w.field("sequence", EventMark(number, time: stamp).description)
       w.field("time", stamp)
       w.field("type", optional: EventType(event)?.rawValue)
-      write(event, catalog, to: &w)
+      if let lastValid { w.field("lastValidSequence", lastValid.description) }
+      write(event, model.catalog, to: &w)
     }
     return w.bytes + [UInt8(ascii: "\n")]
   }
@@ -175,6 +180,7 @@ struct EventHandlers: AdminHandlers {
       w.field("state", change.state.text)
       w.field("level", change.level)
       w.field("levelEnds", Int64(change.levelEnds) * User.day)
+    case .restored(let restore): w.field("lastValidTime", restore.lastTime)
     case .accountChanged(let account):
       AccountHandlers.write(account, to: &w)
     case .keyChanged(let key):

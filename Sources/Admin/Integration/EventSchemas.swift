@@ -96,4 +96,11 @@ enum EventSchemas {
       "maxOrderLists": .integer(),
     ]), "discount": discount,
   ])
+
+  static let restore = JSONSchema.object([
+    "lastValidSequence": .described(
+      "The `sequence` of the last event that was kept. If that has expired, an `INDEX-ORDINAL` between it and the lost ones",
+      .text),
+    "lastValidTime": .described("The time of the last log entry that was kept", .integer()),
+  ])
 }

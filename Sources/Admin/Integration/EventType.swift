@@ -15,6 +15,7 @@ package enum EventType: String, CaseIterable, Sendable {
     matchPrevented
   case assetAdded, symbolChanged, commissionChanged, discountChanged, feeTiersChanged,
     settingsChanged
+  case exchangeRestored
 
   /// Returns `nil` for an event that is not stored.
   init?(_ event: Event) {
@@ -40,6 +41,7 @@ package enum EventType: String, CaseIterable, Sendable {
     case .commissionChanged: self = .commissionChanged
     case .discountChanged: self = .discountChanged
     case .settingsChanged: self = .settingsChanged
+    case .restored: self = .exchangeRestored
     }
   }
 
@@ -93,6 +95,9 @@ package enum EventType: String, CaseIterable, Sendable {
     case .discountChanged: "The discount for paying commission in another asset changed."
     case .feeTiersChanged: "The fee tiers changed."
     case .settingsChanged: "The exchange's settings changed."
+    case .exchangeRestored:
+      "The exchange was restored from a backup, or recovered by force. Earlier events after the last valid one are "
+        + "lost. No filter omits this event."
     }
   }
 
@@ -141,6 +146,7 @@ package enum EventType: String, CaseIterable, Sendable {
     case .discountChanged: EventSchemas.discount
     case .feeTiersChanged: EventSchemas.feeTiers
     case .settingsChanged: EventSchemas.settings
+    case .exchangeRestored: EventSchemas.restore
     }
   }
 

@@ -16,14 +16,14 @@ struct AuditHandlers: AdminHandlers {
   /// for the latest N. `X-Castle-Next` holds the last record's number. An empty page marks the end.
   func listRecords() throws(AdminRequestError) -> Action {
     let after = try context.queryInteger("after", in: 0...Int64.max).map { UInt64($0) }
-    let last = try context.queryInteger("last", in: 1...Self.recordsPerPageMax).map { UInt64($0) }
+    let last = try context.queryInteger("last", in: 1...Self.recordsPerPageMax).map { Int($0) }
     let limit = Int(try context.queryInteger("limit", in: 1...Self.recordsPerPageMax) ?? 1_000)
     return .read(linearizable: true) { model in
-      let head = model.catalog.directory.auditHead?.number ?? 0
       let cut = model.catalog.directory.auditCut
-      let start = max(after ?? last.map { head - min($0, head) } ?? 0, cut?.number ?? 0)
       do {
-        var previous = start == cut?.number ? cut?.hash : try model.record(start)?.hash
+        let start = max(try after ?? last.map(model.recordNumber) ?? 0, cut?.number ?? 0)
+        // A restore may have lost the record `start`.
+        var previous = try model.records(before: start + 1, limit: 1).first?.hash ?? cut?.hash
         var (lines, next): ([UInt8], UInt64) = ([], start)
         for record in try model.records(after: start, limit: limit) {
           lines += AuditLine.text(record, previous: previous ?? AuditRecord.none)

@@ -70,7 +70,7 @@ public struct AuditCheck {
       let record = try? AuditCodec.decode(body + hash)
     else { throw Fault(description: "\(location) is not an audit record") }
     if let last {
-      guard last.number < .max, record.number == last.number + 1 else {
+      guard record.number > last.number, record.number == last.number + 1 || record.isRestore else {
         throw Fault(
           description:
             "\(location) is record \(record.number), but the previous line is record \(last.number); "
@@ -79,7 +79,8 @@ public struct AuditCheck {
       guard Hex.encode(previous) == last.hash else {
         throw Fault(
           description:
-            "\(location) (record \(record.number)) does not match the hash of the previous record")
+            "\(location) (record \(record.number)) does not match the hash of the previous record"
+            + (record.isRestore ? "; a restore may have lost the records before it" : ""))
       }
     } else {
       if record.number == 1, previous != AuditRecord.none {
@@ -113,4 +114,7 @@ public struct AuditCheck {
 extension AuditRecord {
   /// The value that the first record uses as its previous hash.
   static let none = [UInt8](repeating: 0, count: hashBytes)
+
+  /// Whether the record's number may follow a gap. Its hash still proves that no record is missing.
+  fileprivate var isRestore: Bool { note.action == Self.restoreAction && actor == .edge }
 }

@@ -287,7 +287,8 @@ struct UserChangeHandlers: AdminHandlers {
       .people(revokes ? .issueLink(command) : .note(command.note)),
       rejected: { $0 == .proofOutdated ? .respond(AdminResponse.error(changed)) : nil },
       then: { _, _ in
-        let version = revokes ? user.version + 1 : user.version
+        let version =
+          revokes ? context.catalog.restore.userVersion(after: user.version) : user.version
         return link(purpose, for: user.id, version: version, authenticator, byMail: byMail)
       })
     guard !byMail, !needsCode, purpose.wait == 0 else { return issue }

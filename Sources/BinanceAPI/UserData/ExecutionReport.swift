@@ -74,7 +74,7 @@ package struct ExecutionReport {
 
   /// Writes everything after the event's time.
   func write(
-    _ symbol: SymbolInfo, _ catalog: Catalog, _ number: EventNumber, _ unit: TimeUnit,
+    _ symbol: SymbolInfo, _ catalog: Catalog, _ id: ExecutionNumber, _ unit: TimeUnit,
     into json: inout JSONWriter
   ) {
     let (base, quote) = (catalog.baseScale(symbol), catalog.quoteScale(symbol))
@@ -98,7 +98,7 @@ package struct ExecutionReport {
     json.field("i", order.id.value)
     execution(base, quote, catalog, unit, into: &json)
     prevention(symbol, base, quote, into: &json)
-    json.field("I", executionID(number))
+    json.field("I", executionID(id))
     json.field("w", isOnBook)
     json.field("m", isMaker)
     json.field("M", isTrade)
@@ -164,10 +164,10 @@ package struct ExecutionReport {
     return order.price > 0 && order.timeInForce == .gtc
   }
 
-  /// Returns an amendment's stored execution id, or else derives one from the event number.
-  private func executionID(_ number: EventNumber) -> Int64 {
+  /// Returns an amendment's stored execution id, or else that of the event.
+  private func executionID(_ id: ExecutionNumber) -> Int64 {
     if case .replaced(let amendment) = kind { return amendment.execution.value }
-    return number.executionID
+    return id.value
   }
 
   private func execution(
@@ -224,9 +224,20 @@ package struct ExecutionReport {
   }
 }
 
-extension EventNumber {
-  /// The number as one integer. It is unique for the first 65,536 events of an entry.
-  package var executionID: Int64 { Int64(truncatingIfNeeded: index << 16 &+ UInt64(ordinal)) }
+/// An event's number as one integer, which is the execution id of its report.
+package struct ExecutionNumber {
+  package let event: EventNumber
+  private let first: Int64
+
+  /// `first` is the `firstExecution` of the event's entry.
+  package init(_ event: EventNumber, first: Int64) { (self.event, self.first) = (event, first) }
+
+  package var value: Int64 {
+    (first > 0 ? first : Int64(truncatingIfNeeded: event.index << 16)) &+ Int64(event.ordinal)
+  }
+
+  /// Whether no other event has this value. One that is derived from the log index has room for 65,536 in an entry.
+  package var isUnique: Bool { first > 0 || event.ordinal <= UInt16.max }
 }
 
 extension PreventedMatch {

@@ -70,6 +70,7 @@ public struct UserDataFollowers: Sendable {
     renderer.revoke = revoke
     for position in events.entries.indices {
       let entry = events.entries[position]
+      renderer.firstExecution = entry.firstExecution
       renderer.render(index: entry.index, stamp: entry.stamp, events.events(of: position))
     }
   }

@@ -37,6 +37,8 @@ public struct UserDataRenderer {
   var revoke: (Revocation) -> Void = { _ in }
 
   private var stamp: Int64 = 0
+  /// The `firstExecution` of the entry that is rendered next.
+  var firstExecution: Int64 = 0
   /// Balances that the current command changed.
   private var positions: [Position] = []
   private var positionIndexes: [AccountID: Int] = [:]
@@ -70,7 +72,7 @@ public struct UserDataRenderer {
 
   /// Renders stored events, which may lack those of other accounts.
   mutating func render(_ entry: EntryEvents) {
-    stamp = entry.stamp
+    (stamp, firstExecution) = (entry.stamp, entry.firstExecution)
     for (ordinal, event) in entry.events {
       if let deferred, deferred.number.ordinal + 1 < ordinal { flushFunds(before: nil) }
       add(event, EventNumber(index: entry.index, ordinal: ordinal))
@@ -108,7 +110,8 @@ public struct UserDataRenderer {
   private func report(_ report: ExecutionReport, _ number: EventNumber) {
     guard let symbol = catalog.symbol(report.order.symbol) else { return }
     send(report.order.account, "executionReport", number) { json, unit in
-      report.write(symbol, catalog, number, unit, into: &json)
+      report.write(
+        symbol, catalog, ExecutionNumber(number, first: firstExecution), unit, into: &json)
     }
   }
 

@@ -97,6 +97,8 @@ struct AccountTable: ~Copyable {
   var dirtyWindows = List<AccountIndex>()
   private(set) var links = List<AccountLinks>()
   private(set) var keyStates = Slab<KeyState>(capacity: 64)
+  private(set) var accountIDs = SerialIDs()
+  private var keyIDs = SerialIDs()
   /// The account and key definitions.
   private let register: AccountRegister
 
@@ -113,23 +115,18 @@ struct AccountTable: ~Copyable {
   @inline(__always)
   func index(of id: AccountID) -> AccountIndex? {
     if id >= AccountID.firstCustomer {
-      let index = id.value - AccountID.firstCustomer.value
-      return index < UInt64(count) ? AccountIndex(Int32(index) + Self.firstCustomer.value) : nil
+      let first = AccountID.firstCustomer.value
+      guard let ordinal = accountIDs.ordinal(of: id.value, in: first..<nextAccountOrdinal) else {
+        return nil
+      }
+      return AccountIndex(Int32(ordinal - first) + Self.firstCustomer.value)
     }
     return id.value < UInt64(Self.firstCustomer.value) ? AccountIndex(Int32(id.value)) : nil
   }
 
   /// Returns the id of the account at `index`.
   @inline(__always)
-  func id(_ index: AccountIndex) -> AccountID { Self.id(index) }
-
-  /// Computes an account's id from its index. Accounts are numbered without gaps.
-  @inline(__always)
-  static func id(_ index: AccountIndex) -> AccountID {
-    index < firstCustomer
-      ? AccountID(UInt64(index.value))
-      : AccountID(AccountID.firstCustomer.value + UInt64(index.value - firstCustomer.value))
-  }
+  func id(_ index: AccountIndex) -> AccountID { AccountID(index, accountIDs) }
 
   /// The numbers of customer accounts and keys.
   var count: Int { Int(states.count - Self.firstCustomer.value) }
@@ -153,7 +150,8 @@ struct AccountTable: ~Copyable {
 
   @inline(__always)
   func keyState(_ id: KeyID) -> KeyState? {
-    id.value >= 1 && id.value <= UInt64(keyStates.count) ? keyStates[Int32(id.value - 1)] : nil
+    guard let ordinal = keyIDs.ordinal(of: id.value, in: 1..<nextKeyOrdinal) else { return nil }
+    return keyStates[Int32(ordinal - 1)]
   }
 
   /// Decodes the key's definition from its row. Avoid this on hot paths.
@@ -177,8 +175,26 @@ struct AccountTable: ~Copyable {
   }
 
   /// The id of the next account and of the next key.
-  var nextAccount: AccountID { AccountID(AccountID.firstCustomer.value + UInt64(count)) }
-  var nextKey: KeyID { KeyID(UInt64(keyCount) + 1) }
+  var nextAccount: AccountID { AccountID(accountIDs[nextAccountOrdinal]) }
+  var nextKey: KeyID { KeyID(keyIDs[nextKeyOrdinal]) }
+
+  @inline(__always)
+  private var nextAccountOrdinal: UInt64 { AccountID.firstCustomer.value + UInt64(count) }
+  @inline(__always)
+  private var nextKeyOrdinal: UInt64 { UInt64(keyCount) + 1 }
+
+  /// Gives this epoch to all new accounts and keys.
+  mutating func start(epoch: UInt32) {
+    accountIDs.start(at: SerialID.id(epoch: epoch, ordinal: nextAccountOrdinal))
+    keyIDs.start(at: SerialID.id(epoch: epoch, ordinal: nextKeyOrdinal))
+  }
+
+  /// Makes a stored id the next one. Returns `false` if it cannot follow the last.
+  mutating func continues(with id: AccountID) -> Bool {
+    accountIDs.load(id.value, ordinal: nextAccountOrdinal)
+  }
+
+  mutating func continues(with id: KeyID) -> Bool { keyIDs.load(id.value, ordinal: nextKeyOrdinal) }
 
   /// Adds an account, whose id must be `nextAccount`. `row` is its encoded row value.
   mutating func add(_ info: AccountInfo, row: [UInt8]) {
@@ -230,7 +246,7 @@ struct AccountTable: ~Copyable {
 
   /// Updates a key, for example after revocation.
   mutating func change(_ key: KeyInfo) {
-    let slot = Int32(key.id.value - 1)
+    let slot = Int32(SerialID.ordinal(of: key.id.value) - 1)
     keyStates[slot] = KeyState(account: keyStates[slot].account, key)
     register.put(key, row: EngineRows.row(key))
   }
@@ -269,7 +285,7 @@ struct AccountTable: ~Copyable {
 
   /// Prefetches an API key's state into the CPU cache.
   @inline(__always)
-  func prefetch(key id: KeyID) { keyStates.prefetch(Int32(truncatingIfNeeded: id.value) &- 1) }
+  func prefetch(key id: KeyID) { keyStates.prefetch(Int32(SerialID.ordinal(of: id.value)) - 1) }
 
   /// Prefetches the account's list of open orders on a symbol.
   @inline(__always)

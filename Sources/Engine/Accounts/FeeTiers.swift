@@ -33,6 +33,8 @@ struct FeeTierTable: ~Copyable {
   private var entries = List<Entry>()
   /// Each account's days of trading before the latest, oldest first.
   private var past: [AccountIndex: [DayVolume]] = [:]
+  /// A copy of `AccountTable.accountIDs`.
+  var accountIDs = SerialIDs()
 
   /// Installs a schedule and invalidates all cached tiers.
   mutating func set(_ new: StoredFeeSchedule) {
@@ -103,7 +105,8 @@ struct FeeTierTable: ~Copyable {
     let new = kept.isEmpty ? nil : kept
     past[account] = new
     rows.write(
-      EngineRows.pastVolumesKey(AccountTable.id(account)), new.map(EngineRows.row(pastVolumes:)),
+      EngineRows.pastVolumesKey(AccountID(account, accountIDs)),
+      new.map(EngineRows.row(pastVolumes:)),
       insteadOf: old.map(EngineRows.row(pastVolumes:)))
   }
 

@@ -62,6 +62,7 @@ extension Exchange {
     symbols.add(info)
     findPriceRoutes()
     let symbol = SymbolIndex(symbols.states.count - 1)
+    skipLostNumbers(symbol)
     updateProtection(symbol, stamp)
     if let protection = add.protection { apply(protection, to: symbol, stamp) }
     symbolHashes.append(0)

@@ -1,6 +1,6 @@
 // AuditLog: numbers and hashes audit records, and truncates the log at the retention period.
 //
-// Invariants: records are numbered without gaps, and each hash covers the previous one. The number and
+// Invariants: only a restore leaves a gap in the numbers, and each hash covers the previous one. The number and
 // hash of the last removed record are kept, so the remaining chain can still be verified.
 // Not here: record contents (Exchange+AuditNotes), storing and deleting the records (Market).
 
@@ -40,15 +40,17 @@ struct AuditLog: ~Copyable {
 
   var injector = BugInjector<EngineBug>()
 
-  /// Appends a record to the audit log, giving it the next number and chaining its hash to the previous one.
+  /// Appends a record to the audit log, giving it the next number above `skipped` and chaining its hash to the previous
+  /// one.
   mutating func record(
-    _ note: AuditNote, _ actor: Actor, _ stamp: Int64, _ writer: inout RowWriter,
-    _ events: inout EventBatch
+    _ note: AuditNote, _ actor: Actor, _ stamp: Int64, after skipped: UInt64 = 0,
+    _ writer: inout RowWriter, _ events: inout EventBatch
   ) {
     startDay(stamp, &writer)
     let old = number == 0 ? 0 : rowHash
     var record = AuditRecord(
-      number: number + (injector.has(.recordSkips) ? 2 : 1), stamp: stamp, actor: actor.key,
+      number: max(number, skipped) + (injector.has(.recordSkips) ? 2 : 1), stamp: stamp,
+      actor: actor.key,
       user: actor.userID, note: note, hash: [])
     var digest = SHA256()
     digest.update(hash)

@@ -87,7 +87,7 @@ extension SharedState {
     guard isAt(Behaviour.readableAudit), let account, let index = customer(account),
       accounts.owner(index) >= 0
     else { return .nobody }
-    return UserTable.id(accounts.owner(index))
+    return UserID(userIDs[UInt64(accounts.owner(index)) + 1])
   }
 }
 

@@ -160,10 +160,14 @@ extension FundsState {
     for address in named where addresses.owner(stock.network, address) == .operator {
       move(unused: address, stock.network, to: .retired, &shared)
     }
-    while stock.addresses.isEmpty, let address = addresses.next(stock.network) {
-      move(unused: address, stock.network, to: .retired, &shared)
-    }
+    if stock.addresses.isEmpty { retireUnusedAddresses(stock.network, &shared) }
     return .stock(UInt32(addresses.unused(stock.network)))
+  }
+
+  mutating func retireUnusedAddresses(_ network: String, _ shared: inout SharedState) {
+    while let address = addresses.next(network) {
+      move(unused: address, network, to: .retired, &shared)
+    }
   }
 
   // MARK: Network fees

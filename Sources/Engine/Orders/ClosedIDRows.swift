@@ -46,6 +46,8 @@ struct ClosedIDRows: ~Copyable {
   private var dirtyPieces: UInt16 = 0
   private var floor: UInt64 = 0
   private var floorHash: UInt128 = 0
+  /// A copy of `AccountTable.accountIDs`.
+  var accountIDs = SerialIDs()
 
   /// Returns whether `name`, the number in a key, belongs to a shared row.
   static func isShared(_ name: UInt64) -> Bool { name >= blockTag }
@@ -140,12 +142,12 @@ struct ClosedIDRows: ~Copyable {
     let hash = writer.batch.put(
       atMost: RowKeys.bytesMax + 1 + range.count * Self.idBytes,
       key: { $0.key(RowKind.closedID, name) },
-      value: { packer in
+      value: { [accountIDs] packer in
         packer.u8(Self.version)
         while first >= 0, entries[first].sequence < range.upperBound {
           let entry = entries[first]
           packer.u8(UInt8(entry.sequence % Self.blockSize))
-          packer.u64(AccountTable.id(entry.account).value)
+          packer.u64(AccountID(entry.account, accountIDs).value)
           packer.u64(entry.fingerprint)
           packer.i64(entry.closedAt)
           count += 1

@@ -118,10 +118,10 @@ struct OrderDetail {
 
   /// Returns the order's view, without its rare fields.
   @inline(__always)
-  func view(_ record: OrderRecord) -> OrderView {
+  func view(_ record: OrderRecord, _ accountIDs: SerialIDs) -> OrderView {
     OrderView(
       symbol: SymbolTable.id(record.symbol), id: record.id,
-      account: AccountTable.id(record.account), clientOrderID: clientOrderID,
+      account: AccountID(record.account, accountIDs), clientOrderID: clientOrderID,
       side: record.side, type: type, timeInForce: timeInForce,
       selfTradePrevention: selfTradePrevention, status: status, expiryReason: expiryReason,
       price: price, quantity: quantity, executed: executed, executedQuote: executedQuote,

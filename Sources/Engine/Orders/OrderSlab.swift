@@ -52,6 +52,8 @@ struct OrderSlab: ~Copyable {
   private var byClientID = SlotMap(bits: 11)
   /// Slots whose rows are out of date.
   private(set) var dirty = List<Int32>()
+  /// A copy of `AccountTable.accountIDs`.
+  var accountIDs = SerialIDs()
 
   /// The number of open orders.
   var used: Int { records.used }
@@ -124,7 +126,7 @@ struct OrderSlab: ~Copyable {
   /// Returns the order in `slot`, assembled from its record, detail and rare fields.
   @inline(__always)
   func view(_ slot: Int32) -> OrderView {
-    var view = details[slot].view(records[slot])
+    var view = details[slot].view(records[slot], accountIDs)
     let index = details[slot].rareFields
     if index >= 0 { rareFields[index].complete(&view) }
     return view

@@ -19,8 +19,9 @@ extension Exchange {
   ) throws {
     self.init(horizon: horizon, accounts: accounts)
     try loadDefinitions(rows)
-    try loadFeeTiers(rows)
     try users.load(rows, &shared)
+    try loadRestore(rows)
+    try loadFeeTiers(rows)
     try shared.audit.load(rows, &shared.writer)
     try loadBalances(rows)
     try loadCounters(rows)
@@ -96,7 +97,7 @@ extension Exchange {
     }
     try each(rows, RowKind.account) { exchange, key, value, _ throws(WireError) in
       let info = try EngineRows.decodeAccount(key: key, value: value)
-      guard info.id == exchange.shared.accounts.nextAccount, info.parent < info.id else {
+      guard exchange.shared.accounts.continues(with: info.id), info.parent < info.id else {
         throw .invalid("account row")
       }
       exchange.shared.accounts.add(info, row: value)
@@ -104,7 +105,7 @@ extension Exchange {
     }
     try each(rows, RowKind.key) { exchange, key, value, _ throws(WireError) in
       let info = try EngineRows.decodeKey(key: key, value: value)
-      guard info.id == exchange.shared.accounts.nextKey,
+      guard exchange.shared.accounts.continues(with: info.id),
         let index = exchange.shared.accounts.index(of: info.account)
       else { throw .invalid("key row") }
       exchange.shared.accounts.add(info, account: index, row: value)

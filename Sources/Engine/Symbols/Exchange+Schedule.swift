@@ -9,17 +9,18 @@ import Schema
 extension Exchange {
   /// The time from which `passTime` has work to do, if any.
   public var nextDeadline: Int64? {
-    if hasUnfinishedWork { return 0 }
+    if hasUnfinishedWork || shared.restore.isPending { return 0 }
     let deadline = min(nextCountdown ?? .max, symbols.deadline, symbols.anchors.deadline)
     return deadline == .max ? nil : deadline
   }
 
-  /// Makes the changes that are due at `stamp`: anchors, expired countdowns, delistings, planned calls, indications
-  /// and triggered stops. Call this once per log entry, before applying its requests.
+  /// Makes the changes that are due at `stamp`: a pending restore, anchors, expired countdowns, delistings, planned
+  /// calls, indications and triggered stops. Call this once per log entry, before applying its requests.
   ///
   /// - Complexity: O(1) if nothing is due.
   public mutating func passTime(to stamp: Int64, _ events: inout EventBatch) {
     work.beginEntry()
+    if shared.restore.isPending { resumeAfterRestore(stamp, &events) }
     if symbols.anchors.deadline <= stamp { moveAnchors(stamp) }
     if !work.uncrossing.isEmpty { continueUncrossing(stamp, &events) }
     if min(countdowns.first?.deadline ?? .max, symbols.deadline) <= stamp {

@@ -10,6 +10,8 @@ struct Actor {
   var key: KeyID
   /// The index of the session's user, or -1.
   var user: Int32 = -1
+  /// The id of the session's user, or `.nobody`.
+  var userID = UserID.nobody
   /// The key that the command runs as. Operators run as `.admin`.
   var acting: KeyID
   /// The number of the approved proposal that is running, if any.
@@ -17,7 +19,4 @@ struct Actor {
 
   /// The actor of automatic actions, such as retention.
   static let node = Actor(key: .edge, acting: .edge)
-
-  /// The id of the session's user, or `.nobody`.
-  var userID: UserID { user >= 0 ? UserTable.id(user) : .nobody }
 }

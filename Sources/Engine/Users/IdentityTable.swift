@@ -68,12 +68,13 @@ struct IdentityTable {
     return entry
   }
 
-  /// Loads the links of the first `userCount` users.
-  mutating func load(_ rows: any RowReader, userCount: Int, _ shared: inout SharedState) throws {
+  mutating func load(
+    _ rows: any RowReader, _ users: borrowing UserTable, _ shared: inout SharedState
+  ) throws {
     try shared.each(rows, RowKind.identityDetails) { _, key, value, hash throws(WireError) in
       let id = try RowKeys.id64(key, RowKind.identityDetails)
       let details = try EngineRows.decodeIdentityDetails(value: value)
-      guard id >= 1, id <= UInt64(userCount) else { throw .invalid("identity row") }
+      guard users.index(of: UserID(id)) != nil else { throw .invalid("identity row") }
       entries[UserID(id)] = Entry(
         identity: .none, linkedAt: details.linkedAt, usedAt: 0, detailsHash: hash)
     }

@@ -56,7 +56,9 @@ extension UserState {
     guard key.isSession else { return Actor(key: key, acting: key) }
     let session = table.sessions[try validSession(key, stamp)].session
     guard let index = table.index(of: session.user) else { throw .sessionUnknown }
-    return Actor(key: key, user: index, acting: table[index].isOperator ? .admin : key)
+    return Actor(
+      key: key, user: index, userID: table[index].id, acting: table[index].isOperator ? .admin : key
+    )
   }
 
   /// Returns the operator behind a key after checking that they may cancel orders, or `nil` for a

@@ -20,7 +20,7 @@ extension UserState {
     guard set.version == user.version else { throw .proofOutdated }
     guard !user.isOperator || user.heldUntil <= stamp else { throw .invitationDelayed }
     try secret.checkCurrent(set.secret)
-    user.version += 1
+    user.version = shared.restore.userVersion(after: user.version)
     try use(confirmedStep: set.confirmedStep, &user, stamp, shared)
     var new = set.change
     if case .password(let secrets) = new, user.hasFactor, !user.needsCode(at: stamp),

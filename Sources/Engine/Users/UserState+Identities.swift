@@ -42,7 +42,7 @@ extension UserState {
     }
     // Linking and unlinking change the credentials, with the same consequences as a new second factor.
     var user = table[actor.user]
-    user.version += 1
+    user.version = shared.restore.userVersion(after: user.version)
     hold(&user, for: 24, stamp)
     change(actor.user, user, &shared, &events)
     endSessions(of: actor.user, but: actor.key, &shared, &events)

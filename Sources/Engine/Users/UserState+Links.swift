@@ -23,10 +23,14 @@ struct LinkTable {
       insteadOf: old.map { EngineRows.row($0) })
   }
 
-  mutating func load(_ rows: any RowReader, userCount: Int, _ shared: inout SharedState) throws {
+  mutating func load(
+    _ rows: any RowReader, _ users: borrowing UserTable, _ shared: inout SharedState
+  ) throws {
     try shared.each(rows, RowKind.issuedLink) { _, key, value, _ throws(WireError) in
       let link = try EngineRows.decodeIssuedLink(key: key, value: value)
-      guard link.user != .nobody, max(link.user, link.issuer).value <= UInt64(userCount) else {
+      guard users.index(of: link.user) != nil,
+        link.issuer == .nobody || users.index(of: link.issuer) != nil
+      else {
         throw .invalid("row of an unknown user")
       }
       all.append(link)
@@ -108,7 +112,7 @@ extension UserState {
     if let earlier = links[user.id]?.revoked, earlier.upperBound == first {
       first = earlier.lowerBound
     }
-    user.version += 1
+    user.version = shared.restore.userVersion(after: user.version)
     change(index, user, &shared, &events)
     let link = IssuedLink(
       user: user.id, issuer: issuer, issuedAt: stamp, revoked: first..<user.version)

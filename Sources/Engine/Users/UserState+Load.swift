@@ -11,7 +11,7 @@ extension UserState {
   mutating func load(_ rows: any RowReader, _ shared: inout SharedState) throws {
     try shared.each(rows, RowKind.user) { shared, key, value, _ throws(WireError) in
       let user = try EngineRows.decodeUser(key: key, value: value)
-      guard user.id == table.nextUser, user.level <= User.levelMax,
+      guard table.continues(with: user.id), user.level <= User.levelMax,
         table.count < UserTable.countMax, table.find(user.name) == nil
       else { throw .invalid("person row") }
       let index = Int32(table.count)
@@ -32,7 +32,7 @@ extension UserState {
       guard table.index(of: user) != nil else { throw .invalid("row of an unknown user") }
       try passkeys.load(user, number, value, hash: hash)
     }
-    guard (0..<Int32(table.count)).allSatisfy({ passkeys.isComplete(UserTable.id($0)) }) else {
+    guard (0..<Int32(table.count)).allSatisfy({ passkeys.isComplete(table[$0].id) }) else {
       throw WireError.invalid("passkey row")
     }
     try shared.each(rows, RowKind.profile) { _, key, value, hash throws(WireError) in
@@ -47,8 +47,8 @@ extension UserState {
       else { throw .invalid("session row") }
       table.add(session)
     }
-    try identities.load(rows, userCount: table.count, &shared)
-    try links.load(rows, userCount: table.count, &shared)
+    try identities.load(rows, table, &shared)
+    try links.load(rows, table, &shared)
     try loadAttempts(rows, &shared)
     try loadProposals(rows, &shared)
     if let value = try rows.row(EngineRows.policyKey) {

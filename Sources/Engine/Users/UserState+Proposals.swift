@@ -134,7 +134,9 @@ extension UserState {
     guard let index = table.index(of: proposal.user), table[index].state == .active else {
       return nil
     }
-    let actor = Actor(key: proposal.key, user: index, acting: .admin, proposal: proposal.number)
+    let actor = Actor(
+      key: proposal.key, user: index, userID: table[index].id, acting: .admin,
+      proposal: proposal.number)
     let roles = privilege(for: proposal.command, actor, shared).permit.roles
     return roles.isDisjoint(with: table[index].roles) ? nil : actor
   }

@@ -206,9 +206,33 @@ extension UserState {
     guard table[index].state != .erased else { return hadKeys }
     erase(index, &funds, &shared, &events)
     endSessions(of: index, but: .edge, &shared, &events)
+    if !shared.restore.isPending { finishErasure(index, stamp, &funds, &shared, &events) }
+    return true
+  }
+
+  /// Makes the changes that `reapplyErasure` has left until the restore is reported. Before that, their audit records
+  /// would take lost numbers, and consumers would undo their events.
+  mutating func finishReappliedErasures(
+    _ stamp: Int64, _ funds: inout FundsState, _ shared: inout SharedState,
+    _ events: inout EventBatch
+  ) {
+    var candidates = table.operators
+    for withdrawal in funds.withdrawals.all {
+      if let account = shared.customer(withdrawal.account) {
+        candidates.append(shared.accounts.owner(account))
+      }
+    }
+    for index in candidates.filter({ $0 >= 0 && table[$0].state == .erased }).sorted() {
+      finishErasure(index, stamp, &funds, &shared, &events)
+    }
+  }
+
+  private mutating func finishErasure(
+    _ index: Int32, _ stamp: Int64, _ funds: inout FundsState, _ shared: inout SharedState,
+    _ events: inout EventBatch
+  ) {
     funds.cancelWithdrawals(of: table[index], audit: nil, stamp, &shared, &events)
     revokeOrphanedLinks(issuedBy: index, stamp, &shared, &events)
-    return true
   }
 
   private mutating func erase(
@@ -223,7 +247,7 @@ extension UserState {
     user.hasFactor = false
     user.codesLeft = 0
     user.lastStep = 0
-    user.version += 1
+    user.version = shared.restore.userVersion(after: user.version)
     shared.writer.delete(EngineRows.secretsKey(id), hash: table.secretsHashes[Int(index)])
     table.secretsHashes[Int(index)] = 0
     shared.writer.delete(EngineRows.profileKey(id), hash: table.profileHashes[Int(index)])

@@ -1,6 +1,6 @@
 // UserTable: users and open sessions in the engine's memory.
 //
-// Invariants: users are numbered from 1 without gaps. Each login name and each account belongs to
+// Invariants: the ordinals of users count from 1 without gaps. Each login name and each account belongs to
 // at most one user. Only users who can log in have sessions, at most `sessionsPerUser` each.
 // Not here: secrets (stored only in rows, with just their row hashes in memory), authorisation
 // (UserState+Authorisation).
@@ -37,6 +37,7 @@ struct UserTable: ~Copyable {
   /// The hashes of each user's secrets row and profile row, or 0 if the row is absent.
   var secretsHashes = List<UInt128>()
   var profileHashes = List<UInt128>()
+  private(set) var ids = SerialIDs()
   private var named = SlotMap()
   private(set) var sessions = Slab<SessionEntry>()
   private var sessionAt = SlotMap()
@@ -50,15 +51,22 @@ struct UserTable: ~Copyable {
 
   var count: Int { entries.count }
   var sessionCount: Int { sessions.used }
-  var nextUser: UserID { UserID(UInt64(count) + 1) }
+  var nextUser: UserID { UserID(ids[nextOrdinal]) }
+  private var nextOrdinal: UInt64 { UInt64(count) + 1 }
 
   // MARK: Users
 
   func index(of id: UserID) -> Int32? {
-    id.value >= 1 && id.value <= UInt64(count) ? Int32(id.value - 1) : nil
+    ids.ordinal(of: id.value, in: 1..<nextOrdinal).map { Int32($0 - 1) }
   }
 
-  static func id(_ index: Int32) -> UserID { UserID(UInt64(index) + 1) }
+  /// Gives this epoch to all new users.
+  mutating func start(epoch: UInt32) {
+    ids.start(at: SerialID.id(epoch: epoch, ordinal: nextOrdinal))
+  }
+
+  /// Makes a stored id the next one. Returns `false` if it cannot follow the last.
+  mutating func continues(with id: UserID) -> Bool { ids.load(id.value, ordinal: nextOrdinal) }
 
   subscript(index: Int32) -> User { entries[Int(index)].user }
 

@@ -103,7 +103,7 @@ extension Exchange {
   /// them would expose the account's quotes to the stops.
   private mutating func overtake(with request: Request, at place: UInt128, _ stamp: Int64) {
     guard request.command.onlyCancelsAll, let (account, symbol) = market(of: request.command),
-      (try? canceller(request.header.key, for: AccountTable.id(account), at: stamp)) != nil
+      (try? canceller(request.header.key, for: shared.accounts.id(account), at: stamp)) != nil
     else { return }
     expireDeferred(of: account, on: symbol) { $0.place < place }
   }

@@ -27,7 +27,7 @@ extension FIXWriter {
   /// Writes the fields of an ExecutionReport. `number` is `nil` for an acknowledgement, which is
   /// not an event.
   mutating func execution(
-    _ report: ExecutionReport, _ number: EventNumber?, _ symbol: Instrument, _ catalog: Catalog
+    _ report: ExecutionReport, _ number: ExecutionNumber?, _ symbol: Instrument, _ catalog: Catalog
   ) {
     let order = report.order
     if let number { executionID(number) }
@@ -96,9 +96,9 @@ extension FIXWriter {
   // MARK: Parts
 
   /// Writes an ExecID that no other report has. An amendment's stored id would repeat across symbols.
-  private mutating func executionID(_ number: EventNumber) {
-    guard number.ordinal <= UInt16.max else { return text(.execID, number.description) }
-    int(.execID, number.executionID)
+  private mutating func executionID(_ number: ExecutionNumber) {
+    guard number.isUnique else { return text(.execID, number.event.description) }
+    int(.execID, number.value)
   }
 
   private mutating func terms(_ order: OrderView, _ symbol: Instrument) {

@@ -28,6 +28,8 @@ public struct ReportBatch: Sendable {
   private(set) var writer = FIXWriter()
   /// The last symbol looked up. Consecutive reports usually share it.
   private var symbol: Instrument?
+  /// The `firstExecution` of the entry that is being rendered.
+  private var firstExecution: Int64 = 0
 
   /// The size of the rendered messages in bytes.
   public var size: Int { writer.count }
@@ -36,7 +38,7 @@ public struct ReportBatch: Sendable {
   public init(_ events: EventBatch, _ catalog: Catalog, isWanted: (AccountID) -> Bool) {
     for position in events.entries.indices {
       let entry = events.entries[position]
-      lastIndex = entry.index
+      (lastIndex, firstExecution) = (entry.index, entry.firstExecution)
       var mark = EventMark(EventNumber(index: entry.index, ordinal: 0), time: entry.stamp)
       for event in events.events(of: position) {
         add(event, mark, catalog, isWanted)
@@ -55,6 +57,7 @@ public struct ReportBatch: Sendable {
   ) -> [UInt8] {
     var batch = ReportBatch()
     for entry in entries {
+      batch.firstExecution = entry.firstExecution
       for (ordinal, event) in entry.events {
         let mark = EventMark(EventNumber(index: entry.index, ordinal: ordinal), time: entry.stamp)
         batch.add(event, mark, catalog) { $0 == account }
@@ -87,8 +90,9 @@ public struct ReportBatch: Sendable {
       ExecutionReport.forEach(in: event, mark.number) { report, number in
         guard isWanted(report.order.account), let symbol = instrument(report.order.symbol, catalog)
         else { return }
+        let id = ExecutionNumber(number, first: firstExecution)
         add("8", report.order.account, EventMark(number, time: mark.time)) {
-          $0.execution(report, number, symbol, catalog)
+          $0.execution(report, id, symbol, catalog)
         }
       }
     }

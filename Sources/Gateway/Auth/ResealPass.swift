@@ -32,18 +32,18 @@ public struct ResealPass: Sendable {
     (self.key, self.user) = (key, user)
     let directory = model.catalog.directory
     for _ in 0..<Self.scannedMax where moved.keys.count < Reseal.countMax {
-      guard let next = directory.key(KeyID(self.key.value + 1)) else { break }
+      guard let next = directory.nextKey(after: self.key) else { break }
       self.key = next.id
       scan(at: next, secrets)
     }
     for _ in 0..<Self.scannedMax where max(moved.logins.count, identities.count) < Reseal.countMax {
-      guard let next = directory.user(UserID(self.user.value + 1)) else { break }
+      guard let next = directory.nextUser(after: self.user) else { break }
       self.user = next.id
       try scan(at: next, model, vault)
     }
     isLast =
-      directory.key(KeyID(self.key.value + 1)) == nil
-      && directory.user(UserID(self.user.value + 1)) == nil
+      directory.nextKey(after: self.key) == nil
+      && directory.nextUser(after: self.user) == nil
   }
 
   private mutating func scan(at key: KeyInfo, _ secrets: SecretBox) {

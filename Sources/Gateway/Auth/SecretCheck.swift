@@ -48,21 +48,23 @@ public struct SecretCheck: Sendable {
         Fault(description: $0, preventsServing: true)
       }
     }
-    while !keys.hasDecrypted, let key = directory.key(KeyID(keys.lastID + 1)) {
-      keys = advance(keys, past: key.revoked ? [] : key.sealedSecret, apiSecrets)
+    while !keys.hasDecrypted, let key = directory.nextKey(after: KeyID(keys.lastID)) {
+      keys = advance(keys, past: key.id.value, key.revoked ? [] : key.sealedSecret, apiSecrets)
     }
-    while !logins.hasDecrypted, let user = directory.user(UserID(logins.lastID + 1)) {
+    while !logins.hasDecrypted, let user = directory.nextUser(after: UserID(logins.lastID)) {
       let sealed = user.state == .erased ? nil : try model.secrets(of: user.id)?.key
-      logins = advance(logins, past: sealed ?? [], vault.personalData)
+      logins = advance(logins, past: user.id.value, sealed ?? [], vault.personalData)
     }
     return fault
   }
 
   /// Tries to decrypt the next stored value, and returns the updated scan. `sealed` is empty for a
   /// value that needs no secret.
-  private mutating func advance(_ scan: Scan, past sealed: [UInt8], _ box: SecretBox) -> Scan {
+  private mutating func advance(_ scan: Scan, past id: UInt64, _ sealed: [UInt8], _ box: SecretBox)
+    -> Scan
+  {
     var scan = scan
-    scan.lastID += 1
+    scan.lastID = id
     guard !sealed.isEmpty else { return scan }
     scan.hasDecrypted = box.open(sealed) != nil
     if !scan.hasDecrypted {

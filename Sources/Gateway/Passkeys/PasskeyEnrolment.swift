@@ -78,7 +78,7 @@ package struct PasskeyEnrolment: Sendable {
         user: user.id, version: user.version, change: .addPasskey(secrets, new), vault)
       let response = Response.json {
         $0.object {
-          $0.field("number", user.version + 1)
+          $0.field("number", model.catalog.restore.userVersion(after: user.version))
           guard let codes else { return }
           $0.key("recoveryCodes")
           $0.array { json in for text in codes.texts { json.string(text) } }

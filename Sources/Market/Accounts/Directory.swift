@@ -43,6 +43,12 @@ public final class Directory: Sendable {
   /// Returns the ids of the account's sub-accounts, in order.
   public func subAccounts(of main: AccountID) -> [AccountID] { register.subAccounts(of: main) }
 
+  /// Returns the id of the customer account with this `SerialID` ordinal.
+  func accountID(ordinal: UInt64) -> AccountID? { register.accountID(ordinal: ordinal) }
+
+  /// Returns the key with the lowest id above `id`.
+  package func nextKey(after id: KeyID) -> KeyInfo? { register.nextKey(after: id) }
+
   /// Returns the key with this id.
   public func key(_ id: KeyID) -> KeyInfo? { register.key(id) }
 
@@ -70,6 +76,9 @@ public final class Directory: Sendable {
 
   /// Returns the user with this id.
   public func user(_ id: UserID) -> User? { list.withLock { $0.user(id) } }
+
+  /// Returns the user with the lowest id above `id`.
+  package func nextUser(after id: UserID) -> User? { users(after: id, limit: 1).first }
 
   /// Returns the user whose login name has this keyed hash.
   public func user(named name: ShortHash) -> User? {
@@ -145,10 +154,8 @@ public final class Directory: Sendable {
       try rows.each(EngineRows.accountPrefix, EngineRows.decodeAccount) { put($0) }
       try rows.each(keys, EngineRows.decodeKey) { put($0) }
     }
-    var users: UInt64 = 0
     try rows.each(EngineRows.userPrefix, EngineRows.decodeUser) { user throws(WireError) in
-      users += 1
-      guard user.id.value == users else { throw .invalid("person row") }
+      guard list.withLock({ $0.isNext(user.id) }) else { throw .invalid("person row") }
       fold(.personChanged(user))
     }
     try rows.each(EngineRows.sessionPrefix, EngineRows.decodeSession) { fold(.sessionChanged($0)) }

@@ -8,13 +8,19 @@ import Wire
 
 /// Identifies an open order or list. Keys sort like the rows.
 struct OpenKey: Comparable, Sendable {
-  /// The account in the upper half, and an order's symbol in the lower.
-  private let group: UInt64
-  let id: Int64
+  /// The two halves of a number with 53 bits for the account, 16 for an order's symbol and 59 for the id. A `UInt128`
+  /// would add padding to each item.
+  private let high: UInt64
+  private let low: UInt64
 
+  private static var idMax: UInt64 { 1 << 59 - 1 }
+
+  /// Creates a key. A value beyond its field can only be the bound of a search, and is clamped.
+  @inline(__always)
   init(_ account: AccountID, _ symbol: SymbolID = SymbolID(0), id: Int64 = 0) {
-    group = UInt64(UInt32(clamping: account.value)) << 32 | UInt64(symbol.value)
-    self.id = id
+    let symbol = UInt64(UInt16(clamping: symbol.value))
+    high = min(account.value, SerialID.end - 1) << 11 | symbol >> 5
+    low = symbol << 59 | min(UInt64(clamping: id), Self.idMax)
   }
 
   /// Reads the key of an open order's row.
@@ -28,12 +34,13 @@ struct OpenKey: Comparable, Sendable {
         .bigEndian)
   }
 
-  var account: AccountID { AccountID(group >> 32) }
-  var symbol: SymbolID { SymbolID(UInt32(truncatingIfNeeded: group)) }
+  var account: AccountID { AccountID(high >> 11) }
+  var symbol: SymbolID { SymbolID(UInt32((high & 0x7FF) << 5 | low >> 59)) }
+  var id: Int64 { Int64(low & Self.idMax) }
   var orderRow: [UInt8] { RowKeys.openOrder(account, symbol, OrderID(id)) }
 
   @inline(__always) static func < (a: Self, b: Self) -> Bool {
-    a.group == b.group ? a.id < b.id : a.group < b.group
+    a.high == b.high ? a.low < b.low : a.high < b.high
   }
 }
 

@@ -74,18 +74,25 @@ extension ReadModel {
   /// Returns up to `limit` audit records below number `before`, newest first.
   public func records(before: UInt64, limit: Int) throws -> [AuditRecord] {
     guard before > firstRecord else { return [] }
-    let count = min(UInt64(limit), before - firstRecord)
-    return try records(after: before - count - 1, limit: Int(count)).reversed()
+    return try rows.collect(
+      from: MarketRows.recordKey(firstRecord), upTo: MarketRows.recordKey(before), reverse: true,
+      limit: limit
+    ) { _, value throws(WireError) in try AuditCodec.decode(value) }
   }
 
-  /// Returns the number of the first audit record at or after `time`, or the next number if there is
-  /// none.
+  /// Returns the number after which the newest `count` audit records follow.
+  package func recordNumber(beforeLast count: Int) throws -> UInt64 {
+    try records(before: .max, limit: count + 1).dropFirst(count).first?.number ?? firstRecord - 1
+  }
+
+  /// Returns the lowest number from which all audit records are at or after `time`.
   public func firstRecord(from time: Int64) throws -> UInt64 {
     var (low, high) = (firstRecord, (catalog.directory.auditHead?.number ?? 0) + 1)
     guard time <= stamp else { return high }
     while low < high {
       let middle = low + (high - low) / 2
-      if try record(middle)?.stamp ?? 0 < time { low = middle + 1 } else { high = middle }
+      let next = try storedRecords(after: middle - 1, limit: 1).first
+      if next?.stamp ?? 0 < time { low = middle + 1 } else { high = middle }
     }
     return low
   }

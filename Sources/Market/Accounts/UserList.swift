@@ -1,6 +1,6 @@
 // UserList: the in-memory table of users and open sessions.
 //
-// Invariants: user ids count from 1 without gaps; each login name and each account maps to at most
+// Invariants: the ordinals of user ids count from 1 without gaps; each login name and each account maps to at most
 // one user.
 // Not here: locking (Directory), encrypted and hashed secrets (ReadModel+Users), session expiry
 // (Engine).
@@ -43,7 +43,19 @@ struct UserList: ~Copyable {
   // MARK: Lookups
 
   private func index(of id: UserID) -> Int? {
-    id.value >= 1 && id.value <= UInt64(entries.count) ? Int(id.value - 1) : nil
+    let index = Int(SerialID.ordinal(of: id.value)) - 1
+    return index >= 0 && index < entries.count && entries[index].user.id == id ? index : nil
+  }
+
+  /// Returns the index of the first user above `id`.
+  private func firstIndex(after id: UserID?) -> Int {
+    (0..<entries.count).partitionPoint { entries[$0].user.id <= id ?? .nobody }
+  }
+
+  /// Returns whether a new user can have this id.
+  func isNext(_ id: UserID) -> Bool {
+    SerialID.isNext(
+      id.value, after: entries.count > 0 ? entries[entries.count - 1].user.id.value : 0)
   }
 
   func user(_ id: UserID) -> User? { index(of: id).map { entries[$0].user } }
@@ -68,13 +80,13 @@ struct UserList: ~Copyable {
   }
 
   func users(after: UserID?, limit: Int) -> [User] {
-    let start = min(Int(clamping: after?.value ?? 0), entries.count)
+    let start = firstIndex(after: after)
     let end = start + min(max(0, limit), entries.count - start)
     return (start..<end).map { entries[$0].user }
   }
 
   func pending(after: UserID?, limit: Int) -> (users: [User], total: Int) {
-    let start = Int32(clamping: after?.value ?? 0)
+    let start = Int32(firstIndex(after: after))
     let page = waiting[waiting.partitionPoint { $0 < start }...].prefix(limit)
     return (page.map { entries[Int($0)].user }, waiting.count)
   }
@@ -117,7 +129,7 @@ struct UserList: ~Copyable {
 
   private mutating func put(_ user: User) {
     guard let at = index(of: user.id) else {
-      precondition(user.id.value == UInt64(entries.count) + 1, "user ids must be consecutive")
+      precondition(isNext(user.id), "user ids must be consecutive")
       let at = Int32(entries.count)
       entries.append(Entry(user: user))
       if user.isOperator { staff.append(at) }

@@ -23,6 +23,8 @@ public struct Candle: Hashable, Sendable {
   /// Ids of the first and last trade, -1 if there was none.
   public var firstTrade: Int64
   public var lastTrade: Int64
+  /// The number of ids between those two that a restore has skipped.
+  var skippedIDs: Int64 = 0
 
   /// Creates a candle without trades, flat at the previous trade's price.
   public init(flatAt price: Int64, openTime: Int64) {
@@ -45,8 +47,8 @@ public struct Candle: Hashable, Sendable {
     add(trade)
   }
 
-  /// The number of trades; trade ids have no gaps.
-  public var count: Int64 { firstTrade < 0 ? 0 : lastTrade - firstTrade + 1 }
+  /// The number of trades.
+  public var count: Int64 { firstTrade < 0 ? 0 : lastTrade - firstTrade + 1 - skippedIDs }
 
   /// The candle with its volumes limited to 64 bits, as binaries without `Behaviour.wideVolumes` store it.
   var narrowed: Candle {
@@ -64,6 +66,8 @@ public struct Candle: Hashable, Sendable {
       high = trade.price
       low = trade.price
       firstTrade = trade.id.value
+    } else {
+      skip(to: trade.id.value)
     }
     high = max(high, trade.price)
     low = min(low, trade.price)
@@ -71,6 +75,9 @@ public struct Candle: Hashable, Sendable {
     lastTrade = trade.id.value
     addVolume(trade.quantity, trade.quoteQuantity, buyerIsMaker: trade.buyerIsMaker)
   }
+
+  @inline(__always)
+  private mutating func skip(to trade: Int64) { skippedIDs &+= max(0, trade &- lastTrade &- 1) }
 
   @inline(__always)
   mutating func addVolume(_ base: Int64, _ quote: Int64, buyerIsMaker: Bool) {
@@ -89,7 +96,10 @@ public struct Candle: Hashable, Sendable {
       high = part.high
       low = part.low
       firstTrade = part.firstTrade
+    } else {
+      skip(to: part.firstTrade)
     }
+    skippedIDs &+= part.skippedIDs
     high = max(high, part.high)
     low = min(low, part.low)
     close = part.close

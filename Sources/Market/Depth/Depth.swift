@@ -28,7 +28,7 @@ struct Depth: Equatable, Sendable {
   private var bids = SortedMap<Int64, Int64>()
   private var asks = SortedMap<Int64, Int64>()
   /// The update id of the last change; 0 before the first.
-  private(set) var lastUpdateID: Int64 = 0
+  var lastUpdateID: Int64 = 0
 
   init() {}
 

@@ -60,7 +60,7 @@ struct EventRows {
 
   /// Whether `days` or `next` has changed since it was written.
   private var isExtentNew = false
-  private var entry: (index: UInt64, stamp: Int64) = (0, 0)
+  private var entry: (index: UInt64, stamp: Int64, firstExecution: Int64) = (0, 0, 0)
   /// Whether the entry may be split. Nodes compare their rows, so this depends on the behaviour version.
   private var maySplit = false
   /// The events of the current row, their ordinals and their accounts.
@@ -113,7 +113,7 @@ struct EventRows {
   // MARK: Applying events
 
   mutating func begin(_ entry: EventBatch.Entry, behaviour: UInt32, into rows: inout RowBatch) {
-    self.entry = (entry.index, entry.stamp)
+    self.entry = (entry.index, entry.stamp, entry.firstExecution)
     (maySplit, ordinals) = (behaviour >= Behaviour.boundedWork, (0, 0))
     let today = UInt32(clamping: entry.stamp / Self.dayLength)
     if entry.index % Self.blockLength == 0 || entry.index != next || days.last?.number != today {
@@ -223,14 +223,15 @@ struct EventRows {
   private mutating func write(isWhole: Bool, into rows: inout RowBatch) {
     bytes.withBytes(0..<bytes.count) { events in
       rows.add(
-        atMost: 28 + 4 * mentions.count + events.count,
+        atMost: 36 + 4 * mentions.count + events.count,
         key: {
           MarketRows.pack(MarketRows.eventPrefix, entry.index, into: &$0)
           if ordinals.first > 0 { $0.u32(ordinals.first) }
         },
         value: {
-          $0.u8(isWhole ? 1 : 2)
+          $0.u8((isWhole ? 1 : 2) + (entry.firstExecution > 0 ? 2 : 0))
           $0.i64(entry.stamp)
+          if entry.firstExecution > 0 { $0.i64(entry.firstExecution) }
           if !isWhole {
             $0.u32(UInt32(mentions.count))
             for mention in mentions { $0.u32(mention.bits) }

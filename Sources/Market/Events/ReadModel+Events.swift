@@ -19,8 +19,19 @@ extension ReadModel {
   public func contains(_ mark: EventMark) throws -> Bool {
     guard let time = mark.time else { return true }
     guard let value = try rows.row(MarketRows.eventKey(mark.number.index)) else { return false }
-    var reader = try MarketRows.openVersioned(value).reader
+    var reader = try MarketRows.openVersioned(value, upTo: EventPart.newestLayout).reader
     return try reader.i64() == time
+  }
+
+  /// Returns the mark of the last event in the entries up to `index`. If it has expired, returns the end of that entry.
+  package func lastEvent(upTo index: UInt64) throws -> EventMark {
+    let end = EventMark(EventNumber(index: index, ordinal: .max))
+    guard index >= oldestEvent else { return end }
+    let parts = try rows.collect(
+      from: MarketRows.eventKey(oldestEvent), upTo: RowKey.after(MarketRows.eventKey(index)),
+      reverse: true, limit: 1, EventPart.init)
+    guard let entry = try parts.first?.decode(), let last = entry.events.last else { return end }
+    return EventMark(EventNumber(index: entry.index, ordinal: last.ordinal), time: entry.stamp)
   }
 
   /// Returns the events from a position, stopping after the row that reaches `limit` events or 512 KiB. The first row

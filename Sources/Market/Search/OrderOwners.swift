@@ -1,9 +1,9 @@
 // OrderOwners: finds the account of an order from its symbol and id.
 //
-// A symbol's order ids are consecutive, so one row lists the accounts of 64 orders, in 4 bytes each.
+// A symbol's order ids are consecutive, so one row lists the accounts of 64 orders, as ordinals of 4 bytes.
 // Recording starts at `Behaviour.marketReports`.
 // Invariants: the rows depend only on the log, regardless of batching; each symbol keeps the rows of
-// its latest 2^24 orders.
+// its latest 2^24 orders, and as many from before each restore.
 // Not here: the orders themselves (HistoryRows).
 
 import Schema
@@ -18,7 +18,7 @@ struct OrderOwners {
   private struct Row {
     var symbol: SymbolID
     var number: Int64
-    /// The account ids, or 0 for an order that was not recorded.
+    /// The `SerialID` ordinals of the accounts, or 0 for an order that was not recorded.
     var accounts = [UInt32](repeating: 0, count: Int(OrderOwners.ordersPerRow))
     var isChanged = false
   }
@@ -46,7 +46,7 @@ struct OrderOwners {
   mutating func note(
     _ id: OrderID, _ symbol: SymbolID, of account: AccountID, into rows: inout RowBatch
   ) {
-    guard id.value >= 0, let account = UInt32(exactly: account.value) else { return }
+    guard id.value >= 0 else { return }
     let number = id.value / Self.ordersPerRow
     let at = symbols.insert(Int64(symbol.value))
     if at == newest.count {
@@ -57,7 +57,8 @@ struct OrderOwners {
       if number >= Self.rowsKept { rows.delete(Self.key(symbol, number - Self.rowsKept)) }
     }
     guard number == newest[at].number else { return }
-    newest[at].accounts[Int(id.value % Self.ordersPerRow)] = account
+    newest[at].accounts[Int(id.value % Self.ordersPerRow)] = UInt32(
+      SerialID.ordinal(of: account.value))
     newest[at].isChanged = true
   }
 
@@ -93,7 +94,9 @@ extension ReadModel {
     guard id.value >= 0 else { return nil }
     let (number, offset) = id.value.quotientAndRemainder(dividingBy: OrderOwners.ordersPerRow)
     guard let value = try rows.row(OrderOwners.key(symbol, number)) else { return nil }
-    let account = try OrderOwners.accounts(value)[Int(offset)]
-    return account == 0 ? nil : AccountID(UInt64(account))
+    let ordinal = UInt64(try OrderOwners.accounts(value)[Int(offset)])
+    if ordinal == 0 { return nil }
+    return catalog.restore.epoch == 0
+      ? AccountID(ordinal) : catalog.directory.accountID(ordinal: ordinal)
   }
 }

@@ -121,11 +121,11 @@ struct AuditMailer {
   private static func page(
     after seen: UInt64?, _ composer: MailComposer, _ model: ReadModel, at time: Int64
   ) throws -> AuditMailPage {
-    guard let (recorded, newest) = try model.mailed() else {
+    guard let (recorded, _) = try model.mailed() else {
       return AuditMailPage(mails: [], upTo: 0, recorded: 0)
     }
     let isFirst = recorded == 0 && seen == nil
-    let start = isFirst ? newest - min(newest, UInt64(pageLength)) : max(seen ?? 0, recorded)
+    let start = isFirst ? try model.recordNumber(beforeLast: pageLength) : max(seen ?? 0, recorded)
     let records = try model.records(after: start, limit: pageLength)
     let oldest = time - (isFirst ? ageMaxAtFirst : ageMax)
     let recent = records.filter { $0.stamp > oldest }

@@ -11,10 +11,10 @@ import Schema
 enum KeyReminderScan {
   /// The time between scans, in microseconds.
   static let interval: Int64 = 3_600_000_000
-  private static let keysPerStep: UInt64 = 500
+  private static let keysPerStep = 500
 
-  /// Continues with the key `first`. Key ids have no gaps.
-  static func step(from first: UInt64 = 1, _ shared: NodeShared) -> Action {
+  /// Continues with the key after `start`.
+  static func step(after start: KeyID = .admin, _ shared: NodeShared) -> Action {
     let end = Response(body: [])
     return .readState(
       then: { model in
@@ -22,16 +22,18 @@ enum KeyReminderScan {
           shared.status.withLock({ $0.role == .leader })
         else { return .respond(end) }
         let time = shared.clusterTime
-        for id in first..<first + keysPerStep {
-          guard let key = model.catalog.directory.key(KeyID(id)) else { return .respond(end) }
+        var last = start
+        for _ in 0..<keysPerStep {
+          guard let key = model.catalog.directory.nextKey(after: last) else { return .respond(end) }
+          last = key.id
           guard KeyReminder.isDue(key, at: time) else { continue }
-          let next = step(from: id + 1, shared)
+          let next = step(after: last, shared)
           return KeyReminder.note(for: key, model, failure: end) { note in
             guard let note else { return next }
             return .submit(AuditMailer.request(.people(.note(note)), at: time)) { _ in next }
           }
         }
-        return step(from: first + keysPerStep, shared)
+        return step(after: last, shared)
       }, failure: end)
   }
 }

@@ -155,7 +155,7 @@ public struct StateMachine: ~Copyable {
       // Only a new cluster begins a term with a configuration. The lineage is no sign, because a forced cluster also
       // writes it into earlier entries, whose effect must not change.
       if entry.term > marker.applied.term {
-        exchange.resumeAfterRestore(stamp: marker.stamp, &events)
+        exchange.applyRestore(lastIndex: marker.applied.index.value, stamp: marker.stamp, &events)
       }
     case .command:
       let payload: EntryPayload
@@ -176,6 +176,7 @@ public struct StateMachine: ~Copyable {
             + " only up to \(exchange.newestBehaviour): upgrade exnode")
       }
       apply(payload, at: entry.index.value, &events, &outcomes)
+      exchange.numberExecutions(&events)
     }
     marker.applied = entry.id
     if entry.index.value % hashInterval == 0 { endsBatch = true }
@@ -384,6 +385,8 @@ public struct StateMachine: ~Copyable {
     again users: [UserID], _ events: inout EventBatch
   ) -> [UserID] {
     let id = marker.applied
+    // The old cluster has another entry at the next index, which must not count as kept.
+    exchange.beginRestore(lastIndex: id.index.value, stamp: marker.stamp)
     marker.applied = EntryID(term: id.term, index: id.index.next)
     events.begin(index: id.index.next.value, stamp: marker.stamp)
     return users.filter { exchange.erase(again: $0, stamp: marker.stamp, &events) }

@@ -143,7 +143,7 @@ struct OutcomeTable: ~Copyable {
     try OutcomeRows.forEach(in: value) { outcome, stamp throws(WireError) in
       let expiry = Self.expiry(stamp: stamp, deadline: outcome.deadline)
       guard expiry > swept else { return }
-      guard outcome.account < accounts else { throw .invalid("account") }
+      guard outcome.account.mayExist(before: accounts) else { throw .invalid("account") }
       guard rows[row].live < .max else { throw .invalid("outcome row") }
       add(outcome.id, row, expiry, outcome.account, outcome.reply.count)
     }

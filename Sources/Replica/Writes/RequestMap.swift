@@ -89,8 +89,16 @@ struct RequestMap: ~Copyable {
 
 extension AccountID {
   /// The account's position in a per-account array. The exchange's own accounts come first, then
-  /// the customers, whose ids are consecutive.
+  /// the customers, whose ordinals are consecutive.
   var position: Int {
-    self < .firstCustomer ? Int(min(value, 3)) : Int(value - Self.firstCustomer.value) + 4
+    self < .firstCustomer
+      ? Int(min(value, 3)) : Int(SerialID.ordinal(of: value) - Self.firstCustomer.value) + 4
+  }
+
+  /// Returns whether a stored id has a `position` below that of the next account.
+  func mayExist(before next: AccountID) -> Bool {
+    self < .firstCustomer
+      || (Self.firstCustomer.value..<SerialID.ordinal(of: next.value)).contains(
+        SerialID.ordinal(of: value))
   }
 }

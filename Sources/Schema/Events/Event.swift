@@ -140,6 +140,8 @@ public enum Event: Hashable, Sendable {
   indirect case accountChanged(AccountInfo)
   indirect case keyChanged(KeyInfo)
   case customerChanged(CustomerChange)
+  /// The exchange was restored or recovered. This is the first event with a timestamp of the new cluster.
+  case restored(Restore)
   /// A change to users or sessions. It is excluded from the stored event sequence, because the
   /// audit log records changes to users.
   indirect case people(UserEvent)

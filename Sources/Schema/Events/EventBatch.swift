@@ -19,6 +19,8 @@ public struct EventBatch: Sendable {
     /// The position of the entry's first event in `events`. Its events end where the next entry's
     /// begin.
     public var firstEvent: Int
+    /// The execution id of ordinal 0, or 0 if the ids are derived from `index`.
+    package var firstExecution: Int64 = 0
   }
 
   public private(set) var entries: [Entry] = []
@@ -36,6 +38,20 @@ public struct EventBatch: Sendable {
   public mutating func append(_ event: Event) {
     claim()
     add(event)
+  }
+
+  /// Gives the ordinals of the current entry consecutive execution ids, and returns how many it has used.
+  package mutating func numberExecutions(from first: Int64) -> Int64 {
+    let last = entries.count - 1
+    entries[last].firstExecution = first
+    var used: Int64 = 0
+    for position in positions(of: last) {
+      read(
+        position, accepted: { _ in used += 1 }, trade: { _ in used += 2 },
+        closed: { _, _ in used += 1 }, balance: { _ in used += 1 },
+        other: { used += Int64($0.numbers) })
+    }
+    return used
   }
 
   /// The number of events.

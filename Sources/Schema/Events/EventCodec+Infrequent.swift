@@ -40,6 +40,7 @@ extension EventCodec {
     case .accountChanged(let account): w.tagged(Kind.account, account)
     case .keyChanged(let key): w.tagged(Kind.key, key)
     case .customerChanged(let change): w.tagged(Kind.customer, change)
+    case .restored(let restore): w.tagged(Kind.restored, restore)
     }
   }
 
@@ -69,6 +70,7 @@ extension EventCodec {
     case .scheduledSymbol: return .symbolChanged(try .decode(&r, version: 2))
     case .account: return .accountChanged(try r.read())
     case .customer: return .customerChanged(try r.read())
+    case .restored: return .restored(try r.read())
     case .key: return .keyChanged(try r.read())
     }
   }

@@ -39,6 +39,7 @@ public enum EventCodec {
     /// A symbol with the fields added by `Behaviour.auctions`.
     case scheduledSymbol = 32
     case customer = 33
+    case restored = 34
   }
 
   /// Appends an event of the entry with timestamp `stamp`. Skips events that are not stored.

@@ -81,6 +81,8 @@ public struct EntryEvents: Equatable, Sendable {
   public var events: [(ordinal: UInt32, event: Event)]
   /// The ordinal at which the entry continues, if a page ends within it.
   package var nextOrdinal: UInt32?
+  /// As in `EventBatch.Entry`.
+  package var firstExecution: Int64 = 0
 
   /// Numbers the events of an entry, omitting those outside the stored sequence.
   public init(index: UInt64, stamp: Int64, _ all: some Sequence<Event>) {
@@ -131,7 +133,7 @@ extension Event {
     case .keyChanged(let key): body(key.account)
     case .commissionChanged(let terms): body(terms.account)
     case .levelChanged, .discountChanged, .settingsChanged, .assetAdded, .symbolChanged, .people,
-      .money, .feeScheduleChanged, .customerChanged:
+      .money, .feeScheduleChanged, .customerChanged, .restored:
       break
     }
   }

@@ -47,6 +47,16 @@ struct AccountList: ~Copyable {
     return (start..<end).map { account(at: $0) }
   }
 
+  func accountID(ordinal: UInt64) -> AccountID? {
+    let index = Int(clamping: ordinal &- AccountID.firstCustomer.value)
+    return index < accounts.count ? AccountID(accounts.id(index)) : nil
+  }
+
+  func nextKey(after id: KeyID) -> KeyInfo? {
+    let index = keys.firstIndex(after: id.value)
+    return index < keys.count ? key(at: index) : nil
+  }
+
   mutating func key(_ id: KeyID) -> KeyInfo? {
     guard let index = keys.index(of: id.value) else { return nil }
     return recentKey(at: index).info
@@ -187,8 +197,8 @@ struct RowList: ~Copyable {
 
   func index(of id: UInt64) -> Int? {
     guard count > 0, id >= ids[0] else { return nil }
-    // Ids are usually contiguous, so try the position that the id implies before searching.
-    let guess = Int(clamping: id - ids[0])
+    // Ordinals are usually contiguous, so try the position that the id implies before searching.
+    let guess = Int(clamping: SerialID.ordinal(of: id) &- SerialID.ordinal(of: ids[0]))
     if guess < count, ids[guess] == id { return guess }
     let at = firstIndex(after: id) - 1
     return at >= 0 && ids[at] == id ? at : nil

@@ -49,6 +49,14 @@ public final class AccountRegister: Sendable {
     list.withLock { $0.subAccounts[main] ?? [] }
   }
 
+  /// Returns the id of the customer account with this `SerialID` ordinal.
+  package func accountID(ordinal: UInt64) -> AccountID? {
+    list.withLock { $0.accountID(ordinal: ordinal) }
+  }
+
+  /// Returns the key with the lowest id above `id`.
+  package func nextKey(after id: KeyID) -> KeyInfo? { list.withLock { $0.nextKey(after: id) } }
+
   /// Returns the key with this id.
   public func key(_ id: KeyID) -> KeyInfo? { list.withLock { $0.key(id) } }
 

@@ -70,7 +70,7 @@ public struct AuditLogHead: Hashable, Sendable {
 
 /// A record in the audit log.
 public struct AuditRecord: Hashable, Sendable {
-  /// The sequence number, starting at 1 and without gaps.
+  /// The sequence number, starting at 1. Only a record with `restoreAction` follows a gap.
   public var number: UInt64
   public var stamp: Int64
   /// The sender: `.admin` for the admin token, `.edge` for a node, otherwise an API key or session.
@@ -86,6 +86,9 @@ public struct AuditRecord: Hashable, Sendable {
 
   /// The action of the record that marks where the audit log was truncated.
   public static let cutAction = "trail.cut"
+
+  /// The action of the first record after a restore or forced recovery.
+  public static let restoreAction = "cluster.restore"
 
   public static func details(ofCut cut: AuditLogHead) -> String {
     "number=\(cut.number) hash=\(Hex.encode(cut.hash))"

@@ -6,7 +6,7 @@
 
 import Wire
 
-/// Issues an invitation or a password link, which is valid for `version + 1`, and revokes the user's earlier links.
+/// Issues an invitation or a password link, which is valid for the next version, and revokes the user's earlier links.
 public struct IssueLink: Hashable, Sendable {
   public var user: UserID
   /// The `User.version` for which the sender chose the kind of link. A mismatch is rejected.

@@ -210,8 +210,11 @@ public enum Behaviour {
   /// A buyer cannot gain from the rounding of tiny fills.
   @inlinable public static var fairRounding: UInt32 { 20 }
 
+  /// A restore or forced recovery is recorded, has an event, and makes all ids skip those that were lost.
+  @inlinable public static var recordedRestores: UInt32 { 21 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 20 }
+  @inlinable public static var newest: UInt32 { 21 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {

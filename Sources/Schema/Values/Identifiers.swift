@@ -1,5 +1,5 @@
 // Identifiers: the id types of the replicated state. `apply` allocates ids from counters and never
-// reuses them.
+// reuses them. The counters skip ahead after a restore (Restore, SerialID).
 //
 // Not here: API key strings and secrets, which the API layer generates randomly.
 

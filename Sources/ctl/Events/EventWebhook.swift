@@ -22,7 +22,8 @@ struct WebhookOptions: ParsableArguments {
   var positionFile: String?
   @Option(
     help: ArgumentHelp(
-      "Deliver only these comma-separated types. A final * matches any ending.", valueName: "types")
+      "Deliver only these comma-separated types. A final * matches any ending. exchangeRestored is always delivered.",
+      valueName: "types")
   )
   var type: [String] = []
   @Option(
@@ -52,7 +53,8 @@ struct WebhookOptions: ParsableArguments {
     guard found.isEmpty == type.isEmpty else {
       throw CtlFailure("--type is empty; name a type, or omit it for all events")
     }
-    return type.isEmpty ? nil : found
+    // Any receiver may have acted on an event that a restore has lost.
+    return type.isEmpty ? nil : found.union([EventType.exchangeRestored.rawValue])
   }
 }
 

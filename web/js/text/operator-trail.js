@@ -19,6 +19,7 @@ export const SENTENCES = {
   'asset.add': 'List|Listed the asset {asset}',
   'asset.limit': 'Set|Set the order limit of {asset}',
   'backup.verify': 'Test|Tested a restore of the backup',
+  'cluster.restore': 'Restore|Resumed after a restore or forced recovery that kept the log up to entry {lastIndex}',
   'connector.bind': 'Set|Set the networks of the connector {person}',
   'deposit.bank': 'Book|Booked a bank transfer of {amount} for {account}',
   'deposit.book': 'Credit|Credited {amount} to {account} manually',
