@@ -178,3 +178,14 @@ def test_each_webhook_filter_passes_the_event_that_names_the_last_valid_one(venu
         [event] = receiver.events()
     assert (event["type"], event["lastValidSequence"]) == ("exchangeRestored", last_valid["sequence"])
     assert last_valid["time"] <= event["lastValidTime"] < event["time"]
+
+
+def test_health_fails_while_two_exchanges_are_ready(venue):
+    venue.save()
+    copy = venue.grow()
+    code, _, error = offline(
+        "snapshot", "restore", venue.folder / "snapshot", "--data-dir", venue.folder / "node2", "--id", 2)
+    assert code == DONE, error
+    venue.serve(copy, **{"--peers": f"2=127.0.0.1:{venue.peer_ports[copy]}"})
+    code, _, error = exctl(venue, "health")
+    assert code == FAILED and "different exchanges" in error

@@ -29,8 +29,8 @@ struct HealthCommand: ParsableCommand {
     commandName: "health", abstract: "Check whether the nodes are ready.",
     discussion: """
       Exits with 0 if they are ready, 1 if they are not, and 2 if no node is reachable. Also exits \
-      with 1 if a node has found damage in its data, its history archive or its funds, or has banned \
-      a proxy with all its customers. Warnings do not change the exit code.
+      with 1 if the nodes belong to different exchanges, or if a node has found damage in its data, its \
+      history archive or its funds, or has banned a proxy with all its customers. Warnings do not change the exit code.
       """)
 
   @Option(
@@ -61,6 +61,9 @@ struct HealthCommand: ParsableCommand {
         .joined(separator: "\n")
     }
     try poll.requireResponse()
+    if let mismatch = poll.mismatch {
+      throw CtlFailure("\(mismatch); stop the one that must not serve, or correct --admin-urls")
+    }
     if let divergence = poll.divergence { throw CtlFailure(divergence) }
     if poll.readyCount < wanted { throw CtlFailure(Self.reasons(poll)) }
     try poll.requireNone(of: "storeFaults", "clientFaults")
