@@ -1,59 +1,25 @@
 """After restores and forced recoveries, each number, link and reference names the same thing or is rejected."""
 
 import contextlib
-import json
-import shutil
-import signal
 
 import pytest
 from browser import Browser, customer, invite
-from castle import Cluster, Refused, until
+from castle import Refused
 from people import PASSWORD, Operator
+from restorable import Restorable
 from test_bank import IBAN
 from test_events import Listener, listen_key
 from test_exctl import DONE, FAILED, exctl, ok
 from test_markets import rejection
-from test_recover import FUNDS, begin_anew, offline
+from test_recover import FUNDS, offline
 from test_webhooks import Receiver, all_events
 
 BANK = {"asset": "USDT", "network": "SEPA"}
 
 
-class Venue(Cluster):
-    """One node, which can return to a saved state in both ways."""
-
-    def __init__(self):
-        super().__init__(nodes=1)
-
-    def post(self, path, **body):
-        return self.admin("POST", f"/admin/v1/{path}", body)
-
-    def save(self):
-        shutil.copytree(ok(self, "snapshot", "save")["directory"], self.folder / "snapshot")
-        self.kill(0, signal.SIGTERM)
-        shutil.copytree(self.folder / "node1", self.folder / "stopped")
-        self.serve(0)
-
-    def lose_everything_later(self, how="restore"):
-        self.kill(0)
-        shutil.rmtree(self.folder / "node1")
-        if how == "restore":
-            code, _, error = offline(
-                "snapshot", "restore", self.folder / "snapshot", "--data-dir", self.folder / "node1", "--id", 1)
-        else:
-            shutil.copytree(self.folder / "stopped", self.folder / "node1")
-            code, _, error = begin_anew(self, "--despite-quorum")
-        assert code == DONE, error
-        self.serve(0)
-        until(30, "no event reports the restore", lambda: "exchangeRestored" in str(self.events()))
-
-    def events(self):
-        return [json.loads(line) for line in exctl(self, "events", "tail", "--from", "oldest", "--once")[1].splitlines()]
-
-
 @pytest.fixture
 def venue():
-    with Venue() as running:
+    with Restorable() as running:
         yield running
 
 

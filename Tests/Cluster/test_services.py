@@ -10,6 +10,7 @@ from browser import PASSWORD, Browser
 from castle import Cluster
 from hypothesis import HealthCheck, given, seed, settings
 from money import COLD, Owner, open_money
+from restorable import Restorable
 from test_exctl import ok
 from test_identity import Service, link_of
 from test_markets import rejection
@@ -142,6 +143,10 @@ def test_every_route_responds_as_described(described):
 def test_every_event_type_occurs_as_described_and_without_personal_data(described):
     text, schemas = described.ask("GET events", limit=5000), described.document["components"]["schemas"]
     events = [json.loads(line) for line in text.splitlines()]
+    with Restorable() as restored:
+        restored.save()
+        restored.lose_everything_later()
+        events += restored.events()
     for event in events:
         jsonschema.Draft7Validator(strict(schemas[event["type"]])).validate(event)
     assert {event["type"] for event in events} == schemas.keys() - {"Error", "Event"}
