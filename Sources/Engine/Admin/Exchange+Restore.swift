@@ -108,6 +108,7 @@ extension Exchange {
 
   @inline(never)
   private mutating func store(nextExecution id: Int64) {
+    guard id != shared.nextExecution else { return }
     let old = shared.nextExecution == 0 ? nil : EngineRows.row(nextExecution: shared.nextExecution)
     shared.writer.write(EngineRows.executionKey, EngineRows.row(nextExecution: id), insteadOf: old)
     shared.nextExecution = id
