@@ -1,7 +1,7 @@
 // EventHandlers: serves the event log in pages of JSON lines.
 //
 // Every line has `sequence`, `time` (microseconds) and `type`, and is identical on every node and
-// on every read.
+// on every read. The exceptions are a key's erased terms, and a `lastValidSequence` whose event has expired.
 // Not here: event storage (Market), customers' event streams (BinanceAPI's UserData).
 
 import Gateway

@@ -10,7 +10,8 @@ struct Actor {
   var key: KeyID
   /// The index of the session's user, or -1.
   var user: Int32 = -1
-  /// The id of the session's user, or `.nobody`.
+  /// The id of the logged-in user who sent the command. It is `UserID.nobody` if the sender is an API key, the admin
+  /// token or a node.
   var userID = UserID.nobody
   /// The key that the command runs as. Operators run as `.admin`.
   var acting: KeyID
