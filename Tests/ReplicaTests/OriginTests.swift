@@ -57,11 +57,14 @@ import Wire
     #expect(node.mayServe && node.role == .leader)
   }
 
-  @Test func `a restored node does not wait if it has no other peers`() throws {
+  @Test func `a restored node waits only for a second if it has no other peers`() throws {
     var node = try HandshakeTests.coordinator(3, voters: [3], restored: Self.restored())
     var now = HandshakeTests.now
     var effects = Effects()
-    Self.run(&node, seconds: 2, &now, &effects)
+    Self.run(&node, seconds: 1, &now, &effects)
+    #expect(!node.mayServe && node.role == .follower)
+    #expect(HandshakeTests.faults(node).contains("serves within a second"))
+    Self.run(&node, seconds: 1, &now, &effects)
     #expect(node.mayServe && node.role == .leader)
   }
 

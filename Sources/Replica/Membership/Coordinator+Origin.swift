@@ -7,7 +7,7 @@
 //
 // Invariants:
 //   * No node of a recovered cluster serves or leads until its configured peers have had time to
-//     respond.
+//     respond. Without such peers, a new cluster still waits for a second.
 //   * A cluster that has never served stays blocked once any such peer has responded, even across
 //     restarts and however long the peer is silent. The peer may be down only temporarily.
 //   * A cluster that has served yields while enough such peers respond to form a majority.
@@ -54,6 +54,9 @@ extension Coordinator {
   /// How long to wait for peers after startup, in microseconds. Peers try to connect several times
   /// per second.
   private static let peerWait: Int64 = 5_000_000
+  /// How long a new cluster without peers waits. Its ids derive from the second in which it first serves, which must
+  /// differ from that of an earlier restore.
+  private static let epochWait: Int64 = 1_000_000
   /// How long a peer's response stays valid, in microseconds.
   private static let memory: Int64 = 60_000_000
 
@@ -124,8 +127,8 @@ extension Coordinator {
 
   private mutating func evaluateOrigin(_ now: Moment) -> Origin.Standing {
     let others = outsiders
-    guard !others.isEmpty else { return .free }
     if consensus.role == .leader { origin.isUnused = false }
+    guard !others.isEmpty || origin.isUnused else { return .free }
     if origin.isUnused {
       let responded = others.filter { hasResponded($0) }
       if !responded.isEmpty { return .yielding(responded) }
@@ -136,7 +139,8 @@ extension Coordinator {
     }
     let since = origin.waitingSince ?? now.monotonic
     // If there is a leader, it has already completed the wait.
-    let hasWaited = now.monotonic - since >= Self.peerWait || consensus.leader != nil
+    let wait = others.isEmpty ? Self.epochWait : Self.peerWait
+    let hasWaited = now.monotonic - since >= wait || consensus.leader != nil
     origin.waitingSince = hasWaited ? .min / 2 : since
     return hasWaited ? .free : .waiting(others)
   }
@@ -146,6 +150,8 @@ extension Coordinator {
     let name = clusterName(consensus.configuration)
     switch origin.standing {
     case .free: return nil
+    case .waiting([]):
+      return "cluster \(name) was restored or recovered, and serves within a second"
     case .waiting(let peers):
       return "cluster \(name) was restored or recovered: before serving, this node waits"
         + " \(Self.peerWait / 1_000_000) s to see whether \(Self.list(peers)) in --peers still"
