@@ -126,7 +126,8 @@ extension Consensus {
     election.votes.removeAll()
     election.fastAttempts = hurried
     shortenTimeout()
-    if hurried > 0 { election.timeout += voteTicks }
+    // A timeout costs a term and two more round trips, so a late vote is worth that wait.
+    if hurried > 0 { election.timeout += voteTicks + 2 * election.roundTrip }
     election.sequence = emitted.lastSequence + 1
     for peer in otherVoters {
       let request = message(.voteRequest(last: log.last, transfer: transfer), to: peer)

@@ -230,8 +230,10 @@ import Testing
     #expect(world.term == term + 1)
   }
 
-  @Test(arguments: 48...53 as ClosedRange<UInt64>)
-  func `two of five voters fail over to a distant majority in one term`(seed: UInt64) throws {
+  @Test(arguments: 48...53 as ClosedRange<UInt64>, [0, 100_000] as [Int64])
+  func `two of five voters fail over to a distant majority in one term, even if a vote is late`(
+    seed: UInt64, stall: Int64
+  ) throws {
     let world = try World.warm(seed) {
       ($0.nodes, $0.network.delay) = (5, 100..<200)
       $0.preference.priorities = [200, 200, 150, 150, 100]
@@ -243,6 +245,9 @@ import Testing
     let term = world.term
     try #require(world.leader?.position ?? 2 < 2)
     for node in world.nodes.prefix(2) { world.isolate(node, both: true, for: 5_000_000) }
+    try #require(world.run(upTo: 1_000_000) { world.nodes[4].boot?.coordinator.term != term })
+    world.network.distances[world.pair(4, 2)] += stall
+    world.network.distances[world.pair(4, 3)] += stall
     world.run(1_000_000)
     #expect(world.leader?.position ?? 0 >= 2 && world.term == term + 1)
   }
