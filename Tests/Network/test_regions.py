@@ -9,7 +9,8 @@ import pytest
 
 import guides
 from castle import until
-from exchange import Exchange
+from exchange import PEER, Exchange
+from hosts import inside, run
 from load import Load
 from raw_socket import RawSocket
 
@@ -80,6 +81,23 @@ def test_orders_take_one_round_trip_and_survive_the_leaders_region(hosts, region
         assert not load.summary().failures
         exchange.check_hashes()
         load.audit(0)
+
+
+def test_consensus_avoids_the_pauses_of_bbr(hosts):
+    def on_host(command):
+        return run(" ".join(inside(0) + [command]))
+
+    key = "net.ipv4.tcp_congestion_control"
+    if "bbr" not in on_host("sysctl -n net.ipv4.tcp_allowed_congestion_control"):
+        pytest.skip("this kernel does not allow BBR")
+    before = on_host(f"sysctl -n {key}").strip()
+    on_host(f"sysctl {key}=bbr")
+    try:
+        with Exchange(hosts):
+            algorithms = re.findall(r"\b(bbr|cubic|reno) ", on_host(f"ss -tinH state established dport {PEER}"))
+        assert len(algorithms) == 2 and "bbr" not in algorithms
+    finally:
+        on_host(f"sysctl {key}={before}")
 
 
 def test_the_distant_voter_serves_but_does_not_keep_leading(hosts):

@@ -87,6 +87,7 @@ final class PeerLink {
         channel.eventLoop.makeCompletedFuture {
           let link = bound.value
           link.attempt = channel
+          if lane == .consensus { channel.avoidBBR() }
           try channel.pipeline.syncOperations.addHandler(
             DialledPeer(peers, to: peer, lane: lane, secret: secret, link: link))
         }
