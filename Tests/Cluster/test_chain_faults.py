@@ -416,6 +416,33 @@ def test_a_payment_that_an_earlier_token_claimed_has_a_finding_with_its_remedy(c
     custody.check()
 
 
+def test_an_unknown_payment_stops_all_signing_until_it_is_settled(custody):
+    node, connector, anna = custody.node, custody.connector, custody.fund("anna", 10, 10, 10, 10)
+    node.allow_replacements()
+    slow = custody.in_mempool(custody.withdraw(anna, 1))
+    connector.kill()
+    # Another copy of the exchange pays a withdrawal that this one still has open.
+    address = node.address()
+    name = custody.withdraw(anna, 5, address)
+    other = node.call("sendtoaddress", address, 5, wallet="hot")
+    connector.start()
+    assert "all payments stop" in custody.wait_finding(f"unknown-payment:{other}")
+    node.mine(CONFIRMATIONS + 1, only=[])
+    connector.restart(hot_min=1, hot_target=2, hot_max=3)
+    connector.wait_rounds(4)
+    assert set(node.call("getrawmempool")) == {slow, other}
+    assert custody.withdrawal(name)["state"] == "approved"
+
+    connector.restart(hot_target=500, hot_max=1000)
+    custody.deposit(custody.account("ben"), 2)
+    custody.mine_until("the deposit is not credited", lambda: custody.balance("ben") == 2)
+    ok(custody.cluster, "withdrawal", "sent", name, "--note", other)
+    ok(custody.cluster, "withdrawal", "confirm", name)
+    custody.dismiss(f"unknown-payment:{other}")
+    custody.in_mempool(custody.withdraw(anna, 3))
+    assert node.call("getreceivedbyaddress", address, 0, wallet="world") == 5
+
+
 def test_findings_last_until_an_operator_dismisses_them(custody):
     node, connector = custody.node, custody.connector
     custody.fund("anna", 10)

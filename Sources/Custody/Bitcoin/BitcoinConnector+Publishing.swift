@@ -26,7 +26,7 @@ extension BitcoinConnector {
 
   /// Gets one transaction for these payments into the mempool, and raises its fee if it has waited too long.
   func publish(_ group: [Payment]) throws {
-    guard try group.allSatisfy(\.order.isSweep) || !stop.isSet else { return try checkCoins(group) }
+    guard try mayPay(group.map(\.order)) else { return try checkCoins(group) }
     let payments = try reported(group)
     let versions = versions(of: payments)
     guard let latest = versions.latest else { return }
@@ -126,11 +126,7 @@ extension BitcoinConnector {
         change: latest.change.isEmpty ? changeAddress() : latest.change,
         feeRate: coins.feeRate, feeMax: settings.fees.feeMax, displacedFee: displaced))
     try record(replacement)
-    guard try reported(payments).count == payments.count,
-      try orders.allSatisfy(\.isSweep) || !stop.isSet
-    else {
-      return
-    }
+    guard try reported(payments).count == payments.count, try mayPay(orders) else { return }
     try broadcast(replacement)
   }
 

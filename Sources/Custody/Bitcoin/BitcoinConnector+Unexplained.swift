@@ -1,6 +1,14 @@
 // BitcoinConnector+Unexplained: finds wallet entries and booked fees that the journal does not explain.
 
 extension BitcoinConnector {
+  /// Whether a thief or another copy of the exchange may have the keys. That copy may have paid any open withdrawal.
+  var areKeysSuspect: Bool { journal.state.findings.values.contains { $0.kind == .unknownPayment } }
+
+  /// Whether these orders may be signed and broadcast. An evacuation pays only the cold address.
+  func mayPay(_ orders: [PaymentOrder]) throws -> Bool {
+    try stop.isSet ? orders.allSatisfy(\.isSweep) : !areKeysSuspect
+  }
+
   /// Keeps a finding for each wallet entry that is unreadable, or that spends the hot wallet's coins without a payment.
   func findUnexplained(in snapshot: Snapshot) throws {
     for (wallet, activity) in [(Wallet.hot, snapshot.hot), (.cold, snapshot.cold)] {
@@ -32,7 +40,8 @@ extension BitcoinConnector {
       try keep(
         .unknownPayment, id,
         "transaction \(id) paid \(outputs) from the hot wallet, but is not in the journal; find out who made it"
-          + (isEvicted ? " (it left the mempool, but can still be mined)" : ""))
+          + (isEvicted ? " (it left the mempool, but can still be mined)" : "")
+          + "; all payments stop until this is settled")
     }
   }
 

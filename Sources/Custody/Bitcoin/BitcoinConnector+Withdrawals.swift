@@ -23,7 +23,11 @@ extension BitcoinConnector {
     gauges.unfundedWithdrawals = 0
     var unfunded: Int64?
     if try current.canSign && !stop.isSet {
-      try attempt("the withdrawals") { unfunded = try startBatch(from: unsigned(in: work)) }
+      try attempt("the withdrawals") {
+        // This also reports the withdrawals that an old journal lacks, which can explain an unknown payment.
+        let waiting = try unsigned(in: work)
+        if !areKeysSuspect { unfunded = try startBatch(from: waiting) }
+      }
     }
     if let unfunded {
       try attempt("the sweep") { try startSweep(leaving: unfunded) }
