@@ -245,10 +245,11 @@ import Testing
     let term = world.term
     try #require(world.leader?.position ?? 2 < 2)
     for node in world.nodes.prefix(2) { world.isolate(node, both: true, for: 5_000_000) }
+    let deadline = world.time + 1_000_000
     try #require(world.run(upTo: 1_000_000) { world.nodes[4].boot?.coordinator.term != term })
     world.network.distances[world.pair(4, 2)] += stall
     world.network.distances[world.pair(4, 3)] += stall
-    world.run(1_000_000)
+    world.run(deadline - world.time)
     #expect(world.leader?.position ?? 0 >= 2 && world.term == term + 1)
   }
 
