@@ -154,6 +154,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/proposals.js"
 }, js_operator_schedule_js[] = {
 #embed "../../web/js/operator/schedule.js"
+}, js_operator_restore_js[] = {
+#embed "../../web/js/operator/restore.js"
 }, js_operator_settings_js[] = {
 #embed "../../web/js/operator/settings.js"
 }, js_operator_signin_js[] = {
@@ -416,6 +418,7 @@ static const cweb_file files[] = {
   {"js/operator/passkeys.js", js_operator_passkeys_js, sizeof js_operator_passkeys_js},
   {"js/operator/proposals.js", js_operator_proposals_js, sizeof js_operator_proposals_js},
   {"js/operator/schedule.js", js_operator_schedule_js, sizeof js_operator_schedule_js},
+  {"js/operator/restore.js", js_operator_restore_js, sizeof js_operator_restore_js},
   {"js/operator/settings.js", js_operator_settings_js, sizeof js_operator_settings_js},
   {"js/operator/signin.js", js_operator_signin_js, sizeof js_operator_signin_js},
   {"js/operator/stale.js", js_operator_stale_js, sizeof js_operator_stale_js},

@@ -72,13 +72,14 @@ extension CastleClient {
   }
 
   /// Reads all pages of the network's list `name`.
-  private func pages<Item>(_ path: String, _ name: String, _ read: (JSONValue) throws -> Item?)
-    throws -> [Item]
-  {
+  private func pages<Item>(
+    _ path: String, _ name: String, where filter: [(String, String)] = [],
+    _ read: (JSONValue) throws -> Item?
+  ) throws -> [Item] {
     var (found, after, cursors): ([Item], String?, Set<String?>) = ([], nil, [])
     repeat {
       let cursor = after.map { [("after", $0)] } ?? []
-      let page = try get(path, [("network", settings.network)] + cursor)
+      let page = try get(path, [("network", settings.network)] + filter + cursor)
       found += try page.list(at: name).filter { $0["asset"] == nil || isOurs($0) }.compactMap(read)
       after = page["next"]?.text
       guard cursors.insert(after).inserted else {
@@ -222,7 +223,15 @@ extension CastleClient {
     }
   }
 
-  /// Returns the ids of the deposits that wait for an operator or for a verification level.
+  /// Returns the pending deposits that an operator could return.
+  func returnableDeposits() throws -> [(id: String, asset: String, amount: Int64)] {
+    try pages("custody/deposits", "deposits", where: [("state", "pending")]) {
+      $0["review"]?.text == "returning"
+        ? nil : try ($0.string(at: "id"), $0.string(at: "asset"), $0.amount(at: "amount"))
+    }
+  }
+
+  /// Returns the ids of the deposits that wait for an operator, a verification level or the end of a restore's hold.
   func heldDeposits() throws -> Set<String> {
     Set(
       try get("deposits", [("review", "held"), ("or", "level")]).list(at: "deposits").compactMap {
@@ -263,6 +272,20 @@ extension CastleClient {
     } catch let error as CustodyError where error.kind == .rejected(status: 409) {
       return
     }
+  }
+
+  // MARK: Restores
+
+  /// Returns whether a restored cluster holds the network's withdrawals.
+  func isHeldByRestore() throws -> Bool {
+    try hasLeases && get("restore").list(at: "steps").contains { $0["network"] == network }
+  }
+
+  /// Ends the hold on the network's deposits, and unless `onlyDeposits` on its withdrawals.
+  func confirmRestore(onlyDeposits: Bool) throws {
+    try post(
+      "restore/confirm",
+      ["step": .string(onlyDeposits ? "deposits" : "network"), "network": network])
   }
 
   // MARK: Findings

@@ -3,7 +3,7 @@
 // Invariants: every request is idempotent, so it is repeated on the next node; a node receives a
 // request only after it has shown the `exchangeId` of this round, so a restored cluster behind one
 // of the URLs is never mistaken for the original.
-// Not here: the routes (CastleClient+Routes).
+// Not here: the routes (CastleClient+Routes), the lease (CastleClient+Lease).
 
 import Remote
 import Support
@@ -13,6 +13,8 @@ final class CastleClient {
   private static let seconds = 15.0
   /// The behaviour version from which Castle stores findings.
   private static let findingsBehaviour: Int64 = 12
+  /// The behaviour version from which Castle has leases, and holds funds after a restore.
+  private static let leasesBehaviour: Int64 = 21
 
   let settings: CommonSettings
   /// Sends one request. Tests substitute their own.
@@ -20,11 +22,13 @@ final class CastleClient {
   private let token: String
   /// The URLs, starting with the one that responded last.
   private var urls: [NodeURL]
-  private var exchange: String?
+  private(set) var exchange: String?
   /// The node that is known to belong to `exchange`.
   private var verified: NodeURL?
   /// Whether the node that was identified last stores findings.
   private(set) var storesFindings = false
+  private(set) var hasLeases = false
+  var lease = Lease()
 
   init(_ settings: CommonSettings, token: String) {
     (self.settings, self.token, urls) = (settings, token, settings.adminURLs)
@@ -55,15 +59,17 @@ final class CastleClient {
   }
 
   func get(_ path: String, _ query: [(String, String)] = []) throws -> JSONValue {
-    try send(query.isEmpty ? path : path + "?" + formEncoded(query), body: nil)
+    try renewLease()
+    return try send(query.isEmpty ? path : path + "?" + formEncoded(query), body: nil)
   }
 
   @discardableResult
   func post(_ path: String, _ body: KeyValuePairs<String, JSONValue>) throws -> JSONValue {
-    try send(path, body: .fields(body))
+    try renewLease()
+    return try send(path + leaseQuery, body: .fields(body))
   }
 
-  private func send(_ path: String, body: JSONValue?) throws -> JSONValue {
+  func send(_ path: String, body: JSONValue?) throws -> JSONValue {
     var errors: [String] = []
     for url in urls {
       do {
@@ -104,6 +110,7 @@ final class CastleClient {
       throw CustodyError("\(url) is below behaviour version \(settings.behaviourMin); raise it")
     }
     storesFindings = try status.int(at: "level") >= Self.findingsBehaviour
+    hasLeases = try status.int(at: "level") >= Self.leasesBehaviour
     return id
   }
 
@@ -126,8 +133,12 @@ final class CastleClient {
     case 401, 403:
       throw CustodyError(
         "Castle rejected the token in \(settings.adminTokenFile): \(reason)", .paused(.castle))
+    case 409 where json?["code"]?.text == "lease":
+      lease.grant = nil
+      throw CustodyError(reason, .paused(.standby))
     case 202, 400, 404, 409:
-      throw CustodyError("Castle rejected \(path): \(reason)", .rejected(status: response.status))
+      let route = path.prefix { $0 != "?" }
+      throw CustodyError("Castle rejected \(route): \(reason)", .rejected(status: response.status))
     default: throw CustodyError("\(url): \(reason)")
     }
   }

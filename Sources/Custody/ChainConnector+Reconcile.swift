@@ -39,6 +39,45 @@ extension ChainConnector {
     if openFindings.isEmpty, journal.state.exchange != exchange {
       try journal.append(.exchange(exchange))
     }
+    if !isBlind { try castle.requestLease(hasCaughtUp: true) }
+  }
+
+  /// Whether the connector cannot see all deposits, because of a wrong wallet, mnemonic or start block.
+  var isBlind: Bool { openFindings.contains { [.addresses, .unreadable].contains($0.kind) } }
+
+  /// Ends as much of a restored cluster's hold as the findings allow. Castle must already have a claim on every
+  /// withdrawal that is paid, or a customer could cancel it.
+  func liftRestoreHold() throws {
+    guard try castle.isHeldByRestore() else { return }
+    let kinds = Set(openFindings.map(\.kind))
+    // The remedy for `reverted` is a refund, which the hold prevents.
+    if kinds.isSubset(of: [.reverted]) { return try castle.confirmRestore(onlyDeposits: false) }
+    findings.removeAll { $0.kind == .reverted }
+    // A debit can need the funds of a lost deposit. These findings could hide that a deposit was returned.
+    if !isBlind, kinds.isDisjoint(with: [.match, .deposit, .unpaid, .shortfall]) {
+      try castle.confirmRestore(onlyDeposits: true)
+    }
+  }
+
+  /// Notes each unknown payment that may have returned a pending deposit, which must then never be credited.
+  func findLostReturns(among payments: [(transaction: String, asset: String, transfer: Transfer)])
+    throws
+  {
+    let open = openFindings
+    let unknown = Set(open.filter { $0.kind == .unknownPayment }.map(\.subject))
+      .subtracting(open.filter { $0.kind == .match }.flatMap { [$0.subject, $0.part] })
+    guard !unknown.isEmpty else { return }
+    let pending = Dictionary(grouping: try castle.returnableDeposits(), by: \.amount)
+    for (transaction, asset, transfer) in payments where unknown.contains(transaction) {
+      for deposit in pending[transfer.amount] ?? []
+      where deposit.asset == asset && signedReturn(of: deposit.id) == nil {
+        note(
+          .match, deposit.id, part: transaction,
+          "transaction \(transaction) is not in the journal, and has the amount of deposit \(deposit.id); if it "
+            + "returned that deposit, run 'exctl deposit hold \(deposit.id)' and 'exctl deposit return "
+            + "\(deposit.id) --address \(transfer.address)'; otherwise dismiss this finding")
+      }
+    }
   }
 
   func isRestoreRecorded(_ exchange: String) -> Bool {

@@ -37,14 +37,23 @@ extension ChainConnector {
     }
   }
 
-  /// Throws a pause unless the journal belongs to this cluster. A new journal is tied to it if `isUnused`.
+  /// Throws a pause unless the journal belongs to this cluster, and this process has the network's lease. A new journal
+  /// is tied to the cluster if `isUnused`.
   func checkExchange(_ exchange: String, isUnused: () throws -> Bool) throws {
-    if journal.state.exchange == exchange { return }
+    if journal.state.exchange != exchange { try tieJournal(to: exchange, isUnused: isUnused) }
+    try castle.holdLease()
+  }
+
+  private func tieJournal(to exchange: String, isUnused: () throws -> Bool) throws {
     let remedy = "stop excustody and run 'excustody reconcile'"
     if let old = journal.state.exchange {
       throw CustodyError(
         "Castle was restored or replaced (exchangeId \(exchange), was \(old)); \(remedy)",
         .paused(.reconcile))
+    }
+    guard try !castle.isHeldByRestore() else {
+      throw CustodyError(
+        "Castle was restored, and holds the network; \(remedy)", .paused(.reconcile))
     }
     guard try castle.workList().allSatisfy({ $0.state == .approved }), try isUnused() else {
       throw CustodyError(

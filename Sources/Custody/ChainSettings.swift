@@ -17,6 +17,7 @@ struct CommonSettings {
       "ethereum, or the chain that a Bitcoin-family node must report, such as main. Required.",
     "address-stock": "The number of unused deposit addresses (default 100).",
     "poll-milliseconds": "The pause between rounds (default 5000; Ethereum 12000).",
+    "lease-seconds": "How long a silent connector keeps the network from a standby (default 60).",
     "metrics-listen": "The address of /metrics and /health (default: none).",
   ]
 
@@ -31,6 +32,7 @@ struct CommonSettings {
   var chain: String
   var addressStock: Int64
   var pollMilliseconds: Int64
+  var leaseSeconds: Int64
   var metricsAddress: NodeAddress?
   /// The behaviour version that Castle needs. Version 8 introduced fee bumps, network fees and holdings per wallet.
   var behaviourMin: Int64 = 8
@@ -46,6 +48,7 @@ struct CommonSettings {
     chain = lines.text("chain")?.lowercased() ?? ""
     addressStock = lines.number("address-stock", 1...1_000) ?? 100
     pollMilliseconds = lines.number("poll-milliseconds", 10...60_000) ?? standard
+    leaseSeconds = lines.number("lease-seconds", 2...3_600) ?? 60
     metricsAddress = lines.value("metrics-listen", "HOST:PORT") { NodeAddress($0) }
   }
 
@@ -58,6 +61,7 @@ struct CommonSettings {
       "admin-token-file": adminTokenFile, "admin-ca-file": adminCAFile, "journal": journal,
       "chain": chain, "address-stock": String(addressStock),
       "poll-milliseconds": String(pollMilliseconds), "metrics-listen": metricsAddress?.description,
+      "lease-seconds": String(leaseSeconds),
     ]
   }
 }

@@ -9,6 +9,10 @@ enum Pause: String, CaseIterable {
   case wallet
   case castle
   case reconcile
+  /// Another process has the network's lease.
+  case standby
+  /// The journal must learn what another process has done.
+  case takeover
 }
 
 /// An error with a message for the operator.

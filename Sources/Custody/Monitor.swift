@@ -66,8 +66,10 @@ final class Monitor: Sendable {
   /// Records a round that could not work. The earlier figures and findings stay.
   func paused(_ reason: Pause, _ message: String, findings: [String]) {
     state.withLock { state in
+      // The active connector reports the findings and figures.
+      if reason == .standby { (state.findings, state.gauges) = ([], Gauges()) }
       let known = Set(state.findings)
-      for finding in findings where !known.contains(finding) {
+      for finding in findings where !known.contains(finding) && reason != .standby {
         Log.warning(finding)
         state.findings.append(finding)
       }
@@ -80,6 +82,7 @@ final class Monitor: Sendable {
   var problems: [String] {
     state.withLock { state in
       let isStuck = Int64(time(nil)) - state.roundTime > Self.roundSecondsMax
+      if state.pause?.reason == .standby, !isStuck { return [] }
       let pause = isStuck ? "the current round has not finished" : state.pause?.message
       return (pause.map { ["paused: \($0)"] } ?? []) + state.findings
     }

@@ -14,6 +14,8 @@ struct SharedState: ~Copyable {
   var ledger = Ledger()
   var settings = ExchangeSettings()
   var restore = Restore.none
+  var restoreSteps = RestoreSteps.none
+  var restoreMark: RestoreMark?
   /// The next execution id, or 0 if the cluster was never restored.
   var nextExecution: Int64 = 0
   /// A copy of `UserTable.ids`.
@@ -45,6 +47,17 @@ struct SharedState: ~Copyable {
   @inline(__always)
   func checkFeature(_ feature: Features) throws(Rejection) {
     guard settings.disabledFeatures.isDisjoint(with: feature) else { throw .featureRefused }
+  }
+
+  /// Changes the open steps of a restore, and reports them.
+  mutating func changeRestoreSteps(_ events: inout EventBatch, _ body: (inout RestoreSteps) -> Void)
+  {
+    func row(_ steps: RestoreSteps) -> [UInt8]? { steps == .none ? nil : EngineRows.row(steps) }
+    let old = restoreSteps
+    body(&restoreSteps)
+    guard restoreSteps != old else { return }
+    writer.write(EngineRows.restoreStepsKey, row(restoreSteps), insteadOf: row(old))
+    events.append(.money(.restoreStepsChanged(restoreSteps)))
   }
 
   /// Emits an event for each balance that the command changed, and clears the change list.

@@ -33,6 +33,7 @@ public struct Catalog: Sendable {
     var behaviour = Behaviour.first
     var disabledFeatures: Features = []
     var restore = Restore.none
+    var restoreSteps = RestoreSteps.none
   }
 
   /// Every request copies the catalog several times, which must cost only one reference.
@@ -63,6 +64,10 @@ public struct Catalog: Sendable {
   public var disabledFeatures: Features { shared.contents.disabledFeatures }
   /// The last restore or forced recovery.
   package var restore: Restore { shared.contents.restore }
+  /// The open steps of that restore.
+  package var restoreSteps: RestoreSteps { shared.contents.restoreSteps }
+  /// Whether a restored exchange keeps customers out.
+  package var isClosed: Bool { shared.contents.restoreSteps.isClosed }
 
   /// An empty catalog.
   public init() { shared = Shared(Contents(), Directory(accounts: nil)) }
@@ -93,6 +98,9 @@ public struct Catalog: Sendable {
     if let row = try rows.row(EngineRows.restoreKey) {
       contents.restore = try EngineRows.decodeRestore(value: row)
     }
+    if let row = try rows.row(EngineRows.restoreStepsKey) {
+      contents.restoreSteps = try EngineRows.decodeRestoreSteps(value: row)
+    }
     shared = Shared(contents, Directory(accounts: accounts))
     try directory.load(rows)
   }
@@ -119,6 +127,7 @@ public struct Catalog: Sendable {
       }
     case .money(.networkChanged(let network)): change { $0.put(network) }
     case .restored(let restore): change { $0.restore = restore }
+    case .money(.restoreStepsChanged(let steps)): change { $0.restoreSteps = steps }
     default: return false
     }
     return true

@@ -184,7 +184,8 @@ struct NodePorts {
       },
       rejected: { node, reason, handshake in
         search.rejected(by: node, reason, handshake)
-        queues.core.post(.refused(by: node, reason: reason))
+        let decoded = handshake.flatMap { try? HandshakeMessage(decoding: $0) }
+        queues.core.post(.refused(by: node, reason: reason, decoded))
       },
       receive: { node, connection, payload in
         if let messageFilter, messageFilter.drops(node) { return }

@@ -69,7 +69,9 @@ extension Coordinator {
     }
     fillSafety(&status)
     let passing = passingFaults
-    status.faults = lastingFaults(now) + passing
+    let conflicts = conflicts(now)
+    status.copies = .init(conflicts: conflicts, isSuperseded: has(.superseded))
+    status.faults = conflicts + lastingFaults(now).filter { !conflicts.contains($0) } + passing
     status.passingFaults = passing.count
     return status
   }

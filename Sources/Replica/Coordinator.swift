@@ -137,6 +137,7 @@ public struct Coordinator: ~Copyable {
         entries: restored.entries, logBase: restored.logBase, suspect: restored.suspect,
         voteUnreadable: restored.voteUnreadable), seed: seed)
     origin = Origin(consensus.configuration, last: restored.entries.last, of: identity)
+    origin.successor = SuccessorClaim.successor(of: consensus.configuration, in: restored.boots)
     clock = ClusterClock(voters: voters.count)
     throttle = WriteThrottle(settings, behaviour: behaviour)
     pending = PendingTable(

@@ -35,6 +35,8 @@ enum Impairment: CaseIterable {
   case rolledBackDirectory
   /// This cluster was restored or recovered from another one, which may still be running.
   case olderExchange
+  /// An operator has declared a newer copy of the exchange its successor.
+  case superseded
   /// This node is not in the effective configuration.
   case outside
   /// The log is corrupt and is being repaired from peers. Raft itself restricts voting and
@@ -48,6 +50,7 @@ enum Impairment: CaseIterable {
     case .haltedApply: [.propose, .apply, .serve]
     case .rolledBackDirectory: [.vote, .acknowledge, .campaign, .serve]
     case .olderExchange: [.campaign, .serve]
+    case .superseded: [.vote, .acknowledge, .campaign, .propose, .serve]
     case .outside: [.serve]
     case .damagedLog: []
     }
@@ -62,6 +65,7 @@ extension Coordinator {
     case .haltedApply: fault != nil
     case .rolledBackDirectory: rollbacks.isOwnRolledBack && !injector.has(.takesOldDisks)
     case .olderExchange: origin.standing != .free
+    case .superseded: isSuperseded
     case .outside: admission.outside != nil
     case .damagedLog: consensus.isRecovering
     }
@@ -91,6 +95,7 @@ extension Coordinator {
         "this node's data directory was rolled back and may have lost acknowledged entries:"
         + " \(Advice.afterRollback)"
     case .olderExchange: return reasonNotToServe
+    case .superseded: return reasonToStayStopped
     case .outside: return admission.outside
     case .damagedLog:
       return consensus.suspect.map {

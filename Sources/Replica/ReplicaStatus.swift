@@ -55,6 +55,15 @@ public struct ReplicaStatus: Sendable {
   public var faults: [String] = []
   /// How many of `faults` need no operator: they pass by themselves, or are part of a membership change.
   public var passingFaults = 0
+  public var copies = Copies()
+
+  /// What the node knows of other copies of its exchange.
+  public struct Copies: Sendable {
+    /// Those of `faults` that concern them.
+    public var conflicts: [String] = []
+    /// Whether this node has stopped serving for good, because its cluster has a successor.
+    public var isSuperseded = false
+  }
 
   /// How far the node is behind, and why.
   public struct Lag: Sendable {

@@ -172,11 +172,14 @@ public struct ClusterRecovery {
 
   /// Creates the new cluster in the chosen directory, with that node as the only voter.
   ///
-  /// - Parameter drawn: a random number from which the new incarnation and lineage are derived.
+  /// - Parameters:
+  ///   - drawn: a random number from which the new incarnation and lineage are derived.
+  ///   - mark: returns the payload of a command entry that starts the new cluster, given its lineage.
   /// - Throws: `StorageError`. A retry starts over, and the old node's data is unchanged until the
   ///   switch completes.
   public func begin(
-    incarnation drawn: UInt64, options: LogOptions = LogOptions()
+    incarnation drawn: UInt64, options: LogOptions = LogOptions(),
+    mark: (UInt64) -> [UInt8]? = { _ in nil }
   ) throws(StorageError) {
     let directory = source.directory
     let incarnation = NewLog.lineage(after: configuration, drawn)
@@ -194,7 +197,17 @@ public struct ClusterRecovery {
     try saveDiscarded(incarnation: ~incarnation, options: options)
     try NewLog.write(
       directory, member: member, term: newTerm, base: base, from: log, upTo: keptUpTo.index,
-      options: options)
+      mark: mark(incarnation), options: options)
+  }
+
+  /// Calls `body` for each kept entry that the state store has not applied.
+  public func scanUnapplied(_ body: (Entry) -> Void) throws(StorageError) {
+    guard source.continuesState else { return }
+    try source.log.scan(after: max(source.applied, source.log.base).index) {
+      guard $0.index <= keptUpTo.index else { return false }
+      body($0)
+      return true
+    }
   }
 
   private static func lastConfiguration(_ log: RecoveredLog) throws(StorageError) -> Configuration?
@@ -223,9 +236,10 @@ enum NewLog {
   ///   - log: the log whose entries after `base` are copied, or `nil` to copy none. Configuration
   ///     entries are rewritten to list only `member`.
   ///   - last: the index of the last entry to copy, or that of `base`.
+  ///   - mark: the payload of a command entry that precedes the configuration.
   static func write(
     _ directory: DataDirectory, member: Member, term: Term, base: EntryID,
-    from log: RecoveredLog?, upTo last: LogIndex, options: LogOptions
+    from log: RecoveredLog?, upTo last: LogIndex, mark: [UInt8]?, options: LogOptions
   ) throws(StorageError) {
     let disk = directory.disk
     let epoch = directory.epoch + 1
@@ -243,11 +257,18 @@ enum NewLog {
       preconditionFailure("a single voter must be a valid configuration")
     }
     if let log { try copy(log, after: base, upTo: last, to: store, configuration: configuration) }
+    let first = mark.map {
+      Entry(id: EntryID(term: term, index: last.next), kind: .command, payload: $0)
+    }
+    // The mark is committed, so that the node knows its former voters before it may lead.
+    let commit = first?.index ?? last
     let entry = Entry(
-      id: EntryID(term: term, index: last.next), kind: .configuration,
+      id: EntryID(term: term, index: commit.next), kind: .configuration,
       payload: configuration.encoded)
-    let state = HardState(term: term, vote: directory.node, commit: last)
-    try store.write([LogWrite(sequence: 0, entries: [entry], hardState: state)])
+    let state = HardState(term: term, vote: directory.node, commit: commit)
+    try store.write([
+      LogWrite(sequence: 0, entries: [first, entry].compactMap { $0 }, hardState: state)
+    ])
     try disk.syncDirectory(directory.path)
     try directory.replaceIdentity(identity, epoch: epoch)
   }

@@ -32,6 +32,7 @@ import Support
       KeyCommand.self, DepositCommand.self, WithdrawalCommand.self, TransferCommand.self,
       ReversalCommand.self, ConnectorCommand.self, AssetCommand.self, SettingsCommand.self,
       SymbolCommand.self, LogCommand.self, SnapshotCommand.self, RecoverCommand.self,
+      RestoreStepsCommand.self,
       GenesisCommand.self, EventsCommand.self, LoginCommand.self, LogoutCommand.self,
       WhoamiCommand.self, AcceptCommand.self, UserCommandGroup.self, PolicyCommand.self,
       ProposalCommand.self,

@@ -180,6 +180,8 @@ private struct NaiveCustody {
           isDismissible: true)),
       .removeFinding(network: chain, id: long),
       .dismissFinding(network: chain, id: long, note: long),
+      .confirmRestore(ConfirmRestore(epoch: 0, step: .network, network: chain, note: long)),
+      .holdLease(HoldLease(network: chain, holder: long, process: .max, seconds: .max)),
     ]
     return [.setNetwork(network)] + commands.map { .custody($0) }
   }()

@@ -1,6 +1,6 @@
 // RestoreTests: the ids that a restored exchange issues, and its rows.
 //
-// Not here: market data (MarketTests), real nodes and links (Tests/Cluster/test_restore_ids.py).
+// Not here: holds (RestoreHoldTests), market data (MarketTests), real nodes (Tests/Cluster/test_restore_ids.py).
 
 import Engine
 import Schema
@@ -14,9 +14,16 @@ extension World {
     self.init(horizon: StateTests.horizon)
     for (key, value) in backup.rows { rows.replace(key, value) }
     exchange = try Exchange(loading: rows, horizon: StateTests.horizon)
-    exchange.beginRestore(lastIndex: 7, stamp: World.start)
+    beginRestore(at: World.start)
     stamp = time
     passTime()
+  }
+
+  /// Applies the first entry of a new cluster.
+  mutating func beginRestore(lastIndex: UInt64 = 7, at time: Int64, mark: RestoreMark? = nil) {
+    var events = EventBatch()
+    events.begin(index: lastIndex + 1, stamp: time)
+    exchange.applyRestore(lastIndex: lastIndex, stamp: time, mark: mark, &events)
   }
 }
 
@@ -165,7 +172,7 @@ extension World {
           World.limit(0, .sell, 100, at: 10_000, id: "a"),
           World.limit(1, .buy, 100, at: 10_000, id: "b"), World.protect(at: 20_000, band: 500),
         ])
-      if isRestored { world.exchange.beginRestore(lastIndex: 7, stamp: world.stamp) }
+      if isRestored { world.beginRestore(at: world.stamp) }
       world.stamp += 120_000_000
       world.passTime()
       world.collect()
@@ -175,7 +182,7 @@ extension World {
     #expect(prices == [20_000, 20_000])
   }
 
-  @Test func `unused addresses are retired, and an erasure's refund follows the restore's event`()
+  @Test func `unused addresses are retired, and an erasure's refund waits for its network`()
     throws
   {
     var world = World()
@@ -185,7 +192,7 @@ extension World {
     FundsTests.createRows(&world)
     var erasure = EventBatch()
     erasure.begin(index: 8, stamp: world.stamp)
-    world.exchange.beginRestore(lastIndex: 7, stamp: world.stamp)
+    world.beginRestore(at: world.stamp)
     let isErased = world.exchange.erase(again: UserID(5), stamp: world.stamp, &erasure)
     world.passTime()
     func cancels(_ events: some Sequence<Event>) -> Bool {
@@ -193,7 +200,11 @@ extension World {
         if case .withdrawalChanged(let one) = $0 { one.state == .cancelled } else { false }
       }
     }
-    #expect(isErased && !cancels(erasure.events) && cancels(world.lastEvents.dropFirst()))
+    #expect(isErased && !cancels(erasure.events) && !cancels(world.lastEvents))
+    let epoch = try RestoreHoldTests.epoch(&world)
+    let confirm = ConfirmRestore(epoch: epoch, step: .network, network: FundsTests.network.name)
+    #expect(world.run(.money(.custody(.confirmRestore(confirm)))) == .done)
+    #expect(cancels(world.lastEvents))
     let take = FundsCommand.takeAddress(World.account(1), network: FundsTests.network.name)
     #expect(world.run(.money(take)) == .rejected(.addressesOut))
   }
@@ -202,8 +213,8 @@ extension World {
     var world = World(horizon: StateTests.horizon)
     world.exchange = try Exchange(loading: Self.backup(), horizon: StateTests.horizon)
     #expect(world.exchange.nextDeadline == nil)
-    world.exchange.beginRestore(lastIndex: 7, stamp: 8)
-    world.exchange.beginRestore(lastIndex: 9, stamp: 8)
+    world.beginRestore(lastIndex: 7, at: 8)
+    world.beginRestore(lastIndex: 9, at: 8)
     #expect(world.exchange.nextDeadline == 0)
     world.passTime()
     guard case .restored(let restore)? = world.lastEvents.first else {

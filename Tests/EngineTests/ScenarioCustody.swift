@@ -152,7 +152,7 @@ extension ScenarioVenue {
       lines.append(
         "deposit \(deposit.transaction) of \(name(deposit.account)) \(deposit.state),"
           + " \(deposit.confirmations)/\(deposit.needed)")
-    case .holdingChanged: break
+    case .holdingChanged, .restoreStepsChanged: break
     case .addressTaken(let address):
       lines.append("\(address.address) is now that of \(name(address.account))")
     }

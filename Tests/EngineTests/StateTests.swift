@@ -217,7 +217,10 @@ import Wire
     world.run(.people(.issueLink(IssueLink(user: UserID(1), version: 1, details: ""))))
     precondition(world.lastReply == .done)
     world.run(.people(.setSecret(SecretName(5))))
-    world.exchange.beginRestore(lastIndex: 9, stamp: world.stamp)
+    let voters = [RestoreMark.Voter(id: 2, address: "host:1")]
+    world.beginRestore(
+      lastIndex: 9, at: world.stamp,
+      mark: RestoreMark(lineage: 5, isClosed: true, isSuccessor: true, formerVoters: voters))
     world.collect()
     return world
   }

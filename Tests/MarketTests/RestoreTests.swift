@@ -11,10 +11,11 @@ private let symbol = SymbolID(1)
 
 extension Venue {
   fileprivate mutating func restore() {
-    exchange.beginRestore(lastIndex: index, stamp: stamp)
+    let (lastIndex, lastTime) = (index, stamp)
     (index, stamp) = (index + 1, stamp + 200_000)
     var (events, rows) = (EventBatch(), RowBatch())
     events.begin(index: index, stamp: stamp)
+    exchange.beginRestore(lastIndex: lastIndex, stamp: lastTime, &events)
     exchange.passTime(to: stamp, &events)
     exchange.collectRows(into: &rows)
     _ = publisher.run(events, with: rows)

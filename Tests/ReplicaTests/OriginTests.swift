@@ -1,4 +1,4 @@
-// OriginTests: a restored cluster does not serve while the original cluster is running.
+// OriginTests: a restored cluster does not serve while the original cluster is running, unless it is its successor.
 //
 // Not here: the same check with real processes (Tests/Cluster/test_restore.py).
 
@@ -28,6 +28,37 @@ import Wire
     return RestoredReplica(
       hardState: HardState(term: Term(10)), last: entries.last?.id ?? .zero, entries: entries,
       boots: boots)
+  }
+
+  /// Returns node 3 after it has run for ten seconds, with a mark that names the original's voters.
+  private static func marked(isSuccessor: Bool, _ now: inout Moment) throws -> Coordinator {
+    let mark = RestoreMark(
+      lineage: 30, isClosed: true, isSuccessor: isSuccessor,
+      formerVoters: [1, 2, 3].map { .init(id: $0, address: "old\($0):1") })
+    let payload = EntryPayload.encode(stamp: 1, requests: [], systemEntries: [.restore(mark)])
+    var state = try restored()
+    state.entries = zip(
+      1..., [(Entry.Kind.command, payload), (.configuration, state.entries[0].payload)]
+    )
+    .map { Entry(id: EntryID(term: Term(9), index: LogIndex($0)), kind: $1.0, payload: $1.1) }
+    (state.last, state.hardState.commit) = (state.entries[1].id, LogIndex(1))
+    var node = try HandshakeTests.coordinator(3, voters: [3], restored: state)
+    var effects = Effects()
+    run(&node, seconds: 10, &now, &effects)
+    #expect(node.mayServe && node.contacts?.members.map(\.address) == ["", "old1:1", "old2:1"])
+    return node
+  }
+
+  /// Returns a running member of the original cluster.
+  private static func original(_ id: UInt64, boots: [DirectoryBoot] = []) throws -> Coordinator {
+    let configuration = try #require(Configuration(voters: HandshakeTests.members))
+    let entry = Entry(
+      id: EntryID(term: Term(1), index: LogIndex(1)), kind: .configuration,
+      payload: configuration.encoded)
+    return try HandshakeTests.coordinator(
+      id,
+      restored: RestoredReplica(
+        hardState: HardState(term: Term(1)), last: entry.id, entries: [entry], boots: boots))
   }
 
   /// Returns a handshake from a member of the original cluster or of a later lineage.
@@ -152,5 +183,56 @@ import Wire
     }
     Self.run(&node, seconds: 1, &now, &effects)
     #expect(node.mayServe && node.role == .leader && effects.boots == nil)
+  }
+
+  @Test(arguments: [false, true])
+  func `only a declared successor stops the old nodes, through one contact and for good`(
+    isSuccessor: Bool
+  ) throws {
+    var now = HandshakeTests.now
+    var effects = Effects()
+    var new = try Self.marked(isSuccessor: isSuccessor, &now)
+    var first = try Self.original(1)
+    var second = try Self.original(2)
+    // These old nodes have applied no genesis, so their exchange has the id 0.
+    var handshake = new.handshake
+    handshake.boots = handshake.boots.map { SuccessorClaim.boot(exchange: 0, lineage: $0.age) }
+    #expect(first.greet(handshake, now, &effects) != .accept)
+    let boots = effects.boots ?? []
+    _ = second.greet(first.handshake, now, &effects)
+    let restarted = try Self.original(1, boots: boots)
+    let stopped = [first.status(now), second.status(now), restarted.status(now)].map(
+      \.copies.isSuperseded)
+    #expect(stopped == [isSuccessor, isSuccessor, isSuccessor])
+    #expect(first.status(now).copies.conflicts.count == 1)
+
+    for id in [1, 2] as [UInt64] { _ = new.greet(Self.member(id), now, &effects) }
+    Self.run(&new, seconds: 1, &now, &effects)
+    #expect(new.mayServe == isSuccessor && new.status(now).copies.conflicts.count == 1)
+    Self.run(&new, seconds: 70, &now, &effects)
+    #expect(new.mayServe && new.status(now).copies.conflicts.isEmpty)
+  }
+
+  @Test func `a node without a state takes the claim from a member that has checked it`() throws {
+    var effects = Effects()
+    let stopped = try Self.original(1, boots: [SuccessorClaim.boot(exchange: 77, lineage: 30)])
+    var node = try Self.original(2)
+    _ = node.greet(stopped.handshake, HandshakeTests.now, &effects)
+    let status = node.status(HandshakeTests.now)
+    #expect(status.copies.isSuperseded && effects.boots?.contains { $0.age == 30 } == true)
+  }
+
+  @Test func `a claim does not stop a newer copy, or another exchange`() throws {
+    var now = HandshakeTests.now
+    var effects = Effects()
+    let successor = try Self.marked(isSuccessor: true, &now)
+    var newer = try HandshakeTests.coordinator(3, restored: Self.restored(lineage: 31))
+    var other = try Self.original(1)
+    var handshake = successor.handshake
+    other.noteExchange(of: handshake, now, &effects)
+    handshake.boots = [SuccessorClaim.boot(exchange: 0, lineage: 30)]
+    newer.noteExchange(of: handshake, now, &effects)
+    let stopped = [newer.status(now), other.status(now)].map(\.copies.isSuperseded)
+    #expect(stopped == [false, false])
   }
 }

@@ -76,6 +76,11 @@ extension Sample {
       ("reportFinding", .reportFinding(V.finding)),
       ("removeFinding", .removeFinding(network: "ETH", id: "id")),
       ("dismissFinding", .dismissFinding(network: "ETH", id: "id", note: "note")),
+      (
+        "confirmRestore",
+        .confirmRestore(ConfirmRestore(epoch: 5_000, step: .deposits, network: "ETH", note: "note"))
+      ),
+      ("holdLease", .holdLease(HoldLease(network: "ETH", holder: "host", process: 7, seconds: 60))),
     ]
     return [
       funds("setNetwork.v2", .setNetwork(V.custodyNetwork)),

@@ -176,6 +176,21 @@ extension Sample {
         "row.restore", Restore(lastIndex: 3, lastTime: 4, isPending: true, epoch: 5_000),
         encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeRestore(value: $0) }),
       Sample(
+        "row.restoreSteps", restoreSteps, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeRestoreSteps(value: $0) }),
+      Sample(
+        "row.restoreMark",
+        RestoreMark(
+          lineage: 5, isClosed: true, isSuccessor: false,
+          formerVoters: [.init(id: 2, address: "host:1")]), encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeRestoreMark(value: $0) }),
+      Sample(
+        "row.lease",
+        ConnectorLease.granting(
+          HoldLease(network: "ETH", holder: "host", process: 7, seconds: 60), to: V.user,
+          after: nil, at: 9), encode: { $0.map { EngineRows.row($0) } ?? [] },
+        decode: { try EngineRows.decodeLease(key: EngineRows.leaseKey("ETH"), value: $0) }),
+      Sample(
         "row.nextExecution", Int64(1 << 52), encode: { EngineRows.row(nextExecution: $0) },
         decode: { try EngineRows.decodeNextExecution(value: $0) }),
       Sample(
@@ -197,6 +212,13 @@ extension Sample {
         "row.secret", SecretName(11), encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeSecret(value: $0) }),
     ]
+  }
+
+  private static var restoreSteps: RestoreSteps {
+    var steps = RestoreSteps.none
+    (steps.since, steps.isClosed, steps.releasedDeposits) = (9, true, ["BTC"])
+    steps.hold(["ETH", RestoreSteps.manual])
+    return steps
   }
 
   private static var verifyingPasskeys: PasskeyList {

@@ -733,6 +733,7 @@ tests:
       - {series: 'up{job="castle-custody", instance="c1"}', values: "1+0x200"}
       - {series: 'excustody_round_time_seconds{job="castle-custody", instance="c1", network="BTC"}', values: "0+60x200"}
       - {series: 'excustody_paused{job="castle-custody", instance="c1", network="BTC", reason="chain_down"}', values: "0+0x200"}
+      - {series: 'excustody_paused{job="castle-custody", instance="c2", network="BTC", reason="standby"}', values: "1+0x200"}
       - {series: 'excustody_findings{job="castle-custody", instance="c1", network="BTC"}', values: "0+0x200"}
       - {series: 'excustody_wallet_balance{job="castle-custody", instance="c1", network="BTC", wallet="hot"}', values: "5+0x200"}
       - {series: 'excustody_wallet_balance{job="castle-custody", instance="c1", network="BTC", wallet="cold"}', values: "0+0x200"}

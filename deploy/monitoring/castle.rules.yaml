@@ -350,7 +350,7 @@ groups:
           summary: "The connector {{ $labels.instance }} is not running, or is stuck."
 
       - alert: CastleConnectorPaused
-        expr: max without (reason) (excustody_paused) == 1
+        expr: max without (reason) (excustody_paused{reason!="standby"}) == 1
         for: 10m
         labels: {severity: page}
         annotations:

@@ -14,7 +14,7 @@ import Support
 struct Checklist {
   enum Topic: String, CaseIterable {
     case nodes, tls, proxies, mail, backups, restore, logins, customers, networks, allowances,
-      connectors, markets, protection, quotes
+      connectors, markets, protection, quotes, recovery
   }
 
   enum Severity: String {
@@ -60,6 +60,7 @@ struct Checklist {
         "Check the server, `mail-url` and its login.")
     }
     try checkBackups(restorable: reports.values.map(\.restorableTime).max() ?? 0, model)
+    for item in model.catalog.restoreItems { add(.danger, .recovery, item.problem, item.remedy) }
     check(model.catalog.directory.policy)
     try checkFunds(model)
     try checkProtection(model)

@@ -114,6 +114,8 @@ public struct NodeStatus: Sendable {
       w.field("ready", ready)
       w.field("reason", reason)
       problems.write(to: &w)
+      w.key("conflicts")
+      w.array { w in for line in replica.copies.conflicts { w.string(line) } }
       w.field("clusterTime", clusterTime)
       w.field("timeAhead", replica.clock.ahead)
       w.field("staleness", replica.lag.staleness)

@@ -210,6 +210,9 @@ struct FundsHandlers: AdminHandlers {
       Self.write(withdrawal, model.catalog, to: &w)
       context.writeHolder(of: withdrawal, model, to: &w)
       w.field("depositReversed", model.hasOpenReversal(withdrawal.account))
+      w.field(
+        "restoreHold",
+        withdrawal.state.isOpen && model.catalog.holdsWithdrawals(on: withdrawal.network))
     } rest: { next, w in
       w.field("next", optional: next.map { String(decoding: $0, as: UTF8.self) })
     }.action
@@ -241,7 +244,8 @@ struct FundsHandlers: AdminHandlers {
         let wanted = page.items.filter {
           (state == nil || $0.state == state)
             && (review == nil || $0.review.state == reviewState
-              || orLevel && model.catalog.directory.missingLevel(of: $0, at: context.time) != nil)
+              || orLevel && model.catalog.directory.missingLevel(of: $0, at: context.time) != nil
+              || orLevel && model.catalog.holds($0))
         }
         return ListPage(items: Array(wanted.prefix(left)), next: page.next)
       } write: {
@@ -318,6 +322,7 @@ struct FundsHandlers: AdminHandlers {
     w.field("needed", deposit.needed)
     deposit.review.write(to: &w)
     w.field("levelNeeded", optional: catalog.directory.missingLevel(of: deposit, at: time))
+    w.field("restoreHold", catalog.holds(deposit))
     w.field("seenAt", deposit.seenAt)
     w.field("updatedAt", deposit.updatedAt)
   }

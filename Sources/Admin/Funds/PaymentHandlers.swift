@@ -17,13 +17,21 @@ struct PaymentHandlers: AdminHandlers {
 
   /// Lists the withdrawals available to claim (`approved`) and the caller's unconfirmed claims (`sending`, `sent`):
   /// `?network=&after=&limit=`, oldest first. Without parameters, lists up to 1,000 approved ones and then all claims.
+  /// Only a reconciling connector sees those that a restore holds.
   func listPayments() throws(AdminRequestError) -> Action {
     let query = try PageQuery(context)
     let (connector, isConnector) = (context.connector, context.isConnector)
     return .step { model in
       let bindings = isConnector ? model.connectorBindings() : []
+      let catalog = model.catalog
+      let reconciled = try model.leases().filter {
+        $0.isReconciling(by: connector, at: context.time)
+      }
+      .map(\.request.network)
       let isWanted = { @Sendable (payment: PaymentClass) -> Bool in
-        guard query.includes(payment.network), !payment.isPaidByHand else { return false }
+        guard query.includes(payment.network), !payment.isPaidByHand,
+          !catalog.holdsWithdrawals(on: payment.network) || reconciled.contains(payment.network)
+        else { return false }
         return payment.state == .approved
           ? bindings.allow(connector, on: payment.network) : payment.connector == connector
       }

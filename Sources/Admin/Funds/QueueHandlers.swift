@@ -33,6 +33,7 @@ struct QueueHandlers: AdminHandlers {
         context.writeHolder(of: withdrawal, model, to: &w)
         w.field("bank", model.catalog.network(withdrawal.asset, withdrawal.network)?.isBank == true)
         w.field("depositReversed", isReversed)
+        w.field("restoreHold", model.catalog.holdsWithdrawals(on: withdrawal.network))
         w.key("causes")
         w.array { w in
           for cause in Self.causes(withdrawal, isReversed, model.catalog) { w.string(cause) }

@@ -18,26 +18,28 @@ struct EventHandlers: AdminHandlers {
 
   /// Returns events from `?from=INDEX-ORDINAL`, after `?after=SEQUENCE`, or from the oldest
   /// retained event, up to `limit`. An empty page marks the end. Responds with 410 for an expired
-  /// position, and with 409 for one that is in the future or was replaced by a restore.
+  /// position, and with 409 for one that is in the future or was replaced by a restore. With `rewind=true`, a
+  /// position that a restore has lost continues after the last valid event instead.
   func listEvents() throws(AdminRequestError) -> Action {
     let from = try eventMark("from")
     let after = try eventMark("after")
     let (mark, position) = (from ?? after, from?.number ?? after?.number.next)
     let limit = try context.queryInteger("limit", in: 1...Self.eventsPerPageMax) ?? 1_000
+    let rewinds = try context.queryChoice("rewind", of: ["true", "false"]) == "true"
     // The client may have received this position from a node that is further ahead.
     let known = context.status.replica.storedIndex + (mark?.time == nil ? 1 : 0)
     let isNewer = (position?.index ?? 0) > known
     return .read(linearizable: isNewer) { model in
-      let start = position ?? EventNumber(index: model.oldestEvent, ordinal: 0)
-      guard start.index >= model.oldestEvent else { return Self.gone(oldest: model.oldestEvent) }
-      guard start.index <= model.appliedIndex + 1 else {
-        return Self.replaced(
-          "event \(start) does not exist yet: the log ends at index \(model.appliedIndex)")
-      }
       do {
-        guard try mark.map(model.contains) ?? true else {
-          return Self.replaced("event \(mark?.number ?? start) has been replaced")
+        var start = position ?? EventNumber(index: model.oldestEvent, ordinal: 0)
+        if start.index >= model.oldestEvent,
+          let problem = try Self.problem(with: start, mark, model)
+        {
+          let restore = try mark.flatMap(model.restore(thatLost:))
+          guard rewinds, let restore else { return Self.replaced(problem, isLost: restore != nil) }
+          start = EventNumber(index: restore.lastIndex + 1, ordinal: 0)
         }
+        guard start.index >= model.oldestEvent else { return Self.gone(oldest: model.oldestEvent) }
         return try Self.page(from: start, limit: Int(limit), model)
       } catch {
         return AdminResponse.unreadable
@@ -45,12 +47,24 @@ struct EventHandlers: AdminHandlers {
     }
   }
 
-  private static func replaced(_ problem: String) -> Response {
+  /// Returns why a position is not in this exchange's sequence, or `nil` if it is.
+  private static func problem(with start: EventNumber, _ mark: EventMark?, _ model: ReadModel)
+    throws
+    -> String?
+  {
+    guard start.index <= model.appliedIndex + 1 else {
+      return "event \(start) does not exist yet: the log ends at index \(model.appliedIndex)"
+    }
+    return try mark.map(model.contains) ?? true
+      ? nil : "event \(mark?.number ?? start) has been replaced"
+  }
+
+  private static func replaced(_ problem: String, isLost: Bool) -> Response {
     AdminResponse.error(
       AdminFailure(
         409,
-        "\(problem). The exchange may have been restored to an older state; restart from the oldest event"
-      ))
+        "\(problem). The exchange may have been restored to an older state; restart from the oldest event",
+        code: isLost ? "restored" : "replaced"))
   }
 
   private func eventMark(_ name: String) throws(AdminRequestError) -> EventMark? {

@@ -102,5 +102,6 @@ enum EventSchemas {
       "The `sequence` of the last event that was kept. If that has expired, an `INDEX-ORDINAL` between it and the lost ones",
       .text),
     "lastValidTime": .described("The time of the last log entry that was kept", .integer()),
+    "lostSequence?": .described("Added by exctl: the last lost event that it has delivered", .text),
   ])
 }

@@ -77,7 +77,7 @@ struct ServiceOperation: Sendable {
   private static let reports: [Self] = [
     get(
       "events", "Read events as JSON Lines: one Event per line, and an empty body at the end",
-      ["from": .text, "after": .text, "limit": count], returns: .shared("Event")),
+      ["from": .text, "after": .text, "limit": count, "rewind": .flag], returns: .shared("Event")),
     get(
       "reports/fees", "List fee income by day and asset", ["days": count],
       returns: list(
@@ -179,7 +179,8 @@ struct ServiceOperation: Sendable {
       returns: page(
         "withdrawals",
         .all([
-          ServiceSchemas.withdrawal, ServiceSchemas.holder, .object(["depositReversed": .flag]),
+          ServiceSchemas.withdrawal, ServiceSchemas.holder,
+          .object(["depositReversed": .flag, "restoreHold": .flag]),
         ]))),
   ]
 
@@ -212,6 +213,12 @@ struct ServiceOperation: Sendable {
     post(
       "custody/findings/remove", "Remove a finding", ["network": .text, "id": .text],
       returns: finding),
+    post(
+      "custody/lease", "Take or renew the lease of excustody",
+      [
+        "network": .text, "holder": .text, "process": .integer, "seconds": .integer,
+        "starting?": .flag, "reconciling?": .flag, "caughtUp?": .flag,
+      ], returns: .object(["behind": .flag])),
     get(
       "custody/findings", "List the findings", ["network": .text, "dismissed": .flag],
       returns: list(

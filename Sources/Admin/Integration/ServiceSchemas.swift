@@ -61,6 +61,7 @@ enum ServiceSchemas {
     .object([
       "state": depositState, "output": .integer(), "confirmations": .integer(),
       "needed": .integer(), "seenAt": .time,
+      "restoreHold": .described("Whether it waits for a step of a restore", .flag),
       "levelNeeded": .described(
         "The verification level that the deposit waits for", .nullable(.integer())),
     ]),

@@ -113,7 +113,7 @@ extension AdminContext {
     case .found(let route, let arguments):
       guard case .privileged(let privileges, let handler) = route.access else { throw pathNotFound }
       try require(anyOf: privileges)
-      return try handler(self, arguments.map { Self.unescaped($0[...]) })
+      return try fenced(handler(self, arguments.map { Self.unescaped($0[...]) }))
     }
   }
 

@@ -99,6 +99,14 @@ extension Rejection {
     case .addressNotUnused:
       AdminFailure(
         409, "an address is assigned, shared or unknown; only unused ones can be retired")
+    case .restoreUnconfirmed:
+      AdminFailure(
+        409,
+        "after a restore, no withdrawal is paid or refunded until its network is compared; see 'exctl restore status'",
+        code: "restored")
+    case .exchangeClosed:
+      AdminFailure(409, "the exchange is closed to customers; see 'exctl restore status'")
+    case .leaseHeld: AdminFailure(409, "another excustody serves the network", code: "lease")
     case .auctionRequired:
       AdminFailure(
         409,

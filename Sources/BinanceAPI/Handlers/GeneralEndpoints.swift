@@ -20,14 +20,14 @@ enum GeneralEndpoints {
       })
   }
 
-  /// Returns status 1 during a maintenance notice that announces downtime.
+  /// Returns status 1 during a maintenance notice that announces downtime, and while a restored exchange is closed.
   static func systemStatus(_ parameters: Parameters, _ catalog: Catalog, _: GatewaySettings)
     -> HandlerResult
   {
     let notice = catalog.directory.notice
     let isStopped =
       notice.map { $0.stops && ($0.begins..<$0.ends).contains(parameters.now) } ?? false
-    return isStopped
+    return isStopped || catalog.isClosed
       ? .constant("{\"status\":1,\"msg\":\"system_maintenance\"}")
       : .constant("{\"status\":0,\"msg\":\"normal\"}")
   }

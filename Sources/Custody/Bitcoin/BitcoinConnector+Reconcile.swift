@@ -8,6 +8,7 @@ extension BitcoinConnector {
   func reconcile(_ resolutions: Resolutions) throws {
     try checkChain()
     let exchange = try connectToCastle(preferring: nil)
+    try castle.holdLeaseToReconcile()
     try rebuildAddresses()
     if journal.state.exchange != exchange { try distrustBackup(of: exchange, resolutions) }
     try takeDismissals()
@@ -28,6 +29,7 @@ extension BitcoinConnector {
       guard let payment = journal.state.payments[id], !payment.order.isInternal else { continue }
       try attempt(payment.order) { try compare(payment, with: byID[id]) }
     }
+    if try castle.isHeldByRestore() { try claimSigned(withdrawals) }
     let own = Set(try castle.workList().map(\.id))
     for withdrawal in withdrawals where !own.contains(withdrawal.id) {
       noteForeignClaim(withdrawal)
@@ -36,15 +38,20 @@ extension BitcoinConnector {
     try report(snapshot)
     if resolutions.sinceBlock.isEmpty { try findStaleFees(snapshot) }
     try suggestAssignments(snapshot.hot.possibleSpends, withdrawals)
+    try findLostReturns(
+      among: snapshot.hot.possibleSpends.flatMap { spend in
+        journal.state.unknownTransfers(of: spend).map { (spend.transaction, settings.asset, $0) }
+      })
     var unused = try accept(resolutions)
     // A dismissal can change the holdings.
     try reportHoldings(snapshot)
     // Any other finding may explain a shortfall, or lead to the payment of a withdrawal that seems lost.
-    for find in [findShortfall, { try self.findUnpayable(withdrawals) }] where openFindings.isEmpty
-    {
-      try find()
-      unused = try accept(unused)
-    }
+    if openFindings.isEmpty { try findShortfall() }
+    unused = try accept(unused)
+    // The remaining findings concern claimed withdrawals, and their remedy is a refund, which the hold prevents.
+    try liftRestoreHold()
+    if openFindings.isEmpty { try findUnpayable(withdrawals) }
+    _ = try accept(unused)
     try finishReconciling(with: exchange, resolutions)
   }
 
@@ -64,6 +71,18 @@ extension BitcoinConnector {
     }
     Log.info("skipped the \(size) addresses of the key pool; back up the wallet again")
     try recordRestore(exchange)
+  }
+
+  /// Claims the approved withdrawals whose transactions are in the journal, so that nobody can cancel them.
+  private func claimSigned(_ withdrawals: [Withdrawal]) throws {
+    for withdrawal in withdrawals
+    where WithdrawalStep(withdrawal, journal.state.payments[withdrawal.id]) == .claim {
+      try attempt(withdrawal.order) {
+        guard try claim(withdrawal) else {
+          throw CustodyError("it is signed, but cannot be claimed; switch withdrawals on")
+        }
+      }
+    }
   }
 
   // MARK: Comparing

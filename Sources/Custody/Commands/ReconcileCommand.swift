@@ -16,7 +16,8 @@ struct ReconcileCommand: ParsableCommand {
       it first rules out forgotten transactions with empty ones, and waits until they are final.
 
       Each remaining difference is printed as a finding with its remedy, and the exit code is 1. \
-      The connector works with a restored cluster only after a run without findings.
+      The connector works with a restored cluster only after a run without findings, which also ends the \
+      cluster's hold on the network.
       """)
   @OptionGroup var options: ConfigOption
   @Option(
@@ -53,7 +54,8 @@ struct ReconcileCommand: ParsableCommand {
     try connector.reconcile(
       Resolutions(accepted: accept, assigned: pairs, sinceBlock: sinceBlock ?? ""))
     let findings = connector.openFindings
-    for finding in findings {
+    // The other remedies can depend on these.
+    for finding in findings.filter({ $0.kind == .match }) + findings.filter({ $0.kind != .match }) {
       writeLine("finding: \(finding.text)")
       writeLine("  id: \(finding.id)")
     }

@@ -11,26 +11,59 @@ struct RunCommand: ParsableCommand {
     commandName: "run", abstract: "Report deposits and pay withdrawals until stopped.",
     discussion: """
       The connector pauses while Castle or the chain node is unavailable, and resumes by itself. \
-      It logs to standard error.
+      While another excustody serves the network, it waits as a standby. It logs to standard error.
       """)
   @OptionGroup var options: ConfigOption
 
   func run() throws {
     let settings = try options.settings()
-    let (connector, monitor) = (try settings.makeConnector(withArchive: false), Monitor(settings))
+    let monitor = Monitor(settings)
+    var lease = Lease()
+    // The first connector takes the journal's lock before anything else starts.
+    var connector: (any ChainConnector)? = try settings.makeConnector(withArchive: false)
     signal(SIGPIPE, SIG_IGN)
     if let address = settings.metricsAddress { try MonitorServer.start(at: address, monitor) }
     let assets = settings.assetNames.joined(separator: ", ")
     Log.info("excustody \(ProductVersion.current) for \(assets) on \(settings.network)")
+    while true {
+      lease = try serve(
+        connector.take() ?? settings.makeConnector(withArchive: false), lease, monitor)
+      lease = try takeOver(settings.makeConnector(withArchive: true), lease)
+    }
+  }
+
+  /// Runs rounds until the journal must learn the work of another connector.
+  private func serve(_ connector: any ChainConnector, _ lease: Lease, _ monitor: Monitor) throws
+    -> Lease
+  {
+    connector.castle.lease = lease
     while true {
       do {
         try connector.round()
         monitor.completed(connector.gauges, findings: connector.openFindings.map(\.text))
       } catch let error as CustodyError where error.kind != .journal {
         monitor.paused(error.pause, error.description, findings: connector.openFindings.map(\.text))
+        if error.pause == .takeover { return connector.castle.lease }
       }
-      usleep(UInt32(settings.pollMilliseconds) * 1_000)
+      usleep(UInt32(connector.castle.settings.pollMilliseconds) * 1_000)
     }
+  }
+
+  /// Reconciles once. If that fails, the next round asks for another attempt.
+  private func takeOver(_ connector: any ChainConnector, _ lease: Lease) throws -> Lease {
+    connector.castle.lease = lease
+    do {
+      try connector.reconcile(Resolutions())
+    } catch let error as CustodyError where error.kind != .journal {
+      Log.warning("the takeover failed: \(error)")
+    }
+    if connector.castle.lease.grant?.isBehind != false {
+      for finding in connector.openFindings { Log.warning(finding.text) }
+      sleep(UInt32(connector.castle.settings.leaseSeconds))
+    }
+    var next = connector.castle.lease
+    (next.isReconciling, next.grant) = (false, nil)
+    return next
   }
 }
 

@@ -17,12 +17,14 @@ extension EthereumConnector {
   }
 
   /// Adds Castle's addresses, nonces and deposits from contracts to the journal. Returns all deposits.
+  /// - Parameter hasAllEntries: whether the journal's settled entries are open again.
   @discardableResult
-  func readCastle() throws -> [Receipt] {
+  func readCastle(hasAllEntries: Bool = false) throws -> [Receipt] {
     try adoptAddresses()
     let (withdrawals, deposits) = try (castle.allWithdrawals(), castle.allDeposits())
     // The work list omits the confirmed ones, whose nonces a lagging endpoint shows as free.
     try adoptNonces(of: withdrawals)
+    if hasAllEntries { try alignContractDeposits(deposits) }
     try adoptContractDeposits(deposits)
     hasReadCastle = true
     return deposits
@@ -74,34 +76,5 @@ extension EthereumConnector {
       .addresses, settings.network,
       "\(foreign.count) deposit address(es) in Castle, such as \(first.text), are not from this mnemonic, so their "
         + "deposits are not seen; use the right mnemonic, or a new network")
-  }
-
-  /// Counts Castle's deposits `ADDRESS-N`, so that the audit does not credit the same ETH again.
-  private func adoptContractDeposits(_ deposits: [Receipt]) throws {
-    var change = EthereumRecord()
-    for deposit in deposits where deposit.transaction.hasPrefix(deposit.transfer.address + "-") {
-      guard let address = EthereumAddress(deposit.transfer.address), keys.isDeposit(address),
-        let number = UInt32(deposit.transaction.dropFirst(43)),
-        number >= state[address].contractDeposits
-      else { continue }
-      change.entries.append(
-        contractDeposit(
-          Int64(number), of: settings.ether.wei(deposit.transfer.amount), to: address,
-          &change.accounts[address, default: state[address]]))
-    }
-    try record(change)
-  }
-
-  /// Adds ETH from a contract to an account, and returns the entry that reports it.
-  func contractDeposit(
-    _ number: Int64, of amount: Wei, to address: EthereumAddress, _ account: inout ChainAccount
-  ) -> ChainEntry {
-    account[settings.ether.name].amount += amount
-    account.contractDeposits = max(account.contractDeposits, number + 1)
-    return ChainEntry(
-      id: "\(address)-\(number)", height: state.position?.height ?? 0,
-      movements: [
-        Movement(asset: settings.ether.name, output: 0, from: .zero, to: address, amount: amount)
-      ])
   }
 }

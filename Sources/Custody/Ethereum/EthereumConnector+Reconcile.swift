@@ -19,13 +19,14 @@ extension EthereumConnector {
     }
     try checkChain()
     let exchange = try connectToCastle(preferring: nil)
+    try castle.holdLeaseToReconcile()
     try journal.compact(closedBefore: 0)
-    let deposits = try readCastle()
+    let deposits = try readCastle(hasAllEntries: true)
     try repeating { true }
     findUnread(deposits)
     var unused = try accept(resolutions)
     // A wrong mnemonic or start block must not lead to a payment, or to a second credit by the audit.
-    if openFindings.contains(where: { [.addresses, .unreadable].contains($0.kind) }) { return }
+    if isBlind { return }
     if journal.state.exchange != exchange {
       try castle.retireUnusedAddresses()
       if !isRestoreRecorded(exchange) {
@@ -50,6 +51,7 @@ extension EthereumConnector {
       try findShortfalls(remedy: "check cold-address and the dismissed findings")
       _ = try accept(unused)
     }
+    try liftRestoreHold()
     try finishReconciling(with: exchange, resolutions)
     try journal.compact(closedBefore: .max)
   }
@@ -60,6 +62,7 @@ extension EthereumConnector {
     while true {
       let position = state.position
       findings = []
+      try castle.renewLease()
       do {
         try checkChain()
         try scan()
@@ -140,6 +143,13 @@ extension EthereumConnector {
             + "that withdrawal, pass --assign \(withdrawal.id)=\(entry.id)")
       }
     }
+    try findLostReturns(
+      among: strays.compactMap { entry in
+        try entry.origin?.intent.map {
+          let amount = try settings.asset(named: $0.asset).units($0.amount)
+          return (entry.id, $0.asset, Transfer(address: $0.to.description, amount: amount))
+        }
+      })
   }
 
   /// Returns the hot address's outgoing payments that belong to no known withdrawal.

@@ -1,27 +1,66 @@
 // Exchange+Restore: records a restore or forced recovery, and moves every counter past the numbers that were lost.
 //
-// A restore has two steps. The first entry of the new cluster has no time of its own, so it only records what was kept.
+// A restore has two steps. The first entry of the new cluster has no time of its own, so it only records what was kept,
+// and starts the holds.
 // The first entry with a timestamp starts the epoch, before it does anything else.
 // Invariant: no id is issued between the two steps.
-// Not here: the epoch's value (Schema's Restore), detecting a restore (Replica), aggregate trade ids (Market).
+// Not here: the epoch's value (Schema's Restore), detecting a restore (Replica), the holds (FundsState+Restore),
+// aggregate trade ids (Market).
 
 import Schema
 import Wire
 
 extension Exchange {
-  /// Records that the state lacks the old cluster's entries after `lastIndex`, whose timestamp is `stamp`. A repeated
-  /// call keeps the first index.
-  package mutating func beginRestore(lastIndex: UInt64, stamp: Int64) {
+  /// Records that the state lacks the old cluster's entries after `lastIndex`, whose timestamp is `stamp`, and holds
+  /// the funds. A repeated call keeps the first index.
+  ///
+  /// - Parameter raisesBehaviour: whether an older state is raised to the first version that can record this.
+  package mutating func beginRestore(
+    lastIndex: UInt64, stamp: Int64, raisesBehaviour: Bool = false, _ events: inout EventBatch
+  ) {
+    if raisesBehaviour, !isAt(Behaviour.recordedRestores) {
+      _ = try? setBehaviour(SetBehaviour(version: Behaviour.recordedRestores), stamp, &events)
+    }
     guard isAt(Behaviour.recordedRestores), !shared.restore.isPending else { return }
     var restore = shared.restore
     (restore.lastIndex, restore.lastTime, restore.isPending) = (lastIndex, stamp, true)
     store(restore)
+    // The new cluster's connectors need not wait for those of the old one.
+    funds.custody.removeLeases(&shared.writer)
+    let networks = funds.networks.all.map(\.name) + [RestoreSteps.manual]
+    shared.changeRestoreSteps(&events) {
+      if !$0.isOpen { $0.since = stamp }
+      $0.needsAccessReview = true
+      $0.hold(networks)
+    }
   }
 
   /// Applies the first entry of a new cluster, which follows `lastIndex`.
-  package mutating func applyRestore(lastIndex: UInt64, stamp: Int64, _ events: inout EventBatch) {
-    if isAt(Behaviour.recordedRestores) { return beginRestore(lastIndex: lastIndex, stamp: stamp) }
-    funds.holdWaitingDeposits(stamp, users, symbols, &shared, &events)
+  package mutating func applyRestore(
+    lastIndex: UInt64, stamp: Int64, mark: RestoreMark? = nil, _ events: inout EventBatch
+  ) {
+    beginRestore(
+      lastIndex: lastIndex, stamp: stamp, raisesBehaviour: mark?.raisesBehaviour == true, &events)
+    guard isAt(Behaviour.recordedRestores) else {
+      return funds.holdWaitingDeposits(stamp, users, symbols, &shared, &events)
+    }
+    guard let mark else { return }
+    let old = shared.restoreMark.map { EngineRows.row($0) }
+    shared.writer.write(EngineRows.restoreMarkKey, EngineRows.row(mark), insteadOf: old)
+    shared.restoreMark = mark
+    if mark.isClosed { shared.changeRestoreSteps(&events) { $0.isClosed = true } }
+  }
+
+  /// The latest mark, which may be that of an ancestor.
+  package var restoreMark: RestoreMark? { shared.restoreMark }
+
+  /// Whether the cluster was restored, and has not served yet.
+  package var isRestorePending: Bool { shared.restore.isPending }
+
+  /// Returns whether the key is a customer's, and the exchange is closed to customers.
+  @inline(__always)
+  package func keepsOut(_ key: KeyID) -> Bool {
+    shared.restoreSteps.isClosed && account(of: key) ?? .operator != .operator
   }
 
   /// Starts the epoch of a pending restore, reports the restore, and then makes the changes that it requires.
@@ -29,6 +68,11 @@ extension Exchange {
   mutating func resumeAfterRestore(_ stamp: Int64, _ events: inout EventBatch) {
     var restore = shared.restore
     restore.resume(at: stamp)
+    let key = EngineRows.restoreHistoryKey(restore.epoch)
+    // The last epoch can repeat.
+    if restore.epoch > shared.restore.epoch {
+      shared.writer.write(key, EngineRows.row(restore), insteadOf: nil)
+    }
     store(restore)
     startEpoch()
     for symbol in symbols.states.indices { skipLostNumbers(symbol) }
@@ -40,7 +84,6 @@ extension Exchange {
       details: "lastIndex=\(restore.lastIndex) lastTime=\(restore.lastTime)")
     shared.audit.record(
       note, .node, stamp, after: UInt64(restore.counterBase), &shared.writer, &events)
-    funds.holdWaitingDeposits(stamp, users, symbols, &shared, &events)
     // The lost entries may have given any of them to a customer.
     for network in funds.networks.all { funds.retireUnusedAddresses(network.name, &shared) }
     users.finishReappliedErasures(stamp, &funds, &shared, &events)
@@ -76,10 +119,18 @@ extension Exchange {
   /// Loads the restore. Accounts, keys and users must already be loaded, and orders must not.
   mutating func loadRestore(_ rows: any RowReader) throws {
     try each(rows, RowKind.restore) { exchange, key, value, _ throws(WireError) in
-      if key == EngineRows.executionKey {
-        exchange.shared.nextExecution = try EngineRows.decodeNextExecution(value: value)
-      } else {
+      switch key {
+      case EngineRows.restoreKey:
         exchange.shared.restore = try EngineRows.decodeRestore(value: value)
+      case EngineRows.executionKey:
+        exchange.shared.nextExecution = try EngineRows.decodeNextExecution(value: value)
+      case EngineRows.restoreStepsKey:
+        exchange.shared.restoreSteps = try EngineRows.decodeRestoreSteps(value: value)
+      case EngineRows.restoreMarkKey:
+        exchange.shared.restoreMark = try EngineRows.decodeRestoreMark(value: value)
+      default:
+        guard key == EngineRows.restoreHistoryKey(try EngineRows.decodeRestore(value: value).epoch)
+        else { throw .invalid("restore row") }
       }
     }
     let newest = max(

@@ -1,4 +1,4 @@
-// CustodyTable: wallet holdings, connector bindings, unpaid network fees, recent credits and
+// CustodyTable: wallet holdings, connector bindings and leases, unpaid network fees, recent credits and
 // fees, findings and discarded deposits, each with its row.
 //
 // Invariant: every change writes its row, so the table equals what `load` reads.
@@ -9,6 +9,7 @@ import Wire
 
 struct CustodyTable {
   private(set) var bindings: [ConnectorBinding] = []
+  private var leases: [ConnectorLease] = []
   /// Wallet holdings and the totals of recent credits and fees, by row key.
   private var wallets: [[UInt8]: WalletHolding] = [:]
   private var totals: [[UInt8]: Withdrawn] = [:]
@@ -36,6 +37,27 @@ struct CustodyTable {
       EngineRows.bindingKey(binding.user),
       binding.networks.isEmpty ? nil : EngineRows.row(binding),
       insteadOf: old.map { EngineRows.row($0) })
+  }
+
+  func lease(_ network: String) -> ConnectorLease? {
+    leases.first { $0.request.network == network }
+  }
+
+  mutating func set(_ lease: ConnectorLease, _ writer: inout RowWriter) {
+    let network = lease.request.network
+    writer.write(
+      EngineRows.leaseKey(network), EngineRows.row(lease),
+      insteadOf: self.lease(network).map { EngineRows.row($0) })
+    leases.removeAll { $0.request.network == network }
+    leases.append(lease)
+  }
+
+  mutating func removeLeases(_ writer: inout RowWriter) {
+    for lease in leases.sorted(by: { $0.request.network < $1.request.network }) {
+      writer.write(
+        EngineRows.leaseKey(lease.request.network), nil, insteadOf: EngineRows.row(lease))
+    }
+    leases = []
   }
 
   /// Returns the network fees that the fee account could not pay yet.
@@ -107,6 +129,8 @@ struct CustodyTable {
       if key.starts(with: EngineRows.discardedPrefix) {
         _ = try EngineRows.decodeDiscarded(value: value)
         discarded.insert(key)
+      } else if key.starts(with: EngineRows.leasePrefix) {
+        leases.append(try EngineRows.decodeLease(key: key, value: value))
       } else {
         let finding = try EngineRows.decodeFinding(key: key, value: value)
         guard key == EngineRows.findingKey(finding.network, finding.id) else {

@@ -29,7 +29,8 @@ extension FundsState {
       tag: DepositTag.of(transfer.account), asset: transfer.asset, amount: transfer.amount,
       confirmations: UInt32(network.confirmations), isGone: false)
     let before = deposits[report.id]
-    let reply = try reportDeposit(report, actor, stamp, &users, symbols, &shared, &events)
+    let reply = try reportDeposit(
+      report, isOwnBooking: true, actor, stamp, &users, symbols, &shared, &events)
     if let before, deposits[report.id] == before { return before.unchanged }
     if case .deposit(let deposit) = reply, deposit.seenAt > 0 {
       recordCredit(deposit, users, symbols, &shared, &events)

@@ -1,5 +1,5 @@
 // FundsState+Custody: runs and audits `CustodyCommand`: network fees, wallet holdings, connector
-// bindings and the address stock.
+// bindings, leases and the address stock.
 //
 // Invariants: a network fee is booked once per transaction, even if the fee account is empty. Any
 // unpaid amount is kept as arrears and collected when the account has funds. A connector acts only on
@@ -56,6 +56,11 @@ extension FundsState {
       return .done
     case .dismissFinding(let network, let id, let note):
       return try dismissFinding(network, id, note: note, &shared)
+    case .confirmRestore(let confirm):
+      return try confirmRestore(confirm, actor, stamp, users, symbols, &shared, &events)
+    case .holdLease(let request):
+      try checkBinding(actor, request.network, users)
+      return try holdLease(request, actor, stamp, &shared)
     }
   }
 
@@ -70,7 +75,8 @@ extension FundsState {
         : payment.replaces.isEmpty ? "withdrawal.sent" : "withdrawal.replace"
     case .bookFee: "fee.book"
     case .takeFeeAddress: "fee.address"
-    case .reportWallet, .reportFinding, .removeFinding: nil
+    case .reportWallet, .reportFinding, .removeFinding, .holdLease: nil
+    case .confirmRestore(let confirm): confirm.step == .open ? "restore.open" : "restore.confirm"
     case .dismissFinding: "finding.dismiss"
     case .removeWallet: "holding.remove"
     case .retireAddresses: "address.retire"
@@ -117,6 +123,20 @@ extension FundsState {
       guard others < ConnectorBinding.countMax else { throw shared.reached(.connectors) }
     }
     custody.set(binding, &shared.writer)
+    return .done
+  }
+
+  private mutating func holdLease(
+    _ request: HoldLease, _ actor: Actor, _ stamp: Int64, _ shared: inout SharedState
+  ) throws(Rejection) -> Reply {
+    guard networks.chain(request.network) != nil else { throw .networkClosed }
+    guard Names.isPrintable(request.holder, 1...CommandCodec.Limit.address),
+      HoldLease.secondsRange.contains(request.seconds)
+    else { throw .invalidDefinition }
+    let old = custody.lease(request.network)
+    guard let lease = ConnectorLease.granting(request, to: actor.userID, after: old, at: stamp)
+    else { throw .leaseHeld }
+    custody.set(lease, &shared.writer)
     return .done
   }
 

@@ -130,6 +130,7 @@ extension FundsState {
     let index = try openIndex(id)
     var withdrawal = withdrawals.all[index]
     let connector = actor.userID
+    try checkRestore(.sending, withdrawal, transaction: "", actor, stamp, users, shared)
     if shared.isAt(Behaviour.exclusiveClaims) {
       // The admin token records no connector, so it would take an operator's mark for its own claim.
       let isMarked =
@@ -165,7 +166,8 @@ extension FundsState {
     // Locking an account cancels only unclaimed withdrawals, so cancel this one now.
     let isLocked =
       shared.accounts.index(of: withdrawal.account).map { shared.accounts.isLocked($0) } ?? false
-    withdrawal.state = isLocked ? .cancelled : .approved
+    withdrawal.state = .approved
+    if isLocked { cancelOrDefer(&withdrawal, shared) }
     withdrawal.connector = .nobody
     if !isLocked, hasOpenReversal(withdrawal.account, shared) { withdrawal.returnToReview() }
     // A return stays unpaid if its deposit lost its confirmations while the return was claimed.
@@ -173,9 +175,10 @@ extension FundsState {
       withdrawal.state = .cancelled
     }
     change(index, withdrawal, stamp, &shared, &events)
-    if isLocked {
+    if isLocked, withdrawal.state == .cancelled {
       recordCancellation(
-        of: withdrawal, users.owner(of: withdrawal.account, shared), .lock, stamp, &shared, &events)
+        of: withdrawal, users.owner(of: withdrawal.account, shared),
+        cause: RecoveryCause.lock.rawValue, stamp, &shared, &events)
     }
     shared.reportBalances(&events)
     return statusReply(id, withdrawal.state == .cancelled ? .cancelled : nil, isRepeated: false)

@@ -102,7 +102,8 @@ extension FundsState {
   // MARK: Reports
 
   mutating func reportDeposit(
-    _ report: ReportDeposit, _ actor: Actor, _ stamp: Int64, _ users: inout UserState,
+    _ report: ReportDeposit, isOwnBooking: Bool = false, _ actor: Actor, _ stamp: Int64,
+    _ users: inout UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     let texts = [report.transaction, report.address]
@@ -138,7 +139,8 @@ extension FundsState {
       deposit.id = settled?.id ?? pending.first { $0 == id } ?? pending.first ?? id
       let reversal = try compareWithReturn(deposit, isGone: report.isGone, stamp, shared)
       reply = try advance(
-        deposit, network, isGone: report.isGone, actor, stamp, users, symbols, &shared, &events)
+        deposit, network, isGone: report.isGone, isOwnBooking: isOwnBooking, actor, stamp, users,
+        symbols, &shared, &events)
       if let reversal { try track(reversal, actor, stamp, &users, symbols, &shared, &events) }
     }
     // Earlier behaviour versions kept one pending deposit per spelling of the transaction id. Drop
@@ -209,7 +211,8 @@ extension FundsState {
 
   /// Creates the reported deposit, or advances its state if it already exists.
   private mutating func advance(
-    _ reported: Deposit, _ network: Network, isGone: Bool, _ actor: Actor, _ stamp: Int64,
+    _ reported: Deposit, _ network: Network, isGone: Bool, isOwnBooking: Bool = false,
+    _ actor: Actor, _ stamp: Int64,
     _ users: borrowing UserState, _ symbols: borrowing SymbolTable, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
@@ -227,7 +230,7 @@ extension FundsState {
     }
     deposit.state = try state(of: deposit, network, isGone: isGone, shared)
     if shared.isAt(Behaviour.chainCustody) {
-      applyReview(to: &deposit, network, stamp, users, shared)
+      applyReview(to: &deposit, network, isOwnBooking: isOwnBooking, stamp, users, shared)
     }
     // A held deposit is kept when it is dropped, but the connector may stop reporting it.
     var reported = deposit

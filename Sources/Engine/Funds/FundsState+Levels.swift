@@ -64,7 +64,8 @@ extension FundsState {
     }
   }
 
-  /// Holds the waiting deposits. Entries that a restore has lost may have returned them to their senders.
+  /// Holds the waiting deposits after a restore below `Behaviour.recordedRestores`. The lost entries may have returned
+  /// them to their senders.
   mutating func holdWaitingDeposits(
     _ stamp: Int64, _ users: borrowing UserState, _ symbols: borrowing SymbolTable,
     _ shared: inout SharedState, _ events: inout EventBatch

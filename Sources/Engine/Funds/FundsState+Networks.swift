@@ -35,6 +35,12 @@ extension FundsState {
       default: throw .invalidDefinition
       }
     }
+    // The lost entries of a restore may have had this network too.
+    if networks.chain(network.name) == nil,
+      shared.restoreSteps.heldWithdrawals.contains(RestoreSteps.manual)
+    {
+      shared.changeRestoreSteps(&events) { $0.hold([network.name]) }
+    }
     for other in networks.all {
       var new = other
       if other.name == network.name { new.sharedAddress = network.sharedAddress }

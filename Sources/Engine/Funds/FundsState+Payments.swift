@@ -19,6 +19,7 @@ extension FundsState {
     guard let index = withdrawals.index(of: payment.id) else { throw .withdrawalUnknown }
     let old = withdrawals.all[index]
     let next: WithdrawalState = payment.isConfirmed ? .confirmed : .sent
+    try checkRestore(next, old, transaction: payment.transaction, actor, stamp, users, shared)
     if old.state == next {
       try checkConnector(old, actor, users)
       try checkReturn(old, next)

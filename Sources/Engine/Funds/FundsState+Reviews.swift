@@ -8,10 +8,11 @@
 import Schema
 
 extension FundsState {
-  /// Keeps a deposit pending if it needs screening, an operator or a higher verification level. `deposit.state` must be
-  /// the state that it would have without a review.
+  /// Keeps a deposit pending if it needs screening, an operator, a higher verification level or the end of a
+  /// restore's hold. `deposit.state` must be the state that it would have without a review.
   func applyReview(
-    to deposit: inout Deposit, _ network: Network, _ stamp: Int64, _ users: borrowing UserState,
+    to deposit: inout Deposit, _ network: Network, isOwnBooking: Bool = false, _ stamp: Int64,
+    _ users: borrowing UserState,
     _ shared: borrowing SharedState
   ) {
     if deposit.review.isHeld {
@@ -23,8 +24,11 @@ extension FundsState {
       deposit.review = .unreviewed
       return
     }
-    // The wait for a level is not a review state, so it neither replaces nor ends any review.
-    defer { if lacksLevel(deposit, stamp, users, shared) { deposit.state = .pending } }
+    // These waits are not review states, so they neither replace nor end any review.
+    let isUnreconciled = !isOwnBooking && shared.restoreSteps.heldDeposits.contains(network.name)
+    defer {
+      if isUnreconciled || lacksLevel(deposit, stamp, users, shared) { deposit.state = .pending }
+    }
     guard deposit.review.state != .released else { return }
     if isBookedByHand(deposit, network, shared) {
       deposit.review = Review(.held, reason: "bookedByHand")

@@ -73,11 +73,8 @@ extension FundsState {
     _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     let key = actor.acting
-    if move.state == .cancelled {
-      try authorize(key, move.account, .withdraw, stamp, users, shared)
-    } else if key != .admin {
-      throw .permissionMissing
-    }
+    guard key == .admin || move.state == .cancelled else { throw .permissionMissing }
+    try authorize(key, move.account, .withdraw, stamp, users, shared)
     try shared.check(note: move.note)
     // The note of a sent withdrawal is its transaction id.
     guard move.state != .sent || Names.isPrintable(move.note, 0...CommandCodec.Limit.address) else {
@@ -95,6 +92,7 @@ extension FundsState {
     var withdrawal = withdrawals.all[index]
     guard withdrawal.account == move.account || (key == .admin && move.account == .operator)
     else { throw .withdrawalUnknown }
+    try checkRestore(move.state, withdrawal, transaction: move.note, actor, stamp, users, shared)
     if withdrawal.state == move.state {
       try checkReturn(withdrawal, move.state)
       guard move.state == .sent, shared.isAt(Behaviour.users), !move.note.isEmpty,
@@ -224,7 +222,7 @@ extension FundsState {
   }
 
   /// Cancels a user's unclaimed withdrawals and releases their funds. With an `audit` subject and cause, each
-  /// cancellation gets an audit record.
+  /// cancellation gets an audit record. A restore's hold defers the cancellation.
   mutating func cancelWithdrawals(
     of user: User, audit: (subject: UserID, cause: RecoveryCause)?, _ stamp: Int64,
     _ shared: inout SharedState, _ events: inout EventBatch,
@@ -236,23 +234,31 @@ extension FundsState {
     }
     for var withdrawal in unclaimed {
       guard let index = withdrawals.index(of: withdrawal.id) else { continue }
-      withdrawal.state = .cancelled
+      cancelOrDefer(&withdrawal, shared)
       change(index, withdrawal, stamp, &shared, &events)
-      if let (subject, cause) = audit {
-        recordCancellation(of: withdrawal, subject, cause, stamp, &shared, &events)
+      if let (subject, cause) = audit, withdrawal.state == .cancelled {
+        recordCancellation(of: withdrawal, subject, cause: cause.rawValue, stamp, &shared, &events)
       }
     }
     shared.reportBalances(&events)
   }
 
+  func cancelOrDefer(_ withdrawal: inout Withdrawal, _ shared: borrowing SharedState) {
+    if isHeldByRestore(withdrawal, shared) {
+      withdrawal.review = Self.deferredCancel
+    } else {
+      withdrawal.state = .cancelled
+    }
+  }
+
   /// Adds the audit record for a withdrawal that no command cancelled by name.
   func recordCancellation(
-    of withdrawal: Withdrawal, _ subject: UserID, _ cause: RecoveryCause, _ stamp: Int64,
+    of withdrawal: Withdrawal, _ subject: UserID, cause: String, _ stamp: Int64,
     _ shared: inout SharedState,
     _ events: inout EventBatch
   ) {
     guard shared.isAt(Behaviour.withdrawalRecords) else { return }
-    let details = "id=\(withdrawal.id) account=\(withdrawal.account.value) cause=\(cause.rawValue)"
+    let details = "id=\(withdrawal.id) account=\(withdrawal.account.value) cause=\(cause)"
     let note = AuditNote(subject: subject, action: "withdrawal.cancelled", details: details)
     shared.audit.record(note, .node, stamp, &shared.writer, &events)
   }

@@ -10,6 +10,7 @@ extension Exchange {
   /// The time from which `passTime` has work to do, if any.
   public var nextDeadline: Int64? {
     if hasUnfinishedWork || shared.restore.isPending { return 0 }
+    if !shared.restoreSteps.releasedDeposits.isEmpty { return 0 }
     let deadline = min(nextCountdown ?? .max, symbols.deadline, symbols.anchors.deadline)
     return deadline == .max ? nil : deadline
   }
@@ -21,6 +22,9 @@ extension Exchange {
   public mutating func passTime(to stamp: Int64, _ events: inout EventBatch) {
     work.beginEntry()
     if shared.restore.isPending { resumeAfterRestore(stamp, &events) }
+    if !shared.restoreSteps.releasedDeposits.isEmpty {
+      funds.creditReleasedDeposits(stamp, users, symbols, &shared, &events)
+    }
     if symbols.anchors.deadline <= stamp { moveAnchors(stamp) }
     if !work.uncrossing.isEmpty { continueUncrossing(stamp, &events) }
     if min(countdowns.first?.deadline ?? .max, symbols.deadline) <= stamp {

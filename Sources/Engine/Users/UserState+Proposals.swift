@@ -44,6 +44,7 @@ extension UserState {
     if shared.isAt(Behaviour.identityChecks) {
       try funds.checkNoRepeat(proposing: command, proposals.all, stamp)
     }
+    try funds.checkRestore(proposing: command, actor, stamp, self, shared)
     while let old = proposals.all.first, old.end <= stamp { end(proposal: 0, &shared) }
     guard proposals.all.count < Proposal.countMax else { throw shared.reached(.proposals) }
     // This command's audit record will have the next number.

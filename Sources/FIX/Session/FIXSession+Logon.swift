@@ -103,6 +103,9 @@ extension FIXSession {
 
   private func authenticate(isRetry: Bool) {
     guard let logon else { return }
+    guard !catalog().isClosed else {
+      return refuseLogon(logon.request.message, FIXError(APIError.maintenance))
+    }
     var builder = ParameterBuilder(logon.request.fields)
     let parameters = builder.finish(logon.request.fields, now: clock.time, isTimed: true)
     let action = gateway.api.logOn(

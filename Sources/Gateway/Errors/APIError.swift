@@ -195,6 +195,10 @@ extension APIError {
   package static let wrongMethod = APIError(
     405, -1020, "Request method is not supported for this path.")
   package static let notSupported = APIError(400, -1020, "This operation is not supported.")
+  /// Client libraries recognise this message.
+  package static let maintenance = APIError(
+    503, -1001, "System is under maintenance."
+  ).because(ErrorIdentity(.maintenance))
   package static let retired = APIError(410, -1016, "This service is no longer available.")
   // Avoids a status of 500 or more, after which clients retry.
   package static let archiveLost = APIError(

@@ -63,7 +63,7 @@ public enum AccountMessage: String, CaseIterable, Sendable {
   // The state of the account or the exchange
   case taken, full, state, shown, busy, unclear, version, disabled, capacity, accountState
   case closeBalance, closeDust, closeChanged, noApp, keyPending, keyRate
-  case noLogins, noSignUp, noMail, noPasskeys, noProvider, noVerification
+  case noLogins, noSignUp, noMail, noPasskeys, noProvider, noVerification, maintenance
   // Objects that do not exist
   case unknownAddress, unknownAsset, unknownKey, unknownNetwork, unknownPasskey, unknownPath
   case unknownSession, unknownUser, unknownWithdrawal
@@ -78,6 +78,7 @@ public enum AccountMessage: String, CaseIterable, Sendable {
   // Withdrawals
   case withdrawalCode, withdrawalsClosed, withdrawalsLevel, withdrawalsDisabled, withdrawalsHeld
   case withdrawalsOpen, withdrawalID, withdrawalAccount, withdrawalRules, withdrawalState
+  case withdrawalChecked
   case allowance, balance, amountFormat, amountAmbiguous, amountDecimals, amountLarge, amountStep
   case amountMin, amountRange, networkClosed
   case payeeUnknown, payeeEarly, payeeKnown, payeeAddress, payeeTag, tagMissing, tagUnused

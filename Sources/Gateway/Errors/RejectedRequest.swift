@@ -31,6 +31,8 @@ struct RejectedRequest {
       rejected("Stop orders that this batch triggered trade first. Send the order again.", .busy)
     case .overtakenByCancel:
       rejected("A mass cancel or a countdown took effect while the request was waiting.", .expired)
+    case .exchangeClosed:
+      APIError(400, -2010, APIError.maintenance.message).because(ErrorIdentity(.maintenance))
     case .timestampAhead: .timestampAhead
     case .deadlinePassed: .outsideWindow
     case .keyUnknown, .keyRevoked, .permissionMissing, .accountUnknown, .proofMissing: .keyRejected
@@ -151,7 +153,8 @@ struct RejectedRequest {
       .payeeUnknown, .payeeTooNew, .withdrawalSize, .withdrawalStep, .allowanceExceeded,
       .withdrawalsOpen, .payeesFull, .payeeExists, .addressUnknown, .depositDiffers,
       .depositCredited, .reversalUnknown, .claimedByOther, .networkForbidden, .transactionUnknown,
-      .depositUnknown, .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused:
+      .depositUnknown, .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused,
+      .restoreUnconfirmed, .leaseHeld:
       APIError(400, -2010, Self.disabled).because(UserError(rejection).details.identity)
     }
   }

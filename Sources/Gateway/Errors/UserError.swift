@@ -19,6 +19,8 @@ public enum UserError: Error, Hashable, Sendable {
     case newerVersion
     /// A feature that an operator has disabled.
     case disabledFeature
+    /// The whole exchange, which is closed after a restore.
+    case exchange
   }
 
   case input(InputError)
@@ -78,6 +80,8 @@ extension UserError {
       case .fundsIDReused: .funds(.idReused)
       case .withdrawalUnknown: .unknown(.withdrawal)
       case .withdrawalStateRefused: .state(.withdrawalState)
+      case .restoreUnconfirmed: .state(.withdrawalChecked)
+      case .exchangeClosed: .unavailable(.exchange)
       case .networkClosed: .state(.networkClosed)
       case .notMainAccount: .state(.withdrawalAccount)
       case .factorMissing: .state(.factor)
@@ -112,7 +116,7 @@ extension UserError {
         .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused, .auctionOrderRefused,
         .auctionFull, .auctionSelfTrade, .auctionRequired, .marketStateRefused,
         .delistingUnfinished, .auctionUnfinished, .overtakenByCancel, .tooManyWaitingRequests,
-        .stopsUnfinished, .icebergSliceTooSmall, .verificationMissing, .engineFault:
+        .stopsUnfinished, .icebergSliceTooSmall, .verificationMissing, .leaseHeld, .engineFault:
         .state()
       }
   }
@@ -190,6 +194,11 @@ extension UserError {
         "The balances differ from those that 'forfeit' names. Review GET remainders again.",
         .init(.closeChanged)
       )
+    case .state(.withdrawalChecked):
+      (
+        409, "state", "This withdrawal is being checked after an outage. Try again later.",
+        .init(.withdrawalChecked)
+      )
     case .state(let key): (409, "state", "This action is no longer possible.", .init(key))
     case .shown:
       (
@@ -262,6 +271,7 @@ extension UserError.Service {
     case .newerVersion:
       ("This feature is unavailable until an operator raises the behaviour version.", .version)
     case .disabledFeature: ("The exchange has disabled this feature.", .disabled)
+    case .exchange: ("The exchange is closed for maintenance. Try again later.", .maintenance)
     }
   }
 }

@@ -14,11 +14,13 @@ final class ClusterContact: Sendable {
   private let updatedAt = Atomic<Int64>(SystemClock.monotonic())
   private let leaderKnownAt = Atomic<Int64>(SystemClock.monotonic())
   private let keptUpAt = Atomic<Int64>(SystemClock.monotonic())
+  private let superseded = Atomic(false)
 
   /// Records the replica's status at a time on the monotonic clock.
   func update(_ status: ReplicaStatus, at now: Int64) {
     updatedAt.store(now, ordering: .relaxed)
     keptUpAt.store(now - status.lag.behindMajority, ordering: .relaxed)
+    superseded.store(status.copies.isSuperseded, ordering: .relaxed)
     if status.leader != nil { leaderKnownAt.store(now, ordering: .relaxed) }
   }
 
@@ -28,9 +30,12 @@ final class ClusterContact: Sendable {
   /// The time since this node last knew a leader.
   var leaderlessTime: Int64 { SystemClock.monotonic() - leaderKnownAt.load(ordering: .relaxed) }
 
+  /// Whether this node's cluster has a successor.
+  var isSuperseded: Bool { superseded.load(ordering: .relaxed) }
+
   /// Whether clients that wait for data must reconnect to another node.
   var isLost: Bool {
     let since = min(leaderKnownAt.load(ordering: .relaxed), keptUpAt.load(ordering: .relaxed))
-    return SystemClock.monotonic() - since >= Self.lossTimeout
+    return SystemClock.monotonic() - since >= Self.lossTimeout || isSuperseded
   }
 }

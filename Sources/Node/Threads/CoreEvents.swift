@@ -69,7 +69,7 @@ enum CoreEvent: Sendable {
   indirect case message(PeerMessage, from: NodeID, connection: UInt64)
   indirect case greet(Arrival)
   /// An outbound handshake failed or was rejected.
-  case refused(by: NodeID, reason: String)
+  case refused(by: NodeID, reason: String, HandshakeMessage?)
   case lost(NodeID, connection: UInt64)
   /// The log writes up to this one are durable, so the messages that waited for them can be sent.
   case persisted(UInt64, messages: [Outgoing])

@@ -219,7 +219,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       default: coordinator.receive(message, from: node, now, &effects)
       }
     case .greet(let arrival): greet(arrival, now)
-    case .refused(let peer, let reason):
+    case .refused(_, _, let handshake?): coordinator.noteExchange(of: handshake, now, &effects)
+    case .refused(let peer, let reason, nil):
       coordinator.refused(by: peer, reason, now, &effects)
     case .lost(let node, let connection):
       guard inbound[node] == connection else { return }

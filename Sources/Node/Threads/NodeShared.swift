@@ -92,6 +92,9 @@ final class NodeShared: Sendable {
     freeBytes.load(ordering: .relaxed) >= UInt64(bytes + (8 << 20))
   }
 
+  /// Returns whether the client port rejects all requests, because of a restore.
+  func keepsClientsOut(_ catalog: Catalog) -> Bool { catalog.isClosed || contact.isSuperseded }
+
   /// The cluster's time, microseconds since 1970.
   var clusterTime: Int64 { SystemClock.monotonic() + clusterOffset.load(ordering: .relaxed) }
 

@@ -7,6 +7,7 @@
 // Not here: their effect on the state (StateMachine, HashAgreement).
 
 import Raft
+import Schema
 import Wire
 
 /// A voter's state hash at a log index.
@@ -45,6 +46,8 @@ public enum SystemEntry: Hashable, Sendable {
   /// A comparison point: every replica samples its state hash after this entry, and voters report
   /// it.
   case point
+  /// The first entry of a restored or recovered cluster, which exctl writes. The entry has no other contents.
+  case restore(RestoreMark)
 
   /// The maximum number of system entries in one log entry.
   static let countMax = 64
@@ -57,6 +60,9 @@ public enum SystemEntry: Hashable, Sendable {
       report.encode(into: &writer)
     case .point:
       writer.u8(2)
+    case .restore(let mark):
+      writer.u8(3)
+      mark.append(to: &writer)
     }
   }
 
@@ -64,6 +70,7 @@ public enum SystemEntry: Hashable, Sendable {
     switch try reader.u8() {
     case 1: self = .hash(try HashReport(decoding: &reader))
     case 2: self = .point
+    case 3: self = .restore(try RestoreMark(reading: &reader))
     default: throw .invalid("note kind")
     }
   }

@@ -51,7 +51,7 @@ extension Coordinator {
     sendHellos(now, &effects)
   }
 
-  private func sendHellos(_ now: Moment, _ effects: inout Effects) {
+  func sendHellos(_ now: Moment, _ effects: inout Effects) {
     for peer in peers.connected { sendHandshake(to: peer, now, &effects) }
   }
 

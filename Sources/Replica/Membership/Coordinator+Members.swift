@@ -116,12 +116,13 @@ extension Coordinator {
   /// The status of each member. Only the leader knows replication progress.
   public var members: [MemberStatus] { consensus.members }
 
-  /// The nodes to connect to, or `nil` without a configuration. This includes configured peers that
-  /// may still belong to an older cluster; their addresses come from the settings.
+  /// The nodes to connect to, or `nil` without a configuration. This includes the nodes that may still belong to an
+  /// older cluster.
   public var contacts: Contacts? {
     guard let configuration = consensus.configuration else { return nil }
     return Contacts(
-      members: consensus.contacts + outsiders.map { Member(id: $0, incarnation: 0) },
+      members: consensus.contacts + outsiders.map { Member(id: $0, incarnation: 0) }
+        + formerContacts,
       highestID: configuration.highestID,
       nameThisNode: configuration.incarnation(of: identity.id) == identity.incarnation)
   }

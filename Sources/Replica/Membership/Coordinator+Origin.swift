@@ -10,12 +10,14 @@
 //     respond. Without such peers, a new cluster still waits for a second.
 //   * A cluster that has never served stays blocked once any such peer has responded, even across
 //     restarts and however long the peer is silent. The peer may be down only temporarily.
-//   * A cluster that has served yields while enough such peers respond to form a majority.
-//   * The older cluster takes no action, so it can run a version without this check.
-// Not here: rejecting connections between the two clusters (Coordinator+Handshake), and generating
-// a lineage (Storage).
+//   * Any cluster but a successor that has served yields while a majority of such peers, or of its
+//     former voters, responds.
+//   * Both clusters report any contact as a conflict.
+// Not here: stopping the older cluster (Coordinator+Succession), rejecting connections between the
+// two (Coordinator+Handshake), and generating a lineage (Storage).
 
 import Raft
+import Schema
 
 /// What this node knows about the cluster from which its own was recovered.
 struct Origin {
@@ -34,9 +36,13 @@ struct Origin {
   /// When the wait for peers started, in monotonic microseconds. It is `nil` before the first tick,
   /// and far in the past once the wait is over.
   var waitingSince: Int64?
-  /// The peers that responded as members of an older cluster, and when each last did so, in
-  /// monotonic microseconds.
-  var heard: [(node: NodeID, at: Int64)] = []
+  /// The peers that responded as members of another copy, and when each last did so, in monotonic
+  /// microseconds.
+  var heard: [(node: NodeID, isOlder: Bool, at: Int64)] = []
+  /// The lineage of the cluster that has replaced this one.
+  var successor: UInt64?
+  /// The latest claim of a newer cluster, until it is known to concern this exchange.
+  var heardClaim: DirectoryBoot?
 
   /// Determines from the configuration and the log whether this cluster has ever had a leader.
   ///
@@ -59,8 +65,11 @@ extension Coordinator {
   private static let epochWait: Int64 = 1_000_000
   /// How long a peer's response stays valid, in microseconds.
   private static let memory: Int64 = 60_000_000
+  /// How long a response counts as a conflict, in microseconds.
+  private static let conflictMemory: Int64 = 10_000_000
+  private static let heardMax = 128
 
-  private var lineage: UInt64 { consensus.configuration?.lineage ?? 0 }
+  var lineage: UInt64 { consensus.configuration?.lineage ?? 0 }
 
   /// The configured peers that are not members of this cluster. Empty unless the cluster was
   /// restored or recovered.
@@ -69,13 +78,26 @@ extension Coordinator {
     return admission.voters.filter { $0 != identity.id && configuration.member($0) == nil }
   }
 
+  /// The former voters that have an address, and whose ids are not in use otherwise.
+  var formerContacts: [Member] {
+    (restoreMark?.formerVoters ?? []).map {
+      Member(id: NodeID($0.id), incarnation: 0, address: $0.address)
+    }.filter {
+      !$0.address.isEmpty && $0.id != identity.id && !admission.voters.contains($0.id)
+        && consensus.configuration?.member($0.id) == nil
+    }
+  }
+
   // MARK: Peer responses
 
-  /// Records the lineage that a connecting peer sent in its handshake.
-  mutating func noteExchange(
+  /// Records the cluster that a peer names in an authenticated handshake, even if either node rejects the other.
+  public mutating func noteExchange(
     of handshake: HandshakeMessage, _ now: Moment, _ effects: inout Effects
   ) {
-    guard let other = handshake.configuration else { return }
+    guard handshake.genesisHash == bootstrap.hash, let other = handshake.configuration else {
+      return
+    }
+    noteClaim(in: handshake, now, &effects)
     note(other.lineage, of: handshake.node, now, &effects)
   }
 
@@ -84,7 +106,8 @@ extension Coordinator {
   public mutating func refused(
     by peer: NodeID, _ reason: String, _ now: Moment, _ effects: inout Effects
   ) {
-    guard let name = reason.ranges(of: ", node \(peer) to cluster \(machine.marker.clusterID)").last
+    guard outsiders.contains(peer),
+      let name = reason.ranges(of: ", node \(peer) to cluster \(machine.marker.clusterID)").last
     else { return }
     let rest = reason[name.upperBound...]
     if rest.first == ":" { return note(0, of: peer, now, &effects) }
@@ -96,12 +119,12 @@ extension Coordinator {
   private mutating func note(
     _ other: UInt64, of peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
-    guard other < lineage, outsiders.contains(peer) else { return }
+    guard consensus.configuration != nil, other != lineage else { return }
     origin.heard.removeAll { $0.node == peer }
-    origin.heard.append((peer, now.monotonic))
+    origin.heard = origin.heard.suffix(Self.heardMax) + [(peer, other < lineage, now.monotonic)]
     // Persist the response as a directory boot. It uses this cluster's lineage as the incarnation,
     // which cannot collide with a real directory of that peer.
-    guard origin.isUnused,
+    guard origin.isUnused, other < lineage, outsiders.contains(peer),
       rollbacks.take(DirectoryBoot(node: peer, incarnation: lineage, age: 1, nonce: 0))
     else { return }
     effects.boots = rollbacks.heard
@@ -115,6 +138,8 @@ extension Coordinator {
 
   /// Re-evaluates whether this cluster may serve. Runs on every tick, before Raft can campaign.
   mutating func watchOrigin(_ now: Moment, _ effects: inout Effects) {
+    stateClaim(&effects)
+    yieldToClaim(now, &effects)
     let standing = evaluateOrigin(now)
     guard standing != origin.standing else { return }
     origin.standing = standing
@@ -126,17 +151,20 @@ extension Coordinator {
   }
 
   private mutating func evaluateOrigin(_ now: Moment) -> Origin.Standing {
-    let others = outsiders
     if consensus.role == .leader { origin.isUnused = false }
-    guard !others.isEmpty || origin.isUnused else { return .free }
-    if origin.isUnused {
-      let responded = others.filter { hasResponded($0) }
-      if !responded.isEmpty { return .yielding(responded) }
-    } else {
-      origin.heard.removeAll { now.monotonic - $0.at > Self.memory }
-      let responding = others.filter { peer in origin.heard.contains { $0.node == peer } }
-      if 2 * responding.count > others.count { return .yielding(responding) }
+    origin.heard.removeAll { now.monotonic - $0.at > Self.memory }
+    guard lineage != 0, !isSuccessor else { return .free }
+    let (listed, former) = (outsiders, restoreMark?.formerVoters.map { NodeID($0.id) } ?? [])
+    let responded = listed.filter { origin.isUnused && hasResponded($0) }
+    if !responded.isEmpty { return .yielding(responded) }
+    for group in [listed, former] {
+      let responding = group.filter { peer in
+        origin.heard.contains { $0.node == peer && $0.isOlder }
+      }
+      if 2 * responding.count > group.count { return .yielding(responding) }
     }
+    let others = listed + (origin.isUnused ? formerContacts.map(\.id) : [])
+    guard !others.isEmpty || origin.isUnused else { return .free }
     let since = origin.waitingSince ?? now.monotonic
     // If there is a leader, it has already completed the wait.
     let wait = others.isEmpty ? Self.epochWait : Self.peerWait
@@ -154,7 +182,7 @@ extension Coordinator {
       return "cluster \(name) was restored or recovered, and serves within a second"
     case .waiting(let peers):
       return "cluster \(name) was restored or recovered: before serving, this node waits"
-        + " \(Self.peerWait / 1_000_000) s to see whether \(Self.list(peers)) in --peers still"
+        + " \(Self.peerWait / 1_000_000) s to see whether \(Self.list(peers)) still"
         + " \(peers.count == 1 ? "serves" : "serve") the original cluster"
     case .yielding(let peers):
       return "cluster \(name) was restored or recovered, but \(Self.list(peers)) still"
@@ -163,6 +191,18 @@ extension Coordinator {
         + " a new id, then run `exctl member replace`; to keep this cluster, stop the other"
         + " nodes permanently and remove them from --peers"
     }
+  }
+
+  /// The problems with another copy of the exchange.
+  func conflicts(_ now: Moment) -> [String] {
+    if let reasonToStayStopped { return [reasonToStayStopped] }
+    if case .yielding = origin.standing, let reasonNotToServe { return [reasonNotToServe] }
+    let peers = origin.heard.filter { now.monotonic - $0.at <= Self.conflictMemory }.map(\.node)
+    guard !peers.isEmpty else { return [] }
+    return [
+      "another copy of this exchange is running on \(Self.list(peers.sorted())): stop the nodes and"
+        + " connectors of the copy that must not serve"
+    ]
   }
 
   private static func list(_ nodes: [NodeID]) -> String {

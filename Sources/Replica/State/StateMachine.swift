@@ -169,14 +169,23 @@ public struct StateMachine: ~Copyable {
           entry.index,
           "the entry timestamp \(payload.stamp) is before the previous one, \(marker.stamp)")
       }
-      if !requests.isPlain, let version = requests.behaviour, version > exchange.newestBehaviour {
+      let mark = payload.restoreMark
+      let needed =
+        mark != nil ? Behaviour.recordedRestores : requests.isPlain ? nil : requests.behaviour
+      if let version = needed, version > exchange.newestBehaviour {
         throw ApplyFault(
           entry.index,
           "the entry raises the behaviour version to \(version), but this binary supports"
             + " only up to \(exchange.newestBehaviour): upgrade exnode")
       }
-      apply(payload, at: entry.index.value, &events, &outcomes)
-      exchange.numberExecutions(&events)
+      if let mark {
+        events.begin(index: entry.index.value, stamp: marker.stamp)
+        exchange.applyRestore(
+          lastIndex: marker.applied.index.value, stamp: marker.stamp, mark: mark, &events)
+      } else {
+        apply(payload, at: entry.index.value, &events, &outcomes)
+        exchange.numberExecutions(&events)
+      }
     }
     marker.applied = entry.id
     if entry.index.value % hashInterval == 0 { endsBatch = true }
@@ -235,6 +244,7 @@ public struct StateMachine: ~Copyable {
   private mutating func apply(_ entry: SystemEntry) {
     switch entry {
     case .point: endsBatch = true
+    case .restore: break
     case .hash(let report):
       // Ignore a report for a future index, or one that precedes the first configuration.
       guard report.index <= marker.applied.index.value, let configuration = marker.configuration
@@ -272,6 +282,8 @@ public struct StateMachine: ~Copyable {
       ReplyCodec.pack(.rejected(.timestampAhead), at: stamp, into: &outcomes.bytes)
     } else if stamp > header.deadline, !injector.has(.ignoreDeadline) {
       ReplyCodec.pack(.rejected(.deadlinePassed), at: stamp, into: &outcomes.bytes)
+    } else if exchange.keepsOut(header.key) {
+      ReplyCodec.pack(.rejected(.exchangeClosed), at: stamp, into: &outcomes.bytes)
     } else if !isPlain, isLate(position) {
       ReplyCodec.pack(.done, at: stamp, into: &outcomes.bytes)
     } else if exchange.mayDefer, case let deferral = deferral(position, at: index, stamp),
@@ -380,15 +392,17 @@ public struct StateMachine: ~Copyable {
   /// erased them after the snapshot was taken.
   /// This advances the applied index without a log entry, so a new log must start after it.
   ///
+  /// - Parameter raisesBehaviour: as in `RestoreMark`.
   /// - Returns: The users who had not been erased yet.
   package mutating func erase(
-    again users: [UserID], _ events: inout EventBatch
+    again users: [UserID], raisesBehaviour: Bool = false, _ events: inout EventBatch
   ) -> [UserID] {
     let id = marker.applied
-    // The old cluster has another entry at the next index, which must not count as kept.
-    exchange.beginRestore(lastIndex: id.index.value, stamp: marker.stamp)
     marker.applied = EntryID(term: id.term, index: id.index.next)
     events.begin(index: id.index.next.value, stamp: marker.stamp)
+    // The old cluster has another entry at the next index, which must not count as kept.
+    exchange.beginRestore(
+      lastIndex: id.index.value, stamp: marker.stamp, raisesBehaviour: raisesBehaviour, &events)
     return users.filter { exchange.erase(again: $0, stamp: marker.stamp, &events) }
   }
 

@@ -74,6 +74,11 @@ public struct EntryPayload: Sendable {
     return writer.bytes
   }
 
+  /// The mark, if this is the first entry of a restored or recovered cluster.
+  package var restoreMark: RestoreMark? {
+    if case .restore(let mark)? = systemEntries.first { mark } else { nil }
+  }
+
   /// Reads only the timestamp of a payload. Returns `nil` if the payload is too short.
   public static func stamp(of payload: [UInt8]) -> Int64? {
     var reader = ByteReader(payload)

@@ -220,6 +220,14 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case unusedAddressesFull = 298
   case findingsFull = 299
 
+  // Restores
+  /// A restored exchange keeps customers out until an operator opens it.
+  case exchangeClosed = 300
+  /// The command must wait for an open step of a restore (`RestoreSteps`).
+  case restoreUnconfirmed = 301
+  /// Another excustody process serves the network.
+  case leaseHeld = 302
+
   // Faults
   /// The engine detected inconsistent state. The command was not applied and its symbol is halted.
   case engineFault = 99

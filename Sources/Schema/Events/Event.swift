@@ -158,6 +158,7 @@ public enum FundsEvent: Hashable, Sendable {
   case holdingChanged(Holding)
   /// A deposit address was assigned to an account.
   case addressTaken(DepositAddress)
+  case restoreStepsChanged(RestoreSteps)
 }
 
 /// A change to users, sessions, policy or the audit log.

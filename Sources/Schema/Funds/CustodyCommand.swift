@@ -26,6 +26,9 @@ public enum CustodyCommand: Hashable, Sendable {
   case reportFinding(ConnectorFinding)
   case removeFinding(network: String, id: String)
   case dismissFinding(network: String, id: String, note: String)
+  /// This and the next command require `Behaviour.recordedRestores`.
+  case confirmRestore(ConfirmRestore)
+  case holdLease(HoldLease)
 }
 
 extension CustodyCommand {
@@ -34,7 +37,8 @@ extension CustodyCommand {
     switch self {
     case .reportPayment: .settleWithdrawal
     case .bookFee: .bookNetworkFee
-    case .reportWallet, .reportFinding, .removeFinding: .runConnector
+    case .reportWallet, .reportFinding, .removeFinding, .holdLease: .runConnector
+    case .confirmRestore(let confirm): confirm.privilege
     case .takeFeeAddress, .removeWallet: .manageWallets
     case .dismissFinding: .dismissFinding
     case .retireAddresses: .retireAddresses
@@ -53,6 +57,7 @@ extension CustodyCommand {
   package var behaviour: UInt32 {
     switch self {
     case .reportFinding, .removeFinding, .dismissFinding: Behaviour.custodyNotes
+    case .confirmRestore, .holdLease: Behaviour.recordedRestores
     default: Behaviour.chainCustody
     }
   }
@@ -72,6 +77,8 @@ extension CustodyCommand: BinaryCodable {
     case reportFinding = 10
     case removeFinding = 11
     case dismissFinding = 12
+    case confirmRestore = 13
+    case holdLease = 14
   }
 
   func encode(into w: inout ByteWriter) {
@@ -99,6 +106,8 @@ extension CustodyCommand: BinaryCodable {
     case .dismissFinding(let network, let id, let note):
       w.tagged(Tag.dismissFinding)
       for text in [network, id, note] { w.text(clamping: text) }
+    case .confirmRestore(let body): w.tagged(Tag.confirmRestore, body)
+    case .holdLease(let body): w.tagged(Tag.holdLease, body)
     }
   }
 
@@ -119,6 +128,8 @@ extension CustodyCommand: BinaryCodable {
     case .removeFinding: try .removeFinding(network: r.network(), id: r.address())
     case .dismissFinding:
       try .dismissFinding(network: r.network(), id: r.address(), note: r.address())
+    case .confirmRestore: try .confirmRestore(r.read())
+    case .holdLease: try .holdLease(r.read())
     }
   }
 }

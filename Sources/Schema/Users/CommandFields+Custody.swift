@@ -38,8 +38,12 @@ extension CommandFields {
       add("network", network)
       add("id", id)
       add(optional: "note", note)
+    case .confirmRestore(let confirm):
+      add("step", "\(confirm.step)")
+      add(optional: "network", confirm.network)
+      add(optional: "note", confirm.note)
     // The audit log does not record these commands.
-    case .reportWallet, .reportFinding, .removeFinding: break
+    case .reportWallet, .reportFinding, .removeFinding, .holdLease: break
     }
   }
 

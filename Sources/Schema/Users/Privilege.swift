@@ -42,7 +42,7 @@ package enum Privilege: CaseIterable, Sendable {
   case settleWithdrawal, failWithdrawal, releaseWithdrawal
   case configureNetworks, addAddresses, takeAddress, runConnector, clearReversal
   case retireAddresses, manageWallets, holdDeposit, releaseDeposit, returnDeposit, bookNetworkFee
-  case dismissFinding
+  case dismissFinding, confirmRestore
 
   case manageOperators, createService, lockOperator, lockLastApprover, cancelOperatorInvitation
   case recoverAdmin, setPolicy, decide
@@ -94,7 +94,8 @@ package enum Privilege: CaseIterable, Sendable {
     case .approveWithdrawal: Permit(roles: [.risk, .treasury], operatorsProve: true)
     case .rejectWithdrawal: Permit(roles: desk.union(.treasury))
     case .settleWithdrawal: Permit(roles: [.treasury, .custody], approvalFrom: strict)
-    case .failWithdrawal, .addAddresses, .bookNetworkFee: Self.twoPerson([.treasury, .custody])
+    case .failWithdrawal, .addAddresses, .bookNetworkFee, .confirmRestore:
+      Self.twoPerson([.treasury, .custody])
     case .takeAddress: Permit(roles: [.support, .treasury], customers: true)
     case .runConnector: Permit(roles: .custody)
     case .clearReversal, .releaseDeposit: Self.twoPerson([.risk, .treasury])

@@ -93,7 +93,8 @@ extension CurrentValues where Self: ~Copyable {
       .removePayee, .payOut, .claim, .release, .custody(.reportPayment), .custody(.bookFee),
       .custody(.takeFeeAddress), .custody(.reportWallet), .custody(.removeWallet),
       .custody(.retireAddresses), .custody(.bind), .custody(.reviewDeposit), .custody(.screen),
-      .custody(.reportFinding), .custody(.removeFinding), .custody(.dismissFinding):
+      .custody(.reportFinding), .custody(.removeFinding), .custody(.dismissFinding),
+      .custody(.confirmRestore), .custody(.holdLease):
       return nil
     }
   }

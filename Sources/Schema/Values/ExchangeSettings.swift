@@ -210,7 +210,8 @@ public enum Behaviour {
   /// A buyer cannot gain from the rounding of tiny fills.
   @inlinable public static var fairRounding: UInt32 { 20 }
 
-  /// A restore or forced recovery is recorded, has an event, and makes all ids skip those that were lost.
+  /// A restore or forced recovery is recorded, has an event, makes all ids skip those that were lost, and holds funds
+  /// until the books are compared. A connector can take a lease.
   @inlinable public static var recordedRestores: UInt32 { 21 }
 
   /// The newest version that this binary supports.

@@ -37,6 +37,12 @@ public struct Restore: Hashable, Sendable {
     isPending = false
   }
 
+  /// Returns whether this restore has lost the event. An event from after the cluster resumed is of another copy.
+  package func hasLost(_ mark: EventMark) -> Bool {
+    let resumed = Self.origin + Int64(epoch) * 1_000_000
+    return mark.number.index > lastIndex && mark.time.map { $0 >= lastTime && $0 < resumed } == true
+  }
+
   /// The number after which counters such as order ids continue. No earlier cluster has reached it, unless one of its
   /// counters averaged more than a million a second.
   package var counterBase: Int64 { Int64(epoch) * 1_000_000 }
@@ -64,6 +70,13 @@ extension EngineRows {
   package static func row(_ restore: Restore) -> [UInt8] { value(of: restore) }
 
   package static func decodeRestore(value: [UInt8]) throws(WireError) -> Restore { try read(value) }
+
+  /// The key prefix of all restores that this state has been through, oldest first.
+  package static let restoreHistoryPrefix = restoreKey + [4]
+
+  package static func restoreHistoryKey(_ epoch: UInt32) -> [UInt8] {
+    restoreHistoryPrefix + [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: epoch >> $0) }
+  }
 
   /// The key of the next execution id of a restored cluster.
   package static let executionKey = restoreKey + [1]

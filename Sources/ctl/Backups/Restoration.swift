@@ -8,6 +8,7 @@
 
 import Disk
 import Raft
+import Replica
 import Schema
 import Storage
 import Support
@@ -23,6 +24,7 @@ struct Restoration {
   let isTrial: Bool
   /// Whether the log after the target is not searched for erasures, which would apply it.
   var skipsLaterLog = false
+  var choices = RestoreChoices()
 
   private var exchange: UInt64 = 0
   /// The restored state as the old exchange had it, before any user was erased again.
@@ -44,6 +46,17 @@ struct Restoration {
     self.erased = erased
   }
 
+  /// Returns the function that builds the first entry from the restored state and the new lineage.
+  private static func mark(_ choices: RestoreChoices) -> (String, UInt64) throws -> [UInt8]? {
+    { path, lineage in
+      let state = try StateStore.withReadOnly(path: path) { try StateSummary(of: $0) }
+      // A rehearsal must not contact the running exchange.
+      return choices.mark(
+        lineage: lineage, former: choices.isSuccessor ? state.marker.configuration : nil,
+        behaviour: state.behaviourVersion, stamp: state.marker.stamp)
+    }
+  }
+
   // MARK: From one snapshot
 
   mutating func run(snapshot: String) throws {
@@ -55,9 +68,9 @@ struct Restoration {
     }
     do throws(StorageError) {
       exchange = try SnapshotRestore.restore(
-        from: snapshot, to: path, node: node, incarnation: Random.u64() | 1,
+        from: snapshot, to: path, node: node, incarnation: RestoreChoices.drawLineage(),
         advance: { path, state in try finish(path, at: state) },
-        describe: StateReading.contents
+        mark: Self.mark(choices), describe: StateReading.contents
       ).lineage
     } catch {
       throw CtlFailure(error.description)
@@ -102,9 +115,9 @@ struct Restoration {
       """
     do throws(StorageError) {
       exchange = try SnapshotRestore.restore(
-        manifest, to: path, node: node, incarnation: Random.u64() | 1,
+        manifest, to: path, node: node, incarnation: RestoreChoices.drawLineage(),
         advance: { path, _ in try advance(path, plan, notAfter: toTime) },
-        describe: StateReading.contents, remedy: remedy, read: read
+        mark: Self.mark(choices), describe: StateReading.contents, remedy: remedy, read: read
       ).lineage
     } catch {
       throw CtlFailure(error.description)
@@ -179,8 +192,8 @@ struct Restoration {
     guard !users.isEmpty else { return contents }
     var replay = try Replay(path: path)
     try erased?.checkNumbers { replay.hasUser($0) || later.contains($0) }
-    erasedAgain = try replay.erase(again: users)
-    return erasedAgain.isEmpty ? contents : try replay.finish()
+    erasedAgain = try replay.erase(again: users, raisesBehaviour: choices.raisesBehaviour)
+    return try replay.finish()
   }
 
   // MARK: Output
@@ -230,6 +243,7 @@ struct Restoration {
       exchange. To replace a lost member of a running cluster, start a node with an empty data \
       directory and a new id instead, and run 'exctl member replace'.
       """)
+    lines.append(choices.advice(behaviour: restored?.behaviour ?? 0))
     return lines.joined(separator: "\n")
   }
 }

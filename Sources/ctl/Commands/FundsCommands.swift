@@ -71,7 +71,8 @@ struct DepositCommand: ParsableCommand {
             item.cell("network"), item.cell("state"),
             "\(item.cell("confirmations"))/\(item.cell("needed"))", item.cell("txId"),
             item.cell("id"),
-            item.review + (item["levelNeeded"]?.integer.map { "  NEEDS LEVEL \($0)" } ?? ""))
+            item.review + (item["levelNeeded"]?.integer.map { "  NEEDS LEVEL \($0)" } ?? "")
+              + (item["restoreHold"] == .bool(true) ? "  HELD AFTER RESTORE" : ""))
         }
         return table.text
       }
@@ -154,7 +155,11 @@ struct WithdrawalCommand: ParsableCommand {
           var marks = item["depositReversed"] == .bool(true) ? ["DEPOSIT REVERSED"] : []
           if ["screening", "held"].contains(item.cell("review")) { marks.append(item.review) }
           let isUnpaid = ["requested", "approved"].contains(item.cell("state"))
-          if isUnpaid, item["network"]?.text == "" { marks.append("PAY BY HAND") }
+          if item["restoreHold"] == .bool(true) {
+            marks.append("HELD AFTER RESTORE")
+          } else if isUnpaid, item["network"]?.text == "" {
+            marks.append("PAY BY HAND")
+          }
           if item["holder"] != nil { marks.append("HOLDER \(item.cell("holder"))") }
           table.add(
             item.cell("id"), item.cell("state"), "\(item.cell("agreed"))/\(item.cell("needed"))",

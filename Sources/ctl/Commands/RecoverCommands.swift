@@ -8,6 +8,7 @@ import Disk
 import Glibc
 import Raft
 import Replica
+import Schema
 import Storage
 import Support
 
@@ -39,6 +40,7 @@ struct RecoverCommand: ParsableCommand {
     @Option(help: "The confirmation phrase, to skip the prompt.") var confirm: String?
     @Flag(help: "Continue even if the directories form a quorum that could be restarted.")
     var despiteQuorum = false
+    @OptionGroup var options: RestoreOptions
     @OptionGroup var printing: OutputOptions
 
     func validate() throws {
@@ -77,7 +79,9 @@ struct RecoverCommand: ParsableCommand {
     private func recover(_ recovery: ClusterRecovery) throws {
       let directory = recovery.source.directory
       let discarded = try listDiscarded(recovery)
-      printPreamble(Self.plan(recovery, discarded: discarded) + "\n")
+      let (choices, (stamp, behaviour)) = (options.choices, try Self.keptState(recovery))
+      printPreamble(Self.plan(recovery, stamp: stamp, discarded: discarded) + "\n")
+      printPreamble(choices.advice(behaviour: behaviour) + "\n")
       // A restart would apply the discarded entries again, so a quorum is no alternative.
       guard despiteQuorum || discarded != nil || !recovery.isQuorum else {
         throw StorageError(
@@ -91,11 +95,15 @@ struct RecoverCommand: ParsableCommand {
       guard confirmed("lose everything after \(recovery.keptUpTo.index)") else {
         throw StorageError(directory.path, "not confirmed, so nothing was changed")
       }
-      try recovery.begin(incarnation: Random.u64() | 1)
+      try recovery.begin(incarnation: RestoreChoices.drawLineage()) {
+        choices.mark(
+          lineage: $0, former: recovery.configuration, behaviour: behaviour, stamp: stamp)
+      }
       let copy = discarded == nil ? nil : recovery.discardedPath
       let response = JSONValue.object([
         .init("node", .number("\(directory.node)")),
         .init("index", .number("\(recovery.keptUpTo.index)")),
+        .init("time", .number("\(stamp)")),
         .init("term", .number("\(recovery.newTerm)")),
         .init("discarded", copy.map { .string($0) } ?? .null),
       ])
@@ -110,6 +118,29 @@ struct RecoverCommand: ParsableCommand {
         --peers are running. Its old log is kept in \(directory.logPath).\(advice ?? "")
         """
       }
+    }
+
+    /// Returns the timestamp and the behaviour version at the last kept entry.
+    private static func keptState(_ recovery: ClusterRecovery) throws -> (Int64, UInt32) {
+      var (stamp, behaviour) = (0 as Int64, Behaviour.first)
+      if recovery.source.applied != .zero {
+        let state = try StateStore.withReadOnly(path: recovery.source.directory.statePath) {
+          try StateSummary(of: $0)
+        }
+        (stamp, behaviour) = (state.marker.stamp, state.behaviourVersion)
+      }
+      try recovery.scanUnapplied { entry in
+        guard entry.kind == .command, let payload = try? EntryPayload(decoding: entry.payload)
+        else { return }
+        stamp = payload.stamp
+        if payload.restoreMark != nil { behaviour = max(behaviour, Behaviour.recordedRestores) }
+        for request in payload.requests {
+          if case .setBehaviour(let set) = request.command {
+            behaviour = max(behaviour, set.version)
+          }
+        }
+      }
+      return (stamp, behaviour)
     }
 
     /// Prints the entries that would be discarded. Returns their summary, or `nil` if there are none.
@@ -134,7 +165,9 @@ struct RecoverCommand: ParsableCommand {
         """
     }
 
-    private static func plan(_ recovery: ClusterRecovery, discarded: String?) -> String {
+    private static func plan(_ recovery: ClusterRecovery, stamp: Int64, discarded: String?)
+      -> String
+    {
       var table = Table(
         "NODE", "DIRECTORY", "LAST TERM", "LAST INDEX", "LOG", "STORED INDEX", "STATE")
       for candidate in recovery.candidates {
@@ -159,6 +192,7 @@ struct RecoverCommand: ParsableCommand {
       lines.append(
         "Kept: everything up to index \(kept), from node \(recovery.source.directory.node); the "
           + "new term is \(recovery.newTerm).")
+      if stamp > 0 { lines.append("The last kept entry is from \(CivilTime.text(stamp)) UTC.") }
       if let discarded { lines.append(discarded) }
       let listed = recovery.discardedLog?.last.index ?? kept
       if recovery.knownUpTo > listed {

@@ -60,6 +60,7 @@ extension SnapshotCommand {
         "Do not search the log after the target for erasures. Use this if one of its entries crashes."
     )
     var skipLaterLog = false
+    @OptionGroup var options: RestoreOptions
     @OptionGroup var printing: OutputOptions
 
     func validate() throws {
@@ -90,7 +91,7 @@ extension SnapshotCommand {
     func run() throws {
       let erased = try erased.map(ErasedUsers.init)
       var restoration = Restoration(path: dataDir, node: NodeID(id), erased: erased)
-      restoration.skipsLaterLog = skipLaterLog
+      (restoration.skipsLaterLog, restoration.choices) = (skipLaterLog, options.choices)
       let hasManifest: Bool
       do throws(StorageError) {
         hasManifest = try LinuxDisk().exists(backup + "/manifest")

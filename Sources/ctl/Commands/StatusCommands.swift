@@ -29,8 +29,9 @@ struct HealthCommand: ParsableCommand {
     commandName: "health", abstract: "Check whether the nodes are ready.",
     discussion: """
       Exits with 0 if they are ready, 1 if they are not, and 2 if no node is reachable. Also exits \
-      with 1 if the nodes belong to different exchanges, or if a node has found damage in its data, its \
-      history archive or its funds, or has banned a proxy with all its customers. Warnings do not change the exit code.
+      with 1 if the nodes belong to different exchanges, or if a node has met another copy of its exchange, \
+      has found damage in its data, its history archive or its funds, or has banned a proxy with all its customers. \
+      Warnings do not change the exit code.
       """)
 
   @Option(
@@ -66,7 +67,7 @@ struct HealthCommand: ParsableCommand {
     }
     if let divergence = poll.divergence { throw CtlFailure(divergence) }
     if poll.readyCount < wanted { throw CtlFailure(Self.reasons(poll)) }
-    try poll.requireNone(of: "storeFaults", "clientFaults")
+    try poll.requireNone(of: "storeFaults", "clientFaults", "conflicts")
   }
 
   /// Describes why each unready node is not ready.

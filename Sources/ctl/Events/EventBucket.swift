@@ -2,16 +2,20 @@
 //
 // Invariants: an object is named after the sequence number that precedes it, and is written only
 // once by any writer; `last` is updated afterwards. Interrupted or concurrent runs therefore leave
-// no gaps or duplicates.
+// no gaps or duplicates. A restore reuses those numbers, so the pages after its break get a prefix.
 // Not here: S3 requests (S3Bucket).
 
 import Remote
+import Support
 
 /// An event export in a folder of a bucket.
 final class EventBucket: EventSink {
   private let bucket: S3Bucket
   private let folder: String
   private(set) var last: String?
+  private(set) var isAtBreak = false
+  /// `restored-TIME-` after a break. The object `last` then has it as its first line.
+  private var prefix = ""
   private var hasProbed = false
 
   /// Opens `s3://BUCKET/FOLDER` and reads the last exported sequence number.
@@ -22,11 +26,16 @@ final class EventBucket: EventSink {
     }
     bucket = try reporting(S3Bucket(name: name))
     self.folder = folder
-    last = try reporting(bucket.get("\(folder)/last")).flatMap(eventNumber)
+    let position = try reporting(bucket.get("\(folder)/last")) ?? []
+    (last, isAtBreak) = (eventNumber(position), RestoreBreak.event(endingWith: position) != nil)
+    let lines = position.split(separator: UInt8(ascii: "\n"))
+    if lines.count == 2 { prefix = lastEvent(lines[0])?["prefix"]?.text ?? "" }
   }
 
   func append(_ lines: [UInt8]) throws(CtlFailure) {
-    let name = "\(folder)/\(Self.objectName(after: last))"
+    let restored = RestoreBreak.event(endingWith: lines)?["time"]?.integer
+    let prefix = restored.map { "restored-\($0)-" } ?? prefix
+    let name = "\(folder)/\(prefix)\(Self.objectName(after: restored == nil ? last : nil))"
     var stored = lines
     if try !reporting(bucket.put(name, lines, isNew: true)) {
       // A concurrent or interrupted run already wrote this page. Continue after the last event that it stored.
@@ -41,8 +50,9 @@ final class EventBucket: EventSink {
     guard let newest = eventNumber(stored),
       let line = stored.split(separator: UInt8(ascii: "\n")).last
     else { throw CtlFailure("\(name) holds no events; use another folder") }
-    _ = try reporting(bucket.put("\(folder)/last", Array(line)))
-    last = newest
+    let head = prefix.isEmpty ? "" : #"{"prefix":"\#(prefix)"}\#n"#
+    _ = try reporting(bucket.put("\(folder)/last", Array(head.utf8) + line))
+    (last, self.prefix) = (newest, prefix)
   }
 
   /// Returns the name of the page that follows a sequence number. The number is padded with zeros so

@@ -10,15 +10,28 @@ import Support
 protocol EventSink: AnyObject {
   /// The sequence number of the last stored event, or `nil` if there is none.
   var last: String? { get }
+  /// Whether that event ends a `RestoreBreak`.
+  var isAtBreak: Bool { get }
   /// Appends the lines that follow `last`, and returns once they are durable. If another run wrote
   /// first, its data is kept instead.
   func append(_ lines: [UInt8]) throws(CtlFailure)
+  /// Delivers a `RestoreBreak` that the export may not pass. The next run must stop there too.
+  func stop(with lines: [UInt8]) throws(CtlFailure)
+}
+
+extension EventSink {
+  func stop(with lines: [UInt8]) throws(CtlFailure) { try append(lines) }
+}
+
+/// Returns the last event in `lines`, or `nil` if there is none.
+func lastEvent(_ lines: some BidirectionalCollection<UInt8>) -> JSONValue? {
+  guard let line = lines.split(separator: UInt8(ascii: "\n")).last else { return nil }
+  return try? JSONValue.parse(Array(line), bytesMax: line.count)
 }
 
 /// Returns the sequence number of the last event in `lines`, or `nil` if there is none.
 func eventNumber(_ lines: some BidirectionalCollection<UInt8>) -> String? {
-  guard let line = lines.split(separator: UInt8(ascii: "\n")).last else { return nil }
-  return (try? JSONValue.parse(Array(line), bytesMax: line.count))?["sequence"]?.text
+  lastEvent(lines)?["sequence"]?.text
 }
 
 /// An append-only file of events, one per line.
@@ -27,6 +40,7 @@ final class EventFile: EventSink {
   private let descriptor: Int32
   private let path: String
   private(set) var last: String?
+  private(set) var isAtBreak = false
 
   /// Opens or creates the file, and truncates an incomplete last line.
   init(path: String) throws(CtlFailure) {
@@ -45,6 +59,7 @@ final class EventFile: EventSink {
     }
     let completeBytes = (tail.lastIndex(of: UInt8(ascii: "\n")) ?? -1) + 1
     last = eventNumber(tail[..<completeBytes])
+    isAtBreak = RestoreBreak.event(endingWith: Array(tail[..<completeBytes])) != nil
     let mark = Array("{\"sequence\":".utf8)
     guard last != nil || completeBytes == 0 && start == 0,
       zip(tail[completeBytes...], mark).allSatisfy({ $0 == $1 })

@@ -15,6 +15,7 @@ final class EventTopic: EventSink {
   private let partition: KafkaPartition
   private let name: String
   private(set) var last: String?
+  private(set) var isAtBreak = false
   /// The offset after the newest known message, or `nil` if the topic is empty.
   private var end: Int64?
   /// Whether another run is writing.
@@ -63,10 +64,11 @@ final class EventTopic: EventSink {
   private func readPosition() throws(CtlFailure) {
     end = try partition.end()
     guard let end else { return }
-    guard let number = eventNumber(try partition.newest(before: end)) else {
+    let newest = try partition.newest(before: end)
+    guard let number = eventNumber(newest) else {
       throw CtlFailure("topic \(name) contains messages that are not events; use a dedicated topic")
     }
-    last = number
+    (last, isAtBreak) = (number, RestoreBreak.event(endingWith: newest) != nil)
   }
 
   func append(_ lines: [UInt8]) throws(CtlFailure) {

@@ -69,6 +69,9 @@ final class EventWebhook: EventSink {
   private let position: PositionFile
   private let retries: Bool
   private(set) var last: String?
+  /// The position stays before a break that the export may not pass.
+  let isAtBreak = false
+  private var keepsPosition = false
 
   /// - Parameter retries: whether a failed delivery is repeated until it succeeds.
   init(address: String, _ options: WebhookOptions, retries: Bool) throws(CtlFailure) {
@@ -114,7 +117,7 @@ final class EventWebhook: EventSink {
           + [UInt8(ascii: "}")]
         try deliver(sequence)
       }
-      last = sequence
+      if !keepsPosition { last = sequence }
       // A sync for each event would limit the rate.
       if HTTPClientRequest.now() - savedAt >= 1 {
         try position.write(last)
@@ -122,6 +125,11 @@ final class EventWebhook: EventSink {
       }
     }
     try position.write(last)
+  }
+
+  func stop(with lines: [UInt8]) throws(CtlFailure) {
+    keepsPosition = true
+    try append(lines)
   }
 
   private func deliver(_ id: String) throws(CtlFailure) {

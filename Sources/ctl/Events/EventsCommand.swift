@@ -1,12 +1,13 @@
 // EventsCommand: prints the exchange's stored events, or exports them to another system (change data capture, CDC).
 //
 // Invariants: a reader that resumes after its last event receives each event once, from any node.
-// If the exchange was restored to an older state and reuses sequence numbers, the node rejects the
-// request.
+// If a restore has lost that event, the reader receives `exchangeRestored`, and then stops unless
+// the operator has allowed it to continue.
 // Not here: the event format (EventHandlers), export destinations (EventSink).
 
 import ArgumentParser
 import Glibc
+import Schema
 
 struct EventsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -26,7 +27,15 @@ struct EventsCommand: ParsableCommand {
       let client = try cluster.client()
       var pages = EventPages(client: client, start: try Self.firstPage(from, client))
       while true {
-        let lines = try pages.next()
+        let lines: [UInt8]
+        do throws(CtlFailure) { lines = try pages.next() } catch {
+          if error.errorCode == RestoreBreak.errorCode,
+            let lost = (pages.last ?? from).flatMap({ EventMark($0) })
+          {
+            try writeLines(RestoreBreak(after: lost.description, client).lines)
+          }
+          throw error
+        }
         try writeLines(lines)
         if lines.isEmpty {
           if once { return }
@@ -68,6 +77,9 @@ struct EventsCommand: ParsableCommand {
 
         A URL (https://HOST/PATH) receives one signed POST per event, in order and at least once, as Standard \
         Webhooks specifies. It needs --secret-file and --position-file.
+
+        If a restore has lost exported events, the export delivers exchangeRestored and exits with 1, unless \
+        --continue-after-restore is given.
         """)
     @Option(help: "A file, s3://BUCKET/FOLDER, kafka://HOST:PORT/TOPIC or https://HOST/PATH.")
     var to: String
@@ -80,6 +92,13 @@ struct EventsCommand: ParsableCommand {
         """,
         valueName: "file"))
     var kafkaProperties: String?
+    @Option(
+      help: ArgumentHelp(
+        """
+        Continue after a restore has lost exported events. The consumer must undo them when it receives \
+        exchangeRestored. The export lists the restores that it has passed in this file.
+        """, valueName: "file"))
+    var continueAfterRestore: String?
     @OptionGroup var webhook: WebhookOptions
     @OptionGroup var cluster: ClusterOptions
 
@@ -112,16 +131,45 @@ struct EventsCommand: ParsableCommand {
 
     private func export(_ client: AdminClient) throws(CtlFailure) {
       let sink = try openSink()
+      let passed = try continueAfterRestore.map(PassedRestores.init)
+      if sink.isAtBreak, passed == nil { throw Self.stopped("a restore has lost exported events") }
       var pages = EventPages(client: client, start: "")
       while true {
         pages.last = sink.last
-        let lines = try pages.next()
+        let lines = try nextPage(&pages, for: sink, passed)
+        try passed?.add(in: lines)
         if !lines.isEmpty { try sink.append(lines) }
         if lines.isEmpty {
           if !follow { return }
           usleep(EventPages.pollInterval)
         }
       }
+    }
+
+    private func nextPage(
+      _ pages: inout EventPages, for sink: any EventSink, _ passed: PassedRestores?
+    )
+      throws(CtlFailure) -> [UInt8]
+    {
+      do {
+        return try pages.next()
+      } catch {
+        guard error.errorCode == RestoreBreak.errorCode, let lost = sink.last else { throw error }
+        let found = try RestoreBreak(after: lost, pages.client)
+        guard let passed else {
+          try sink.stop(with: found.lines)
+          throw Self.stopped(error.description)
+        }
+        try passed.check(found.restore, pages.client)
+        printError(
+          "exctl: a restore has lost the events after \(found.restore.lastValid); continuing\n")
+        return found.lines
+      }
+    }
+
+    private static func stopped(_ problem: String) -> CtlFailure {
+      CtlFailure(
+        "\(problem); if the consumer undoes lost events, pass --continue-after-restore FILE")
     }
 
     private func openSink() throws(CtlFailure) -> any EventSink {

@@ -212,6 +212,7 @@ import Testing
     .releaseDeposit: "Release, merge or discard a held deposit",
     .returnDeposit: "Pay a held deposit back",
     .dismissFinding: "Dismiss a connector's finding",
+    .confirmRestore: "End the hold on a network's funds after a restore",
     .bookNetworkFee: "Book a network fee",
     .clearReversal: "Clear a reversed deposit",
     .manageOperators:

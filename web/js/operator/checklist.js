@@ -14,7 +14,8 @@ const PAUSE = 60_000;
 /** @typedef {{ topic: string, severity: string, problem: string, remedy: string }} Item */
 
 /** @param {string} text has commands and settings between backticks */
-const marked = (text) => el('span', {}, ...text.split('`').map((part, at) => (at % 2 ? el('code', {}, part) : part)));
+export const marked = (text) =>
+  el('span', {}, ...text.split('`').map((part, at) => (at % 2 ? el('code', {}, part) : part)));
 
 export function checklist() {
   let due = 0;

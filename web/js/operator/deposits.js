@@ -19,13 +19,14 @@ const w = desk.deposits;
 /**
  * @typedef {{ id: string, state: string, review: string, reason: string, account: string, accountId: number,
  *   asset: string, amount: string, network: string, txId: string, output: number, confirmations: number,
- *   needed: number, levelNeeded?: number, seenAt: number }} Deposit
+ *   needed: number, levelNeeded?: number, restoreHold?: boolean, seenAt: number }} Deposit
  */
 
 /** @param {Deposit} one */
 export function depositState(one) {
   const review = one.state === 'pending' && w.reviews[one.review];
   if (one.levelNeeded && !['held', 'returning'].includes(one.review)) return badge(w.needsLevel(one.levelNeeded));
+  if (one.restoreHold && !review) return badge(words.restore.held);
   return review ? badge(review) : (w.states[one.state] ?? one.state);
 }
 

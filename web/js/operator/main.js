@@ -22,6 +22,7 @@ import * as overview from './overview.js';
 import { logo } from './parts.js';
 import { passkeys } from './passkeys.js';
 import { proposals } from './proposals.js';
+import { restore } from './restore.js';
 import * as settings from './settings.js';
 import { logOut, signIn } from './signin.js';
 import { staleWarning } from './stale.js';
@@ -44,6 +45,7 @@ const pages = {
   overview: group(
     'overview',
     overview.health(),
+    restore(),
     overview.demo(),
     { element: overview.figures(), refresh: watch.figures },
     overview.nodes(),

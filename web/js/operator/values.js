@@ -39,7 +39,8 @@ export function parse(kind, raw, unit) {
   }
   if (found.value === '') return {};
   if (kind === 'integer') {
-    return /^\d{1,15}$/.test(found.value) ? { value: Number(found.value) } : { problem: words.form.integer };
+    const isExact = /^\d+$/.test(found.value) && Number.isSafeInteger(Number(found.value));
+    return isExact ? { value: Number(found.value) } : { problem: words.form.integer };
   }
   const most = kind === 'percent' ? 6 : 8;
   if ((found.value.split('.')[1] ?? '').replace(/0+$/, '').length > most) return { problem: words.form.decimals(most) };

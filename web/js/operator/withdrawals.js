@@ -38,7 +38,7 @@ const r = desk.review;
  * @typedef {{ id: string, state: string, account: string, accountId: number, asset: string, amount: string,
  *   fee: string, network: string, address: string, tag: string, txId: string, requestedAt: number, agreed: number,
  *   needed: number, approvers?: number[], causes: string[], review: string, reason: string, bank?: boolean,
- *   holder?: string, connector?: number }} Withdrawal `needed` counts approvals
+ *   holder?: string, connector?: number, restoreHold?: boolean }} Withdrawal `needed` counts approvals
  */
 
 /** @param {Withdrawal} one @returns {string[][]} a label and an explanation for each cause of the review */
@@ -198,6 +198,12 @@ function release(one) {
   });
 }
 
+/** @param {Withdrawal} one */
+function paymentState(one) {
+  if (one.restoreHold) return badge(words.restore.held);
+  return one.bank && one.state === 'approved' ? bank.ready : (desk.withdrawalStates[one.state] ?? one.state);
+}
+
 export function payments() {
   return list({
     title: words.payments.title,
@@ -210,7 +216,7 @@ export function payments() {
       customer(one.account, one.accountId),
       gross(one),
       el('span', {}, one.network && `${one.network}, `, brief(one.address)),
-      one.bank && one.state === 'approved' ? bank.ready : (desk.withdrawalStates[one.state] ?? one.state),
+      paymentState(one),
       actions(
         proposalMark('id', one.id),
         ...paymentActions(one, () => details(one)),

@@ -10,6 +10,7 @@ import { AFTER_APPROVAL, many } from './operator.js';
 
 /** @type {Record<string, string>} */
 const HOLD_REASONS = {
+  cancelAfterRestore: 'A lock or an account recovery cancels it when its network is confirmed, unless it was paid',
   creditMax: 'Above the daily limit for automatic credit',
   bookedByHand: 'Already booked manually',
   mayReplaceHeld: 'May replace a held deposit',

@@ -92,6 +92,8 @@ export const SENTENCES = {
   'proposal.drop': 'Drop|Dropped proposal {proposal}, because its proposer lost access',
   'proposal.refuse': 'Reject|Rejected proposal {proposal}',
   'screening.pass': 'Clear|Cleared a transfer[ of {amount}] after screening',
+  'restore.confirm': 'Confirm|Confirmed the restore’s step {step}[ for {network}]',
+  'restore.open': 'Open|Opened the restored exchange to customers',
   'secret.change': 'Change|Changed the cluster secret',
   'session.end': 'Log|Logged out',
   'session.open': 'Log|Logged in',

@@ -330,6 +330,22 @@ export const words = {
     danger: 'Danger',
     warning: 'Warning',
   },
+  restore: {
+    title: 'Steps after the restore',
+    problem: 'Open step',
+    remedy: 'What to do',
+    confirm: 'Confirm',
+    open: 'Open the exchange',
+    held: 'Held after a restore',
+    kept: /** @param {number} index @param {string} time */ (index, time) =>
+      `The last kept log entry is ${index}, from ${time} UTC.`,
+    warnings: /** @type {Record<string, string>} */ ({
+      access: 'Any key or login whose revocation you have not repeated works again.',
+      network: 'A paid withdrawal that is not recorded as sent can then be paid again or refunded.',
+      manual: 'A paid withdrawal that is not recorded as sent can then be paid again or refunded.',
+      open: 'Customers can log in and trade again. Networks that are not confirmed stay held.',
+    }),
+  },
   payments: {
     title: 'Withdrawals in progress',
     columns: ['Requested', 'Customer', 'Amount>', 'To', 'Status'],

@@ -79,6 +79,12 @@ final class ClientService: HTTPService {
     // Read before the catalog, so that the catalog is at least as recent.
     let servesMarketData = shared.servesMarketData.load(ordering: .acquiring)
     let catalog = shared.catalog.withLock { $0 }
+    // Bots ask this path whether the exchange is under maintenance.
+    if shared.keepsClientsOut(catalog),
+      !catalog.isClosed || request.path != "/sapi/v1/system/status"
+    {
+      return slot.send(.error(APIError.maintenance))
+    }
     let time = shared.clusterTime
     let action = apis.api.handle(
       request, catalog: catalog, secrets: secrets, time: time, limiter: limiter, isRetry: isRetry)
@@ -97,6 +103,9 @@ final class ClientService: HTTPService {
       return slot.send(CustomerService.loginsDisabled)
     }
     let catalog = shared.catalog.withLock { $0 }
+    if shared.keepsClientsOut(catalog) {
+      return slot.send(UserError.unavailable(.exchange).response)
+    }
     let action = customers.handle(
       request, catalog: catalog, secrets: secrets, time: shared.clusterTime, limiter: limiter,
       loginAttempts: loginAttempts, isRetry: isRetry)
@@ -156,6 +165,7 @@ final class ClientService: HTTPService {
   ) {
     let servesMarketData = shared.servesMarketData.load(ordering: .acquiring)
     let catalog = shared.catalog.withLock { $0 }
+    if shared.keepsClientsOut(catalog) { return slot.send(.error(APIError.maintenance)) }
     let time = shared.clusterTime
     let action = apis.webSocketAPI.handle(
       request, of: sender, catalog: catalog, secrets: secrets, time: time, limiter: limiter,

@@ -60,6 +60,9 @@ struct WebSocketUpgrade: Sendable {
     guard shared.servesMarketData.load(ordering: .relaxed) else {
       return .rejected(ServiceResponse.catchingUp)
     }
+    guard !shared.keepsClientsOut(shared.catalog.withLock { $0 }) else {
+      return .rejected(.error(APIError.maintenance))
+    }
     let isStale = { [contact = shared.contact] in
       requiresLeader == true && contact.leaderlessTime >= Self.leaderlessMax
         || requiresLeader != false && contact.isLost

@@ -1,0 +1,60 @@
+// RestoreMark: the operator's choices for a restore or forced recovery, which exctl writes into the new log.
+//
+// Not here: applying it (Engine's Exchange+Restore), stopping the old cluster (Replica's Coordinator+Origin).
+
+import Wire
+
+/// The first entry of a new cluster. Its row stays until the next mark replaces it.
+public struct RestoreMark: Hashable, Sendable {
+  /// A voter of the old cluster. A founding member has no address.
+  package struct Voter: Hashable, Sendable {
+    package var id: UInt64
+    package var address: String
+
+    package init(id: UInt64, address: String) { (self.id, self.address) = (id, address) }
+  }
+
+  /// The cluster that the mark belongs to. A copy that is restored from it has another lineage, and ignores the row.
+  package var lineage: UInt64
+  /// Whether customers are kept out until an operator opens the exchange.
+  package var isClosed: Bool
+  /// Whether the nodes of older copies must stop for good.
+  package var isSuccessor: Bool
+  package var formerVoters: [Voter]
+
+  package init(lineage: UInt64, isClosed: Bool, isSuccessor: Bool, formerVoters: [Voter]) {
+    (self.lineage, self.isClosed, self.isSuccessor) = (lineage, isClosed, isSuccessor)
+    self.formerVoters = formerVoters
+  }
+
+  /// Whether the mark raises an older state to `Behaviour.recordedRestores`, without which it has no effect.
+  package var raisesBehaviour: Bool { isClosed || isSuccessor }
+
+  package func append(to writer: inout ByteWriter) { writer.write(self) }
+
+  package init(reading reader: inout ByteReader) throws(WireError) { self = try reader.read() }
+}
+
+extension RestoreMark: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      lineage: c.field(v?.lineage), isClosed: c.field(v?.isClosed),
+      isSuccessor: c.field(v?.isSuccessor), formerVoters: c.list(v?.formerVoters, countMax: 16))
+  }
+}
+
+extension RestoreMark.Voter: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(id: c.field(v?.id), address: c.text(v?.address, limit: 256))
+  }
+}
+
+extension EngineRows {
+  package static let restoreMarkKey = restoreKey + [3]
+
+  package static func row(_ mark: RestoreMark) -> [UInt8] { value(of: mark) }
+
+  package static func decodeRestoreMark(value: [UInt8]) throws(WireError) -> RestoreMark {
+    try read(value)
+  }
+}

@@ -1,0 +1,63 @@
+// RestoreOptions: the options that a restore and a forced recovery share, and the mark that records them.
+//
+// Not here: applying the mark (Engine's Exchange+Restore).
+
+import ArgumentParser
+import Glibc
+import Raft
+import Replica
+import Schema
+import Support
+
+struct RestoreOptions: ParsableArguments {
+  @Flag(help: "Keep customers out until an operator runs 'exctl restore open'.")
+  var closed = false
+  @Flag(
+    help: """
+      Declare that the new cluster replaces the old one. Any old node that meets it stops serving for good. Never use \
+      this in a rehearsal.
+      """)
+  var successor = false
+
+  var choices: RestoreChoices { RestoreChoices(isClosed: closed, isSuccessor: successor) }
+}
+
+/// The operator's choices for a new cluster.
+struct RestoreChoices {
+  var isClosed = false
+  var isSuccessor = false
+
+  var raisesBehaviour: Bool { isClosed || isSuccessor }
+
+  /// Returns a random number that starts with the time, so that the later of two copies has the higher lineage.
+  static func drawLineage() -> UInt64 {
+    UInt64(truncatingIfNeeded: time(nil)) << 32 | Random.u64() >> 32 | 1
+  }
+
+  /// Returns the payload of the new cluster's first entry, or `nil` for an older state that must stay readable by its
+  /// own release.
+  func mark(lineage: UInt64, former: Configuration?, behaviour: UInt32, stamp: Int64) -> [UInt8]? {
+    guard raisesBehaviour || behaviour >= Behaviour.recordedRestores else { return nil }
+    let mark = RestoreMark(
+      lineage: lineage, isClosed: isClosed, isSuccessor: isSuccessor,
+      formerVoters: (former?.voters ?? []).map { .init(id: $0.id.value, address: $0.address) })
+    return EntryPayload.encode(stamp: stamp, requests: [], systemEntries: [.restore(mark)])
+  }
+
+  /// Describes what the new cluster does with funds and customers.
+  func advice(behaviour: UInt32) -> String {
+    let needed = Behaviour.recordedRestores
+    guard raisesBehaviour || behaviour >= needed else {
+      return """
+        This state has behaviour version \(behaviour), so it reuses the lost ids and holds no withdrawals. To prevent \
+        that, repeat this command with --closed.
+        """
+    }
+    return
+      (behaviour < needed ? "The behaviour version is raised from \(behaviour) to \(needed). " : "")
+      + (isClosed
+        ? "Customers are kept out, and funds are held"
+        : "Trading resumes at once, but funds are held")
+      + " until you finish the steps that 'exctl restore status' lists."
+  }
+}

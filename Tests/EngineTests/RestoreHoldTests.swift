@@ -1,0 +1,218 @@
+// RestoreHoldTests: a restored exchange moves no funds until the books are compared, and a network has one lease.
+//
+// Not here: ids (RestoreTests), real connectors and banks (Tests/Cluster/test_restore_holds.py).
+
+import Engine
+import Schema
+import Testing
+
+struct RestoreHoldTests {
+  private typealias Venue = ApprovalVenue
+  private static let name = FundsTests.network.name
+
+  private let venue: Venue
+
+  init() throws { venue = try Venue(others: 0) }
+
+  static func epoch(_ world: inout World) throws -> UInt32 {
+    world.collect()
+    let row = try #require(world.rows.row(EngineRows.restoreKey))
+    return try EngineRows.decodeRestore(value: row).epoch
+  }
+
+  /// Restores the venue, and then restarts it from its rows.
+  private func restore(_ venue: Venue, isClosed: Bool = false) throws {
+    let mark = RestoreMark(lineage: 1, isClosed: isClosed, isSuccessor: false, formerVoters: [])
+    venue.world.beginRestore(at: venue.world.stamp, mark: mark)
+    venue.world.stamp += 1_000_000
+    venue.world.passTime()
+    try reload(venue)
+  }
+
+  private func reload(_ venue: Venue) throws {
+    let hash = venue.world.collect()
+    venue.world.exchange = try Exchange(loading: venue.world.rows)
+    #expect(venue.world.collect() == hash && venue.world.rows.hash == hash)
+  }
+
+  private func confirm(_ step: ConfirmRestore.Step, _ venue: Venue? = nil) throws -> Command {
+    let network = step == .network || step == .deposits ? Self.name : ""
+    let epoch = try Self.epoch(&(venue ?? self.venue).world)
+    return .money(
+      .custody(.confirmRestore(ConfirmRestore(epoch: epoch, step: step, network: network))))
+  }
+
+  private static func lease(
+    _ holder: String, _ process: UInt64, _ change: (inout HoldLease) -> Void = { _ in }
+  ) -> Command {
+    var request = HoldLease(network: name, holder: holder, process: process, seconds: 600)
+    change(&request)
+    return .money(.custody(.holdLease(request)))
+  }
+
+  private static func sent(_ id: String, _ transaction: String) -> Command {
+    .moveWithdrawal(MoveWithdrawal(account: .operator, id: id, state: .sent, note: transaction))
+  }
+
+  private static func report(_ transaction: String) -> Command {
+    .money(.reportDeposit(FundsTests.report(transaction, 50, at: "stock1", seen: 3)))
+  }
+
+  private func connect(_ command: Command) throws -> Rejection? {
+    try venue.send(command, as: Venue.connector, withCode: false).rejection
+  }
+
+  private func withdrawal(_ id: String) throws -> Withdrawal {
+    venue.world.collect()
+    let key = EngineRows.withdrawalKey(id)
+    return try EngineRows.decodeWithdrawal(key: key, value: venue.world.rows.row(key) ?? [])
+  }
+
+  private var free: Int64 { venue.world.balance(0, World.base).free }
+
+  // MARK: Withdrawals
+
+  @Test func `a withdrawal is neither paid nor refunded until its network is confirmed`() throws {
+    try restore(venue)
+    let steps: [Command] = [
+      Venue.move("requested", .rejected), Venue.move("large", .cancelled),
+      Venue.move("sent", .failed), .money(.claim(id: "approved")), Self.sent("approved", "aa"),
+    ]
+    for confirmed in [ConfirmRestore.Step.deposits, .manual, .access] {
+      #expect(venue.world.run(try confirm(confirmed)) == .done)
+      for step in steps.dropLast() + [Self.sent("approved", "")] {
+        #expect(venue.world.run(step).rejection == .restoreUnconfirmed, "\(step)")
+      }
+      #expect(try connect(Self.sent("sending", "aa")) == .restoreUnconfirmed)
+    }
+    #expect(venue.world.run(try confirm(.network)) == .done)
+    for step in steps { #expect(venue.world.run(step).rejection == nil, "\(step)") }
+  }
+
+  @Test func `an operator records a held withdrawal's payment`() throws {
+    try restore(venue)
+    for step in [Self.sent("approved", "aa"), Venue.move("approved", .confirmed)] {
+      #expect(try venue.send(step, as: Venue.treasurer) == .done)
+    }
+  }
+
+  @Test func `a connector claims and confirms only while it reconciles`() throws {
+    try restore(venue)
+    let steps = [
+      .money(.claim(id: "approved")), Self.sent("approved", "aa"), try confirm(.network),
+    ]
+    #expect(try connect(Self.lease("a", 1)) == nil)
+    #expect(try steps.map(connect) == [.restoreUnconfirmed, .restoreUnconfirmed, .roleMissing])
+    #expect(try connect(Self.lease("a", 1) { $0.isReconciling = true }) == nil)
+    #expect(try connect(confirm(.manual)) == .roleMissing && connect(confirm(.access)) != nil)
+    #expect(try steps.map(connect) == [nil, nil, nil])
+  }
+
+  @Test(arguments: [false, true])
+  func `a lock cancels a held withdrawal when the hold ends, unless it was paid`(isPaid: Bool)
+    throws
+  {
+    try restore(venue)
+    let before = free
+    #expect(venue.world.run(Venue.set(Venue.customer, .state(.locked))).rejection == nil)
+    try reload(venue)
+    #expect(try withdrawal("large").state == .requested && free == before)
+    if isPaid {
+      #expect(venue.world.run(Venue.move("large", .approved)) == .done)
+      #expect(venue.world.run(Self.sent("large", "aa")) == .done)
+    }
+    #expect(venue.world.run(try confirm(.network)) == .done)
+    #expect(try withdrawal("large").state == (isPaid ? .sent : .cancelled))
+    #expect(isPaid == (free == before))
+  }
+
+  @Test func `a confirmation needs its approvals, and is valid for one restore`() throws {
+    let strict = try Venue()
+    try restore(strict)
+    let first = try confirm(.network, strict)
+    #expect(try strict.send(first, as: Venue.support).rejection == .roleMissing)
+    try strict.send(first, as: Venue.treasurer)
+    let claim = Command.money(.claim(id: "approved"))
+    #expect(try strict.send(claim, as: Venue.connector).rejection == .restoreUnconfirmed)
+
+    try restore(venue)
+    let outdated = try confirm(.network)
+    try restore(venue)
+    #expect(venue.world.run(outdated).rejection == .proposalOutdated)
+  }
+
+  // MARK: Deposits
+
+  @Test func `a reported deposit waits, and an operator's booking does not`() throws {
+    try restore(venue)
+    let before = free
+    #expect(try connect(Self.report("t")) == nil && free == before)
+    let manual = ManualMovement(account: World.account(0), asset: World.base, amount: 7, id: "m")
+    #expect(venue.world.run(.deposit(manual)).rejection == nil && free == before + 7)
+    #expect(venue.world.run(try confirm(.deposits)) == .done && free == before + 57)
+    #expect(try connect(Self.report("t")) == nil && free == before + 57)
+    #expect(try connect(Self.report("u")) == nil && free == before + 107)
+  }
+
+  @Test func `an entry credits at most 1,000 released deposits`() throws {
+    try restore(venue)
+    let before = free
+    for number in 0..<10_000 {
+      #expect(venue.world.run(Self.report("t\(number)")).rejection == nil)
+    }
+    venue.world.run(try confirm(.network))
+    var credited = [(free - before) / 50]
+    try reload(venue)
+    while venue.world.exchange.nextDeadline != nil, credited.count < 20 {
+      venue.world.passTime()
+      credited.append((free - before) / 50)
+    }
+    #expect(credited == Array(stride(from: 1_000, through: 10_000, by: 1_000)))
+  }
+
+  // MARK: Closing
+
+  @Test func `a closed exchange opens only after the access review`() throws {
+    try restore(venue, isClosed: true)
+    func keptOut() -> [Bool] { [KeyID(1), .admin].map { venue.world.exchange.keepsOut($0) } }
+    #expect(keptOut() == [true, false])
+    #expect(venue.world.run(try confirm(.open)).rejection == .restoreUnconfirmed)
+    // A second restore without the option does not open it.
+    try restore(venue)
+    #expect(venue.world.run(try confirm(.access)) == .done && keptOut() == [true, false])
+    #expect(venue.world.run(try confirm(.open)) == .done && keptOut() == [false, false])
+  }
+
+  @Test(arguments: [false, true])
+  func `an older state is held only if the restore raises its version`(isClosed: Bool) throws {
+    let old = try Venue(version: Behaviour.recordedRestores - 1, others: 0)
+    try restore(old, isClosed: isClosed)
+    let rejection = old.world.run(Venue.move("approved", .cancelled)).rejection
+    #expect(rejection == (isClosed ? .restoreUnconfirmed : nil))
+  }
+
+  // MARK: Leases
+
+  @Test func `a lease passes on only after it has expired`() throws {
+    func isBehind() throws -> Bool {
+      try reload(venue)
+      let key = EngineRows.leaseKey(Self.name)
+      return try EngineRows.decodeLease(key: key, value: venue.world.rows.row(key) ?? []).isBehind
+    }
+    #expect(venue.world.run(Self.lease("a", 1)) == .done)
+    for other in [Self.lease("b", 2) { $0.isStarting = true }, Self.lease("a", 2)] {
+      #expect(venue.world.run(other).rejection == .leaseHeld)
+    }
+    // A restart with the same journal does not wait.
+    #expect(
+      try venue.world.run(Self.lease("a", 3) { $0.isStarting = true }) == .done && !isBehind())
+    venue.world.stamp += 600_000_000
+    #expect(try venue.world.run(Self.lease("b", 2)) == .done && isBehind())
+    #expect(venue.world.run(Self.lease("a", 3)).rejection == .leaseHeld)
+    #expect(try venue.world.run(Self.lease("b", 2)) == .done && isBehind())
+    #expect(
+      try venue.world.run(Self.lease("b", 2) { $0.hasCaughtUp = true }) == .done && !isBehind())
+    try restore(venue)
+    #expect(venue.world.run(Self.lease("a", 3)) == .done)
+  }
+}
