@@ -226,7 +226,8 @@ class Network:
 
     def findings(self):
         """Returns the texts of the connector's findings in Castle, by id."""
-        return {one["id"]: one["text"] for one in self.admin("GET", "custody/findings")["findings"]}
+        found = self.admin("GET", f"custody/findings?network={self.network}")["findings"]
+        return {one["id"]: one["text"] for one in found}
 
     def wait_finding(self, name):
         """Returns the text of the finding with this id. The last part of a payment's id may be omitted."""

@@ -24,15 +24,16 @@ class Restorable(Cluster):
         shutil.copytree(self.folder / "node1", self.folder / "stopped")
         self.serve(0)
 
-    def lose_everything_later(self, how="restore"):
+    def lose_everything_later(self, how="restore", *options):
         self.kill(0)
         shutil.rmtree(self.folder / "node1")
         if how == "restore":
             code, _, error = offline(
-                "snapshot", "restore", self.folder / "snapshot", "--data-dir", self.folder / "node1", "--id", 1)
+                "snapshot", "restore", self.folder / "snapshot", "--data-dir", self.folder / "node1", "--id", 1,
+                *options)
         else:
             shutil.copytree(self.folder / "stopped", self.folder / "node1")
-            code, _, error = begin_anew(self, "--despite-quorum")
+            code, _, error = begin_anew(self, "--despite-quorum", *options)
         assert code == DONE, error
         self.serve(0)
         until(30, "no event reports the restore", lambda: "exchangeRestored" in str(self.events()))

@@ -13,7 +13,7 @@ import pytest
 from castle import Cluster, until
 from chain import ASSET, CONFIRMATIONS, Custody, full_only
 from test_chain_faults import reconciled
-from test_exctl import exctl, ok
+from test_exctl import exctl, ok, refused
 
 
 @pytest.fixture
@@ -204,6 +204,9 @@ def test_a_cancelled_withdrawal_has_a_finding_while_it_can_be_mined(custody, tmp
     custody.in_mempool(name)
     custody.restore_parts(castle=backup, wallet=backup)
     custody.node.call("keypoolrefill", 100, wallet="hot")
+    assert "after a restore" in refused(custody.cluster, "withdrawal", "cancel", name)
+    # An operator ends the hold too early.
+    ok(custody.cluster, "restore", "confirm", "network", ASSET)
     ok(custody.cluster, "withdrawal", "cancel", name)
     assert "Rule out lost transactions" in findings(custody)[f"undebited:{name}"]
     assert custody.connector.run("evacuate")[0] == 0
@@ -368,16 +371,19 @@ def test_a_level_does_not_credit_a_deposit_that_was_returned_before_a_restore(cu
     ids = {one["txId"]: one["id"] for one in custody.listed("custody/deposits")}
     custody.back_up(tmp_path / "backup")
     custody.post("deposits/hold", id=ids[returned])
-    paid = custody.post("deposits/return", id=ids[returned], address=custody.node.address())["withdrawal"]
+    sender = custody.node.address()
+    paid = custody.post("deposits/return", id=ids[returned], address=sender)["withdrawal"]
     custody.mine_until("the return is not paid", lambda: custody.withdrawal(paid)["state"] == "confirmed")
     custody.connector.kill()
     custody.restore(tmp_path / "backup")
     custody.post("people/anna@example.com/level", level=2)
     assert custody.balance(anna) == 0
-    custody.wait_deposit(kept, reason="restored")
-    assert f"exctl deposit return {ids[returned]}" in "".join(findings(custody).values())
+    custody.wait_deposit(kept, restoreHold=True)
     custody.post("networks", asset=ASSET, network=ASSET, creditMax="4")
-    custody.post("deposits/release", id=ids[kept])
+    assert f"exctl deposit return {ids[returned]}" in "".join(findings(custody).values())
+    custody.post("deposits/hold", id=ids[returned])
+    custody.post("deposits/return", id=ids[returned], address=sender)
+    reconciled(custody)
     custody.wait_deposit(kept, reason="creditMax")
     custody.post("deposits/release", id=ids[kept])
     assert custody.balance(anna) == 5

@@ -49,7 +49,7 @@ class Operator:
     def attend(self):
         for name, text in self.custody.findings().items():
             if self.settle(name, text):
-                exctl(self.custody.cluster, "connector", "dismiss", "ETH", name)
+                exctl(self.custody.cluster, "connector", "dismiss", self.custody.network, name)
 
     def reconcile(self):
         words = []
@@ -79,7 +79,8 @@ class Operator:
             paid = custody.payments().get(subject)
             for request in [one for one in custody.withdrawals.values() if one[1:] == paid]:
                 self.book("withdrawal", request.account, request.asset, str(request.amount + FEE), subject[2:])
-        return kind in ("restore", "no-owner", "unknown-payment")
+        # No deposit is returned here, so a payment that has a deposit's amount is a withdrawal to that customer.
+        return kind in ("restore", "no-owner", "unknown-payment") or "has the amount of deposit" in text
 
     def book(self, *booking):
         kind, account, asset, amount, key = booking
@@ -247,23 +248,27 @@ class Model:
         custody = self.custody
         self.calm()
         custody.provider.fault, custody.provider.lag = None, 0
-
-        def is_settled():
-            self.attend()
-            self.mine_lost()
-            custody.wait_round()
-            return custody.is_quiet() and custody.connector.get("/health") == "ok\n"
-
-        custody.mine_until(is_settled)
-        custody.settle()
-        paid = custody.payments()
-        # A withdrawal that was lost or failed must be unpaid, or else the balances differ.
-        custody.withdrawals = {name: one for name, one in custody.withdrawals.items() if one[1:] in paid.values()}
+        check_books(custody, self.operator, self.mine_lost, self.thefts)
         assert len(custody.withdrawals) > STEPS // 25
-        custody.own_funds["ETH"] -= sum(paid[name][2] for name in self.thefts if name in paid)
-        for kind, _, asset, *_ in self.operator.bookings:
-            custody.own_funds[asset] += FEE * (kind == "withdrawal")
-        custody.check(stolen=self.thefts)
+
+
+def check_books(custody, operator, mine=None, thefts=()):
+    """Lets the operator settle all findings, and compares Castle with the blocks."""
+    def is_settled():
+        operator.attend()
+        (mine or custody.node.mine)()
+        custody.wait_round()
+        return custody.is_quiet() and custody.connector.get("/health") == "ok\n"
+
+    custody.mine_until(is_settled)
+    custody.settle()
+    paid = custody.payments()
+    # A withdrawal that was lost or failed must be unpaid, or else the balances differ.
+    custody.withdrawals = {name: one for name, one in custody.withdrawals.items() if one[1:] in paid.values()}
+    custody.own_funds[custody.network] -= sum(paid[name][2] for name in thefts if name in paid)
+    for kind, _, asset, *_ in operator.bookings:
+        custody.own_funds[asset] += FEE * (kind == "withdrawal")
+    custody.check(stolen=thefts)
 
 
 @pytest.mark.parametrize("seed", SEEDS)

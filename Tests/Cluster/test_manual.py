@@ -6,7 +6,7 @@ from castle import ROOT, SCENARIO_SECONDS
 from guides import commands
 
 # The pages of docs/operating, in the order in which their examples build on each other. funds.md adds the test wallet.
-PAGES = ("tutorial", "funds", "bank", "markets", "membership", "upgrades", "backups", "recovery")
+PAGES = ("tutorial", "funds", "bank", "markets", "membership", "upgrades", "backups", "recovery", "after-restore")
 
 
 def test_the_commands_of_the_manual_lead_a_cluster_through_its_life(tmp_path):

@@ -246,7 +246,8 @@ def test_customers_log_in_and_trade(cloud: Cloud) -> None:
 
 def test_a_backup_is_restored_to_three_new_nodes(cloud: Cloud) -> None:
     restore = ('export AWS_ACCESS_KEY_ID=restorer AWS_SECRET_ACCESS_KEY=nothing AWS_EC2_METADATA_DISABLED=true '
-               f'AWS_ENDPOINT_URL={cloud.module.aws.url}; /usr/local/lib/castle/restore.sh "$BACKUPS"')
+               f'AWS_ENDPOINT_URL={cloud.module.aws.url}; /usr/local/lib/castle/restore.sh "$BACKUPS" --closed '
+               '--successor')
     first = cloud.nodes["1"]
     assert "running and empty" in first.attempt(restore).stderr
     first.shell("exctl account create last")
@@ -268,7 +269,7 @@ def test_a_backup_is_restored_to_three_new_nodes(cloud: Cloud) -> None:
     machines[0].shell(restore)
     members = json.loads(machines[2].shell("exctl member list -o json"))
     assert [(member["id"], member["standing"]) for member in members] == [(5, "voter"), (6, "voter"), (7, "voter")]
-    machines[2].shell("exctl verify; exctl account show last")
+    machines[2].shell("exctl verify; exctl account show last; exctl restore confirm access; exctl restore open")
     # The restored exchange is backed up again.
     machines[0].wait(f"curl -fsS --cacert $CASTLE_CA https://{machines[0].address}:7081/metrics |"
                      " awk '$1 == \"castle_archived_index\" && $2 > 0' | grep .")

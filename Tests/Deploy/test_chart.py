@@ -37,7 +37,8 @@ EVERYTHING = {
     "mail": {"url": "smtps://mail", "from": "a@castle.example", "user": "u", "existingSecret": "m", "caSecret": "ca"},
     "oidc": {"issuer": "https://id.example", "clientId": "c", "existingSecret": "o", "caSecret": "ca"},
     "backup": {"enabled": True, **STORE}, "archive": STORE, "readers": {"enabled": True},
-    "restore": {"enabled": True, "toIndex": 12_345_678, "exchange": "0a", "erasedUsers": [7, 10_000_000]},
+    "restore": {"enabled": True, "toIndex": 12_345_678, "exchange": "0a", "erasedUsers": [7, 10_000_000],
+                "closed": True, "successor": True},
     "reserves": {"enabled": True, "schedule": "0 3 * * *", "args": ["--wallet-address", "BTC=x"]},
     "connectors": {"ltc": {"existingSecret": "ltc", "settings": CONNECTOR}},
     "webhooks": {"books": {"url": "https://b.example", "existingSecret": "b", "caSecret": "ca", "types": ["trade"]}},
@@ -187,7 +188,8 @@ def test_numbers_and_text_reach_the_programs_unchanged() -> None:
     found = render(EVERYTHING)
     restore, = (pod for name, pod in pods(found).items() if name.startswith("castle-restore-"))
     assert restore["containers"][0]["args"] == [
-        "$(BACKUP_TO)", "--to-index=12345678", "--exchange=0a", "--erased=/etc/castle/erased-users"]
+        "$(BACKUP_TO)", "--to-index=12345678", "--exchange=0a", "--closed", "--successor",
+        "--erased=/etc/castle/erased-users"]
     assert one(found, "ConfigMap")["data"]["erased-users"] == "7\n10000000\n"
 
 

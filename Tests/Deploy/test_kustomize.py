@@ -84,7 +84,8 @@ def test_every_container_has_the_image_of_the_base(lines: list[str], image: str,
     assert images == [image.format(version)] * 3
 
 
-@pytest.mark.parametrize("name, count", [("base", 6), ("aws", 6), ("backup", 1), ("restore", 1)])
+@pytest.mark.parametrize("name, count", [("base", 6), ("aws", 6), ("backup", 1), ("restore", 1),
+                                         ("restore-closed", 1)])
 @pytest.mark.parametrize("version", VERSIONS)
 def test_manifests_are_what_kubernetes_knows(name: str, count: int, version: str) -> None:
     found = manifests(name)

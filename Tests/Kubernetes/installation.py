@@ -151,11 +151,18 @@ class Installation:
 
     def force_new_cluster(self, pod, node):
         """Makes the node of a paused pod the only voter, and admits the other pods."""
-        recover = ["exctl", "recover", "force-new-cluster", "--data-dir", f"/var/lib/castle/node{node}"]
+        recover = ["exctl", "recover", "force-new-cluster", "--data-dir", f"/var/lib/castle/node{node}", "--closed",
+                   "--successor"]
         phrase = re.search(r"Type '(.*)' to go on", self.try_exec(*recover, pod=pod).stdout)[1]
         self.exec(*recover, "--confirm", phrase, pod=pod)
         self.exec("rm", "/var/lib/castle/pause", pod=pod)
         self.exec("/etc/castle/join.py", pod=pod)
+        self.open_restored(pod=pod)
+
+    def open_restored(self, **where):
+        assert "closed to customers" in self.exec("exctl", "restore", "status", **where)
+        for words in (["confirm", "access"], ["open"]):
+            self.exec("exctl", "restore", *words, **where)
 
     def expect_refusal(self, contents=()):
         """Checks that no pod starts a node, and that each one names the remedy."""

@@ -73,9 +73,10 @@ def test_back_up_lose_all_volumes_and_restore(castle, market, store):
     castle.kubectl("create", "configmap", "castle-bootstrap", "--from-literal=restore=member")
     castle.lose_volumes(*VOTERS)
     castle.expect_refusal()
-    castle.kubectl("apply", "-k", MANIFESTS / "restore")
+    castle.kubectl("apply", "-k", MANIFESTS / "restore-closed")
     castle.kubectl("wait", "--for=condition=Complete", "--timeout=5m", "job/castle-restore")
-    castle.kubectl("delete", "-k", MANIFESTS / "restore")
+    castle.kubectl("delete", "-k", MANIFESTS / "restore-closed")
+    castle.open_restored()
     castle.kubectl("rollout", "restart", "deployment/castle-readers")
     castle.kubectl("rollout", "status", "--timeout=5m", "deployment/castle-readers")
     with market.trading():

@@ -218,11 +218,12 @@ def test_lose_all_volumes_and_restore(castle, market):
     exchange = castle.statuses()[0]["exchangeId"]
     castle.lose_volumes(*VOTERS)
     castle.expect_refusal()
-    castle.upgrade("--wait-for-jobs", restore={"enabled": True, "existingSecret": "restore"},
-                   service={"suspended": True})
+    castle.upgrade("--wait-for-jobs", service={"suspended": True},
+                   restore={"enabled": True, "existingSecret": "restore", "closed": True, "successor": True})
     assert not any(found["endpoints"] for found in castle.get(
         "endpointslices", "-l", "kubernetes.io/service-name=castle")["items"])
-    castle.upgrade(restore={"enabled": False}, service={"suspended": False})
+    castle.open_restored()
+    castle.upgrade(restore={"enabled": False, "closed": False, "successor": False}, service={"suspended": False})
     assert castle.statuses()[0]["exchangeId"] != exchange
     assert castle.ids() == [1, 2, 3]
     with market.trading():
