@@ -75,7 +75,7 @@ compare() { "$bin/exctl" verify -o json >"$folder/verify.json"; }
 member() { sed -n "s/.*\"$1\": *\"\{0,1\}\([^\",]*\).*/\1/p" | head -n 1; }
 
 restored() {
-  "$bin/exctl" snapshot restore "$place" --data-dir "$folder/node11" --id 11 "$@" -o json >"$folder/restored.json"
+  "$bin/exctl" snapshot restore "$place" --data-dir "$folder/node11" --id 11 --closed "$@" -o json >"$folder/restored.json"
 }
 
 # An exchange that trades, is backed up, and dies. `index` and `hash` are what it was in the end.
@@ -111,6 +111,11 @@ add_nodes() {
   "$bin/exctl" member add 13 >/dev/null
   use 4 5 6
   "$bin/exctl" health --wait 120 >/dev/null
+}
+
+open_restored() {
+  "$bin/exctl" restore confirm access >/dev/null
+  "$bin/exctl" restore open >/dev/null
 }
 
 start_restored() {
@@ -150,6 +155,7 @@ found=$(member stateHash <"$folder/restored.json")
 step "started the first node" start_restored
 step "added two more nodes" add_nodes
 step "verified that all nodes have the same state" compare
+step "opened the exchange" open_restored
 step "traded and found every order on every node" trade 3
 echo "Index $(member index <"$folder/restored.json"), state hash $found: restored and trading in" \
   "$(((${EPOCHREALTIME/./} - began) / 1000000)) s"

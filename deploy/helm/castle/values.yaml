@@ -158,6 +158,10 @@ restore:
   enabled: false
   # If true, the job restores to a temporary volume like a read replica's, and leaves the exchange alone.
   dryRun: false
+  # Keeps customers out until an operator runs `exctl restore open`.
+  closed: false
+  # Stops any node of the old cluster that meets the restored one. A dry run ignores it.
+  successor: false
   # Each of these five defaults to the value in `backup`. The credentials need the permission to read snapshots.
   url: ""
   region: ""

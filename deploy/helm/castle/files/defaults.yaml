@@ -81,6 +81,8 @@ backup:
 restore:
   enabled: false
   dryRun: false
+  closed: false
+  successor: false
   url: ""
   region: ""
   endpoint: ""

@@ -38,6 +38,12 @@ spec:
         {{- with $restore.exchange }}
         - --exchange={{ . }}
         {{- end }}
+        {{- if $restore.closed }}
+        - --closed
+        {{- end }}
+        {{- if and $restore.successor (not $restore.dryRun) }}
+        - --successor
+        {{- end }}
         {{- if $restore.erasedUsers }}
         - --erased=/etc/castle/erased-users
         {{- end }}
