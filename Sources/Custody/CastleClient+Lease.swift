@@ -14,6 +14,8 @@ struct Lease {
   /// Whether Castle has answered no request of this process yet.
   var isStarting = true
   var isReconciling = false
+  /// Whether the reconciliation runs without an operator.
+  var isTakeover = false
   /// The latest renewal. `isBehind` means that another journal has served the network.
   var grant: (exchange: String?, time: Double, isBehind: Bool)?
 }

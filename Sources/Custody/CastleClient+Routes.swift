@@ -234,8 +234,9 @@ extension CastleClient {
   /// Returns the ids of the deposits that wait for an operator, a verification level or the end of a restore's hold.
   func heldDeposits() throws -> Set<String> {
     Set(
-      try get("deposits", [("review", "held"), ("or", "level")]).list(at: "deposits").compactMap {
-        $0["id"]?.text
+      try pages("custody/deposits", "deposits", where: [("state", "pending")]) {
+        ["held", "returning"].contains($0["review"]?.text) || $0["levelNeeded"]?.integer != nil
+          || $0["restoreHold"] == .bool(true) ? $0["id"]?.text : nil
       })
   }
 
@@ -279,6 +280,12 @@ extension CastleClient {
   /// Returns whether a restored cluster holds the network's withdrawals.
   func isHeldByRestore() throws -> Bool {
     try hasLeases && get("restore").list(at: "steps").contains { $0["network"] == network }
+  }
+
+  /// Returns the network's assets that this connector does not serve.
+  func foreignAssets() throws -> [String] {
+    try get("networks").list(at: "networks").filter { $0["network"] == network }
+      .compactMap { $0["asset"]?.text }.filter { !settings.assetNames.contains($0) }
   }
 
   /// Ends the hold on the network's deposits, and unless `onlyDeposits` on its withdrawals.

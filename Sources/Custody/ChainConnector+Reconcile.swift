@@ -49,6 +49,12 @@ extension ChainConnector {
   /// withdrawal that is paid, or a customer could cancel it.
   func liftRestoreHold() throws {
     guard try castle.isHeldByRestore() else { return }
+    if let asset = try castle.foreignAssets().first {
+      let network = castle.settings.network
+      return Log.warning(
+        "\(network) stays held, because this connector does not serve its asset \(asset); once that is compared too, "
+          + "and no finding is left, run 'exctl restore confirm network \(network)'")
+    }
     let kinds = Set(openFindings.map(\.kind))
     // The remedy for `reverted` is a refund, which the hold prevents.
     if kinds.isSubset(of: [.reverted]) { return try castle.confirmRestore(onlyDeposits: false) }
@@ -63,12 +69,13 @@ extension ChainConnector {
   func findLostReturns(among payments: [(transaction: String, asset: String, transfer: Transfer)])
     throws
   {
-    let open = openFindings
-    let unknown = Set(open.filter { $0.kind == .unknownPayment }.map(\.subject))
-      .subtracting(open.filter { $0.kind == .match }.flatMap { [$0.subject, $0.part] })
+    // Dismissing a payment does not say that it was no return.
+    let isHeld = try castle.isHeldByRestore()
+    let open = Set(openFindings.filter { $0.kind == .unknownPayment }.map(\.subject))
+    let unknown = payments.filter { isHeld || open.contains($0.transaction) }
     guard !unknown.isEmpty else { return }
     let pending = Dictionary(grouping: try castle.returnableDeposits(), by: \.amount)
-    for (transaction, asset, transfer) in payments where unknown.contains(transaction) {
+    for (transaction, asset, transfer) in unknown {
       for deposit in pending[transfer.amount] ?? []
       where deposit.asset == asset && signedReturn(of: deposit.id) == nil {
         note(

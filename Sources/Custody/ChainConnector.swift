@@ -37,6 +37,15 @@ extension ChainConnector {
     }
   }
 
+  /// Continues the emergency stop of the connector that has served the network last.
+  func inheritStop(destination: String) throws {
+    let stopped = Finding.id(.failure, "stopped")
+    guard try !stop.isSet, try castle.findings().contains(where: { $0.id == stopped }) else {
+      return
+    }
+    try stop.set(destination: destination)
+  }
+
   /// Throws a pause unless the journal belongs to this cluster, and this process has the network's lease. A new journal
   /// is tied to the cluster if `isUnused`.
   func checkExchange(_ exchange: String, isUnused: () throws -> Bool) throws {

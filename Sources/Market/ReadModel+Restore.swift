@@ -13,6 +13,11 @@ extension ReadModel {
     }.first { $0.hasLost(mark) }
   }
 
+  /// Whether the cluster was restored, and has not served yet. Its history then lacks that restore.
+  package func isRestorePending() throws -> Bool {
+    try rows.row(EngineRows.restoreKey).map(EngineRows.decodeRestore)?.isPending == true
+  }
+
   package func lease(_ network: String) throws -> ConnectorLease? {
     let key = EngineRows.leaseKey(network)
     return try rows.row(key).map { try EngineRows.decodeLease(key: key, value: $0) }

@@ -70,9 +70,9 @@ extension Coordinator {
     fillSafety(&status)
     let passing = passingFaults
     let conflicts = conflicts(now)
-    status.copies = .init(conflicts: conflicts, isSuperseded: has(.superseded))
+    status.faultKinds = .init(
+      passing: passing.count, conflicts: conflicts, isSuperseded: has(.superseded))
     status.faults = conflicts + lastingFaults(now).filter { !conflicts.contains($0) } + passing
-    status.passingFaults = passing.count
     return status
   }
 

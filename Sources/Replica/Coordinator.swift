@@ -150,6 +150,7 @@ public struct Coordinator: ~Copyable {
       limit: settings.readsMax, seed: seed, roundTimeMin: settings.resendAfter)
     rejections = HeldRejections(seed: seed, roundTimeMin: settings.resendAfter)
     configurationChanged()
+    updateCampaignPermission()
   }
 
   // MARK: Inputs

@@ -53,13 +53,13 @@ public struct ReplicaStatus: Sendable {
   public var peers: [Peer] = []
   /// One line for each current fault, with its remedy. Empty if the node is healthy.
   public var faults: [String] = []
-  /// How many of `faults` need no operator: they pass by themselves, or are part of a membership change.
-  public var passingFaults = 0
-  public var copies = Copies()
+  public var faultKinds = FaultKinds()
 
-  /// What the node knows of other copies of its exchange.
-  public struct Copies: Sendable {
-    /// Those of `faults` that concern them.
+  /// What is known about `faults`.
+  public struct FaultKinds: Sendable {
+    /// How many need no operator: they pass by themselves, or are part of a membership change.
+    public var passing = 0
+    /// Those that concern another copy of the exchange.
     public var conflicts: [String] = []
     /// Whether this node has stopped serving for good, because its cluster has a successor.
     public var isSuperseded = false

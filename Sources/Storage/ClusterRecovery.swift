@@ -223,10 +223,14 @@ public struct ClusterRecovery {
 
 /// Writes the initial log of a single-node cluster and switches the node to it.
 enum NewLog {
-  /// Derives a new lineage from a random number. The result is greater than the lineage of `old`.
+  /// Derives a new lineage from a number whose upper half is the time. The result is greater than the lineage of `old`.
   static func lineage(after old: Configuration?, _ drawn: UInt64) -> UInt64 {
     let parent = old?.lineage ?? 0
-    return drawn > parent || parent == .max ? drawn : parent + 1 + drawn % (.max - parent)
+    guard drawn <= parent, parent != .max else { return drawn }
+    // Earlier releases drew all bits at random. Such a lineage's descendants keep its top, and are ordered by time.
+    let (top, time) = (parent & 0xFFFF << 48, drawn >> 16 | 1)
+    if top | time > parent { return top | time }
+    return top == 0xFFFF << 48 ? parent + 1 + drawn % (.max - parent) : (top + 1 << 48) | time
   }
 
   /// Writes the new log with `member` as the only voter, and switches the node to it.

@@ -94,9 +94,14 @@ def test_tail_prints_the_break_and_fails(venue):
     assert (code, lines([text])[-1]["type"]) == (FAILED, "exchangeRestored")
 
 
-def test_an_export_that_has_followed_an_older_backup_does_not_skip_events(venue, tmp_path):
-    def export():
-        return exctl(venue, "events", "export", "--to", tmp_path / "events", OPTION, tmp_path / "restores")
+@pytest.mark.parametrize("sink", ["webhook", "file"], indirect=True)
+def test_an_export_that_has_followed_an_older_backup_does_not_skip_events(venue, sink, tmp_path):
+    def export(name):
+        if name == "older":
+            assert exctl(venue, *sink[0])[0] == FAILED
+        for number in range(5):
+            deposit(venue, f"later{number}", 1)
+        return exctl(venue, *sink[0], OPTION, tmp_path / "restores")
 
     def rename(name):
         shutil.rmtree(venue.folder / "stopped")
@@ -105,13 +110,13 @@ def test_an_export_that_has_followed_an_older_backup_does_not_skip_events(venue,
     rename("older")
     deposit(venue, "newer", 10)
     venue.save()
-    assert export()[0] == DONE
+    assert exctl(venue, *sink[0])[0] == DONE
     rename("newer")
     for name, wanted in (("older", DONE), ("newer", FAILED)):
         shutil.rmtree(venue.folder / "snapshot", ignore_errors=True)
         (venue.folder / name).rename(venue.folder / "snapshot")
         venue.lose_everything_later()
-        code, _, error = export()
+        code, _, error = export(name)
         assert code == wanted, error
     assert "older backup" in error
 

@@ -10,9 +10,10 @@ from decimal import Decimal
 import pytest
 from browser import PASSWORD, Browser, customer
 from castle import Cluster, exchange, until
-from chain import ASSET, CONFIRMATIONS, Custody, full_only
+from chain import CONFIRMATIONS, Custody, full_only
 from ethereum import Ethereum
 from ethereum_chain import new_address
+from fix import FIXCluster, Key, Session
 from restorable import Restorable
 from test_bank import IBAN
 from test_chain_faults import reconciled
@@ -27,9 +28,13 @@ UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Versi
            "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ=="}
 
 
+class Venue(FIXCluster, Restorable):
+    pass
+
+
 @pytest.fixture
 def venue():
-    with Restorable() as running:
+    with Venue() as running:
         yield running
 
 
@@ -78,6 +83,7 @@ def test_a_paid_bank_withdrawal_cannot_be_cancelled(venue, how):
 @pytest.mark.parametrize("how", ["restore", "force"])
 def test_a_closed_exchange_keeps_customers_out_until_it_is_opened(venue, how):
     bot, ada = venue.customer("bot", **FUNDS), customer(venue, "ada@example.com")
+    key = Key(venue, "bot")
     assert "No restore" in exctl(venue, "restore", "status")[1]
     assert "nothing to confirm" in refused(venue, "restore", "open")
     venue.save()
@@ -88,6 +94,9 @@ def test_a_closed_exchange_keeps_customers_out_until_it_is_opened(venue, how):
         assert rejection(ada.send, "GET", "wallet").status == 503
         assert rejection(Browser(venue).login, "ada@example.com", PASSWORD).status == 503
         assert exchange(venue.client_ports[0], "GET", "/ws/btcusdt@trade", headers=UPGRADE)[0] == 503
+        with Session(key) as session:
+            session.send_logon()
+            assert "maintenance" in session.read()[58]
         assert venue.public("/sapi/v1/system/status")["status"] == 1
         code, text, error = exctl(venue, "health")
         assert code == DONE and "closed to customers" in text + error

@@ -68,6 +68,9 @@ def run(seed, rounds, deadline=float("inf")):
             venue.check_state()
             venue.restart()
             venue.check_state()
+            venue.force()
+            play(venue, nodes.restore, seed)
+            venue.check_state()
         except Exception:
             for operation, *details in venue.last_requests:
                 print(operation, *(f"\n    {one!a:.1500}" for one in details))

@@ -14,7 +14,7 @@ from ethereum import Ethereum, EthereumConnector
 from test_exctl import DONE, FAILED, exctl, ok
 from test_markets import rejection
 from test_recover import FUNDS, begin_anew, offline, place
-from venue import left_behind
+from venue import Venue, left_behind
 
 
 def urls(cluster, *nodes):
@@ -98,7 +98,7 @@ def test_a_successor_yields_to_an_original_that_never_stopped():
 
 
 @pytest.mark.parametrize("kind", [Custody, pytest.param(Ethereum, marks=full_only)])
-def test_after_an_evacuation_an_old_copy_that_meets_nobody_pays_nothing(kind, tmp_path):
+def test_after_the_manuals_steps_an_old_copy_that_meets_nobody_pays_nothing(kind, tmp_path):
     def run(*words):
         with contextlib.nullcontext() if kind is Custody else custody.mining():
             code, output = connector.run(*words)
@@ -115,18 +115,13 @@ def test_after_an_evacuation_an_old_copy_that_meets_nobody_pays_nothing(kind, tm
         cluster.serve(0)
         old = left_behind(connector, "old")
         custody.restore(tmp_path)
-        for command in ("reconcile", "evacuate"):
-            run(command)
-        node.mine(CONFIRMATIONS) if kind is Custody else node.finalize()
-        for command in ("reconcile", "resume"):
-            run(command)
+        run("reconcile")
         if kind is Custody:
+            run("evacuate")
+            node.mine(CONFIRMATIONS)
+            run("reconcile")
             node.call("sendtoaddress", node.call("getrawchangeaddress", wallet="hot"), 5, wallet="vault")
             node.mine(CONFIRMATIONS)
-        else:
-            custody.pay("USDT", 100, custody.hot)
-            custody.pay("ETH", 1, custody.hot)
-            node.finalize()
 
         cluster.kill(0)
         cluster.serve(0, **{"--data-dir": cluster.folder / "old"})
@@ -190,3 +185,40 @@ def test_a_standby_takes_over_on_ethereum():
         standby = start_standby(custody, EthereumConnector, "ETH", "USDT")
         anna = custody.fund("anna")
         hand_over(custody, standby, lambda: custody.in_pool(custody.withdraw(anna, 1)))
+
+
+@pytest.mark.parametrize("is_running", [True, pytest.param(False, marks=full_only)])
+def test_a_standby_pays_nothing_after_an_evacuation(is_running):
+    with Cluster(nodes=1) as cluster, Custody(cluster, poll_milliseconds=100, lease_seconds=3) as custody:
+        standby, first = start_standby(custody, Connector), custody.connector
+        try:
+            anna = custody.fund("anna", 10)
+            if not is_running:
+                first.kill()
+            assert first.run("evacuate")[0] == 0
+            if is_running:
+                custody.wait_finding("failure:stopped")
+            first.kill()
+            custody.deposit(anna, 5)
+            custody.node.mine(CONFIRMATIONS)
+            standby.wait_health("excustody resume" if is_running else "not in the journal")
+            name = custody.withdraw(anna, 1)
+            standby.wait_rounds(3)
+            assert custody.withdrawal(name)["state"] == "approved"
+        finally:
+            standby.kill()
+
+
+def test_a_restored_cluster_that_has_grown_still_yields_to_the_original():
+    with Venue([]) as venue:
+        venue.wait_level()
+        ok(venue, "backup", "once", "--to", str(venue.folder / "backup"))
+        old = venue.lose()
+        venue.restore(venue.folder / "backup")
+        venue.former = {}
+        for node in (1, 2):
+            venue.kill(node)
+            venue.serve(node)
+        with old.returning([]):
+            until(30, "two exchanges serve", lambda: all(
+                "will not serve" in venue.told(node)["reason"] for node in range(3)))

@@ -1,4 +1,4 @@
-"""venue_world: customers, a bank and an identity provider, which remember everything that a restore makes Castle forget.
+"""venue_world: customers, a bank and an identity provider, which remember what a restore makes Castle forget.
 
 Not here: the chains (chain, ethereum), the operator's steps after a restore (venue_operator).
 """
@@ -119,7 +119,8 @@ class Bank:
             if line.amount > 0:
                 self.book(line)
             elif state is None:
-                self.venue.post("withdrawals", account=line.person.name, asset="EUR", amount=str(-line.amount), id=line.id)
+                self.venue.post(
+                    "withdrawals", account=line.person.name, asset="EUR", amount=str(-line.amount), id=line.id)
             elif state != "confirmed":
                 if state == "requested":
                     self.venue.post("withdrawals/approve", id=line.note)

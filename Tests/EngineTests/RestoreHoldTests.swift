@@ -154,6 +154,20 @@ struct RestoreHoldTests {
     #expect(try connect(Self.report("u")) == nil && free == before + 107)
   }
 
+  @Test func `a deposit stays unreviewed if its network is confirmed while deposits are off`()
+    throws
+  {
+    try restore(venue)
+    let before = free
+    var network = FundsTests.network
+    network.takesDeposits = false
+    for command in [Self.report("t"), .money(.setNetwork(network)), try confirm(.network)] {
+      #expect(venue.world.run(command).rejection == nil && free == before)
+    }
+    venue.world.run(.money(.setNetwork(FundsTests.network)))
+    #expect(try connect(Self.report("t")) == nil && free == before + 50)
+  }
+
   @Test func `an entry credits at most 1,000 released deposits`() throws {
     try restore(venue)
     let before = free
@@ -192,6 +206,14 @@ struct RestoreHoldTests {
   }
 
   // MARK: Leases
+
+  @Test func `a bank network has no lease`() throws {
+    var network = FundsTests.network
+    (network.name, network.addressFormat, network.sharedAddress) = ("SEPA", "iban", "own")
+    network.isDefault = false
+    #expect(venue.world.run(.money(.setNetwork(network))) == .done)
+    #expect(try connect(Self.lease("a", 1) { $0.network = "SEPA" }) == .networkForbidden)
+  }
 
   @Test func `a lease passes on only after it has expired`() throws {
     func isBehind() throws -> Bool {

@@ -21,12 +21,13 @@ from castle import BUILD, Cluster, Unanswered, ended, exchange, free_ports, unti
 from contract_bench import benchmark_results  # noqa: E402
 from contract_deploy import deployment_files, installation  # noqa: E402
 from contract_library import library  # noqa: E402
-from contract_lines import LIST, fields, keys, metrics  # noqa: E402
+from contract_lines import LIST, fields, keys, metrics, with_keys  # noqa: E402
 from contract_settings import (  # noqa: E402
     NAMES, PATHS, connector_settings, environment_variables, error_keys, spellings)
 from contract_stored import stored_auctions_and_transfers, stored_cluster  # noqa: E402
 from contract_trading import trading_interfaces  # noqa: E402
 from contract_users import user_routes  # noqa: E402
+from restorable import Restorable  # noqa: E402
 
 PROGRAMS = ("exnode", "exctl", "exbench", "excustody")
 
@@ -195,6 +196,18 @@ def new_cluster() -> set[str]:
         return set(served(cluster))
 
 
+def restored_cluster() -> Iterator[str]:
+    with Restorable() as cluster:
+        cluster.post("networks", asset="BTC", network="BTC")
+        cluster.save()
+        cluster.lose_everything_later("restore", "--closed")
+        for method, path, body in (
+                ("GET", "restore", None), ("POST", "restore/confirm", {"step": "network", "network": "BTC"}),
+                ("POST", "restore/confirm", {"step": "access", "note": "x"}), ("POST", "restore/open", {"note": "x"})):
+            route = f"admin {method} {path}"
+            yield from with_keys(route, cluster.admin(method, f"/admin/v1/{path}", body)) | fields(route, body)
+
+
 # Each probe with the kinds of lines that it yields. The kind of a line is its first word.
 PROBES = {
     programs: PROGRAMS,
@@ -204,6 +217,7 @@ PROBES = {
     error_keys: ("error",),
     library: ("library",),
     new_cluster: ("admin", "metric"),
+    restored_cluster: ("admin",),
     user_routes: ("admin", "page", "screening", "output", "service", "metric"),
     stored_cluster: ("admin", "page", "metric", "event", "output"),
     stored_auctions_and_transfers: ("admin", "page", "metric", "event", "output", "response"),

@@ -76,6 +76,8 @@ def manage_wallets(r, wallet):
     r.admin("GET", "custody/findings?network=ETH&dismissed=true")
     r.admin("POST", "custody/findings/dismiss", {**finding, "note": "a test"})
     wallet.post("custody/findings/remove", **finding)
+    wallet.post("custody/lease", network="ETH", holder="host", process=1, seconds=2, starting=True, reconciling=False,
+                caughtUp=False)
 
 
 def reverse_deposit(r, wallet):

@@ -163,6 +163,17 @@ def test_a_stored_snapshot_yields_the_recorded_accounting_reports(release):
         assert file.read_text(encoding="utf-8").splitlines() == expected["accounting"][report]
 
 
+@pytest.mark.parametrize("release", RELEASES, indirect=True)
+def test_a_stored_snapshot_that_is_restored_closed_has_the_protections_of_today(release):
+    cluster = release.cluster
+    assert "is raised from" in release.restore(release.expected["snapshot"]["directory"], "--closed")
+    if release.has("users"):
+        release.log_in(release.names.admin)
+        release.use_exctl_as(release.names.admin)
+    assert {"access", "manual", "open"} <= {one["step"] for one in cluster.ctl("restore", "status")["steps"]}
+    assert cluster.ctl("verify")["index"] > release.expected["snapshot"]["index"]
+
+
 @pytest.mark.parametrize("point", ["stateHash", "beforeErasure"])
 @each_release_with("users")
 def test_a_stored_backup_restores_to_the_recorded_state(release, point):

@@ -185,32 +185,39 @@ import Wire
     #expect(node.mayServe && node.role == .leader && effects.boots == nil)
   }
 
+  /// Returns the only voter of an exchange that serves, and the handshake of `copy` as a copy of that exchange.
+  private static func serving(
+    with copy: borrowing Coordinator, _ now: inout Moment, _ handshake: inout HandshakeMessage
+  ) throws -> Coordinator {
+    var node = try HandshakeTests.coordinator(1, voters: [1])
+    var effects = Effects()
+    run(&node, seconds: 2, &now, &effects)
+    let exchange = node.machine.marker.randomID
+    handshake = copy.handshake
+    handshake.boots = handshake.boots.map {
+      SuccessorClaim.boot(exchange: exchange, lineage: $0.age)
+    }
+    return node
+  }
+
   @Test(arguments: [false, true])
-  func `only a declared successor stops the old nodes, through one contact and for good`(
-    isSuccessor: Bool
-  ) throws {
+  func `only a declared successor stops the old nodes, and for good`(isSuccessor: Bool) throws {
     var now = HandshakeTests.now
     var effects = Effects()
     var new = try Self.marked(isSuccessor: isSuccessor, &now)
-    var first = try Self.original(1)
-    var second = try Self.original(2)
-    // These old nodes have applied no genesis, so their exchange has the id 0.
     var handshake = new.handshake
-    handshake.boots = handshake.boots.map { SuccessorClaim.boot(exchange: 0, lineage: $0.age) }
-    #expect(first.greet(handshake, now, &effects) != .accept)
-    let boots = effects.boots ?? []
-    _ = second.greet(first.handshake, now, &effects)
-    let restarted = try Self.original(1, boots: boots)
-    let stopped = [first.status(now), second.status(now), restarted.status(now)].map(
-      \.copies.isSuperseded)
-    #expect(stopped == [isSuccessor, isSuccessor, isSuccessor])
-    #expect(first.status(now).copies.conflicts.count == 1)
+    var old = try Self.serving(with: new, &now, &handshake)
+    #expect(old.greet(handshake, now, &effects) != .accept)
+    #expect(old.mayServe != isSuccessor && old.status(now).faultKinds.conflicts.count == 1)
+    var restarted = try Self.original(1, boots: effects.boots ?? [])
+    Self.run(&restarted, seconds: 3, &now, &effects)
+    #expect((restarted.role == .follower) == isSuccessor)
 
     for id in [1, 2] as [UInt64] { _ = new.greet(Self.member(id), now, &effects) }
     Self.run(&new, seconds: 1, &now, &effects)
-    #expect(new.mayServe == isSuccessor && new.status(now).copies.conflicts.count == 1)
+    #expect(new.mayServe == isSuccessor && new.status(now).faultKinds.conflicts.count == 1)
     Self.run(&new, seconds: 70, &now, &effects)
-    #expect(new.mayServe && new.status(now).copies.conflicts.isEmpty)
+    #expect(new.mayServe && new.status(now).faultKinds.conflicts.isEmpty)
   }
 
   @Test func `a node without a state takes the claim from a member that has checked it`() throws {
@@ -219,20 +226,27 @@ import Wire
     var node = try Self.original(2)
     _ = node.greet(stopped.handshake, HandshakeTests.now, &effects)
     let status = node.status(HandshakeTests.now)
-    #expect(status.copies.isSuperseded && effects.boots?.contains { $0.age == 30 } == true)
+    #expect(status.faultKinds.isSuperseded && effects.boots?.contains { $0.age == 30 } == true)
   }
 
-  @Test func `a claim does not stop a newer copy, or another exchange`() throws {
+  @Test func `a claim stops neither a newer copy, nor another exchange, nor an unknown one`() throws
+  {
     var now = HandshakeTests.now
     var effects = Effects()
     let successor = try Self.marked(isSuccessor: true, &now)
-    var newer = try HandshakeTests.coordinator(3, restored: Self.restored(lineage: 31))
-    var other = try Self.original(1)
     var handshake = successor.handshake
-    other.noteExchange(of: handshake, now, &effects)
-    handshake.boots = [SuccessorClaim.boot(exchange: 0, lineage: 30)]
-    newer.noteExchange(of: handshake, now, &effects)
-    let stopped = [newer.status(now), other.status(now)].map(\.copies.isSuperseded)
-    #expect(stopped == [false, false])
+    var other = try Self.serving(with: successor, &now, &handshake)
+    var newer = try HandshakeTests.coordinator(3, restored: Self.restored(lineage: 31))
+    Self.run(&newer, seconds: 7, &now, &effects)
+    var stateless = try Self.original(1)
+    func claim(_ exchange: UInt64) -> HandshakeMessage {
+      handshake.boots = [SuccessorClaim.boot(exchange: exchange, lineage: 30)]
+      return handshake
+    }
+    other.noteExchange(of: claim(77), now, &effects)
+    newer.noteExchange(of: claim(newer.machine.marker.randomID), now, &effects)
+    stateless.noteExchange(of: claim(0), now, &effects)
+    let statuses = [newer.status(now), other.status(now), stateless.status(now)]
+    #expect(statuses.allSatisfy { !$0.faultKinds.isSuperseded })
   }
 }

@@ -187,13 +187,16 @@ addEventListener('keydown', (event) => {
 });
 
 async function begin() {
+  const closed = el('div', { class: 'lost', role: 'alert' }, t('error.maintenance'));
   await reloader(() =>
     start(sought).catch((error) => {
       state.link = 'lost';
       store.mark('link');
+      if (error.key === 'error.maintenance') lost.before(closed);
       throw error;
     }),
   )();
+  closed.remove();
   followAddress();
   const { isPerson } = state.choices;
   await reloader(comeBack)();

@@ -115,7 +115,7 @@ public struct NodeStatus: Sendable {
       w.field("reason", reason)
       problems.write(to: &w)
       w.key("conflicts")
-      w.array { w in for line in replica.copies.conflicts { w.string(line) } }
+      w.array { w in for line in replica.faultKinds.conflicts { w.string(line) } }
       w.field("clusterTime", clusterTime)
       w.field("timeAhead", replica.clock.ahead)
       w.field("staleness", replica.lag.staleness)

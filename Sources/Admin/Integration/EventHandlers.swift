@@ -35,6 +35,9 @@ struct EventHandlers: AdminHandlers {
         if start.index >= model.oldestEvent,
           let problem = try Self.problem(with: start, mark, model)
         {
+          guard try !model.isRestorePending() else {
+            return AdminResponse.error(AdminFailure(503, "the restored cluster does not serve yet"))
+          }
           let restore = try mark.flatMap(model.restore(thatLost:))
           guard rewinds, let restore else { return Self.replaced(problem, isLost: restore != nil) }
           start = EventNumber(index: restore.lastIndex + 1, ordinal: 0)

@@ -216,7 +216,7 @@ struct ServiceOperation: Sendable {
     post(
       "custody/lease", "Take or renew the lease of excustody",
       [
-        "network": .text, "holder": .text, "process": .integer, "seconds": .integer,
+        "network": .text, "holder": .text, "process": .integer(), "seconds": .integer(),
         "starting?": .flag, "reconciling?": .flag, "caughtUp?": .flag,
       ], returns: .object(["behind": .flag])),
     get(

@@ -89,6 +89,8 @@ extension BitcoinConnector {
       var transfer = spend.transfers.values.first
     else { return }
     if record.outputs.count == 1 { transfer.amount = 0 }
+    // An evacuation must stop a standby too, so only an operator's reconciliation explains it.
+    if castle.lease.isTakeover, record.outputs.count == 1, transfer != .marker { return }
     if let cold = settings.cold,
       try chain.script(of: transfer.address) == chain.script(of: cold.address)
     {

@@ -77,6 +77,13 @@ extension BitcoinConnector {
   private func claimSigned(_ withdrawals: [Withdrawal]) throws {
     for withdrawal in withdrawals
     where WithdrawalStep(withdrawal, journal.state.payments[withdrawal.id]) == .claim {
+      // A payment that has failed for good may be one that a lock must cancel again.
+      if let payment = journal.state.payments[withdrawal.id], payment.paidBy == nil,
+        !journal.state.openIDs.contains(payment.id),
+        try status(of: payment) != .waiting && !status(of: payment).isMined
+      {
+        continue
+      }
       try attempt(withdrawal.order) {
         guard try claim(withdrawal) else {
           throw CustodyError("it is signed, but cannot be claimed; switch withdrawals on")

@@ -12,7 +12,7 @@ struct EvacuateCommand: ParsableCommand {
     discussion: """
       The command works with or without a running connector, and without Castle. It succeeds once \
       the coins are on their way, or on Ethereum, mined. Until 'excustody resume', a running \
-      connector pays no withdrawal and sends each new coin to cold-address too.
+      connector pays no withdrawal and sends each new coin to cold-address too. Stop any standby first.
       """)
   @OptionGroup var options: ConfigOption
 

@@ -28,7 +28,7 @@ struct RunCommand: ParsableCommand {
     while true {
       lease = try serve(
         connector.take() ?? settings.makeConnector(withArchive: false), lease, monitor)
-      lease = try takeOver(settings.makeConnector(withArchive: true), lease)
+      lease = try takeOver(settings, lease)
     }
   }
 
@@ -50,9 +50,12 @@ struct RunCommand: ParsableCommand {
   }
 
   /// Reconciles once. If that fails, the next round asks for another attempt.
-  private func takeOver(_ connector: any ChainConnector, _ lease: Lease) throws -> Lease {
+  private func takeOver(_ settings: any ChainSettings, _ lease: Lease) throws -> Lease {
+    let connector = try settings.makeConnector(withArchive: true)
     connector.castle.lease = lease
+    connector.castle.lease.isTakeover = true
     do {
+      try connector.inheritStop(destination: settings.coldAddress ?? "")
       try connector.reconcile(Resolutions())
     } catch let error as CustodyError where error.kind != .journal {
       Log.warning("the takeover failed: \(error)")
@@ -62,7 +65,7 @@ struct RunCommand: ParsableCommand {
       sleep(UInt32(connector.castle.settings.leaseSeconds))
     }
     var next = connector.castle.lease
-    (next.isReconciling, next.grant) = (false, nil)
+    (next.isReconciling, next.isTakeover, next.grant) = (false, false, nil)
     return next
   }
 }

@@ -73,6 +73,7 @@ extension EthereumConnector {
         problem = "was signed by \(origin.sender) and moved nothing"
       }
     }
+    if startsForeignFence(entry) { problem = "has reconciled another copy of the exchange" }
     if let first = spent.first {
       problem = try
         "paid \(settings.asset(named: first.asset).text(first.amount)) from \(first.from) to \(first.to)"

@@ -33,7 +33,7 @@ extension EthereumConnector {
         _ = try newAddresses(Self.skippedAddresses)
         try recordRestore(exchange)
       }
-      memo = Array(SHA256.of(exchange.utf8).prefix(8))
+      memo = Self.memo(of: exchange)
       try repeating(until: fence)
     }
     try takeDismissals()
@@ -97,6 +97,20 @@ extension EthereumConnector {
     try readWork()
     try publish(mined: mined, upTo: end)
     return false
+  }
+
+  private static func memo(of exchange: String) -> [UInt8] {
+    Array(SHA256.of(exchange.utf8).prefix(8))
+  }
+
+  /// Returns whether the entry starts the fence of another cluster, which no fence of this one follows.
+  func startsForeignFence(_ entry: ChainEntry) -> Bool {
+    guard let other = entry.origin?.memo, !other.isEmpty, let nonce = hotNonce(entry),
+      let own = castle.exchange.map(Self.memo), other != own
+    else { return false }
+    return !state.entries.values.contains { one in
+      hotNonce(one).map { one.origin?.memo == ($0 > nonce ? own : other) && $0 != nonce } == true
+    }
   }
 
   private func findUnread(_ deposits: [Receipt]) {

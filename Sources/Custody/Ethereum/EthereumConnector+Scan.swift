@@ -30,6 +30,8 @@ extension EthereumConnector {
       guard HTTPClientRequest.now() - start < Self.scanSecondsMax else {
         throw CustodyError("reading block \(height) of \(target)", .paused(.chainSyncing))
       }
+      // An evacuation must not depend on Castle, and a lost lease is noticed at the next request.
+      if try !stop.isSet { try? castle.renewLease() }
       try add(endpoints.agreed(on: "block \(height)") { try reader.read(height, from: $0) })
     }
     gauges.height = state.position?.height

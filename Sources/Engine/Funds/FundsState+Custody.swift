@@ -130,6 +130,10 @@ extension FundsState {
     _ request: HoldLease, _ actor: Actor, _ stamp: Int64, _ shared: inout SharedState
   ) throws(Rejection) -> Reply {
     guard networks.chain(request.network) != nil else { throw .networkClosed }
+    // A lease lets its holder end a restore's hold, which for a bank needs an operator.
+    guard !networks.all.contains(where: { $0.name == request.network && $0.isBank }) else {
+      throw .networkForbidden
+    }
     guard Names.isPrintable(request.holder, 1...CommandCodec.Limit.address),
       HoldLease.secondsRange.contains(request.seconds)
     else { throw .invalidDefinition }

@@ -167,18 +167,19 @@ extension FundsState {
     let isLocked =
       shared.accounts.index(of: withdrawal.account).map { shared.accounts.isLocked($0) } ?? false
     withdrawal.state = .approved
-    if isLocked { cancelOrDefer(&withdrawal, shared) }
+    let isCancelled = isLocked || withdrawal.review == Self.deferredCancel
+    if isCancelled { cancelOrDefer(&withdrawal, shared) }
     withdrawal.connector = .nobody
-    if !isLocked, hasOpenReversal(withdrawal.account, shared) { withdrawal.returnToReview() }
+    if !isCancelled, hasOpenReversal(withdrawal.account, shared) { withdrawal.returnToReview() }
     // A return stays unpaid if its deposit lost its confirmations while the return was claimed.
     if let deposit = withdrawal.returnedDeposit.flatMap({ deposits[$0] }), !deposit.isConfirmed {
       withdrawal.state = .cancelled
     }
     change(index, withdrawal, stamp, &shared, &events)
-    if isLocked, withdrawal.state == .cancelled {
+    if isCancelled, withdrawal.state == .cancelled {
       recordCancellation(
         of: withdrawal, users.owner(of: withdrawal.account, shared),
-        cause: RecoveryCause.lock.rawValue, stamp, &shared, &events)
+        cause: isLocked ? RecoveryCause.lock.rawValue : "deferred", stamp, &shared, &events)
     }
     shared.reportBalances(&events)
     return statusReply(id, withdrawal.state == .cancelled ? .cancelled : nil, isRepeated: false)

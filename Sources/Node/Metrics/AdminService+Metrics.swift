@@ -31,7 +31,8 @@ extension AdminService {
         ("read_rounds", "Read index rounds since start.", "\(status.load.readRounds)"),
         ("queued_commands", "Commands queued on the leader.", "\(status.load.queuedCommands)"),
         (
-          "faults", "Faults that need an operator.", "\(status.faults.count - status.passingFaults)"
+          "faults", "Faults that need an operator.",
+          "\(status.faults.count - status.faultKinds.passing)"
         ),
         (
           "clock_offset_microseconds", "Offset of this node's clock from the quorum's.",

@@ -20,7 +20,7 @@ final class ClusterContact: Sendable {
   func update(_ status: ReplicaStatus, at now: Int64) {
     updatedAt.store(now, ordering: .relaxed)
     keptUpAt.store(now - status.lag.behindMajority, ordering: .relaxed)
-    superseded.store(status.copies.isSuperseded, ordering: .relaxed)
+    superseded.store(status.faultKinds.isSuperseded, ordering: .relaxed)
     if status.leader != nil { leaderKnownAt.store(now, ordering: .relaxed) }
   }
 

@@ -106,7 +106,8 @@ extension Coordinator {
   public mutating func refused(
     by peer: NodeID, _ reason: String, _ now: Moment, _ effects: inout Effects
   ) {
-    guard outsiders.contains(peer),
+    // The text is not authenticated, so it must not stop a cluster that has served.
+    guard origin.isUnused, outsiders.contains(peer),
       let name = reason.ranges(of: ", node \(peer) to cluster \(machine.marker.clusterID)").last
     else { return }
     let rest = reason[name.upperBound...]

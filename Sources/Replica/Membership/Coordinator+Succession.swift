@@ -53,19 +53,24 @@ extension Coordinator {
       return
     }
     origin.heardClaim = SuccessorClaim.find(in: handshake.boots)
-    let isMember = consensus.configuration?.incarnation(of: handshake.node) == handshake.incarnation
-    yieldToClaim(isChecked: isMember, now, &effects)
+    let isMember =
+      handshake.configuration?.lineage == lineage
+      && consensus.configuration?.incarnation(of: handshake.node) == handshake.incarnation
+    yieldToClaim(isChecked: isMember && machine.marker.genesisHash.isEmpty, now, &effects)
   }
 
   /// Whether this cluster has a successor. A node that has restarted without a stored state learns its exchange's id
   /// only from its log, and must not serve even until the next tick.
-  var isSuperseded: Bool {
-    origin.successor != nil || origin.heardClaim?.incarnation == machine.marker.randomID
+  var isSuperseded: Bool { origin.successor != nil || isClaimOwn }
+
+  /// Whether the claim that was heard last names this exchange.
+  private var isClaimOwn: Bool {
+    origin.heardClaim?.incarnation == machine.marker.randomID && !machine.marker.genesisHash.isEmpty
   }
 
   /// - Parameter isChecked: whether a member of this cluster has already compared the exchange's id.
   mutating func yieldToClaim(isChecked: Bool = false, _ now: Moment, _ effects: inout Effects) {
-    guard let claim = origin.heardClaim, isChecked || claim.incarnation == machine.marker.randomID
+    guard let claim = origin.heardClaim, isChecked || isClaimOwn
     else { return }
     origin.heardClaim = nil
     guard rollbacks.take(claim) else { return }

@@ -6,7 +6,7 @@ import Wire
 
 /// The first entry of a new cluster. Its row stays until the next mark replaces it.
 public struct RestoreMark: Hashable, Sendable {
-  /// A voter of the old cluster. A founding member has no address.
+  /// A voter of the old cluster. Without an address, it is contacted only if it is a configured peer.
   package struct Voter: Hashable, Sendable {
     package var id: UInt64
     package var address: String

@@ -36,11 +36,16 @@ struct RestoreChoices {
 
   /// Returns the payload of the new cluster's first entry, or `nil` for an older state that must stay readable by its
   /// own release.
-  func mark(lineage: UInt64, former: Configuration?, behaviour: UInt32, stamp: Int64) -> [UInt8]? {
+  func mark(
+    lineage: UInt64, former: Configuration?, withAddresses: Bool = true, behaviour: UInt32,
+    stamp: Int64
+  ) -> [UInt8]? {
     guard raisesBehaviour || behaviour >= Behaviour.recordedRestores else { return nil }
     let mark = RestoreMark(
       lineage: lineage, isClosed: isClosed, isSuccessor: isSuccessor,
-      formerVoters: (former?.voters ?? []).map { .init(id: $0.id.value, address: $0.address) })
+      formerVoters: (former?.voters ?? []).map {
+        .init(id: $0.id.value, address: withAddresses ? $0.address : "")
+      })
     return EntryPayload.encode(stamp: stamp, requests: [], systemEntries: [.restore(mark)])
   }
 

@@ -52,7 +52,7 @@ struct Restoration {
       let state = try StateStore.withReadOnly(path: path) { try StateSummary(of: $0) }
       // A rehearsal must not contact the running exchange.
       return choices.mark(
-        lineage: lineage, former: choices.isSuccessor ? state.marker.configuration : nil,
+        lineage: lineage, former: state.marker.configuration, withAddresses: choices.isSuccessor,
         behaviour: state.behaviourVersion, stamp: state.marker.stamp)
     }
   }

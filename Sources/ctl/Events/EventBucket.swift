@@ -13,7 +13,7 @@ final class EventBucket: EventSink {
   private let bucket: S3Bucket
   private let folder: String
   private(set) var last: String?
-  private(set) var isAtBreak = false
+  private(set) var storedBreak: PassedRestore?
   /// `restored-TIME-` after a break. The object `last` then has it as its first line.
   private var prefix = ""
   private var hasProbed = false
@@ -27,13 +27,13 @@ final class EventBucket: EventSink {
     bucket = try reporting(S3Bucket(name: name))
     self.folder = folder
     let position = try reporting(bucket.get("\(folder)/last")) ?? []
-    (last, isAtBreak) = (eventNumber(position), RestoreBreak.event(endingWith: position) != nil)
+    (last, storedBreak) = (eventNumber(position), RestoreBreak.restore(endingWith: position))
     let lines = position.split(separator: UInt8(ascii: "\n"))
     if lines.count == 2 { prefix = lastEvent(lines[0])?["prefix"]?.text ?? "" }
   }
 
   func append(_ lines: [UInt8]) throws(CtlFailure) {
-    let restored = RestoreBreak.event(endingWith: lines)?["time"]?.integer
+    let restored = RestoreBreak.restore(endingWith: lines)?.sequence.time
     let prefix = restored.map { "restored-\($0)-" } ?? prefix
     let name = "\(folder)/\(prefix)\(Self.objectName(after: restored == nil ? last : nil))"
     var stored = lines

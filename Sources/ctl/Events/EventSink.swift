@@ -10,8 +10,8 @@ import Support
 protocol EventSink: AnyObject {
   /// The sequence number of the last stored event, or `nil` if there is none.
   var last: String? { get }
-  /// Whether that event ends a `RestoreBreak`.
-  var isAtBreak: Bool { get }
+  /// That event, if it ends a `RestoreBreak`.
+  var storedBreak: PassedRestore? { get }
   /// Appends the lines that follow `last`, and returns once they are durable. If another run wrote
   /// first, its data is kept instead.
   func append(_ lines: [UInt8]) throws(CtlFailure)
@@ -40,7 +40,7 @@ final class EventFile: EventSink {
   private let descriptor: Int32
   private let path: String
   private(set) var last: String?
-  private(set) var isAtBreak = false
+  private(set) var storedBreak: PassedRestore?
 
   /// Opens or creates the file, and truncates an incomplete last line.
   init(path: String) throws(CtlFailure) {
@@ -59,7 +59,7 @@ final class EventFile: EventSink {
     }
     let completeBytes = (tail.lastIndex(of: UInt8(ascii: "\n")) ?? -1) + 1
     last = eventNumber(tail[..<completeBytes])
-    isAtBreak = RestoreBreak.event(endingWith: Array(tail[..<completeBytes])) != nil
+    storedBreak = RestoreBreak.restore(endingWith: Array(tail[..<completeBytes]))
     let mark = Array("{\"sequence\":".utf8)
     guard last != nil || completeBytes == 0 && start == 0,
       zip(tail[completeBytes...], mark).allSatisfy({ $0 == $1 })

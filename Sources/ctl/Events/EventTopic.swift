@@ -15,7 +15,7 @@ final class EventTopic: EventSink {
   private let partition: KafkaPartition
   private let name: String
   private(set) var last: String?
-  private(set) var isAtBreak = false
+  private(set) var storedBreak: PassedRestore?
   /// The offset after the newest known message, or `nil` if the topic is empty.
   private var end: Int64?
   /// Whether another run is writing.
@@ -68,7 +68,7 @@ final class EventTopic: EventSink {
     guard let number = eventNumber(newest) else {
       throw CtlFailure("topic \(name) contains messages that are not events; use a dedicated topic")
     }
-    (last, isAtBreak) = (number, RestoreBreak.event(endingWith: newest) != nil)
+    (last, storedBreak) = (number, RestoreBreak.restore(endingWith: newest))
   }
 
   func append(_ lines: [UInt8]) throws(CtlFailure) {

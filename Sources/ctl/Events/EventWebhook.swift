@@ -6,8 +6,10 @@
 
 import Admin
 import ArgumentParser
+import Disk
 import Glibc
 import Remote
+import Schema
 import Support
 import Wire
 
@@ -69,8 +71,9 @@ final class EventWebhook: EventSink {
   private let position: PositionFile
   private let retries: Bool
   private(set) var last: String?
-  /// The position stays before a break that the export may not pass.
-  let isAtBreak = false
+  private(set) var storedBreak: PassedRestore?
+  /// The file with the latest break at which the export has stopped.
+  private let breakPath: String
   private var keepsPosition = false
 
   /// - Parameter retries: whether a failed delivery is repeated until it succeeds.
@@ -89,6 +92,11 @@ final class EventWebhook: EventSink {
     (keys, types, self.retries) = (try Self.keys(in: secretFile), try options.types(), retries)
     position = try PositionFile(positionFile)
     last = try position.read()
+    breakPath = positionFile + ".break"
+    guard access(breakPath, F_OK) == 0 else { return }
+    let line = try nonBlankLines(of: breakPath, what: "break file").last ?? ""
+    let restore = RestoreBreak.restore(endingWith: Array(line.utf8))
+    if restore?.sequence == last.flatMap({ EventMark($0) }) { storedBreak = restore }
   }
 
   private static func keys(in path: String) throws(CtlFailure) -> [HMACKey] {
@@ -128,8 +136,13 @@ final class EventWebhook: EventSink {
   }
 
   func stop(with lines: [UInt8]) throws(CtlFailure) {
+    do { try LinuxDisk().replace(breakPath, with: lines) } catch {
+      throw CtlFailure(error.description)
+    }
+    // A valid position before the break's end would let the next run pass it.
     keepsPosition = true
     try append(lines)
+    try position.write(eventNumber(lines))
   }
 
   private func deliver(_ id: String) throws(CtlFailure) {

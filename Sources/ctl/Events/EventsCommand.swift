@@ -132,7 +132,10 @@ struct EventsCommand: ParsableCommand {
     private func export(_ client: AdminClient) throws(CtlFailure) {
       let sink = try openSink()
       let passed = try continueAfterRestore.map(PassedRestores.init)
-      if sink.isAtBreak, passed == nil { throw Self.stopped("a restore has lost exported events") }
+      if let restore = sink.storedBreak {
+        guard let passed else { throw Self.stopped("a restore has lost exported events") }
+        try passed.add([restore])
+      }
       var pages = EventPages(client: client, start: "")
       while true {
         pages.last = sink.last

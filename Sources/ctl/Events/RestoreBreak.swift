@@ -38,9 +38,10 @@ struct RestoreBreak {
     throw CtlFailure("no event reports the restore that has lost event \(lost)", isTransient: true)
   }
 
-  /// Returns the event if the last of these lines ends a break.
-  static func event(endingWith lines: [UInt8]) -> JSONValue? {
-    lastEvent(lines).flatMap { $0["lostSequence"] == nil ? nil : $0 }
+  /// Returns the restore if the last of these lines ends a break.
+  static func restore(endingWith lines: [UInt8]) -> PassedRestore? {
+    guard let event = lastEvent(lines), event["lostSequence"] != nil else { return nil }
+    return PassedRestore(event["sequence"]?.text, event["lastValidSequence"]?.text)
   }
 }
 
@@ -93,7 +94,10 @@ final class PassedRestores {
 
   /// Adds the restores in a page. Call it before the page is stored.
   func add(in lines: [UInt8]) throws(CtlFailure) {
-    let new = lines.split(separator: UInt8(ascii: "\n")).compactMap(PassedRestore.init)
+    try add(lines.split(separator: UInt8(ascii: "\n")).compactMap(PassedRestore.init))
+  }
+
+  func add(_ new: [PassedRestore]) throws(CtlFailure) {
     if !new.allSatisfy(all.contains) { try write(all + new.filter { !all.contains($0) }) }
   }
 

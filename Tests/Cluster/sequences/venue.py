@@ -9,6 +9,7 @@ from castle import free_ports, until
 from fix import FIXCluster
 from mail_server import Mailbox
 from providers import Scripted, flags
+from test_recover import begin_anew
 from test_screening import Endpoint
 
 from . import tables
@@ -70,6 +71,15 @@ class Venue(FIXCluster):
         for node in others:
             self.kill(node)
         self.serve(first, *others)
+
+    def force(self):
+        """Makes the first node a new cluster, which is closed to customers."""
+        self.wait_level()
+        for node in self.alive():
+            self.kill(node)
+        code, _, error = begin_anew(self, "--closed")
+        assert code == 0, error
+        self.serve(0, **{"--peers": f"1=127.0.0.1:{self.peer_ports[0]}"})
 
 
 @contextlib.contextmanager

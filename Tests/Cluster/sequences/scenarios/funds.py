@@ -85,6 +85,8 @@ def shared_address(s):
     staff("GET custody/findings")
     staff("POST custody/findings/dismiss", **finding, note=s.note())
     n.connector("POST custody/findings/remove", **finding)
+    n.connector("POST custody/lease", network=n.name, holder=s.name(128), process=INT64, seconds=3600, starting=True,
+                reconciling=True, caughtUp=True)
 
 
 def withdrawals(s):

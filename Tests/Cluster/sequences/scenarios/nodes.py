@@ -76,3 +76,16 @@ def membership(s):
     for node in (3, 4):
         venue.kill(node)
         venue.processes[node] = None
+
+
+def restore(s):
+    """Confirms the steps after a forced recovery, which releases the funds of all other scenarios."""
+    admin = Admin(s)
+    for step in admin("GET restore")["steps"]:
+        network = {"network": step["network"]} if step["network"] else {}
+        if network:
+            admin("POST restore/confirm", step="deposits", **network)
+        if step["step"] == "open":
+            admin("POST restore/open", note=s.note())
+        else:
+            admin("POST restore/confirm", step=step["step"], **network, note=s.note())
