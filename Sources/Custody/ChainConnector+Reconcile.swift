@@ -15,6 +15,18 @@ struct Resolutions {
 }
 
 extension ChainConnector {
+  /// Takes the lease of the cluster that `connect` finds, given a preferred `exchangeId`. Returns that cluster's id.
+  func beginReconciling(_ connect: (String?) throws -> String) throws -> String {
+    let required = castle.lease.isTakeover ? journal.state.exchange : nil
+    let exchange = try connect(required)
+    // Only an operator may reconcile a restored cluster.
+    guard exchange == required ?? exchange else {
+      throw CustodyError("Castle was restored meanwhile")
+    }
+    try castle.holdLeaseToReconcile()
+    return exchange
+  }
+
   /// Dismisses the named findings, and returns the names that matched none. The others must not also dismiss a finding
   /// that appears only now, and that the operator has not seen.
   func accept(_ resolutions: Resolutions) throws -> Resolutions {

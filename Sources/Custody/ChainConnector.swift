@@ -40,6 +40,7 @@ extension ChainConnector {
   /// Continues the emergency stop of the connector that has served the network last.
   func inheritStop(destination: String) throws {
     let stopped = Finding.id(.failure, "stopped")
+    _ = try castle.connect(preferring: journal.state.exchange)
     guard try !stop.isSet, try castle.findings().contains(where: { $0.id == stopped }) else {
       return
     }

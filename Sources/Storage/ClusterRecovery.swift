@@ -200,13 +200,11 @@ public struct ClusterRecovery {
       mark: mark(incarnation), options: options)
   }
 
-  /// Calls `body` for each kept entry that the state store has not applied.
-  public func scanUnapplied(_ body: (Entry) -> Void) throws(StorageError) {
+  /// Calls `body` for each kept entry after `start` that the log still has, until it returns false.
+  public func scanKept(after start: EntryID, _ body: (Entry) -> Bool) throws(StorageError) {
     guard source.continuesState else { return }
-    try source.log.scan(after: max(source.applied, source.log.base).index) {
-      guard $0.index <= keptUpTo.index else { return false }
-      body($0)
-      return true
+    try source.log.scan(after: max(start, source.log.base).index) {
+      $0.index <= keptUpTo.index && body($0)
     }
   }
 

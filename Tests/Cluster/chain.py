@@ -44,7 +44,8 @@ class Tap(http.server.ThreadingHTTPServer):
 class TapHandler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        name = self.path.removeprefix("/admin/v1/") if "/admin/" in self.path else json.loads(body)["method"]
+        route = self.path.partition("?")[0]
+        name = route.removeprefix("/admin/v1/") if "/admin/" in route else json.loads(body)["method"]
         name = name if self.command == "POST" else None
         if self.server.connector.spring("before", name):
             return

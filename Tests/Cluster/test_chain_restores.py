@@ -382,6 +382,7 @@ def test_a_level_does_not_credit_a_deposit_that_was_returned_before_a_restore(cu
     custody.post("networks", asset=ASSET, network=ASSET, creditMax="4")
     assert f"exctl deposit return {ids[returned]}" in "".join(findings(custody).values())
     custody.post("deposits/hold", id=ids[returned])
+    assert findings(custody)
     custody.post("deposits/return", id=ids[returned], address=sender)
     reconciled(custody)
     custody.wait_deposit(kept, reason="creditMax")

@@ -31,11 +31,12 @@ def pages(cluster, node):
     return cluster.metrics(node)["castle_faults"] > 0 and code == FAILED
 
 
-def test_a_returning_majority_stops_for_good_when_it_meets_its_successor():
+@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=["with a stored state", "with only a log"])
+def test_a_returning_majority_stops_for_good_when_it_meets_its_successor(how):
     with Cluster() as cluster:
         anna = cluster.customer("anna", **FUNDS)
         cluster.wait_level()
-        cluster.kill(0, signal.SIGTERM)
+        cluster.kill(0, how)
         lost = place(anna, 3, node=cluster.leader())
         for node in (1, 2):
             cluster.kill(node)
@@ -215,10 +216,6 @@ def test_a_restored_cluster_that_has_grown_still_yields_to_the_original():
         ok(venue, "backup", "once", "--to", str(venue.folder / "backup"))
         old = venue.lose()
         venue.restore(venue.folder / "backup")
-        venue.former = {}
-        for node in (1, 2):
-            venue.kill(node)
-            venue.serve(node)
         with old.returning([]):
             until(30, "two exchanges serve", lambda: all(
                 "will not serve" in venue.told(node)["reason"] for node in range(3)))

@@ -89,9 +89,10 @@ class Venue(Cluster):
 
 
 def left_behind(connector, name):
-    """Returns a copy of a stopped connector and its journal, as they stay on a lost machine."""
+    """Moves a stopped connector to another machine, and returns the one that stays on the lost machine."""
     old = copy.copy(connector)
-    old.folder = shutil.copytree(connector.folder, connector.folder.with_name(f"{connector.folder_name}-{name}"))
-    old.config, old.journal, old.port = old.folder / "custody.conf", old.folder / "journal", free_ports(1)[0]
+    old.port = free_ports(1)[0]
     old.settings = {**connector.settings, "metrics_listen": f"127.0.0.1:{old.port}"}
+    folder = shutil.copytree(old.folder, old.folder.with_name(f"{old.folder_name}-after-{name}"))
+    connector.folder, connector.config, connector.journal = folder, folder / "custody.conf", folder / "journal"
     return old

@@ -6,6 +6,7 @@ import { findMarket, needTickers, show, start } from './market/feed.js';
 import { store } from './market/state.js';
 import { followVenue } from './market/venue.js';
 import { reloader } from './net/cluster.js';
+import { Refused, onAnswer } from './net/request.js';
 import { t } from './text/text.js';
 import { chart } from './views/chart.js';
 import { footer, header } from './views/header.js';
@@ -159,6 +160,13 @@ store.on(['link'], () => {
   );
 });
 
+const closed = el('div', { class: 'lost', role: 'alert' });
+onAnswer((answer) => {
+  if (answer.status !== 503 || new Refused(answer).key !== 'error.maintenance') return closed.remove();
+  closed.textContent = t('error.maintenance');
+  if (!closed.isConnected) lost.before(closed);
+});
+
 /** @param {'BUY' | 'SELL'} way */
 function offer(way) {
   form.turn(way);
@@ -187,16 +195,13 @@ addEventListener('keydown', (event) => {
 });
 
 async function begin() {
-  const closed = el('div', { class: 'lost', role: 'alert' }, t('error.maintenance'));
   await reloader(() =>
     start(sought).catch((error) => {
       state.link = 'lost';
       store.mark('link');
-      if (error.key === 'error.maintenance') lost.before(closed);
       throw error;
     }),
   )();
-  closed.remove();
   followAddress();
   const { isPerson } = state.choices;
   await reloader(comeBack)();

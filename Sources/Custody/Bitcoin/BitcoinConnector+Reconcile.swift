@@ -7,8 +7,7 @@
 extension BitcoinConnector {
   func reconcile(_ resolutions: Resolutions) throws {
     try checkChain()
-    let exchange = try connectToCastle(preferring: nil)
-    try castle.holdLeaseToReconcile()
+    let exchange = try beginReconciling(connectToCastle)
     try rebuildAddresses()
     if journal.state.exchange != exchange { try distrustBackup(of: exchange, resolutions) }
     try takeDismissals()

@@ -18,8 +18,7 @@ extension EthereumConnector {
         "--since-block does not apply to Ethereum, whose history is in the journal; omit it")
     }
     try checkChain()
-    let exchange = try connectToCastle(preferring: nil)
-    try castle.holdLeaseToReconcile()
+    let exchange = try beginReconciling(connectToCastle)
     try journal.compact(closedBefore: 0)
     let deposits = try readCastle(hasAllEntries: true)
     try repeating { true }

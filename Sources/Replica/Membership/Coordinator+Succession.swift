@@ -41,8 +41,8 @@ extension Coordinator {
 
   /// Adds a successor's own claim to its handshake.
   mutating func stateClaim(_ effects: inout Effects) {
-    guard isSuccessor,
-      rollbacks.take(SuccessorClaim.boot(exchange: machine.marker.randomID, lineage: lineage))
+    guard isSuccessor, let mark = restoreMark,
+      rollbacks.take(SuccessorClaim.boot(exchange: mark.formerID, lineage: lineage))
     else { return }
     effects.boots = rollbacks.heard
   }

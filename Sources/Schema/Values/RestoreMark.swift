@@ -21,6 +21,8 @@ public struct RestoreMark: Hashable, Sendable {
   /// Whether the nodes of older copies must stop for good.
   package var isSuccessor: Bool
   package var formerVoters: [Voter]
+  /// The old cluster's random id. A forced cluster that replays its genesis derives another one.
+  package var formerID: UInt64 = 0
 
   package init(lineage: UInt64, isClosed: Bool, isSuccessor: Bool, formerVoters: [Voter]) {
     (self.lineage, self.isClosed, self.isSuccessor) = (lineage, isClosed, isSuccessor)
@@ -37,9 +39,11 @@ public struct RestoreMark: Hashable, Sendable {
 
 extension RestoreMark: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(
+    var mark = try Self(
       lineage: c.field(v?.lineage), isClosed: c.field(v?.isClosed),
       isSuccessor: c.field(v?.isSuccessor), formerVoters: c.list(v?.formerVoters, countMax: 16))
+    mark.formerID = try c.field(v?.formerID)
+    return mark
   }
 }
 

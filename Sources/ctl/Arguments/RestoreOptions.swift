@@ -36,17 +36,15 @@ struct RestoreChoices {
 
   /// Returns the payload of the new cluster's first entry, or `nil` for an older state that must stay readable by its
   /// own release.
-  func mark(
-    lineage: UInt64, former: Configuration?, withAddresses: Bool = true, behaviour: UInt32,
-    stamp: Int64
-  ) -> [UInt8]? {
-    guard raisesBehaviour || behaviour >= Behaviour.recordedRestores else { return nil }
-    let mark = RestoreMark(
+  func mark(lineage: UInt64, after old: KeptState, withAddresses: Bool = true) -> [UInt8]? {
+    guard raisesBehaviour || old.behaviour >= Behaviour.recordedRestores else { return nil }
+    var mark = RestoreMark(
       lineage: lineage, isClosed: isClosed, isSuccessor: isSuccessor,
-      formerVoters: (former?.voters ?? []).map {
+      formerVoters: (old.configuration?.voters ?? []).map {
         .init(id: $0.id.value, address: withAddresses ? $0.address : "")
       })
-    return EntryPayload.encode(stamp: stamp, requests: [], systemEntries: [.restore(mark)])
+    mark.formerID = old.randomID
+    return EntryPayload.encode(stamp: old.stamp, requests: [], systemEntries: [.restore(mark)])
   }
 
   /// Describes what the new cluster does with funds and customers.

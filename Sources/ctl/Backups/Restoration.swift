@@ -8,7 +8,6 @@
 
 import Disk
 import Raft
-import Replica
 import Schema
 import Storage
 import Support
@@ -49,11 +48,9 @@ struct Restoration {
   /// Returns the function that builds the first entry from the restored state and the new lineage.
   private static func mark(_ choices: RestoreChoices) -> (String, UInt64) throws -> [UInt8]? {
     { path, lineage in
-      let state = try StateStore.withReadOnly(path: path) { try StateSummary(of: $0) }
       // A rehearsal must not contact the running exchange.
-      return choices.mark(
-        lineage: lineage, former: state.marker.configuration, withAddresses: choices.isSuccessor,
-        behaviour: state.behaviourVersion, stamp: state.marker.stamp)
+      choices.mark(
+        lineage: lineage, after: try KeptState(path: path), withAddresses: choices.isSuccessor)
     }
   }
 

@@ -8,7 +8,6 @@ import Disk
 import Glibc
 import Raft
 import Replica
-import Schema
 import Storage
 import Support
 
@@ -79,9 +78,9 @@ struct RecoverCommand: ParsableCommand {
     private func recover(_ recovery: ClusterRecovery) throws {
       let directory = recovery.source.directory
       let discarded = try listDiscarded(recovery)
-      let (choices, (stamp, behaviour)) = (options.choices, try Self.keptState(recovery))
-      printPreamble(Self.plan(recovery, stamp: stamp, discarded: discarded) + "\n")
-      printPreamble(choices.advice(behaviour: behaviour) + "\n")
+      let (choices, kept) = (options.choices, try KeptState(recovery))
+      printPreamble(Self.plan(recovery, stamp: kept.stamp, discarded: discarded) + "\n")
+      printPreamble(choices.advice(behaviour: kept.behaviour) + "\n")
       // A restart would apply the discarded entries again, so a quorum is no alternative.
       guard despiteQuorum || discarded != nil || !recovery.isQuorum else {
         throw StorageError(
@@ -96,14 +95,13 @@ struct RecoverCommand: ParsableCommand {
         throw StorageError(directory.path, "not confirmed, so nothing was changed")
       }
       try recovery.begin(incarnation: RestoreChoices.drawLineage()) {
-        choices.mark(
-          lineage: $0, former: recovery.configuration, behaviour: behaviour, stamp: stamp)
+        choices.mark(lineage: $0, after: kept)
       }
       let copy = discarded == nil ? nil : recovery.discardedPath
       let response = JSONValue.object([
         .init("node", .number("\(directory.node)")),
         .init("index", .number("\(recovery.keptUpTo.index)")),
-        .init("time", .number("\(stamp)")),
+        .init("time", .number("\(kept.stamp)")),
         .init("term", .number("\(recovery.newTerm)")),
         .init("discarded", copy.map { .string($0) } ?? .null),
       ])
@@ -118,29 +116,6 @@ struct RecoverCommand: ParsableCommand {
         --peers are running. Its old log is kept in \(directory.logPath).\(advice ?? "")
         """
       }
-    }
-
-    /// Returns the timestamp and the behaviour version at the last kept entry.
-    private static func keptState(_ recovery: ClusterRecovery) throws -> (Int64, UInt32) {
-      var (stamp, behaviour) = (0 as Int64, Behaviour.first)
-      if recovery.source.applied != .zero {
-        let state = try StateStore.withReadOnly(path: recovery.source.directory.statePath) {
-          try StateSummary(of: $0)
-        }
-        (stamp, behaviour) = (state.marker.stamp, state.behaviourVersion)
-      }
-      try recovery.scanUnapplied { entry in
-        guard entry.kind == .command, let payload = try? EntryPayload(decoding: entry.payload)
-        else { return }
-        stamp = payload.stamp
-        if payload.restoreMark != nil { behaviour = max(behaviour, Behaviour.recordedRestores) }
-        for request in payload.requests {
-          if case .setBehaviour(let set) = request.command {
-            behaviour = max(behaviour, set.version)
-          }
-        }
-      }
-      return (stamp, behaviour)
     }
 
     /// Prints the entries that would be discarded. Returns their summary, or `nil` if there are none.

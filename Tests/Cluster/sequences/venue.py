@@ -77,6 +77,7 @@ class Venue(FIXCluster):
         self.wait_level()
         for node in self.alive():
             self.kill(node)
+            self.processes[node] = None
         code, _, error = begin_anew(self, "--closed")
         assert code == 0, error
         self.serve(0, **{"--peers": f"1=127.0.0.1:{self.peer_ports[0]}"})

@@ -1,0 +1,61 @@
+// KeptState: what the mark of a restore or forced recovery needs to know about the old cluster.
+
+import Raft
+import Replica
+import Schema
+import Storage
+
+/// The old cluster at its last kept entry.
+struct KeptState {
+  var stamp: Int64 = 0
+  var behaviour = Behaviour.first
+  var randomID: UInt64 = 0
+  var configuration: Configuration?
+  private var hasGenesis = false
+
+  /// Reads a state store.
+  init(path: String) throws {
+    let state = try StateStore.withReadOnly(path: path) { try StateSummary(of: $0) }
+    (stamp, behaviour) = (state.marker.stamp, state.behaviourVersion)
+    (randomID, configuration) = (state.marker.randomID, state.marker.configuration)
+    hasGenesis = !state.marker.genesisHash.isEmpty
+  }
+
+  /// Reads the chosen directory's state store, and the kept entries that follow it.
+  init(_ recovery: ClusterRecovery) throws {
+    if recovery.source.applied != .zero {
+      try self.init(path: recovery.source.directory.statePath)
+    } else {
+      self.init()
+    }
+    configuration = recovery.configuration
+    if !hasGenesis { randomID = try Self.foundingID(recovery) }
+    try recovery.scanKept(after: recovery.source.applied) { entry in
+      guard entry.kind == .command, let payload = try? EntryPayload(decoding: entry.payload) else {
+        return true
+      }
+      stamp = payload.stamp
+      if payload.restoreMark != nil { behaviour = max(behaviour, Behaviour.recordedRestores) }
+      for request in payload.requests {
+        if case .setBehaviour(let set) = request.command { behaviour = max(behaviour, set.version) }
+      }
+      return true
+    }
+  }
+
+  private init() {}
+
+  /// Applies the log up to its genesis.
+  private static func foundingID(_ recovery: ClusterRecovery) throws -> UInt64 {
+    var machine = StateMachine()
+    try recovery.scanKept(after: .zero) { entry in
+      var events = EventBatch()
+      var outcomes = AppliedOutcomes()
+      guard entry.index == machine.marker.applied.index.next, !machine.endsBatch,
+        (try? machine.apply(entry, &events, &outcomes)) != nil
+      else { return false }
+      return machine.marker.genesisHash.isEmpty
+    }
+    return machine.marker.randomID
+  }
+}
