@@ -162,9 +162,11 @@ def hand_over(custody, standby, withdraw):
             withdraw()
         first.process.send_signal(signal.SIGCONT)
         until(30, first.log, lambda: first.metrics().get('paused{reason="standby"}'))
+        first.kill()
         custody.check()
         # The first one takes the network back.
         standby.kill()
+        first.start()
         custody.connector = first
         withdraw()
         custody.check()
@@ -183,8 +185,8 @@ def test_a_standby_takes_over_from_a_frozen_connector():
 @full_only
 def test_a_standby_takes_over_on_ethereum():
     with Cluster(nodes=1) as cluster, Ethereum(cluster, lease_seconds=3) as custody:
-        standby = start_standby(custody, EthereumConnector, "ETH", "USDT")
         anna = custody.fund("anna")
+        standby = start_standby(custody, EthereumConnector, "ETH", "USDT")
         hand_over(custody, standby, lambda: custody.in_pool(custody.withdraw(anna, 1)))
 
 

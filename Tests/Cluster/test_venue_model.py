@@ -247,7 +247,8 @@ class Model:
     def check_people(self):
         for person in self.people.values():
             found, verdicts = person.exists(), self.provider.verdicts(person)
-            assert (found["level"] >= 2, found["state"] == "locked") == ("approved" in verdicts, "fraud" in verdicts)
+            assert (found["level"] >= 2) == ("approved" in verdicts), person.name
+            assert found["state"] in ("invited", "locked" if "fraud" in verdicts else "active"), person.name
             if found["state"] == "active":
                 assert Browser(self.venue).login(person.login, person.password)["account"] == person.account()
         for name in self.admins:

@@ -39,9 +39,9 @@ def repeat_access(model):
         if "approved" in verdicts:
             model.venue.post(f"people/{person.login}/level", level=2)
         if "fraud" in verdicts:
-            if person.exists()["state"] == "invited":
-                person.use(*person.links[-1])
-            model.venue.post(f"people/{person.login}/lock")
+            # A new link, which the operator keeps, revokes an invitation.
+            action = "link" if person.exists()["state"] == "invited" else "lock"
+            model.venue.post(f"people/{person.login}/{action}")
 
 
 def reconcile(model, network):

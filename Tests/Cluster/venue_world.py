@@ -115,16 +115,16 @@ class Bank:
         """Books each line that Castle lacks, and records each paid withdrawal."""
         known = self.withdrawals()
         for line in self.statement:
-            state = known.get(line.note, {}).get("state")
+            found = known.get(line.note) or known.get(line.id)
             if line.amount > 0:
                 self.book(line)
-            elif state is None:
-                self.venue.post(
-                    "withdrawals", account=line.person.name, asset="EUR", amount=str(-line.amount), id=line.id)
-            elif state != "confirmed":
-                if state == "requested":
-                    self.venue.post("withdrawals/approve", id=line.note)
-                self.confirm(line)
+            elif not found:
+                self.request(line.person, -line.amount, line.id)
+                self.confirm(line._replace(note=line.id))
+            elif found["state"] != "confirmed":
+                if found["state"] == "requested":
+                    self.venue.post("withdrawals/approve", id=found["id"])
+                self.confirm(line._replace(note=found["id"]))
 
     def balance(self, person):
         return sum(line.amount for line in self.statement if line.person is person)

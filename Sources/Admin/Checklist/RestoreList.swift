@@ -43,7 +43,9 @@ extension Catalog {
       items.append(
         RestoreItem(
           step: .open, problem: "The exchange is closed to customers.",
-          remedy: "Once the other steps are done, run `exctl restore open`."))
+          remedy:
+            "Once `access` is confirmed, run `exctl restore open`. Other open steps keep their holds."
+        ))
     }
     return items
   }

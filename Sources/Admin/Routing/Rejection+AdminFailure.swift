@@ -102,7 +102,8 @@ extension Rejection {
     case .restoreUnconfirmed:
       AdminFailure(
         409,
-        "after a restore, no withdrawal is paid or refunded until its network is compared; see 'exctl restore status'",
+        "after a restore, no withdrawal is paid or refunded until its network is compared; record a paid one with its "
+          + "transaction id, and see 'exctl restore status'",
         code: "restored")
     case .exchangeClosed:
       AdminFailure(409, "the exchange is closed to customers; see 'exctl restore status'")

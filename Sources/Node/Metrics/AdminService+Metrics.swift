@@ -10,6 +10,7 @@ import Synchronization
 extension AdminService {
   func metricsText() -> [UInt8] {
     let status = replicaStatus(with: problems)
+    let faults = status.faults.count - status.faultKinds.passing
     let connections = loops.reduce(0) { $0 + $1.openConnections }
     let waiting = loops.reduce(0) { $0 + $1.pendingRequests }
     let subscriptions = loops[0].streams.feed.count
@@ -30,10 +31,7 @@ extension AdminService {
         ("pending_reads", "Reads pending on this node.", "\(status.load.pendingReads)"),
         ("read_rounds", "Read index rounds since start.", "\(status.load.readRounds)"),
         ("queued_commands", "Commands queued on the leader.", "\(status.load.queuedCommands)"),
-        (
-          "faults", "Faults that need an operator.",
-          "\(status.faults.count - status.faultKinds.passing)"
-        ),
+        ("faults", "Faults that need an operator.", "\(faults)"),
         (
           "clock_offset_microseconds", "Offset of this node's clock from the quorum's.",
           "\(status.clock.offset ?? 0)"

@@ -62,5 +62,7 @@ struct RestoreChoices {
         ? "Customers are kept out, and funds are held"
         : "Trading resumes at once, but funds are held")
       + " until you finish the steps that 'exctl restore status' lists."
+      + (isSuccessor
+        ? " Keep the old nodes in each new node's --peers, so that it can stop them." : "")
   }
 }

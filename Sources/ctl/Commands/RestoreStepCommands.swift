@@ -21,8 +21,8 @@ struct RestoreStepsCommand: ParsableCommand {
       try cluster.show(.get("restore")) { response in
         guard response["restored"] == .bool(true) else { return "No restore is recorded." }
         let time = CivilTime.text(response["lastTime"]?.integer ?? 0)
-        let steps = zip(1..., response["steps"]?.elements ?? []).map { number, step in
-          "\(number). \(step.cell("problem"))\n   \(step.cell("remedy"))"
+        let steps = (response["steps"]?.elements ?? []).map {
+          "* \($0.cell("problem"))\n  \($0.cell("remedy"))"
         }
         let head = "The last kept entry is \(response.cell("lastIndex")), from \(time) UTC."
         return ([head] + (steps.isEmpty ? ["All steps are done."] : steps)).joined(separator: "\n")
@@ -51,7 +51,8 @@ struct RestoreStepsCommand: ParsableCommand {
           w.field("step", step)
           if let network { w.field("network", network) }
           if let note { w.field("note", note) }
-        })
+        }
+      ) { _ in "The step is confirmed. 'exctl restore status' lists the others." }
     }
   }
 

@@ -161,7 +161,7 @@ struct EventsCommand: ParsableCommand {
         let found = try RestoreBreak(after: lost, pages.client)
         guard let passed else {
           try sink.stop(with: found.lines)
-          throw Self.stopped(error.description)
+          throw Self.stopped("event \(lost) has been replaced by a restore")
         }
         try passed.check(found.restore, pages.client)
         printError(
@@ -172,7 +172,8 @@ struct EventsCommand: ParsableCommand {
 
     private static func stopped(_ problem: String) -> CtlFailure {
       CtlFailure(
-        "\(problem); if the consumer undoes lost events, pass --continue-after-restore FILE")
+        "\(problem); if the consumer undoes lost events, pass --continue-after-restore with a file for its notes"
+      )
     }
 
     private func openSink() throws(CtlFailure) -> any EventSink {
