@@ -88,7 +88,7 @@ def amend(customer, order, node=0):
     ("core", {}), ("publisher", {"FLUSH_KIB": "1", "SEGMENT_KIB": "16", "KEPT_KIB": "16", "HASH_INTERVAL": "16"})])
 def test_the_manual_recovers_from_an_entry_that_crashes_every_node(prefix, tmp_path, thread, drills):
     programs = patched(prefix, tmp_path, FUNCTIONS[thread])
-    script = commands(tmp_path, ("tutorial", "crashes")).replace(str(BUILD), str(programs))
+    script = commands(tmp_path, ("tutorial", "crashes", "after-restore")).replace(str(BUILD), str(programs))
     tutorial, procedure = re.split(r"(?m)^(?=symbols=)", script)
     first_port = int(re.search(r"--client-listen 127.0.0.1:\$\(\((\d+)", script)[1])
     nodes = types.SimpleNamespace(client_ports=range(first_port + 1, first_port + 6), tls=None)

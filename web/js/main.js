@@ -162,8 +162,9 @@ store.on(['link'], () => {
 
 const closed = el('div', { class: 'lost', role: 'alert' });
 onAnswer((answer) => {
-  if (answer.status !== 503 || new Refused(answer).key !== 'error.maintenance') return closed.remove();
-  closed.textContent = t('error.maintenance');
+  // The whole key would add all errors to the messages of the first load.
+  if (answer.status !== 503 || !new Refused(answer).key.endsWith('maintenance')) return closed.remove();
+  closed.textContent = t('connection.closed');
   if (!closed.isConnected) lost.before(closed);
 });
 
