@@ -110,6 +110,7 @@ def connect(cluster, ask, ada):
     for name in "ab":
         ask("POST custody/findings", network="BTC", id=name, text="an unknown payment", dismissible=True)
     ask("POST custody/findings/remove", network="BTC", id="a")
+    ask("POST custody/lease", network="BTC", holder="host", process=1, seconds=2)
 
 
 def trade(cluster, ada):

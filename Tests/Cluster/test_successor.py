@@ -14,7 +14,7 @@ from ethereum import Ethereum, EthereumConnector
 from test_exctl import DONE, FAILED, exctl, ok
 from test_markets import rejection
 from test_recover import FUNDS, begin_anew, offline, place
-from venue import Venue, left_behind
+from venue_cluster import Venue, left_behind
 
 
 def urls(cluster, *nodes):

@@ -33,7 +33,7 @@ from test_restore_events import OPTION, books
 from test_restore_ids import trade
 from test_successor import wait_stopped
 from test_webhooks import Receiver
-from venue import Venue, left_behind
+from venue_cluster import Venue, left_behind
 from venue_operator import finish_restore
 from venue_world import Bank, Person, Provider
 

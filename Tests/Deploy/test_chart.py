@@ -37,8 +37,7 @@ EVERYTHING = {
     "mail": {"url": "smtps://mail", "from": "a@castle.example", "user": "u", "existingSecret": "m", "caSecret": "ca"},
     "oidc": {"issuer": "https://id.example", "clientId": "c", "existingSecret": "o", "caSecret": "ca"},
     "backup": {"enabled": True, **STORE}, "archive": STORE, "readers": {"enabled": True},
-    "restore": {"enabled": True, "toIndex": 12_345_678, "exchange": "0a", "erasedUsers": [7, 10_000_000],
-                "closed": True, "successor": True},
+    "restore": {"enabled": True, "toIndex": 12_345_678, "exchange": "0a", "erasedUsers": [7, 10_000_000]},
     "reserves": {"enabled": True, "schedule": "0 3 * * *", "args": ["--wallet-address", "BTC=x"]},
     "connectors": {"ltc": {"existingSecret": "ltc", "settings": CONNECTOR}},
     "webhooks": {"books": {"url": "https://b.example", "existingSecret": "b", "caSecret": "ca", "types": ["trade"]}},
@@ -185,7 +184,7 @@ def test_numbers_and_text_reach_the_programs_unchanged() -> None:
     variables = environment(render({"settings": settings}))
     assert [variables["EXNODE_" + name.upper().replace("-", "_")] for name in settings] == [
         "20000000", "0.00001", "0", "false", "$$(A)"]
-    found = render(EVERYTHING)
+    found = render(EVERYTHING, "--set", "restore.closed=true,restore.successor=true")
     restore, = (pod for name, pod in pods(found).items() if name.startswith("castle-restore-"))
     assert restore["containers"][0]["args"] == [
         "$(BACKUP_TO)", "--to-index=12345678", "--exchange=0a", "--closed", "--successor",

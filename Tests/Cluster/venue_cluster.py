@@ -1,4 +1,4 @@
-"""venue: three nodes that can be lost and recovered, and whose old copy can return.
+"""venue_cluster: three nodes that can be lost and recovered, and whose old copy can return.
 
 Not here: the outside world (venue_world), the operator's steps (venue_operator).
 """
