@@ -124,13 +124,14 @@ class Release:
     def has(self, feature):
         return self.name in FEATURES[feature]
 
-    def start(self, *nodes, seconds_later=HOUR, **settings):
+    def start(self, *nodes, seconds_later=HOUR, is_closed=False, **settings):
         """Starts these nodes, or all stored ones. Their clocks show `seconds_later` after the recording on any date."""
         self.serve_bucket()
         if "ended" in self.expected:
             self.cluster.set_time(self.expected["ended"] // 1000 + seconds_later)
         self.cluster.start(*nodes or self.nodes, **settings)
-        self.cluster.wait()
+        # A closed exchange does not tell the time.
+        self.cluster.wait_ready() if is_closed else self.cluster.wait()
 
     def serve_bucket(self):
         """Starts an object store with the archived history, if the data has any."""
@@ -147,7 +148,7 @@ class Release:
         output = self.cluster.run("snapshot", "restore", source, "--data-dir", "node9", "--id", "9", *options)
         shutil.copy(self.folder / "node1.conf", self.folder / "node9.conf")
         self.cluster.join(9)
-        self.start(9, id="9", data_dir="node9")
+        self.start(9, is_closed="--closed" in options, id="9", data_dir="node9")
         assert [member["id"] for member in self.cluster.ctl("member", "list")] == [9]
         return output
 

@@ -167,9 +167,6 @@ def test_a_stored_snapshot_yields_the_recorded_accounting_reports(release):
 def test_a_stored_snapshot_that_is_restored_closed_has_the_protections_of_today(release):
     cluster = release.cluster
     assert "is raised from" in release.restore(release.expected["snapshot"]["directory"], "--closed")
-    if release.has("users"):
-        release.log_in(release.names.admin)
-        release.use_exctl_as(release.names.admin)
     assert {"access", "manual", "open"} <= {one["step"] for one in cluster.ctl("restore", "status")["steps"]}
     assert cluster.ctl("verify")["index"] > release.expected["snapshot"]["index"]
 
