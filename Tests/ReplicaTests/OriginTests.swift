@@ -229,6 +229,19 @@ import Wire
     #expect(status.faultKinds.isSuperseded && effects.boots?.contains { $0.age == 30 } == true)
   }
 
+  @Test func `a stopped node keeps telling its peers`() throws {
+    var (now, effects) = (HandshakeTests.now, Effects())
+    var stopped = try Self.original(1, boots: [SuccessorClaim.boot(exchange: 77, lineage: 30)])
+    #expect(stopped.greet(Self.member(2), now, &effects) == .accept)
+    Self.run(&stopped, seconds: 2, &now, &effects)
+    effects.removeAll()
+    Self.run(&stopped, seconds: 3, &now, &effects)
+    let handshakes = effects.messages.count {
+      if case .handshake = $0.message.body { true } else { false }
+    }
+    #expect(handshakes == 3)
+  }
+
   @Test func `a claim stops neither a newer copy, nor another exchange, nor an unknown one`() throws
   {
     var now = HandshakeTests.now

@@ -43,6 +43,8 @@ struct Origin {
   var successor: UInt64?
   /// The latest claim of a newer cluster, until it is known to concern this exchange.
   var heardClaim: DirectoryBoot?
+  /// When a stopped node tells its peers again, in monotonic microseconds.
+  var nextRelay = Int64.min
 
   /// Determines from the configuration and the log whether this cluster has ever had a leader.
   ///
@@ -141,6 +143,7 @@ extension Coordinator {
   mutating func watchOrigin(_ now: Moment, _ effects: inout Effects) {
     stateClaim(&effects)
     yieldToClaim(now, &effects)
+    passOnClaim(now, &effects)
     let standing = evaluateOrigin(now)
     guard standing != origin.standing else { return }
     origin.standing = standing

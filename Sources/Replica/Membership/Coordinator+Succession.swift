@@ -79,6 +79,13 @@ extension Coordinator {
     consensus.stepDown(&output)
     collect(now, &effects)
     abandon(&effects)
+    passOnClaim(now, &effects)
+  }
+
+  /// Tells the peers of a stopped node once a second, because a link that is just connecting drops the message.
+  mutating func passOnClaim(_ now: Moment, _ effects: inout Effects) {
+    guard origin.successor != nil, now.monotonic >= origin.nextRelay else { return }
+    origin.nextRelay = now.monotonic + 1_000_000
     sendHellos(now, &effects)
   }
 
