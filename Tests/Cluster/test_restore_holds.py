@@ -197,8 +197,7 @@ def test_a_returned_token_deposit_is_not_credited_after_the_journal_is_lost_too(
     ethereum.check()
 
 
-@pytest.mark.parametrize("lost", ["castle", pytest.param("journal", marks=full_only)])
-def test_ether_from_a_contract_is_credited_once_however_two_journals_divide_it(ethereum, tmp_path, lost):
+def test_ether_from_a_contract_is_credited_once_however_two_journals_divide_it(ethereum, tmp_path):
     def pay(amount):
         ethereum.node.pay_by_contract(ethereum.addresses["anna"], amount * 10**18, 10**6)
         ethereum.expect("anna", "ETH", amount)
@@ -210,18 +209,21 @@ def test_ether_from_a_contract_is_credited_once_however_two_journals_divide_it(e
     connector = ethereum.connector
     # Without collections, the address keeps the ETH of both payments.
     connector.restart(collect_min="ETH:1000, USDT:5000")
-    old = connector.journal.read_bytes()
-    pay(1)
-    wait_credited()
+    before = connector.journal.read_bytes()
     ethereum.back_up(tmp_path)
-    pay(2)
-    wait_credited()
+    for amount in (1, 2):
+        pay(amount)
+        wait_credited()
     connector.kill()
-    connector.journal.write_bytes(old)
-    if lost == "castle":
-        ethereum.restore(tmp_path)
-    code, text = reconcile(ethereum)
-    assert code == 0, text
-    connector.start()
-    wait_credited()
+    after = connector.journal.read_bytes()
+    ethereum.restore(tmp_path)
+    # The first journal finds one deposit of 3 ETH, and the second has it as two.
+    for journal in (before, after):
+        connector.kill()
+        connector.journal.write_bytes(journal)
+        code, text = reconcile(ethereum)
+        assert code == 0, text
+        connector.start()
+        ethereum.mine_blocks()
+        assert ethereum.balance("anna", "ETH") == 13
     ethereum.check()
