@@ -233,10 +233,13 @@ extension CastleClient {
 
   /// Returns the ids of the deposits that wait for an operator, a verification level or the end of a restore's hold.
   func heldDeposits() throws -> Set<String> {
-    Set(
+    // The end of the hold credits nothing while deposits are off.
+    let isOpen =
+      try terms().isTrue("deposits") && !get("settings").strings(at: "refused").contains("deposits")
+    return Set(
       try pages("custody/deposits", "deposits", where: [("state", "pending")]) {
         ["held", "returning"].contains($0["review"]?.text) || $0["levelNeeded"]?.integer != nil
-          || $0["restoreHold"] == .bool(true) ? $0["id"]?.text : nil
+          || isOpen && $0["restoreHold"] == .bool(true) ? $0["id"]?.text : nil
       })
   }
 

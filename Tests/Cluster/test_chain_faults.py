@@ -319,6 +319,8 @@ def test_a_withdrawal_that_is_debited_by_hand_and_then_dropped_from_its_batch_is
     txid = custody.in_mempool(paid)
     connector.kill()
     custody.restore(tmp_path / "backup")
+    # Only an operator who ends the hold too early can reject it.
+    custody.post("restore/confirm", step="network", network=ASSET)
     custody.post("withdrawals/reject", id=dropped)
     reconciled(custody, "--accept", dropped)
     connector.start()
