@@ -21,7 +21,7 @@ struct Lease {
 }
 
 extension CastleClient {
-  /// Names this machine and journal. A restart with both needs not wait for its own lease to end.
+  /// Identifies this machine and journal, so that a restarted connector can renew its own lease at once.
   private var holder: String {
     var (name, path) = (
       [CChar](repeating: 0, count: 65), [CChar](repeating: 0, count: Int(PATH_MAX))

@@ -95,8 +95,11 @@ extension CastleClient {
 
   /// Returns whether withdrawals are switched on, for both the network and the exchange.
   func areWithdrawalsOpen(of name: String? = nil) throws -> Bool {
-    try terms(of: name).isTrue("withdrawals")
-      && !get("settings").strings(at: "refused").contains("withdrawals")
+    try isSwitchedOn("withdrawals", of: name)
+  }
+
+  private func isSwitchedOn(_ feature: String, of name: String? = nil) throws -> Bool {
+    try terms(of: name).isTrue(feature) && !get("settings").strings(at: "refused").contains(feature)
   }
 
   func terms(of name: String? = nil) throws -> JSONValue {
@@ -234,8 +237,7 @@ extension CastleClient {
   /// Returns the ids of the deposits that wait for an operator, a verification level or the end of a restore's hold.
   func heldDeposits() throws -> Set<String> {
     // The end of the hold credits nothing while deposits are off.
-    let isOpen =
-      try terms().isTrue("deposits") && !get("settings").strings(at: "refused").contains("deposits")
+    let isOpen = try isSwitchedOn("deposits")
     return Set(
       try pages("custody/deposits", "deposits", where: [("state", "pending")]) {
         ["held", "returning"].contains($0["review"]?.text) || $0["levelNeeded"]?.integer != nil

@@ -78,10 +78,10 @@ extension BitcoinConnector {
     where WithdrawalStep(withdrawal, journal.state.payments[withdrawal.id]) == .claim {
       // A payment that has failed for good may be one that a lock must cancel again.
       if let payment = journal.state.payments[withdrawal.id], payment.paidBy == nil,
-        !journal.state.openIDs.contains(payment.id),
-        try status(of: payment) != .waiting && !status(of: payment).isMined
+        !journal.state.openIDs.contains(payment.id)
       {
-        continue
+        let status = try status(of: payment)
+        if status != .waiting, !status.isMined { continue }
       }
       try attempt(withdrawal.order) {
         guard try claim(withdrawal) else {

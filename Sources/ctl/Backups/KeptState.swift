@@ -1,4 +1,4 @@
-// KeptState: what the mark of a restore or forced recovery needs to know about the old cluster.
+// KeptState: the values that a restore or forced recovery reads from the old cluster's state.
 
 import Raft
 import Replica
