@@ -81,6 +81,7 @@ extension ChainConnector {
   func findLostReturns(among payments: [(transaction: String, asset: String, transfer: Transfer)])
     throws
   {
+    guard !payments.isEmpty else { return }
     // Dismissing a payment does not say that it was no return.
     let isHeld = try castle.isHeldByRestore()
     let open = Set(openFindings.filter { $0.kind == .unknownPayment }.map(\.subject))

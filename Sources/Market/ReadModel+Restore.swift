@@ -37,6 +37,7 @@ extension Catalog {
   /// Returns whether a restore keeps the deposit from being credited.
   package func holds(_ deposit: Deposit) -> Bool {
     deposit.state == .pending
-      && (restoreSteps.heldDeposits + restoreSteps.releasedDeposits).contains(deposit.network)
+      && (restoreSteps.heldDeposits.contains(deposit.network)
+        || restoreSteps.releasedDeposits.contains(deposit.network))
   }
 }

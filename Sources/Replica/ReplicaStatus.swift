@@ -55,7 +55,7 @@ public struct ReplicaStatus: Sendable {
   public var faults: [String] = []
   public var faultKinds = FaultKinds()
 
-  /// What is known about `faults`.
+  /// Classifies `faults` for the metrics and health checks.
   public struct FaultKinds: Sendable {
     /// How many need no operator: they pass by themselves, or are part of a membership change.
     public var passing = 0

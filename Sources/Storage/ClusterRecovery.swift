@@ -173,7 +173,7 @@ public struct ClusterRecovery {
   /// Creates the new cluster in the chosen directory, with that node as the only voter.
   ///
   /// - Parameters:
-  ///   - drawn: a random number from which the new incarnation and lineage are derived.
+  ///   - drawn: the time in the upper half and random bits in the lower. The incarnation and lineage derive from it.
   ///   - mark: returns the payload of a command entry that starts the new cluster, given its lineage.
   /// - Throws: `StorageError`. A retry starts over, and the old node's data is unchanged until the
   ///   switch completes.

@@ -26,6 +26,13 @@ func nonBlankLines(of path: String, what: String) throws(CtlFailure) -> [String]
   }
 }
 
+/// Replaces a file atomically and durably.
+func replaceFile(_ path: String, with bytes: some Sequence<UInt8>) throws(CtlFailure) {
+  do { try LinuxDisk().replace(path, with: Array(bytes)) } catch {
+    throw CtlFailure(error.description)
+  }
+}
+
 /// Writes all bytes, continuing after a partial write.
 func writeAll(_ bytes: [UInt8], to descriptor: Int32, _ name: String) throws(CtlFailure) {
   var written = 0

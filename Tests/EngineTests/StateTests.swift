@@ -220,7 +220,9 @@ import Wire
     let voters = [RestoreMark.Voter(id: 2, address: "host:1")]
     world.beginRestore(
       lastIndex: 9, at: world.stamp,
-      mark: RestoreMark(lineage: 5, isClosed: true, isSuccessor: true, formerVoters: voters))
+      mark: RestoreMark(
+        lineage: 5, choices: RestoreChoices(isClosed: true, isSuccessor: true),
+        formerVoters: voters, formerID: 9))
     world.collect()
     return world
   }

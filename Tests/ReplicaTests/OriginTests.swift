@@ -33,8 +33,8 @@ import Wire
   /// Returns node 3 after it has run for ten seconds, with a mark that names the original's voters.
   private static func marked(isSuccessor: Bool, _ now: inout Moment) throws -> Coordinator {
     let mark = RestoreMark(
-      lineage: 30, isClosed: true, isSuccessor: isSuccessor,
-      formerVoters: [1, 2, 3].map { .init(id: $0, address: "old\($0):1") })
+      lineage: 30, choices: RestoreChoices(isClosed: true, isSuccessor: isSuccessor),
+      formerVoters: [1, 2, 3].map { .init(id: $0, address: "old\($0):1") }, formerID: 0)
     let payload = EntryPayload.encode(stamp: 1, requests: [], systemEntries: [.restore(mark)])
     var state = try restored()
     state.entries = zip(

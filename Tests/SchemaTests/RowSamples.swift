@@ -181,8 +181,9 @@ extension Sample {
       Sample(
         "row.restoreMark",
         RestoreMark(
-          lineage: 5, isClosed: true, isSuccessor: false,
-          formerVoters: [.init(id: 2, address: "host:1")]), encode: { EngineRows.row($0) },
+          lineage: 5, choices: RestoreChoices(isClosed: true),
+          formerVoters: [.init(id: 2, address: "host:1")], formerID: 0),
+        encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeRestoreMark(value: $0) }),
       Sample(
         "row.lease",

@@ -39,7 +39,7 @@ struct RestoreHandlers: AdminHandlers {
       let name = PlainText.trimmed(try fields.text("step")).lowercased()
       guard let step = ConfirmRestore.Step.allCases.first(where: { "\($0)" == name }), step != .open
       else { throw fields.invalid("step", "must be network, deposits, manual or access") }
-      let network = step == .network || step == .deposits ? try fields.networkName() : ""
+      let network = step.hasNetwork ? try fields.networkName() : ""
       return (step, network, try fields.note(at: context.catalog.behaviour))
     }
     return try write(step, network, note)

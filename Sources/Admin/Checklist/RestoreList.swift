@@ -55,7 +55,7 @@ extension Catalog {
       restoreSteps.heldDeposits.contains(network) ? "Deposits and withdrawals" : "Withdrawals"
     let confirm = "`exctl restore confirm network \(network)`"
     let remedy =
-      networks.contains { $0.name == network && $0.isBank }
+      networks.hasBank(named: network)
       ? "Book each line of the bank's statement that Castle lacks, and record each paid withdrawal with its bank id. "
         + "Then run \(confirm)."
       : "Run `excustody reconcile`. With another connector, compare the chain with Castle, and run \(confirm)."

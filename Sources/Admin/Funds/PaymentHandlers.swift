@@ -24,10 +24,9 @@ struct PaymentHandlers: AdminHandlers {
     return .step { model in
       let bindings = isConnector ? model.connectorBindings() : []
       let catalog = model.catalog
-      let reconciled = try model.leases().filter {
-        $0.isReconciling(by: connector, at: context.time)
+      let reconciled = try catalog.restoreSteps.heldWithdrawals.filter {
+        try model.lease($0)?.isReconciling(by: connector, at: context.time) == true
       }
-      .map(\.request.network)
       let isWanted = { @Sendable (payment: PaymentClass) -> Bool in
         guard query.includes(payment.network), !payment.isPaidByHand,
           !catalog.holdsWithdrawals(on: payment.network) || reconciled.contains(payment.network)

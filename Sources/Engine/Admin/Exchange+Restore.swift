@@ -40,7 +40,8 @@ extension Exchange {
     lastIndex: UInt64, stamp: Int64, mark: RestoreMark? = nil, _ events: inout EventBatch
   ) {
     beginRestore(
-      lastIndex: lastIndex, stamp: stamp, raisesBehaviour: mark?.raisesBehaviour == true, &events)
+      lastIndex: lastIndex, stamp: stamp, raisesBehaviour: mark?.choices.raisesBehaviour == true,
+      &events)
     guard isAt(Behaviour.recordedRestores) else {
       return funds.holdWaitingDeposits(stamp, users, symbols, &shared, &events)
     }
@@ -48,7 +49,7 @@ extension Exchange {
     let old = shared.restoreMark.map { EngineRows.row($0) }
     shared.writer.write(EngineRows.restoreMarkKey, EngineRows.row(mark), insteadOf: old)
     shared.restoreMark = mark
-    if mark.isClosed { shared.changeRestoreSteps(&events) { $0.isClosed = true } }
+    if mark.choices.isClosed { shared.changeRestoreSteps(&events) { $0.isClosed = true } }
   }
 
   /// The latest mark, which may be that of an ancestor.

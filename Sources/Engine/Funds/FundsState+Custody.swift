@@ -131,7 +131,7 @@ extension FundsState {
   ) throws(Rejection) -> Reply {
     guard networks.chain(request.network) != nil else { throw .networkClosed }
     // A lease lets its holder end a restore's hold, which for a bank needs an operator.
-    guard !networks.all.contains(where: { $0.name == request.network && $0.isBank }) else {
+    guard !networks.all.hasBank(named: request.network) else {
       throw .networkForbidden
     }
     guard Names.isPrintable(request.holder, 1...CommandCodec.Limit.address),

@@ -179,7 +179,7 @@ extension FundsState {
     if isCancelled, withdrawal.state == .cancelled {
       recordCancellation(
         of: withdrawal, users.owner(of: withdrawal.account, shared),
-        cause: isLocked ? RecoveryCause.lock.rawValue : "deferred", stamp, &shared, &events)
+        cause: isLocked ? RecoveryCause.lock.rawValue : Self.deferredCause, stamp, &shared, &events)
     }
     shared.reportBalances(&events)
     return statusReply(id, withdrawal.state == .cancelled ? .cancelled : nil, isRepeated: false)

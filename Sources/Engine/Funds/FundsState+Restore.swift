@@ -10,6 +10,8 @@ import Schema
 extension FundsState {
   /// Marks a withdrawal that a lock would have cancelled. It is cancelled when its hold ends, unless it was paid.
   static let deferredCancel = Review(.held, reason: "cancelAfterRestore")
+  /// The cause in the audit record of such a cancellation.
+  static let deferredCause = "deferred"
   /// The released deposits that one entry credits.
   private static let creditsMax = 1_000
 
@@ -60,8 +62,7 @@ extension FundsState {
     try shared.check(note: confirm.note)
     guard confirm.epoch == shared.restore.epoch else { throw .proposalOutdated }
     let (step, network) = (confirm.step, confirm.network)
-    let hasNetwork = step == .network || step == .deposits
-    guard hasNetwork ? networks.chain(network) != nil : network.isEmpty else {
+    guard step.hasNetwork ? networks.chain(network) != nil : network.isEmpty else {
       throw .invalidDefinition
     }
     guard !Self.isConnector(actor, users) || isReconciling(actor, network, stamp) else {
@@ -72,11 +73,11 @@ extension FundsState {
       if step == .access { steps.needsAccessReview = false }
       if step == .open { steps.isClosed = false }
       if step == .network || step == .manual { steps.heldWithdrawals.removeAll { $0 == network } }
-      if hasNetwork, let index = steps.heldDeposits.firstIndex(of: network) {
+      if step.hasNetwork, let index = steps.heldDeposits.firstIndex(of: network) {
         steps.releasedDeposits.append(steps.heldDeposits.remove(at: index))
       }
     }
-    if hasNetwork { creditReleasedDeposits(stamp, users, symbols, &shared, &events) }
+    if step.hasNetwork { creditReleasedDeposits(stamp, users, symbols, &shared, &events) }
     if step == .network || step == .manual { cancelDeferred(stamp, users, &shared, &events) }
     return .done
   }
@@ -122,7 +123,7 @@ extension FundsState {
       withdrawal.state = .cancelled
       change(index, withdrawal, stamp, &shared, &events)
       let owner = users.owner(of: withdrawal.account, shared)
-      recordCancellation(of: withdrawal, owner, cause: "deferred", stamp, &shared, &events)
+      recordCancellation(of: withdrawal, owner, cause: Self.deferredCause, stamp, &shared, &events)
     }
     shared.reportBalances(&events)
   }

@@ -31,13 +31,15 @@ enum SuccessorClaim {
 }
 
 extension Coordinator {
-  /// The operator's choices for this cluster, if it was restored or recovered.
+  /// This cluster's own mark, if it was restored or recovered.
   var restoreMark: RestoreMark? {
     machine.exchange.restoreMark.flatMap { $0.lineage == lineage ? $0 : nil }
   }
 
   /// Whether this cluster is a declared successor that has served.
-  var isSuccessor: Bool { restoreMark?.isSuccessor == true && !machine.exchange.isRestorePending }
+  var isSuccessor: Bool {
+    restoreMark?.choices.isSuccessor == true && !machine.exchange.isRestorePending
+  }
 
   /// Adds a successor's own claim to its handshake.
   mutating func stateClaim(_ effects: inout Effects) {

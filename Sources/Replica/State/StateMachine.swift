@@ -392,7 +392,7 @@ public struct StateMachine: ~Copyable {
   /// erased them after the snapshot was taken.
   /// This advances the applied index without a log entry, so a new log must start after it.
   ///
-  /// - Parameter raisesBehaviour: as in `RestoreMark`.
+  /// - Parameter raisesBehaviour: as in `RestoreChoices`.
   /// - Returns: The users who had not been erased yet.
   package mutating func erase(
     again users: [UserID], raisesBehaviour: Bool = false, _ events: inout EventBatch

@@ -37,3 +37,8 @@ extension Network {
   /// Whether the network's addresses are bank accounts.
   package var isBank: Bool { addressFormat == "iban" }
 }
+
+extension [Network] {
+  /// Returns whether any asset's network with this name is a bank network.
+  package func hasBank(named name: String) -> Bool { contains { $0.name == name && $0.isBank } }
+}

@@ -1,8 +1,23 @@
 // RestoreMark: the operator's choices for a restore or forced recovery, which exctl writes into the new log.
 //
-// Not here: applying it (Engine's Exchange+Restore), stopping the old cluster (Replica's Coordinator+Origin).
+// Not here: applying it (Engine's Exchange+Restore), stopping the old cluster (Replica's Coordinator+Succession).
 
 import Wire
+
+/// The operator's choices for a new cluster.
+package struct RestoreChoices: Hashable, Sendable {
+  /// Whether customers are kept out until an operator opens the exchange.
+  package var isClosed: Bool
+  /// Whether the nodes of older copies must stop for good.
+  package var isSuccessor: Bool
+
+  package init(isClosed: Bool = false, isSuccessor: Bool = false) {
+    (self.isClosed, self.isSuccessor) = (isClosed, isSuccessor)
+  }
+
+  /// Whether an older state is raised to `Behaviour.recordedRestores`, without which the choices have no effect.
+  package var raisesBehaviour: Bool { isClosed || isSuccessor }
+}
 
 /// The first entry of a new cluster. Its row stays until the next mark replaces it.
 public struct RestoreMark: Hashable, Sendable {
@@ -16,21 +31,15 @@ public struct RestoreMark: Hashable, Sendable {
 
   /// The cluster that the mark belongs to. A copy that is restored from it has another lineage, and ignores the row.
   package var lineage: UInt64
-  /// Whether customers are kept out until an operator opens the exchange.
-  package var isClosed: Bool
-  /// Whether the nodes of older copies must stop for good.
-  package var isSuccessor: Bool
+  package var choices: RestoreChoices
   package var formerVoters: [Voter]
   /// The old cluster's random id. A forced cluster that replays its genesis derives another one.
-  package var formerID: UInt64 = 0
+  package var formerID: UInt64
 
-  package init(lineage: UInt64, isClosed: Bool, isSuccessor: Bool, formerVoters: [Voter]) {
-    (self.lineage, self.isClosed, self.isSuccessor) = (lineage, isClosed, isSuccessor)
-    self.formerVoters = formerVoters
+  package init(lineage: UInt64, choices: RestoreChoices, formerVoters: [Voter], formerID: UInt64) {
+    (self.lineage, self.choices) = (lineage, choices)
+    (self.formerVoters, self.formerID) = (formerVoters, formerID)
   }
-
-  /// Whether the mark raises an older state to `Behaviour.recordedRestores`, without which it has no effect.
-  package var raisesBehaviour: Bool { isClosed || isSuccessor }
 
   package func append(to writer: inout ByteWriter) { writer.write(self) }
 
@@ -39,11 +48,11 @@ public struct RestoreMark: Hashable, Sendable {
 
 extension RestoreMark: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    var mark = try Self(
-      lineage: c.field(v?.lineage), isClosed: c.field(v?.isClosed),
-      isSuccessor: c.field(v?.isSuccessor), formerVoters: c.list(v?.formerVoters, countMax: 16))
-    mark.formerID = try c.field(v?.formerID)
-    return mark
+    try Self(
+      lineage: c.field(v?.lineage),
+      choices: RestoreChoices(
+        isClosed: c.field(v?.choices.isClosed), isSuccessor: c.field(v?.choices.isSuccessor)),
+      formerVoters: c.list(v?.formerVoters, countMax: 16), formerID: c.field(v?.formerID))
   }
 }
 

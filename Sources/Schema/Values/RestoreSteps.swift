@@ -74,6 +74,9 @@ public struct ConfirmRestore: Hashable, Sendable {
     case access = 4
     /// Customers may return.
     case open = 5
+
+    /// Whether the step concerns one network.
+    package var hasNetwork: Bool { self == .network || self == .deposits }
   }
 
   /// The epoch of the restore, so that a pending proposal cannot confirm a later one.

@@ -22,13 +22,7 @@ struct RestoreOptions: ParsableArguments {
   var choices: RestoreChoices { RestoreChoices(isClosed: closed, isSuccessor: successor) }
 }
 
-/// The operator's choices for a new cluster.
-struct RestoreChoices {
-  var isClosed = false
-  var isSuccessor = false
-
-  var raisesBehaviour: Bool { isClosed || isSuccessor }
-
+extension RestoreChoices {
   /// Returns a random number that starts with the time, so that the later of two copies has the higher lineage.
   static func drawLineage() -> UInt64 {
     UInt64(truncatingIfNeeded: time(nil)) << 32 | Random.u64() >> 32 | 1
@@ -38,12 +32,11 @@ struct RestoreChoices {
   /// own release.
   func mark(lineage: UInt64, after old: KeptState, withAddresses: Bool = true) -> [UInt8]? {
     guard raisesBehaviour || old.behaviour >= Behaviour.recordedRestores else { return nil }
-    var mark = RestoreMark(
-      lineage: lineage, isClosed: isClosed, isSuccessor: isSuccessor,
+    let mark = RestoreMark(
+      lineage: lineage, choices: self,
       formerVoters: (old.configuration?.voters ?? []).map {
         .init(id: $0.id.value, address: withAddresses ? $0.address : "")
-      })
-    mark.formerID = old.randomID
+      }, formerID: old.randomID)
     return EntryPayload.encode(stamp: old.stamp, requests: [], systemEntries: [.restore(mark)])
   }
 

@@ -27,7 +27,7 @@ extension BackupCommand {
       let backup = JournalBackup(destination: try openFolderOrBucket(to), name: journal.name)
       let copy = try backup.save(journal.file)
       let address = DiskPath.join(to, copy.name)
-      try LinuxDisk().replace(journal.file + ".saved", with: Array((address + "\n").utf8))
+      try replaceFile(journal.file + ".saved", with: (address + "\n").utf8)
       cleanUp("remove expired copies") {
         try backup.removeExpired(after: keep.seconds, now: time(nil))
       }

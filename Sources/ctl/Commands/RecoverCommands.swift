@@ -8,6 +8,7 @@ import Disk
 import Glibc
 import Raft
 import Replica
+import Schema
 import Storage
 import Support
 

@@ -6,7 +6,6 @@
 
 import Admin
 import ArgumentParser
-import Disk
 import Glibc
 import Remote
 import Schema
@@ -136,9 +135,7 @@ final class EventWebhook: EventSink {
   }
 
   func stop(with lines: [UInt8]) throws(CtlFailure) {
-    do { try LinuxDisk().replace(breakPath, with: lines) } catch {
-      throw CtlFailure(error.description)
-    }
+    try replaceFile(breakPath, with: lines)
     // A valid position before the break's end would let the next run pass it.
     keepsPosition = true
     try append(lines)

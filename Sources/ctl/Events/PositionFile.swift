@@ -2,7 +2,6 @@
 //
 // Invariant: one process uses the file at a time, because two would deliver events out of order.
 
-import Disk
 import Glibc
 import Schema
 
@@ -37,8 +36,6 @@ final class PositionFile {
 
   func write(_ sequence: String?) throws(CtlFailure) {
     guard let sequence else { return }
-    do { try LinuxDisk().replace(path, with: Array("\(sequence)\n".utf8)) } catch {
-      throw CtlFailure(error.description)
-    }
+    try replaceFile(path, with: "\(sequence)\n".utf8)
   }
 }

@@ -4,7 +4,6 @@
 // of this exchange's events.
 // Not here: finding the restore that has lost a position (Admin's EventHandlers).
 
-import Disk
 import Glibc
 import Schema
 import Support
@@ -131,9 +130,7 @@ final class PassedRestores {
 
   private func write(_ restores: [PassedRestore]) throws(CtlFailure) {
     let text = restores.suffix(Self.countMax).map { "\($0.sequence) \($0.lastValid)\n" }.joined()
-    do { try LinuxDisk().replace(path, with: Array(text.utf8)) } catch {
-      throw CtlFailure(error.description)
-    }
+    try replaceFile(path, with: text.utf8)
     all = restores
   }
 }
