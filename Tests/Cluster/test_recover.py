@@ -205,8 +205,8 @@ def cut_short(cluster):
         segment.write_bytes(raw)
 
 
-def begin_anew(cluster, *more):
-    directory = cluster.folder / "node1"
+def begin_anew(cluster, *more, directory=None):
+    directory = directory or cluster.folder / "node1"
     code, out, err = offline(
         "recover", "force-new-cluster", "--data-dir", directory, *more, "--confirm", "no")
     if "lose everything after" not in out and code == FAILED and "not confirmed" not in err:

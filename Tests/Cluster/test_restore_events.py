@@ -9,11 +9,13 @@ import shutil
 import sqlite3
 
 import pytest
+from castle import Refused, Unanswered, free_ports, until
 from guides import read
 from kafka import Brokers
 from object_store import ObjectStore
 from restorable import Restorable
 from test_exctl import DONE, FAILED, exctl
+from test_recover import offline
 from test_webhooks import Receiver
 
 OPTION = "--continue-after-restore"
@@ -92,6 +94,28 @@ def test_tail_prints_the_break_and_fails(venue):
     venue.lose_everything_later()
     code, text, _ = exctl(venue, "events", "tail", "--from", position, "--once")
     assert (code, lines([text])[-1]["type"]) == (FAILED, "exchangeRestored")
+
+
+def test_a_lost_position_is_not_called_foreign_before_the_cluster_serves(venue):
+    def has_served():
+        try:
+            venue.admin("GET", f"/admin/v1/events?after={position}")
+        except Refused as refusal:
+            errors.append(refusal)
+            return refusal.status != 503
+        except Unanswered:
+            return False
+
+    deposit(venue, "lost", 10)
+    time = venue.events()[-1]["sequence"].rpartition("-")[2]
+    venue.kill(0)
+    shutil.rmtree(venue.folder / "node1")
+    restore = ["snapshot", "restore", venue.folder / "snapshot", "--data-dir", venue.folder / "node1", "--id", 1]
+    position, errors = f"{json.loads(offline(*restore, '-o', 'json')[1])['index'] + 1}-0-{time}", []
+    # The node waits five seconds for a silent peer.
+    venue.start(0, **{"--peers": f"1=127.0.0.1:{venue.peer_ports[0]},2=127.0.0.1:{free_ports(1)[0]}"})
+    until(30, "the cluster does not serve", has_served)
+    assert errors[-1].code == "restored" and any("does not serve yet" in one.msg for one in errors), errors
 
 
 @pytest.mark.parametrize("sink", ["webhook", "file"], indirect=True)

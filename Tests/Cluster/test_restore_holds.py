@@ -10,7 +10,7 @@ from decimal import Decimal
 import pytest
 from browser import PASSWORD, Browser, customer
 from castle import Cluster, exchange, until
-from chain import CONFIRMATIONS, Custody, full_only
+from chain import ASSET, CONFIRMATIONS, Custody, full_only
 from ethereum import Ethereum
 from ethereum_chain import new_address
 from fix import FIXCluster, Key, Session
@@ -148,6 +148,60 @@ def test_reconcile_ends_the_hold_only_once_paid_withdrawals_are_claimed(tmp_path
         assert steps(cluster) == ["access", "manual"] and custody.withdrawal(paid)["state"] in ("sending", "sent")
         custody.connector.start()
         custody.check()
+
+
+@full_only
+def test_reconcile_does_not_claim_a_signed_withdrawal_that_has_failed(tmp_path):
+    with Cluster(nodes=1) as cluster, Custody(cluster, tapped=True, poll_milliseconds=100, address_stock=2) as custody:
+        anna, connector = custody.fund("anna", 10), custody.connector
+        connector.kill()
+        paid, failed = custody.withdraw(anna, 1), custody.withdraw(anna, 2)
+        custody.back_up(tmp_path / "backup")
+        connector.interrupt("after", "withdrawals/sent", lambda: custody.post("withdrawals/fail", id=failed))
+        connector.start()
+        custody.wait_state(failed, "failed")
+        del custody.withdrawals[anna, failed]
+        custody.settle()
+        connector.kill()
+        custody.restore(tmp_path / "backup")
+        reconciled(custody)
+        assert custody.withdrawal(paid)["state"] != "approved"
+        ok(cluster, "withdrawal", "cancel", failed)
+        connector.start()
+        custody.check()
+
+
+@full_only
+def test_a_network_stays_held_while_it_has_an_asset_that_the_connector_does_not_serve(tmp_path):
+    with Cluster(nodes=1) as cluster, Custody(cluster, poll_milliseconds=100, address_stock=2) as custody:
+        custody.post("networks", asset="USDT", network=ASSET, withdrawals=True)
+        custody.back_up(tmp_path / "backup")
+        custody.connector.kill()
+        custody.restore(tmp_path / "backup")
+        code, text = custody.connector.run("reconcile")
+        assert code == 0 and "does not serve its asset USDT" in text, text
+        assert f"network {ASSET}" in steps(cluster)
+        follow(cluster, text)
+        assert steps(cluster) == ["access", "manual"]
+
+
+@full_only
+def test_an_older_backup_holds_the_deposits_that_wait_for_a_level(tmp_path):
+    cluster = Cluster(nodes=1)
+    with cluster.environment(lambda _: {"EXNODE_DRILL_NEWEST_LEVEL": "20"}), cluster, Custody(cluster) as custody:
+        anna = custody.account("anna")
+        custody.post("policy", depositLevel=2)
+        txid = custody.deposit(anna, 5)
+        custody.node.mine(CONFIRMATIONS)
+        deposit = custody.wait_deposit(txid, confirmations=CONFIRMATIONS)["id"]
+        custody.back_up(tmp_path / "backup")
+        custody.connector.kill()
+        custody.restore(tmp_path / "backup")
+        custody.post("people/anna@example.com/level", level=2)
+        custody.wait_deposit(txid, reason="restored")
+        assert custody.balance(anna) == 0
+        custody.post("deposits/release", id=deposit)
+        assert custody.balance(anna) == 5
 
 
 @full_only

@@ -5,12 +5,11 @@ Not here: the outside world (venue_world), the operator's steps (venue_operator)
 
 import contextlib
 import copy
-import re
 import shutil
 
 from castle import Cluster, free_ports
 from test_exctl import DONE, exctl
-from test_recover import offline
+from test_recover import begin_anew, offline
 
 
 class Venue(Cluster):
@@ -57,9 +56,7 @@ class Venue(Cluster):
         self.former = dict(zip(self.ids[:2], self.peer_ports[:2], strict=True))
         self.ids = [self.ids[2] + step for step in (0, 1, 2)]
         self.peer_ports = [self.peer_ports[2], *free_ports(2)]
-        command = ["recover", "force-new-cluster", "--data-dir", self.directory(0), *options, "--confirm"]
-        phrase = re.search(r"up to index (\d+)", offline(*command, "no")[1]).expand(r"lose everything after \1")
-        code, _, error = offline(*command, phrase)
+        code, _, error = begin_anew(self, *options, directory=self.directory(0))
         assert code == DONE, error
         self.start_recovered()
 

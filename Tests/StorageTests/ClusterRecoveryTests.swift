@@ -183,6 +183,19 @@ import Testing
     #expect(try Configuration(decoding: last.payload).lineage > .max - 8)
   }
 
+  @Test(arguments: [0xC123_4567_89AB_CDEF, 0xC123_FFFF_FFFF_FFFF] as [UInt64])
+  func `later copies of an exchange that release 0.5 restored get higher numbers`(parent: UInt64)
+    throws
+  {
+    let member = Member(id: NodeID(1), incarnation: parent, address: "")
+    let old = try #require(Configuration(voters: [member], lineage: parent))
+    // The random halves fall while the time rises.
+    let copies = (0..<3 as Range<UInt64>).map {
+      NewLog.lineage(after: old, (1_800_000_000 + $0) << 32 | (0xFFFF_FFFF - $0 << 24))
+    }
+    #expect(zip([parent] + copies, copies).allSatisfy(<))
+  }
+
   @Test func `a compacted log keeps its base`() throws {
     let disk = FaultDisk()
     try makeStoppedNode(disk, 2, entries: 20)
