@@ -88,6 +88,33 @@ def test_only_a_declared_successor_that_has_served_stops_the_original(is_success
         until(30, "the conflict does not end", lambda: not pages(cluster, cluster.alive()[0]), pause=0.5)
 
 
+def test_a_successor_stops_an_abandoned_recovery_for_good():
+    with Cluster(nodes=1) as cluster:
+        anna = cluster.customer("anna", **FUNDS)
+        cluster.kill(0)
+        # This copy has no stored state, so its recovery replays the genesis, and derives another id.
+        early = shutil.copytree(cluster.folder / "node1", cluster.folder / "early")
+        cluster.serve(0)
+        snapshot = shutil.copytree(ok(cluster, "snapshot", "save")["directory"], cluster.folder / "snapshot")
+        cluster.kill(0)
+        shutil.rmtree(cluster.folder / "node1")
+        early.rename(cluster.folder / "node1")
+        assert begin_anew(cluster, "--successor", "--despite-quorum")[0] == DONE
+        cluster.serve(0)
+        place(anna, 1)
+        cluster.kill(0)
+        offline("snapshot", "restore", snapshot, "--data-dir", cluster.folder / "node2", "--id", 2, "--successor")
+        new = cluster.grow()
+        cluster.serve(new)
+        place(anna, 1, node=new)
+        cluster.start(0)
+        wait_stopped(cluster, 0)
+        cluster.kill(new)
+        cluster.kill(0, signal.SIGTERM)
+        cluster.start(0)
+        wait_stopped(cluster, 0)
+
+
 def test_a_successor_yields_to_an_original_that_never_stopped():
     with Cluster(nodes=1) as cluster:
         anna = cluster.customer("anna", **FUNDS)

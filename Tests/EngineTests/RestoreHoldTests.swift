@@ -23,7 +23,7 @@ struct RestoreHoldTests {
   /// Restores the venue, and then restarts it from its rows.
   private func restore(_ venue: Venue, isClosed: Bool = false) throws {
     let mark = RestoreMark(
-      lineage: 1, choices: RestoreChoices(isClosed: isClosed), formerVoters: [], formerID: 0)
+      lineage: 1, choices: RestoreChoices(isClosed: isClosed), formerVoters: [], foundingID: 0)
     venue.world.beginRestore(at: venue.world.stamp, mark: mark)
     venue.world.stamp += 1_000_000
     venue.world.passTime()

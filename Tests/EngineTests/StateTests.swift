@@ -222,7 +222,7 @@ import Wire
       lastIndex: 9, at: world.stamp,
       mark: RestoreMark(
         lineage: 5, choices: RestoreChoices(isClosed: true, isSuccessor: true),
-        formerVoters: voters, formerID: 9))
+        formerVoters: voters, foundingID: 9))
     world.collect()
     return world
   }

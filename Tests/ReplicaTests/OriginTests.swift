@@ -34,7 +34,7 @@ import Wire
   private static func marked(isSuccessor: Bool, _ now: inout Moment) throws -> Coordinator {
     let mark = RestoreMark(
       lineage: 30, choices: RestoreChoices(isClosed: true, isSuccessor: isSuccessor),
-      formerVoters: [1, 2, 3].map { .init(id: $0, address: "old\($0):1") }, formerID: 0)
+      formerVoters: [1, 2, 3].map { .init(id: $0, address: "old\($0):1") }, foundingID: 0)
     let payload = EntryPayload.encode(stamp: 1, requests: [], systemEntries: [.restore(mark)])
     var state = try restored()
     state.entries = zip(

@@ -182,7 +182,7 @@ extension Sample {
         "row.restoreMark",
         RestoreMark(
           lineage: 5, choices: RestoreChoices(isClosed: true),
-          formerVoters: [.init(id: 2, address: "host:1")], formerID: 0),
+          formerVoters: [.init(id: 2, address: "host:1")], foundingID: 0),
         encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeRestoreMark(value: $0) }),
       Sample(

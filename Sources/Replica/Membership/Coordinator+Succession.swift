@@ -41,10 +41,15 @@ extension Coordinator {
     restoreMark?.choices.isSuccessor == true && !machine.exchange.isRestorePending
   }
 
-  /// Adds a successor's own claim to its handshake.
+  /// The id that all copies of the exchange share.
+  private var foundingID: UInt64 {
+    machine.exchange.restoreMark?.foundingID ?? machine.marker.randomID
+  }
+
+  /// Adds a successor's own claim to its handshake, unless it has a successor itself.
   mutating func stateClaim(_ effects: inout Effects) {
-    guard isSuccessor, let mark = restoreMark,
-      rollbacks.take(SuccessorClaim.boot(exchange: mark.formerID, lineage: lineage))
+    guard isSuccessor, origin.successor == nil,
+      rollbacks.take(SuccessorClaim.boot(exchange: foundingID, lineage: lineage))
     else { return }
     effects.boots = rollbacks.heard
   }
@@ -67,7 +72,7 @@ extension Coordinator {
 
   /// Whether the claim that was heard last names this exchange.
   private var isClaimOwn: Bool {
-    origin.heardClaim?.incarnation == machine.marker.randomID && !machine.marker.genesisHash.isEmpty
+    origin.heardClaim?.incarnation == foundingID && !machine.marker.genesisHash.isEmpty
   }
 
   /// - Parameter isChecked: whether a member of this cluster has already compared the exchange's id.

@@ -29,16 +29,17 @@ public struct RestoreMark: Hashable, Sendable {
     package init(id: UInt64, address: String) { (self.id, self.address) = (id, address) }
   }
 
-  /// The cluster that the mark belongs to. A copy that is restored from it has another lineage, and ignores the row.
+  /// The cluster that the mark belongs to. A copy that is restored from it has another lineage, and ignores the choices.
   package var lineage: UInt64
   package var choices: RestoreChoices
   package var formerVoters: [Voter]
-  /// The old cluster's random id. A forced cluster that replays its genesis derives another one.
-  package var formerID: UInt64
+  /// The random id of the exchange's first cluster. A forced cluster that replays its genesis derives another one.
+  package var foundingID: UInt64
 
-  package init(lineage: UInt64, choices: RestoreChoices, formerVoters: [Voter], formerID: UInt64) {
+  package init(lineage: UInt64, choices: RestoreChoices, formerVoters: [Voter], foundingID: UInt64)
+  {
     (self.lineage, self.choices) = (lineage, choices)
-    (self.formerVoters, self.formerID) = (formerVoters, formerID)
+    (self.formerVoters, self.foundingID) = (formerVoters, foundingID)
   }
 
   package func append(to writer: inout ByteWriter) { writer.write(self) }
@@ -52,7 +53,7 @@ extension RestoreMark: Record {
       lineage: c.field(v?.lineage),
       choices: RestoreChoices(
         isClosed: c.field(v?.choices.isClosed), isSuccessor: c.field(v?.choices.isSuccessor)),
-      formerVoters: c.list(v?.formerVoters, countMax: 16), formerID: c.field(v?.formerID))
+      formerVoters: c.list(v?.formerVoters, countMax: 16), foundingID: c.field(v?.foundingID))
   }
 }
 

@@ -36,7 +36,7 @@ extension RestoreChoices {
       lineage: lineage, choices: self,
       formerVoters: (old.configuration?.voters ?? []).map {
         .init(id: $0.id.value, address: withAddresses ? $0.address : "")
-      }, formerID: old.randomID)
+      }, foundingID: old.foundingID)
     return EntryPayload.encode(stamp: old.stamp, requests: [], systemEntries: [.restore(mark)])
   }
 

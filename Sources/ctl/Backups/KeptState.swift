@@ -9,15 +9,21 @@ import Storage
 struct KeptState {
   var stamp: Int64 = 0
   var behaviour = Behaviour.first
-  var randomID: UInt64 = 0
+  /// As in `RestoreMark`.
+  var foundingID: UInt64 = 0
   var configuration: Configuration?
   private var hasGenesis = false
 
   /// Reads a state store.
   init(path: String) throws {
-    let state = try StateStore.withReadOnly(path: path) { try StateSummary(of: $0) }
+    let (state, mark) = try StateStore.withReadOnly(path: path) {
+      try (
+        StateSummary(of: $0), $0.row(EngineRows.restoreMarkKey).map(EngineRows.decodeRestoreMark)
+      )
+    }
     (stamp, behaviour) = (state.marker.stamp, state.behaviourVersion)
-    (randomID, configuration) = (state.marker.randomID, state.marker.configuration)
+    foundingID = mark?.foundingID ?? state.marker.randomID
+    configuration = state.marker.configuration
     hasGenesis = !state.marker.genesisHash.isEmpty
   }
 
@@ -29,13 +35,15 @@ struct KeptState {
       self.init()
     }
     configuration = recovery.configuration
-    if !hasGenesis { randomID = try Self.foundingID(recovery) }
+    if !hasGenesis { foundingID = try Self.randomID(recovery) }
     try recovery.scanKept(after: recovery.source.applied) { entry in
       guard entry.kind == .command, let payload = try? EntryPayload(decoding: entry.payload) else {
         return true
       }
       stamp = payload.stamp
-      if payload.restoreMark != nil { behaviour = max(behaviour, Behaviour.recordedRestores) }
+      if let mark = payload.restoreMark {
+        (behaviour, foundingID) = (max(behaviour, Behaviour.recordedRestores), mark.foundingID)
+      }
       for request in payload.requests {
         if case .setBehaviour(let set) = request.command { behaviour = max(behaviour, set.version) }
       }
@@ -46,7 +54,7 @@ struct KeptState {
   private init() {}
 
   /// Applies the log up to its genesis.
-  private static func foundingID(_ recovery: ClusterRecovery) throws -> UInt64 {
+  private static func randomID(_ recovery: ClusterRecovery) throws -> UInt64 {
     var machine = StateMachine()
     try recovery.scanKept(after: .zero) { entry in
       var events = EventBatch()
