@@ -236,7 +236,7 @@ extension CastleClient {
 
   /// Returns the ids of the deposits that wait for an operator, a verification level or the end of a restore's hold.
   func heldDeposits() throws -> Set<String> {
-    // The end of the hold credits nothing while deposits are off.
+    // While deposits are off, the end of the hold would leave each of them to an operator.
     let isOpen = try isSwitchedOn("deposits")
     return Set(
       try pages("custody/deposits", "deposits", where: [("state", "pending")]) {

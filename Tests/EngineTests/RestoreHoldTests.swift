@@ -155,7 +155,8 @@ struct RestoreHoldTests {
     #expect(try connect(Self.report("u")) == nil && free == before + 107)
   }
 
-  @Test func `a deposit stays unreviewed if its network is confirmed while deposits are off`()
+  @Test
+  func `a deposit is held for an operator if its network is confirmed while deposits are off`()
     throws
   {
     try restore(venue)
@@ -165,8 +166,7 @@ struct RestoreHoldTests {
     for command in [Self.report("t"), .money(.setNetwork(network)), try confirm(.network)] {
       #expect(venue.world.run(command).rejection == nil && free == before)
     }
-    venue.world.run(.money(.setNetwork(FundsTests.network)))
-    #expect(try connect(Self.report("t")) == nil && free == before + 50)
+    #expect(venue.records.contains { $0.note.details.hasSuffix("reason=notCreditable") })
   }
 
   @Test func `an entry credits at most 1,000 released deposits`() throws {

@@ -167,7 +167,10 @@ extension FundsState {
     let isLocked =
       shared.accounts.index(of: withdrawal.account).map { shared.accounts.isLocked($0) } ?? false
     withdrawal.state = .approved
-    let isCancelled = isLocked || withdrawal.review == Self.deferredCancel
+    // In an earlier version, only a screening endpoint can have given this reason.
+    let isCancelled =
+      isLocked
+      || (withdrawal.review == Self.deferredCancel && shared.isAt(Behaviour.recordedRestores))
     if isCancelled { cancelOrDefer(&withdrawal, shared) }
     withdrawal.connector = .nobody
     if !isCancelled, hasOpenReversal(withdrawal.account, shared) { withdrawal.returnToReview() }

@@ -94,20 +94,11 @@ extension FundsState {
     for deposit in deposits.all
     where deposit.isConfirmed && !deposit.review.isHeld && deposit.review.state != .screening
       && shared.restoreSteps.releasedDeposits.contains(deposit.network)
-      && !lacksLevel(deposit, stamp, users, shared) && !isSwitchedOff(deposit, users, shared)
+      && !lacksLevel(deposit, stamp, users, shared)
     { due.append((deposit.seenAt, deposit.id)) }
     let batch = due.sorted(by: <).prefix(Self.creditsMax).map(\.id)
     resumeDeposits(batch, stamp, users, symbols, &shared, &events)
     if due.count == batch.count { shared.changeRestoreSteps(&events) { $0.releasedDeposits = [] } }
-  }
-
-  /// Returns whether deposits are switched off, and the connector will report this one again once they are on.
-  private func isSwitchedOff(
-    _ deposit: Deposit, _ users: borrowing UserState, _ shared: borrowing SharedState
-  ) -> Bool {
-    guard let network = networks[deposit.asset, deposit.network] else { return true }
-    return (try? state(of: deposit, network, isGone: false, shared)) == .pending
-      && !mayLackReports(deposit, users, shared)
   }
 
   private mutating func cancelDeferred(
