@@ -29,11 +29,11 @@ public struct RestoreMark: Hashable, Sendable {
     package init(id: UInt64, address: String) { (self.id, self.address) = (id, address) }
   }
 
-  /// The cluster that the mark belongs to. A copy that is restored from it has another lineage, and ignores the choices.
+  /// The cluster that the mark belongs to. A restored copy of it has another lineage, and ignores the choices.
   package var lineage: UInt64
   package var choices: RestoreChoices
   package var formerVoters: [Voter]
-  /// The random id of the exchange's first cluster. A forced cluster that replays its genesis derives another one.
+  /// The random id of the first cluster. A forced cluster that replays its genesis derives another one.
   package var foundingID: UInt64
 
   package init(lineage: UInt64, choices: RestoreChoices, formerVoters: [Voter], foundingID: UInt64)
