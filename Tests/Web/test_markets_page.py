@@ -103,6 +103,8 @@ def test_a_coin_is_listed_refined_halted_and_delisted(browser, context, venue):
         expect(site).not_to_contain_text("Trading is paused")
         assert "106.25000000" in [trade["price"] for trade in buyer.trades(SYMBOL)]
 
+        # The clock's steps can make the page's subscription fail repeatedly, and its next pause would be long.
+        desk.live()
         console.press("Delist", row)
         console.fill(Time=time.strftime("%Y-%m-%dT%H:%M", time.gmtime(clock.time() + 300)))
         console.press("Review")
