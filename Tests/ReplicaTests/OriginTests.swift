@@ -220,6 +220,15 @@ import Wire
     #expect(new.mayServe && new.status(now).faultKinds.conflicts.isEmpty)
   }
 
+  @Test func `a read replica of the old cluster is no conflict`() throws {
+    var (now, effects) = (HandshakeTests.now, Effects())
+    var node = try Self.marked(isSuccessor: true, &now)
+    for (id, conflicts) in [(1_340_752_343_852, 0), (1, 1)] as [(UInt64, Int)] {
+      node.noteExchange(of: Self.member(id), now, &effects)
+      #expect(node.status(now).faultKinds.conflicts.count == conflicts)
+    }
+  }
+
   @Test func `a node without a state takes the claim from a member that has checked it`() throws {
     var effects = Effects()
     let stopped = try Self.original(1, boots: [SuccessorClaim.boot(exchange: 77, lineage: 30)])

@@ -201,7 +201,9 @@ extension Coordinator {
   func conflicts(_ now: Moment) -> [String] {
     if let reasonToStayStopped { return [reasonToStayStopped] }
     if case .yielding = origin.standing, let reasonNotToServe { return [reasonNotToServe] }
+    // A leftover read replica cannot act, and reports its own rejection.
     let peers = origin.heard.filter { now.monotonic - $0.at <= Self.conflictMemory }.map(\.node)
+      .filter { !$0.isReader }
     guard !peers.isEmpty else { return [] }
     return [
       "another copy of this exchange is running on \(Self.list(peers.sorted())): stop the nodes and"
