@@ -22,10 +22,6 @@ extension ReadModel {
     let key = EngineRows.leaseKey(network)
     return try rows.row(key).map { try EngineRows.decodeLease(key: key, value: $0) }
   }
-
-  package func leases() throws -> [ConnectorLease] {
-    try rows.collect(prefix: EngineRows.leasePrefix, EngineRows.decodeLease)
-  }
 }
 
 extension Catalog {
