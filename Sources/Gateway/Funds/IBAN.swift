@@ -25,7 +25,8 @@ enum IBAN {
   /// Checks the electronic form. A country that has joined the registry since may have any valid length.
   static func isValid(_ text: String) -> Bool {
     let values = text.utf8.compactMap { Int(String(Unicode.Scalar($0)), radix: 36) }
-    guard text == text.uppercased(), values.count == text.utf8.count,
+    // A creditor reference (ISO 11649) has the same check digits.
+    guard text == text.uppercased(), !text.hasPrefix("RF"), values.count == text.utf8.count,
       (15...34).contains(values.count),
       min(values[0], values[1]) >= 10, let check = Int(text.dropFirst(2).prefix(2)),
       (2...98).contains(check),

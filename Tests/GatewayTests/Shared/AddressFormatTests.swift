@@ -92,6 +92,10 @@ import Wire
     #expect(IBAN.normalised(typed) == "DE89370400440532013000")
   }
 
+  @Test func `a creditor reference is no IBAN`() {
+    #expect(!IBAN.isValid(IBAN.normalised("RF18 5390 0754 7034")))
+  }
+
   @Test func `correct check digits do not excuse a wrong length`() {
     // A leading zero in the account number does not change the remainder.
     #expect(!accepts("iban", "DE890370400440532013000") && !accepts("iban", ""))
