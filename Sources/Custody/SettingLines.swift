@@ -47,10 +47,18 @@ struct SettingLines {
 
   /// Throws all errors, including the settings that are neither common nor among this chain's `keys`.
   mutating func finish(_ keys: KeyValuePairs<String, String>) throws {
+    let chain = text("chain") ?? ""
+    if !isEthereum,
+      ["eth", "sepolia", "hoodi"].contains(chain.lowercased())
+        || (lines["chain-id"] != nil && lines["mnemonic-file"] != nil)
+    {
+      throw CustodyError(
+        "\(file): set 'chain = ethereum' instead of '\(chain)'; chain-id selects the network")
+    }
     let own = [CommonSettings.keys, keys].joined().map(\.key)
     for line in lines.values.sorted(by: { $0.number < $1.number }) where !own.contains(line.key) {
       errors.append(
-        "line \(line.number): \(line.key) does not apply to the chain '\(text("chain") ?? "")'; remove it"
+        "line \(line.number): \(line.key) does not apply to the chain '\(chain)'; remove it"
       )
     }
     guard errors.isEmpty else { throw CustodyError("\(file): \(errors.joined(separator: "; "))") }

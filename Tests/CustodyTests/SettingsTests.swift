@@ -28,6 +28,12 @@ import Testing
     #expect(message.contains("admin-urls must be URLs separated by commas"))
   }
 
+  @Test(arguments: ["chain = Sepolia", "chain = mainnet\nchain-id = 1\nmnemonic-file = words"])
+  func `another name for Ethereum gets no list of Bitcoin settings`(text: String) {
+    let message = failure { try settings(text) }
+    #expect(message.contains("set 'chain = ethereum'") && !message.contains("required"))
+  }
+
   @Test func `the printed settings have every value in effect`() throws {
     let lines = try settings(
       minimalSettings + "cold-wallet = c\ncold-address = a\nhot-max = 2\nadmin-ca-file = ca.pem\n"
