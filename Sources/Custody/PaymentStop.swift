@@ -23,6 +23,15 @@ struct PaymentStop {
   /// The result of a finished evacuation, or `nil` while it lasts.
   var outcome: String? { get throws { try line(1) } }
 
+  /// Throws unless the evacuation was requested to this address. A running connector may have read an older file.
+  func checkDestination(is address: String?) throws {
+    guard let destination = try destination, destination != address else { return }
+    let problem =
+      "the running connector's cold-address is not \(destination); stop it, and run 'excustody evacuate' again"
+    try finish(with: problem)
+    throw CustodyError(problem)
+  }
+
   /// Passes the first result to the waiting command. This never creates the file, which `clear` may just have removed.
   func finish(with result: String) throws {
     guard try outcome == nil, let file = try? disk.open(path, writable: true) else { return }

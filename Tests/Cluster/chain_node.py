@@ -68,12 +68,7 @@ class ChainNode:
         self.start()
         for name in ("hot", "cold", "vault", "world", "private"):
             self.call("createwallet", wallet_name=name, disable_private_keys=name == "cold", load_on_startup=True)
-        self.cold_address = self.address("vault")
-        watched = {"desc": self.call("getaddressinfo", self.cold_address, wallet="vault")["desc"], "timestamp": "now"}
-        if IS_LITECOIN:
-            self.call("importmulti", [{**watched, "watchonly": True}], wallet="cold")
-        else:
-            self.call("importdescriptors", [watched], wallet="cold")
+        self.cold_address = self.new_cold_address()
         self.mine(40, to=self.address())
         self.mine(MWEB_HEIGHT - 41 if IS_LITECOIN else 100)
         if IS_LITECOIN:
@@ -81,6 +76,15 @@ class ChainNode:
             self.mine()
             assert "mweb" in self.call("getblock", self.call("getbestblockhash"))
         self.first_height = len(self.blocks) + 1
+
+    def new_cold_address(self):
+        address = self.address("vault")
+        watched = {"desc": self.call("getaddressinfo", address, wallet="vault")["desc"], "timestamp": "now"}
+        if IS_LITECOIN:
+            self.call("importmulti", [{**watched, "watchonly": True}], wallet="cold")
+        else:
+            self.call("importdescriptors", [watched], wallet="cold")
+        return address
 
     def start(self, *flags, catch_up=True):
         with open(self.folder / "output.log", "ab") as log:

@@ -41,6 +41,7 @@ extension BitcoinConnector {
 
   /// Sends every coin of the hot wallet to the cold address, including those of payments that are not broadcast.
   func evacuate() throws {
+    try stop.checkDestination(is: settings.coldAddress)
     guard let cold = settings.cold else { return }
     try beginPayments(blocks: Self.evacuationBlocks)
     try publishAll(journal.state.open.filter { try $0.order.isSweep && !status(of: $0).isMined })

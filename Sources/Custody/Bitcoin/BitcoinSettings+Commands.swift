@@ -42,6 +42,7 @@ extension BitcoinSettings {
     let deadline = time(nil) + Self.waitSeconds
     var isRunning = try !evacuateUnlessRunning()
     while isRunning, try movable(chain) > 0, time(nil) < deadline {
+      if let problem = try PaymentStop(common).outcome { throw CustodyError(problem) }
       usleep(200_000)
       isRunning = try !evacuateUnlessRunning()
     }
