@@ -34,6 +34,8 @@ struct Finding: Hashable {
     case shortfall, addresses
     /// A withdrawal's nonce is final, but its transaction paid nothing.
     case reverted
+    /// A collection, its gas or a sweep was mined, but failed.
+    case failedTransfer = "failed-transfer"
     /// A token delivered less than was sent.
     case shortPayment = "short-payment"
     /// An address has tokens that cannot move, or more than the blocks explain.

@@ -5,6 +5,7 @@ Not here: Castle and the connector (ethereum).
 
 import collections
 import json
+import os
 import random
 import sys
 
@@ -13,8 +14,10 @@ from castle import ROOT, free_ports
 sys.path.append(str(ROOT / "demo" / "ethereum"))
 _recursion_limit = sys.getrecursionlimit()
 
+from eth.vm.forks import PragueVM  # noqa: E402
 from eth_account import Account  # noqa: E402
 from eth_utils import keccak, to_checksum_address  # noqa: E402
+from evm_amsterdam import AmsterdamVM  # noqa: E402
 from evm_json import text  # noqa: E402
 from evm_node import Node, Server, decode, new_chain  # noqa: E402
 from evm_wallet import VISITOR, Wallet  # noqa: E402
@@ -24,6 +27,7 @@ sys.setrecursionlimit(_recursion_limit)
 Account.enable_unaudited_hdwallet_features()
 
 GWEI, FINALITY = 10**9, 3
+SCHEDULES = {"prague": PragueVM, "amsterdam": AmsterdamVM}
 TRANSFER = text(keccak(text="Transfer(address,address,uint256)"))
 Transfer = collections.namedtuple("Transfer", "hash token sender recipient amount")
 
@@ -85,7 +89,7 @@ class Chain(Node):
     """A chain with the token, a false one and a contract wallet. `world` issues them, and plays everybody else."""
 
     def __init__(self):
-        super().__init__(new_chain(VISITOR.address), FINALITY)
+        super().__init__(new_chain(VISITOR.address, SCHEDULES[os.environ.get("CASTLE_GAS", "prague")]), FINALITY)
         self.world = Wallet(self.serve)
         self.token, self.false_token, self.contract = map(self.world.deploy, ("Token.vy", "Token.vy", "Wallet.vy"))
         self.world.pay(self.token, self.contract, 10**12)

@@ -129,7 +129,8 @@ def test_a_stuck_payment_is_replaced_up_to_the_cap_and_any_version_settles_it(cu
 
 @full_only
 def test_a_payment_survives_more_replacements_than_castle_records(custody):
-    name = custody.withdraw("anna", "0.1", "ETH")
+    # A new account can cost so much gas that fee-max allows too few replacements.
+    name = custody.withdraw("anna", "0.1", "ETH", custody.node.world.key.address)
     nonce = custody.in_pool(name).nonce
     for _ in range(40):
         custody.node.mine(2, only=[])

@@ -33,6 +33,10 @@ def changing(name, change):
     return lambda method, _, result: change(result) if method == name else result
 
 
+def rejecting_payments(code, message):
+    return lambda method, params: method == "eth_estimateGas" and params[0]["value"] != "0x0" and error(code, message)
+
+
 def without_logs(receipts):
     return [one | {"logs": []} for one in receipts]
 
@@ -80,6 +84,8 @@ def test_a_providers_secret_path_works_over_tls_and_is_never_shown(custody, tmp_
 @pytest.mark.parametrize(("fault", "words"), [
     ((200, b'{"result": []}'), "it is incomplete"),
     pytest.param((200, b'{"result": null}'), "has no result", marks=full_only),
+    pytest.param((402, b""), "check your quota", marks=full_only),
+    pytest.param((403, b""), "--http.vhosts", marks=full_only),
     pytest.param((429, b""), "limits the rate", marks=full_only),
     pytest.param((502, b"<html>"), "sent no JSON-RPC response", marks=full_only)])
 def test_missing_receipts_pause_the_connector_and_lose_no_deposit(custody, fault, words):
@@ -107,7 +113,7 @@ def test_an_error_of_the_endpoint_is_not_the_recipients_rejection(custody):
     name = custody.withdraw("anna", "0.1", "ETH")
     custody.connector.wait_health("header not found")
     assert custody.withdrawal(name)["state"] == "approved"
-    custody.provider.fault = lambda method, _: method == "eth_estimateGas" and error(-32000, "stack underflow")
+    custody.provider.fault = rejecting_payments(-32000, "invalid instruction")
     custody.wait_state(name, "failed")
     del custody.withdrawals[name]
 
@@ -161,10 +167,31 @@ def test_a_second_endpoint_stops_a_false_credit_outcome_or_refund(custody):
             connector.wait_health("disagree about")
             custody.provider.lie = None
             custody.check()
-        custody.provider.fault = lambda method, _: method == "eth_estimateGas" and error(3, "execution reverted")
+        custody.provider.fault = rejecting_payments(3, "execution reverted")
         custody.withdraw("anna", "0.1", "ETH")
         connector.wait_health("disagree about whether the recipient")
         assert not second.sent
+
+
+@full_only
+def test_check_node_rejects_pruned_receipts_fast_blocks_and_distant_finality(custody):
+    def check(words):
+        code, text = custody.connector.run("check-node")
+        assert code == 1 and words in text, text
+
+    node = custody.node
+    node.mine(110)
+    first = node.blocks[1].hash.hex()
+    with Provider(node) as provider:
+        custody.connector.configure(rpc_url=provider.url)
+        provider.fault = lambda _, params: params == [f"0x{first}"] and (200, b'{"result": null}')
+        check("must keep all blocks and receipts from start-block 1")
+        provider.lie = lambda method, params, result: (
+            result | {"number": hex(node.head + 4000)} if params == ["latest", False] else result)
+        check("blocks are not finalized")
+        provider.lie = changing("eth_chainId", lambda _: hex(42161))
+        custody.connector.configure(chain_id=42161)
+        check("but the connector needs at least 6 for each")
 
 
 def test_check_node_compares_transfers_with_balances_and_sends_nothing(custody):

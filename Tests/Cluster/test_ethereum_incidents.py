@@ -41,6 +41,28 @@ def test_a_frozen_or_destroyed_balance_is_not_held(custody):
     assert len(custody.findings()) == 1
 
 
+def test_tokens_are_not_collected_into_a_frozen_hot_address_that_is_empty(custody):
+    node, address = custody.node, custody.addresses["anna"]
+    node.freeze(custody.hot)
+    node.world.call(node.token, "destroy(address)", custody.hot)
+    custody.deposit("anna", 5000)
+    custody.mine_blocks(10)
+    assert custody.on_chain("USDT", address) == custody.reserve("USDT")["held"] == 5000
+    assert "the recipient is frozen" in custody.wait_finding(f"payment:{address}")
+
+
+@full_only
+def test_tokens_are_neither_swept_nor_evacuated_into_a_frozen_cold_address(custody):
+    custody.node.freeze(custody.cold)
+    custody.node.mine()
+    custody.connector.restart(hot_max="USDT:300")
+    custody.connector.wait_health("the recipient is frozen")
+    with custody.mining():
+        code, text = custody.connector.run("evacuate")
+    assert code == 1 and f"1000.00000000 USDT on {custody.hot}" in text, text
+    assert custody.on_chain("USDT", custody.cold) == 0
+
+
 @full_only
 def test_a_paused_token_is_not_held_even_on_addresses_that_the_audit_skips(custody):
     names = [custody.pay("USDT", 1, custody.key(0, 300 * number).address) for number in range(1, 31)]

@@ -71,7 +71,7 @@ import Wire
     func price() -> Wei { Wei(random.next() >> (2 + random.next() % 62)) }
     for _ in 0..<300 {
       var market = GasMarket(
-        height: 0, baseFee: price(), tip: price(), feeMax: 10_000_000_000_000_000)
+        height: 0, baseFee: price(), tip: price(), tipMin: price(), feeMax: 10_000_000_000_000_000)
       var offers = [market.offer(gas: 21_000 + Int64(random.next() % 200_000))]
       while let old = offers.last, let new = market.offer(gas: old.gas, replacing: old) {
         #expect(10 * new.price > 11 * old.price && 10 * new.tip > 11 * old.tip)

@@ -36,8 +36,8 @@ def decode(data: str) -> Transaction:
     return PragueVM.get_transaction_builder().decode(raw(data))
 
 
-def new_chain(funded: str) -> Any:
-    chain = Chain.configure(vm_configuration=((0, PragueVM),), chain_id=CHAIN_ID)
+def new_chain(funded: str, vm: type[PragueVM] = PragueVM) -> Any:
+    chain = Chain.configure(vm_configuration=((0, vm),), chain_id=CHAIN_ID)
     return chain.from_genesis(
         AtomicDB(), {"difficulty": 0, "gas_limit": 60_000_000, "timestamp": 1, "nonce": bytes(8)},
         {raw(funded): {"balance": 10**27, "nonce": 0, "code": b"", "storage": {}}})

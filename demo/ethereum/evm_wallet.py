@@ -54,7 +54,7 @@ class Wallet:
     def send(self, to: str, value: int = 0, data: str = "0x", **fields: object) -> str:
         signed = self.key.sign_transaction({
             "chainId": int(self.rpc("eth_chainId"), 16), "nonce": self.nonce(), "to": to and to_checksum_address(to),
-            "value": value, "data": data, "gas": 200_000, "maxFeePerGas": 10**11, "maxPriorityFeePerGas": 10**9,
+            "value": value, "data": data, "gas": 600_000, "maxFeePerGas": 10**11, "maxPriorityFeePerGas": 10**9,
             **fields})
         return str(self.rpc("eth_sendRawTransaction", text(signed.raw_transaction)))
 

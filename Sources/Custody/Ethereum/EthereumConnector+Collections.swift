@@ -5,15 +5,26 @@
 // Invariant: a collection has its address's first nonce that is not final, and at most its finalized balance, so it
 // cannot take a deposit that Castle has yet to accept.
 
+/// The ETH that an address lacks for the transaction with this nonce.
+struct GasNeed {
+  var address: EthereumAddress
+  var nonce: Int64
+  var amount: Wei
+}
+
 /// The progress of collections and of an evacuation.
 struct OwnTransfers {
   /// The latest version of each sender's unmined nonces.
   var offers: [EthereumAddress: [Int64: GasOffer]] = [:]
+  /// Each sender's first unmined nonce, and the latest block when it was first sent.
+  var waiting: [EthereumAddress: (nonce: Int64, since: Int64)] = [:]
+  /// The need that each of the gas address's nonces meets, until that nonce is final.
+  var funded: [Int64: GasNeed] = [:]
   /// The addresses that need no more work until another block is final.
   var resting: Set<EthereumAddress> = []
   var restingHeight: Int64?
   /// The ETH that addresses lack for moving a token.
-  var gasNeeded: [(address: EthereumAddress, amount: Wei)] = []
+  var gasNeeded: [GasNeed] = []
   /// The latest block at the last collection, and that collection's findings.
   var lastRun: (height: Int64, findings: [Finding]) = (-1, [])
   /// The balances that an evacuation cannot move, or `nil` if there is no evacuation.
@@ -27,6 +38,8 @@ struct OwnTransfers {
 extension EthereumConnector {
   /// The addresses that are handled per block. Geth guarantees a sender 16 places in its pool.
   static let transfersMax = 16
+  /// How often a transfer is mined without effect before it is given up, or waits for finality.
+  static let attemptsMax: Int64 = 3
 
   func collect() throws {
     guard try !stop.isSet, !areKeysSuspect else { return }
@@ -42,7 +55,9 @@ extension EthereumConnector {
       !isSuspended($0) && !state[keys.hot][$0.name].isFrozen
     }
     for asset in assets {
-      let due = holders(of: asset, from: asset.collectMin).filter { busy.insert($0).inserted }
+      let due = holders(of: asset, from: asset.collectMin).filter {
+        busy.insert($0).inserted && !hasFailed(asset, $0) && !hasFailed(settings.ether, $0)
+      }
       for address in due.prefix(Self.transfersMax) {
         try attempt("the collection from \(address)", .payment, subject: address.description) {
           let account = state[address]
@@ -71,7 +86,7 @@ extension EthereumConnector {
 
   func rest(_ address: EthereumAddress) {
     transfers.resting.insert(address)
-    transfers.offers[address] = nil
+    (transfers.offers[address], transfers.waiting[address]) = (nil, nil)
   }
 
   /// Sends a balance, or asks for the gas to do so. ETH is sent less its fee.
@@ -80,22 +95,20 @@ extension EthereumConnector {
     _ balance: Wei, of asset: EthereumAsset, from sender: EthereumAddress, nonce: Int64,
     to recipient: EthereumAddress
   ) throws -> Bool {
-    guard
-      let gas = try gasLimit(
-        for: Intent(asset: asset.name, to: recipient, amount: balance), from: sender)
-    else {
-      throw CustodyError(
-        "the transfer of \(asset.name) from \(sender) to \(recipient) would fail, or needs more than gas-max; check "
-          + "whether one of them is frozen", .unpayable)
-    }
+    let gas = try gasLimit(moving: balance, of: asset, from: sender, to: recipient)
     let offer = try offer(gas: gas, from: sender, nonce: nonce)
     guard asset.isToken || balance > 2 * offer.cost else { return false }
     guard try isAffordable(gas: gas) else { return true }
     if asset.isToken, case let ether = try node.balance(of: sender, in: settings.ether),
       ether < offer.cost
     {
+      // A delegated address can reject its gas, and an evacuation must not wait for that.
+      if try node.hasCode(sender) {
+        _ = try gasLimit(moving: 1, of: settings.ether, from: keys.gas, to: sender)
+      }
       // The margin covers a rise of the base fee until the gas has arrived.
-      transfers.gasNeeded.append((sender, offer.cost * 5 / 4 - ether))
+      transfers.gasNeeded.append(
+        GasNeed(address: sender, nonce: nonce, amount: offer.cost * 5 / 4 - ether))
     } else {
       send(
         asset.isToken ? balance : balance - offer.cost, of: asset, from: sender, nonce: nonce,
@@ -110,13 +123,27 @@ extension EthereumConnector {
     let first = try node.nonce(of: keys.gas)
     var balance = try node.balance(of: keys.gas, in: settings.ether)
     transfers.offers[keys.gas] = transfers.offers[keys.gas]?.filter { $0.key >= first }
-    for (nonce, (address, amount)) in zip(first..., transfers.gasNeeded.prefix(Self.transfersMax)) {
-      let offer = try offer(gas: GasMarket.plainGas, from: keys.gas, nonce: nonce)
-      balance -= amount + offer.cost
-      guard balance >= 0, address != keys.gas else {
-        throw CustodyError("tokens cannot be moved; send \(settings.ether.name) to \(keys.gas)")
+    transfers.funded = transfers.funded.filter { $0.key >= state[keys.gas].nonce && $0.key < first }
+    // Only a finalized block shows why the earlier payments have not helped.
+    let due = transfers.gasNeeded.filter { need in
+      transfers.funded.values.count { ($0.address, $0.nonce) == (need.address, need.nonce) }
+        < Self.attemptsMax
+    }
+    let lacking = CustodyError("tokens cannot be moved; send \(settings.ether.name) to \(keys.gas)")
+    var nonce = first
+    for need in due.prefix(Self.transfersMax) {
+      let (address, amount) = (need.address, need.amount)
+      guard amount <= balance, address != keys.gas else { throw lacking }
+      try attempt("the gas for \(address)", .payment, subject: address.description) {
+        let gas = try gasLimit(moving: amount, of: settings.ether, from: keys.gas, to: address)
+        guard try isAffordable(gas: gas) else { return }
+        let offer = try offer(gas: gas, from: keys.gas, nonce: nonce)
+        balance -= amount + offer.cost
+        guard balance >= 0 else { return }
+        send(amount, of: settings.ether, from: keys.gas, nonce: nonce, to: address, offer)
+        (transfers.funded[nonce], nonce) = (need, nonce + 1)
       }
-      send(amount, of: settings.ether, from: keys.gas, nonce: nonce, to: address, offer)
+      if balance < 0 { throw lacking }
     }
   }
 
@@ -135,11 +162,25 @@ extension EthereumConnector {
   ) {
     let transaction = sign(
       asset.call(paying: amount, to: recipient), as: sender, nonce: nonce, offer)
+    // Only the gas address has several unmined nonces.
+    if sender != keys.gas {
+      transfers.offers[sender] = transfers.offers[sender]?.filter { $0.key == nonce }
+    }
     if transfers.offers[sender, default: [:]].updateValue(offer, forKey: nonce) != offer {
       Log.info(
         "signed \(transaction.hash), which moves \(asset.text(amount)) from \(sender) to \(recipient)"
       )
     }
     broadcast(transaction)
+    guard transfers.offers[sender]?.keys.min() == nonce else { return }
+    let since =
+      transfers.waiting[sender].flatMap { $0.nonce == nonce ? $0.since : nil } ?? head.height
+    transfers.waiting[sender] = (nonce, since)
+    if head.height - since > Self.stuckBlocks {
+      note(
+        .failure, "stuck", part: "transfers",
+        "the transfer of \(asset.name) from \(sender) is not mined after \(Self.stuckBlocks) blocks; see the "
+          + "endpoint's answer in the log, and check fee-max and tip-min")
+    }
   }
 }

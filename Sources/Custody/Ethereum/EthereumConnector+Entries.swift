@@ -69,6 +69,7 @@ extension EthereumConnector {
       {
         spent.removeAll { ($0.from, $0.asset) == (origin.sender, origin.intent?.asset) }
         try findShortPayment(in: entry, origin)
+        try findFailedTransfer(in: entry, origin)
       } else {
         problem = "was signed by \(origin.sender) and moved nothing"
       }
@@ -99,6 +100,19 @@ extension EthereumConnector {
       "transaction \(entry.id) sent \(asset.text(intent.amount)) to \(intent.to), but \(asset.text(entry.delivered)) "
         + "arrived, so no more \(asset.name) is sent; dismiss this finding once the token transfers whole amounts again"
     )
+  }
+
+  private func findFailedTransfer(in entry: ChainEntry, _ origin: Origin) throws {
+    // A reconciliation reads the whole history again.
+    guard origin.isInternal, !origin.hasSucceeded, origin.memo == nil, let intent = origin.intent,
+      !castle.lease.isReconciling
+    else { return }
+    let address = origin.sender == keys.gas ? intent.to : origin.sender
+    guard try !hasFailed(settings.asset(named: intent.asset), address) else { return }
+    try keep(
+      .failedTransfer, address.description, part: "\(intent.asset):\(entry.height)",
+      "transaction \(entry.id) failed to move \(intent.asset) from \(origin.sender) to \(intent.to), and is not "
+        + "repeated; find the cause in a block explorer, and dismiss this finding to try again")
   }
 
   /// Returns whether the fee needs no more work.

@@ -6,16 +6,10 @@
 extension EthereumConnector {
   /// The outcome of an evacuation that has left nothing behind.
   static let evacuated = "complete"
-  private static let attemptsMax: Int64 = 3
 
   func evacuate() throws {
-    guard let destination = try stop.destination else { return }
-    guard let cold = settings.cold, cold.description == destination else {
-      let problem =
-        "the running connector's cold-address is not \(destination); stop it, and run 'excustody evacuate' again"
-      try stop.finish(with: problem)
-      throw CustodyError(problem)
-    }
+    try stop.checkDestination(is: settings.coldAddress)
+    guard let cold = settings.cold, try stop.destination != nil else { return }
     beginTransfers(isEvacuation: true)
     // The hot address is looked at in every round, because a collection may still arrive.
     let isBusy = try publish(mined: node.nonce(of: keys.hot)) || drain(keys.hot, to: cold)
@@ -38,14 +32,15 @@ extension EthereumConnector {
     let left = (transfers.immovable ?? []).sorted() + frozen
     let names = left.prefix(20).joined(separator: ", ")
     let problem =
-      "all other funds are on \(cold), but these cannot move: \(names); ask the token's issuer"
+      "all other funds are on \(cold), but these cannot move there: \(names); ask the token's issuer "
+      + "whether either address is frozen"
     try stop.finish(with: left.isEmpty ? Self.evacuated : problem)
   }
 
   /// Returns the deposit addresses that may have funds, the most valuable first. `collect-min` makes assets comparable.
   private func undrained() throws -> [EthereumAddress] {
     // Collections leave some ETH on every address, which is not worth a request.
-    let dust = try 2 * market().offer(gas: GasMarket.plainGas).cost
+    let dust = try 2 * market().offer(gas: plainGas()).cost
     let found = state.accounts.compactMap {
       address, account -> (address: EthereumAddress, worth: Wei)? in
       let worths = settings.assets.filter { account[$0.name].held > ($0.isToken ? $0.dust : dust) }

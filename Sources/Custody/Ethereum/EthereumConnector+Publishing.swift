@@ -5,11 +5,11 @@
 // was sent with it and lets the later ones through.
 
 extension EthereumConnector {
-  /// The gas limit of an empty payment, including a memo.
-  static let emptyGas = GasMarket.plainGas + 2_000
   /// Castle records 33 versions. One place stays free for the one that is mined.
   private static let reportsMax = 31
-  private static let stuckBlocks: Int64 = 64
+  static let stuckBlocks: Int64 = 64
+
+  var emptyPayment: Call { Call(to: keys.hot, input: memo) }
 
   /// Broadcasts the unmined nonces, and raises the fees of those that wait.
   /// - Parameter end: all nonces below it are used up, even if they have no payment.
@@ -59,7 +59,7 @@ extension EthereumConnector {
   }
 
   private func publish(_ old: NoncePayment, outbidding rival: GasOffer?, isFirst: Bool) throws {
-    var (payment, call) = (old, Call(to: keys.hot, input: memo))
+    var (payment, call) = (old, emptyPayment)
     if !payment.isEmpty {
       guard let intent = try intent(of: payment.order, payment.asset) else {
         throw CustodyError("its address or amount is invalid; fail the withdrawal")
@@ -70,10 +70,14 @@ extension EthereumConnector {
     if let offer = payment.offer {
       // A later nonce may only be waiting for the first.
       if market.isDue(offer), isFirst || offer.price < market.baseFee {
-        payment.offer = market.offer(gas: offer.gas, replacing: offer) ?? offer
+        // A fork can raise the gas that a waiting payment needs. A failed estimate must not keep its fees low.
+        let gas = max(offer.gas, (try? gasLimit(of: payment, otherwise: 0)) ?? 0)
+        // More gas lowers the highest price, which must not keep later nonces waiting.
+        let larger = market.isAffordable(gas: gas) ? market.offer(gas: gas, replacing: offer) : nil
+        payment.offer = larger ?? market.offer(gas: offer.gas, replacing: offer) ?? offer
       }
     } else {
-      let gas = try gasLimit(of: payment, call)
+      let gas = try gasLimit(of: payment, otherwise: gasMax())
       payment.offer =
         rival.flatMap { market.offer(gas: gas, replacing: $0) } ?? market.offer(gas: gas)
     }
@@ -99,10 +103,11 @@ extension EthereumConnector {
     broadcast(transaction)
   }
 
-  private func gasLimit(of payment: NoncePayment, _ call: Call) throws -> Int64 {
-    if payment.isEmpty { return Self.emptyGas }
-    // A transfer that would revert must still use up its nonce.
-    return try GasMarket.limit(
-      for: min(settings.gasMax, node.estimate(call, from: keys.hot) ?? .max))
+  /// - Parameter fallback: the limit of a payment that would revert, but must still use up its nonce.
+  private func gasLimit(of payment: NoncePayment, otherwise fallback: Int64) throws -> Int64 {
+    if payment.isEmpty { return try emptyGas() }
+    return try intent(of: payment.order, payment.asset).flatMap {
+      try gasLimit(for: $0, from: keys.hot)
+    } ?? fallback
   }
 }

@@ -86,7 +86,7 @@ extension EthereumConnector {
     let end = first + Self.window
     if finalNonce >= end { return true }
     let mined = try node.nonce(of: keys.hot)
-    let cost = try Wei(max(0, end - mined)) * market().offer(gas: Self.emptyGas).cost
+    let cost = try Wei(max(0, end - mined)) * market().offer(gas: emptyGas()).cost
     guard try node.balance(of: keys.hot, in: settings.ether) >= cost else {
       throw CustodyError(
         "ruling out forgotten transactions costs up to \(settings.ether.text(cost)); send that to \(keys.hot), and run "

@@ -9,7 +9,7 @@ extension EthereumConnector {
   /// The blocks by which an endpoint may lag without pausing the connector: two epochs.
   static let lagMax: Int64 = 64
   /// Finality normally takes 64 to 95 blocks.
-  private static let unfinalizedMax: Int64 = 256
+  static let unfinalizedMax: Int64 = 256
   private static let blockSecondsMax: Int64 = 600
   /// A long scan is split, so that the health check shows its progress.
   private static let scanSecondsMax = 60.0

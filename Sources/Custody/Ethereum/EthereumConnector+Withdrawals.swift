@@ -29,7 +29,7 @@ extension EthereumConnector {
       guard let asset = payable[withdrawal.asset], let nonce = freeNonce(mined) else { continue }
       try attempt(withdrawal.order) { try start(withdrawal, asset, nonce: nonce) }
     }
-    for asset in excess where !isSuspended(asset) {
+    for asset in excess where !isSuspended(asset) && !hasFailed(asset, keys.hot) {
       let unpaid = waiting.filter { payable[$0.asset] == asset && state.payments[$0.id] == nil }
       guard let nonce = freeNonce(mined) else { break }
       try attempt("the sweep of \(asset.name)") {
@@ -103,7 +103,7 @@ extension EthereumConnector {
       return
     }
     // This avoids an estimate for every waiting withdrawal in every round of a fee spike.
-    guard try isAffordable(gas: GasMarket.plainGas) else { return }
+    guard try isAffordable(gas: plainGas()) else { return }
     guard let gas = try gasLimit(for: intent, from: keys.hot) else {
       if asset.isToken {
         throw CustodyError(
@@ -116,7 +116,7 @@ extension EthereumConnector {
           "the endpoints disagree about whether the recipient accepts it; check both")
       }
       return try refund(
-        withdrawal, "the recipient rejects the payment, or needs more than \(settings.gasMax) gas")
+        withdrawal, "the recipient rejects the payment, or needs more than \(gasMax()) gas")
     }
     guard try isAffordable(gas: gas), let order = try castle.withdrawal(withdrawal.id)?.order,
       try claimUnsent(withdrawal.id)
@@ -133,13 +133,7 @@ extension EthereumConnector {
         "the hot address \(keys.hot) has too little \(settings.ether.name) for the fee; refill it")
     }
     let amount = asset.units(balance - (asset.hotMin + hotMax) / 2)
-    guard
-      let gas = try gasLimit(
-        for: Intent(asset: asset.name, to: cold, amount: asset.wei(amount)), from: keys.hot)
-    else {
-      throw CustodyError(
-        "the transfer to \(cold) would fail, or needs more than gas-max; check cold-address")
-    }
+    let gas = try gasLimit(moving: asset.wei(amount), of: asset, from: keys.hot, to: cold)
     guard try isAffordable(gas: gas) else { return }
     let order = PaymentOrder(
       id: PaymentOrder.sweepPrefix + String(nonce),
@@ -167,26 +161,5 @@ extension EthereumConnector {
   /// A repeated claim can show a transaction that the work list did not have yet.
   private func claimUnsent(_ id: String) throws -> Bool {
     try claim(id) && work[id]?.state == .sending
-  }
-
-  /// Returns the gas limit for a transfer, or `nil` if it would fail or needs more than `gas-max`.
-  func gasLimit(for intent: Intent, from sender: EthereumAddress, on other: Endpoint? = nil) throws
-    -> Int64?
-  {
-    let (asset, endpoint) = (try settings.asset(named: intent.asset), other ?? node)
-    let call = asset.call(paying: intent.amount, to: intent.to)
-    guard let estimate = try endpoint.estimate(call, from: sender), estimate <= settings.gasMax,
-      try !asset.isToken || endpoint.allows(call, from: sender)
-    else { return nil }
-    return GasMarket.limit(for: estimate)
-  }
-
-  /// Returns whether `fee-max` allows a transaction at the present price, and otherwise notes a finding.
-  func isAffordable(gas: Int64) throws -> Bool {
-    if try market().isAffordable(gas: gas) { return true }
-    note(
-      .failure, "fee-max",
-      "transactions wait because their fee would exceed fee-max; wait, or raise it")
-    return false
   }
 }

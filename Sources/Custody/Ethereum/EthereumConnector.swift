@@ -28,7 +28,7 @@ final class EthereumConnector: ChainConnector {
   // The following properties only avoid repeated requests.
   var isEndpointChecked = false
   var hasReadCastle = false
-  var tip: Wei?
+  var quotes = BlockQuotes()
   var known = CastleHistory()
   /// The finalized block at which each unsettled deposit was last reported.
   var reportedAt: [String: Int64] = [:]
@@ -98,6 +98,14 @@ final class EthereumConnector: ChainConnector {
     journal.state.findings.values.contains { $0.kind == .shortPayment && $0.part == asset.name }
   }
 
+  /// Returns whether an own transfer from or for this address has failed, so that it is not repeated.
+  func hasFailed(_ asset: EthereumAsset, _ address: EthereumAddress) -> Bool {
+    journal.state.findings.values.contains {
+      $0.kind == .failedTransfer && $0.subject == address.description
+        && $0.part.hasPrefix(asset.name + ":")
+    }
+  }
+
   /// Throws a pause unless the endpoint and the journal fit the settings, and reads the latest block.
   func checkChain() throws {
     let wasChecked = isEndpointChecked
@@ -113,7 +121,7 @@ final class EthereumConnector: ChainConnector {
     let latest = try node.latest()
     // A node behind a load balancer can lag. A much lower block means that the earlier one was wrong.
     if latest.height > head.height || latest.height < head.height - Self.lagMax {
-      (head, tip) = (latest, nil)
+      (head, quotes) = (latest, BlockQuotes())
     }
     (isEndpointChecked, gauges.feeEstimate) = (true, head.baseFee)
   }
@@ -123,13 +131,6 @@ final class EthereumConnector: ChainConnector {
     let exchange = try castle.connect(preferring: preferred)
     _ = try settings.checkTerms(castle)
     return exchange
-  }
-
-  func market() throws -> GasMarket {
-    let suggested = try tip ?? node.suggestedTip()
-    tip = suggested
-    return GasMarket(
-      height: head.height, baseFee: Wei(head.baseFee), tip: suggested, feeMax: settings.feeMax)
   }
 
   func sign(_ call: Call, as sender: EthereumAddress, nonce: Int64, _ offer: GasOffer)

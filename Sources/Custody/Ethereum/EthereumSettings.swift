@@ -21,8 +21,13 @@ struct EthereumSettings: ChainSettings {
     "cold-address": "The address that receives sweeps and an evacuation.",
     "hot-max": "AMOUNTS on the hot address above which it is swept.",
     "fee-max": "The highest fee of one transaction, in ETH (default 0.01).",
-    "gas-max": "The most gas that a transfer may need (default 200000).",
+    "gas-max": "The most gas for a token or a contract (default: 15 plain calls).",
+    "tip-min": "The lowest priority fee per gas, in gwei (default 0.01).",
   ]
+
+  /// With its margin, this stays below the 2^24 that a transaction may have (EIP-7825).
+  static let gasCeiling: Int64 = 10_000_000
+  private static let gwei = EthereumAsset(name: "gwei", decimals: 9)
 
   var common: CommonSettings
   var chainID: Int64
@@ -37,7 +42,8 @@ struct EthereumSettings: ChainSettings {
   /// ETH, followed by the tokens.
   var assets: [EthereumAsset]
   var feeMax: Wei
-  var gasMax: Int64
+  var tipMin: Wei
+  var gasMax: Int64?
 
   var coldAddress: String? { cold?.description }
   var ether: EthereumAsset { assets[0] }
@@ -77,7 +83,11 @@ struct EthereumSettings: ChainSettings {
     lines.check(
       (1...100_000_000).contains(cap), "fee-max is in ETH, and must be above 0 and at most 1")
     feeMax = assets[0].wei(cap)
-    gasMax = lines.number("gas-max", GasMarket.plainGas...10_000_000) ?? 200_000
+    gasMax = lines.number("gas-max", 10_000...Self.gasCeiling)
+    let tip = lines.amount("tip-min") ?? 1_000_000
+    lines.check(
+      (1...10_000_000_000).contains(tip), "tip-min is in gwei, and must be above 0 and at most 100")
+    tipMin = Self.gwei.wei(tip)
     (common.tokenNames, common.behaviourMin) = (tokens.map(\.name), 16)
     lines.check(
       Set(assets.map(\.name)).count == assets.count
@@ -117,7 +127,8 @@ struct EthereumSettings: ChainSettings {
       "cold-address": coldAddress,
       "tokens": list(tokens.map(\.definition)), "collect-min": amounts(\.collectMin),
       "hot-min": amounts(\.hotMin), "hot-max": amounts(\.hotMax),
-      "fee-max": Amount.text(ether.units(feeMax)), "gas-max": String(gasMax),
+      "fee-max": Amount.text(ether.units(feeMax)), "gas-max": gasMax.map { String($0) },
+      "tip-min": Amount.text(Self.gwei.units(tipMin)),
     ]
   }
 

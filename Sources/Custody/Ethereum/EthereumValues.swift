@@ -84,7 +84,11 @@ struct EthereumAsset: Equatable {
   /// Converts from Castle's units, rounding down.
   func wei(_ units: Int64) -> Wei { Wei(units) * whole / Self.castleUnits }
 
-  func text(_ amount: Wei) -> String { "\(Amount.text(units(amount))) \(name)" }
+  func text(_ amount: Wei) -> String {
+    // Castle's decimals would show a smaller amount as 0.
+    guard amount > 0, units(amount) == 0 else { return "\(Amount.text(units(amount))) \(name)" }
+    return "0.\(String(whole + amount).dropFirst()) \(name)"
+  }
 
   func call(paying amount: Wei, to recipient: EthereumAddress) -> Call {
     contract.map { Call(to: $0, input: Self.transfer + recipient.word + amount.word) }

@@ -17,19 +17,15 @@ struct GasOffer: Equatable {
 
 /// The prices at the latest block.
 struct GasMarket {
-  /// The gas of a payment that runs no code.
-  static let plainGas: Int64 = 21_000
   private static let bumpBlocks: Int64 = 3
+  /// A waiting transaction's tip doubles until it is this many times `tipMin`.
+  private static let usefulTips: Wei = 100
 
   var height: Int64
   var baseFee: Wei
   var tip: Wei
+  var tipMin: Wei
   var feeMax: Wei
-
-  /// Adds a margin to an estimate. A token needs 17,100 more gas if the recipient empties its balance meanwhile.
-  static func limit(for estimate: Int64) -> Int64 {
-    estimate <= plainGas ? plainGas : estimate + max(estimate / 4, 25_000)
-  }
 
   func isAffordable(gas: Int64) -> Bool { baseFee + tip <= feeMax / Wei(gas) }
   func isDue(_ offer: GasOffer) -> Bool { height - offer.height >= Self.bumpBlocks }
@@ -43,8 +39,11 @@ struct GasMarket {
   /// Returns an offer that replaces `old`, or `nil` if the cap forbids one. Geth requires 10 % more in both fields.
   func offer(gas: Int64, replacing old: GasOffer) -> GasOffer? {
     var new = offer(gas: gas)
-    new.price = max(new.price, old.price + old.price / 8 + 1)
-    new.tip = max(new.tip, old.tip + old.tip / 8 + 1)
-    return new.price <= feeMax / Wei(gas) ? new : nil
+    let cap = feeMax / Wei(gas)
+    // At an eighth for each step, the price would reach its cap while the tip is still too low for any builder.
+    let doubled = min(2 * old.tip, Self.usefulTips * tipMin, cap)
+    new.tip = max(new.tip, doubled, old.tip + old.tip / 8 + 1)
+    new.price = max(min(2 * baseFee + new.tip, cap), old.price + old.price / 8 + 1)
+    return new.price <= cap ? new : nil
   }
 }

@@ -42,6 +42,11 @@ extension Endpoint {
       time: header.count(at: "timestamp"))
   }
 
+  /// Returns seconds since 1970.
+  func time(ofBlock height: Int64) throws -> Int64 {
+    try call("eth_getBlockByNumber", .quantity(height), .bool(false)).count(at: "timestamp")
+  }
+
   func suggestedTip() throws -> Wei {
     try Wei(valid(call("eth_maxPriorityFeePerGas").count, "priority fee"))
   }
@@ -91,7 +96,8 @@ extension Endpoint {
   /// Returns the gas that a call needs, or `nil` if it reverts.
   func estimate(_ made: Call, from sender: EthereumAddress) throws -> Int64? {
     try unlessReverted {
-      try valid(call("eth_estimateGas", Self.json(made, sender)).count, "gas estimate")
+      let gas = try call("eth_estimateGas", Self.json(made, sender)).count
+      return try valid(gas.flatMap { (1..<1 << 32).contains($0) ? $0 : nil }, "gas estimate")
     }
   }
 

@@ -67,8 +67,11 @@ struct Endpoint: Equatable {
       ]).encoded
     let response = try request.run().mapError { down("the endpoint is unreachable: \($0)") }.get()
     switch response.status {
-    case 401, 403:
-      throw down("\(url) denies access (HTTP status \(response.status)); check the key in its URL")
+    case 401: throw down("\(url) denies access (HTTP status 401); check the key in its URL")
+    case 402: throw down("\(url) requires payment (HTTP status 402); check your quota")
+    case 403:
+      throw down(
+        "\(url) denies access (HTTP status 403); check the key in its URL, or geth's --http.vhosts")
     case 429: throw down("\(url) limits the rate of requests (HTTP status 429); check your quota")
     default: break
     }
@@ -84,7 +87,8 @@ struct Endpoint: Equatable {
     }
     guard result != .null else {
       throw CustodyError(
-        "\(url) has no result for \(method); waiting for it to catch up", .paused(.chainSyncing))
+        "\(url) has no result for \(method); it is behind, or has pruned that block",
+        .paused(.chainSyncing))
     }
     return result
   }
@@ -93,7 +97,7 @@ struct Endpoint: Equatable {
   private static func isRevert(_ code: Int64, _ message: String) -> Bool {
     let texts = [
       "revert", "invalid opcode", "invalid jump", "out of gas", "gas required exceeds",
-      "vm execution error",
+      "vm execution error", "invalid instruction",
       "evm error", "stack underflow", "stack overflow", "stack limit", "out of bounds",
       "gas uint64 overflow",
     ]

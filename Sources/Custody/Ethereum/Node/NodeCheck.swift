@@ -8,9 +8,17 @@ struct NodeCheck {
   /// Geth keeps the state of 128 blocks, of which up to 95 are not finalized.
   private static let comparedBlocks: Int64 = 16
   private static let addressesMax = 20
+  /// The connector's limits count blocks, of which Ethereum has one every 12 seconds.
+  private static let blockSecondsMin: Int64 = 6
+  /// The ids of private chains, which make blocks on request.
+  private static let privateChains: [Int64] = [1_337, 31_337]
 
   let settings: EthereumSettings
   let endpoint: Endpoint
+
+  private var reader: BlockReader {
+    BlockReader(assets: settings.assets, isWatched: { _ in true }, isPrefix: { _ in false })
+  }
 
   /// Prints one line for each step, and throws at the first problem.
   func run() throws {
@@ -22,6 +30,13 @@ struct NodeCheck {
     guard final.height > 0 else {
       throw CustodyError("no block is finalized yet; wait, and run this command again")
     }
+    guard latest.height - final.height <= EthereumConnector.unfinalizedMax else {
+      throw CustodyError(
+        "\(latest.height - final.height) blocks are not finalized, but the connector allows "
+          + "\(EthereumConnector.unfinalizedMax); do not use this chain, or wait if its finality has stalled"
+      )
+    }
+    try checkBlockTime(latest)
     // The comparison comes first, while the node still has the state.
     let recent = try read(from: final, count: Self.comparedBlocks)
     let before = BlockID(
@@ -34,13 +49,37 @@ struct NodeCheck {
     writeLine(
       "  read \(all.count) blocks with \(entries.count) transactions and \(entries.flatMap(\.movements).count) transfers"
     )
+    try checkHistory(upTo: final.height)
     try checkCalls(baseFee: latest.baseFee)
+  }
+
+  private func checkBlockTime(_ latest: LatestBlock) throws {
+    guard !Self.privateChains.contains(settings.chainID) else { return }
+    let count = min(Self.blocks, latest.height)
+    let seconds = try latest.time - endpoint.time(ofBlock: latest.height - count)
+    guard seconds >= count * Self.blockSecondsMin else {
+      throw CustodyError(
+        "the last \(count) blocks took \(seconds) seconds, but the connector needs at least "
+          + "\(Self.blockSecondsMin) for each; do not use this chain")
+    }
+  }
+
+  /// Reads the first block with receipts from `start-block` on, where a connector without a journal begins.
+  private func checkHistory(upTo final: Int64) throws {
+    let first = settings.startBlock
+    for height in stride(from: first, through: min(final, first + Self.blocks), by: 1) {
+      do {
+        if try !reader.read(height, from: endpoint).entries.isEmpty { return }
+      } catch let error as CustodyError {
+        throw CustodyError(
+          "\(error); the endpoint must keep all blocks and receipts from start-block \(first), so use one that does "
+            + "not prune them")
+      }
+    }
   }
 
   /// Reads blocks backwards, and checks that they form a chain.
   private func read(from last: BlockID, count: Int64) throws -> [BlockDigest] {
-    let reader = BlockReader(
-      assets: settings.assets, isWatched: { _ in true }, isPrefix: { _ in false })
     var expected = last.hash
     return try stride(from: last.height, to: max(0, last.height - count), by: -1).map { height in
       let block = try reader.read(height, from: endpoint)
@@ -110,7 +149,7 @@ struct NodeCheck {
       throw CustodyError(
         "\(token.name) accepts a transfer above the sender's balance; do not use this token")
     }
-    let fee = try Wei(gas) * (Wei(baseFee) + endpoint.suggestedTip())
+    let fee = try Wei(gas) * (Wei(baseFee) + max(settings.tipMin, endpoint.suggestedTip()))
     writeLine(
       "  a plain payment costs \(settings.ether.text(fee)); fee-max is \(settings.ether.text(settings.feeMax))"
     )

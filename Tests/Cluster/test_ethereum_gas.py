@@ -1,0 +1,102 @@
+"""excustody under another gas schedule, and with estimates or tips that do not work. Each test has its own exchange."""
+
+import contextlib
+
+import pytest
+from castle import Cluster
+from chain import full_only
+from ethereum import Ethereum
+from ethereum_chain import GWEI, error, text
+
+
+@pytest.fixture
+def custody(monkeypatch):
+    monkeypatch.setenv("CASTLE_GAS", "amsterdam")
+    with Cluster(nodes=1) as cluster, Ethereum(cluster) as running:
+        running.account("anna")
+        yield running
+
+
+def failures(custody):
+    node = custody.node
+    with node.lock:
+        return [
+            text(tx.hash) for block in node.blocks
+            for tx, receipt in zip(block.transactions, block.get_receipts(node.chain.chaindb), strict=True)
+            if receipt.state_root != b"\1"]
+
+
+@contextlib.contextmanager
+def underestimating(custody, applies):
+    def lie(method, params, result):
+        return hex(25_000) if method == "eth_estimateGas" and applies(params[0]) else result
+
+    custody.provider.lie = lie
+    yield
+    custody.provider.lie = None
+
+
+def test_tokens_are_collected_and_new_addresses_are_paid(custody):
+    custody.deposit("anna", 1000)
+    custody.mine_blocks(12)
+    assert custody.on_chain("USDT", custody.hot) == 1000
+    custody.deposit("anna", 1, "ETH")
+    custody.settle()
+    custody.withdraw("anna", "0.5", "ETH")
+    custody.withdraw("anna", 10)
+    custody.check()
+    assert not failures(custody)
+
+
+@full_only
+def test_a_token_is_paid_although_its_recipient_empties_its_balance_meanwhile(custody):
+    custody.deposit("anna", 1000)
+    recipient = custody.node.wallet(custody.key(9))
+    custody.pay("ETH", 1, recipient.key.address)
+    custody.pay("USDT", 1, recipient.key.address)
+    custody.settle()
+    signed = custody.in_pool(custody.withdraw("anna", 10, address=recipient.key.address))
+    recipient.pay(custody.node.token, custody.node.contract, 10**6)
+    custody.node.mine(only=[tx for tx in list(custody.node.pool.values()) if tx.sender != signed.sender])
+    custody.node.mine(only=[signed])
+    assert not failures(custody)
+    custody.check()
+
+
+@pytest.mark.parametrize("step", ["gas", pytest.param("collection", marks=full_only)])
+def test_a_failed_transfer_is_a_finding_and_waits_for_its_dismissal(custody, step):
+    sender = custody.gas if step == "gas" else custody.addresses["anna"]
+    custody.node.finality = 8
+    with underestimating(custody, lambda call: call["from"] == sender.lower()):
+        custody.deposit("anna", 1000)
+        custody.mine_blocks(36)
+        failed = failures(custody)
+        assert len(failed) == (3 if step == "gas" else 1)
+    finding = f"failed-transfer:{custody.addresses['anna']}"
+    assert failed[0] in custody.wait_finding(finding)
+    custody.dismiss(finding)
+    custody.mine_until(lambda: custody.on_chain("USDT", custody.hot) == 1000)
+    custody.check()
+
+
+@full_only
+def test_a_transfer_that_the_endpoint_keeps_rejecting_fails_the_health_check(custody):
+    custody.provider.fault = lambda method, _: method == "eth_sendRawTransaction" and error(-32000, "gas too low")
+    custody.deposit("anna", 1, "ETH")
+    custody.mine_blocks(6)
+    custody.node.mine(65)
+    custody.connector.wait_health(f"from {custody.addresses['anna']} is not mined after 64 blocks")
+    custody.provider.fault = None
+    custody.check()
+
+
+@pytest.mark.parametrize("needed", [GWEI // 1000, pytest.param(GWEI // 2, marks=full_only)])
+def test_a_withdrawal_is_mined_although_the_suggested_tip_is_0(custody, needed):
+    custody.deposit("anna", 1, "ETH")
+    custody.settle()
+    custody.provider.lie = lambda method, _, result: "0x0" if method == "eth_maxPriorityFeePerGas" else result
+    custody.mine_blocks(1)
+    name = custody.withdraw("anna", "0.5", "ETH", custody.node.world.key.address)
+    for _ in range(25):
+        custody.mine_blocks(1, [tx for tx in list(custody.node.pool.values()) if tx.max_priority_fee_per_gas >= needed])
+    assert custody.withdrawal(name)["state"] == "confirmed"
