@@ -108,12 +108,13 @@ def test_a_timeout_repeats_and_refunds_nothing(custody, name):
     custody.mine_until(lambda: not custody.provider.fault)
 
 
-def test_an_error_of_the_endpoint_is_not_the_recipients_rejection(custody):
+@pytest.mark.parametrize("failure", ["stack underflow", "invalid instruction"])
+def test_an_error_of_the_endpoint_is_not_the_recipients_rejection(custody, failure):
     custody.provider.fault = lambda method, _: method == "eth_estimateGas" and error(-32000, "header not found")
     name = custody.withdraw("anna", "0.1", "ETH")
     custody.connector.wait_health("header not found")
     assert custody.withdrawal(name)["state"] == "approved"
-    custody.provider.fault = rejecting_payments(-32000, "invalid instruction")
+    custody.provider.fault = rejecting_payments(-32000, failure)
     custody.wait_state(name, "failed")
     del custody.withdrawals[name]
 
