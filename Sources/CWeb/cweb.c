@@ -114,6 +114,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/bank.js"
 }, js_operator_checklist_js[] = {
 #embed "../../web/js/operator/checklist.js"
+}, js_operator_corrections_js[] = {
+#embed "../../web/js/operator/corrections.js"
 }, js_operator_customer_actions_js[] = {
 #embed "../../web/js/operator/customer-actions.js"
 }, js_operator_customer_js[] = {
@@ -152,10 +154,10 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/operator/passkeys.js"
 }, js_operator_proposals_js[] = {
 #embed "../../web/js/operator/proposals.js"
-}, js_operator_schedule_js[] = {
-#embed "../../web/js/operator/schedule.js"
 }, js_operator_restore_js[] = {
 #embed "../../web/js/operator/restore.js"
+}, js_operator_schedule_js[] = {
+#embed "../../web/js/operator/schedule.js"
 }, js_operator_settings_js[] = {
 #embed "../../web/js/operator/settings.js"
 }, js_operator_signin_js[] = {
@@ -248,6 +250,8 @@ static const unsigned char boot_js[] = {
 #embed "../../web/js/text/more.js"
 }, js_text_operator_bank_js[] = {
 #embed "../../web/js/text/operator-bank.js"
+}, js_text_operator_corrections_js[] = {
+#embed "../../web/js/text/operator-corrections.js"
 }, js_text_operator_desk_js[] = {
 #embed "../../web/js/text/operator-desk.js"
 }, js_text_operator_fields_js[] = {
@@ -398,6 +402,7 @@ static const cweb_file files[] = {
   {"js/operator/api.js", js_operator_api_js, sizeof js_operator_api_js},
   {"js/operator/bank.js", js_operator_bank_js, sizeof js_operator_bank_js},
   {"js/operator/checklist.js", js_operator_checklist_js, sizeof js_operator_checklist_js},
+  {"js/operator/corrections.js", js_operator_corrections_js, sizeof js_operator_corrections_js},
   {"js/operator/customer-actions.js", js_operator_customer_actions_js, sizeof js_operator_customer_actions_js},
   {"js/operator/customer.js", js_operator_customer_js, sizeof js_operator_customer_js},
   {"js/operator/customers.js", js_operator_customers_js, sizeof js_operator_customers_js},
@@ -417,8 +422,8 @@ static const cweb_file files[] = {
   {"js/operator/parts.js", js_operator_parts_js, sizeof js_operator_parts_js},
   {"js/operator/passkeys.js", js_operator_passkeys_js, sizeof js_operator_passkeys_js},
   {"js/operator/proposals.js", js_operator_proposals_js, sizeof js_operator_proposals_js},
-  {"js/operator/schedule.js", js_operator_schedule_js, sizeof js_operator_schedule_js},
   {"js/operator/restore.js", js_operator_restore_js, sizeof js_operator_restore_js},
+  {"js/operator/schedule.js", js_operator_schedule_js, sizeof js_operator_schedule_js},
   {"js/operator/settings.js", js_operator_settings_js, sizeof js_operator_settings_js},
   {"js/operator/signin.js", js_operator_signin_js, sizeof js_operator_signin_js},
   {"js/operator/stale.js", js_operator_stale_js, sizeof js_operator_stale_js},
@@ -465,6 +470,7 @@ static const cweb_file files[] = {
   {"js/text/messages.js", js_text_messages_js, sizeof js_text_messages_js},
   {"js/text/more.js", js_text_more_js, sizeof js_text_more_js},
   {"js/text/operator-bank.js", js_text_operator_bank_js, sizeof js_text_operator_bank_js},
+  {"js/text/operator-corrections.js", js_text_operator_corrections_js, sizeof js_text_operator_corrections_js},
   {"js/text/operator-desk.js", js_text_operator_desk_js, sizeof js_text_operator_desk_js},
   {"js/text/operator-fields.js", js_text_operator_fields_js, sizeof js_text_operator_fields_js},
   {"js/text/operator-schedule.js", js_text_operator_schedule_js, sizeof js_text_operator_schedule_js},

@@ -52,7 +52,7 @@ public struct NodeStatusReport: Hashable, Sendable {
   public enum Gap: UInt32, CaseIterable, Sendable {
     case plainHTTP = 0
     case loopbackOnly, certificateExpired, noTrustedProxy, untrustedProxy, allProxiesTrusted
-    case noMail, mailFailing, backupDamaged
+    case noMail, mailFailing, backupDamaged, noScreening
   }
 
   public init() {}

@@ -86,6 +86,11 @@ struct ClusterOptions: ParsableArguments {
     table: ((JSONValue) -> String)? = nil
   ) throws {
     let response = try client(defaultTimeout: defaultTimeout).send(try call())
+    if let warning = response["warning"]?.text,
+      response["proposal"] != nil || table?(response).contains(warning) != true
+    {
+      printError("exctl: warning: \(warning)\n")
+    }
     if let number = response["proposal"]?.integer {
       let waiting =
         "Approval required: created proposal \(number) (exctl proposal approve \(number))"

@@ -52,7 +52,7 @@ import Wire
       ])
       #expect(try journal.period() == (start, microseconds(day)), "\(from)")
     }
-    #expect(try LedgerOptions.time("", "2030-01-01+01:00", isStart: true) == microseconds(-3600))
+    #expect(try CivilTime.Span("", "2030-01-01+01:00").start == microseconds(-3600))
   }
 
   @Test(arguments: [

@@ -5,13 +5,15 @@ import Testing
 @testable import exctl
 
 @Suite struct ArgumentTests {
-  @Test func `a period accepts any unit, case and spacing`() {
+  @Test func `a period accepts any unit, case and spacing`() throws {
     let cases: [String: Int] = ["45s": 45, "90m": 5400, "24H": 86_400, " 2 d ": 172_800]
-    for (text, seconds) in cases { #expect(Period(argument: text)?.seconds == seconds, "\(text)") }
+    for (text, seconds) in cases { #expect(try Period.parse(text).seconds == seconds, "\(text)") }
   }
 
-  @Test(arguments: ["", "h", "24", "0h", "-1h", "1.5h", "1w", "5ms", "1h30m", "99999999999999999d"])
-  func `an invalid period is rejected`(text: String) { #expect(Period(argument: text) == nil) }
+  @Test(arguments: ["", "h", "24", "0h", "-1h", "1.5h", "6M", "5ms", "99999999999999999d"])
+  func `an invalid period is rejected`(text: String) {
+    #expect(message { try Period.parse(text) }.contains("expected a period"))
+  }
 
   @Test func `a period prints in its largest exact unit`() {
     #expect(Period(seconds: 172_800).description == "2d")
@@ -22,12 +24,13 @@ import Testing
   @Test func `a rate is a fraction or a percentage`() throws {
     let cases = [
       "0.001": "0.00100000", "0.1%": "0.00100000", "0": "0.00000000", "0.000001%": "0.00000001",
+      " 2,5 %": "0.02500000",
     ]
     for (text, fraction) in cases { #expect(try Rate(text).fraction == fraction) }
     #expect(message { try Rate("0.0000001%") }.contains("too precise"))
   }
 
-  @Test(arguments: ["", "%", "-0.1%", "0,1%", "1e-3", "0.1%%", "99999999999999999999"])
+  @Test(arguments: ["", "%", "-0.1%", "1e-3", "0.1%%", "99999999999999999999"])
   func `an invalid rate is quoted with the expected form`(text: String) {
     #expect(message { try Rate(text) } == "'\(text)' is not a commission rate; write 0.001 or 0.1%")
   }

@@ -78,6 +78,10 @@ import Wire
     ]
     return UserTests.everyCommand.map { Command.people($0) }
       + [Command.money(.clearReversal(id: "d", note: "why"))]
+      + [
+        CorrectionTests.correct("c", 1, from: World.account(0), to: World.account(3)),
+        RecoveryTests.recover(version: 1),
+      ]
       + CustodyOracleTests.everyCommand.map { Command.money($0) }
       + FundsTests.everyCommand.map { Command.money($0) } + proven.map { Command.proven($0) }
   }

@@ -118,6 +118,13 @@ private struct InsiderCommands {
     ]
     var newer: [FundsCommand] = version >= Behaviour.withdrawalRecords ? [.payOut(named)] : []
     if version >= Behaviour.ethereum { newer.append(.setNetwork(exact)) }
+    if version >= Behaviour.exactBankIDs {
+      network.holder = "thief"
+      var transfer = BankTransfer(
+        account: from, asset: World.base, amount: 10, network: network.name, transaction: id)
+      transfer.output = 1
+      newer += [.setNetwork(network), .bookTransfer(transfer)]
+    }
     return (funds + newer).map { .money($0) } + others
   }
 

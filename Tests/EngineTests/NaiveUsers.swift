@@ -341,7 +341,7 @@ struct NaiveUsers {
       if sent.count == 3 { return .wait(until: sent.last + Self.hour) }
       tries[subject] = Attempts(count: sent.count + 1, last: stamp)
       return .wait(until: 0)
-    case .addService, .setProfile, .note, .decide, .noteMailed, .setNotice, .issueLink:
+    case .addService, .setProfile, .note, .decide, .noteMailed, .setNotice, .issueLink, .recover:
       throw Rejected()
     }
     return .done

@@ -167,6 +167,9 @@ struct RestoreHoldTests {
       #expect(venue.world.run(command).rejection == nil && free == before)
     }
     #expect(venue.records.contains { $0.note.details.hasSuffix("reason=notCreditable") })
+    #expect(venue.world.run(.money(.setNetwork(FundsTests.network))) == .done && free == before)
+    let release = BankTransferTests.review("t", output: 1, on: network.name, .release)
+    #expect(venue.world.run(release).rejection == nil && free == before + 50)
   }
 
   @Test func `an entry credits at most 1,000 released deposits`() throws {

@@ -86,7 +86,8 @@ import Wire
     }
     #expect(
       kinds
-        == Set(0x10...0x1E).union([0x24]).union(0x28...0x2E).union(0x31...0x3F).union([0x80, 0x87]),
+        == Set(0x10...0x1E).union([0x24]).union(0x28...0x2E).union(0x31...0x3F).union([0x80]).union(
+          0x87...0x89),
       "a kind of row is missing from this test")
   }
 
@@ -216,6 +217,7 @@ import Wire
     FundsTests.createRows(&world)
     world.run(.people(.issueLink(IssueLink(user: UserID(1), version: 1, details: ""))))
     precondition(world.lastReply == .done)
+    world.run(CorrectionTests.correct("c", 1, from: World.account(0), to: .fees))
     world.run(.people(.setSecret(SecretName(5))))
     let voters = [RestoreMark.Voter(id: 2, address: "host:1")]
     world.beginRestore(

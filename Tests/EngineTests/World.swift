@@ -208,8 +208,12 @@ struct World: ~Copyable {
   }
 
   mutating func balance(_ account: Int, _ asset: AssetID) -> (free: Int64, locked: Int64) {
+    balance(of: World.account(account), asset)
+  }
+
+  mutating func balance(of account: AccountID, _ asset: AssetID) -> (free: Int64, locked: Int64) {
     collect()
-    let key = EngineRows.balanceKey(account: World.account(account), asset: asset)
+    let key = EngineRows.balanceKey(account: account, asset: asset)
     guard let value = rows.row(key),
       let balance = try? EngineRows.decodeBalance(key: key, value: value)
     else { return (0, 0) }

@@ -79,10 +79,10 @@ import Wire
 
   @Test func `the accounts of the oldest orders are forgotten`() throws {
     let (publisher, symbol) = (try Publisher(), SymbolID(1))
-    var owners = try OrderOwners(rows: publisher.rows, symbols: [])
+    var owners = try OrderOwners(MarketRows.orderOwnerPrefix, rows: publisher.rows, symbols: [])
     var batch = RowBatch()
     let ids = [1, 64, 1 << 24].map { OrderID($0) }
-    for id in ids { owners.note(id, symbol, of: .firstCustomer, into: &batch) }
+    for id in ids { owners.note(id.value, symbol, of: .firstCustomer, into: &batch) }
     owners.store(into: &batch)
     publisher.rows.write(batch)
     let found = try ids.map { try publisher.model.account(ofOrder: $0, symbol) }

@@ -233,6 +233,7 @@ extension Sample {
       user("bookMail", .bookMail(V.hash)), user("noteMailed", .noteMailed(9)),
       user("setNotice", .setNotice(V.notice)), user("setNotice.none", .setNotice(nil)),
       user("issueLink", .issueLink(IssueLink(user: V.user, version: 2, details: "for=password"))),
+      user("recover", .recover(V.recover)),
     ]
   }
 
@@ -300,6 +301,8 @@ extension Sample {
     let pay = PayOut(
       account: V.account, asset: V.asset, amount: 3, network: "ETH", address: "address", tag: "tag",
       id: "id")
+    let transfer = BankTransfer(
+      account: V.account, asset: V.asset, amount: 3, network: "SEPA", transaction: "tx")
     let tagged = V.with(V.network) { ($0.takesDeposits, $0.needsTag) = (false, true) }
     return [
       funds("setNetwork", .setNetwork(V.network)),
@@ -312,11 +315,11 @@ extension Sample {
       funds("reportHolding", .reportHolding(asset: V.asset, amount: 3)),
       funds("addPayee", .addPayee(payee)),
       funds("addPayee.holder", .addPayee(V.with(payee) { $0.holder = V.bytes("holder") })),
-      funds(
-        "bookTransfer",
-        .bookTransfer(
-          BankTransfer(
-            account: V.account, asset: V.asset, amount: 3, network: "SEPA", transaction: "tx"))),
+      funds("bookTransfer", .bookTransfer(transfer)),
+      funds("bookTransfer.output", .bookTransfer(V.with(transfer) { $0.output = 4 })),
+      funds("correct", .correct(V.correction)),
+      funds("setNetwork.holder", .setNetwork(V.heldNetwork)),
+      funds("reportWallet.address", .custody(.reportWallet(V.addressedWallet))),
       funds("removePayee", .removePayee(V.account, number: 9)),
       funds("withdraw", .payOut(pay)), funds("claim", .claim(id: "id")),
       funds("release", .release(id: "id", note: "note")),

@@ -15,6 +15,22 @@ extension Sample {
     let networkKey = EngineRows.networkKey(V.asset, "ETH")
     return [
       Sample(
+        "row.network.v4", V.heldNetwork, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeNetwork(key: networkKey, value: $0) }),
+      Sample(
+        "row.deposit.v3", V.with(V.deposit) { $0.hasExactID = true },
+        encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeDeposit(key: EngineRows.depositKey("id"), value: $0) }),
+      Sample(
+        "row.wallet.v2", V.addressedWallet, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeWallet(key: [], value: $0) }),
+      Sample(
+        "row.correction", V.with(V.correction) { $0.bookedAt = 5 }, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeCorrection(key: EngineRows.correctionKey("id"), value: $0) }),
+      Sample(
+        "row.correctedSums", V.with(CorrectedSums()) { ($0.debited, $0.credited) = (1, 2) },
+        encode: { EngineRows.row($0) }, decode: { try EngineRows.decodeCorrectedSums(value: $0) }),
+      Sample(
         "row.network.v3", V.exactNetwork, encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeNetwork(key: networkKey, value: $0) }),
       Sample(

@@ -138,6 +138,16 @@ enum Values {
   static let wallet = with(WalletHolding(asset: asset, network: "ETH", wallet: "hot", amount: 3)) {
     ($0.inFlight, $0.height, $0.reportedAt) = (4, 5, 6)
   }
+  static let heldNetwork = with(exactNetwork) { $0.holder = "A holder" }
+  static let addressedWallet = with(wallet) { $0.address = "1:address" }
+  static let correction = Correction(
+    id: "id", original: "deposit-d", originalAmount: 4, from: account, to: .fees, asset: asset,
+    amount: 3, note: "note")
+  static let recover = with(
+    RecoverUser(
+      user: user, version: 2, name: hash, key: bytes("key"), profile: bytes("profile"),
+      before: bytes("old"))
+  ) { ($0.isFirstName, $0.note) = (true, "note") }
   static let finding = with(
     ConnectorFinding(network: "ETH", id: "id", text: "a text", isDismissible: true)
   ) {

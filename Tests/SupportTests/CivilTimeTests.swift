@@ -1,4 +1,4 @@
-// CivilTimeTests: parsing dates in common notations.
+// CivilTimeTests: parsing dates and periods in common notations.
 
 import Support
 import Testing
@@ -11,7 +11,7 @@ import Testing
       ("2030-12-31T18:00Z", "2030-12-31 18:00:00"), ("2100-03-01t00:00:01z", "2100-03-01 00:00:01"),
     ])
   func `a date ends at the end of its day, and a time is exact`(_ text: String, _ end: String) {
-    #expect(CivilTime.end(text).map(CivilTime.text) == end)
+    #expect(CivilTime.parse(text).map { CivilTime.text($0.end) } == end)
   }
 
   @Test(
@@ -21,7 +21,7 @@ import Testing
       "2030-12-31 10:00 11:00",
       "2030-12", "+030-12-31",
     ])
-  func `rejects invalid dates`(_ text: String) { #expect(CivilTime.end(text) == nil) }
+  func `rejects invalid dates`(_ text: String) { #expect(CivilTime.parse(text) == nil) }
 
   @Test(
     arguments: [
@@ -38,14 +38,41 @@ import Testing
   func `parses timestamps as users and logs write them`(
     _ text: String, _ moment: String, _ rest: Int64
   ) {
-    #expect(CivilTime.moment(text).map(CivilTime.text) == moment)
-    #expect(CivilTime.moment(text).map { $0 % 1_000_000 } == rest)
+    #expect(CivilTime.parse(text).map { CivilTime.text($0.end) } == moment)
+    #expect(CivilTime.parse(text).map { $0.end % 1_000_000 } == rest)
   }
 
   @Test(
     arguments: [
       "", "now", "18:00", "2030-12-31 18:00 CET", "2030-12-31 18:00+15", "2030-12-31 18:00+1:5",
       "2030-12-31 18:00.5", "2030-12-31 18:00:00.", "2030-12-31+01:00:00", "12345",
+      "2030-07-01-18:00",
     ])
-  func `rejects invalid timestamps`(_ text: String) { #expect(CivilTime.moment(text) == nil) }
+  func `rejects invalid timestamps`(_ text: String) { #expect(CivilTime.parse(text) == nil) }
+
+  @Test func `only a date alone has a start that differs from its end`() {
+    #expect(
+      CivilTime.parse(" 2030-12-31 ").map { CivilTime.text($0.start) } == "2030-12-31 00:00:00")
+    #expect(CivilTime.parse("2030-12-31 00:00").map { $0.end - $0.start } == 0)
+  }
+
+  @Test(
+    arguments: [
+      ("90s", 90), ("6m", 360), ("10min", 600), ("10 Minutes", 600), ("1h30m", 5400),
+      ("1H 30min", 5400),
+      ("2D", 172_800), (" 2 weeks ", 1_209_600),
+    ])
+  func `parses periods`(_ text: String, _ seconds: Int) {
+    #expect(CivilTime.seconds(inPeriod: text) == seconds)
+  }
+
+  @Test(
+    arguments: [
+      "", "6", "6M", "6mo", "6 months", "1y", "500ms", "0s", "-1h", "1.5h", "30m1h", "1h1h", "h",
+      "1h30",
+      "99999999999999999999w",
+    ])
+  func `rejects ambiguous periods`(_ text: String) {
+    #expect(CivilTime.seconds(inPeriod: text) == nil)
+  }
 }

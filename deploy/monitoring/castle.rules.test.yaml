@@ -658,6 +658,18 @@ tests:
           - exp_labels: {severity: ticket, job: "castle", limit: "networks"}
             exp_annotations: {summary: "90% of the limit of networks is in use."}
 
+  - name: CastleAssetNearCapacity
+    interval: 15s
+    input_series:
+      - {series: 'castle_asset_capacity_used_ratio{job="castle", instance="n1", asset="SHIB"}', values: "0.79x12 0.9x20"}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: CastleAssetNearCapacity}
+      - eval_time: 6m
+        alertname: CastleAssetNearCapacity
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: "castle", asset: "SHIB"}
+            exp_annotations: {summary: "90% of the capacity of SHIB is in use."}
+
   - name: CastleClockOff
     interval: 15s
     input_series:

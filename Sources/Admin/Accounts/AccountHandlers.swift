@@ -233,9 +233,22 @@ struct AccountHandlers: AdminHandlers {
     w.field("time", transfer.time)
     w.field("index", transfer.index)
     switch origin {
+    case .correction: w.field("reference", "\(CorrectedRecord.correction(transfer.id))")
+    case .manual where transfer.amount > 0, .deposit:
+      w.field("reference", "\(CorrectedRecord.deposit(transfer.id))")
+    default: break
+    }
+    switch origin {
     case .manual: w.field("cause", "booking")
-    case .deposit: w.field("cause", "deposit")
+    case .deposit(let deposit):
+      w.field("cause", "deposit")
+      w.field("txId", deposit.transaction)
     case .withdrawal: w.field("cause", "withdrawal")
+    case .correction(let correction):
+      let other = transfer.amount < 0 ? correction.to : correction.from
+      w.field("cause", other == .custody ? "booking" : "transfer")
+      if other != .custody { w.field("otherAccount", catalog.accountName(other)) }
+      w.field("corrects", correction.original)
     case .account(let other):
       w.field("cause", "transfer")
       w.field("otherAccount", catalog.accountName(other))

@@ -1,6 +1,6 @@
 // Checklist+Funds: checks that customers can deposit what they trade, and withdraw what they deposit.
 //
-// Not here: whether the wallets cover the balances (WalletHandlers).
+// Not here: whether the wallets cover the balances (Checklist+Trial).
 
 import Market
 import Schema
@@ -12,18 +12,15 @@ extension Checklist {
   mutating func checkFunds(_ model: ReadModel) throws {
     let catalog = model.catalog
     let open = catalog.networks.filter { $0.takesDeposits || $0.takesWithdrawals }
-    if open.isEmpty {
+    if !open.contains(where: \.takesDeposits) {
       add(
-        .warning, .networks, "No asset can be deposited or withdrawn.",
+        .danger, .networks, "No asset can be deposited\(open.isEmpty ? " or withdrawn" : "").",
         "Run `exctl connector setup` for each asset.")
     }
-    let disabled = try model.settings().disabledFeatures
-    for (feature, severity) in [(Features.deposits, Severity.warning), (.withdrawals, .danger)] {
-      for name in disabled.intersection(feature).names {
-        add(
-          severity, .networks, "All \(name) are switched off.",
-          "Run `exctl settings serve \(name)`.")
-      }
+    for name in try model.settings().disabledFeatures.intersection([.deposits, .withdrawals]).names
+    {
+      add(
+        .danger, .networks, "All \(name) are switched off.", "Run `exctl settings serve \(name)`.")
     }
     let (inbound, outbound) = (
       Set(open.filter(\.takesDeposits).map(\.asset)),
@@ -65,6 +62,12 @@ extension Checklist {
         .warning, .networks, "Mistyped addresses for \(asset) on \(network.name) are not detected.",
         remedy("addressFormat=KINDS"))
     }
+    if network.takesDeposits, network.creditMax > 0, network.depositMin > network.creditMax {
+      add(
+        .danger, .networks,
+        "Every deposit of \(asset) on \(network.name) is held, because depositMin exceeds creditMax.",
+        remedy("creditMax=AMOUNT"))
+    }
     if network.takesDeposits, network.creditMax == 0 {
       add(
         .warning, .networks,
@@ -76,13 +79,15 @@ extension Checklist {
   private mutating func checkAllowances(of asset: AssetInfo, _ model: ReadModel) throws {
     let checks = model.catalog.directory.policy.identityChecks
     let required = max(checks.depositLevel, checks.tradeLevel)
+    let smallest = model.catalog.networks.filter { $0.asset == asset.id && $0.takesWithdrawals }
+      .map(\.withdrawalMin).min()
     // An allowance applies to exactly one level.
     let missing = try (checks.depositLevel...User.levelMax).filter {
-      try model.allowance(asset.id, level: $0) == 0
+      try model.allowance(asset.id, level: $0) < smallest ?? 1
     }
-    guard let first = missing.first else { return }
-    // A sign-up by email gives level 1, and no customer can lower a level.
-    let isTrap = (max(required, 1)...User.levelMax).allSatisfy(missing.contains)
+    // A sign-up by email gives level 1.
+    let isTrap = missing.contains(max(required, 1))
+    guard let first = isTrap ? max(required, 1) : missing.first else { return }
     add(
       isTrap ? .danger : .warning, .allowances,
       "Customers at verification level \(missing.map(String.init).joined(separator: " or ")) cannot withdraw \(asset.name).",
@@ -111,21 +116,27 @@ extension Checklist {
           .danger, .connectors, "The connector's token for \(name) is revoked.",
           "Run `exctl connector setup` with a new `--service`.")
       }
-      if !silent.isEmpty {
+      let check =
+        "Start the connector and read its log. After a restore, run `excustody reconcile`."
+      // A paused connector does not renew its lease, which ends long before its reports are old.
+      if silent.isEmpty, let lease = try model.lease(name), lease.end <= time {
+        add(.danger, .connectors, "The connector of \(name) is stopped or paused.", check)
+      } else if !silent.isEmpty {
         add(
           .danger, .connectors,
           "No wallet of \(silent.joined(separator: ", ")) on \(name) was reported in the last \(Self.silentMinutes) minutes.",
-          "Start the connector, and read its log.")
+          check)
       } else if assets.contains(where: { $0.takesDeposits && $0.sharedAddress.isEmpty }),
         !stock.contains(where: { $0.network == name && $0.unused > 0 })
       {
         add(
-          .warning, .connectors, "\(name) has no unused deposit address.",
+          .danger, .connectors, "\(name) has no unused deposit address.",
           "Read the connector's log.")
       }
       if try model.findings(network: name).contains(where: { !$0.isDismissed }) {
         add(
-          .warning, .connectors, "The connector of \(name) has open findings.",
+          .danger, .connectors,
+          "The connector of \(name) has open findings, which can stop its payments.",
           "Settle those in `exctl connector findings`.")
       }
     }

@@ -1,8 +1,8 @@
 // Checklist: finds unfinished go-live tasks by checking the replicated state and each node's status report.
 //
 // Invariant: a node that could not be checked counts as a danger.
-// Not here: networks, allowances and connectors (Checklist+Funds), protection and quotes (Checklist+Markets), the
-// cluster's health (exctl health).
+// Not here: networks, allowances and connectors (Checklist+Funds), protection and quotes (Checklist+Markets),
+// reserves and the rest of a new customer's way (Checklist+Trial), the cluster's health (exctl health).
 
 import Market
 import Raft
@@ -14,7 +14,7 @@ import Support
 struct Checklist {
   enum Topic: String, CaseIterable {
     case nodes, tls, proxies, mail, backups, restore, logins, customers, networks, allowances,
-      connectors, markets, protection, quotes, recovery
+      connectors, markets, protection, quotes, reserves, recovery
   }
 
   enum Severity: String {
@@ -49,7 +49,14 @@ struct Checklist {
         .danger, .nodes, "The settings of \(nodes) could not be checked.",
         "Start or upgrade each node. See `exctl status`.")
     }
-    for gap in NodeStatusReport.Gap.allCases {
+    if status.replica.members.count(where: { $0.standing == .voter }) < 3 {
+      add(
+        .danger, .nodes,
+        "The cluster has fewer than three voters, so one failure stops it or loses orders.",
+        "Run `exctl member add`.")
+    }
+    let screens = model.catalog.networks.contains(where: \.isScreened)
+    for gap in NodeStatusReport.Gap.allCases where gap != .noScreening || screens {
       if let nodes = Self.name(reports.keys.filter { reports[$0]?.gaps?.contains(gap) == true }) {
         add(gap, on: nodes)
       }
@@ -65,6 +72,7 @@ struct Checklist {
     try checkFunds(model)
     try checkProtection(model)
     checkQuotes(model)
+    try checkTrial(model)
   }
 
   mutating func add(_ severity: Severity, _ topic: Topic, _ problem: String, _ remedy: String) {
@@ -112,6 +120,11 @@ struct Checklist {
       add(
         .danger, .mail, "The last email from \(nodes) could not be sent.",
         "Run `exctl mail test ADDRESS` against each such node.")
+    case .noScreening:
+      add(
+        .danger, .networks,
+        "A network is screened, but no screening endpoint is set on \(nodes), so its transfers are held.",
+        "Set `screening-url`, or switch the network's `screening` off.")
     case .backupDamaged:
       add(
         .danger, .backups, "A file of the backup is lost or corrupt.",

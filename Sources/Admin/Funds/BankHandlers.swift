@@ -12,10 +12,10 @@ import Support
 struct BankHandlers: AdminHandlers {
   let context: AdminContext
 
-  /// `{asset, network, amount, txId, reference or account}` -> `{id, account, state, repeated}`.
+  /// `{asset, network, amount, txId, reference or account}` -> `{id, account, state, repeated, warning?}`.
   func book() throws(AdminRequestError) -> Action {
     try context.requireFreshCatalog()
-    let (network, amount, typed, name) = try context.readBody { fields throws(AdminFailure) in
+    let (network, amount, transaction, name) = try context.readBody { fields throws(AdminFailure) in
       let (asset, networkName) = (try context.asset(in: &fields), try fields.networkName())
       guard let network = context.catalog.network(asset.id, networkName), network.isBank,
         network.takesDeposits
@@ -25,9 +25,12 @@ struct BankHandlers: AdminHandlers {
           "must be a bank network that takes deposits of \(asset.name), not \(networkName)")
       }
       let (typed, amount) = (try fields.text("txId"), try fields.amount(of: asset))
-      guard isPrintable(network.normalised(transaction: typed), 1...CommandCodec.Limit.address)
+      let transaction = network.normalised(transaction: typed, at: context.catalog.behaviour)
+      guard isPrintable(transaction, 1...CommandCodec.Limit.address),
+        transaction.contains(where: { $0.isLetter || $0.isNumber })
       else {
-        throw fields.invalid("txId", "must have 1 to 128 ASCII characters besides separators")
+        throw fields.invalid(
+          "txId", "must have 1 to 128 ASCII characters, with at least one letter or digit")
       }
       guard amount >= network.depositMin else {
         throw fields.invalid(
@@ -39,14 +42,14 @@ struct BankHandlers: AdminHandlers {
           "amount",
           "has more decimals than the network's step; write it without thousands separators")
       }
-      return (network, amount, PastedText.word(typed), try Self.recipient(&fields))
+      return (network, amount, transaction, try Self.recipient(&fields))
     }
     let account = try context.account(name)
     let transfer = BankTransfer(
       account: account.id, asset: network.asset, amount: amount, network: network.name,
-      transaction: network.normalised(transaction: typed))
+      transaction: transaction)
     return .withState { model in
-      try Self.earlierBooking(transfer, typed: typed, model).map(Action.respond)
+      try Self.earlierBooking(transfer, model).map(Action.respond)
         ?? submit(transfer, to: account.name)
     }
   }
@@ -61,15 +64,22 @@ struct BankHandlers: AdminHandlers {
       rejected: { $0 == .fundsIDReused ? .respond(AdminResponse.error(conflict)) : nil },
       then: { reply, index in
         guard case .deposit(let deposit) = reply else { return .respond(AdminResponse.unreadable) }
-        return .respond(
-          AdminResponse.object(at: index) {
-            Self.write(deposit, account, isRepeated: deposit.seenAt == 0, to: &$0)
-          })
+        @Sendable func response(_ model: ReadModel?) -> Response {
+          // The reply lacks the review.
+          var shown = deposit
+          shown.review = (try? model?.deposit(deposit.id))?.review ?? .unreviewed
+          shown.hasExactID = true
+          return AdminResponse.object(at: index) {
+            Self.write(shown, account, isRepeated: deposit.seenAt == 0, model, to: &$0)
+          }
+        }
+        guard deposit.state == .pending else { return .respond(response(nil)) }
+        return .readState(then: { .respond(response($0)) }, failure: response(nil))
       })
   }
 
   /// Responds to a transfer that is already booked. The engine would find that out only after the approvals.
-  private static func earlierBooking(_ transfer: BankTransfer, typed: String, _ model: ReadModel)
+  private static func earlierBooking(_ transfer: BankTransfer, _ model: ReadModel)
     throws -> Response?
   {
     let id = UntaggedDeposit.id(
@@ -81,20 +91,37 @@ struct BankHandlers: AdminHandlers {
     else {
       return AdminResponse.error(
         AdminFailure(
-          409, "\(typed) is already booked for \(owner), with other details; check the id"))
+          409,
+          "\(transfer.transaction) is already booked for \(owner), with other details; check the id, or if that "
+            + "booking was wrong, correct \(CorrectedRecord.deposit(id))"))
     }
     return AdminResponse.object(at: model.appliedIndex) {
-      write(old, owner, isRepeated: true, to: &$0)
+      write(old, owner, isRepeated: true, model, to: &$0)
     }
   }
 
   private static func write(
-    _ deposit: Deposit, _ account: String, isRepeated: Bool, to w: inout JSONWriter
+    _ deposit: Deposit, _ account: String, isRepeated: Bool, _ model: ReadModel?,
+    to w: inout JSONWriter
   ) {
     w.field("id", deposit.id)
     w.field("account", account)
     w.field("state", deposit.state.text)
     w.field("repeated", isRepeated)
+    if deposit.isDuplicate {
+      return w.field(
+        warning:
+          "this id was merged with another, and not credited; if that was wrong, book it again with '-' after the id, "
+          + "and release it")
+    }
+    guard deposit.review.state == .held else { return }
+    let other = deposit.similarDeposit.flatMap { try? model?.deposit($0) }?.transaction
+    let manual = deposit.review.reason == "bookedByHand" ? "that of a manual deposit" : nil
+    guard let similar = other ?? manual else { return }
+    w.field(
+      "warning",
+      "the transfer is held, because its id resembles \(similar); release it if it is another transfer, and "
+        + "otherwise merge it")
   }
 
   /// Returns the name or id of the account that receives the transfer.

@@ -131,9 +131,10 @@ struct CustodyHandlers: AdminHandlers {
       guard isGone || confirmations != nil else { throw fields.missing("confirmations") }
       let network = try fields.networkName()
       let id = try fields.word("txId", 1...CommandCodec.Limit.address)
+      let terms = context.catalog.network(asset.id, network)
       return ReportDeposit(
         network: network,
-        transaction: context.catalog.network(asset.id, network)?.normalised(transaction: id) ?? id,
+        transaction: terms?.normalised(transaction: id, at: context.catalog.behaviour) ?? id,
         output: try fields.output() ?? 0,
         address: try fields.word("address", 1...CommandCodec.Limit.address),
         tag: try fields.word("tag", 0...CommandCodec.Limit.address),
@@ -205,7 +206,7 @@ struct CustodyHandlers: AdminHandlers {
         query.includes($0.network) && (state == nil || $0.state.text == state)
       }
     } write: {
-      FundsHandlers.write($0, $1.catalog, at: context.time, to: &$2)
+      FundsHandlers.write($0, $1, at: context.time, to: &$2)
     }
   }
 }

@@ -33,15 +33,18 @@ struct FundsHandlers: AdminHandlers {
         account: account.id, asset: asset.id, amount: try fields.amount(of: asset),
         id: try fields.movementID())
     }
-    return context.write(deposit ? .deposit(funds) : .withdraw(funds)) { reply, w in
-      w.field("accountId", funds.account.value)
-      w.field("asset", asset.name)
-      w.field("amount", decimal: funds.amount, scale: Int(asset.scale))
-      w.field("id", funds.id)
-      guard case .funds(let free, let repeated) = reply else { return }
-      w.field("free", decimal: free, scale: Int(asset.scale))
-      w.field("repeated", repeated)
+    @Sendable func book(_ warning: String?) -> Action {
+      context.write(
+        deposit ? .deposit(funds) : .withdraw(funds),
+        fields: { reply, w in
+          w.field("accountId", funds.account.value)
+          Self.write(asset, funds.amount, funds.id, reply, to: &w)
+          w.field(warning: warning)
+        }, proposed: { $1.field(warning: warning) })
     }
+    guard !deposit, context.catalog.networks.contains(where: { $0.asset == asset.id && $0.isBank })
+    else { return book(nil) }
+    return SharedBankID(funds.id, asset: asset.id, withdrawal: nil).warning(then: book)
   }
 
   /// Reads the names first, because parsing the amount requires the asset's scale.
@@ -249,7 +252,7 @@ struct FundsHandlers: AdminHandlers {
         }
         return ListPage(items: Array(wanted.prefix(left)), next: page.next)
       } write: {
-        Self.write($0, $1.catalog, at: context.time, to: &$2)
+        Self.write($0, $1, at: context.time, to: &$2)
       }.action
     }
     guard let account else {
@@ -304,9 +307,9 @@ struct FundsHandlers: AdminHandlers {
     w.field("updatedAt", withdrawal.updatedAt)
   }
 
-  static func write(_ deposit: Deposit, _ catalog: Catalog, at time: Int64, to w: inout JSONWriter)
+  static func write(_ deposit: Deposit, _ model: ReadModel, at time: Int64, to w: inout JSONWriter)
   {
-    let asset = catalog.asset(deposit.asset)
+    let (catalog, asset) = (model.catalog, model.catalog.asset(deposit.asset))
     w.field("id", deposit.id)
     w.field("state", deposit.state.text)
     w.field("accountId", deposit.account.value)
@@ -323,6 +326,17 @@ struct FundsHandlers: AdminHandlers {
     deposit.review.write(to: &w)
     w.field("levelNeeded", optional: catalog.directory.missingLevel(of: deposit, at: time))
     w.field("restoreHold", catalog.holds(deposit))
+    if let other = deposit.similarDeposit.flatMap({ try? model.deposit($0) }) {
+      let (name, scale) = catalog.terms(of: other.asset)
+      w.key("similarTo")
+      w.object {
+        $0.field("id", other.id)
+        $0.field("txId", other.transaction)
+        $0.field("account", catalog.accountName(other.account))
+        $0.field("asset", name)
+        $0.field("amount", decimal: other.amount, scale: scale)
+      }
+    }
     w.field("seenAt", deposit.seenAt)
     w.field("updatedAt", deposit.updatedAt)
   }

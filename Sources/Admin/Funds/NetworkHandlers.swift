@@ -36,6 +36,7 @@ struct NetworkHandlers: AdminHandlers {
       try Self.setSwitches(&network, &fields)
       try Self.setAmounts(&network, Int(asset.scale), &fields)
       try setAddresses(&network, &fields)
+      try Self.setHolder(&network, &fields)
       return (network, try fields.optionalFlag("dryRun") ?? false)
     }
     if isDryRun {
@@ -140,6 +141,19 @@ struct NetworkHandlers: AdminHandlers {
     }
   }
 
+  private static func setHolder(_ network: inout Network, _ fields: inout AdminFields)
+    throws(AdminFailure)
+  {
+    guard let holder = try fields.optionalLine("holder", bytesMax: Network.holderMax) else {
+      return
+    }
+    guard holder.isEmpty || network.isBank else {
+      throw fields.invalid(
+        "holder", "names a bank account's holder, so it needs addressFormat=iban")
+    }
+    network.holder = holder
+  }
+
   private static func write(_ network: Network, _ catalog: Catalog, to w: inout JSONWriter) {
     let asset = catalog.asset(network.asset)
     let scale = asset.map { Int($0.scale) } ?? 0
@@ -159,6 +173,7 @@ struct NetworkHandlers: AdminHandlers {
     w.field("confirmations", network.confirmations)
     w.field("depositMin", decimal: network.depositMin, scale: scale)
     w.field("sharedAddress", network.sharedAddress)
+    w.field("holder", network.holder)
     w.field("addressPattern", network.addressPattern)
     w.field("tagPattern", network.tagPattern)
     w.field("needsTag", network.needsTag)

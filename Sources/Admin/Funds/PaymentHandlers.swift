@@ -120,7 +120,21 @@ struct PaymentHandlers: AdminHandlers {
     let (payment, command) = try context.readBody { fields throws(AdminFailure) in
       try Self.command(state, &fields)
     }
-    return context.submit(
+    guard !payment.transaction.isEmpty, context.catalog.networks.contains(where: \.isBank) else {
+      return submit(command, payment, warning: nil)
+    }
+    return .withState(failure: AdminResponse.notRead) { model in
+      guard let paid = try model.withdrawal(payment.id),
+        model.catalog.network(paid.asset, paid.network)?.isBank == true
+      else { return submit(command, payment, warning: nil) }
+      return SharedBankID(payment.transaction, asset: paid.asset, withdrawal: paid.id).warning {
+        submit(command, payment, warning: $0)
+      }
+    }
+  }
+
+  private func submit(_ command: Command, _ payment: ReportPayment, warning: String?) -> Action {
+    context.submit(
       command,
       rejected: { rejection in
         switch rejection {
@@ -135,9 +149,10 @@ struct PaymentHandlers: AdminHandlers {
         .respond(
           AdminResponse.object(at: index) { w in
             w.field("id", payment.id)
-            FundsHandlers.write(reply, state, to: &w)
+            FundsHandlers.write(reply, payment.isConfirmed ? .confirmed : .sent, to: &w)
+            w.field(warning: warning)
           })
-      })
+      }, proposed: { $1.field(warning: warning) })
   }
 
   private static func conflict(_ payment: ReportPayment) -> AdminFailure {

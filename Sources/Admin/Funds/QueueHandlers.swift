@@ -56,7 +56,7 @@ struct QueueHandlers: AdminHandlers {
       return AdminResponse.list(
         "deposits", items, at: model.appliedIndex, rest: { page.write(total: total, to: &$0) }
       ) {
-        FundsHandlers.write($0, model.catalog, at: context.time, to: &$1)
+        FundsHandlers.write($0, model, at: context.time, to: &$1)
       }
     }
   }

@@ -40,11 +40,11 @@ struct UntaggedDeposit {
     }
   }
 
-  /// Returns the search for the newest records of all deposits, or for one deposit's records of any age.
-  static func scan(id: String? = nil) -> AuditScan<Self> {
+  /// Returns the search for the newest records of all deposits, or for some deposits' records of any age.
+  static func scan(ids: [String]? = nil) -> AuditScan<Self> {
     AuditScan(of: .untaggedDeposits, limit: recordsMax + 1) {
       let record = Self($0)
-      return id == nil || record.id == id ? record : nil
+      return ids?.contains(record.id) ?? true ? record : nil
     }
   }
 
@@ -53,8 +53,10 @@ struct UntaggedDeposit {
     guard let network = model.catalog.network(report.asset, report.network) else { return nil }
     let isConfirmed = report.confirmations >= network.confirmations
     let status = report.isGone ? "gone" : isConfirmed ? "confirmed" : "unconfirmed"
+    let isExact = network.isBank && model.catalog.behaviour >= Behaviour.exactBankIDs
     let id = id(
-      network: report.network, transaction: TransactionID.normalised(report.transaction),
+      network: report.network,
+      transaction: isExact ? report.transaction : TransactionID.normalised(report.transaction),
       output: report.output)
     let (asset, amount) = texts(report.asset, report.amount, model)
     if let known = latest(records).first(where: { $0.id == id }), known["status"] == status,
@@ -65,7 +67,7 @@ struct UntaggedDeposit {
     // The tag is last, because it may be cut.
     let details =
       "network=\(report.network) transaction=\(report.transaction) output=\(report.output) asset=\(asset) "
-      + "amount=\(amount) status=\(status) tag=\(report.tag)"
+      + "amount=\(amount) status=\(status)\(isExact ? " exactId=true" : "") tag=\(report.tag)"
     return AuditNote(
       subject: .untaggedDeposits, action: reportAction,
       details: String(details.prefix(AuditNote.detailsMax)))
@@ -142,12 +144,13 @@ struct UntaggedDeposit {
     }
     (self.fields, reportedAt) = (fields, record.stamp)
     isDismissed = record.note.action != Self.reportAction
+    let transaction = String(fields["transaction"] ?? "")
     id =
       isDismissed
       ? String(fields["id"] ?? "")
       : Self.id(
         network: String(fields["network"] ?? ""),
-        transaction: TransactionID.normalised(String(fields["transaction"] ?? "")),
+        transaction: fields["exactId"] == nil ? TransactionID.normalised(transaction) : transaction,
         output: UInt32(fields["output"] ?? "") ?? 0)
   }
 }

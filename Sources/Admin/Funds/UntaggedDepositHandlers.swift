@@ -47,7 +47,7 @@ struct UntaggedDepositHandlers: AdminHandlers {
     let (id, reason) = try context.readBody { fields throws(AdminFailure) in
       (try fields.movementID(), try fields.note(at: context.catalog.behaviour))
     }
-    return UntaggedDeposit.scan(id: id).run { records, model in
+    return UntaggedDeposit.scan(ids: [id]).run { records, model in
       guard try !UntaggedDeposit.queue(records, model).isEmpty else {
         let problem = "no untagged deposit has the id \(id); it may have been assigned or dismissed"
         return .respond(AdminResponse.error(AdminFailure(404, problem)))
@@ -70,62 +70,40 @@ struct UntaggedDepositHandlers: AdminHandlers {
     // Earlier versions do not recognise a connector's later report of the same output.
     try context.require(behaviour: Behaviour.chainCustody, "a deposit cannot be assigned")
     try context.requireFreshCatalog()
-    let (name, terms, amount, bankID, ids, evenIfDismissed) = try context.readBody {
-      fields throws(AdminFailure) in
-      let (asset, network) = (try context.asset(in: &fields), try fields.networkName())
-      guard let terms = context.catalog.network(asset.id, network) else {
-        throw fields.invalid("network", "is not a network of \(asset.name): \(network)")
-      }
-      let transaction = terms.normalised(transaction: PastedText.word(try fields.text("txId")))
-      guard isPrintable(transaction, 1...CommandCodec.Limit.address) else {
-        throw fields.invalid("txId", "must be 1 to 128 printable ASCII characters")
-      }
-      let output = UInt32(try fields.optionalInteger("output", in: 0...Int64(UInt32.max)) ?? 0)
-      // A reported deposit's id depends on how the connector spelled the transaction id.
-      let plain = TransactionID.normalised(transaction)
-      let ids = [plain, transaction, "0x" + plain, plain.uppercased()].map {
-        UntaggedDeposit.id(network: network, transaction: $0, output: output)
-      }
-      return (
-        try fields.accountName("account"), terms, try fields.amount(of: asset),
-        terms.isBank && output == 0 ? transaction : nil, ids,
-        try fields.optionalFlag("evenIfDismissed") ?? false
-      )
+    let (name, assignment) = try context.readBody { fields throws(AdminFailure) in
+      (try fields.accountName("account"), try Assignment(&fields, context))
     }
     let account = try context.account(name)
-    let funds = ManualMovement(account: account.id, asset: terms.asset, amount: amount, id: ids[0])
-    return UntaggedDeposit.scan(id: funds.id).run {
-      records, model in
-      if let known = try ids.compactMap({ try model.deposit($0) }).first {
-        let owner = model.catalog.accountName(known.account)
-        return .respond(
-          AdminResponse.error(
-            AdminFailure(409, "txId was already reported as a deposit of \(owner)")))
-      }
-      if let conflict = try UntaggedDeposit.conflict(
-        with: funds, evenIfDismissed: evenIfDismissed, records, model)
-      {
+    let (terms, output) = (assignment.network, assignment.output)
+    let funds = ManualMovement(
+      account: account.id, asset: terms.asset, amount: assignment.amount, id: assignment.id)
+    return UntaggedDeposit.scan(ids: [assignment.id, assignment.oldID]).run { found, model in
+      if let conflict = try assignment.conflict(with: funds, found, model) {
         return .respond(AdminResponse.error(conflict))
       }
+      guard try terms.isBank && !model.isDepositBooked(funds.id), output == 0 || assignment.isExact
+      else {
+        return try submit(funds, to: account.name, model)
+      }
       // A manual movement would keep only a hash, in which the engine cannot recognise other spellings of the id.
-      if let bankID {
-        let transfer = BankTransfer(
-          account: account.id, asset: terms.asset, amount: amount, network: terms.name,
-          transaction: bankID)
-        return BankHandlers(context: context).submit(transfer, to: account.name)
-      }
-      if let level = model.catalog.directory.missingDepositLevel(account.id, at: context.time),
-        try !model.isDepositBooked(funds.id)
-      {
-        let problem =
-          "deposits need verification level \(level); assign this one when \(account.name) has reached it"
-        return .respond(AdminResponse.error(AdminFailure(409, problem, code: "level")))
-      }
-      return submit(funds, to: account.name)
+      var transfer = BankTransfer(
+        account: account.id, asset: terms.asset, amount: funds.amount, network: terms.name,
+        transaction: assignment.transaction)
+      transfer.output = output
+      return BankHandlers(context: context).submit(transfer, to: account.name)
     }
   }
 
-  private func submit(_ funds: ManualMovement, to account: String) -> Action {
+  private func submit(_ funds: ManualMovement, to account: String, _ model: ReadModel) throws
+    -> Action
+  {
+    if let level = model.catalog.directory.missingDepositLevel(funds.account, at: context.time),
+      try !model.isDepositBooked(funds.id)
+    {
+      let problem =
+        "deposits need verification level \(level); assign this one when \(account) has reached it"
+      return .respond(AdminResponse.error(AdminFailure(409, problem, code: "level")))
+    }
     let assigned = AdminFailure(409, "txId was already assigned to another account or amount")
     return context.submit(
       .deposit(funds),

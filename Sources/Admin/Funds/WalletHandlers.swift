@@ -33,8 +33,14 @@ struct WalletHandlers: AdminHandlers {
         w.field("reported", reserve.holding != nil)
         w.field("toldAt", reserve.holding?.reportedAt ?? 0)
         w.key("wallets")
+        let counted = Set(reserve.countedWallets)
         w.array { w in
-          for wallet in reserve.wallets { w.object { Self.write(wallet, scale, to: &$0) } }
+          for wallet in reserve.wallets {
+            w.object {
+              Self.write(wallet, scale, to: &$0)
+              $0.field("counted", counted.contains(wallet))
+            }
+          }
         }
       }
     }
@@ -43,6 +49,7 @@ struct WalletHandlers: AdminHandlers {
   private static func write(_ wallet: WalletHolding, _ scale: Int, to w: inout JSONWriter) {
     w.field("network", wallet.network)
     w.field("wallet", wallet.wallet)
+    w.field("address", wallet.address)
     w.field("amount", decimal: wallet.amount, scale: scale)
     w.key("inFlight")
     if let amount = wallet.inFlight { w.decimal(amount, scale: scale) } else { w.null() }
@@ -50,8 +57,8 @@ struct WalletHandlers: AdminHandlers {
     w.field("toldAt", wallet.reportedAt)
   }
 
-  /// Records a wallet's current balance from `{asset, amount, network, wallet, inFlight?, height?}`, or that of all
-  /// wallets together from `{asset, amount}`.
+  /// Records a wallet's current balance from `{asset, amount, network, wallet, inFlight?, height?, address?}`, or that
+  /// of all wallets together from `{asset, amount}`.
   func reportHolding() throws(AdminRequestError) -> Action {
     try context.requireFreshCatalog()
     let (asset, amount, command) = try context.readBody {
@@ -60,13 +67,19 @@ struct WalletHandlers: AdminHandlers {
       let amount = try fields.amount("amount", scale: Int(asset.scale))
       guard amount >= 0 else { throw fields.invalid("amount", "must not be negative") }
       var probe = fields
-      guard ["network", "wallet", "inFlight", "height"].contains(where: { probe.value($0) != nil })
+      guard
+        ["network", "wallet", "inFlight", "height", "address"].contains(where: {
+          probe.value($0) != nil
+        })
       else { return (asset, amount, .reportHolding(asset: asset.id, amount: amount)) }
-      let holding = WalletHolding(
+      var holding = WalletHolding(
         asset: asset.id, network: try fields.networkName(),
         wallet: try fields.word("wallet", 1...WalletHolding.nameMax), amount: amount,
         inFlight: try fields.optionalAmount("inFlight", scale: Int(asset.scale)),
         height: UInt64(try fields.optionalInteger("height", in: 0...Int64.max) ?? 0))
+      if probe.value("address") != nil {
+        holding.address = try fields.word("address", 1...CommandCodec.Limit.address)
+      }
       guard holding.inFlight ?? 0 >= 0 else {
         throw fields.invalid("inFlight", "must not be negative")
       }

@@ -122,6 +122,8 @@ struct EventHandlers: AdminHandlers {
     if case .restored(let restore) = event {
       lastValid = try model.lastEvent(upTo: restore.lastIndex)
     }
+    var correction: Correction?
+    if case .fundsMoved(let moved) = event { correction = try model.correction(causing: moved) }
     var w = JSONWriter(capacity: 512)
     w.object { w in
       w.field("sequence", EventMark(number, time: stamp).description)
@@ -129,6 +131,7 @@ struct EventHandlers: AdminHandlers {
       w.field("type", optional: EventType(event)?.rawValue)
       if let lastValid { w.field("lastValidSequence", lastValid.description) }
       write(event, model.catalog, to: &w)
+      if let correction { w.field("corrects", correction.original) }
     }
     return w.bytes + [UInt8(ascii: "\n")]
   }

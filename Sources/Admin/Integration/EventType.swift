@@ -73,7 +73,7 @@ package enum EventType: String, CaseIterable, Sendable {
     case .accountChanged: "An account was created, or its settings changed."
     case .keyChanged: "An API key was created, revoked or changed."
     case .fundsMoved:
-      "A deposit was credited, a withdrawal or network fee debited, or one side of a transfer booked."
+      "A deposit was credited, a withdrawal or network fee debited, or one side of a transfer or correction booked."
     case .withdrawalChanged:
       "A withdrawal was requested, or its state, approvals or transaction changed."
     case .balanceChanged: "A command changed a balance. The event has the new balance."
@@ -114,7 +114,8 @@ package enum EventType: String, CaseIterable, Sendable {
       .object([
         "accountId": .integer(), "asset": .text,
         "amount": .described("Positive for a credit", .decimal),
-        "id": .described("The id of the deposit, withdrawal or transfer", .text),
+        "id": .described("The id of the deposit, withdrawal, transfer or correction", .text),
+        "corrects?": .described("The record that a correction refers to", .text),
       ])
     case .withdrawalChanged: ServiceSchemas.withdrawal
     case .balanceChanged:

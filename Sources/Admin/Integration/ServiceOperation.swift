@@ -55,7 +55,10 @@ struct ServiceOperation: Sendable {
       "assets", "List the assets",
       returns: list(
         "assets",
-        .object(["assetId": .integer(), "name": .text, "scale": .integer(), "orderMax": .decimal]))),
+        .object([
+          "assetId": .integer(), "name": .text, "scale": .integer(), "orderMax": .decimal,
+          "capacity": .decimal,
+        ]))),
     get(
       "networks", "List the networks and their terms",
       returns: list("networks", ServiceSchemas.network)),
@@ -92,6 +95,10 @@ struct ServiceOperation: Sendable {
       "reports/finance", "Report volume, income and coverage in one asset",
       ["days": count, "asset": .text],
       returns: ServiceSchemas.finance),
+    get(
+      "reports/journal", "List the journal's lines of a past period; from and to are required",
+      ["from": .time, "to": .time, "after": .text],
+      returns: page("lines", ServiceSchemas.journalLine)),
     get(
       "accounts/{account}/statement",
       "Export a statement; X-Castle-Next has the query of the next page",
@@ -150,7 +157,7 @@ struct ServiceOperation: Sendable {
 
   private static let moved = JSONSchema.object([
     "id": .text, "state": ServiceSchemas.withdrawalState, "agreed?": .integer(),
-    "needed?": .integer(), "repeated?": .flag,
+    "needed?": .integer(), "repeated?": .flag, "warning?": .text,
   ])
 
   private static let payments: [Self] = [
@@ -191,7 +198,7 @@ struct ServiceOperation: Sendable {
       "custody/holdings", "Report a wallet's balance",
       [
         "asset": .text, "amount": .decimal, "network?": .text, "wallet?": .text,
-        "inFlight?": .decimal, "height?": index,
+        "inFlight?": .decimal, "height?": index, "address?": .text,
       ],
       returns: .object(["asset": .text, "amount": .decimal])),
     post(

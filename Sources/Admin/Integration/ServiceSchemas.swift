@@ -62,6 +62,9 @@ enum ServiceSchemas {
       "state": depositState, "output": .integer(), "confirmations": .integer(),
       "needed": .integer(), "seenAt": .time,
       "restoreHold": .described("Whether it waits for a step of a restore", .flag),
+      "similarTo?": .object([
+        "id": .text, "txId": .text, "account": .text, "asset": .text, "amount": .decimal,
+      ]),
       "levelNeeded": .described(
         "The verification level that the deposit waits for", .nullable(.integer())),
     ]),
@@ -72,7 +75,7 @@ enum ServiceSchemas {
     "fee": .decimal,
     "min": .decimal, "max": .decimal, "step": .decimal, "exactStep": .flag, "aloneMax": .decimal,
     "oneMax": .decimal,
-    "confirmations": .integer(), "depositMin": .decimal, "sharedAddress": .text,
+    "confirmations": .integer(), "depositMin": .decimal, "sharedAddress": .text, "holder": .text,
     "addressPattern": .text,
     "tagPattern": .text, "needsTag": .flag, "addressFormat": .text, "creditMax": .decimal,
     "networkFeeMax": .decimal,
@@ -87,8 +90,16 @@ enum ServiceSchemas {
       .object([
         "network": .text, "wallet": .text, "amount": .decimal, "inFlight": .nullable(.decimal),
         "height": .integer(),
-        "toldAt": .time,
+        "toldAt": .time, "address": .text, "counted": .flag,
       ])),
+  ])
+
+  static let journalLine = JSONSchema.object([
+    "order": .described("The key by which to sort the lines", .text), "time": .text, "entry": .text,
+    "kind": .text,
+    "account": .text, "asset": .text, "debit": .text, "credit": .text, "network": .text,
+    "tx": .text,
+    "reference": .text, "corrects": .text,
   ])
 
   static let finance = JSONSchema.object([

@@ -22,6 +22,7 @@ struct MarketHandlers: AdminHandlers {
     return context.write(.addAsset(asset)) { _, w in
       w.field("name", asset.name)
       w.field("scale", asset.scale)
+      w.field("capacity", decimal: Amounts.amountMax, scale: Int(asset.scale))
     }
   }
 
@@ -118,6 +119,7 @@ struct MarketHandlers: AdminHandlers {
         w.field("name", asset.name)
         w.field("scale", asset.scale)
         w.field("orderMax", decimal: asset.orderMax, scale: Int(asset.scale))
+        w.field("capacity", decimal: Amounts.amountMax, scale: Int(asset.scale))
       }
     }
   }

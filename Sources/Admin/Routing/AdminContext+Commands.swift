@@ -204,10 +204,11 @@ extension Command {
     }
   }
 
-  /// Whether the command makes, permits or approves a withdrawal, or approves a proposal (`PasskeyRequest`).
+  /// Whether the command makes, permits or approves a withdrawal, redirects funds or an account, or approves a proposal
+  /// (`PasskeyRequest`).
   fileprivate var needsVerification: Bool {
     switch self {
-    case .withdraw, .requestWithdrawal: true
+    case .withdraw, .requestWithdrawal, .money(.correct), .people(.recover): true
     case .createKey(let create): create.permissions.contains(.withdraw)
     case .money(.custody(.reviewDeposit(let review))): review.action == .return
     case .moveWithdrawal(let move): move.state == .approved

@@ -49,28 +49,34 @@ extension AdminFields {
   /// Reads the optional `note`, with single spaces between its words. Older behaviour versions store only ASCII
   /// without spaces, so there the words are joined with `-`.
   mutating func note(at behaviour: UInt32) throws(AdminFailure) -> String {
-    let words = (try optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
     let limit = CommandCodec.Limit.address
-    guard behaviour >= Behaviour.readableAudit else {
-      let note = words.joined(separator: "-")
-      guard isPrintable(note, 0...limit) else {
-        throw invalid("note", "must be up to \(limit) characters, all ASCII")
-      }
-      return note
+    guard behaviour < Behaviour.readableAudit else {
+      return try optionalLine("note", bytesMax: limit) ?? ""
     }
-    let note = words.joined(separator: " ")
-    guard note.utf8.count <= limit else {
-      throw invalid("note", "is \(note.utf8.count) bytes long in UTF-8; shorten it to \(limit)")
+    let note = (try optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
+      .joined(separator: "-")
+    guard isPrintable(note, 0...limit) else {
+      throw invalid("note", "must be up to \(limit) characters, all ASCII")
     }
-    // These characters could make the note pose as other text.
+    return note
+  }
+
+  /// Reads a line of text in any language, with single spaces between its words.
+  mutating func optionalLine(_ name: String, bytesMax: Int) throws(AdminFailure) -> String? {
+    guard let text = try optionalText(name) else { return nil }
+    let line = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+    guard line.utf8.count <= bytesMax else {
+      throw invalid(name, "is \(line.utf8.count) bytes long in UTF-8; shorten it to \(bytesMax)")
+    }
+    // These characters could make the line pose as other text.
     let isHidden = { (scalar: Unicode.Scalar) in
       scalar.properties.generalCategory == .control || (0x202A...0x202E).contains(scalar.value)
         || (0x2066...0x2069).contains(scalar.value)
     }
-    guard !note.unicodeScalars.contains(where: isHidden) else {
-      throw invalid("note", "must not contain control characters")
+    guard !line.unicodeScalars.contains(where: isHidden) else {
+      throw invalid(name, "must not contain control characters")
     }
-    return note
+    return line
   }
 
   /// Reads the `id` of a deposit, withdrawal or transfer.
@@ -119,12 +125,7 @@ extension AdminFields {
     let found: Int64?
     switch value(name) {
     case nil: return nil
-    case .string(let typed):
-      let text = PlainText.trimmed(typed)
-      let isDay = text.utf8.allSatisfy { (0x30...0x39).contains($0) || $0 == UInt8(ascii: "-") }
-      found =
-        CivilTime.end(text).map { isDay && !isEnd ? $0 - microsecondsPerDay : $0 }
-        ?? CivilTime.moment(text)
+    case .string(let text): found = CivilTime.parse(text).map { isEnd ? $0.end : $0.start }
     case .number(let text): found = Int64(text)
     default: found = nil
     }
@@ -141,7 +142,7 @@ extension AdminFields {
     let until: Int64?
     switch value("until") {
     case nil: return days.map { time + $0 * microsecondsPerDay } ?? 0
-    case .string(let text): until = CivilTime.end(PlainText.trimmed(text))
+    case .string(let text): until = CivilTime.parse(text)?.end
     // Microseconds, as in responses.
     case .number(let text): until = Int64(text)
     default: until = nil

@@ -25,6 +25,11 @@ enum AdminResponse {
 
   static var unreadable: Response { error(AdminFailure(500, "the stored state could not be read")) }
 
+  /// The response to a change whose preparation could not read the state.
+  static var notRead: Response {
+    error(AdminFailure(503, "not executed: the state could not be read; retry later"))
+  }
+
   /// Returns the response for a command's outcome. `fields` writes the fields of a successful
   /// response. `proposed` writes additional fields if the command awaits approval.
   static func of(

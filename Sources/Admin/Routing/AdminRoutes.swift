@@ -122,6 +122,7 @@ extension AdminRoute {
     route("POST", "withdrawals", [.bookFunds], FundsHandlers.bookWithdrawal),
     route("GET", "withdrawals/queue", [.viewFunds], QueueHandlers.listWithdrawals),
     route("GET", "deposits/queue", [.viewFunds], QueueHandlers.listDeposits),
+    route("POST", "corrections", [.bookFunds], CorrectionHandlers.book),
     route("POST", "transfers", [.transfer], FundsHandlers.transfer),
     route("POST", "withdrawals/request", [.requestWithdrawal], FundsHandlers.requestWithdrawal),
     route("POST", "withdrawals/approve", [.approveWithdrawal], FundsHandlers.approve),
@@ -159,6 +160,8 @@ extension AdminRoute {
     route("GET", "custody/reversals", [.viewFunds], ReversalHandlers.listReversals),
     route("POST", "custody/reversals/clear", [.clearReversal], ReversalHandlers.clearReversal),
     route("GET", "reports/fees", [.viewReports], ReportHandlers.listFees),
+    route("POST", "reports/journal", [.viewJournal], JournalHandlers.open),
+    route("GET", "reports/journal", [.viewJournal], JournalHandlers.list),
     route("GET", "reports/finance", [.viewReports], FinanceHandlers.showReport),
   ]
 
@@ -207,6 +210,7 @@ extension AdminRoute {
     route(
       "POST", "people/{user}/keep-factors", [.restoreAccess, .manageOperators],
       UserChangeHandlers.keepFactors),
+    route("POST", "people/{user}/recover", [.restoreAccess], RecoveryHandlers.recover),
     route("POST", "people/{user}/lift-hold", [.restoreAccess], UserChangeHandlers.liftHold),
     route(
       "POST", "people/{user}/end-sessions", [.endCustomerSessions, .lockOperator, .endOwnSessions],

@@ -140,7 +140,12 @@ extension AdminContext {
       }
     case .user(let login):
       guard privileges.contains(where: { !$0.permit.roles.isDisjoint(with: login.user.roles) })
-      else { throw .failure(Rejection.roleMissing.adminFailure) }
+      else {
+        let roles = privileges.reduce(Roles()) { $0.union($1.permit.roles) }.list
+        let remedy = roles.isEmpty ? "" : "; it needs one of: " + roles.replacing(",", with: ", ")
+        let denied = Rejection.roleMissing.adminFailure
+        throw .failure(AdminFailure(denied.status, denied.message + remedy, code: denied.code))
+      }
     }
   }
 }

@@ -30,7 +30,7 @@ extension Rejection {
     case .invalidDefinition:
       AdminFailure(400, "a value in the request is outside its allowed range")
     case .amountInvalid:
-      AdminFailure(400, "the amount exceeds the maximum total of one asset (2^61 units)")
+      AdminFailure(400, "the amount exceeds the asset's remaining capacity; see 'exctl asset list'")
     case .permissionsExceedAccount:
       AdminFailure(400, "a key cannot have permissions that its account lacks")
     case .withdrawalUnknown: AdminFailure(404, "no such withdrawal")
@@ -105,6 +105,10 @@ extension Rejection {
         "after a restore, no withdrawal is paid or refunded until its network is compared; record a paid one with its "
           + "transaction id, and see 'exctl restore status'",
         code: "restored")
+    case .correctionExceeds:
+      AdminFailure(409, "the corrections of this record would exceed its amount", code: "exceeds")
+    case .correctionProposed:
+      AdminFailure(409, "this correction is already proposed; see 'exctl proposal list'")
     case .exchangeClosed:
       AdminFailure(409, "the exchange is closed to customers; see 'exctl restore status'")
     case .leaseHeld: AdminFailure(409, "another excustody serves the network", code: "lease")

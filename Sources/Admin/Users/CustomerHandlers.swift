@@ -60,7 +60,11 @@ struct CustomerHandlers: AdminHandlers {
     return .read(linearizable: true) { model in
       let search = CustomerSearch(model: model, authenticator: context.authenticator)
       do {
-        let isComplete = try model.extendSearchIndex(names: search.terms)
+        var isComplete = try model.extendSearchIndex(names: search.terms)
+        // Only a search for an address pays for reading the audit log.
+        if text.contains("@"), try !model.indexFormerLogins(search.formerLogin) {
+          isComplete = false
+        }
         let found = try search.matches(text, includingNames: findsNames)
         return AdminResponse.list(
           "customers", found, at: model.appliedIndex, rest: { $0.field("complete", isComplete) }
@@ -127,9 +131,9 @@ struct CustomerHandlers: AdminHandlers {
       read: { model, before, limit in
         try model.orders(account, symbol, before: before.map { OrderID($0) }, limit: limit)
       },
-      write: { (order: OrderView, catalog, w) in
+      write: { (order: OrderView, model, w) in
         w.key("order")
-        OperatorOrderJSON.write(order, catalog, into: &w)
+        OperatorOrderJSON.write(order, model.catalog, into: &w)
       })
   }
 
@@ -143,7 +147,8 @@ struct CustomerHandlers: AdminHandlers {
         try model.accountTrades(
           account, symbol.id, before: before.map { TradeID($0) }, limit: limit)
       },
-      write: { (trade: AccountTrade, catalog, w) in
+      write: { (trade: AccountTrade, model, w) in
+        let catalog = model.catalog
         let (base, quote) = (catalog.baseScale(symbol), catalog.quoteScale(symbol))
         let fee = catalog.terms(of: trade.commissionAsset)
         w.field("id", trade.id.value)
@@ -157,6 +162,9 @@ struct CustomerHandlers: AdminHandlers {
         w.field("time", trade.time)
         w.field("isBuyer", trade.isBuyer)
         w.field("isMaker", trade.isMaker)
+        let other = try? model.account(ofTrade: trade.id, trade.isBuyer ? .sell : .buy, symbol.id)
+        w.field("counterparty", optional: other.map(catalog.accountName))
+        w.field("reference", "\(CorrectedRecord.trade(symbol: symbol.name, id: trade.id.value))")
       })
   }
 
@@ -175,8 +183,8 @@ struct CustomerHandlers: AdminHandlers {
       read: { model, before, limit in
         try model.deposits(account, before: before, limit: limit)
       },
-      write: { (deposit: Deposit, catalog, w) in
-        FundsHandlers.write(deposit, catalog, at: context.time, to: &w)
+      write: { (deposit: Deposit, model, w) in
+        FundsHandlers.write(deposit, model, at: context.time, to: &w)
       })
   }
 
@@ -188,15 +196,15 @@ struct CustomerHandlers: AdminHandlers {
       read: { model, before, limit in
         try model.withdrawals(account, before: before, limit: limit)
       },
-      write: { (withdrawal: Withdrawal, catalog, w) in
-        FundsHandlers.write(withdrawal, catalog, to: &w)
+      write: { (withdrawal: Withdrawal, model, w) in
+        FundsHandlers.write(withdrawal, model.catalog, to: &w)
       })
   }
 
   private func page<Item>(
     _ name: StaticString, cursor: @escaping @Sendable (Item) -> Int64,
     read: @escaping @Sendable (ReadModel, Int64?, Int) throws -> [Item],
-    write: @escaping @Sendable (Item, Catalog, inout JSONWriter) -> Void
+    write: @escaping @Sendable (Item, ReadModel, inout JSONWriter) -> Void
   ) throws(AdminRequestError) -> Action where Item: SendableMetatype {
     let before = try context.queryInteger("before", in: 1...Int64.max)
     let limit = try context.pageSize()
@@ -207,7 +215,7 @@ struct CustomerHandlers: AdminHandlers {
         if next != nil, try read(model, next, 1).isEmpty { next = nil }
         return AdminResponse.list(
           name, items, at: model.appliedIndex, rest: { $0.field("next", optional: next) }
-        ) { write($0, model.catalog, &$1) }
+        ) { write($0, model, &$1) }
       } catch {
         return AdminResponse.unreadable
       }

@@ -14,7 +14,7 @@ import Support
 struct CustomerSearch {
   struct Match {
     let account: AccountInfo
-    /// The kind of identifier that matched. For an order it includes the symbol: `order BTCUSDT`.
+    /// The kind of identifier that matched. For an order or a trade it includes the symbol: `order BTCUSDT`.
     let reason: String
   }
 
@@ -28,6 +28,12 @@ struct CustomerSearch {
     else { return [] }
     let words = Self.words(name)
     return words.count > 1 ? words + [words.joined(separator: " ")] : words
+  }
+
+  func formerLogin(_ record: AuditRecord) throws -> String? {
+    guard record.note.replacesLogin, let vault = authenticator?.vault else { return nil }
+    return PersonalDataCipher(try model.secrets(of: record.note.subject), vault)?.formerLogin(
+      in: record.note)
   }
 
   /// Sorting makes "Lovelace, Ada" match "Ada Lovelace".
@@ -54,6 +60,8 @@ struct CustomerSearch {
     guard !word.isEmpty else { return [] }
     if let name = LoginName(word) {
       add(authenticator?.vault.user(named: name, in: directory)?.account, "email")
+      for account in model.accounts(matching: .formerLogin, name.text)
+      where directory.user(owning: account)?.state != .erased { add(account, "formerEmail") }
     }
     add(
       (directory.account(named: word) ?? directory.account(named: word.lowercased()))?.id, "account"
@@ -63,11 +71,17 @@ struct CustomerSearch {
       for symbol in model.catalog.symbols {
         add(try model.account(ofOrder: OrderID(number), symbol.id), "order \(symbol.name)")
       }
+      for symbol in model.catalog.symbols {
+        for side in [Side.buy, .sell] {
+          add(try model.account(ofTrade: TradeID(number), side, symbol.id), "trade \(symbol.name)")
+        }
+      }
     }
     add(directory.key(named: word)?.account, "key")
     add(DepositTag.account(of: word), "tag")
     add(try model.withdrawal(word)?.account, "withdrawal")
     add(try model.deposit(word.lowercased())?.account, "deposit")
+    for account in try CorrectedRecord(word).map(accounts) ?? [] { add(account, "reference") }
     for account in model.accounts(matching: .address, word) { add(account, "address") }
     for account in model.accounts(matching: .transaction, word) { add(account, "transaction") }
     guard includingNames else { return found }
@@ -79,5 +93,16 @@ struct CustomerSearch {
       add(account, "name")
     }
     return found
+  }
+
+  /// Returns the accounts of the record that a customer quotes from a correction.
+  private func accounts(of record: CorrectedRecord) throws -> [AccountID?] {
+    switch record {
+    case .deposit(let id): return [try model.credit(ofDeposit: id)?.account]
+    case .correction(let id): return try model.correction(id).map { [$0.from, $0.to] } ?? []
+    case .trade(let name, let id):
+      guard let symbol = model.catalog.symbol(named: name) else { return [] }
+      return try [Side.buy, .sell].map { try model.account(ofTrade: TradeID(id), $0, symbol.id) }
+    }
   }
 }

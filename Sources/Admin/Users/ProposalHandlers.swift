@@ -92,9 +92,45 @@ struct ProposalHandlers: AdminHandlers {
       fields.add(policy.identityChecks)
     case .people(.addPerson(let add)): fields.add("login", login(of: add))
     case .people(.addService(let add)): fields.add("login", login(of: add.user))
+    case .people(.setPerson(let set)) where set.change == .state(.active):
+      try addLocks(of: set.user, to: &fields, model)
+    case .people(.recover(let recover)):
+      let cipher = try context.vault.flatMap {
+        PersonalDataCipher(try model.secrets(of: recover.user), $0)
+      }
+      fields.add("newLogin", masked(cipher?.profile(recover.profile).login ?? ""))
+      try addLocks(of: recover.user, to: &fields, model)
+    case .money(.custody(.reviewDeposit(let review))):
+      guard let other = try model.deposit(review.id)?.similarDeposit.flatMap(model.deposit) else {
+        break
+      }
+      let amount = Self.text(other.amount, of: other.asset, catalog)
+      fields.add(
+        "similarTo", "\(other.transaction), \(amount) for \(catalog.accountName(other.account))")
+    case .money(.correct(let correction)):
+      if case .deposit(let id) = CorrectedRecord(correction.original),
+        let deposit = try model.deposit(id)
+      {
+        fields.add("transaction", deposit.transaction)
+      }
+      fields.add(
+        "leftToCorrect",
+        Self.text(try model.amountLeft(for: correction), of: correction.asset, catalog))
     default: break
     }
     return fields
+  }
+
+  private static func text(_ amount: Int64, of asset: AssetID, _ catalog: Catalog) -> String {
+    let (name, scale) = catalog.terms(of: asset)
+    return "\(CommandFields.decimal(amount, scale: scale)) \(name)"
+  }
+
+  private func addLocks(of id: UserID, to fields: inout CommandFields, _ model: ReadModel) throws {
+    guard let user = model.catalog.directory.user(id), user.state == .locked else { return }
+    var names = CustomerNames(model, context.authenticator)
+    let causes = try LockCause.all(of: user, scanMax: 200, model).map { $0.text(&names) }
+    fields.add("lockedBy", causes.isEmpty ? "see the audit log" : causes.joined(separator: "; "))
   }
 
   /// Returns the login name of a proposed user. A customer's is masked unless the caller can
@@ -104,8 +140,11 @@ struct ProposalHandlers: AdminHandlers {
       context.authenticator.flatMap { PersonalDataCipher(add.secrets, $0.vault) }?.profile(
         add.profile
       ).login ?? ""
-    guard add.roles.isEmpty, (try? context.require(anyOf: [.decide])) == nil else { return name }
-    return UserHandlers.masked(name)
+    return add.roles.isEmpty ? masked(name) : name
+  }
+
+  private func masked(_ name: String) -> String {
+    (try? context.require(anyOf: [.decide])) == nil ? UserHandlers.masked(name) : name
   }
 
   private static func replaced(by command: Command, _ model: ReadModel) throws -> [(

@@ -291,6 +291,7 @@ struct UserChangeHandlers: AdminHandlers {
           revokes ? context.catalog.restore.userVersion(after: user.version) : user.version
         return link(purpose, for: user.id, version: version, authenticator, byMail: byMail)
       })
+    if purpose.wait > 0, !user.hasPassword { return restrictToRecoverer(issue, of: user) }
     guard !byMail, !needsCode, purpose.wait == 0 else { return issue }
     return restrictToRequester(issue, of: user)
   }
@@ -315,6 +316,24 @@ struct UserChangeHandlers: AdminHandlers {
       let reason =
         "only the operator who invited this user, or proposed the second-factor reset, can print"
         + " this link; for a customer, use --mail"
+      return .respond(AdminResponse.error(AdminFailure(403, reason, code: "role")))
+    }
+  }
+
+  /// Without a mail server, nobody tells the owner of a recovered account that another operator has printed a link.
+  private func restrictToRecoverer(_ issue: Action, of user: User) -> Action {
+    guard context.catalog.directory.policy.approvalsRequired > 0,
+      case .user(let login) = context.caller
+    else {
+      return issue
+    }
+    let scan = AuditScan(of: user.id, limit: 1) {
+      $0.note.action == RecoverUser.action && $0.note.subject == user.id ? $0.user : nil
+    }
+    return scan.run { actors, _ in
+      guard let actor = actors.first, actor != .nobody, actor != login.user.id else { return issue }
+      let reason =
+        "only the operator who proposed the recovery can print this link; use --mail, or lock and recover again"
       return .respond(AdminResponse.error(AdminFailure(403, reason, code: "role")))
     }
   }

@@ -86,7 +86,8 @@ struct UserHandlers: AdminHandlers {
     }
   }
 
-  /// Returns a user's list entry together with their sessions. An identity service gets only a customer's state.
+  /// Returns a user's list entry with their sessions and the causes of a lock. An identity service gets only a
+  /// customer's state.
   func showUser(_ name: String) throws(AdminRequestError) -> Action {
     if context.isIdentityService {
       return IdentityHandlers(context: context).show(try context.customer(withID: name))
@@ -95,8 +96,10 @@ struct UserHandlers: AdminHandlers {
     let authenticator = try context.requireAuthenticator()
     return .read(linearizable: true) { model in
       guard let user = model.catalog.directory.user(id),
-        let name = try? Self.displayName(of: user, model, authenticator)
+        let name = try? Self.displayName(of: user, model, authenticator),
+        let locks = try? LockCause.all(of: user, scanMax: 2_000, model)
       else { return AdminResponse.unreadable }
+      var names = CustomerNames(model, authenticator)
       let link = try? authenticator.vault.identity(of: id, in: model)
       return AdminResponse.at(
         model.appliedIndex,
@@ -105,24 +108,25 @@ struct UserHandlers: AdminHandlers {
             Self.write(user, name: name, model, to: &w)
             w.field(openID: link, isPersonal: false)
             Self.write(model.catalog.directory.sessions(of: id), to: &w)
+            w.key("locks")
+            w.array { w in for lock in locks { w.object { lock.write(&names, to: &$0) } } }
           }
         })
     }
   }
 
   /// Writes an audit record, then returns the decrypted profile `{person, name, calledName,
-  /// openID, sessions}`, including each session's IP address and user agent.
+  /// formerNames, openID, sessions}`, including each session's IP address and user agent.
   func openProfile(_ name: String) throws(AdminRequestError) -> Action {
     try context.readBody { _ throws(AdminFailure) in }
     let user = try context.user(name)
     let authenticator = try context.requireAuthenticator()
     let note = AuditNote(subject: user.id, action: "profile.open", details: "")
     let open = context.submit(.people(.note(note))) { _, _ in
-      .readState(
-        then: { model in
-          .respond(
-            (try? Self.profileResponse(user, model, authenticator)) ?? AdminResponse.unreadable)
-        }, failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")))
+      AuditScan.loginChanges(of: user.id).run(
+        failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")),
+        unreadable: .respond(AdminResponse.unreadable)
+      ) { .respond(try Self.profileResponse(user, changes: $0, $1, authenticator)) }
     }
     guard case .user(let login) = context.caller else { return open }
     let scan = AuditScan(
@@ -136,7 +140,7 @@ struct UserHandlers: AdminHandlers {
   }
 
   private static func profileResponse(
-    _ user: User, _ model: ReadModel, _ authenticator: OperatorAuthenticator
+    _ user: User, changes: [AuditRecord], _ model: ReadModel, _ authenticator: OperatorAuthenticator
   ) throws -> Response {
     guard let secrets = try model.secrets(of: user.id),
       let seal = PersonalDataCipher(secrets, authenticator.vault)
@@ -155,6 +159,15 @@ struct UserHandlers: AdminHandlers {
           w.field("person", user.id.value)
           w.field("name", profile.login)
           w.field("calledName", profile.name)
+          w.key("formerNames")
+          w.array { w in
+            for change in changes {
+              w.object {
+                $0.field("name", seal.formerLogin(in: change.note) ?? "")
+                $0.field("until", change.stamp)
+              }
+            }
+          }
           w.field(openID: link, isPersonal: true)
           w.key("sessions")
           w.array { w in

@@ -154,7 +154,18 @@ extension CustomerCall {
     // Accept a link for an older credentials version, because an attacker may already have changed
     // the credentials.
     let lock = SetUser(user: link.user, change: .state(.locked))
-    return steps.submit(.people(.setPerson(lock)), as: .edge) { _, _ in .respond(Self.done) }
+    // The links from before a recovery went to the thief.
+    let recoveries = AuditScan(of: link.user, since: link.start, limit: 1) { record in
+      record.note.action == RecoverUser.action && record.note.subject == link.user
+        ? record.note.details.dropFirst("version=".count).prefix(while: \.isNumber) : nil
+    }
+    return recoveries.run(failure: UserError.busy.response, unreadable: UserSteps.fail(.busy)) {
+      [steps] versions, _ in
+      guard link.version > versions.first.flatMap({ UInt32($0) }) ?? 0 else {
+        return UserSteps.fail(.link)
+      }
+      return steps.submit(.people(.setPerson(lock)), as: .edge) { _, _ in .respond(Self.done) }
+    }
   }
 }
 

@@ -17,14 +17,15 @@ struct CustomerActivity {
     "payee.remove", "account.create", "account.discount", "order.cancel", "withdrawal.request",
     "withdrawal.approved", "withdrawal.rejected", "withdrawal.cancelled", "withdrawal.sent",
     "withdrawal.confirmed", "withdrawal.failed", "withdrawal.book", "deposit.book",
-    "deposit.credited", "deposit.gone", "transfer",
+    "deposit.credited", "deposit.gone", "transfer", "correction.debit", "correction.credit",
+    RecoverUser.action,
   ]
 
   private static let fields: Set<Substring> = [
     "scope", "proof", "session", "all", "but", "tries", "until", "via", "on", "state", "level",
     "for", "cause", "person", "account", "name", "key", "permissions", "payee", "network",
     "address", "tag", "asset", "amount", "id", "transaction", "output", "symbol", "order", "list",
-    "used", "passkeys",
+    "used", "passkeys", "corrects",
   ]
 
   /// The number of records that one request reads at most, including hidden ones.

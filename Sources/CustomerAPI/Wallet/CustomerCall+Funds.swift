@@ -16,7 +16,8 @@ extension CustomerCall {
   // MARK: Lists
 
   /// Returns `{deposits: [{id, asset, network, amount, address, tag, txId, confirmations, needed,
-  /// levelNeeded, state, time}], next}`, newest first. Pass `?before=next` for the next page.
+  /// levelNeeded, state, time}], next}`, newest first. Pass `?before=next` for the next page. A correction
+  /// adds `corrects`.
   func listDeposits(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     try list("deposits", caller) { [time] entry, model, w in
       w.field("amount", decimal: entry.amount, scale: Int(entry.asset.scale))
@@ -66,6 +67,7 @@ extension CustomerCall {
                 $0.field("address", entry.address)
                 $0.field("tag", entry.tag)
                 $0.field("txId", entry.transaction)
+                if let original = entry.corrects { $0.field("corrects", original) }
                 write(entry, model, &$0)
                 $0.field("time", entry.time)
               }
@@ -98,7 +100,7 @@ extension CustomerCall {
   // MARK: Deposits
 
   /// Returns the customer's deposit address: `?asset=&network=` ->
-  /// `{asset, network, address, tag, qr}`, where `qr` is `QRCode.rows`. The first call assigns an
+  /// `{asset, network, address, tag, holder?, qr}`, where `qr` is `QRCode.rows`. The first call assigns an
   /// address. A customer who awaits approval or verification gets none.
   func depositAddress(_ caller: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
@@ -120,6 +122,7 @@ extension CustomerCall {
           $0.field("network", address.network)
           $0.field("address", address.address)
           $0.field("tag", address.tag)
+          if !network.holder.isEmpty { $0.field("holder", network.holder) }
           $0.key("qr")
           $0.array { json in for row in QRCode(address.address)?.rows ?? [] { json.string(row) } }
         }

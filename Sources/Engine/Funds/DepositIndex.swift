@@ -21,6 +21,8 @@ struct DepositIndex: ~Copyable {
     var needed: UInt16
     var isCredited: Bool
 
+    var record: FundsRecord { FundsRecord(account: account, asset: asset, amount: amount) }
+
     /// The deposit's id, in the same form as `Deposit.id`.
     var id: String {
       Hex.encode((0..<16).map { UInt8(truncatingIfNeeded: hash.bits >> (120 - 8 * $0)) })
@@ -33,9 +35,17 @@ struct DepositIndex: ~Copyable {
   private var pendingIDs: [UInt64: [String]] = [:]
   /// The number of pending, credited and returned deposits per account, asset and transaction.
   private var counts = FingerprintMap()
+  private(set) var similar = SimilarDeposits()
 
   static func key(_ network: String, _ transaction: String, _ output: UInt32) -> UInt64 {
     hash(network, TransactionID.normalised(transaction), output).word
+  }
+
+  /// Exact ids have their own keys, because a network's name cannot contain `=`.
+  static func key(of deposit: Deposit) -> UInt64 {
+    deposit.hasExactID
+      ? hash(deposit.network + "=", deposit.transaction, deposit.output).word
+      : key(deposit.network, deposit.transaction, deposit.output)
   }
 
   private static func hash(_ network: String, _ transaction: String, _ output: UInt32) -> ShortHash
@@ -72,7 +82,8 @@ struct DepositIndex: ~Copyable {
       let count = counts[name] ?? 0
       counts.set(name, isCounted ? count + 1 : count - 1)
     }
-    let key = Self.key(deposit.network, deposit.transaction, deposit.output)
+    similar.update(deposit, wasPending: wasPending)
+    let key = Self.key(of: deposit)
     var ids = pending(key).filter { $0 != deposit.id }
     if deposit.state == .pending { ids.append(deposit.id) }
     pendingIDs[key] = ids.isEmpty ? nil : ids.sorted()

@@ -1,10 +1,12 @@
 // FundsState+BankTransfers: books an incoming bank transfer as the deposit that a connector would report, and detects
 // repeated transfers in both directions.
 //
-// Invariant: a booking never contradicts an earlier one, so a typing mistake cannot record a reversal.
+// Invariant: a booking never contradicts an earlier one, so a typing mistake cannot record a reversal. From
+// `Behaviour.exactBankIDs` on, only an equal id is a repeat, and a similar one is held for an operator.
 // Not here: the deposit's further life (FundsState+Deposits, FundsState+Reviews).
 
 import Schema
+import Wire
 
 extension FundsState {
   mutating func book(
@@ -17,14 +19,16 @@ extension FundsState {
     else { throw .networkClosed }
     try shared.checkFeature(.deposits)
     guard transfer.amount >= network.depositMin else { throw .amountInvalid }
-    if let old = depositIndex.settled(DepositIndex.key(network.name, transfer.transaction, 0)),
-      (old.account, old.asset, old.amount) != (transfer.account, transfer.asset, transfer.amount)
-    {
+    var probe = Deposit(
+      transaction: transfer.transaction, output: transfer.output, on: network.name,
+      FundsRecord(account: transfer.account, asset: transfer.asset, amount: transfer.amount))
+    identify(&probe, network, isGone: false, isOwnBooking: true, shared)
+    if let old = depositIndex.settled(DepositIndex.key(of: probe)), old.record != probe.record {
       throw .depositDiffers
     }
-    try checkNotManual(transfer)
+    try checkNotManual(transfer, shared)
     let report = ReportDeposit(
-      network: network.name, transaction: transfer.transaction, output: 0,
+      network: network.name, transaction: transfer.transaction, output: transfer.output,
       address: network.sharedAddress,
       tag: DepositTag.of(transfer.account), asset: transfer.asset, amount: transfer.amount,
       confirmations: UInt32(network.confirmations), isGone: false)
@@ -40,24 +44,102 @@ extension FundsState {
 
   /// Returns whether a manual deposit's id is a spelling of a transfer to the same account.
   func isBankTransfer(_ deposit: ManualMovement, _ shared: borrowing SharedState) -> Bool {
-    shared.isAt(Behaviour.identityChecks)
-      && networks.all.contains { $0.asset == deposit.asset && $0.isBank }
-      && depositIndex.contains(
-        transaction: TransactionID.normalised(bankID: deposit.id), deposit.account, deposit.asset)
+    guard shared.isAt(Behaviour.identityChecks),
+      networks.all.contains(where: { $0.asset == deposit.asset && $0.isBank })
+    else { return false }
+    if shared.isAt(Behaviour.exactBankIDs) {
+      let record = FundsRecord(account: deposit.account, asset: deposit.asset, amount: 0)
+      let probe = Deposit(transaction: deposit.id, output: 0, on: "", record)
+      if depositIndex.similar.first(like: probe, in: [.account]) != nil { return true }
+    }
+    return depositIndex.contains(
+      transaction: TransactionID.shortened(bankID: deposit.id), deposit.account, deposit.asset)
   }
 
-  private func checkNotManual(_ transfer: BankTransfer) throws(Rejection) {
-    if movements.hasManualDeposit(bankID: transfer.transaction, transfer.asset) {
+  private func checkNotManual(_ transfer: BankTransfer, _ shared: borrowing SharedState)
+    throws(Rejection)
+  {
+    guard movements.hasManualDeposit(bankID: transfer.transaction, transfer.asset) else { return }
+    // A similar id is held instead.
+    if !shared.isAt(Behaviour.exactBankIDs) || movements.contains(.deposit, transfer.transaction) {
       throw .fundsIDReused
     }
   }
 
+  // MARK: Equal and similar ids
+
+  /// Marks a bank's deposit as having an exact id, unless the report concerns a deposit of an earlier version.
+  func identify(
+    _ deposit: inout Deposit, _ network: Network, isGone: Bool, isOwnBooking: Bool,
+    _ shared: borrowing SharedState
+  ) {
+    guard network.isBank, shared.isAt(Behaviour.exactBankIDs) else { return }
+    var exact = deposit
+    (exact.id, exact.hasExactID) = (deposit.ownID, true)
+    let (key, oldKey) = (DepositIndex.key(of: exact), DepositIndex.key(of: deposit))
+    if depositIndex.settled(key) == nil, depositIndex.pending(key).isEmpty {
+      if depositIndex.settled(oldKey)?.id == exact.id
+        || depositIndex.pending(oldKey).contains(exact.id)
+      {
+        return
+      }
+      // A connector must be able to finish or drop a deposit whose id was stored shortened.
+      var short = deposit
+      short.transaction = TransactionID.shortened(bankID: deposit.transaction)
+      short.id = short.ownID
+      let shortKey = DepositIndex.key(of: short)
+      let isPending =
+        depositIndex.pending(shortKey).contains(short.id)
+        && deposits[short.id]?.record == deposit.record
+      if !isOwnBooking,
+        isPending || isGone && depositIndex.settled(shortKey)?.record == deposit.record
+      {
+        deposit = short
+        return
+      }
+    }
+    deposit = exact
+  }
+
+  /// Returns the hold for a new deposit whose id is similar to another's.
+  func holdForSimilarID(_ deposit: Deposit, isOwnBooking: Bool) -> Review? {
+    guard deposit.hasExactID, deposit.state == .pending || deposit.state == .credited else {
+      return nil
+    }
+    // A connector may give all entries of a statement one id, and tell them apart by their outputs.
+    let scopes: [SimilarDeposits.Scope] =
+      isOwnBooking && deposit.output == 0
+      ? [.network] : [.networkAndOutput, .networkAccountAndAmount, .amountOfFirstOutput]
+    return depositIndex.similar.first(like: deposit, in: scopes).map {
+      Review(.held, reason: Review.similarPrefix + $0)
+    }
+  }
+
+  /// Returns whether a manual deposit may be this transfer. An earlier version booked an assigned output as one.
+  func resemblesManualDeposit(_ deposit: Deposit) -> Bool {
+    var assigned = deposit
+    assigned.transaction = TransactionID.normalised(
+      TransactionID.shortened(bankID: deposit.transaction))
+    // Only the hash of the id and the output was stored, so output 0 is compared with the likely others.
+    for output in deposit.output == 0 ? 0...31 : deposit.output...deposit.output {
+      assigned.output = output
+      if movements.hasManualDeposit(bankID: assigned.ownID, deposit.asset) { return true }
+    }
+    return movements.hasManualDeposit(like: deposit.transaction, deposit.asset)
+  }
+
+  // MARK: Proposals
+
   /// Rejects a proposal that repeats a transfer. Each operator who proposes to send a withdrawal pays it once its state
   /// is `sent`, so a check at the approval would be too late.
-  func checkNoRepeat(proposing command: Command, _ proposals: [Proposal], _ stamp: Int64)
-    throws(Rejection)
-  {
-    if case .money(.bookTransfer(let transfer)) = command { try checkNotManual(transfer) }
+  func checkNoRepeat(
+    proposing command: Command, _ proposals: [Proposal], _ stamp: Int64,
+    _ shared: borrowing SharedState
+  ) throws(Rejection) {
+    if case .money(.bookTransfer(let transfer)) = command { try checkNotManual(transfer, shared) }
+    if case .money(.correct(let correction)) = command {
+      try checkNoRepeat(correction, proposals, stamp)
+    }
     guard let sent = command.sentWithdrawal,
       let withdrawal = withdrawals.index(of: sent.id).map({ withdrawals.all[$0] }),
       networks[withdrawal.asset, withdrawal.network]?.isBank == true
@@ -78,5 +160,21 @@ extension Command {
       (payment.id, payment.transaction)
     default: nil
     }
+  }
+}
+
+extension Deposit {
+  /// Creates a value that only serves to search the indexes.
+  fileprivate init(transaction: String, output: UInt32, on network: String, _ record: FundsRecord) {
+    self.init(
+      id: "", account: record.account, asset: record.asset, amount: record.amount, network: network,
+      address: "", tag: "", transaction: transaction, output: output, confirmations: 0, needed: 0,
+      state: .pending, seenAt: 0, updatedAt: 0)
+  }
+
+  /// The id that follows from this spelling of the transaction id.
+  fileprivate var ownID: String {
+    Hex.encode(
+      ReportDeposit.hash(network: network, transaction: transaction, output: output).prefix(16))
   }
 }

@@ -26,6 +26,8 @@ extension FundsState {
       return try reportDeposit(report, actor, stamp, &users, symbols, &shared, &events)
     case .bookTransfer(let transfer):
       return try book(transfer, actor, stamp, &users, symbols, &shared, &events)
+    case .correct(let correction):
+      return try correct(correction, stamp, users, symbols, &shared, &events)
     case .clearReversal(let id, let note): return try clearReversal(id, note: note, &shared)
     case .reportHolding(let asset, let amount):
       try checkBinding(actor, asset: asset, users)
@@ -56,6 +58,8 @@ extension FundsState {
       users.owner(of: account, shared)
     case .addPayee(let add): users.owner(of: add.account, shared)
     case .bookTransfer(let transfer): users.owner(of: transfer.account, shared)
+    case .correct(let correction):
+      shared.reviewSubject(correction.from < .firstCustomer ? correction.to : correction.from)
     case .payOut(let pay): users.owner(of: pay.account, shared)
     case .claim(let id), .release(let id, _): owner(ofWithdrawal: id, users, shared)
     case .reportDeposit(let report):
@@ -120,6 +124,9 @@ extension FundsState {
     case .bookTransfer:
       if case .deposit(let deposit) = reply, deposit.seenAt == 0 { return nil }
       return ("deposit.bank", "")
+    case .correct:
+      if case .funds(_, repeated: true) = reply { return nil }
+      return ("correction.book", "")
     case .reportDeposit:
       guard case .deposit(let deposit) = reply, deposit.seenAt > 0,
         deposit.state == .credited || deposit.state == .gone
@@ -188,7 +195,7 @@ extension FundsState {
       + " network=\(deposit.network) transaction=\(deposit.transaction)"
   }
 
-  private func movementText(
+  func movementText(
     _ account: AccountID, _ asset: AssetID, _ amount: Int64, _ id: String,
     _ symbols: borrowing SymbolTable
   ) -> String {

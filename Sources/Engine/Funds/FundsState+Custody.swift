@@ -152,10 +152,11 @@ extension FundsState {
   ) throws(Rejection) -> Reply {
     var holding = reported
     guard networks[holding.asset, holding.network] != nil else { throw .networkClosed }
-    guard Names.isPrintable(holding.wallet, 1...WalletHolding.nameMax) else {
-      throw .invalidDefinition
-    }
-    guard [holding.amount, holding.inFlight ?? 0].allSatisfy((0...Amounts.amountMax).contains)
+    guard Names.isPrintable(holding.wallet, 1...WalletHolding.nameMax),
+      Names.isPrintable(holding.address, 0...CommandCodec.Limit.address)
+    else { throw .invalidDefinition }
+    let amountMax = shared.isAt(Behaviour.capacityHolds) ? .max : Amounts.amountMax
+    guard [holding.amount, holding.inFlight ?? 0].allSatisfy((0...amountMax).contains)
     else { throw .amountInvalid }
     let key = EngineRows.walletKey(holding.asset, holding.network, holding.wallet)
     if !custody.hasWallet(key) {

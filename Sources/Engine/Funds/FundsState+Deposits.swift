@@ -126,7 +126,8 @@ extension FundsState {
       return try advance(
         deposit, network, isGone: report.isGone, actor, stamp, users, symbols, &shared, &events)
     }
-    let key = DepositIndex.key(report.network, report.transaction, report.output)
+    identify(&deposit, network, isGone: report.isGone, isOwnBooking: isOwnBooking, shared)
+    let key = DepositIndex.key(of: deposit)
     let settled = depositIndex.settled(key)
     let pending = depositIndex.pending(key)
     let reply: Reply
@@ -134,8 +135,9 @@ extension FundsState {
       try track(credit, actor, stamp, &users, symbols, &shared, &events)
       deposit.id = credit.id
       deposit.state = movements.contains(.returned, credit.id) ? .returned : .credited
-      reply = credit.status == .gone || credit.status == .changed ? .done : .deposit(deposit)
+      reply = credit.status == .gone || credit.status == .changed ? .done : deposit.reply
     } else {
+      let id = deposit.id
       deposit.id = settled?.id ?? pending.first { $0 == id } ?? pending.first ?? id
       let reversal = try compareWithReturn(deposit, isGone: report.isGone, stamp, shared)
       reply = try advance(
@@ -223,12 +225,15 @@ extension FundsState {
       // Keep the transaction id as first reported, because the deposit's id is derived from it.
       deposit.transaction = old.transaction
       (deposit.seenAt, deposit.updatedAt) = (old.seenAt, old.updatedAt)
-      deposit.review = old.review
+      (deposit.review, deposit.hasExactID) = (old.review, old.hasExactID)
     } else if let state = try finalState(of: deposit.id, record, isGone: isGone) {
       deposit.state = state
-      return .deposit(deposit)
+      return deposit.reply
     }
     deposit.state = try state(of: deposit, network, isGone: isGone, shared)
+    if old == nil, let hold = holdForSimilarID(deposit, isOwnBooking: isOwnBooking) {
+      deposit.review = hold
+    }
     if shared.isAt(Behaviour.chainCustody) {
       applyReview(to: &deposit, network, isOwnBooking: isOwnBooking, stamp, users, shared)
     }
@@ -284,8 +289,7 @@ extension FundsState {
   }
 
   func checkCredit(_ deposit: Deposit, _ shared: borrowing SharedState) throws(Rejection) {
-    let issued = -shared.ledger.free(AccountTable.custody, deposit.asset)
-    guard deposit.amount <= Amounts.amountMax - issued else { throw .amountInvalid }
+    guard shared.hasCapacity(for: deposit.amount, of: deposit.asset) else { throw .amountInvalid }
   }
 
   /// Writes a deposit's row and emits its event, without moving funds.

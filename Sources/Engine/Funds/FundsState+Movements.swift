@@ -32,8 +32,9 @@ extension FundsState {
     }
     guard !isBankTransfer(deposit, shared) else { throw .depositReported }
     try shared.checkFeature(.deposits)
-    let issued = -shared.ledger.free(AccountTable.custody, deposit.asset)
-    guard deposit.amount <= Amounts.amountMax - issued || shared.injector.has(.issueUnbounded)
+    guard
+      shared.hasCapacity(for: deposit.amount, of: deposit.asset)
+        || shared.injector.has(.issueUnbounded)
     else {
       throw .amountInvalid
     }
@@ -175,12 +176,19 @@ extension FundsState {
     shared.writer.write(RowKeys.funds(kind, id: id), record.row, replacing: 0)
   }
 
-  private func emitMovement(
+  func emitMovement(
     _ account: AccountID, _ asset: AssetID, _ amount: Int64, _ id: String, _ stamp: Int64,
     _ events: inout EventBatch
   ) {
     events.append(
       .fundsMoved(
         FundsMoved(account: account, asset: asset, amount: amount, id: id, stamp: stamp)))
+  }
+}
+
+extension SharedState {
+  /// Returns whether the asset's supply can grow by `amount`.
+  func hasCapacity(for amount: Int64, of asset: AssetID) -> Bool {
+    amount <= Amounts.amountMax + ledger.free(AccountTable.custody, asset)
   }
 }

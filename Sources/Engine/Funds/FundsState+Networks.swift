@@ -21,7 +21,8 @@ extension FundsState {
     var network = network
     if networks[network.asset, network.name] == nil {
       guard networks.all.count < Network.countMax else { throw shared.reached(.networks) }
-      // A new asset on an existing chain inherits the chain's shared address.
+      // A new asset on an existing chain inherits the chain's shared address and its holder.
+      if network.holder.isEmpty { network.holder = networks.chain(network.name)?.holder ?? "" }
       if network.sharedAddress.isEmpty {
         network.sharedAddress = networks.chain(network.name)?.sharedAddress ?? ""
       }
@@ -43,7 +44,9 @@ extension FundsState {
     }
     for other in networks.all {
       var new = other
-      if other.name == network.name { new.sharedAddress = network.sharedAddress }
+      if other.name == network.name {
+        (new.sharedAddress, new.holder) = (network.sharedAddress, network.holder)
+      }
       if other.asset == network.asset, network.isDefault { new.isDefault = false }
       if other.asset != network.asset || other.name != network.name { put(new, &shared, &events) }
     }

@@ -81,7 +81,10 @@ extension FundsState {
       notes.append(AuditNote(subject: .nobody, action: "network.halt", details: details))
     }
     let owner = users.owner(of: reversal.account, shared)
-    if let index = users.table.index(of: owner), !users.table[index].state.isLocked {
+    // An account that is already locked gains this cause.
+    if let state = users.table.index(of: owner).map({ users.table[$0].state }),
+      !state.isLocked || state == .locked && shared.isAt(Behaviour.corrections)
+    {
       let lock = SetUser(user: owner, change: .state(.locked))
       if (try? users.setPerson(lock, .node, stamp, &self, &shared, &events)) != nil {
         let details = "state=locked note=deposit-reversed"

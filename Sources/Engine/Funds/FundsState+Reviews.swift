@@ -28,6 +28,11 @@ extension FundsState {
     let isUnreconciled = !isOwnBooking && shared.restoreSteps.heldDeposits.contains(network.name)
     defer {
       if isUnreconciled || lacksLevel(deposit, stamp, users, shared) { deposit.state = .pending }
+      if deposit.state == .credited, shared.isAt(Behaviour.capacityHolds),
+        !shared.hasCapacity(for: deposit.amount, of: deposit.asset)
+      {
+        (deposit.state, deposit.review) = (.pending, Review(.held, reason: "capacity"))
+      }
     }
     guard deposit.review.state != .released else { return }
     if isBookedByHand(deposit, network, shared) {
@@ -70,6 +75,7 @@ extension FundsState {
   private func isBookedByHand(
     _ deposit: Deposit, _ network: Network, _ shared: borrowing SharedState
   ) -> Bool {
+    if deposit.hasExactID, resemblesManualDeposit(deposit) { return true }
     if network.isBank, shared.isAt(Behaviour.identityChecks),
       movements.hasManualDeposit(bankID: deposit.transaction, deposit.asset)
     {
@@ -117,8 +123,11 @@ extension FundsState {
     case (.release, .held), (.release, .released):
       try checkOnlyCopy(old)
       deposit.review.state = .released
-      // The operator has only ruled out a return, so screening and limits still apply.
-      if old.review == Self.restoreHold, shared.isAt(Behaviour.identityChecks) {
+      if old.isConfirmed, shared.isAt(Behaviour.capacityHolds) { try checkCredit(old, shared) }
+      // The operator has only ruled out a return or a repeat, so screening and limits still apply.
+      if old.review == Self.restoreHold && shared.isAt(Behaviour.identityChecks)
+        || old.similarDeposit != nil
+      {
         deposit.review = .unreviewed
       }
       deposit = try reconsider(deposit, old, actor, users, symbols, &shared, &events)
@@ -151,7 +160,7 @@ extension FundsState {
   /// Rejects a deposit that versions before `Behaviour.custodyChecks` also recorded under another spelling of its
   /// transaction id.
   func checkOnlyCopy(_ deposit: Deposit) throws(Rejection) {
-    let key = DepositIndex.key(deposit.network, deposit.transaction, deposit.output)
+    let key = DepositIndex.key(of: deposit)
     guard depositIndex.settled(key) == nil, depositIndex.pending(key) == [deposit.id] else {
       throw .depositDiffers
     }
@@ -313,10 +322,10 @@ extension FundsState {
 }
 
 extension Deposit {
-  /// The reply for this deposit. Stored replies have no room for the review.
+  /// The reply for this deposit. Stored replies have no room for the review and `hasExactID`.
   var reply: Reply {
     var plain = self
-    plain.review = .unreviewed
+    (plain.review, plain.hasExactID) = (.unreviewed, false)
     return .deposit(plain)
   }
 

@@ -145,7 +145,7 @@ extension FundsState {
     var withdrawal = withdrawal
     update(index, &withdrawal, stamp, &shared)
     if withdrawal.isCounted, withdrawal.state == .confirmed {
-      users.markWithdrawn(withdrawal.account, &shared, &events)
+      users.markWithdrawn(withdrawal, &shared, &events)
     }
     publish(withdrawal, stamp, &shared, &events)
     shared.reportBalances(&events)

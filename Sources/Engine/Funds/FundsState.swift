@@ -18,6 +18,8 @@ struct FundsState: ~Copyable {
   var withdrawn = WithdrawnTable()
   var reversals = ReversalTable()
   var custody = CustodyTable()
+  /// The sums of the corrections of each record and asset, by row key.
+  var corrected: [[UInt8]: CorrectedSums] = [:]
   private(set) var depositIndex = DepositIndex()
   private(set) var deposits = PendingDeposits()
   private(set) var pendingByAccount = IDsByAccount()

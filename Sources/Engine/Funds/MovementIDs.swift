@@ -22,7 +22,7 @@ enum MovementLookup {
 struct MovementIDs: ~Copyable {
   // The low three bits of each content fingerprint hold a withdrawal's final state, or 0.
   private var contents = FingerprintMap()
-  /// The assets and ids of manual deposits, with each id normalised like a bank's.
+  /// The assets and ids of manual deposits, read as a bank's. Bit 0 marks a shortened id, and bit 1 a likeness.
   private var manualDeposits = FingerprintMap()
 
   var count: Int { contents.count }
@@ -68,16 +68,29 @@ struct MovementIDs: ~Copyable {
   }
 
   mutating func addManualDeposit(_ id: String, _ asset: AssetID) {
-    manualDeposits.set(Self.fingerprint(bankID: id, asset), 1)
+    func mark(_ form: String, _ bit: UInt64) {
+      let key = Self.fingerprint(bankID: form, asset)
+      manualDeposits.set(key, (manualDeposits[key] ?? 0) | bit)
+    }
+    mark(TransactionID.shortened(bankID: id), 1)
+    for form in TransactionID.likenesses(ofBankID: id) { mark(form, 2) }
   }
 
-  /// Returns whether a manual deposit of the asset has any spelling of this bank transaction id.
+  /// Returns whether a manual deposit of the asset has this bank transaction id, when both are shortened.
   func hasManualDeposit(bankID id: String, _ asset: AssetID) -> Bool {
-    manualDeposits[Self.fingerprint(bankID: id, asset)] != nil
+    (manualDeposits[Self.fingerprint(bankID: TransactionID.shortened(bankID: id), asset)] ?? 0) & 1
+      != 0
+  }
+
+  /// Returns whether a manual deposit of the asset has an id that is similar to this one.
+  func hasManualDeposit(like id: String, _ asset: AssetID) -> Bool {
+    for form in TransactionID.likenesses(ofBankID: id)
+    where (manualDeposits[Self.fingerprint(bankID: form, asset)] ?? 0) & 2 != 0 { return true }
+    return false
   }
 
   private static func fingerprint(bankID id: String, _ asset: AssetID) -> UInt64 {
-    fingerprint(.deposit, TransactionID.normalised(bankID: id)) ^ UInt64(asset.value)
+    fingerprint(.deposit, id) ^ UInt64(asset.value)
   }
 
   /// Records a withdrawal's final state.

@@ -39,6 +39,7 @@ extension UserState {
     case .identity(let command):
       return try apply(identity: command, actor, stamp, &funds, &shared, &events)
     case .issueLink(let issue): return try issueLink(issue, actor, stamp, &shared, &events)
+    case .recover(let command): return try recover(command, stamp, &funds, &shared, &events)
     }
   }
 
@@ -54,6 +55,7 @@ extension UserState {
     case .endSessions(let end): privilege(for: end, actor, shared)
     case .setPerson(let set): privilege(for: set, actor, shared)
     case .erasePerson: .erase
+    case .recover: .restoreAccess
     case .setPolicy: .setPolicy
     case .decide: .decide
     case .setNotice: .setNotice
@@ -79,6 +81,7 @@ extension UserState {
     case .setProfile(let user, _), .erasePerson(let user): user
     case .note(let note): note.subject
     case .issueLink(let issue): issue.user
+    case .recover(let recover): recover.user
     case .identity(let command): subject(ofIdentity: command)
     case .useSession, .setPolicy, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
       .nobody
@@ -112,16 +115,9 @@ extension UserState {
       return note("login.wait", "tries=\(attempt.count) until=\(attempt.until)")
     case .addPerson(let add): return note("person.add", details(of: add, reply))
     case .addService(let add): return note("person.add", sealed: add.device)
-    case .setCredentials(let set):
-      return switch set.change {
-      case .password: note("person.password")
-      case .factor(let secrets):
-        note("person.factor", "on=\(!secrets.factor.isEmpty)" + passkeyCount(of: set.user))
-      case .addPasskey: note("person.passkey", "on=true" + passkeyCount(of: set.user))
-      case .removePasskey: note("person.passkey", "on=false" + passkeyCount(of: set.user))
-      case .codes: note("person.codes")
-      case .name(_, _, let before): note("person.name", sealed: before)
-      }
+    case .setCredentials(let set): return auditNote(ofCredentials: set)
+    case .recover(let recover):
+      return note(RecoverUser.action, "version=\(recover.version)", sealed: recover.before)
     case .openSession(let open):
       return note(
         "session.open", "scope=\(open.scope) proof=\(open.proof.factor.auditName)",
@@ -165,6 +161,21 @@ extension UserState {
       guard let notice else { return note("notice.end") }
       return note(
         "notice.set", "begins=\(notice.begins) ends=\(notice.ends) stops=\(notice.stops)")
+    }
+  }
+
+  private func auditNote(ofCredentials set: SetCredentials) -> AuditNote {
+    func note(_ action: String, _ details: String = "", sealed: [UInt8] = []) -> AuditNote {
+      AuditNote(subject: set.user, action: action, details: details, sealed: sealed)
+    }
+    return switch set.change {
+    case .password: note("person.password")
+    case .factor(let secrets):
+      note("person.factor", "on=\(!secrets.factor.isEmpty)" + passkeyCount(of: set.user))
+    case .addPasskey: note("person.passkey", "on=true" + passkeyCount(of: set.user))
+    case .removePasskey: note("person.passkey", "on=false" + passkeyCount(of: set.user))
+    case .codes: note("person.codes")
+    case .name(_, _, let before): note("person.name", sealed: before)
     }
   }
 

@@ -42,7 +42,7 @@ extension UserState {
     CommandCodec.encode(inner: command, into: &w)
     guard w.count <= Proposal.commandMax else { throw .invalidDefinition }
     if shared.isAt(Behaviour.identityChecks) {
-      try funds.checkNoRepeat(proposing: command, proposals.all, stamp)
+      try funds.checkNoRepeat(proposing: command, proposals.all, stamp, shared)
     }
     try funds.checkRestore(proposing: command, actor, stamp, self, shared)
     while let old = proposals.all.first, old.end <= stamp { end(proposal: 0, &shared) }

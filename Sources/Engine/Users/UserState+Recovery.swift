@@ -1,5 +1,5 @@
 // UserState+Recovery: revokes the keys and payees that an attacker may have added with a stolen login,
-// and erases the keys of erased users.
+// returns a stolen account to its owner, and erases the keys of erased users.
 //
 // Invariant: log entries below `Behaviour.accountRecovery` never change keys or payees here.
 // Not here: ending sessions (UserState+Sessions), withdrawal holds (UserState+Authorisation).
@@ -75,6 +75,45 @@ extension UserState {
         subject: id, action: action, details: "\(details) cause=\(cause.rawValue)")
       shared.audit.record(note, .node, stamp, &shared.writer, &events)
     }
+  }
+
+  /// Unlocks a customer under a new name, without anything that the thief could have chosen or learnt.
+  mutating func recover(
+    _ recover: RecoverUser, _ stamp: Int64, _ funds: inout FundsState, _ shared: inout SharedState,
+    _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard let index = table.index(of: recover.user) else { throw .personUnknown }
+    let old = table[index]
+    guard old.state == .locked, let account = shared.customer(old.account) else {
+      throw .personStateRefused
+    }
+    guard recover.version == old.version else { throw .proposalOutdated }
+    guard recover.name != .none, !recover.key.isEmpty else { throw .invalidDefinition }
+    try shared.check(note: recover.note)
+    try secret.checkCurrent(recover.secret)
+    guard table.find(recover.name).map({ $0 == index }) ?? true else { throw .personExists }
+
+    var user = old
+    let secrets = UserSecrets(key: recover.key)
+    copyFlags(secrets, &user)
+    (user.state, user.name, user.factorEnds) = (.active, recover.name, 0)
+    user.version = shared.restore.userVersion(after: user.version)
+    // The operators may have been deceived, so the next withdrawal waits and is reviewed.
+    hold(&user, for: 72, stamp)
+    user.hasWithdrawn = false
+    put(secrets, of: index, &shared)
+    put(profile: recover.profile, of: index, &shared)
+    passkeys.remove(nil, of: user.id, &shared.writer)
+    identities.remove(user.id, &shared.writer)
+    funds.removePayees(of: user.account, &shared)
+    // A key that can only trade could still give the funds away at a bad price.
+    for var key in shared.accounts.keys(under: account) where !key.revoked {
+      key.revoked = true
+      shared.rewrite(key, &events)
+    }
+    change(index, user, &shared, &events)
+    if old.name != user.name { release(name: old.name, stamp, &shared) }
+    return .done
   }
 
   /// Revokes all keys of the user's accounts and deletes their labels, IP addresses, public keys

@@ -94,6 +94,12 @@ extension UserState {
     guard !table[actor.user].roles.isDisjoint(with: roles) else { throw .roleMissing }
   }
 
+  /// Returns whether a user has never accepted the invitation. A recovered customer has no password either.
+  private func hasNotAccepted(_ user: User, _ shared: borrowing SharedState) -> Bool {
+    !user.hasPassword && identities[user.id] == nil
+      && (user.state == .invited || !shared.isAt(Behaviour.corrections))
+  }
+
   mutating func setPerson(
     _ set: SetUser, _ actor: Actor, _ stamp: Int64, _ funds: inout FundsState,
     _ shared: inout SharedState, _ events: inout EventBatch
@@ -120,11 +126,8 @@ extension UserState {
       if state == .closed, table[index].state != .closed {
         user.closedOn = UInt16(clamping: stamp / Attempt.day)
       }
-      // Closing a user who never accepted the invitation frees the account: its keys keep working, and
-      // it can get another owner.
-      if state == .closed, !user.hasPassword, identities[user.id] == nil {
-        user.account = .operator
-      }
+      // The freed account's keys keep working, and it can get another owner.
+      if state == .closed, hasNotAccepted(table[index], shared) { user.account = .operator }
     case .roles(let roles):
       guard roles.isValid, !roles.isEmpty, user.isOperator else { throw .invalidDefinition }
       guard !isOwn else { throw .roleMissing }
@@ -254,6 +257,12 @@ extension UserState {
     table.profileHashes[Int(index)] = 0
     identities.remove(id, &shared.writer)
     passkeys.remove(nil, of: id, &shared.writer)
+    // A proposed recovery contains the user's key.
+    for (at, proposal) in proposals.all.enumerated().reversed() {
+      if case .people(.recover(let recover)) = proposal.command, recover.user == id {
+        end(proposal: at, &shared)
+      }
+    }
     funds.removePayees(of: user.account, &shared)
     change(index, user, &shared, &events)
   }
@@ -327,14 +336,21 @@ extension UserState {
 
   /// Records that the account's owner has completed a withdrawal, which ends mandatory review.
   mutating func markWithdrawn(
-    _ account: AccountID, _ shared: inout SharedState, _ events: inout EventBatch
+    _ withdrawal: Withdrawal, _ shared: inout SharedState, _ events: inout EventBatch
   ) {
-    guard let index = shared.accounts.index(of: account), shared.accounts.owner(index) >= 0 else {
+    guard let index = shared.accounts.index(of: withdrawal.account),
+      shared.accounts.owner(index) >= 0
+    else {
       return
     }
     let owner = shared.accounts.owner(index)
     var user = table[owner]
-    if user.hasWithdrawn { return }
+    // A withdrawal from before a recovery may be the thief's.
+    if user.hasWithdrawn
+      || withdrawal.requestedAt < user.heldUntil && shared.isAt(Behaviour.corrections)
+    {
+      return
+    }
     user.hasWithdrawn = true
     change(owner, user, &shared, &events)
   }

@@ -42,6 +42,20 @@ public struct PersonalDataCipher: Sendable {
   public func device(_ sealed: [UInt8]) -> Device { Device(box.open(sealed) ?? []) }
 }
 
+extension PersonalDataCipher {
+  /// Returns the login name that the action of an audit record has replaced.
+  package func formerLogin(in note: AuditNote) -> String? {
+    guard note.replacesLogin, case let name = device(note.sealed).formerLogin, !name.isEmpty else {
+      return nil
+    }
+    return name
+  }
+}
+
+extension AuditNote {
+  package var replacesLogin: Bool { action == "person.name" || action == RecoverUser.action }
+}
+
 /// A user's personal details and preferences.
 public struct Profile: Hashable, Sendable {
   /// The maximum size of `bytes`: `UserSecrets.profileMax` less the encryption overhead.

@@ -74,7 +74,7 @@ public struct ResealPass: Sendable {
 
 extension UserSecrets {
   /// Returns the values re-encrypted with the current secret, or `nil` if any decryption fails.
-  fileprivate func renewed(_ vault: Vault) -> UserSecrets? {
+  package func renewed(_ vault: Vault) -> UserSecrets? {
     guard let key = vault.personalData.renewed(key) else { return nil }
     var new = self
     new.key = key

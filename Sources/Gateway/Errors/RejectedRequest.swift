@@ -154,7 +154,7 @@ struct RejectedRequest {
       .withdrawalsOpen, .payeesFull, .payeeExists, .addressUnknown, .depositDiffers,
       .depositCredited, .reversalUnknown, .claimedByOther, .networkForbidden, .transactionUnknown,
       .depositUnknown, .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused,
-      .restoreUnconfirmed, .leaseHeld:
+      .restoreUnconfirmed, .leaseHeld, .correctionExceeds, .correctionProposed:
       APIError(400, -2010, Self.disabled).because(UserError(rejection).details.identity)
     }
   }

@@ -116,7 +116,8 @@ extension UserError {
         .reviewRefused, .depositReported, .walletUnknown, .addressNotUnused, .auctionOrderRefused,
         .auctionFull, .auctionSelfTrade, .auctionRequired, .marketStateRefused,
         .delistingUnfinished, .auctionUnfinished, .overtakenByCancel, .tooManyWaitingRequests,
-        .stopsUnfinished, .icebergSliceTooSmall, .verificationMissing, .leaseHeld, .engineFault:
+        .stopsUnfinished, .icebergSliceTooSmall, .verificationMissing, .leaseHeld,
+        .correctionExceeds, .correctionProposed, .engineFault:
         .state()
       }
   }

@@ -20,6 +20,8 @@ package struct FundsEntry: Sendable {
   /// The on-chain deposit; `nil` for a withdrawal, or if an operator booked the entry manually.
   package var deposit: Deposit?
   package var withdrawal: Withdrawal?
+  /// The record that a correction refers to.
+  package var corrects: String?
 
   package var network: String { deposit?.network ?? withdrawal?.network ?? "" }
   package var address: String { deposit?.address ?? withdrawal?.address ?? "" }
@@ -119,7 +121,7 @@ package struct FundsList: Sendable {
       : try model.withdrawals(account, before: before, limit: size).compactMap {
         FundsEntry($0, model.catalog)
       }
-    listed += page.filter(isWanted)
+    listed += page.filter { isWanted($0) && $0.deposit?.isDuplicate != true }
     scanned += page.count
     if listed.count < limit, scanned < Self.scannedMax, page.count >= size, let last = page.last,
       last.time >= start
@@ -172,6 +174,7 @@ package struct FundsList: Sendable {
     switch origin {
     case .manual: break
     case .account: return nil
+    case .correction(let correction): entry.corrects = correction.original
     case .deposit where isCustomer, .withdrawal where isCustomer: return nil
     case .deposit(let deposit): entry.deposit = deposit
     case .withdrawal(let withdrawal): return FundsEntry(withdrawal, catalog)

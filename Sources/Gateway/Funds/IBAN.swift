@@ -40,8 +40,12 @@ extension Network {
   /// Returns an IBAN in its electronic form, and any other address unchanged.
   package func normalised(address: String) -> String { isBank ? IBAN.normalised(address) : address }
 
-  /// Returns a bank's transaction id without case and separators. Others are unchanged.
-  package func normalised(transaction: String) -> String {
-    isBank ? TransactionID.normalised(bankID: PastedText.word(transaction)) : transaction
+  /// Returns a typed or reported transaction id as it is stored.
+  package func normalised(transaction: String, at behaviour: UInt32) -> String {
+    guard isBank else { return PastedText.word(transaction) }
+    guard behaviour >= Behaviour.exactBankIDs else {
+      return TransactionID.shortened(bankID: PastedText.word(transaction))
+    }
+    return PastedText.bankID(transaction)
   }
 }

@@ -31,6 +31,12 @@ public enum PastedText {
     return String(word)
   }
 
+  /// Returns a bank's transaction id with `_` for the spaces within it, which keep `1 71` apart from `17 1`.
+  package static func bankID(_ typed: String) -> String {
+    typed.split(whereSeparator: \.isWhitespace).map { word(String($0)) }.filter { !$0.isEmpty }
+      .joined(separator: "_")
+  }
+
   /// Parses an amount into units of 10^-scale. Accepts `1.5`, `1,5`, `1 500.25`, `1,500.25`,
   /// `1.500,25` and `1.5e-3`, but rejects `1,500` as ambiguous.
   public static func units(_ typed: String, scale: Int) throws(Failure) -> Int64 {

@@ -24,6 +24,9 @@ extension MailComposer {
       let sealed = try model.profile(of: user.id)
     else { return [] }
     let (profile, device) = (seal.profile(sealed), seal.device(record.note.sealed))
+    if record.note.action == RecoverUser.action {
+      return recovery(record, user, profile, formerLogin: device.formerLogin)
+    }
     guard let key = Self.event(record.note, device) else { return [] }
     let messages = translations.messages(in: profile.language)
     var details = Self.details(of: record.note)
@@ -36,13 +39,34 @@ extension MailComposer {
       facts.append(messages.text("mail.from", values))
     }
     var body: [MailParagraph] = [.text("\(event)."), .text(facts.joined(separator: "\n"))]
-    if user.state == .active || user.state == .pending {
+    if let original = details["corrects"] {
+      body.append(.text(messages.text("mail.correction", ["reference": Self.defanged(original)])))
+    } else if user.state == .active || user.state == .pending {
       body += [
         .text(messages.text("mail.lock")), .link(address(of: Link(.freeze, for: user, at: time))),
       ]
     }
     return [profile.login, device.formerLogin].compactMap { LoginName($0) }
       .filter(\.isMailAddress).map { notification(record, to: $0, user, profile, event, body) }
+  }
+
+  /// Returns the notices of a recovery. The former address may be the thief's, so it gets no link and no other address.
+  private func recovery(
+    _ record: AuditRecord, _ user: User, _ profile: Profile, formerLogin: String
+  )
+    -> [Mail]
+  {
+    let messages = translations.messages(in: profile.language)
+    let when = MailParagraph.text(Self.when(record.stamp, messages))
+    let reset = MailParagraph.link("\(site.origin)/")
+    var notices = [(profile.login, "mail.recovered", [reset, when])]
+    if formerLogin != profile.login { notices.append((formerLogin, "mail.replaced", [when])) }
+    return notices.compactMap { login, key, rest in
+      guard let name = LoginName(login), name.isMailAddress else { return nil }
+      let plain = Profile(login: login, language: profile.language)
+      let body = [.text(messages.text(key + ".text"))] + rest
+      return notification(record, to: name, user, plain, messages.text(key + ".subject"), body)
+    }
   }
 
   /// Returns a user's email address and profile, or `nil` if the login name is not an address.
@@ -240,5 +264,6 @@ extension MailComposer {
     "deposit.credited": "mail.deposit", "withdrawal.book": "mail.withdrawal",
     "withdrawal.request": "mail.withdrawal", "withdrawal.sent": "mail.withdrawalSent",
     "withdrawal.failed": "mail.withdrawalFailed", "withdrawal.rejected": "mail.withdrawalRejected",
+    "correction.debit": "mail.correctionDebit", "correction.credit": "mail.correctionCredit",
   ]
 }

@@ -26,6 +26,29 @@ public struct Reserve: Hashable, Sendable {
   /// The report that names no wallet, if there is one.
   public var unnamed: Holding?
 
+  /// The `wallets` that count. Of those that have the same address, only the one of the latest block does.
+  public var countedWallets: [WalletHolding] {
+    var newest: [String: WalletHolding] = [:]
+    for wallet in wallets {
+      // A connector whose node is stuck keeps repeating the balance of an old block.
+      if let other = newest[wallet.address],
+        (other.height, other.reportedAt) > (wallet.height, wallet.reportedAt)
+      {
+        continue
+      }
+      newest[wallet.address] = wallet
+    }
+    return wallets.filter { $0.address.isEmpty || newest[$0.address] == $0 }
+  }
+
+  /// The share of the asset's capacity that `owed` and `uncredited` need, in percent.
+  public var capacityUsed: Int64 {
+    Int64((Int128(owed) + Int128(uncredited)) * 100 / Int128(Amounts.amountMax))
+  }
+
+  /// The `capacityUsed` from which operators are warned.
+  public static let capacityWarning: Int64 = 80
+
   /// The part of `owed` and `uncredited` that neither the wallets nor payments in flight cover.
   public var missing: Int64 {
     let due = Int128(owed) + Int128(uncredited)
@@ -73,7 +96,7 @@ extension Reserve {
   ///
   /// A payment that a report still includes must not also count as in flight, or it would hide a shortfall.
   fileprivate mutating func addUp(sent: [WithdrawalQueues.Queue]) {
-    var reports = wallets.map { (amount: $0.amount, time: $0.reportedAt) }
+    var reports = countedWallets.map { (amount: $0.amount, time: $0.reportedAt) }
     if let unnamed { reports.append((unnamed.amount, unnamed.reportedAt)) }
     guard let oldest = reports.map(\.time).min() else { return }
     holding = Holding(asset: asset, amount: sum(reports.map(\.amount)), reportedAt: oldest)

@@ -16,6 +16,8 @@ public enum TransferOrigin: Hashable, Sendable {
   case withdrawal(Withdrawal)
   /// A transfer to or from another account.
   case account(AccountID)
+  /// One side of a correction.
+  case correction(Correction)
 }
 
 extension Withdrawal {
@@ -71,9 +73,13 @@ extension ReadModel {
 
   /// Returns the cause of one of the account's transfers.
   ///
-  /// - Complexity: reads two or three rows.
+  /// - Complexity: reads three or four rows.
   public func origin(of transfer: Transfer, _ account: AccountID) throws -> TransferOrigin {
     if let other = try otherAccount(transfer, account) { return .account(other) }
+    let moved = FundsMoved(
+      account: account, asset: transfer.asset, amount: transfer.amount, id: transfer.id,
+      stamp: transfer.time)
+    if let correction = try correction(causing: moved) { return .correction(correction) }
     if transfer.amount > 0 {
       guard let deposit = try deposit(transfer.id), deposit.state == .credited,
         (deposit.account, deposit.asset, deposit.amount) == (

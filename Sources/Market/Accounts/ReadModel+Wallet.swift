@@ -61,6 +61,11 @@ extension ReadModel {
     try rows.row(RowKeys.funds(.deposit, id: id)) != nil
   }
 
+  /// Returns whether an operator has booked an immediate withdrawal with this id.
+  package func isDebitBooked(_ id: String) throws -> Bool {
+    try rows.row(RowKeys.funds(.withdraw, id: id)) != nil
+  }
+
   /// Returns the account's on-chain deposits first seen before `before`, newest first. A page may
   /// exceed `limit` to keep equal times together, so the last time can serve as the next cursor.
   public func deposits(

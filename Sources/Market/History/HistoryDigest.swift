@@ -32,7 +32,7 @@ public struct HistoryDigest: Hashable, Sendable {
       "trades",
       [
         MarketRows.tradePrefix, MarketRows.aggregatePrefix, MarketRows.accountTradePrefix,
-        MarketRows.orderTradePrefix,
+        MarketRows.orderTradePrefix, MarketRows.tradeOwnerPrefix,
       ]
     ),
     ("marketData", [MarketRows.levelPrefix, MarketRows.candlePrefix]),

@@ -38,39 +38,42 @@ public struct Posting: Hashable, Sendable {
   public var transaction = ""
   /// The id of the funds movement, or of the account's order.
   public var reference: String
+  /// The record that a correction refers to; empty for other postings.
+  public var corrects = ""
 }
 
 /// Reads all accounts' postings from a given time on, in chunks and in no particular order.
 ///
-/// The state must not change between calls, so use it on a snapshot.
-public struct PostingReader {
+/// The state may advance between calls. Postings that were booked after the first call may then be incomplete.
+public struct PostingReader: Sendable {
   private typealias Row = (account: AccountID, record: HistoryRecord)
 
-  /// One account's part in a self-trade prevention of mode TRANSFER.
-  private struct Party {
-    var account: AccountID
-    var match: AccountPreventedMatch
-    /// The maker's order; `nil` if the account is the taker.
-    var maker: OrderView?
-  }
-
   private static let chunkMax = 500
+  /// The kinds of rows, in the order of reading.
+  private static let prefixes = [
+    MarketRows.preventedPrefix, MarketRows.accountTradePrefix, MarketRows.transferPrefix,
+  ]
 
   private let start: Int64
   /// The number of rows per call. It halves when a call throws, so that the archive blocks that the
   /// repeated call needs fit in the cache.
   private var chunk = chunkMax
-  /// The kinds of rows that remain to be read.
-  private var prefixes = [
-    MarketRows.transferPrefix, MarketRows.accountTradePrefix, MarketRows.preventedPrefix,
-  ]
-  /// The key below which reading continues; `nil` at the start of a kind.
-  private var cursor: [UInt8]?
-  /// Parties whose counterparty is still to be read. Neither row names the other account.
-  private var unpaired: [Posting.Entry: Party] = [:]
+  /// The accounts in which the makers of prevented matches were found.
+  private var makers: [AccountID] = []
+  package private(set) var rowsRead = 0
+  /// The key below which reading continues. It is a kind of row alone at that kind's start, and empty at the end.
+  public private(set) var cursor = [prefixes[0]]
 
   /// - Parameter start: microseconds since 1970.
   public init(since start: Int64) { self.start = start }
+
+  /// Continues at another reader's `cursor`. Returns `nil` if it is invalid.
+  public init?(since start: Int64, cursor: [UInt8]) {
+    guard let kind = cursor.first, Self.prefixes.contains(kind),
+      cursor.count == 1 || cursor.starts(with: RowKey.start(kind).bytes)
+    else { return nil }
+    (self.start, self.cursor) = (start, cursor)
+  }
 
   /// Returns the next postings, which may be none, or `nil` at the end. A call that throws can be
   /// repeated.
@@ -78,24 +81,20 @@ public struct PostingReader {
   /// - Complexity: over all calls, O(rows since `start`), plus one seek for each account and symbol
   ///   that has older rows.
   public mutating func read(_ model: ReadModel) throws -> [Posting]? {
-    guard let prefix = prefixes.last else { return nil }
+    guard let prefix = cursor.first else { return nil }
     let limit = chunk
     chunk = max(1, limit / 2)
     let (rows, next) = try scan(prefix, limit: limit, model)
-    var (postings, parties): ([Posting], [Party]) = ([], [])
+    var postings: [Posting] = []
     for (account, record) in rows {
       switch record {
       case .movement(let movement): postings += try Self.postings(movement, account, model)
       case .trade(let trade): postings += try Self.postings(trade, account, model.catalog)
-      case .prevented(let match):
-        guard match.mayTransfer else { continue }
-        let maker = try model.order(account, match.symbol, id: match.maker)
-        parties.append(Party(account: account, match: match, maker: maker))
+      case .prevented(let match): postings += try self.postings(match, account, model)
       }
     }
-    for party in parties { postings += pair(party, model.catalog) }
-    (cursor, chunk) = (next, min(Self.chunkMax, 2 * limit))
-    if next == nil { prefixes.removeLast() }
+    cursor = next ?? Array(Self.prefixes.drop { $0 != prefix }.dropFirst().prefix(1))
+    (chunk, rowsRead) = (min(Self.chunkMax, 2 * limit), rowsRead + rows.count)
     return postings.filter { $0.amount != 0 }
   }
 
@@ -105,7 +104,8 @@ public struct PostingReader {
   ) throws -> ([Row], next: [UInt8]?) {
     let first = RowKey.start(prefix).bytes
     var (rows, next, failure): ([Row], [UInt8]?, WireError?) = ([], nil, nil)
-    try model.rows.scan(from: first, upTo: cursor ?? RowKey.after(first), reverse: true) {
+    let end = cursor.count > 1 ? cursor : RowKey.after(first)
+    try model.rows.scan(from: first, upTo: end, reverse: true) {
       key, value in
       do throws(WireError) {
         let row = try Self.decode(key, value)
@@ -161,6 +161,18 @@ public struct PostingReader {
       posting.kind = .transfer
       // The payer's row yields both postings.
       return movement.amount < 0 ? posting.against(other) : []
+    case .correction(let correction):
+      posting.corrects = correction.original
+      if correction.from != .custody, correction.to != .custody {
+        posting.kind = .transfer
+        return movement.amount < 0 ? posting.against(correction.to) : []
+      }
+      if movement.amount < 0 { posting.kind = .reversal }
+      if case .deposit(let id) = CorrectedRecord(correction.original),
+        let deposit = try model.deposit(id)
+      {
+        (posting.network, posting.transaction) = (deposit.network, deposit.transaction)
+      }
     case .deposit(let deposit):
       (posting.network, posting.transaction) = (deposit.network, deposit.transaction)
     case .withdrawal(let withdrawal):
@@ -185,17 +197,16 @@ public struct PostingReader {
     return posting.against(.custody)
   }
 
-  /// Returns the postings of a prevented match once both parties are known.
-  private mutating func pair(_ party: Party, _ catalog: Catalog) -> [Posting] {
-    let match = party.match
+  /// Returns the postings of a self-trade prevention of mode TRANSFER. The taker's row yields those of both accounts.
+  private mutating func postings(
+    _ match: AccountPreventedMatch, _ taker: AccountID, _ model: ReadModel
+  ) throws -> [Posting] {
+    var finder = StatementLines(account: taker, makers: makers)
+    guard match.mayTransfer, let maker = try finder.maker(of: match, model), maker.account != taker
+    else { return [] }
+    makers = finder.makers
     let entry = Posting.Entry(.prevented, match.symbol, match.id.value)
-    guard let other = unpaired.removeValue(forKey: entry) else {
-      unpaired[entry] = party
-      return []
-    }
-    guard let maker = party.maker ?? other.maker else { return [] }
-    let taker = party.maker == nil ? party.account : other.account
-    return match.makerGains(maker, catalog).flatMap { asset, amount in
+    return match.makerGains(maker, model.catalog).flatMap { asset, amount in
       Posting(
         time: match.time, entry: entry, kind: .transfer, account: maker.account, asset: asset,
         amount: amount,

@@ -80,7 +80,7 @@ struct StatementLines: Sendable {
   /// The row of a prevented match does not name the other account, which may also have left the trade group.
   ///
   /// - Complexity: O(accounts) for each new counterparty whose order is too old for `OrderOwners`.
-  private mutating func maker(of match: AccountPreventedMatch, _ model: ReadModel) throws
+  mutating func maker(of match: AccountPreventedMatch, _ model: ReadModel) throws
     -> OrderView?
   {
     func find(in accounts: [AccountID]) throws -> OrderView? {
@@ -109,6 +109,9 @@ struct StatementLines: Sendable {
     switch try model.origin(of: movement, account) {
     case .manual: break
     case .account: line.kind = .transfer
+    case .correction(let correction):
+      if correction.from != .custody, correction.to != .custody { line.kind = .transfer }
+      line.reference += " (correction of \(correction.original))"
     case .deposit(let deposit):
       (line.network, line.address, line.transaction) =
         (deposit.network, deposit.address, deposit.transaction)

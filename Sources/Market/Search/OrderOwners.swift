@@ -1,15 +1,15 @@
-// OrderOwners: finds the account of an order from its symbol and id.
+// OrderOwners: finds the account of an order, or of one side of a trade, from its symbol and id.
 //
-// A symbol's order ids are consecutive, so one row lists the accounts of 64 orders, as ordinals of 4 bytes.
-// Recording starts at `Behaviour.marketReports`.
+// A symbol's ids are consecutive, so one row lists the accounts of 64 orders or 32 trades, as ordinals of 4 bytes.
+// Recording starts at `Behaviour.marketReports` for orders, and at `Behaviour.corrections` for trades.
 // Invariants: the rows depend only on the log, regardless of batching; each symbol keeps the rows of
-// its latest 2^24 orders, and as many from before each restore.
+// its latest 2^24 orders and 2^23 trades, and as many from before each restore.
 // Not here: the orders themselves (HistoryRows).
 
 import Schema
 import Wire
 
-/// Writes the rows that map order ids to accounts.
+/// Writes the rows that map order ids, or the sides of trades, to accounts.
 struct OrderOwners {
   static let ordersPerRow: Int64 = 64
   static let rowsKept: Int64 = (1 << 24) / ordersPerRow
@@ -23,13 +23,15 @@ struct OrderOwners {
     var isChanged = false
   }
 
+  private let prefix: UInt8
   private var newest: [Row] = []
   /// The symbols of `newest`.
   private var symbols = DistinctNumbers()
 
-  init(rows: any RowReader, symbols: [SymbolInfo]) throws {
+  init(_ prefix: UInt8, rows: any RowReader, symbols: [SymbolInfo]) throws {
+    self.prefix = prefix
     for symbol in symbols {
-      let all = MarketRows.key(MarketRows.orderOwnerPrefix, symbol.id).bytes
+      let all = MarketRows.key(prefix, symbol.id).bytes
       let last = try rows.collect(from: all, upTo: RowKey.after(all), reverse: true, limit: 1) {
         key, value throws(WireError) in
         Row(
@@ -42,22 +44,29 @@ struct OrderOwners {
     }
   }
 
-  /// Records a new order.
+  /// Returns the number under which one side of a trade is recorded.
+  static func slot(_ trade: TradeID, _ side: Side) -> Int64 {
+    2 &* trade.value &+ (side == .buy ? 0 : 1)
+  }
+
+  /// Records the account of a new order's id, or of a `slot`.
   mutating func note(
-    _ id: OrderID, _ symbol: SymbolID, of account: AccountID, into rows: inout RowBatch
+    _ id: Int64, _ symbol: SymbolID, of account: AccountID, into rows: inout RowBatch
   ) {
-    guard id.value >= 0 else { return }
-    let number = id.value / Self.ordersPerRow
+    guard id >= 0 else { return }
+    let number = id / Self.ordersPerRow
     let at = symbols.insert(Int64(symbol.value))
     if at == newest.count {
       newest.append(Row(symbol: symbol, number: number))
     } else if number > newest[at].number {
       store(at, into: &rows)
       newest[at] = Row(symbol: symbol, number: number)
-      if number >= Self.rowsKept { rows.delete(Self.key(symbol, number - Self.rowsKept)) }
+      if number >= Self.rowsKept {
+        rows.delete(MarketRows.key(prefix, symbol, number - Self.rowsKept))
+      }
     }
     guard number == newest[at].number else { return }
-    newest[at].accounts[Int(id.value % Self.ordersPerRow)] = UInt32(
+    newest[at].accounts[Int(id % Self.ordersPerRow)] = UInt32(
       SerialID.ordinal(of: account.value))
     newest[at].isChanged = true
   }
@@ -72,11 +81,7 @@ struct OrderOwners {
     newest[at].isChanged = false
     var value = MarketRows.start(capacity: 1 + 4 * Int(Self.ordersPerRow))
     for account in newest[at].accounts { value.u32(account) }
-    rows.put(Self.key(newest[at].symbol, newest[at].number), value.bytes)
-  }
-
-  fileprivate static func key(_ symbol: SymbolID, _ number: Int64) -> [UInt8] {
-    MarketRows.key(MarketRows.orderOwnerPrefix, symbol, number)
+    rows.put(MarketRows.key(prefix, newest[at].symbol, newest[at].number), value.bytes)
   }
 
   fileprivate static func accounts(_ value: [UInt8]) throws(WireError) -> [UInt32] {
@@ -91,9 +96,19 @@ struct OrderOwners {
 extension ReadModel {
   /// Returns the account that placed an order, or `nil` if the order is unknown or was not recorded.
   public func account(ofOrder id: OrderID, _ symbol: SymbolID) throws -> AccountID? {
-    guard id.value >= 0 else { return nil }
-    let (number, offset) = id.value.quotientAndRemainder(dividingBy: OrderOwners.ordersPerRow)
-    guard let value = try rows.row(OrderOwners.key(symbol, number)) else { return nil }
+    try owner(MarketRows.orderOwnerPrefix, id.value, symbol)
+  }
+
+  /// Returns the buyer or the seller of a trade, or `nil` if the trade is unknown or was not recorded.
+  public func account(ofTrade id: TradeID, _ side: Side, _ symbol: SymbolID) throws -> AccountID? {
+    guard (0..<Int64.max / 2).contains(id.value) else { return nil }
+    return try owner(MarketRows.tradeOwnerPrefix, OrderOwners.slot(id, side), symbol)
+  }
+
+  private func owner(_ prefix: UInt8, _ id: Int64, _ symbol: SymbolID) throws -> AccountID? {
+    guard id >= 0 else { return nil }
+    let (number, offset) = id.quotientAndRemainder(dividingBy: OrderOwners.ordersPerRow)
+    guard let value = try rows.row(MarketRows.key(prefix, symbol, number)) else { return nil }
     let ordinal = UInt64(try OrderOwners.accounts(value)[Int(offset)])
     if ordinal == 0 { return nil }
     return catalog.restore.epoch == 0

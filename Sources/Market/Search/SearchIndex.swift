@@ -1,4 +1,4 @@
-// SearchIndex: finds accounts by blockchain address, transaction id or a word of their owner's name.
+// SearchIndex: finds accounts by blockchain address, transaction id, or their owner's name or former login.
 //
 // The index holds only 64-bit fingerprints, in memory, so it has no stored format and keeps no
 // readable personal data. It stays empty until the first search on a node. Each search then reads a
@@ -34,6 +34,8 @@ struct SearchIndex {
   fileprivate var lastNamed: UserID?
   /// Users whose profile changed after it was indexed.
   fileprivate var renamed: [UserID] = []
+  /// The last audit record that was searched for former logins.
+  fileprivate var lastRecord: UInt64 = 0
 
   mutating func note(_ event: Event) {
     guard isStarted else { return }
@@ -88,6 +90,7 @@ public enum SearchTerm: UInt8, Sendable {
   case address
   case transaction
   case name
+  case formerLogin
 
   /// Ignores case and a leading `0x`, which block explorers and wallets write differently.
   fileprivate func fingerprint(_ text: String) -> UInt64 {
@@ -105,7 +108,6 @@ extension ReadModel {
   /// Indexes the next slice of the stored state, and returns whether the index is complete. `names`
   /// returns the terms under which a customer is found.
   public func extendSearchIndex(names: (User) throws -> [String]) throws -> Bool {
-    search.isStarted = true
     guard try indexRows() else { return false }
     let next = catalog.directory.users(
       after: search.lastNamed, limit: SearchIndex.profilesPerSlice)
@@ -118,8 +120,21 @@ extension ReadModel {
     return next.count < SearchIndex.profilesPerSlice
   }
 
+  /// Indexes the former logins in the next slice of the audit log. Returns whether no records are left.
+  package func indexFormerLogins(_ login: (AuditRecord) throws -> String?) throws -> Bool {
+    let slice = try records(after: search.lastRecord, limit: SearchIndex.rowsPerSlice)
+    for record in slice {
+      guard let name = try login(record), let user = catalog.directory.user(record.note.subject)
+      else { continue }
+      search.add(.formerLogin, name, user.account)
+    }
+    search.lastRecord = slice.last?.number ?? search.lastRecord
+    return slice.count < SearchIndex.rowsPerSlice
+  }
+
   /// Indexes a slice of addresses, deposits and withdrawals. Returns whether none are left.
-  private func indexRows() throws -> Bool {
+  package func indexRows() throws -> Bool {
+    search.isStarted = true
     var budget = SearchIndex.rowsPerSlice
     while let range = search.unread.last {
       let slice = try rows.collect(

@@ -119,6 +119,7 @@ extension AdminService {
       settings.clientLogin == .secure && settings.tls == nil && proxies.withLock { $0.isEmpty }
     case .untrustedProxy: shared.bans.warning != nil
     case .allProxiesTrusted: proxies.withLock { $0.includesEveryone }
+    case .noScreening: settings.services.screening == nil
     case .noMail: settings.mail == nil
     case .mailFailing: shared.isMailFailing.load(ordering: .relaxed)
     case .backupDamaged: shared.backup.withLock { $0.damage != nil }

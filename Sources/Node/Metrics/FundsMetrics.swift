@@ -11,6 +11,8 @@ import Support
 struct FundsMetrics: Sendable {
   /// The reserve shortfall per asset, as a decimal string.
   var missing: [(asset: String, amount: String)] = []
+  /// The share of each asset's capacity that is in use, in percent.
+  var capacity: [(asset: String, used: Int64)] = []
   /// Per state, the number of withdrawals and when the oldest entered it, in microseconds.
   var waiting: [(state: String, count: Int, since: Int64)] = []
 
@@ -38,6 +40,7 @@ struct FundsMetrics: Sendable {
       let asset = model.catalog.asset(reserve.asset)
       let (name, scale) = (asset?.name ?? "", Int(asset?.scale ?? 0))
       missing.append((name, Decimal.text(reserve.missing, scale: scale, decimals: scale)))
+      capacity.append((name, reserve.capacityUsed))
       arrears.append((name, Decimal.text(reserve.arrears, scale: scale, decimals: scale)))
       var wallets = reserve.wallets.map { ($0.network, $0.wallet, $0.reportedAt) }
       if let unnamed = reserve.unnamed { wallets.append(("", "", unnamed.reportedAt)) }
@@ -61,6 +64,13 @@ struct FundsMetrics: Sendable {
     waiting = Self.states.map { ($1, open[$0]?.count ?? 0, open[$0]?.since ?? 0) }
   }
 
+  /// The warnings for `exctl health`.
+  var warnings: [String] {
+    capacity.filter { $0.used >= Reserve.capacityWarning }.map {
+      "\($0.used) % of the capacity of \($0.asset) is in use, and deposits beyond it are held: see 'exctl asset list'"
+    }
+  }
+
   /// Formats the figures for `/metrics`. `time` is cluster time.
   func text(at time: Int64) -> String {
     var out = ""
@@ -70,6 +80,10 @@ struct FundsMetrics: Sendable {
     add(
       "holdings_missing", "Amount owed that neither wallet reports nor payments in flight cover.",
       missing.map { ("asset=\"\($0.asset)\"", $0.amount) })
+    add(
+      "asset_capacity_used_ratio",
+      "Share of the asset's capacity that balances and waiting deposits need.",
+      capacity.map { ("asset=\"\($0.asset)\"", Decimal.text($0.used, scale: 2, decimals: 2)) })
     add(
       "holdings_age_seconds", "Time since the wallet's last report.",
       reports.map { ($0.labels, "\(max(0, time - $0.time) / 1_000_000)") })

@@ -138,7 +138,7 @@ struct CredentialFetcher: Sendable {
     var credentials = AWSCredentials(
       id: id, secret: secret, sessionToken: token == "" ? nil : token)
     if let text = field("Expiration") {
-      guard let expiry = CivilTime.moment(text) else {
+      guard let expiry = CivilTime.parse(text)?.end else {
         throw BucketFailure("\(origin) returned the invalid Expiration '\(text.prefix(40))'")
       }
       credentials.expiry = Int(expiry / 1_000_000)

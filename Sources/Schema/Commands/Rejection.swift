@@ -197,6 +197,10 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case walletUnknown = 250
   /// The address is assigned, shared or unknown, so it cannot be retired.
   case addressNotUnused = 251
+  /// The corrections of a record would exceed its amount.
+  case correctionExceeds = 303
+  /// An open proposal has the same correction under another id.
+  case correctionProposed = 304
 
   // Fixed limits. Below `Behaviour.boundedWork`, all are reported as `limitReached`.
   case accountsFull = 280

@@ -12,6 +12,9 @@ public struct BankTransfer: Hashable, Sendable {
   public var network: String
   /// The bank's id of the transfer. Each id is booked once per network.
   public var transaction: String
+  /// The transfer's position within the transaction, as a connector has reported it. Any but 0 requires
+  /// `Behaviour.exactBankIDs`.
+  public var output: UInt32 = 0
 
   public init(
     account: AccountID, asset: AssetID, amount: Int64, network: String, transaction: String
@@ -25,11 +28,16 @@ public struct BankTransfer: Hashable, Sendable {
 }
 
 extension BankTransfer: Record {
+  var layoutVersion: UInt16 { output == 0 ? 1 : 2 }
+
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(
+    var transfer = try Self(
       account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
       network: c.text(v?.network, limit: Limit.network),
       transaction: c.text(v?.transaction, limit: Limit.address))
+    if c.version >= 2 { transfer.output = try c.field(v?.output) }
+    try c.check(transfer.layoutVersion == c.version, "bank transfer")
+    return transfer
   }
 }
 

@@ -58,6 +58,7 @@ extension CustodyCommand {
     switch self {
     case .reportFinding, .removeFinding, .dismissFinding: Behaviour.custodyNotes
     case .confirmRestore, .holdLease: Behaviour.recordedRestores
+    case .reportWallet(let holding) where !holding.address.isEmpty: Behaviour.walletAddresses
     default: Behaviour.chainCustody
     }
   }
@@ -79,6 +80,7 @@ extension CustodyCommand: BinaryCodable {
     case dismissFinding = 12
     case confirmRestore = 13
     case holdLease = 14
+    case reportWalletWithAddress = 15
   }
 
   func encode(into w: inout ByteWriter) {
@@ -88,7 +90,8 @@ extension CustodyCommand: BinaryCodable {
     case .takeFeeAddress(let network):
       w.tagged(Tag.takeFeeAddress)
       w.text(clamping: network)
-    case .reportWallet(let body): w.tagged(Tag.reportWallet, body)
+    case .reportWallet(let body):
+      w.tagged(body.address.isEmpty ? Tag.reportWallet : .reportWalletWithAddress, body)
     case .removeWallet(let asset, let network, let wallet):
       w.tagged(Tag.removeWallet, asset)
       w.text(clamping: network)
@@ -117,6 +120,7 @@ extension CustodyCommand: BinaryCodable {
     case .bookFee: try .bookFee(r.read())
     case .takeFeeAddress: try .takeFeeAddress(network: r.network())
     case .reportWallet: try .reportWallet(r.read())
+    case .reportWalletWithAddress: try .reportWallet(.decode(&r, version: 2))
     case .removeWallet:
       try .removeWallet(
         asset: r.read(), network: r.network(), wallet: r.text(limit: WalletHolding.nameMax))

@@ -19,6 +19,8 @@ public struct WalletHolding: Hashable, Sendable {
   public var height: UInt64
   /// The time of the report, in microseconds since 1970. It is 0 in a command.
   public var reportedAt: Int64 = 0
+  /// The wallet's identity across networks, or empty. Requires `Behaviour.walletAddresses`.
+  public var address = ""
 
   public static let nameMax = 32
   /// The maximum number of holdings across all assets, networks and wallets.
@@ -38,13 +40,27 @@ public struct WalletHolding: Hashable, Sendable {
 }
 
 extension WalletHolding: Record {
+  var layoutVersion: UInt16 { address.isEmpty ? 1 : 2 }
+
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     var holding = try Self(
       asset: c.field(v?.asset), network: c.text(v?.network, limit: Limit.network),
       wallet: c.text(v?.wallet, limit: nameMax), amount: c.field(v?.amount),
       inFlight: c.optional(v.map { $0.inFlight }), height: c.field(v?.height))
     holding.reportedAt = try c.field(v?.reportedAt)
+    if c.version >= 2 { holding.address = try c.text(v?.address, limit: Limit.address) }
+    try c.check(holding.layoutVersion == c.version, "wallet")
     return holding
+  }
+}
+
+extension WalletHolding: RowRecord {
+  var rowID: Void { () }
+  var rowVersion: UInt8 { UInt8(layoutVersion) }
+  static var newestRowVersion: UInt8 { 2 }
+
+  static func rowLayout(_ v: Self?, id: Void, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try layout(v, &c)
   }
 }
 
@@ -134,11 +150,11 @@ extension EngineRows {
     RowKeys.of(RowKind.wallet, asset.value) + "\(network) \(wallet)".utf8
   }
 
-  package static func row(_ holding: WalletHolding) -> [UInt8] { value(of: holding) }
+  package static func row(_ holding: WalletHolding) -> [UInt8] { holding.rowValue }
 
   package static func decodeWallet(key: [UInt8], value: [UInt8]) throws(WireError) -> WalletHolding
   {
-    try read(value)
+    try WalletHolding.decode(rowValue: value, id: ())
   }
 
   package static func networkFeeKey(_ id: String) -> [UInt8] { networkFeePrefix + id.utf8 }

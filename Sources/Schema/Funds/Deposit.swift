@@ -41,6 +41,8 @@ public struct Deposit: Hashable, Sendable {
   public var updatedAt: Int64
   /// A pending deposit is not credited while it is screened or held.
   public var review = Review.unreviewed
+  /// Whether only an equal transaction id names this deposit. It is set for a bank's from `Behaviour.exactBankIDs` on.
+  public var hasExactID = false
 
   public init(
     id: String, account: AccountID, asset: AssetID, amount: Int64, network: String,
@@ -68,14 +70,23 @@ extension Deposit {
   /// Whether the deposit had enough confirmations at its last report.
   public var isConfirmed: Bool { confirmations >= needed }
 
+  /// The id of the deposit with a similar bank id, for which this one is held or with which it was merged.
+  package var similarDeposit: String? {
+    hasExactID && review.reason.hasPrefix(Review.similarPrefix)
+      ? String(review.reason.dropFirst(Review.similarPrefix.count)) : nil
+  }
+
+  /// Whether an operator has found that this deposit repeats one with a similar id.
+  package var isDuplicate: Bool { state == .credited && similarDeposit != nil }
+
   /// Returns the id of the withdrawal for the given attempt to pay the deposit back.
   package func returnID(_ attempt: Int) -> String { "return-\(id)-\(attempt)" }
 }
 
 extension Deposit: RowRecord {
   var rowID: String { id }
-  var rowVersion: UInt8 { review == .unreviewed ? 1 : 2 }
-  static var newestRowVersion: UInt8 { 2 }
+  var rowVersion: UInt8 { hasExactID ? 3 : review == .unreviewed ? 1 : 2 }
+  static var newestRowVersion: UInt8 { 3 }
 
   static func rowLayout(_ v: Self?, id: String, _ c: inout FieldCoder) throws(WireError) -> Self {
     var deposit = try Self(
@@ -88,7 +99,9 @@ extension Deposit: RowRecord {
       updatedAt: c.field(v?.updatedAt))
     if c.version == 1 { return deposit }
     deposit.review = try c.field(v?.review)
-    try c.check(deposit.review != .unreviewed, "deposit")
+    // Version 3 has the fields of version 2.
+    deposit.hasExactID = c.version == 3
+    try c.check(deposit.rowVersion == c.version, "deposit")
     return deposit
   }
 }

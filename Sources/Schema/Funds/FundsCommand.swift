@@ -24,6 +24,8 @@ public enum FundsCommand: Hashable, Sendable {
   case reportDeposit(ReportDeposit)
   /// Books a bank transfer as a confirmed deposit, with all reviews of a reported one. Returns `Reply.deposit`.
   case bookTransfer(BankTransfer)
+  /// Books a correction. Returns `Reply.funds`.
+  case correct(Correction)
   /// Clears the `DepositReversal` of a deposit. Requires `Behaviour.custodyChecks`. `note` is the reason for the audit
   /// log: 0 to 128 printable ASCII characters.
   case clearReversal(id: String, note: String = "")
@@ -50,7 +52,7 @@ extension FundsCommand {
     case .setNetwork, .setAllowances: .configureNetworks
     case .addAddresses: .addAddresses
     case .takeAddress: .takeAddress
-    case .bookTransfer: .bookFunds
+    case .bookTransfer, .correct: .bookFunds
     case .reportDeposit, .reportHolding, .claim: .runConnector
     case .addPayee, .payOut: .payOut
     case .removePayee: .removePayee
@@ -64,6 +66,9 @@ extension FundsCommand {
   var behaviour: UInt32 {
     switch self {
     case .custody(let command): command.behaviour
+    case .correct: Behaviour.corrections
+    case .bookTransfer(let transfer) where transfer.output != 0: Behaviour.exactBankIDs
+    case .setNetwork(let network) where !network.holder.isEmpty: Behaviour.exactBankIDs
     case .bookTransfer: Behaviour.bankTransfers
     case .addPayee(let add) where !add.holder.isEmpty: Behaviour.bankTransfers
     case .setNetwork(let network) where network.isBank: Behaviour.bankTransfers
@@ -99,14 +104,18 @@ extension FundsCommand: BinaryCodable {
     case setNetworkWithExactStep = 22
     case bookTransfer = 23
     case addPayeeWithHolder = 24
+    case setNetworkWithHolder = 25
+    case bookTransferWithOutput = 26
+    case correct = 27
   }
 
   func encode(into w: inout ByteWriter) {
     switch self {
-    case .setNetwork(let network) where network.hasExactStep:
-      w.tagged(Tag.setNetworkWithExactStep, network)
     case .setNetwork(let network):
-      w.tagged(network.hasCustodyTerms ? Tag.setCustodyNetwork : .setNetwork, network)
+      let tags: [Tag] = [
+        .setNetwork, .setCustodyNetwork, .setNetworkWithExactStep, .setNetworkWithHolder,
+      ]
+      w.tagged(tags[Int(network.rowVersion) - 1], network)
     case .custody(let command): w.tagged(Tag.custody, command)
     case .setAllowances(let limits):
       w.tagged(Tag.setAllowances)
@@ -119,7 +128,9 @@ extension FundsCommand: BinaryCodable {
     case .reportHolding(let asset, let amount): w.tagged(Tag.reportHolding, asset, amount)
     case .addPayee(let body):
       w.tagged(body.holder.isEmpty ? Tag.addPayee : .addPayeeWithHolder, body)
-    case .bookTransfer(let body): w.tagged(Tag.bookTransfer, body)
+    case .bookTransfer(let body):
+      w.tagged(body.output == 0 ? Tag.bookTransfer : .bookTransferWithOutput, body)
+    case .correct(let body): w.tagged(Tag.correct, body)
     case .removePayee(let account, let number): w.tagged(Tag.removePayee, account, number)
     case .payOut(let body): w.tagged(body.clientID.isEmpty ? Tag.payOut : .payOutWithClientID, body)
     case .claim(let id):
@@ -141,6 +152,7 @@ extension FundsCommand: BinaryCodable {
     case .setNetwork: try .setNetwork(r.read())
     case .setCustodyNetwork: try .setNetwork(.decode(&r, version: 2))
     case .setNetworkWithExactStep: try .setNetwork(.decode(&r, version: 3))
+    case .setNetworkWithHolder: try .setNetwork(.decode(&r, version: 4))
     case .custody: try .custody(r.read())
     case .setAllowances: try .setAllowances(r.list(countMax: Allowance.countMax))
     case .addAddresses: try .addAddresses(r.read())
@@ -150,6 +162,8 @@ extension FundsCommand: BinaryCodable {
     case .addPayee: try .addPayee(r.read())
     case .addPayeeWithHolder: try .addPayee(.decode(&r, version: 2))
     case .bookTransfer: try .bookTransfer(r.read())
+    case .bookTransferWithOutput: try .bookTransfer(.decode(&r, version: 2))
+    case .correct: try .correct(r.read())
     case .removePayee: try .removePayee(r.read(), number: r.read())
     case .payOut: try .payOut(r.read())
     case .payOutWithClientID: try .payOut(.decode(&r, version: 2))

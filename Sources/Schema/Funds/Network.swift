@@ -39,6 +39,9 @@ public struct Network: Hashable, Sendable {
   /// The address that receives all deposits, distinguished by `DepositTag`. If empty, each account
   /// gets its own address. Setting it for one asset sets it for every asset on the chain.
   public var sharedAddress = ""
+  /// The name under which a bank keeps `sharedAddress`, or empty. It is set for the whole chain, like the address.
+  /// Requires `Behaviour.exactBankIDs`.
+  public var holder = ""
   /// Regular expressions that must match the entire address and tag, at most `patternMax` bytes
   /// each. An empty address pattern accepts any printable text; an empty tag pattern forbids tags.
   public var addressPattern = ""
@@ -56,6 +59,8 @@ public struct Network: Hashable, Sendable {
   public var isScreened = false
 
   public static let patternMax = 160
+  /// The maximum size of `holder`, in bytes of UTF-8.
+  public static let holderMax = 140
   /// The maximum number of networks across all assets.
   public static let countMax = 1_000
 
@@ -87,7 +92,8 @@ public struct Network: Hashable, Sendable {
       && sharedAddress.utf8.count <= CommandCodec.Limit.address
       && addressPattern.utf8.count <= Self.patternMax && tagPattern.utf8.count <= Self.patternMax
       && amounts.contains(creditMax) && amounts.contains(networkFeeMax)
-      && addressFormat.utf8.count <= Self.patternMax
+      && addressFormat.utf8.count <= Self.patternMax && holder.utf8.count <= Self.holderMax
+      && holder.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
       && [sharedAddress, addressPattern, tagPattern, addressFormat].joined().utf8.allSatisfy {
         $0 > 0x20 && $0 < 0x7F
       }
@@ -104,8 +110,8 @@ extension Network: Record {
 
 extension Network: RowRecord {
   var rowID: (asset: AssetID, name: String) { (asset, name) }
-  var rowVersion: UInt8 { hasExactStep ? 3 : hasCustodyTerms ? 2 : 1 }
-  static var newestRowVersion: UInt8 { 3 }
+  var rowVersion: UInt8 { !holder.isEmpty ? 4 : hasExactStep ? 3 : hasCustodyTerms ? 2 : 1 }
+  static var newestRowVersion: UInt8 { 4 }
 
   static func rowLayout(_ v: Self?, id: (asset: AssetID, name: String), _ c: inout FieldCoder)
     throws(WireError) -> Self
@@ -132,7 +138,11 @@ extension Network: RowRecord {
     network.isScreened = try c.field(v?.isScreened)
     // Version 3 has the fields of version 2.
     network.hasExactStep = c.version == 3
-    try c.check(network.hasCustodyTerms || network.hasExactStep, "network")
+    if c.version >= 4 {
+      network.hasExactStep = try c.field(v?.hasExactStep)
+      network.holder = try c.text(v?.holder, limit: holderMax)
+    }
+    try c.check(network.rowVersion == c.version, "network")
     return network
   }
 }

@@ -29,6 +29,8 @@ public struct Review: Hashable, Sendable {
   public var reason: String
 
   public static let unreviewed = Review(.unreviewed)
+  /// The start of the reason for a hold that names a deposit with a similar bank id.
+  package static let similarPrefix = "similarTo:"
 
   public init(_ state: State, reason: String = "") {
     self.state = state

@@ -16,6 +16,7 @@ package enum FundsKind: UInt8 {
   /// A deposit that was paid back instead of credited.
   case returned = 6
   case networkFee = 7
+  case correction = 8
 }
 
 /// The fields of a booked movement that a retry with the same id must match.

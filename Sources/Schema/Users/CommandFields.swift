@@ -130,6 +130,8 @@ package struct CommandFields {
       add("amount", transfer.amount, of: transfer.asset)
       add("network", transfer.network)
       add("transaction", transfer.transaction)
+      if transfer.output != 0 { add("output", transfer.output) }
+    case .correct(let correction): add(correction)
     case .addPayee(let payee):
       add("account", payee.account.value)
       add(asset: payee.asset)
@@ -171,6 +173,18 @@ package struct CommandFields {
     add("needsTag", network.needsTag)
     if network.hasCustodyTerms { add(custodyTermsOf: network) }
     if network.hasExactStep { add("exactStep", true) }
+    add(optional: "holder", network.holder)
+  }
+
+  private mutating func add(_ correction: Correction) {
+    add("corrects", correction.original)
+    add(asset: correction.asset)
+    add("amount", correction.amount, of: correction.asset)
+    if correction.from != .custody { add("account", correction.from.value) }
+    if correction.to == .custody { add("recall", true) } else { add("to", correction.to.value) }
+    add("originalAmount", correction.originalAmount, of: correction.asset)
+    add("id", correction.id)
+    add(optional: "note", correction.note)
   }
 
   mutating func add(_ account: AccountID, _ asset: AssetID, _ units: Int64, _ id: String) {
@@ -198,6 +212,10 @@ package struct CommandFields {
     case .identity(.signUp(let user, _)): add(user)
     case .setPerson(let set): add(set)
     case .erasePerson(let id): add("person", id.value)
+    case .recover(let recover):
+      add("person", recover.user.value)
+      add("firstAddress", recover.isFirstName)
+      add(optional: "note", recover.note)
     case .setPolicy(let policy):
       add("signUp", "\(policy.signUp)")
       add("factor", policy.requiresFactor)

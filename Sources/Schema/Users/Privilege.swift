@@ -30,7 +30,7 @@ package struct Permit: Sendable {
 /// The permission to perform one kind of action.
 package enum Privilege: CaseIterable, Sendable {
   case viewStatus, viewCustomers, viewFunds, viewAudit, viewEvents, openProfile, endOwnSessions
-  case viewReports, manageOwnPasskeys
+  case viewReports, viewJournal, manageOwnPasskeys
 
   case inviteCustomer, inviteWithLevel, assignOwner, sendLink, sendAdminLink, approveSignUp
   case lockCustomer, endCustomerSessions, restoreAccess, cancelInvitation, closeCustomer, erase
@@ -62,6 +62,7 @@ package enum Privilege: CaseIterable, Sendable {
     // Event consumers run unattended, so the admin token keeps this privilege.
     case .viewEvents: Permit(roles: [.risk, .treasury, .admin, .auditor, .reporting], token: true)
     case .viewReports: Permit(roles: Roles.staff.union(.reporting))
+    case .viewJournal: Permit(roles: [.treasury, .admin, .auditor, .reporting])
     case .openProfile, .sendLink, .cancelOrders: Permit(roles: desk)
     case .sendAdminLink, .configureMarkets: Permit(roles: .admin)
 

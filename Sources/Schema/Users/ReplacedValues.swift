@@ -75,7 +75,7 @@ extension CurrentValues where Self: ~Copyable {
     case .setPerson(let set): restoring(set).map { .setPerson($0) }
     case .bookAttempt, .addPerson, .addService, .setCredentials, .openSession, .useSession,
       .endSessions, .setProfile, .erasePerson, .note, .decide, .bookMail, .noteMailed, .setNotice,
-      .setSecret, .reseal, .identity, .issueLink:
+      .setSecret, .reseal, .identity, .issueLink, .recover:
       nil
     }
   }
@@ -89,7 +89,7 @@ extension CurrentValues where Self: ~Copyable {
       }
       return .setAllowances(all)
     case .addAddresses, .takeAddress, .reportDeposit, .bookTransfer, .clearReversal, .reportHolding,
-      .addPayee,
+      .addPayee, .correct,
       .removePayee, .payOut, .claim, .release, .custody(.reportPayment), .custody(.bookFee),
       .custody(.takeFeeAddress), .custody(.reportWallet), .custody(.removeWallet),
       .custody(.retireAddresses), .custody(.bind), .custody(.reviewDeposit), .custody(.screen),
@@ -115,10 +115,13 @@ extension CurrentValues where Self: ~Copyable {
   private func restoring(_ new: Network) -> Network? {
     let siblings = currentNetworks().filter { $0.name == new.name }
     if let old = siblings.first(where: { $0.asset == new.asset }) { return old }
-    // A new asset's shared address replaces that of every other asset on its chain.
-    guard !new.sharedAddress.isEmpty, let sibling = siblings.first else { return nil }
+    // A new asset's shared address and holder replace those of every other asset on its chain.
+    guard !(new.sharedAddress + new.holder).isEmpty, let sibling = siblings.first else {
+      return nil
+    }
     var old = new
-    old.sharedAddress = sibling.sharedAddress
+    if !new.sharedAddress.isEmpty { old.sharedAddress = sibling.sharedAddress }
+    if !new.holder.isEmpty { old.holder = sibling.holder }
     return old
   }
 

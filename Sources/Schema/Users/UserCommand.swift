@@ -43,6 +43,7 @@ public enum UserCommand: Hashable, Sendable {
   case identity(IdentityCommand)
   /// Needs `Behaviour.revokedLinks`.
   case issueLink(IssueLink)
+  case recover(RecoverUser)
 }
 
 extension UserCommand {
@@ -57,6 +58,7 @@ extension UserCommand {
     case .identity(.logIn(let open, _)): max(Behaviour.openID, open.proof.behaviour)
     case .identity: Behaviour.openID
     case .issueLink: Behaviour.revokedLinks
+    case .recover: Behaviour.corrections
     case .setPerson(let set) where set.forfeited != .none: Behaviour.forfeits
     case .bookAttempt, .addPerson, .useSession, .endSessions, .setPerson, .setProfile, .erasePerson,
       .setPolicy, .note, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
@@ -102,6 +104,7 @@ extension UserCommand: BinaryCodable {
     case forfeit = 24
     /// `setPolicy` in layout version 2.
     case setPolicyWithChecks = 25
+    case recover = 26
   }
 
   func encode(into w: inout ByteWriter) {
@@ -132,6 +135,7 @@ extension UserCommand: BinaryCodable {
     case .addService(let body): w.tagged(Tag.addService, body)
     case .identity(let command): w.tagged(Tag.identity, command)
     case .issueLink(let body): w.tagged(Tag.issueLink, body)
+    case .recover(let body): w.tagged(Tag.recover, body)
     }
   }
 
@@ -160,6 +164,7 @@ extension UserCommand: BinaryCodable {
     case .setConfirmedCredentials: try .setCredentials(.decode(&r, version: 2))
     case .identity: try .identity(r.read())
     case .issueLink: try .issueLink(r.read())
+    case .recover: try .recover(r.read())
     }
   }
 }

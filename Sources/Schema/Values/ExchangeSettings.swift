@@ -214,8 +214,20 @@ public enum Behaviour {
   /// until the books are compared. A connector can take a lease.
   @inlinable public static var recordedRestores: UInt32 { 21 }
 
+  /// A bank's transaction id is stored as given, and a similar one is held. A bank network names its account's holder.
+  @inlinable public static var exactBankIDs: UInt32 { 22 }
+
+  /// Operators can book corrections and return an account to its owner. Market stores the accounts of each trade.
+  @inlinable public static var corrections: UInt32 { 22 }
+
+  /// A deposit that exceeds its asset's capacity is held, so a wallet may report more than the capacity.
+  @inlinable public static var capacityHolds: UInt32 { 22 }
+
+  /// A wallet's report can name its address.
+  @inlinable public static var walletAddresses: UInt32 { 22 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 21 }
+  @inlinable public static var newest: UInt32 { 22 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {

@@ -1,4 +1,4 @@
-// CivilTime: formats and parses calendar dates and times.
+// CivilTime: formats and parses calendar dates, times and periods.
 //
 // Not here: candle intervals (Market's Interval).
 
@@ -55,34 +55,27 @@ public enum CivilTime {
 
   private static func two(_ number: Int64) -> String { number < 10 ? "0\(number)" : "\(number)" }
 
-  /// Parses `YYYY-MM-DD` in UTC, optionally followed by a space or `T`, `hh:mm` or `hh:mm:ss`, and
-  /// `Z`. A date alone means the end of that day. Returns `nil` for other input.
-  public static func end(_ text: some StringProtocol) -> Int64? {
-    var words = text.split { $0 == " " || $0 == "T" || $0 == "t" }
-    if words.count == 2, words[1].last == "Z" || words[1].last == "z" { words[1].removeLast() }
-    guard words.count == 1 || words.count == 2 else { return nil }
-    let date = numbers(words[0], "-", lengths: [4, 2, 2])
-    let clock = words.count == 1 ? [24, 0, 0] : numbers(words[1], ":", lengths: [2, 2, 2])
-    guard let date, let clock, date[0] >= 1970 else { return nil }
-    let midnight = (days(toYear: date[0], month: date[1]) + date[2] - 1) * 86_400_000_000
-    // A date that does not exist fails the round trip.
-    guard self.text(midnight).hasPrefix("\(date[0])-\(two(date[1]))-\(two(date[2])) "),
-      words.count == 1 || clock[0] < 24, clock[1] < 60, clock[2] < 60
-    else { return nil }
-    return midnight + (clock[0] * 3600 + clock[1] * 60 + clock[2]) * 1_000_000
+  /// A time as somebody wrote it, in microseconds since 1970. The caller chooses which end of a day it means.
+  public struct Span: Hashable, Sendable {
+    /// The instant, or the start of the day.
+    public let start: Int64
+    public let isDay: Bool
+
+    /// The instant, or the end of the day.
+    public var end: Int64 { isDay ? start + 86_400_000_000 : start }
   }
 
-  /// Parses a time into microseconds, or returns `nil`.
+  /// Parses a date or a time, or returns `nil`.
   ///
-  /// Accepts the formats of `end` with optional fractional seconds and a time zone: `Z`, `UTC` (the
-  /// default), `GMT` or an offset such as `+01:00`, `+0100` or `-5`. Also accepts seconds,
-  /// milliseconds or microseconds since 1970.
-  public static func moment(_ text: some StringProtocol) -> Int64? {
-    let text = text.uppercased()
+  /// Accepts `YYYY-MM-DD`, optionally followed by a space or `T` and `hh:mm`, `hh:mm:ss` or `hh:mm:ss.fff`. A time zone
+  /// may follow: `Z`, `UTC` (the default), `GMT` or an offset such as `+01:00`, `+0100` or, after a time of day, `-5`.
+  /// Also accepts seconds, milliseconds or microseconds since 1970.
+  public static func parse(_ typed: some StringProtocol) -> Span? {
+    let text = PlainText.trimmed(String(typed)).uppercased()
     if let number = Int64(text), number > 0,
       let unit = [10: 1_000_000, 13: 1_000, 16: 1][text.count]
     {
-      return number * Int64(unit)
+      return Span(start: number * Int64(unit), isDay: false)
     }
     // Split off the date, so that its hyphens are not read as an offset.
     let day = text.prefix(10)
@@ -92,7 +85,10 @@ public enum CivilTime {
       clock = clock.dropLast(name.count)
     }
     if let sign = clock.lastIndex(where: { $0 == "+" || $0 == "-" }) {
-      guard let offset = offset(clock[clock.index(after: sign)...]) else { return nil }
+      // `2030-07-01-18:00` more likely has a time of day than an offset.
+      guard clock[sign] == "+" || clock[..<sign].contains(":"),
+        let offset = offset(clock[clock.index(after: sign)...])
+      else { return nil }
       ahead = clock[sign] == "-" ? -offset : offset
       clock = clock[..<sign]
     }
@@ -107,7 +103,51 @@ public enum CivilTime {
       fraction = Int64((digits + "00000").prefix(6)) ?? 0
       clock = clock[..<point]
     }
-    return end(day + clock).map { $0 + fraction - ahead }
+    return span(String(day + clock)).map {
+      Span(start: $0.start + fraction - ahead, isDay: $0.isDay)
+    }
+  }
+
+  /// Parses a date with an optional time of day, in UTC.
+  private static func span(_ text: String) -> Span? {
+    let words = text.split { $0 == " " || $0 == "T" || $0 == "t" }
+    guard words.count == 1 || words.count == 2 else { return nil }
+    let date = numbers(words[0], "-", lengths: [4, 2, 2])
+    let clock = words.count == 1 ? [0, 0, 0] : numbers(words[1], ":", lengths: [2, 2, 2])
+    guard let date, let clock, date[0] >= 1970 else { return nil }
+    let midnight = (days(toYear: date[0], month: date[1]) + date[2] - 1) * 86_400_000_000
+    // A date that does not exist fails the round trip.
+    guard self.text(midnight).hasPrefix("\(date[0])-\(two(date[1]))-\(two(date[2])) "),
+      clock[0] < 24, clock[1] < 60, clock[2] < 60
+    else { return nil }
+    let seconds = clock[0] * 3600 + clock[1] * 60 + clock[2]
+    return Span(start: midnight + seconds * 1_000_000, isDay: words.count == 1)
+  }
+
+  /// Parses a period such as `90s`, `10min`, `1h30m` or `2 weeks` into seconds, or returns `nil`.
+  ///
+  /// Months and years have no fixed length, and a capital `M` usually means months, so these are rejected.
+  public static func seconds(inPeriod typed: some StringProtocol) -> Int? {
+    let units: [(names: [String], seconds: Int)] = [
+      (["w", "week"], 604_800), (["d", "day"], 86_400), (["h", "hr", "hour"], 3_600),
+      (["m", "min", "minute"], 60), (["s", "sec", "second"], 1),
+    ]
+    var (rest, left, total) = (PlainText.trimmed(String(typed))[...], units[...], 0)
+    while !rest.isEmpty {
+      let digits = rest.prefix { $0.isASCII && $0.isNumber }
+      rest = rest.dropFirst(digits.count).drop(while: \.isWhitespace)
+      let word = rest.prefix(while: \.isLetter)
+      rest = rest.dropFirst(word.count).drop(while: \.isWhitespace)
+      // `ms` is no plural.
+      let name = word.dropLast(word.count > 2 && word.last?.lowercased() == "s" ? 1 : 0)
+        .lowercased()
+      guard word != "M", let count = Int(digits), count <= 1_000_000,
+        let unit = left.firstIndex(where: { $0.names.contains(name) })
+      else { return nil }
+      total += count * units[unit].seconds
+      left = units[(unit + 1)...]
+    }
+    return total > 0 ? total : nil
   }
 
   /// Parses a time zone offset of up to 14 hours (`h`, `hh`, `hhmm` or `hh:mm`) into microseconds.

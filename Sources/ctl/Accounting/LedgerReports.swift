@@ -7,13 +7,9 @@ import Gateway
 import Market
 import Schema
 import Support
-import Wire
 
 /// The accounting reports of one snapshot.
 struct LedgerReports {
-  /// The length of the sort key that precedes each journal line.
-  private static let keyBytes = 26
-
   let snapshot: LedgerSnapshot
   /// The address of the history archive, if any.
   let archive: String?
@@ -45,46 +41,12 @@ struct LedgerReports {
   }
 
   /// Writes the postings of a period in time order. Returns the number of lines.
-  func writeJournal(_ period: Range<Int64>, _ sorter: consuming RecordSorter) throws -> Int {
-    var (sums, lines) = ([AssetID: Int64](), 0)
+  func writeJournal(_ period: Range<Int64>, scratch: String) throws -> Int {
+    var journal = try JournalFile(scratch: scratch)
     try snapshot.postings(since: period.lowerBound, archive: archive) { posting in
-      guard period.contains(posting.time) else { return }
-      var record = ByteWriter(capacity: 160)
-      record.i64(posting.time)
-      record.u8(posting.entry.source.rawValue)
-      record.u64(posting.entry.major)
-      record.u64(posting.entry.minor)
-      record.u8(posting.kind.rawValue)
-      record.raw(line(posting).utf8)
-      try sorter.add(record.bytes)
-      sums[posting.asset, default: 0] &+= posting.amount
-      lines += 1
+      if period.contains(posting.time) { try journal.add(JournalLine(posting, catalog)) }
     }
-    try requireZero(sums)
-    try file.append("time,entry,kind,account,asset,debit,credit,network,tx,reference\r\n".utf8)
-    try sorter.finish { try file.append($0[Self.keyBytes...]) }
-    return lines
-  }
-
-  private func line(_ posting: Posting) -> String {
-    let (asset, scale) = describe(posting.asset)
-    let amount = CSV.decimal(abs(posting.amount), scale: scale)
-    let cells = [
-      CivilTime.iso(posting.time), name(posting.entry), "\(posting.kind)",
-      String(posting.account.value), asset, posting.amount < 0 ? amount : "",
-      posting.amount > 0 ? amount : "", CSV.cell(posting.network), CSV.cell(posting.transaction),
-      CSV.cell(posting.reference),
-    ]
-    return cells.joined(separator: ",") + "\r\n"
-  }
-
-  private func name(_ entry: Posting.Entry) -> String {
-    switch entry.source {
-    case .movement: return "movement-\(entry.major)-\(entry.minor)"
-    case .trade, .prevented:
-      let symbol = catalog.symbol(SymbolID(UInt32(entry.major)))?.name ?? ""
-      return CSV.cell("\(entry.source)-\(symbol)-\(entry.minor)")
-    }
+    return try journal.write(to: file)
   }
 
   /// Returns the cells `account`, `name` and `parent`.

@@ -16,12 +16,14 @@ struct Rate {
   /// The highest rate that a node accepts, 10%.
   private static let unitsMax: Int64 = 10_000_000
 
-  /// Parses a fraction such as `0.001` or a percentage such as `0.1%`.
+  /// Parses a fraction such as `0.001` or a percentage such as `0.1%` or `0,1 %`. A decimal comma is unambiguous,
+  /// because rates are below 1,000.
   init(_ text: String) throws(CtlFailure) {
-    let isPerCent = text.hasSuffix("%")
+    let typed = PlainText.trimmed(text)
+    let isPerCent = typed.hasSuffix("%")
+    let number = PlainText.trimmed(String(typed.dropLast(isPerCent ? 1 : 0)))
     do throws(Decimal.Failure) {
-      units = try Decimal.parse(
-        (isPerCent ? text.dropLast() : text[...]).utf8, scale: isPerCent ? 6 : 8)
+      units = try Decimal.parse(number.replacing(",", with: ".").utf8, scale: isPerCent ? 6 : 8)
     } catch {
       throw CtlFailure(
         error == .tooPrecise

@@ -9,6 +9,7 @@ import Support
 struct TierArgument {
   /// The minimum volume, as a plain decimal.
   let volume: String
+  let typedVolume: String
   /// The size of the maker rate or rebate.
   let maker: Rate
   let isRebate: Bool
@@ -20,10 +21,10 @@ struct TierArgument {
     guard parts.count == 3, !parts.contains("") else {
       throw CtlFailure("'\(text)' is not a tier; write VOLUME:MAKER:TAKER, such as 1M:0.05%:0.08%")
     }
-    volume = try Self.volume(parts[0])
+    (volume, typedVolume) = (try Self.volume(parts[0]), parts[0])
     isRebate = parts[1].hasPrefix("-") || parts[1].hasPrefix("\u{2212}")
-    maker = try Self.rate(isRebate ? String(parts[1].dropFirst()) : parts[1])
-    taker = try Self.rate(parts[2])
+    maker = try Rate(isRebate ? String(parts[1].dropFirst()) : parts[1])
+    taker = try Rate(parts[2])
   }
 
   /// Writes the tier in the admin API's format.
@@ -33,11 +34,6 @@ struct TierArgument {
       w.field("maker", (isRebate ? "-" : "") + maker.fraction)
       w.field("taker", taker.fraction)
     }
-  }
-
-  /// Accepts spaces and a decimal comma, which is unambiguous because rates are below 1,000.
-  private static func rate(_ text: String) throws(CtlFailure) -> Rate {
-    try Rate(text.filter { !$0.isWhitespace }.replacing(",", with: "."))
   }
 
   private static func volume(_ text: String) throws(CtlFailure) -> String {

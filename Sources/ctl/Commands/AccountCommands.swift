@@ -125,9 +125,11 @@ extension AccountCommand {
     func run() throws {
       let path = "accounts/\(try pathPart(account))/transfers"
       try cluster.show(.get(path)) { response in
-        var table = Table("INDEX", "ASSET", "AMOUNT", "ID")
+        var table = Table("INDEX", "ASSET", "AMOUNT", "ID", "TRANSACTION", "REFERENCE", "CORRECTS")
         for item in response["transfers"]?.elements ?? [] {
-          table.add(item.cell("index"), item.cell("asset"), item.cell("amount"), item.cell("id"))
+          table.add(
+            item.cell("index"), item.cell("asset"), item.cell("amount"), item.cell("id"),
+            item.cell("txId"), item.cell("reference"), item.cell("corrects"))
         }
         return table.text
       }

@@ -27,7 +27,9 @@ struct BackupCommand: ParsableCommand {
       commandName: "run", abstract: "Save snapshots and archive the log until interrupted.",
       discussion: discussion)
     @OptionGroup var plan: BackupPlan
-    @Option(help: "The interval at which new log entries are archived, such as 2s or 1m.")
+    @Option(
+      help: "The interval at which new log entries are archived, such as 10s or 1min. Default: 2s.",
+      transform: Period.parse)
     var logEvery = Period(seconds: 2)
     @Option(
       help:
@@ -106,9 +108,13 @@ struct BackupCommand: ParsableCommand {
 struct BackupPlan: ParsableArguments {
   @Option(help: ArgumentHelp("A folder or s3://BUCKET/FOLDER.", valueName: "destination"))
   var to: String
-  @Option(help: "The interval between snapshots, such as 90m, 24h or 1d.")
+  @Option(
+    help: "The interval between snapshots, such as 90min or 12h. Default: 1d.",
+    transform: Period.parse)
   var every = Period(seconds: 24 * 3600)
-  @Option(help: "The retention period of snapshots and the log. At least twice --every.")
+  @Option(
+    help: "The retention period of snapshots and the log. At least twice --every. Default: 30d.",
+    transform: Period.parse)
   var keep = Period(seconds: 30 * 86_400)
   @OptionGroup var rateLimit: RateLimitOptions
 

@@ -80,6 +80,10 @@ struct ConnectorCommand: ParsableCommand {
             table.add(
               asset, wallet.cell("network"), wallet.cell("wallet"), wallet.cell("amount"),
               wallet.cell("inFlight"), wallet.cell("height"), wallet.time("toldAt"))
+            guard wallet["counted"] == .bool(false) else { continue }
+            notes.append(
+              "the \(asset) in \(wallet.cell("wallet")) of \(wallet.cell("network")) counts once, under the other network"
+            )
           }
           let sums = [
             ("arrears", "of network fees wait for funds in the fee account"),
@@ -161,6 +165,7 @@ struct ConnectorCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
+      try cluster.confirm(amounts: [amount], of: asset)
       try cluster.show(
         .post("custody/fees") { w in
           w.field("asset", asset)

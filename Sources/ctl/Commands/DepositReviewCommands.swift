@@ -51,7 +51,7 @@ extension DepositCommand {
   struct Merge: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "merge",
-      abstract: "Mark a held deposit as credited because it was booked by hand. No funds move.")
+      abstract: "Mark a held deposit as credited because it was already booked. No funds move.")
     @OptionGroup var decision: Decision
     func run() throws { try decision.send("merge") }
   }

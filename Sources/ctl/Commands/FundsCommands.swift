@@ -12,7 +12,10 @@ struct FundsArguments: ParsableArguments {
   @Option(help: "An idempotency key. Repeating the command with the same id has no effect.") var id:
     String
 
-  func call(_ path: String) -> AdminClient.Call { .post(path) { write(to: &$0) } }
+  func send(to path: String, _ cluster: ClusterOptions) throws {
+    try cluster.confirm(amounts: [amount], of: asset)
+    try cluster.show(.post(path) { write(to: &$0) })
+  }
 
   func write(to w: inout JSONWriter) {
     w.field("account", account)
@@ -38,7 +41,7 @@ struct DepositCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(funds.call("deposits"))
+      try funds.send(to: "deposits", cluster)
     }
   }
 
@@ -102,7 +105,7 @@ struct WithdrawalCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(funds.call("withdrawals"))
+      try funds.send(to: "withdrawals", cluster)
     }
   }
 
@@ -118,6 +121,7 @@ struct WithdrawalCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
+      try cluster.confirm(amounts: [funds.amount, fee], of: funds.asset)
       try cluster.show(
         .post("withdrawals/request") { w in
           funds.write(to: &w)
@@ -278,6 +282,7 @@ struct TransferCommand: ParsableCommand {
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
+    try cluster.confirm(amounts: [amount], of: asset)
     try cluster.show(
       .post("transfers") { w in
         w.field("from", from)
@@ -293,6 +298,9 @@ extension JSONValue {
   /// The review state of a deposit or withdrawal with its reason, or a dash if it was not reviewed.
   fileprivate var review: String {
     guard let state = self["review"]?.text, state != "none" else { return "-" }
+    if let other = self["similarTo"] {
+      return "\(state) (id resembles \(other.cell("txId")) of \(other.cell("account")))"
+    }
     return (self["reason"]?.text ?? "").isEmpty ? state : "\(state) (\(cell("reason")))"
   }
 }

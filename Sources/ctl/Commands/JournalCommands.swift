@@ -19,7 +19,9 @@ extension BackupCommand {
     @OptionGroup var journal: JournalOptions
     @Option(help: ArgumentHelp("A folder or s3://BUCKET/FOLDER.", valueName: "destination"))
     var to: String
-    @Option(help: "How long a copy is kept after a newer one is saved.")
+    @Option(
+      help: "How long a copy is kept after a newer one is saved. Default: 30d.",
+      transform: Period.parse)
     var keep = Period(seconds: 30 * 86_400)
     @OptionGroup var printing: OutputOptions
 
@@ -49,19 +51,13 @@ extension BackupCommand {
     var from: String
     @Option(
       help: ArgumentHelp(
-        "Ignore the copies from this time on, in UTC (2030-12-31T18:00) or with an offset.",
+        "Ignore the copies from this time on, in UTC (2030-12-31T18:00) or with an offset. A date means the start of that day.",
         valueName: "time"))
     var before: String?
     @OptionGroup var printing: OutputOptions
 
     func run() throws {
-      var end = Int64.max
-      if let before {
-        guard let time = CivilTime.moment(PlainText.trimmed(before)) else {
-          throw ValidationError("--before expects a time such as 2030-12-31T18:00, not '\(before)'")
-        }
-        end = time
-      }
+      let end = try before.map { try CivilTime.Span("--before", $0).start } ?? .max
       guard try !LinuxDisk().exists(journal.file) else {
         throw CtlFailure("\(journal.file) exists; stop the connector, and move the file away")
       }

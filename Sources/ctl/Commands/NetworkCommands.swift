@@ -29,6 +29,7 @@ struct NetworkCommand: ParsableCommand {
           oneMax                 the 24-hour total for one approval; more needs two
           confirmations          the confirmations required to credit a deposit
           sharedAddress          one deposit address for all; tags identify customers
+          holder                 the name in which a bank keeps sharedAddress
           addressPattern         a regular expression for valid addresses
           tagPattern             a regular expression for valid tags
           addressFormat          address kinds, such as segwit:bc,base58check:0 or iban
@@ -43,7 +44,7 @@ struct NetworkCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      let terms = try terms.map { try NetworkSetting($0) }
+      let terms = try NetworkSetting.parse(terms, of: asset, cluster)
       try cluster.show(NetworkCommand.set(asset, network, terms))
     }
   }
@@ -122,6 +123,7 @@ struct WithdrawalLimitCommand: ParsableCommand {
         return table.text
       }
     }
+    try cluster.confirm(amounts: level, of: asset)
     let pairs = try stride(from: 0, to: level.count, by: 2).map { at in
       guard let number = UInt8(level[at]) else {
         throw ValidationError("'\(level[at])' is not a verification level; expected 0 to 3")

@@ -94,10 +94,10 @@ extension ReportCommand {
     var at: String?
     @OptionGroup var ledger: LedgerOptions
 
-    func validate() throws { _ = try at.map { try LedgerOptions.time("--at", $0) } }
+    func validate() throws { _ = try at.map { try CivilTime.Span("--at", $0).end } }
 
     func run() throws {
-      let wanted = try at.map { try LedgerOptions.time("--at", $0) }
+      let wanted = try at.map { try CivilTime.Span("--at", $0).end }
       try ledger.write { reports in
         let time = try reports.snapshot.cutOff(wanted)
         return (try reports.writeBalances(at: time), ["at": time])
@@ -108,7 +108,9 @@ extension ReportCommand {
   struct Journal: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "journal", abstract: "Write the double-entry journal of a period as CSV.",
-      discussion: LedgerOptions.discussion)
+      discussion: LedgerOptions.discussion
+        + " The treasury, auditor and reporting roles get the same journal from the admin API instead."
+    )
     @Option(
       help: ArgumentHelp(
         "The start of the period. A date means the start of that day.", valueName: "time"))
@@ -125,21 +127,48 @@ extension ReportCommand {
     func validate() throws { _ = try period() }
 
     func period() throws -> (from: Int64, to: Int64?) {
-      let start = try LedgerOptions.time("--from", from, isStart: true)
-      let end = try to.map { try LedgerOptions.time("--to", $0) }
+      let start = max(0, try CivilTime.Span("--from", from).start)
+      let end = try to.map { try CivilTime.Span("--to", $0).end }
       guard start < end ?? .max else { throw ValidationError("--from must be before --to") }
       return (start, end)
     }
 
     func run() throws {
       let (start, wanted) = try period()
+      guard try ledger.source.isPermitted() else { return try download(from: start, to: wanted) }
       try ledger.write { reports in
         let end = try reports.snapshot.cutOff(wanted)
         // Rejects a period that starts after the snapshot.
         _ = try reports.snapshot.cutOff(start)
-        let sorter = try RecordSorter(scratch: ledger.source.scratchFolder)
-        return (try reports.writeJournal(start..<end, sorter), ["from": start, "to": end])
+        let lines = try reports.writeJournal(start..<end, scratch: ledger.source.scratchFolder)
+        return (lines, ["from": start, "to": end])
       }
+    }
+
+    /// Reads the journal from the admin API. A snapshot holds credentials, so only admins may have one.
+    private func download(from start: Int64, to wanted: Int64?) throws {
+      let (client, file) = (try ledger.source.cluster.client(), try OutputFile(ledger.file))
+      let latest = try client.send(.post("reports/journal") { _ in })["end"]?.integer ?? 0
+      let end = wanted ?? latest
+      guard max(start, end) <= latest else {
+        throw CtlFailure(
+          "\(CivilTime.text(max(start, end))) UTC is in the future; use an earlier time")
+      }
+      var journal = try JournalFile(scratch: ledger.source.scratchFolder)
+      var after: String? = ""
+      while let cursor = after {
+        let page = try client.send(.get("reports/journal?from=\(start)&to=\(end)\(cursor)"))
+        for json in page["lines"]?.elements ?? [] {
+          guard let line = JournalLine(json) else {
+            throw CtlFailure("the node sent an invalid line of the journal; upgrade exctl")
+          }
+          try journal.add(line)
+        }
+        after = page["next"]?.text.map { "&after=\($0)" }
+      }
+      let lines = try journal.write(to: file)
+      try file.finish()
+      ledger.show(["from": start, "to": end], lines: lines)
     }
   }
 }
@@ -166,30 +195,22 @@ struct LedgerOptions: ParsableArguments {
     }
   }
 
-  /// Parses a time. A date alone means the end of that day, or its start if `isStart`.
-  static func time(_ option: String, _ text: String, isStart: Bool = false) throws -> Int64 {
-    let trimmed = PlainText.trimmed(text)
-    guard let time = CivilTime.moment(trimmed) else {
-      throw ValidationError(
-        """
-        \(option) expects a time such as 2030-12-31, 2030-12-31T18:00 (UTC) or \
-        2030-12-31T19:00+01:00, not '\(text)'
-        """)
-    }
-    let isDate = Int64(trimmed) == nil && trimmed.firstMatch(of: #/[0-9][ Tt]+[0-9]{2}:/#) == nil
-    return max(0, isStart && isDate ? time - 86_400_000_000 : time)
-  }
-
   /// Runs a report that returns its number of lines and its times, and prints a summary.
   func write(_ report: (LedgerReports) throws -> (Int, KeyValuePairs<String, Int64>)) throws {
-    let fields = try source.read(into: file) { snapshot, output in
-      let (lines, times) = try report(
-        LedgerReports(snapshot: snapshot, archive: historyArchive, file: output))
-      return times.map { JSONValue.Field($0.key, .string(CivilTime.iso($0.value))) } + [
-        .init("lines", .number("\(lines)")),
-        .init("snapshotIndex", .number("\(snapshot.model.appliedIndex)")),
-      ]
+    let ((lines, times), index) = try source.read(into: file) { snapshot, output in
+      (
+        try report(LedgerReports(snapshot: snapshot, archive: historyArchive, file: output)),
+        snapshot.model.appliedIndex
+      )
     }
-    source.cluster.printing.show(.object([.init("file", .string(file))] + fields))
+    show(times, lines: lines, snapshotIndex: index)
+  }
+
+  func show(_ times: KeyValuePairs<String, Int64>, lines: Int, snapshotIndex: UInt64? = nil) {
+    var fields = [JSONValue.Field("file", .string(file))]
+    fields += times.map { .init($0.key, .string(CivilTime.iso($0.value))) }
+    fields.append(.init("lines", .number("\(lines)")))
+    if let snapshotIndex { fields.append(.init("snapshotIndex", .number("\(snapshotIndex)"))) }
+    source.cluster.printing.show(.object(fields))
   }
 }

@@ -76,16 +76,7 @@ extension SnapshotCommand {
     }
 
     private func moment() throws -> Int64? {
-      guard let toTime else { return nil }
-      guard let time = CivilTime.moment(PlainText.trimmed(toTime)) else {
-        throw ValidationError(
-          """
-          --to-time expects a time such as 2030-12-31T18:00 (UTC) or \
-          2030-12-31T19:00+01:00, not '\(toTime)'
-          """
-        )
-      }
-      return time
+      try toTime.map { try CivilTime.Span("--to-time", $0).end }
     }
 
     func run() throws {

@@ -8,7 +8,13 @@ struct AssetCommand: ParsableCommand {
     subcommands: [Add.self, List.self, Limit.self])
 
   struct Add: ParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "add", abstract: "Add an asset.")
+    static let configuration = CommandConfiguration(
+      commandName: "add", abstract: "Add an asset.",
+      discussion: """
+        The scale cannot be changed, and determines the capacity: all balances of the asset together. It is 23 \
+        billion at scale 8, and ten times as much for each decimal less. Deposits beyond it are held. Use a smaller \
+        scale for an asset whose unit is worth very little, such as SHIB or IDR.
+        """)
     @Argument(help: "The asset name: 1 to 20 of A-Z and 0-9.") var name: String
     @Option(help: "The number of decimal places, 0 to 8.") var scale: UInt8 = 8
     @OptionGroup var cluster: ClusterOptions
@@ -28,9 +34,10 @@ struct AssetCommand: ParsableCommand {
 
     func run() throws {
       try cluster.show(.get("assets")) { response in
-        var table = Table("ID", "NAME", "SCALE")
+        var table = Table("ID", "NAME", "SCALE", "CAPACITY")
         for asset in response["assets"]?.elements ?? [] {
-          table.add(asset.cell("assetId"), asset.cell("name"), asset.cell("scale"))
+          table.add(
+            asset.cell("assetId"), asset.cell("name"), asset.cell("scale"), asset.cell("capacity"))
         }
         return table.text
       }
@@ -56,6 +63,7 @@ extension AssetCommand {
     func run() throws {
       let path = "assets/\(try pathPart(name))/limit"
       if let limit = none ? "0" : orderMax {
+        try cluster.confirm(amounts: [limit], of: name)
         return try cluster.show(.post(path) { $0.field("orderMax", limit) })
       }
       let assets = try cluster.read("assets", of: "assets").elements ?? []
@@ -104,7 +112,9 @@ struct SymbolCommand: ParsableCommand {
     @Flag(help: "Accept no orders until 'exctl symbol resume'. Requires behaviour version 7.")
     var halted = false
     @Option(
-      help: "Open with a call auction of this duration, such as 10m. Requires behaviour version 17."
+      help:
+        "Open with a call auction of this duration, such as 10min. Requires behaviour version 17.",
+      transform: Period.parse
     )
     var auction: Period?
     @Option(help: "The start of the auction (UTC), such as 2030-06-02T12:00. Default: now.") var at:
@@ -119,6 +129,8 @@ struct SymbolCommand: ParsableCommand {
     func run() throws {
       let (makerFee, takerFee) = (try makerFee.map(Rate.init), try takerFee.map(Rate.init))
       try Rate.confirm([makerFee, takerFee].compactMap { $0 }, isConfirmed: yes)
+      try cluster.confirm(amounts: [tickSize, minPrice, maxPrice, minNotional], of: quote)
+      try cluster.confirm(amounts: [stepSize, minQuantity, maxQuantity], of: base)
       let optional = [
         ("minPrice", minPrice), ("maxPrice", maxPrice), ("minQuantity", minQuantity),
         ("maxQuantity", maxQuantity), ("minNotional", minNotional),

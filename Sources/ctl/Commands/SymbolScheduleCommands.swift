@@ -13,8 +13,10 @@ extension SymbolCommand {
         planned call, and 'exctl symbol halt' cancels it. Requires behaviour version 17.
         """)
     @Argument(help: "The symbol, for example BTCUSDT.") var name: String
-    @Option(help: "The minimum duration of the call, from 1s to 1d.") var duration = Period(
-      seconds: 300)
+    @Option(
+      help: "The minimum duration of the call, from 1s to 1d. Default: 5min.",
+      transform: Period.parse)
+    var duration = Period(seconds: 300)
     @Option(
       help: "The start (UTC), such as 2030-06-02T12:00. The market must be closed. Default: now.")
     var at: String?

@@ -53,6 +53,7 @@ extension SymbolCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
+      try cluster.confirm(quote: [price], on: name)
       try cluster.show(
         .post("symbols/\(try pathPart(name))/protect") { $0.field("price", optional: price) })
     }
@@ -98,6 +99,9 @@ extension SymbolCommand {
       let path = "symbols/\(try pathPart(name))"
       guard !filters.isEmpty else { return try cluster.show(.get(path)) }
       let settings = try filters.map(FilterSetting.init)
+      try cluster.confirm(
+        base: settings.map(\.baseAmount),
+        quote: settings.map(\.quoteAmount), on: name)
       func call(isDryRun: Bool) -> AdminClient.Call {
         .post("\(path)/filters") { w in
           for setting in settings { setting.write(to: &w) }

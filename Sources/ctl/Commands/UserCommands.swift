@@ -10,7 +10,8 @@ struct UserCommandGroup: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "person", abstract: "Manage users: customers and operators.",
     subcommands: [
-      Invite.self, List.self, Show.self, Lock.self, Unlock.self, Close.self, PasswordLink.self,
+      Invite.self, List.self, Show.self, Lock.self, Unlock.self, Recover.self, Close.self,
+      PasswordLink.self,
       EndFactors.self, KeepFactors.self, EndSessions.self, LiftHold.self, SetRoles.self,
       Level.self, Watch.self, Erase.self,
     ])
@@ -198,6 +199,19 @@ struct UserCommandGroup: ParsableCommand {
       commandName: "unlock", abstract: "Unlock a user, or approve a sign-up.")
     @OptionGroup var change: Change
     func run() throws { try change.send("unlock") }
+  }
+
+  struct Recover: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      commandName: "recover", abstract: "Return a locked account to its owner after a takeover.",
+      discussion: """
+        The account is unlocked under the given address. Its password, second factors, API keys and saved \
+        withdrawal addresses are removed, and withdrawals are held for three days. Both addresses get a notice. \
+        Requires behaviour version 22.
+        """)
+    @OptionGroup var change: Change
+    @Argument(help: "The owner's email address.") var address: String
+    func run() throws { try change.send("recover") { $0.field("name", address) } }
   }
 
   struct Close: ParsableCommand {

@@ -51,8 +51,7 @@ import Testing
     let status = NodeStatus(ReplicaStatus(id: NodeID(1), incarnation: 1))
     let venue = (admin ?? self.admin).venue
     let items = try Checklist(status, venue.model, mailFailure: nil, at: venue.time).items
-      .filter { $0.topic == topic }
-    #expect(items.allSatisfy { $0.severity == .warning })
+      .filter { $0.topic == topic && $0.severity == .warning }
     return items.map { "\($0.problem) \($0.remedy)" }
   }
 

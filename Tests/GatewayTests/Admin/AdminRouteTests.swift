@@ -103,7 +103,9 @@ import Testing
   @Test func `an auditor changes nothing`() throws {
     let admin = try AdminFixture()
     let auditor = try admin.addOperator("ann", "auditor")
-    let own = ["logout", "tickets", "tickets/end", "people/{user}/end-sessions"]
+    let own = [
+      "logout", "tickets", "tickets/end", "people/{user}/end-sessions", "reports/journal",
+    ]
     for route in AdminRoute.all where route.method == "POST" && route.privileges != nil {
       guard !own.contains(route.path), route.privileges != [.manageOwnPasskeys] else { continue }
       #expect(admin.post(path(route, "1"), as: auditor).status == 403, "\(route.path)")

@@ -122,7 +122,7 @@ import Testing
         .proposalUnknown, .proposalOutdated, .personKept, .invitationDelayed, .addressUnknown,
         .depositDiffers, .depositCredited, .reversalUnknown, .claimedByOther, .networkForbidden,
         .transactionUnknown, .depositUnknown, .reviewRefused, .depositReported, .walletUnknown,
-        .addressNotUnused, .leaseHeld,
+        .addressNotUnused, .correctionExceeds, .correctionProposed, .leaseHeld,
       ])
   }
 

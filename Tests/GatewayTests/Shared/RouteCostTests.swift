@@ -104,7 +104,11 @@ private final class GrowingVenue {
         "{symbol}", with: "BTCUSDT"
       ).replacing("{user}", with: "1")
       sample("admin " + pattern) {
-        admin.get(path + (path.contains("?") ? "&" : "?") + "limit=5&q=bob&symbol=BTCUSDT")
+        // The journal of the latest round.
+        let period =
+          path == "reports/journal" ? "&from=\(venue.time - 1_000_000)&to=\(venue.model.stamp)" : ""
+        return admin.get(
+          path + (path.contains("?") ? "&" : "?") + "limit=5&q=bob&symbol=BTCUSDT" + period)
       }
     }
     return samples
@@ -122,10 +126,10 @@ private final class GrowingVenue {
 }
 
 @Suite struct RouteCostTests {
-  /// The routes that scan transfers in steps, and the sum over all sub-accounts.
+  /// The routes that scan transfers or accounts in steps, and the sum over all sub-accounts.
   private static let scanning: Set = [
     "/sapi/v1/sub-account/universalTransfer", "/sapi/v1/sub-account/sub/transfer/history",
-    "customer remainders",
+    "customer remainders", "admin reports/journal",
   ]
 
   /// The routes that are unsupported, or need a node, a provider or another caller.

@@ -20,7 +20,8 @@ import { plainLabel } from './uri.js';
  * @typedef {'deposits' | 'withdrawals' | 'transfers'} Kind
  * @typedef {{ id: string, isOut: boolean, time: number, asset: string, amount: bigint, network: string,
  *   address: string, txId: string, state: string, confirmations: number, needed: number,
- *   isTransfer?: boolean }} Movement `time` is milliseconds. A transfer is to or from another account.
+ *   isTransfer?: boolean, corrects?: string }} Movement `time` is milliseconds. A transfer is to or from another
+ *   account. `corrects` is the record that a correction refers to.
  */
 
 const nothing = () => ({
@@ -124,6 +125,7 @@ const movementOf = (one, isOut) => ({
   state: one.state === 'held' && one.levelNeeded ? 'unverified' : one.state,
   confirmations: one.confirmations ?? 0,
   needed: one.needed ?? 0,
+  corrects: one.corrects,
 });
 
 /**
@@ -161,10 +163,10 @@ async function page(kind, before) {
 }
 
 /**
- * Deposits, withdrawals and transfers have separate ids.
+ * Deposits, withdrawals, transfers and corrections have separate ids.
  * @param {Movement} one
  */
-export const keyOf = (one) => `${one.isTransfer ? 'transfer' : one.isOut} ${one.id}`;
+export const keyOf = (one) => `${one.isTransfer ? 'transfer' : one.isOut} ${one.id} ${one.corrects ?? ''}`;
 
 /**
  * Returns a function that loads a page of each kind, and adds it to the movements.

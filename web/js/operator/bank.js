@@ -21,7 +21,7 @@ async function book() {
     fields: [
       bank,
       { name: 'amount', label: desk.review.amount, kind: 'amount', unitFrom: 'network' },
-      { name: 'txId', label: w.txId, kind: 'word' },
+      { name: 'txId', label: w.txId },
       { name: 'reference', label: w.reference, kind: 'name', isOptional: true },
       { name: 'account', label: desk.review.customer, hint: w.customerHint, isOptional: true },
     ],
@@ -40,7 +40,8 @@ async function book() {
       const [asset, network] = values.network.split(' ');
       const { amount, txId } = values;
       const result = await write('deposits/bank', { account, asset, network, amount, txId });
-      return result.proposal ? result : { told: w.results[result.repeated ? 'repeated' : result.state] };
+      const told = !result.proposal && w.results[result.repeated ? 'repeated' : result.state];
+      return told ? { ...result, told } : result;
     },
   });
 }
@@ -74,7 +75,7 @@ export function paymentActions(one, details) {
   if (one.state === 'approved') return [offer('sent', [], 'settleWithdrawal')];
   if (one.state !== 'sent') return [];
   return [
-    offer('confirm', [{ name: 'txId', label: w.txId, kind: 'word' }], 'settleWithdrawal'),
+    offer('confirm', [{ name: 'txId', label: w.txId }], 'settleWithdrawal'),
     offer('fail', [NOTE], 'failWithdrawal'),
   ];
 }

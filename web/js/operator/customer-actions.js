@@ -37,6 +37,19 @@ function setLevel(one) {
   });
 }
 
+/** @param {Customer} one */
+function recover(one) {
+  confirm({
+    title: `${w.recover}: ${one.account}`,
+    text: w.recoverText,
+    fields: [{ name: 'name', label: w.ownerEmail, kind: 'word', hint: w.ownerEmailHint }, NOTE],
+    review: 'all',
+    yes: w.recover,
+    isBad: true,
+    change: (values) => write(`people/${one.person}/recover`, values),
+  });
+}
+
 /** @param {Customer} one @param {boolean} watched */
 function setWatched(one, watched) {
   const label = watched ? w.watch : w.unwatch;
@@ -133,6 +146,11 @@ export function tools(one, person, reveal) {
       offer(person.factorEnds > Date.now() * 1000 ? 'keepFactor' : 'resetFactor', 'restoreAccess'),
     isOpen && person.heldUntil > Date.now() * 1000 && offer('liftHold', 'restoreAccess'),
     person.state === 'locked' && offer('unlock', 'restoreAccess'),
+    person.state === 'locked' &&
+      needs(
+        button(w.recover, () => recover(one)),
+        'restoreAccess',
+      ),
     (isPending || person.state === 'active') && offer('lock', 'lockCustomer', 'quiet danger'),
     isOpen && !isPending && offer('close', 'closeCustomer', 'quiet danger'),
   ];

@@ -8,6 +8,7 @@ import { desk } from '../text/operator-desk.js';
 import { words } from '../text/operator.js';
 import { needs } from './access.js';
 import { read, readAnswer, write } from './api.js';
+import { correctAction } from './corrections.js';
 import { endSessions, revoke, tools } from './customer-actions.js';
 import { stateOf } from './customers.js';
 import { depositState } from './deposits.js';
@@ -25,6 +26,9 @@ const ROWS = 10;
 
 /** @typedef {import('./customers.js').Customer} Customer */
 
+/** @param {any[] | undefined} items @param {(item: any) => [string, Node]} line */
+const linesOf = (items = [], line) => items.map(line);
+
 /** @param {Customer & { addresses: any[] }} one @param {any} person @param {any} profile */
 function status(one, person, profile) {
   const factor = person?.factorEnds
@@ -34,7 +38,9 @@ function status(one, person, profile) {
       : w.off;
   return facts([
     [w.status, stateOf(one)],
+    ...linesOf(person?.locks, (lock) => [w.lockedBy, untrusted(w.lock(lock, when(lock.time)))]),
     one.email && [w.email, untrusted(profile?.name ?? one.email)],
+    ...linesOf(profile?.formerNames, ({ name, until }) => [w.formerEmail(when(until)), untrusted(name)]),
     profile && [w.name, untrusted(profile.calledName || words.none)],
     one.parent && [w.parent, customer(one.parent)],
     [w.id, String(one.accountId)],
@@ -43,10 +49,10 @@ function status(one, person, profile) {
     person && [w.factor, factor],
     person?.watched && [w.withdrawals, badge(w.watched)],
     person?.heldUntil > Date.now() * 1000 && [w.hold, badge(w.heldUntil(when(person.heldUntil)))],
-    ...one.addresses.map(
-      ({ network, address, tag }) =>
-        /** @type {[string, Node]} */ ([w.address(network), el('span', {}, whole(address), tag && w.tag(tag))]),
-    ),
+    ...linesOf(one.addresses, ({ network, address, tag }) => [
+      w.address(network),
+      el('span', {}, whole(address), tag && w.tag(tag)),
+    ]),
   ]);
 }
 
@@ -61,6 +67,7 @@ async function saveStatement(name) {
 
 /** @param {string} name the account, as it is written in a URL */
 function fundsHistory(name) {
+  const account = decodeURIComponent(name);
   /** @param {'deposits' | 'withdrawals'} kind @returns {(before: any) => Promise<{ items: any[], next: unknown }>} */
   const load = (kind) => async (before) => {
     const page = await read(`customers/${name}/${kind}`, { before, limit: ROWS });
@@ -94,7 +101,7 @@ function fundsHistory(name) {
       const { transfers, next } = await read(`accounts/${name}/transfers`, { before, limit: ROWS });
       return { items: transfers.reverse(), next };
     },
-    cells: (one) => [when(one.time), sum(one), w.cause(one), brief(one.id)],
+    cells: (one) => [when(one.time), sum(one), w.cause(one), brief(one.id), correctAction(one, account)],
   });
   const payees = list({
     ...w.payeeList,

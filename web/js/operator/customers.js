@@ -70,7 +70,7 @@ export function signUps() {
 }
 
 /** The kinds of match that need the node's index. */
-const INDEXED = ['name', 'address', 'transaction'];
+const INDEXED = ['name', 'address', 'transaction', 'formerEmail'];
 
 /**
  * Repeats a search until the node has built its index, unless it matches an identifier that needs none.
@@ -105,7 +105,7 @@ export async function identify(text, kinds = ['email', 'account', 'tag']) {
 /** @param {string} matched such as "address" or "order BTCUSDT" */
 function reason(matched) {
   const [kind, symbol] = matched.split(' ');
-  return symbol ? w.orderOn(symbol) : (w.matches[kind] ?? kind);
+  return symbol ? (kind === 'trade' ? w.tradeOn : w.orderOn)(symbol) : (w.matches[kind] ?? kind);
 }
 
 function invite() {

@@ -19,16 +19,25 @@ const w = desk.deposits;
 /**
  * @typedef {{ id: string, state: string, review: string, reason: string, account: string, accountId: number,
  *   asset: string, amount: string, network: string, txId: string, output: number, confirmations: number,
- *   needed: number, levelNeeded?: number, restoreHold?: boolean, seenAt: number }} Deposit
+ *   needed: number, levelNeeded?: number, restoreHold?: boolean, seenAt: number,
+ *   similarTo?: { txId: string, account: string, asset: string, amount: string } }} Deposit
  */
 
 /** @param {Deposit} one */
 export function depositState(one) {
+  if (one.similarTo && one.state === 'credited') return w.merged(one.similarTo.txId);
   const review = one.state === 'pending' && w.reviews[one.review];
   if (one.levelNeeded && !['held', 'returning'].includes(one.review)) return badge(w.needsLevel(one.levelNeeded));
   if (one.restoreHold && !review) return badge(words.restore.held);
   return review ? badge(review) : (w.states[one.state] ?? one.state);
 }
+
+/** @param {Deposit} one */
+const holdReason = ({ reason, similarTo: other }) =>
+  other ? w.similar(other.txId, sum(other), other.account) : desk.holdReason(reason);
+
+/** @param {Deposit} one */
+const differs = (one) => one.similarTo && (one.similarTo.account !== one.account || sum(one.similarTo) !== sum(one));
 
 /** @param {Deposit} one */
 const details = (one) =>
@@ -38,7 +47,7 @@ const details = (one) =>
     [desk.review.network, one.network],
     [w.transaction, whole(one.txId)],
     [w.confirmations, `${one.confirmations} / ${one.needed}`],
-    one.reason && [w.why, desk.holdReason(one.reason)],
+    one.reason && [w.why, holdReason(one)],
   ]);
 
 /** @param {Deposit} one @param {keyof typeof w.changes} name */
@@ -52,7 +61,7 @@ function offer(one, name) {
   const open = () =>
     confirm({
       title: `${label}: ${sum(one)}`,
-      text,
+      text: name === 'merge' && differs(one) ? `${text} ${w.differs}` : text,
       body: [details(one)],
       fields: name === 'return' ? [...destination, NOTE] : [NOTE],
       review: name === 'return' ? 'all' : undefined,
@@ -200,10 +209,10 @@ export function held() {
     load: loader('held'),
     cells: (one) => [
       ...start(one),
-      desk.holdReason(one.reason),
+      holdReason(one),
       actions(
         proposalMark('id', one.id),
-        one.reason === 'bookedByHand' && offer(one, 'merge'),
+        (one.reason === 'bookedByHand' || one.similarTo) && offer(one, 'merge'),
         offer(one, 'release'),
         one.confirmations >= one.needed ? offer(one, 'return') : offer(one, 'discard'),
       ),

@@ -19,7 +19,7 @@ import * as watch from './watch.js';
 const w = desk.finance;
 
 /**
- * @typedef {{ network: string, wallet: string, amount: string, toldAt: number }} Wallet
+ * @typedef {{ network: string, wallet: string, amount: string, toldAt: number, counted?: boolean }} Wallet
  * @typedef {{ asset: string, held: string, owed: string, fees: string, inFlight: string, uncredited: string,
  *   missing: string, short: boolean, reported: boolean, toldAt: number, wallets: Wallet[] }} Holding
  */
@@ -123,7 +123,13 @@ export function wallets() {
         reported && !wallets.length ? [{ network: words.none, wallet: w.allWallets, amount: held, toldAt }] : wallets;
       return { items: all.flatMap((one) => walletsOf(one).map((wallet) => ({ ...wallet, asset: one.asset }))) };
     },
-    cells: (one) => [one.asset, one.network, one.wallet, number(one.amount), when(one.toldAt)],
+    cells: (/** @type {Wallet & { asset: string }} */ one) => [
+      one.asset,
+      one.network,
+      one.counted === false ? w.countedOnce(one.wallet) : one.wallet,
+      number(one.amount),
+      when(one.toldAt),
+    ],
   });
 }
 

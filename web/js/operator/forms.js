@@ -161,7 +161,9 @@ export function confirm(question) {
       if (isPreview) return await summarise(values, changed);
       const result = await change?.(values, picked(values, changed));
       dialog.close();
-      tell(result?.told ?? (result?.proposal ? words.form.proposed(result.proposal) : words.form.done(title)));
+      const told = result?.told ?? (result?.proposal ? words.form.proposed(result.proposal) : words.form.done(title));
+      if (result?.warning) tell(`${told} ${sentence(result.warning)}`, 60_000);
+      else tell(told);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       report(error);

@@ -243,6 +243,8 @@ function addAsset() {
       { name: 'scale', label: w.scale, kind: 'integer', value: 8 },
     ],
     review: 'all',
+    effect: ({ name, scale }) =>
+      scale > 8 ? '' : w.capacityEffect(`${number(String(2n ** 61n / 10n ** BigInt(scale)))} ${name}`),
     yes: w.addAsset,
     change: (values) => write('assets', values),
   });
@@ -264,13 +266,14 @@ export function assets() {
   return list({
     title: w.assets,
     name: 'assets',
-    columns: [w.ticker, `${w.scale}>`, `${w.orderMax}>`, ' >'],
+    columns: [w.ticker, `${w.scale}>`, `${w.capacity}>`, `${w.orderMax}>`, ' >'],
     none: w.noAssets,
     tools: needs(button(w.addAsset, addAsset), 'configureMarkets'),
     load: byOffset('assets', 'assets'),
     cells: (asset) => [
       el('strong', {}, asset.name),
       String(asset.scale),
+      number(asset.capacity.split('.')[0]),
       number(asset.orderMax) === '0' ? desk.noLimit : number(asset.orderMax),
       needs(
         action(w.limit, () => limitAsset(asset)),

@@ -6,6 +6,7 @@ import { el } from '../core/dom.js';
 import { words } from '../text/operator.js';
 import { needs } from './access.js';
 import { read, write } from './api.js';
+import { compensateAction } from './corrections.js';
 import { identify } from './customers.js';
 import { confirm } from './forms.js';
 import { PAGE, list } from './list.js';
@@ -179,11 +180,14 @@ export const trades = (account) =>
     none: w.noTrades,
     cells: (one) => [
       when(one.time),
+      String(one.id),
       String(one.orderId),
       marketName(one.symbol),
       el('span', { class: one.isBuyer ? 'buy' : 'sell' }, one.isBuyer ? 'Buy' : 'Sell'),
       one.isMaker ? 'Maker' : 'Taker',
       ...[one.price, one.qty, one.quoteQty].map(number),
       sum({ amount: one.commission, asset: one.commissionAsset }),
+      one.counterparty ? customer(one.counterparty) : words.none,
+      compensateAction(one, decodeURIComponent(account)),
     ],
   });

@@ -94,9 +94,9 @@ export function deposit() {
     ...(isEthereum(chain) ? [el('p', { class: 'doubt' }, t('deposit.lookalike'))] : []),
   ];
 
-  /** @param {{ address: string, tag: string }} answer @param {string} coin */
-  const accountOf = ({ address, tag }, coin) => [
-    secret(t('payee.holder'), t('deposit.beneficiary', { name: store.state.about.name })),
+  /** @param {{ address: string, tag: string, holder?: string }} answer @param {string} coin */
+  const accountOf = ({ address, tag, holder }, coin) => [
+    secret(t('payee.holder'), holder ?? t('deposit.beneficiary', { name: store.state.about.name })),
     secret(t('transfer.iban'), address.replace(/.{4}(?=.)/g, '$& ')),
     secret(t('deposit.reference'), tag),
     el('p', { class: 'doubt' }, t('deposit.referenceText', { asset: coin })),

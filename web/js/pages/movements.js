@@ -36,14 +36,17 @@ const OVER = ['credited', 'confirmed', 'cancelled', 'rejected', 'failed', 'gone'
 /** @typedef {import('../market/money.js').Movement} Movement */
 
 /** @param {Movement} one */
-const typeOf = (one) => t(one.isTransfer ? 'wallet.transfer' : one.isOut ? 'wallet.withdrawal' : 'wallet.deposit');
+function typeOf(one) {
+  if (one.corrects) return t('wallet.correction');
+  return t(one.isTransfer ? 'wallet.transfer' : one.isOut ? 'wallet.withdrawal' : 'wallet.deposit');
+}
 /** @param {Movement} one */
 const amountOf = (one) => `${text(one.amount)} ${one.asset}`;
 /** @param {Movement} one */
 const referenceOf = (one) =>
   one.state === 'pending'
     ? t('wallet.confirmations', { count: Math.min(one.confirmations, one.needed), needed: one.needed })
-    : one.txId || one.address || one.id;
+    : one.corrects || one.txId || one.address || one.id;
 
 export function movements() {
   const body = el('tbody', {});
@@ -104,7 +107,7 @@ export function movements() {
         say(reference, referenceOf(one));
         reference.title = [one.address, one.txId].filter(Boolean).join('\n');
         // Phones hide the column of the type.
-        say(state, one.isTransfer ? t('movement.transferred') : t(`movement.${one.state}`));
+        say(state, t(one.corrects ? 'wallet.correction' : `movement.${one.isTransfer ? 'transferred' : one.state}`));
         mood(state, { badge: !OVER.includes(one.state) });
         button.hidden = !canCancel(one);
       },
@@ -119,7 +122,7 @@ export function movements() {
         typeOf(one),
         `${one.isOut ? '-' : ''}${plain(one.amount)} ${one.asset}`,
         networkName(one.network),
-        one.txId || one.address || one.id,
+        one.corrects || one.txId || one.address || one.id,
         t(`movement.${one.state}`),
       ]),
     ]);

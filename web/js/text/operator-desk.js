@@ -13,6 +13,7 @@ const HOLD_REASONS = {
   cancelAfterRestore: 'A lock or an account recovery cancels it when its network is confirmed, unless it was paid',
   creditMax: 'Above the daily limit for automatic credit',
   bookedByHand: 'Already booked manually',
+  capacity: 'Above the asset’s capacity',
   mayReplaceHeld: 'May replace a held deposit',
   discarded: 'Discarded before, and reported again',
   accountClosed: 'The account is closed',
@@ -25,12 +26,23 @@ const HOLD_REASONS = {
   'return-rejected': 'The return was rejected',
 };
 
+/** @type {Record<string, string>} */
+const LOCK_SOURCES = {
+  customer: 'The customer',
+  link: 'The link in an email',
+  operator: 'The operator',
+  service: 'The service',
+  token: 'The admin token',
+  exchange: 'The exchange',
+  unknown: 'Earlier causes are in the audit log',
+};
+
 const customers = {
   title: 'Customers',
   columns: ['Customer', 'Email', 'Status', 'Level', 'Created', 'Found by'],
   none: 'No customers yet.',
   search: 'Find a customer',
-  searchHint: 'Email, name, account, order id, address or transaction',
+  searchHint: 'Email, name, account, order or trade id, address or transaction',
   go: 'Search',
   invite: 'Invite customer',
   noAddress: 'name must be an address such as ada@example.com',
@@ -50,14 +62,17 @@ const customers = {
     erased: 'Erased',
   }),
   orderOn: /** @param {string} symbol */ (symbol) => `Order on ${symbol}`,
+  tradeOn: /** @param {string} symbol */ (symbol) => `Trade on ${symbol}`,
   matches: /** @type {Record<string, string>} */ ({
     email: 'Email',
+    formerEmail: 'Former email',
     account: 'Account',
     name: 'Name',
     key: 'API key',
     tag: 'Deposit tag',
     withdrawal: 'Withdrawal id',
     deposit: 'Deposit id',
+    reference: 'Reference of a correction',
     address: 'Address',
     transaction: 'Transaction',
   }),
@@ -96,7 +111,9 @@ const customers = {
     unlock: {
       path: 'unlock',
       label: 'Unlock',
-      text: 'The customer can log in, trade and withdraw again.',
+      text:
+        'Whoever has the current email address and password can log in, trade and withdraw again. ' +
+        'After a takeover, use Recover account instead.',
       isBad: false,
     },
     resetFactor: {
@@ -144,8 +161,19 @@ const customer = {
   heldUntil: /** @param {string} time */ (time) => `Until ${time}`,
   address: /** @param {string} network */ (network) => `${network} deposit address`,
   tag: /** @param {string} tag */ (tag) => `, tag ${tag}`,
+  lockedBy: 'Locked by',
+  /** @param {{ source: string, name: string | null, note: string }} lock @param {string} time */
+  lock: ({ source, name, note }, time) =>
+    `${[LOCK_SOURCES[source] ?? source, name].filter(Boolean).join(' ')}, ${time}${note && `: ${note}`}`,
+  formerEmail: /** @param {string} time */ (time) => `Email until ${time}`,
+  recover: 'Recover account',
+  recoverText:
+    'First verify the owner’s identity. The account is unlocked under their address. Its password, second factors, ' +
+    'API keys and saved addresses are removed, and withdrawals are held for three days. Both addresses get a notice.',
+  ownerEmail: 'Owner’s email address',
+  ownerEmailHint: 'Show personal data lists the account’s former addresses.',
   reveal: 'Show personal data',
-  revealText: 'This shows the email address, name and devices. The audit log records that you viewed them.',
+  revealText: 'This shows the email addresses, name and devices. The audit log records that you viewed them.',
   hidden: 'Hidden',
   setLevel: 'Set level',
   levelText: 'The level determines the customer’s daily withdrawal limits.',
@@ -187,13 +215,15 @@ const customer = {
   },
   tabs: { balances: 'Balances', trading: 'Trading', funding: 'Funding', access: 'Access', audit: 'Audit log' },
   balanceList: { title: 'Balances', columns: ['Asset', 'Available>', 'Locked>', 'Total>'], none: 'No balances.' },
-  movementList: { title: 'Funds movements', columns: ['Time', 'Amount>', 'Cause*', 'Id'], none: 'No movements.' },
+  movementList: { title: 'Funds movements', columns: ['Time', 'Amount>', 'Cause*', 'Id', ' >'], none: 'No movements.' },
   statement: 'Download statement',
-  /** @param {{ cause: string, amount: string, otherAccount?: string }} movement */
-  cause: ({ cause, amount, otherAccount }) =>
-    cause === 'transfer'
-      ? `Transfer ${amount.startsWith('-') ? 'to' : 'from'} ${otherAccount}`
-      : ({ deposit: 'Deposit', withdrawal: 'Withdrawal' }[cause] ?? 'Booked by hand'),
+  /** @param {{ cause: string, amount: string, otherAccount?: string, txId?: string, corrects?: string }} movement */
+  cause({ cause, amount, otherAccount, txId, corrects }) {
+    const other = otherAccount ? ` ${amount.startsWith('-') ? 'to' : 'from'} ${otherAccount}` : '';
+    if (corrects) return `Correction of ${corrects}${other && `,${other}`}`;
+    if (cause === 'deposit') return `Deposit${txId && txId.length <= 40 ? ` ${txId}` : ''}`;
+    return { transfer: `Transfer${other}`, withdrawal: 'Withdrawal' }[cause] ?? 'Booked by hand';
+  },
   withdrawalList: {
     title: 'Withdrawals',
     columns: ['Requested', 'Amount>', 'Network', 'Address*', 'Transaction', 'Status'],
@@ -259,6 +289,11 @@ const deposits = {
   needsLevel: /** @param {number} level */ (level) => `Needs verification level ${level}`,
   noneHeld: 'No held deposits.',
   why: 'Held because',
+  /** @param {string} id @param {string} amount @param {string} account */
+  similar: (id, amount, account) =>
+    `Its id resembles ${id} (${amount} for ${account}). Release it if it is another transfer, and otherwise merge it.`,
+  differs: 'Its customer or amount differs, so it is probably another transfer.',
+  merged: /** @param {string} id */ (id) => `Merged with ${id}`,
   transaction: 'Transaction',
   confirmations: 'Confirmations',
   states: /** @type {Record<string, string>} */ ({
@@ -273,7 +308,7 @@ const deposits = {
     hold: { label: 'Hold', text: 'The deposit is not credited until an operator releases it.', isBad: true },
     release: { label: 'Release', text: 'The customer is credited as soon as the deposit is confirmed.', isBad: false },
     return: { label: 'Return', text: 'The funds are sent to the return address, not credited.', isBad: true },
-    merge: { label: 'Merge', text: 'The deposit is marked as credited. No funds move a second time.', isBad: false },
+    merge: { label: 'Merge', text: 'Nothing is credited, because the deposit is already booked.', isBad: false },
     discard: { label: 'Discard', text: 'The deposit is forgotten. Use this only if it never arrived.', isBad: true },
   },
   returnTo: 'Return address',
@@ -376,6 +411,10 @@ const markets = {
   addAssetText: 'An asset cannot be renamed or removed, and its number of decimals cannot change.',
   ticker: 'Ticker',
   scale: 'Decimals',
+  capacity: 'Capacity',
+  capacityEffect: /** @param {string} amount */ (amount) =>
+    `All balances together can reach ${amount}, and deposits beyond that are held. ` +
+    'Each decimal less allows ten times as much.',
   limit: 'Order limit',
   orderMax: 'Maximum per order',
   limitText: 'Larger orders are rejected on every market of this asset. 0 means no limit.',
@@ -398,6 +437,7 @@ const finance = {
     'asset at the day’s first wallet report; today’s is current.' +
     (unpriced.length ? ` Left out for lack of a price: ${unpriced.join(', ')}.` : ''),
   allWallets: 'All wallets',
+  countedOnce: /** @param {string} wallet */ (wallet) => `${wallet} (counted under another network)`,
   period: 'Period',
   periods: { 7: 'Last 7 days', 31: 'Last 31 days', 92: 'Last 92 days' },
   findings: {
@@ -451,6 +491,7 @@ const settings = {
     { name: 'addressPattern', label: 'Address pattern', isOptional: true, hint: 'A regular expression.' },
     { name: 'tagPattern', label: 'Tag pattern', isOptional: true, hint: 'A regular expression.' },
     { name: 'sharedAddress', label: 'Shared deposit address', kind: 'word', isOptional: true },
+    { name: 'holder', label: 'Holder of the bank account', isOptional: true },
     { name: 'exactStep', label: 'The step also applies to fees and operators', kind: 'flag' },
     { name: 'needsTag', label: 'Withdrawals need a tag', kind: 'flag' },
     { name: 'screening', label: 'Screen deposits and withdrawals', kind: 'flag' },
@@ -541,7 +582,7 @@ export const desk = {
   noLimit: 'No limit',
   exportCSV: 'Export CSV',
   holdReason: /** @param {string} reason a keyword, a screening result or an operator's note */ (reason) =>
-    HOLD_REASONS[reason] ??
+    (reason.startsWith('similarTo:') ? `Its id resembles that of deposit ${reason.slice(10)}` : HOLD_REASONS[reason]) ??
     (reason.replace(/^screening:(.*)/, (_, rest) => `Screening: ${rest.replaceAll('-', ' ')}`) || 'Held manually'),
   withdrawalStates: /** @type {Record<string, string>} */ ({
     requested: 'In review',

@@ -76,6 +76,11 @@ const STATUSES = {
 const FIELDS = {
   account: ['Account', (value) => (isNumber(value) ? `account ${value}` : value)],
   amount: ['Amount', amount],
+  to: ['To', (value) => (isNumber(value) ? `account ${value}` : value)],
+  originalAmount: ['Amount of the original', asset],
+  holder: ['Account holder'],
+  newLogin: ['Owner’s address'],
+  firstAddress: ['The owner’s address was the account’s first'],
   due: ['Owed', asset],
   held: ['Held', asset],
   fee: ['Withdrawal fee', asset],
@@ -180,6 +185,6 @@ export function unescaped(name, value) {
   const decoded = value.replace(/(%20|%[89a-f][\da-f])+/g, (run) =>
     new TextDecoder().decode(Uint8Array.from(run.slice(1).split('%'), (byte) => parseInt(byte, 16))),
   );
-  const isText = /^(old\.)?(note|reason|text|label)$/.test(name);
-  return isText || (name === 'login' && /^[\p{L}\p{N}!-~]+$/u.test(decoded)) ? decoded : value;
+  const isText = /^(old\.)?(note|reason|text|label|holder|lockedBy|similarTo|leftToCorrect)$/.test(name);
+  return isText || (/^(login|newLogin)$/.test(name) && /^[\p{L}\p{N}!-~]+$/u.test(decoded)) ? decoded : value;
 }

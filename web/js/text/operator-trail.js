@@ -21,6 +21,10 @@ export const SENTENCES = {
   'backup.verify': 'Test|Tested a restore of the backup',
   'cluster.restore': 'Restore|Resumed after a restore or forced recovery that kept the log up to entry {lastIndex}',
   'connector.bind': 'Set|Set the networks of the connector {person}',
+  'correction.book': 'Correct|Corrected {corrects} by {amount}[ from {account}][ to {to}]',
+  'correction.book/recall=true': 'Debit|Debited {amount} from {account}, because {corrects} was recalled',
+  'correction.credit': 'Credit|Credited {amount} to {account} as a correction of {corrects}',
+  'correction.debit': 'Debit|Debited {amount} from {account} as a correction of {corrects}',
   'deposit.bank': 'Book|Booked a bank transfer of {amount} for {account}',
   'deposit.book': 'Credit|Credited {amount} to {account} manually',
   'deposit.clear': 'Clear|Cleared the reversal of a deposit[ of {amount}][ to {account}]',
@@ -29,7 +33,7 @@ export const SENTENCES = {
   'deposit.dismiss': 'Dismiss|Dismissed a deposit without a valid tag',
   'deposit.gone': 'Drop|Dropped a deposit of {amount} that the network did not confirm',
   'deposit.hold': 'Hold|Held a deposit[ of {amount}][ to {account}]',
-  'deposit.merge': 'Merge|Merged a held deposit[ of {amount}] with a manual one',
+  'deposit.merge': 'Merge|Merged a held deposit[ of {amount}] with an earlier booking',
   'deposit.reconfirmed': 'Report|Reported a reversed deposit[ of {amount}] as confirmed again',
   'deposit.release': 'Release|Released a held deposit[ of {amount}][ to {account}]',
   'deposit.return': 'Return|Returned a held deposit[ of {amount}][ to {address}]',
@@ -80,6 +84,7 @@ export const SENTENCES = {
   'person.passkey/on=false': 'Remove|Removed a passkey',
   'person.password': 'Set|Set the password',
   'person.profile': 'Change|Changed the profile',
+  'person.recover': 'Return|Returned the account[ of {person}] to its owner[ at {newLogin}]',
   'person.roles': 'Set|Set the roles[ of {person}] to {roles}',
   'person.state/state=active': 'Activate|Activated the login[ of {person}]',
   'person.state/state=locked': 'Lock|Locked the login[ of {person}]',
@@ -91,6 +96,7 @@ export const SENTENCES = {
   'proposal.agree': 'Approve|Approved proposal {proposal}',
   'proposal.drop': 'Drop|Dropped proposal {proposal}, because its proposer lost access',
   'proposal.refuse': 'Reject|Rejected proposal {proposal}',
+  'report.journal': 'Export|Exported the journal',
   'screening.pass': 'Clear|Cleared a transfer[ of {amount}] after screening',
   'restore.confirm': 'Confirm|Confirmed the restore’s step {step}[ for {network}]',
   'restore.open': 'Open|Opened the restored exchange to customers',
@@ -195,9 +201,9 @@ export function describe(action, details, { isDone = true, markets = [] } = {}) 
   sentence += `${named.map((one) => ` (was ${one.before})`).join('')}.`;
   for (const { label, value, before } of others) sentence += ` ${label}: ${value} (was ${before}).`;
   if (own.note) sentence += ` Note: “${own.note}”`;
-  // Beside the values that change, the unchanged ones would only distract. A new shared address can be the only
-  // replaced value of a new network.
-  const isBrief = others.some((one) => one.name !== 'sharedAddress');
+  // Beside the values that change, the unchanged ones would only distract. A shared address and its holder can be the
+  // only replaced values of a new network.
+  const isBrief = others.some((one) => !['sharedAddress', 'holder'].includes(one.name));
   const rest = isBrief ? [] : lines.filter((one) => !used.has(one.name) && !others.includes(one));
   // The sentence says what `on` means.
   return { sentence, lines: lines.filter((one) => one.name !== 'on' || variant !== 'on'), rest };

@@ -431,7 +431,10 @@ export const words = {
     history: 'Order history',
     columns: ['Order', 'Market', 'Side', 'Type', 'Trigger>', 'Price>', 'Amount>', 'Filled>', 'Average fill>'],
     trades: 'Trades',
-    tradeColumns: ['Time', 'Order', 'Market', 'Side', 'Role', 'Price>', 'Amount>', 'Total>', 'Fee>'],
+    tradeColumns: [
+      ...['Time', 'Trade', 'Order', 'Market', 'Side', 'Role', 'Price>', 'Amount>', 'Total>', 'Fee>'],
+      ...['Other party', ' >'],
+    ],
     noTrades: 'No trades on this market.',
     time: 'Time',
     status: 'Status',

@@ -281,6 +281,13 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the limit of {{ $labels.limit }} is in use."
 
+      - alert: CastleAssetNearCapacity
+        expr: max by (job, asset) (castle_asset_capacity_used_ratio) >= 0.8
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the capacity of {{ $labels.asset }} is in use."
+
       - alert: CastleClockOff
         expr: abs(castle_clock_offset_seconds) > 0.5
         for: 2m
