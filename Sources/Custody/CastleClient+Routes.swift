@@ -112,17 +112,24 @@ extension CastleClient {
     return terms
   }
 
-  /// Throws unless Castle can represent every amount of the chain.
-  func checkScale() throws {
+  /// Learns the assets' scales. Throws unless the chain's own coin, which pays the fees, has all decimals.
+  func readScales() throws {
     let all = try get("assets").list(at: "assets")
-    for name in settings.assetNames
-    where try all.first(where: { $0["name"] == asset(name) })?.int(at: "scale")
-      != Int64(Amount.scale)
-    {
-      throw CustodyError(
-        "the asset \(name) must have \(Amount.scale) decimals in Castle", .paused(.castle)
-      )
+    for name in settings.assetNames {
+      let scale = try all.first { $0["name"] == asset(name) }?.int(
+        at: "scale", in: 0..<Int64(Amount.scale) + 1)
+      guard let scale, name != settings.asset || scale == Amount.scale else {
+        throw CustodyError(
+          "the asset \(name) must have \(Amount.scale) decimals in Castle", .paused(.castle))
+      }
+      smallestAmounts[name] = (0..<scale).reduce(Amount.one) { units, _ in units / 10 }
     }
+  }
+
+  /// Rounds an amount down to one that Castle can store.
+  func rounded(_ amount: Units, of name: String) -> Units {
+    let smallest = smallestAmounts[name] ?? 1
+    return min(amount / smallest, Units(Int64.max)) * smallest
   }
 
   // MARK: Withdrawals
@@ -173,7 +180,7 @@ extension CastleClient {
     try post("withdrawals/fail", ["id": .string(id), "note": .string(String(note.prefix(128)))])
   }
 
-  func bookFee(_ fee: Int64, of transaction: String) throws {
+  func bookFee(_ fee: Units, of transaction: String) throws {
     try post(
       "custody/fees",
       [
@@ -188,7 +195,7 @@ extension CastleClient {
       .contains { $0["txId"]?.text == transaction }
   }
 
-  func allFees() throws -> [(transaction: String, amount: Int64)] {
+  func allFees() throws -> [(transaction: String, amount: Units)] {
     try pages("custody/fees", "fees") { try ($0.string(at: "txId"), $0.amount(at: "amount")) }
   }
 
@@ -227,7 +234,7 @@ extension CastleClient {
   }
 
   /// Returns the pending deposits that an operator could return.
-  func returnableDeposits() throws -> [(id: String, asset: String, amount: Int64)] {
+  func returnableDeposits() throws -> [(id: String, asset: String, amount: Units)] {
     try pages("custody/deposits", "deposits", where: [("state", "pending")]) {
       $0["review"]?.text == "returning"
         ? nil : try ($0.string(at: "id"), $0.string(at: "asset"), $0.amount(at: "amount"))
@@ -328,13 +335,15 @@ extension CastleClient {
   // MARK: Holdings
 
   func report(_ holding: Holding, of name: String? = nil, height: Int64) throws {
+    let fields: [(String, JSONValue?)] = [
+      ("network", network), ("asset", asset(name)), ("wallet", .string(holding.wallet.rawValue)),
+      ("amount", .amount(rounded(holding.amount, of: name ?? settings.asset))),
+      ("inFlight", .amount(holding.inFlight)), ("height", .int(height)),
+      ("address", storesAddresses ? holding.address.map { .string($0) } : nil),
+    ]
     try post(
       "custody/holdings",
-      [
-        "network": network, "asset": asset(name), "wallet": .string(holding.wallet.rawValue),
-        "amount": .amount(holding.amount), "inFlight": .amount(holding.inFlight),
-        "height": .int(height),
-      ])
+      .object(fields.compactMap { name, value in value.map { .init(name: name, value: $0) } }))
   }
 
   /// Returns Castle's comparison of each asset's holdings with its liabilities.

@@ -15,6 +15,8 @@ final class CastleClient {
   private static let findingsBehaviour: Int64 = 12
   /// The behaviour version from which Castle has leases, and holds funds after a restore.
   private static let leasesBehaviour: Int64 = 21
+  /// The behaviour version from which a wallet's report can name its address.
+  private static let addressesBehaviour: Int64 = 22
 
   let settings: CommonSettings
   /// Sends one request. Tests substitute their own.
@@ -28,7 +30,10 @@ final class CastleClient {
   /// Whether the node that was identified last stores findings.
   private(set) var storesFindings = false
   private(set) var hasLeases = false
+  private(set) var storesAddresses = false
   var lease = Lease()
+  /// The smallest amount of each asset that Castle can store.
+  var smallestAmounts: [String: Units] = [:]
 
   init(_ settings: CommonSettings, token: String) {
     (self.settings, self.token, urls) = (settings, token, settings.adminURLs)
@@ -65,8 +70,13 @@ final class CastleClient {
 
   @discardableResult
   func post(_ path: String, _ body: KeyValuePairs<String, JSONValue>) throws -> JSONValue {
+    try post(path, .fields(body))
+  }
+
+  @discardableResult
+  func post(_ path: String, _ body: JSONValue) throws -> JSONValue {
     try renewLease()
-    return try send(path + leaseQuery, body: .fields(body))
+    return try send(path + leaseQuery, body: body)
   }
 
   func send(_ path: String, body: JSONValue?) throws -> JSONValue {
@@ -111,6 +121,7 @@ final class CastleClient {
     }
     storesFindings = try status.int(at: "level") >= Self.findingsBehaviour
     hasLeases = try status.int(at: "level") >= Self.leasesBehaviour
+    storesAddresses = try status.int(at: "level") >= Self.addressesBehaviour
     return id
   }
 

@@ -1,6 +1,5 @@
 // Chain: the wallets, transactions and coins that connectors and their journal describe.
 //
-// Invariants: amounts are integers in units of 10^-8.
 // Not here: reading them from a node (BitcoinChain), Ethereum's own values (EthereumValues).
 
 /// One of the exchange's wallets. The raw value is its name in Castle's holdings.
@@ -19,7 +18,7 @@ struct ChainTip: Equatable {
 /// An amount paid to an address.
 struct Transfer: Hashable {
   var address: String
-  var amount: Int64
+  var amount: Units
 
   /// An empty output for consolidations. The wallet does not list a transaction whose outputs are all change, so this
   /// output keeps a consolidation visible, even after a restore.
@@ -35,7 +34,7 @@ struct SignedTransaction: Equatable {
   var inputs: [String]
   /// The index of each payment's output, by the payment's id.
   var outputs: [String: Int64]
-  var fee: Int64
+  var fee: Units
   /// The fee per unit of size, rounded up.
   var feeRate: Int64
   /// The address that receives the rest of the inputs, or empty if it is unknown.
@@ -51,16 +50,16 @@ struct Draft {
   /// The address that receives the rest of the inputs, unless an order does.
   var change: String
   var feeRate: Int64
-  var feeMax: Int64
+  var feeMax: Units
   /// The fees of the transactions that it must displace, or 0.
-  var displacedFee: Int64 = 0
+  var displacedFee: Units = 0
 }
 
 /// A transaction from the hot wallet's records.
 struct RecordedTransaction {
   /// The transaction, without any payments.
   var transaction: SignedTransaction
-  var outputs: [(script: String, amount: Int64)]
+  var outputs: [(script: String, amount: Units)]
 }
 
 /// An output that pays a wallet.
@@ -79,11 +78,11 @@ struct Receipt: Hashable {
 struct Spend: Equatable {
   var transaction: String
   var confirmations: Int64
-  var fee: Int64
+  var fee: Units
   /// The outputs by index, without change.
   var transfers: [Int64: Transfer]
 
-  var total: Int64 { Amount.sum(transfers.values.map(\.amount)) }
+  var total: Units { Amount.sum(transfers.values.map(\.amount)) }
 }
 
 /// The transactions of a wallet since a cursor.
@@ -108,11 +107,11 @@ struct Activity {
 struct Coin: Equatable {
   /// The transaction id and the output index, as `txid:vout`.
   var name: String
-  var amount: Int64
+  var amount: Units
   var confirmations: Int64 = 0
 
   /// The smallest coin that the connector creates. It is above the dust limits of Bitcoin Core and Litecoin Core.
-  static let amountMin: Int64 = 6_000
+  static let amountMin: Units = 6_000
 }
 
 extension String {
@@ -125,5 +124,5 @@ struct Refill {
   /// The transaction, in the format that the chain's offline signers accept.
   var text: String
   var transfers: [Transfer]
-  var fee: Int64
+  var fee: Units
 }

@@ -30,7 +30,7 @@ extension ChainConnector {
 
   /// Adds a finding to the journal.
   func keep(
-    _ kind: Finding.Kind, _ subject: String, part: String = "", unowed: Int64 = 0, _ text: String
+    _ kind: Finding.Kind, _ subject: String, part: String = "", unowed: Units = 0, _ text: String
   ) throws {
     let finding = Finding(kind: kind, subject: subject, part: part, text: text, unowed: unowed)
     if journal.state.findings[finding.id] != finding, !isAccepted(finding) {

@@ -119,7 +119,7 @@ extension ChainConnector {
   }
 
   /// Notes each asset of which the wallets hold less than Castle owes.
-  func findShortfalls(inFlight: Int64 = 0, remedy: String) throws {
+  func findShortfalls(inFlight: Units = 0, remedy: String) throws {
     for reserve in try castle.reserves() {
       let asset = try reserve.string(at: "asset")
       let covered =

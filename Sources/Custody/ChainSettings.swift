@@ -75,7 +75,7 @@ struct CommonSettings {
   var common: CommonSettings { get }
   var coldAddress: String? { get }
   /// The setting `hot-min`, with the keys of `Gauges.balances`.
-  var hotMinimums: [String: Int64] { get }
+  var hotMinimums: [String: Units] { get }
 
   /// Returns a connector that holds the journal's lock.
   /// - Parameter withArchive: whether it needs the journal's old payments too.

@@ -53,7 +53,7 @@ struct Finding: Hashable {
   var part = ""
   var text: String
   /// The coins in the wallets that belong to a customer, but that Castle does not count until this is settled.
-  var unowed: Int64 = 0
+  var unowed: Units = 0
 
   /// The name under which an operator dismisses it.
   var id: String { Self.id(kind, subject, part) }

@@ -5,23 +5,6 @@
 
 import Support
 
-/// Amounts in units of 10^-8.
-enum Amount {
-  static let scale = 8
-
-  static func text(_ units: Int64) -> String { Decimal.text(units, scale: scale) }
-
-  /// Parses an amount that is not negative.
-  static func parse(_ text: some StringProtocol) -> Int64? {
-    try? Decimal.parse(text.utf8, scale: scale)
-  }
-
-  /// Adds amounts from the chain node or Castle, whose number and size have no bound. The result saturates.
-  static func sum(_ amounts: [Int64]) -> Int64 {
-    Int64(clamping: amounts.reduce(Int128(0)) { $0 + Int128($1) })
-  }
-}
-
 extension JSONValue {
   /// The limit of a height, a nonce or another count.
   static let countLimit: Int64 = 1 << 62
@@ -31,7 +14,7 @@ extension JSONValue {
   }
 
   static func int(_ value: Int64) -> JSONValue { .number(String(value)) }
-  static func amount(_ units: Int64) -> JSONValue { .string(Amount.text(units)) }
+  static func amount(_ units: Units) -> JSONValue { .string(Amount.text(units)) }
   static func strings(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
 
   /// The value as compact JSON, which contains no line break.
@@ -60,8 +43,8 @@ extension JSONValue {
 
   func string(at name: String) throws -> String { try require(self[name]?.text, name) }
   func list(at name: String) throws -> [JSONValue] { try require(self[name]?.elements, name) }
-  func amount(at name: String) throws -> Int64 { try require(self[name]?.units, name) }
-  func signedAmount(at name: String) throws -> Int64 { try require(self[name]?.signedUnits, name) }
+  func amount(at name: String) throws -> Units { try require(self[name]?.units, name) }
+  func signedAmount(at name: String) throws -> Units { try require(self[name]?.signedUnits, name) }
   func isTrue(_ name: String) -> Bool { self[name] == .bool(true) }
 
   func int(at name: String, in range: Range<Int64> = -countLimit..<countLimit) throws -> Int64 {
@@ -82,9 +65,9 @@ extension JSONValue {
   }
 
   /// The amount in a number or a string, unless it is negative.
-  var units: Int64? { signedUnits.flatMap { $0 < 0 ? nil : $0 } }
+  var units: Units? { signedUnits.flatMap { $0 < 0 ? nil : $0 } }
 
-  var signedUnits: Int64? {
+  var signedUnits: Units? {
     switch self {
     case .number(let text), .string(let text):
       text.hasPrefix("-") ? Amount.parse(text.dropFirst()).map { -$0 } : Amount.parse(text)

@@ -10,14 +10,14 @@ import Synchronization
 struct Gauges {
   var height: Int64?
   /// The balances by asset and wallet. A Bitcoin-family connector has no asset label, so its key is empty.
-  var balances: [String: [String: Int64]] = [:]
+  var balances: [String: [String: Units]] = [:]
   var unusedAddresses: Int64?
   var feeEstimate: Int64?
   var unfundedWithdrawals: Int64?
   var openPayments: Int64?
   var overdueBlocks: Int64?
 
-  func hotBalance(_ asset: String = "") -> Int64? { balances[asset]?[Wallet.hot.rawValue] }
+  func hotBalance(_ asset: String = "") -> Units? { balances[asset]?[Wallet.hot.rawValue] }
 }
 
 /// The state that the connector's thread publishes and the server's thread reads.
@@ -34,7 +34,7 @@ final class Monitor: Sendable {
 
   private let state = Mutex(State())
   private let network: String
-  private let hotMinimums: [String: Int64]
+  private let hotMinimums: [String: Units]
   /// The file that `exctl backup journal` replaces after each success.
   private let backupMarker: String
 

@@ -18,14 +18,14 @@ struct PaymentStop {
     }
   }
 
-  /// The cold address in the configuration that `excustody evacuate` has read.
-  var destination: String? { get throws { try line(0) } }
   /// The result of a finished evacuation, or `nil` while it lasts.
   var outcome: String? { get throws { try line(1) } }
 
-  /// Throws unless the evacuation was requested to this address. A running connector may have read an older file.
-  func checkDestination(is address: String?) throws {
-    guard let destination = try destination, destination != address else { return }
+  /// Returns whether the stop names a cold address. Throws if it is another, because a running connector may have read
+  /// an older configuration.
+  func isEvacuating(to address: String?) throws -> Bool {
+    guard let destination = try line(0) else { return false }
+    if destination == address { return true }
     let problem =
       "the running connector's cold-address is not \(destination); stop it, and run 'excustody evacuate' again"
     try finish(with: problem)

@@ -98,7 +98,7 @@ struct SettingLines {
     return value
   }
 
-  mutating func amount(_ key: String) -> Int64? {
+  mutating func amount(_ key: String) -> Units? {
     value(key, "an amount such as 0.5, with at most 8 decimals") { Amount.parse($0) }
   }
 

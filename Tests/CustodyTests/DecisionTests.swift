@@ -87,7 +87,7 @@ import Wire
         Coin(name: "c:\($0)", amount: .random(in: 1...100_000, using: &random))
       }
       let (outputs, feeMax) = (
-        Int.random(in: 1...100, using: &random), Int64.random(in: 1...500_000, using: &random)
+        Int.random(in: 1...100, using: &random), Units.random(in: 1...500_000, using: &random)
       )
       let selection = CoinSelection(coins, feeRate: 10, feeMax: feeMax)
       let capacity = selection.capacity(outputs: outputs)
@@ -95,7 +95,7 @@ import Wire
       guard capacity > 0 else { continue }
       for amount in [capacity, .random(in: 1...capacity, using: &random)] {
         let chosen = selection.select(amount, outputs: outputs) ?? []
-        let fee = 10 * Int64(57 + 43 * outputs + 150 * chosen.count)
+        let fee = 10 * Units(57 + 43 * outputs + 150 * chosen.count)
         #expect(
           chosen.reduce(0) { $0 + $1.amount } >= amount + fee && fee <= feeMax, "seed \(seed)")
         #expect(Set(chosen.map(\.name)).count == chosen.count, "seed \(seed)")

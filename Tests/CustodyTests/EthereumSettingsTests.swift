@@ -62,7 +62,8 @@ import Wire
     for decimals in 0...18 {
       let token = EthereumAsset(name: "T", decimals: decimals)
       #expect(
-        token.units(token.wei(7 * token.step)) == 7 * token.step && token.units(4 * .limit) == .max)
+        token.units(token.wei(7 * token.step)) == 7 * token.step
+          && token.units(4 * .limit) == Amount.limit)
     }
   }
 

@@ -8,8 +8,8 @@ import Testing
 @testable import excustody
 
 @Suite struct ExtremeValueTests {
-  private static let most = Amount.text(.max)
-  private let large = Transfer(address: "a", amount: .max)
+  private static let most = Amount.text(Amount.limit)
+  private let large = Transfer(address: "a", amount: Amount.limit)
 
   private func json(_ text: String) throws -> JSONValue { try JSONValue.parse(Array(text.utf8)) }
 
@@ -25,25 +25,25 @@ import Testing
   }
 
   @Test func `coins and payments can add up to more than any amount`() throws {
-    let coins = ["a:0", "b:0"].map { Coin(name: $0, amount: .max, confirmations: 1) }
+    let coins = ["a:0", "b:0"].map { Coin(name: $0, amount: Amount.limit, confirmations: 1) }
     let selection = CoinSelection(coins, feeRate: 2, feeMax: 1_000_000)
-    #expect(selection.capacity(outputs: 1) == .max - 200)
-    #expect(selection.select(.max, outputs: 1)?.count == 2)
+    #expect(selection.capacity(outputs: 1) == Amount.limit - 200)
+    #expect(selection.select(Amount.limit, outputs: 1)?.count == 2)
     #expect(selection.select(1, outputs: 1, keeping: coins) == [])
     let order = PaymentOrder(id: "w", transfer: large, fee: 1)
-    #expect([order, order].total == .max && order.unpaidRemedy.contains(Self.most))
+    #expect([order, order].total == Amount.limit && order.unpaidRemedy.contains(Self.most))
     #expect(try settings().fees.bumpedRate(from: .max, estimate: 1, after: 9) == nil)
   }
 
   @Test func `holdings saturate`() throws {
     let connector = try connector([.opened(order), .signed(transaction("aa", "c:0"))])
     let spend = Spend(
-      transaction: "aa", confirmations: 0, fee: .max, transfers: [0: large, 1: large])
+      transaction: "aa", confirmations: 0, fee: Amount.limit, transfers: [0: large, 1: large])
     var snapshot = Snapshot(
       tip: connector.tip, hot: Activity(spends: [spend]), cold: Activity(),
       balances: [.hot: 1, .cold: 1], refills: [spend])
-    #expect(connector.holdings(snapshot).map(\.amount) == [.max, .max])
-    for id in ["a", "b"] { try connector.keep(.noOwner, id, unowed: .max, "") }
+    #expect(connector.holdings(snapshot).map(\.amount) == [Amount.limit, Amount.limit])
+    for id in ["a", "b"] { try connector.keep(.noOwner, id, unowed: Amount.limit, "") }
     (snapshot.hot, snapshot.refills) = (Activity(), [])
     #expect(connector.holdings(snapshot).map(\.amount) == [0, 0])
   }
@@ -54,6 +54,18 @@ import Testing
         + #""uncredited":"\#(Self.most)"}]"#)
     try connector.findShortfalls(remedy: "")
     #expect(connector.findings.map(\.part) == ["2.00000000"])
+  }
+
+  @Test(arguments: [0, 6, 18])
+  func `the largest amount of any scale converts to a token's units and back`(decimals: Int) throws
+  {
+    let token = EthereumAsset(name: "T", contract: .zero, decimals: decimals)
+    let most = try #require(Amount.parse(String(1 << 61)))
+    #expect(token.wei(most) < .limit && token.units(token.wei(most)) == most)
+    #expect(Amount.text(most) == "\(1 << 61).00000000")
+    let sum = Array(repeating: Wei(bigEndianBytes: Array(repeating: 0xFF, count: 32)), count: 100)
+      .sum
+    #expect(sum == .sumMax && token.units(sum, roundingUp: true) == Amount.limit)
   }
 
   @Test func `a wallet entry with an impossible depth is unreadable`() throws {
@@ -86,7 +98,7 @@ import Testing
   }
 
   @Test func `a journal record that the connector cannot use is an error`() throws {
-    func payment(amount: Int64 = 1, gas: Int64 = 1, price: Wei = 1) -> JournalRecord {
+    func payment(amount: Units = 1, gas: Int64 = 1, price: Wei = 1) -> JournalRecord {
       let order = PaymentOrder(id: "w", transfer: Transfer(address: "a", amount: amount))
       let offer = GasOffer(gas: gas, price: price, tip: 0, height: 0)
       let payment = NoncePayment(order: order, asset: "ETH", nonce: 0, since: 0, offer: offer)

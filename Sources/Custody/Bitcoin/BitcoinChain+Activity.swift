@@ -8,7 +8,7 @@ extension BitcoinChain {
   /// Returns the sum of the spendable coins that no transaction in the mempool spends. For the hot wallet, it
   /// includes the change of such transactions.
   /// - Parameter evicted: the wallet's `Activity.evicted`.
-  func balance(_ wallet: Wallet, evicted: [Spend]) throws -> Int64 {
+  func balance(_ wallet: Wallet, evicted: [Spend]) throws -> Units {
     // Whether a watch-only wallet counts its unconfirmed change depends on the node's version.
     let depth = JSONValue.int(wallet == .hot ? 0 : 1)
     let result = try rpc.call("getbalance", .string("*"), depth, wallet: name(of: wallet))
@@ -18,7 +18,7 @@ extension BitcoinChain {
   }
 
   /// Returns the sum of the payments to the hot wallet that it cannot spend yet.
-  func incoming() throws -> Int64 {
+  func incoming() throws -> Units {
     let own = try rpc.call("getbalances", wallet: hot)["mine"] ?? .null
     return try Amount.sum(["untrusted_pending", "immature"].map(own.amount))
   }
@@ -27,7 +27,11 @@ extension BitcoinChain {
   func inputs(of evicted: [Spend], _ wallet: Wallet) throws -> [Coin] {
     var names: Set<String> = []
     for spend in evicted {
-      guard let bytes = try walletRecord(spend.transaction, wallet)?["hex"]?.text else { continue }
+      // Since Bitcoin Core 28, the wallet itself lists the inputs of a transaction that conflicts with the mempool.
+      guard let record = try walletRecord(spend.transaction, wallet),
+        let bytes = record["hex"]?.text,
+        record["mempoolconflicts"]?.elements?.isEmpty ?? true
+      else { continue }
       names.formUnion(try decode(bytes).record.transaction.inputs)
     }
     return try names.compactMap { name in

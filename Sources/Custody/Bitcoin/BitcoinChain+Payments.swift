@@ -24,7 +24,7 @@ extension BitcoinChain {
   }
 
   /// Returns the fees of a transaction and its descendants in the mempool, or `nil` if it is not there.
-  func mempoolFees(of transaction: String) throws -> Int64? {
+  func mempoolFees(of transaction: String) throws -> Units? {
     try unless(BitcoinRPC.Code.notFound) { try rpc.call("getmempoolentry", .string(transaction)) }
       .map { $0["fees"]?["descendant"]?.units ?? 0 }
   }
@@ -37,7 +37,7 @@ extension BitcoinChain {
     }
     var (record, size) = try decode(entry.string(at: "hex"))
     record.transaction.fee = max(0, -change)
-    record.transaction.feeRate = Amount.sum([record.transaction.fee, size - 1]) / size
+    record.transaction.feeRate = Int64(clamping: record.transaction.fee + Units(size - 1)) / size
     return record
   }
 

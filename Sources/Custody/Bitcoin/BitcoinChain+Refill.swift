@@ -8,7 +8,7 @@ import Wire
 
 extension BitcoinChain {
   /// Returns an unsigned transaction that pays `amounts` from the cold to the hot wallet.
-  func prepareRefill(_ amounts: [Int64], feeRate: Int64, change: String) throws -> Refill {
+  func prepareRefill(_ amounts: [Units], feeRate: Int64, change: String) throws -> Refill {
     let transfers = try amounts.map { Transfer(address: try newChangeAddress(), amount: $0) }
     var parameters: [JSONValue.Field] = [
       .init(name: "inputs", value: .array([])),

@@ -9,7 +9,7 @@ import Support
 import Wire
 
 extension BitcoinChain {
-  private typealias Output = (script: String, amount: Int64)
+  private typealias Output = (script: String, amount: Units)
 
   /// The start and the length in bytes of P2PKH, P2SH, P2WPKH, P2WSH and P2TR. Anyone can spend an output of a later
   /// witness version, and Litecoin reserves versions 8 and 9 for MWEB.
@@ -43,7 +43,7 @@ extension BitcoinChain {
     guard fee <= draft.feeMax else { throw Self.capError(draft) }
     var transaction = try sign(draft.inputs, outputs).record.transaction
     (transaction.fee, transaction.feeRate, transaction.change) = (
-      fee, (fee + size - 1) / size, change
+      fee, (Int64(fee) + size - 1) / size, change
     )
     for order in draft.orders {
       let index = fixed.firstIndex(of: order).map { hasChange && $0 >= place ? $0 + 1 : $0 }
@@ -53,11 +53,11 @@ extension BitcoinChain {
     return transaction
   }
 
-  private static func fee(_ draft: Draft, size: Int64) throws -> Int64 {
+  private static func fee(_ draft: Draft, size: Int64) throws -> Units {
     // A replacement pays for the transactions that it displaces, and for its own size at 1 sat/vB.
-    let least = Amount.sum([draft.displacedFee, size])
+    let least = Amount.sum([draft.displacedFee, Units(size)])
     guard least <= draft.feeMax else { throw capError(draft) }
-    return min(max(draft.feeRate * size, least), draft.feeMax)
+    return min(max(Units(draft.feeRate * size), least), draft.feeMax)
   }
 
   private static func capError(_ draft: Draft) -> CustodyError {
@@ -109,11 +109,11 @@ extension BitcoinChain {
 
   /// Returns a transaction of version 2 in hexadecimal. Its inputs allow a replacement (BIP 125).
   private static func unsigned(_ inputs: [Coin], _ outputs: [Output]) -> String {
-    func little(_ value: Int64, bytes: Int) -> String {
+    func little(_ value: some BinaryInteger, bytes: Int) -> String {
       Hex.encode((0..<bytes).map { UInt8(truncatingIfNeeded: value >> (8 * $0)) })
     }
     func count(_ value: Int) -> String {
-      value < 0xFD ? little(Int64(value), bytes: 1) : "fd" + little(Int64(value), bytes: 2)
+      value < 0xFD ? little(value, bytes: 1) : "fd" + little(value, bytes: 2)
     }
     var text = "02000000" + count(inputs.count)
     for (id, index) in inputs.map({ outpoint($0.name) }) {

@@ -72,7 +72,17 @@ final class BitcoinChain {
 
   /// Returns the number of deposit addresses that the hot wallet has prepared, but not returned yet.
   func keyPoolSize() throws -> Int64 {
-    try rpc.call("getwalletinfo", wallet: hot).smallCount(at: "keypoolsize")
+    let info = try rpc.call("getwalletinfo", wallet: hot)
+    let size = try info.smallCount(at: "keypoolsize")
+    guard info.isTrue("descriptors") else { return size }
+    // A descriptor wallet adds up the pools of all its address types. It had three before `listdescriptors`.
+    let listed = try unless(BitcoinRPC.Code.methodUnknown) {
+      try rpc.call("listdescriptors", wallet: hot)
+    }
+    let types = try listed?.list(at: "descriptors").count {
+      $0.isTrue("active") && !$0.isTrue("internal")
+    }
+    return size / Int64(max(1, types ?? 3))
   }
 
   /// Returns whether an address of the hot wallet is for change, so that no customer can have it.
@@ -154,7 +164,7 @@ final class BitcoinChain {
     // A node without fee history returns no `feerate`.
     let estimate = try rpc.call("estimatesmartfee", .int(blocks))["feerate"]?.units ?? 0
     let floor = try rpc.call("getmempoolinfo").amount(at: "mempoolminfee")
-    return Amount.sum([max(estimate, floor), 999]) / 1_000
+    return Int64(clamping: max(estimate, floor) + 999) / 1_000
   }
 
   func text(_ result: JSONValue) throws -> String {

@@ -12,9 +12,11 @@ struct Holding: Equatable {
   static let repeatSeconds = 60.0
 
   var wallet: Wallet
-  var amount: Int64
+  var amount: Units
   /// The withdrawals that have left the wallet but are not confirmed in Castle.
-  var inFlight: Int64 = 0
+  var inFlight: Units = 0
+  /// The chain and the address, under which Castle counts a wallet once if several networks report it.
+  var address: String?
 }
 
 extension BitcoinConnector {
@@ -70,10 +72,10 @@ extension BitcoinConnector {
   }
 
   func holdings(_ snapshot: Snapshot) -> [Holding] {
-    func pendingFee(_ spend: Spend) -> Int64 {
+    func pendingFee(_ spend: Spend) -> Units {
       spend.confirmations < needed && !bookedFees.contains(spend.transaction) ? spend.fee : 0
     }
-    var (held, inFlight) = ([snapshot.balances[.hot] ?? 0, -unowed(in: snapshot.hot)], [Int64]())
+    var (held, inFlight) = ([snapshot.balances[.hot] ?? 0, -unowed(in: snapshot.hot)], [Units]())
     for spend in snapshot.hot.spends {
       let orders = journal.state.payments(of: spend.transaction).map(\.order)
       if !orders.isEmpty { held.append(pendingFee(spend)) }
@@ -92,12 +94,13 @@ extension BitcoinConnector {
     for refill in snapshot.refills {
       cold = Amount.sum([cold, pendingFee(refill), refill.confirmations == 0 ? refill.total : 0])
     }
-    return [hot, Holding(wallet: .cold, amount: max(0, cold - swept))]
+    let address = settings.cold.map { "\(settings.chain):\($0.address)" }
+    return [hot, Holding(wallet: .cold, amount: max(0, cold - swept), address: address)]
   }
 
   /// Returns the sum of the deposits that the wallets' balances include, but that Castle does not count: those that
   /// lack confirmations or an owner, and those whose report it rejects.
-  private func unowed(in hot: Activity) -> Int64 {
+  private func unowed(in hot: Activity) -> Units {
     // The balance includes the unmined outputs of the wallet's own transactions.
     let own = Set(hot.spends.map(\.transaction))
     let waiting = hot.receipts.filter { receipt in

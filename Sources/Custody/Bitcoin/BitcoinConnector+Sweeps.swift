@@ -8,7 +8,7 @@ extension BitcoinConnector {
   static let evacuationBlocks: Int64 = 1
 
   /// - Parameter unfunded: the amount to leave for withdrawals, in addition to `hot-target`.
-  func startSweep(leaving unfunded: Int64) throws {
+  func startSweep(leaving unfunded: Units) throws {
     guard let cold = settings.cold, gauges.hotBalance() ?? 0 > cold.hotMax,
       !journal.state.open.contains(where: \.order.isSweep)
     else { return }
@@ -18,7 +18,7 @@ extension BitcoinConnector {
     let transfer = Transfer(address: cold.address, amount: min(balance - cold.hotTarget, capacity))
     // Coins that are not spendable yet are swept later, rather than in many small transactions.
     let isFull = coins.coins.count > coins.inputsMax(outputs: 1)
-    guard isFull || 2 * Int128(transfer.amount) >= cold.hotMax - cold.hotTarget else { return }
+    guard isFull || 2 * transfer.amount >= cold.hotMax - cold.hotTarget else { return }
     let order = PaymentOrder(id: PaymentOrder.sweepPrefix, transfer: transfer)
     try start(order, sign([order], from: coins))
   }
@@ -41,7 +41,7 @@ extension BitcoinConnector {
 
   /// Sends every coin of the hot wallet to the cold address, including those of payments that are not broadcast.
   func evacuate() throws {
-    try stop.checkDestination(is: settings.coldAddress)
+    _ = try stop.isEvacuating(to: settings.coldAddress)
     guard let cold = settings.cold else { return }
     try beginPayments(blocks: Self.evacuationBlocks)
     try publishAll(journal.state.open.filter { try $0.order.isSweep && !status(of: $0).isMined })

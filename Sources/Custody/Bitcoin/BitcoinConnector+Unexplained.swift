@@ -46,13 +46,13 @@ extension BitcoinConnector {
   }
 
   /// Keeps a finding if Castle has booked the fee of a transaction that is not on the chain.
-  func findStaleFee(_ transaction: String, _ fee: Int64) throws {
+  func findStaleFee(_ transaction: String, _ fee: Units) throws {
     guard current.checkedFees.insert(transaction).inserted, try castle.isFeeBooked(transaction)
     else { return }
     try keep(.staleFee, transaction, Self.staleFeeText(transaction, fee))
   }
 
-  static func staleFeeText(_ transaction: String, _ fee: Int64) -> String {
+  static func staleFeeText(_ transaction: String, _ fee: Units) -> String {
     "the network fee of \(transaction) is booked, but a reorganisation has removed that transaction; credit "
       + "\(Amount.text(fee)) to account 2 with 'exctl deposit'"
   }

@@ -21,7 +21,7 @@ extension BitcoinConnector {
     // Signed payments have the first choice of coins.
     try advanceSigned()
     gauges.unfundedWithdrawals = 0
-    var unfunded: Int64?
+    var unfunded: Units?
     if try current.canSign && !stop.isSet {
       try attempt("the withdrawals") {
         // This also reports the withdrawals that an old journal lacks, which can explain an unknown payment.
@@ -80,10 +80,10 @@ extension BitcoinConnector {
 
   /// Signs and publishes one transaction for as many withdrawals as the coins can pay.
   /// - Returns: the sum of the withdrawals that wait for coins, or `nil` if others still wait for a batch.
-  private func startBatch(from waiting: [Withdrawal]) throws -> Int64? {
+  private func startBatch(from waiting: [Withdrawal]) throws -> Units? {
     guard !waiting.isEmpty else { return 0 }
     let coins = try spendableCoins()
-    var (batch, total, unfunded): ([Withdrawal], Int64, Int64) = ([], 0, 0)
+    var (batch, total, unfunded): ([Withdrawal], Units, Int64) = ([], 0, 0)
     for withdrawal in waiting where batch.count < Self.batchMax {
       // Castle can stop a return at any time, which must not affect other payments.
       if let first = batch.first,
@@ -226,7 +226,7 @@ extension BitcoinConnector {
 }
 
 extension [PaymentOrder] {
-  var total: Int64 { Amount.sum(map(\.transfer.amount)) }
+  var total: Units { Amount.sum(map(\.transfer.amount)) }
 }
 
 extension BitcoinSettings {

@@ -10,7 +10,7 @@ struct Snapshot {
   var tip: ChainTip
   var hot: Activity
   var cold: Activity
-  var balances: [Wallet: Int64]
+  var balances: [Wallet: Units]
   var refills: [Spend] = []
 }
 
@@ -144,7 +144,7 @@ final class BitcoinConnector: ChainConnector {
   func connectToCastle(preferring preferred: String?) throws -> String {
     let exchange = try castle.connect(preferring: preferred)
     needed = try castle.confirmationsNeeded()
-    if !isScaleChecked { try castle.checkScale() }
+    if !isScaleChecked { try castle.readScales() }
     isScaleChecked = true
     return exchange
   }

@@ -19,6 +19,7 @@ struct BitcoinRPC {
     static let undecodable: Int64 = -22
     static let alreadyMined: Int64 = -27
     static let warmingUp: Int64 = -28
+    static let methodUnknown: Int64 = -32_601
   }
 
   private static let seconds = 60.0

@@ -27,7 +27,7 @@ extension BitcoinSettings {
 
   func checkTerms(_ castle: CastleClient) throws -> String {
     let needed = try castle.confirmationsNeeded()
-    try castle.checkScale()
+    try castle.readScales()
     return "\(needed) confirmations"
   }
 
@@ -37,7 +37,7 @@ extension BitcoinSettings {
         "there is no cold wallet for the coins; set cold-wallet")
     }
     let chain = BitcoinChain(self)
-    _ = try (chain.tip(), chain.checkSetup(self))
+    let (start, _) = try (chain.tip(), chain.checkSetup(self))
     if try chain.isLocked() { throw CustodyError(lockedMessage) }
     let deadline = time(nil) + Self.waitSeconds
     var isRunning = try !evacuateUnlessRunning()
@@ -46,13 +46,29 @@ extension BitcoinSettings {
       usleep(200_000)
       isRunning = try !evacuateUnlessRunning()
     }
+    // The wallet's records also show what a running connector, or a thief, has sent.
+    let spends = try chain.activity(.hot, since: start.hash, depth: 1).spends
+    for spend in spends {
+      for transfer in spend.transfers.sorted(by: { $0.key < $1.key }).map(\.value)
+      where transfer != .marker {
+        writeLine(
+          "\(spend.transaction) pays \(Amount.text(transfer.amount)) to \(transfer.address)")
+      }
+    }
     let left = try movable(chain)
     guard left == 0 else {
       throw CustodyError(
         "the hot wallet still has \(Amount.text(left)); check the connector's log, or stop the connector and run "
           + "this command again")
     }
-    writeLine("The hot wallet's coins are sent to \(cold.address).")
+    let script = try chain.script(of: cold.address)
+    let isSent = try spends.flatMap(\.transfers.values).contains {
+      try chain.script(of: $0.address) == script
+    }
+    writeLine(
+      isSent
+        ? "The hot wallet's coins are sent to \(cold.address)."
+        : "The hot wallet has no coins to send.")
     let incoming = try chain.incoming()
     guard incoming > 0 else { return }
     let rest = "\(Amount.text(incoming)) more is unconfirmed or immature"
@@ -79,7 +95,7 @@ extension BitcoinSettings {
   }
 
   /// Returns the hot wallet's balance, without the coins that are too small to send.
-  private func movable(_ chain: BitcoinChain) throws -> Int64 {
+  private func movable(_ chain: BitcoinChain) throws -> Units {
     let evicted = try chain.evicted(at: chain.tip())
     let balance = try chain.balance(.hot, evicted: evicted)
     let coins = try chain.coins() + chain.inputs(of: evicted, .hot)

@@ -11,8 +11,8 @@ struct BitcoinSettings: ChainSettings {
   struct Cold: Equatable {
     var wallet: String
     var address: String
-    var hotMax: Int64
-    var hotTarget: Int64
+    var hotMax: Units
+    var hotTarget: Units
   }
 
   static let keys: KeyValuePairs<String, String> = [
@@ -35,7 +35,7 @@ struct BitcoinSettings: ChainSettings {
     "consolidate-fee-rate": "Consolidate only at this fee rate or below (default: fee-rate-min).",
   ]
 
-  private static let coin: Int64 = 100_000_000
+  private static let coin: Units = 100_000_000
   /// Ten times the fee of the largest standard transaction at the highest rate. A larger cap was meant in satoshis.
   private static let highestFeeMax = 100 * coin
 
@@ -44,7 +44,7 @@ struct BitcoinSettings: ChainSettings {
   var rpcURL: NodeURL
   var rpcCookieFile: String
   var hotWallet: String
-  var hotMin: Int64
+  var hotMin: Units
   var cold: Cold?
   var fees: FeePolicy
   var coinsMax: Int64
@@ -71,7 +71,7 @@ struct BitcoinSettings: ChainSettings {
   }
 
   var coldAddress: String? { cold?.address }
-  var hotMinimums: [String: Int64] { ["": hotMin] }
+  var hotMinimums: [String: Units] { ["": hotMin] }
 
   var values: [String: String?] {
     [
@@ -93,8 +93,8 @@ struct BitcoinSettings: ChainSettings {
       rateMin: lines.number("fee-rate-min", 1...10_000) ?? 2, rateMax: rateMax,
       targetBlocks: lines.number("fee-target-blocks", 1...1_008) ?? 3,
       bumpBlocks: lines.number("bump-after-blocks", 1...1_008) ?? 3,
-      feeMax: lines.amount("fee-max") ?? max(1_000_000, 1_000 * rateMax))
-    let least = CoinSelection.smallestSize * fees.rateMin
+      feeMax: lines.amount("fee-max") ?? Units(max(1_000_000, 1_000 * rateMax)))
+    let least = Units(CoinSelection.smallestSize * fees.rateMin)
     lines.check(fees.rateMin <= fees.rateMax, "fee-rate-min must not exceed fee-rate-max")
     lines.check(
       fees.feeMax >= least,
@@ -106,7 +106,7 @@ struct BitcoinSettings: ChainSettings {
     return fees
   }
 
-  private static func cold(_ lines: inout SettingLines, hotWallet: String, hotMin: Int64) -> Cold? {
+  private static func cold(_ lines: inout SettingLines, hotWallet: String, hotMin: Units) -> Cold? {
     let keys = ["cold-wallet", "cold-address", "hot-max", "hot-target"]
     guard keys.contains(where: { lines.text($0) != nil }) else { return nil }
     lines.require("cold-wallet", "cold-address", "hot-max")

@@ -15,29 +15,29 @@ struct CoinSelection {
   static let smallestSize = baseSize + inputSize + outputSize
 
   let feeRate: Int64
-  private let feeMax: Int64
+  private let feeMax: Units
   /// The coins that are worth more than the fee for spending them, largest first.
   let coins: [Coin]
 
-  init(_ coins: [Coin], feeRate: Int64, feeMax: Int64) {
+  init(_ coins: [Coin], feeRate: Int64, feeMax: Units) {
     (self.feeRate, self.feeMax) = (feeRate, feeMax)
-    self.coins = coins.filter { $0.amount > Self.inputSize * feeRate }
+    self.coins = coins.filter { $0.amount > Units(Self.inputSize * feeRate) }
       .sorted { ($0.amount, $0.name) > ($1.amount, $1.name) }
   }
 
   /// Returns the number of inputs with which a transaction for this many payments stays within the fee cap.
   func inputsMax(outputs: Int) -> Int {
-    let affordable = (feeMax - baseFee(outputs)) / (Self.inputSize * feeRate)
-    return max(0, min(Self.inputsMax, Int(affordable)))
+    let affordable = (feeMax - baseFee(outputs)) / Units(Self.inputSize * feeRate)
+    return max(0, min(Self.inputsMax, Int(clamping: affordable)))
   }
 
   /// Returns the largest total that one transaction can pay in this many payments.
-  func capacity(outputs: Int) -> Int64 {
+  func capacity(outputs: Int) -> Units {
     max(0, Amount.sum(coins.prefix(inputsMax(outputs: outputs)).map(value)) - baseFee(outputs))
   }
 
   /// Returns the coins to add to `kept` in order to pay `amount`, or `nil` if there are too few.
-  func select(_ amount: Int64, outputs: Int, keeping kept: [Coin] = []) -> [Coin]? {
+  func select(_ amount: Units, outputs: Int, keeping kept: [Coin] = []) -> [Coin]? {
     var missing = Amount.sum([amount, baseFee(outputs)] + kept.map { -value($0) })
     var (chosen, rest): ([Coin], _) = ([], coins.filter { !kept.contains($0) }[...])
     while missing > 0 {
@@ -53,9 +53,9 @@ struct CoinSelection {
     return chosen
   }
 
-  private func baseFee(_ outputs: Int) -> Int64 {
-    (Self.baseSize + Int64(outputs) * Self.outputSize) * feeRate
+  private func baseFee(_ outputs: Int) -> Units {
+    Units((Self.baseSize + Int64(outputs) * Self.outputSize) * feeRate)
   }
 
-  private func value(_ coin: Coin) -> Int64 { coin.amount - Self.inputSize * feeRate }
+  private func value(_ coin: Coin) -> Units { coin.amount - Units(Self.inputSize * feeRate) }
 }

@@ -7,14 +7,14 @@ struct FeePolicy: Equatable {
   var targetBlocks: Int64
   var bumpBlocks: Int64
   /// The highest fee of one transaction.
-  var feeMax: Int64
+  var feeMax: Units
 
   /// Nodes relay a replacement only if it pays at least 1 more. The second unit covers rounding.
   private static let stepMin: Int64 = 2
 
   /// Returns the rate for a new transaction. It is never so high that `feeMax` prevents every payment.
   func rate(estimate: Int64) -> Int64 {
-    min(max(estimate, rateMin), rateMax, feeMax / CoinSelection.smallestSize)
+    min(max(estimate, rateMin), rateMax, Int64(clamping: feeMax) / CoinSelection.smallestSize)
   }
 
   /// Returns the rate for replacing a transaction that has waited for `blocks`, or `nil` if it is

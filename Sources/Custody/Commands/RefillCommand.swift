@@ -34,7 +34,7 @@ struct RefillCommand: ParsableCommand {
 
     func run() throws {
       let (settings, cold, chain) = try RefillCommand.connect(options)
-      let (share, rest) = (Amount.parse(amount) ?? 0).quotientAndRemainder(dividingBy: coins)
+      let (share, rest) = (Amount.parse(amount) ?? 0).quotientAndRemainder(dividingBy: Units(coins))
       let rate = settings.fees.rate(estimate: try chain.feeRate(blocks: settings.fees.targetBlocks))
       let refill = try chain.prepareRefill(
         (0..<coins).map { $0 == 0 ? share + rest : share }, feeRate: rate, change: cold.address)

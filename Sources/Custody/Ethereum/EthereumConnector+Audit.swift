@@ -179,7 +179,7 @@ extension EthereumConnector {
     let isPaused =
       state[keys.hot][asset.name].held == 0
       && balances.count(where: \.isFrozen) >= Self.largestCount
-    return isPaused ? 0 : balances.reduce(0) { $0 + $1.held }
+    return isPaused ? 0 : balances.map(\.held).sum
   }
 
   /// Reports all addresses with a key as the hot wallet. A payment counts until it is final, so none is in flight.
@@ -193,13 +193,15 @@ extension EthereumConnector {
       let uncounted = unowed.values.filter { $0.asset == asset.name }.map {
         min($0.amount, held($0.to))
       }
-      let hot = max(0, parts.values.reduce(0, +) - uncounted.reduce(0, +))
+      let hot = max(0, parts.values.sum - uncounted.sum)
       parts["cold"] = settings.cold.map(held)
       gauges.balances[asset.name] = parts.mapValues { asset.units($0) }
       // The cold wallet is always reported, because Castle would keep its last figure.
       return [
-        Holding(wallet: .hot, amount: asset.units(hot)),
-        Holding(wallet: .cold, amount: asset.units(held(settings.cold))),
+        Holding(wallet: .hot, amount: asset.units(hot), address: "\(settings.chainID):\(keys.hot)"),
+        Holding(
+          wallet: .cold, amount: asset.units(held(settings.cold)),
+          address: settings.cold.map { "\(settings.chainID):\($0)" }),
       ]
     }
     let (height, now) = (auditPlan.height, HTTPClientRequest.now())

@@ -14,10 +14,8 @@ struct GasNeed {
 
 /// The progress of collections and of an evacuation.
 struct OwnTransfers {
-  /// The latest version of each sender's unmined nonces.
-  var offers: [EthereumAddress: [Int64: GasOffer]] = [:]
-  /// Each sender's first unmined nonce, and the latest block when it was first sent.
-  var waiting: [EthereumAddress: (nonce: Int64, since: Int64)] = [:]
+  /// The latest version of each sender's unmined nonces, and the latest block when the nonce was first sent.
+  var unmined: [EthereumAddress: [Int64: (offer: GasOffer, since: Int64)]] = [:]
   /// The need that each of the gas address's nonces meets, until that nonce is final.
   var funded: [Int64: GasNeed] = [:]
   /// The addresses that need no more work until another block is final.
@@ -55,8 +53,9 @@ extension EthereumConnector {
       !isSuspended($0) && !state[keys.hot][$0.name].isFrozen
     }
     for asset in assets {
+      let failed = failedAddresses(asset).union(failedAddresses(settings.ether))
       let due = holders(of: asset, from: asset.collectMin).filter {
-        busy.insert($0).inserted && !hasFailed(asset, $0) && !hasFailed(settings.ether, $0)
+        busy.insert($0).inserted && !failed.contains($0)
       }
       for address in due.prefix(Self.transfersMax) {
         try attempt("the collection from \(address)", .payment, subject: address.description) {
@@ -86,7 +85,7 @@ extension EthereumConnector {
 
   func rest(_ address: EthereumAddress) {
     transfers.resting.insert(address)
-    (transfers.offers[address], transfers.waiting[address]) = (nil, nil)
+    transfers.unmined[address] = nil
   }
 
   /// Sends a balance, or asks for the gas to do so. ETH is sent less its fee.
@@ -96,6 +95,7 @@ extension EthereumConnector {
     to recipient: EthereumAddress
   ) throws -> Bool {
     let gas = try gasLimit(moving: balance, of: asset, from: sender, to: recipient)
+    forgetNonces(of: sender, below: nonce)
     let offer = try offer(gas: gas, from: sender, nonce: nonce)
     guard asset.isToken || balance > 2 * offer.cost else { return false }
     guard try isAffordable(gas: gas) else { return true }
@@ -122,34 +122,45 @@ extension EthereumConnector {
     guard !transfers.gasNeeded.isEmpty else { return }
     let first = try node.nonce(of: keys.gas)
     var balance = try node.balance(of: keys.gas, in: settings.ether)
-    transfers.offers[keys.gas] = transfers.offers[keys.gas]?.filter { $0.key >= first }
+    forgetNonces(of: keys.gas, below: first)
     transfers.funded = transfers.funded.filter { $0.key >= state[keys.gas].nonce && $0.key < first }
     // Only a finalized block shows why the earlier payments have not helped.
     let due = transfers.gasNeeded.filter { need in
       transfers.funded.values.count { ($0.address, $0.nonce) == (need.address, need.nonce) }
         < Self.attemptsMax
     }
-    let lacking = CustodyError("tokens cannot be moved; send \(settings.ether.name) to \(keys.gas)")
     var nonce = first
     for need in due.prefix(Self.transfersMax) {
-      let (address, amount) = (need.address, need.amount)
-      guard amount <= balance, address != keys.gas else { throw lacking }
-      try attempt("the gas for \(address)", .payment, subject: address.description) {
-        let gas = try gasLimit(moving: amount, of: settings.ether, from: keys.gas, to: address)
-        guard try isAffordable(gas: gas) else { return }
-        let offer = try offer(gas: gas, from: keys.gas, nonce: nonce)
-        balance -= amount + offer.cost
-        guard balance >= 0 else { return }
-        send(amount, of: settings.ether, from: keys.gas, nonce: nonce, to: address, offer)
+      // The estimate of a larger payment would fail, and hide the cause.
+      var isLacking = need.amount > balance || need.address == keys.gas
+      try attempt("the gas for \(need.address)", .payment, subject: need.address.description) {
+        guard !isLacking, let offer = try offer(meeting: need, nonce: nonce) else { return }
+        balance -= need.amount + offer.cost
+        isLacking = balance < 0
+        guard !isLacking else { return }
+        send(need.amount, of: settings.ether, from: keys.gas, nonce: nonce, to: need.address, offer)
         (transfers.funded[nonce], nonce) = (need, nonce + 1)
       }
-      if balance < 0 { throw lacking }
+      if isLacking {
+        throw CustodyError("tokens cannot be moved; send \(settings.ether.name) to \(keys.gas)")
+      }
     }
+  }
+
+  /// Returns the fees of a gas payment, or `nil` while they exceed `fee-max`.
+  private func offer(meeting need: GasNeed, nonce: Int64) throws -> GasOffer? {
+    let gas = try gasLimit(
+      moving: need.amount, of: settings.ether, from: keys.gas, to: need.address)
+    return try isAffordable(gas: gas) ? offer(gas: gas, from: keys.gas, nonce: nonce) : nil
+  }
+
+  private func forgetNonces(of sender: EthereumAddress, below nonce: Int64) {
+    transfers.unmined[sender] = transfers.unmined[sender]?.filter { $0.key >= nonce }
   }
 
   private func offer(gas: Int64, from sender: EthereumAddress, nonce: Int64) throws -> GasOffer {
     let market = try market()
-    guard let old = transfers.offers[sender]?[nonce] else { return market.offer(gas: gas) }
+    guard let old = transfers.unmined[sender]?[nonce]?.offer else { return market.offer(gas: gas) }
     // An estimate varies a little between blocks.
     let fits = gas <= old.gas + old.gas / 20
     if fits, !market.isDue(old) { return old }
@@ -162,20 +173,15 @@ extension EthereumConnector {
   ) {
     let transaction = sign(
       asset.call(paying: amount, to: recipient), as: sender, nonce: nonce, offer)
-    // Only the gas address has several unmined nonces.
-    if sender != keys.gas {
-      transfers.offers[sender] = transfers.offers[sender]?.filter { $0.key == nonce }
-    }
-    if transfers.offers[sender, default: [:]].updateValue(offer, forKey: nonce) != offer {
+    let old = transfers.unmined[sender]?[nonce]
+    let since = old?.since ?? head.height
+    transfers.unmined[sender, default: [:]][nonce] = (offer, since)
+    if old?.offer != offer {
       Log.info(
         "signed \(transaction.hash), which moves \(asset.text(amount)) from \(sender) to \(recipient)"
       )
     }
     broadcast(transaction)
-    guard transfers.offers[sender]?.keys.min() == nonce else { return }
-    let since =
-      transfers.waiting[sender].flatMap { $0.nonce == nonce ? $0.since : nil } ?? head.height
-    transfers.waiting[sender] = (nonce, since)
     if head.height - since > Self.stuckBlocks {
       note(
         .failure, "stuck", part: "transfers",

@@ -32,12 +32,12 @@ extension EthereumConnector {
           booked[number].map { ether.units($0) != ether.units(amount) } ?? false
         })
       else { continue }
-      let (total, next) = (own.reduce(0, +), (booked.keys.max() ?? 0) + 1)
+      let (total, next) = (own.sum, (booked.keys.max() ?? 0) + 1)
       var amounts = booked.merging((0..<account.contractDeposits).map { ($0, 0) }) { kept, _ in kept
       }
-      let rest = total - booked.values.reduce(0, +)
+      let rest = total - booked.values.sum
       if rest > 0 { amounts[next] = rest }
-      account[ether.name].amount -= total
+      account[ether.name].amount.add(-total)
       for (number, amount) in amounts {
         change.entries.append(contractDeposit(number, of: amount, to: address, &account))
       }
@@ -62,12 +62,14 @@ extension EthereumConnector {
   func contractDeposit(
     _ number: Int64, of amount: Wei, to address: EthereumAddress, _ account: inout ChainAccount
   ) -> ChainEntry {
-    account[settings.ether.name].amount += amount
+    account[settings.ether.name].amount.add(amount)
     account.contractDeposits = max(account.contractDeposits, number + 1)
     return ChainEntry(
       id: "\(address)-\(number)", height: state.position?.height ?? 0,
       movements: [
-        Movement(asset: settings.ether.name, output: 0, from: .zero, to: address, amount: amount)
+        Movement(
+          asset: settings.ether.name, output: 0, from: .zero, to: address,
+          amount: min(amount, .sumMax))
       ])
   }
 }

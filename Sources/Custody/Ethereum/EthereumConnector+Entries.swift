@@ -108,7 +108,9 @@ extension EthereumConnector {
       !castle.lease.isReconciling
     else { return }
     let address = origin.sender == keys.gas ? intent.to : origin.sender
-    guard try !hasFailed(settings.asset(named: intent.asset), address) else { return }
+    guard try !failedAddresses(settings.asset(named: intent.asset)).contains(address) else {
+      return
+    }
     try keep(
       .failedTransfer, address.description, part: "\(intent.asset):\(entry.height)",
       "transaction \(entry.id) failed to move \(intent.asset) from \(origin.sender) to \(intent.to), and is not "
@@ -129,7 +131,9 @@ extension EthereumConnector {
   /// Returns whether the deposit needs no more work. Until then, nothing is collected from its address.
   private func report(_ movement: Movement, of entry: ChainEntry) throws -> Bool {
     let (asset, part) = (try settings.asset(named: movement.asset), String(movement.output))
-    let transfer = Transfer(address: movement.to.description, amount: asset.units(movement.amount))
+    let transfer = Transfer(
+      address: movement.to.description,
+      amount: castle.rounded(asset.units(movement.amount), of: asset.name))
     var receipt = Receipt(transaction: entry.id, output: movement.output, transfer: transfer)
     let (key, height) = (receipt.key, state.position?.height)
     if transfer.amount == 0 || known.deposits.contains(receipt)

@@ -8,8 +8,7 @@ extension EthereumConnector {
   static let evacuated = "complete"
 
   func evacuate() throws {
-    try stop.checkDestination(is: settings.coldAddress)
-    guard let cold = settings.cold, try stop.destination != nil else { return }
+    guard try stop.isEvacuating(to: settings.coldAddress), let cold = settings.cold else { return }
     beginTransfers(isEvacuation: true)
     // The hot address is looked at in every round, because a collection may still arrive.
     let isBusy = try publish(mined: node.nonce(of: keys.hot)) || drain(keys.hot, to: cold)

@@ -7,6 +7,8 @@
 struct BlockQuotes {
   var tip: Wei?
   var plainGas: Int64?
+  /// Whether each token can leave an address that is about to receive it.
+  var canSend: [String: [EthereumAddress: Bool]] = [:]
 }
 
 extension EthereumConnector {
@@ -103,10 +105,14 @@ extension EthereumConnector {
   private func canSend(
     _ token: EthereumAsset, from address: EthereumAddress, comparedWith other: EthereumAddress
   ) throws -> Bool {
+    if let known = quotes.canSend[token.name]?[address] { return known }
     let amount = try min(1, node.balance(of: address, in: token))
     let call = token.call(paying: amount, to: other)
     // Some tokens reject every transfer of 0.
-    return try node.allows(call, from: address) || (amount == 0 && !node.allows(call, from: other))
+    let result =
+      try node.allows(call, from: address) || (amount == 0 && !node.allows(call, from: other))
+    quotes.canSend[token.name, default: [:]][address] = result
+    return result
   }
 
   private static func withMargin(_ estimate: Int64) -> Int64 { estimate + estimate / 4 }

@@ -71,13 +71,14 @@ extension EthereumConnector {
       // A later nonce may only be waiting for the first.
       if market.isDue(offer), isFirst || offer.price < market.baseFee {
         // A fork can raise the gas that a waiting payment needs. A failed estimate must not keep its fees low.
-        let gas = max(offer.gas, (try? gasLimit(of: payment, otherwise: 0)) ?? 0)
+        let gas = max(offer.gas, (try? gasLimit(of: payment)) ?? 0)
         // More gas lowers the highest price, which must not keep later nonces waiting.
         let larger = market.isAffordable(gas: gas) ? market.offer(gas: gas, replacing: offer) : nil
         payment.offer = larger ?? market.offer(gas: offer.gas, replacing: offer) ?? offer
       }
     } else {
-      let gas = try gasLimit(of: payment, otherwise: gasMax())
+      // A payment that would revert must still use up its nonce.
+      let gas = try gasLimit(of: payment) ?? gasMax()
       payment.offer =
         rival.flatMap { market.offer(gas: gas, replacing: $0) } ?? market.offer(gas: gas)
     }
@@ -103,11 +104,11 @@ extension EthereumConnector {
     broadcast(transaction)
   }
 
-  /// - Parameter fallback: the limit of a payment that would revert, but must still use up its nonce.
-  private func gasLimit(of payment: NoncePayment, otherwise fallback: Int64) throws -> Int64 {
+  /// Returns `nil` if the payment would revert.
+  private func gasLimit(of payment: NoncePayment) throws -> Int64? {
     if payment.isEmpty { return try emptyGas() }
     return try intent(of: payment.order, payment.asset).flatMap {
       try gasLimit(for: $0, from: keys.hot)
-    } ?? fallback
+    }
   }
 }

@@ -72,12 +72,12 @@ extension EthereumConnector {
         entry.origin?.isInternal = isInternal(origin)
         update(origin.sender) {
           $0.nonce += 1
-          $0[settings.ether.name].amount -= origin.fee
+          $0[settings.ether.name].amount.add(-origin.fee)
         }
       }
       for movement in entry.movements {
-        update(movement.from) { $0[movement.asset].amount -= movement.amount }
-        update(movement.to) { $0[movement.asset].amount += movement.amount }
+        update(movement.from) { $0[movement.asset].amount.add(-movement.amount) }
+        update(movement.to) { $0[movement.asset].amount.add(movement.amount) }
       }
       change.entries.append(entry)
     }

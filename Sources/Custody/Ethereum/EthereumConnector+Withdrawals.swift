@@ -29,7 +29,7 @@ extension EthereumConnector {
       guard let asset = payable[withdrawal.asset], let nonce = freeNonce(mined) else { continue }
       try attempt(withdrawal.order) { try start(withdrawal, asset, nonce: nonce) }
     }
-    for asset in excess where !isSuspended(asset) && !hasFailed(asset, keys.hot) {
+    for asset in excess where !isSuspended(asset) && !failedAddresses(asset).contains(keys.hot) {
       let unpaid = waiting.filter { payable[$0.asset] == asset && state.payments[$0.id] == nil }
       guard let nonce = freeNonce(mined) else { break }
       try attempt("the sweep of \(asset.name)") {
@@ -66,9 +66,7 @@ extension EthereumConnector {
   /// Returns the finalized balance less the open payments. Each of them, and the next one, reserves `fee-max`.
   private func available(_ asset: EthereumAsset) -> Wei {
     let open = openPayments
-    let promised = open.filter { $0.asset == asset.name }.reduce(0) {
-      $0 + asset.wei($1.order.transfer.amount)
-    }
+    let promised = asset.wei(open.filter { $0.asset == asset.name }.map(\.order).total)
     let fees = asset.isToken ? 0 : Wei(open.count + 1) * settings.feeMax
     return state[keys.hot][asset.name].held - promised - fees
   }

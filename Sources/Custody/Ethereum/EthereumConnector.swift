@@ -98,12 +98,12 @@ final class EthereumConnector: ChainConnector {
     journal.state.findings.values.contains { $0.kind == .shortPayment && $0.part == asset.name }
   }
 
-  /// Returns whether an own transfer from or for this address has failed, so that it is not repeated.
-  func hasFailed(_ asset: EthereumAsset, _ address: EthereumAddress) -> Bool {
-    journal.state.findings.values.contains {
-      $0.kind == .failedTransfer && $0.subject == address.description
-        && $0.part.hasPrefix(asset.name + ":")
+  /// Returns the addresses from or for which an own transfer has failed, so that it is not repeated.
+  func failedAddresses(_ asset: EthereumAsset) -> Set<EthereumAddress> {
+    let failures = journal.state.findings.values.filter {
+      $0.kind == .failedTransfer && $0.part.hasPrefix(asset.name + ":")
     }
+    return Set(failures.compactMap { EthereumAddress($0.subject) })
   }
 
   /// Throws a pause unless the endpoint and the journal fit the settings, and reads the latest block.

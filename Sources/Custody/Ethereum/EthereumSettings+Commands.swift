@@ -105,14 +105,15 @@ extension EthereumSettings {
 
   func checkTerms(_ castle: CastleClient) throws -> String {
     let all = try assets.map { try castle.terms(of: $0.name) }
-    try castle.checkScale()
+    try castle.readScales()
     for (asset, terms) in zip(assets, all) {
       let needed: KeyValuePairs = try [
         "confirmations=1": terms.int(at: "confirmations") == 1,
         "addressFormat=eip55": ["eip55", "eip-55"].contains(terms.string(at: "addressFormat")),
         "sharedAddress=": terms.string(at: "sharedAddress").isEmpty,
         "step=\(Amount.text(asset.step))": terms.amount(at: "step").isMultiple(of: asset.step),
-        "exactStep=on": asset.step == 1 || terms.isTrue("exactStep"),
+        "exactStep=on": asset.step <= castle.smallestAmounts[asset.name] ?? 1
+          || terms.isTrue("exactStep"),
       ]
       let wrong = needed.filter { !$0.value }.map(\.key).joined(separator: " ")
       guard wrong.isEmpty else {
@@ -130,11 +131,7 @@ extension EthereumSettings {
     }
     let (stop, deadline) = (PaymentStop(common), time(nil) + Self.evacuationSeconds)
     var (connector, logged): (EthereumConnector?, Set<String>) = (nil, [])
-    do {
-      _ = try makeEndpoints().map { try $0.latest() }
-    } catch {
-      Log.warning("\(error)")
-    }
+    let before = coldBalances(cold)
     writeLine("Waiting until the transfers to \(cold) are mined.")
     while try stop.outcome == nil {
       guard time(nil) < deadline, try stop.isSet else {
@@ -160,10 +157,34 @@ extension EthereumSettings {
       }
       usleep(UInt32(min(common.pollMilliseconds, 4_000)) * 1_000)
     }
+    // A running connector makes the transfers in another process, and a thief can be faster.
+    let after = coldBalances(cold)
+    for asset in assets {
+      guard let balance = after[asset.name] else { continue }
+      let gain =
+        before[asset.name].map { ", of which \(asset.text(max(0, balance - $0))) has just arrived" }
+        ?? ""
+      writeLine("\(cold) has \(asset.text(balance))\(gain)")
+    }
     if let problem = try stop.outcome, problem != EthereumConnector.evacuated {
       throw CustodyError(problem)
     }
     writeLine(
-      "The funds are on \(cold), except dust and deposits that the finalized blocks do not show.")
+      "The other addresses are empty, except for dust and deposits that the finalized blocks do not show."
+    )
+  }
+
+  /// Returns the latest balances up to the first that cannot be read, because that must not delay an evacuation.
+  private func coldBalances(_ cold: EthereumAddress) -> [String: Wei] {
+    var balances: [String: Wei] = [:]
+    do {
+      let node = try makeEndpoints()[0]
+      for asset in assets {
+        balances[asset.name] = try node.unlessReverted { try node.balance(of: cold, in: asset) }
+      }
+    } catch {
+      Log.warning("\(error)")
+    }
+    return balances
   }
 }

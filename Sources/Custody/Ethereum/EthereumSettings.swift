@@ -107,7 +107,7 @@ struct EthereumSettings: ChainSettings {
     return asset
   }
 
-  var hotMinimums: [String: Int64] {
+  var hotMinimums: [String: Units] {
     Dictionary(uniqueKeysWithValues: assets.map { ($0.name, $0.units($0.hotMin)) })
   }
 
@@ -189,9 +189,9 @@ struct EthereumSettings: ChainSettings {
     return tokens.count == items.count ? tokens : nil
   }
 
-  private static func amounts(_ text: String, of names: [String]) -> [String: Int64]? {
+  private static func amounts(_ text: String, of names: [String]) -> [String: Units]? {
     guard let items = items(text, count: 2) else { return nil }
-    var amounts: [String: Int64] = [:]
+    var amounts: [String: Units] = [:]
     for parts in items where names.contains(parts[0]) { amounts[parts[0]] = Amount.parse(parts[1]) }
     return amounts.count == items.count ? amounts : nil
   }

@@ -7,11 +7,18 @@ import Wire
 typealias Wei = Int128
 
 extension Wei {
-  /// Larger amounts are read as this one, so that sums cannot overflow. Castle can store less than 2^95 wei.
-  static let limit: Wei = 1 << 100
+  /// Larger amounts are read as this one, so that a few can be added. Castle's largest, at scale 0, is smaller.
+  static let limit: Wei = 1 << 123
+  /// The largest sum, and so the largest balance in the journal.
+  static let sumMax: Wei = 1 << 125
 
   init(bigEndianBytes bytes: some Sequence<UInt8>) {
-    self = bytes.reduce(0) { Swift.min(Self.limit, $0 << 8 | Wei($1)) }
+    self = bytes.reduce(0) { $0 >= Self.limit >> 8 ? Self.limit : $0 << 8 | Wei($1) }
+  }
+
+  /// Adds without overflowing, because a token can report any number of transfers.
+  mutating func add(_ amount: Wei) {
+    self = Swift.min(Self.sumMax, Swift.max(-Self.sumMax, self + amount))
   }
 
   /// The amount as a 32-byte word.
@@ -19,6 +26,11 @@ extension Wei {
     precondition(self >= 0, "negative amount")
     return [UInt8](repeating: 0, count: 16) + withUnsafeBytes(of: bigEndian, Array.init)
   }
+}
+
+extension Sequence<Wei> {
+  /// The sum, which saturates at `Wei.sumMax`.
+  var sum: Wei { reduce(into: 0) { $0.add($1) } }
 }
 
 /// An account or a contract.
@@ -59,7 +71,6 @@ struct Intent: Hashable {
 struct EthereumAsset: Equatable {
   /// The selector of `transfer(address,uint256)`.
   private static let transfer: [UInt8] = [0xA9, 0x05, 0x9C, 0xBB]
-  private static let castleUnits: Wei = 100_000_000
 
   var name: String
   /// The token's contract, or `nil` for ETH.
@@ -73,16 +84,21 @@ struct EthereumAsset: Equatable {
   /// The token as the setting `tokens` names it.
   var definition: String { "\(name):\(contract ?? .zero):\(decimals)" }
   /// The smallest amount in Castle's units that the chain can carry.
-  var step: Int64 { units(1, roundingUp: true) }
+  var step: Units { units(1, roundingUp: true) }
   private var whole: Wei { (0..<decimals).reduce(1) { product, _ in product * 10 } }
 
-  /// Converts to Castle's units of 10^-8.
-  func units(_ amount: Wei, roundingUp: Bool = false) -> Int64 {
-    Int64(clamping: (min(amount, .limit) * Self.castleUnits + (roundingUp ? whole - 1 : 0)) / whole)
+  /// Converts to units of 10^-8, up to `Amount.limit`.
+  func units(_ amount: Wei, roundingUp: Bool = false) -> Units {
+    let (coins, rest) = max(-wei(Amount.limit), min(amount, wei(Amount.limit)))
+      .quotientAndRemainder(dividingBy: whole)
+    return coins * Amount.one + (rest * Amount.one + (roundingUp ? whole - 1 : 0)) / whole
   }
 
-  /// Converts from Castle's units, rounding down.
-  func wei(_ units: Int64) -> Wei { Wei(units) * whole / Self.castleUnits }
+  /// Converts from units of 10^-8, rounding down.
+  func wei(_ units: Units) -> Wei {
+    let (coins, rest) = units.quotientAndRemainder(dividingBy: Amount.one)
+    return coins * whole + rest * whole / Amount.one
+  }
 
   func text(_ amount: Wei) -> String {
     // Castle's decimals would show a smaller amount as 0.

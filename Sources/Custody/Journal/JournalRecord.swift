@@ -12,7 +12,7 @@ struct PaymentOrder: Equatable {
   var transfer: Transfer
   /// The account and fee of a withdrawal, which an operator needs to re-enter it after a restore.
   var account = ""
-  var fee: Int64 = 0
+  var fee: Units = 0
 
   static let sweepPrefix = "sweep "
   static let consolidationPrefix = "consolidation "
@@ -23,7 +23,7 @@ struct PaymentOrder: Equatable {
   /// Whether it receives all inputs less the fee, instead of a fixed amount.
   var takesRest: Bool { isInternal && transfer.amount == 0 && transfer != .marker }
   /// The sum that Castle takes from the account.
-  var debit: Int64 { Amount.sum([transfer.amount, fee]) }
+  var debit: Units { Amount.sum([transfer.amount, fee]) }
   /// The payment's name in messages.
   var name: String { isInternal ? id : "withdrawal \(id)" }
 }

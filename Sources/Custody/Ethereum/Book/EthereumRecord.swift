@@ -70,7 +70,7 @@ extension ChainAccount {
       needsAudit: json.isTrue("needsAudit"))
     for one in json.items("balances") {
       try balances[one.string(at: "asset")] = Balance(
-        amount: one.wei(at: "amount", in: -Wei.storedMax...Wei.storedMax),
+        amount: one.wei(at: "amount", in: -Wei.sumMax...Wei.sumMax),
         missing: one.wei(at: "missing"),
         isFrozen: one.isTrue("frozen"))
     }
@@ -150,16 +150,11 @@ extension NoncePayment {
       since: json.int(at: "since"))
     offer = try json["offer"].map {
       try GasOffer(
-        gas: $0.int(at: "gas", in: 1..<1 << 26), price: $0.wei(at: "price", in: 0...Wei.limit),
-        tip: $0.wei(at: "tip", in: 0...Wei.limit),
+        gas: $0.int(at: "gas", in: 1..<1 << 26), price: $0.wei(at: "price", in: 0...1 << 100),
+        tip: $0.wei(at: "tip", in: 0...1 << 100),
         height: $0.int(at: "height"))
     }
   }
-}
-
-extension Wei {
-  /// The largest balance in the journal: the sum of 16 million transfers of `limit`.
-  fileprivate static let storedMax = limit << 24
 }
 
 extension JSONValue {
@@ -174,7 +169,7 @@ extension JSONValue {
   }
 
   fileprivate static func wei(_ amount: Wei) -> JSONValue { .string(String(amount)) }
-  fileprivate func wei(at name: String, in range: ClosedRange<Wei> = 0...Wei.storedMax) throws
+  fileprivate func wei(at name: String, in range: ClosedRange<Wei> = 0...Wei.sumMax) throws
     -> Wei
   {
     try require(Wei(string(at: name)).flatMap { range.contains($0) ? $0 : nil }, name)

@@ -44,7 +44,7 @@ struct ChainEntry: Equatable {
     return movements.filter {
       ($0.asset, $0.from, $0.to) == (intent.asset, origin.sender, intent.to)
     }
-    .reduce(0) { $0 + $1.amount }
+    .map(\.amount).sum
   }
 }
 

@@ -101,8 +101,8 @@ struct NodeCheck {
     }
     var changes: [EthereumAddress: Wei] = [:]
     for movement in entries.flatMap(\.movements) where movement.asset == asset.name {
-      changes[movement.from, default: 0] -= movement.amount
-      changes[movement.to, default: 0] += movement.amount
+      changes[movement.from, default: 0].add(-movement.amount)
+      changes[movement.to, default: 0].add(movement.amount)
     }
     let sent = Dictionary(grouping: entries.compactMap(\.origin), by: \.sender)
     var (equal, higher) = (0, 0)
@@ -122,7 +122,7 @@ struct NodeCheck {
         endpoint.balance(of: address, in: asset, at: old),
         endpoint.balance(of: address, in: asset, at: new)
       )
-      let expected = own.reduce(first + (changes[address] ?? 0)) { $0 - $1.fee }
+      let expected = first + (changes[address] ?? 0) - own.map(\.fee).sum
       // A contract can add ETH unseen, but cannot take it.
       guard last == expected || (!asset.isToken && last > expected) else {
         throw CustodyError(
