@@ -56,7 +56,11 @@ class TapHandler(http.server.BaseHTTPRequestHandler):
             answer = response.read()
         if response.status == 200 and self.server.connector.spring("after", name):
             return
-        self.send_response(response.status)
+        status = response.status
+        if "/admin/" not in route and (lie := self.server.connector.lies.get(name)):
+            result = lie(json.loads(answer)["result"])
+            status, answer = 200, json.dumps({"result": result, "error": None}).encode()
+        self.send_response(status)
         self.send_header("Content-Length", str(len(answer)))
         self.end_headers()
         self.wfile.write(answer)
@@ -78,6 +82,8 @@ class Connector:
         self.config, self.journal = self.folder / "custody.conf", self.folder / "journal"
         self.port = free_ports(1)[0]
         self.process, self.trap = None, None
+        # Functions that change the results of a tapped node, by method.
+        self.lies = {}
         ports = [node.port, *cluster.admin_ports]
         self.taps = [Tap(port, self) for port in ports] if tapped else []
         rpc, *admin = (f"http://127.0.0.1:{port}" for port in [tap.server_port for tap in self.taps] or ports)

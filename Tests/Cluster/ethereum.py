@@ -62,13 +62,11 @@ class Ethereum(Network):
     def __enter__(self):
         with contextlib.ExitStack() as cleanup:
             cleanup.callback(self.__exit__)
-            listed = {one["name"] for one in self.admin("GET", "assets")["assets"]}
-            for asset, token in self.tokens.items():
+            listed = {one["name"]: one["scale"] for one in self.admin("GET", "assets")["assets"]}
+            for asset in self.tokens:
                 if asset not in listed:
                     self.post("assets", name=asset, scale=8)
-                self.set_terms(
-                    asset, deposits=True, withdrawals=True, default=True, fee=str(FEE), addressFormat="eip55",
-                    **({"step": "0.000001", "exactStep": True} if token else {}))
+                self.open(asset, listed.get(asset, 8))
             self.connector = EthereumConnector(
                 *self.tokens, self.cluster, self.node, self.new_token("ethereum"), **self.options)
             self.key = functools.cache(functools.partial(derive, self.connector.words))
@@ -86,6 +84,12 @@ class Ethereum(Network):
         if self.connector:
             self.connector.close()
         self.provider.__exit__()
+
+    def open(self, asset, scale=8):
+        terms = {"fee": str(FEE)} if scale == 8 else {}
+        if self.tokens[asset] and scale > 6:
+            terms |= {"step": "0.000001", "exactStep": True}
+        self.set_terms(asset, deposits=True, withdrawals=True, default=True, addressFormat="eip55", **terms)
 
     def set_terms(self, asset, **terms):
         self.post("networks", asset=asset, network=self.network, **terms)

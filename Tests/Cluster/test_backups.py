@@ -132,6 +132,8 @@ def test_a_place_that_cannot_be_written_is_told_and_left_as_it_was(venue, bucket
     assert (tmp_path / "old.tar").read_text() == "mine"
     code, _, err = exctl(cluster, "backup", "once", "--to", str(tmp_path), "--every", "1d", "--keep", "47h")
     assert code == USAGE and "--keep 47h is too short for --every 1d" in err
+    code, _, err = exctl(cluster, "backup", "journal", "journal", "--name", "a", "--to", str(tmp_path), "--keep", "6M")
+    assert code == USAGE and "M could mean months or minutes" in err
 
     small = tmp_path / "small"
     small.mkdir()

@@ -1,51 +1,117 @@
 """A bank transfer is credited once, however its id is typed and whichever route books it."""
 
-from browser import customer
-from castle import Cluster, until
+import pytest
+from bank import IBAN, Bank
+from castle import BUILD, Cluster, until
+from people import type_in
+from test_exctl import exctl, ok
 from test_markets import rejection
 
-IBAN = "DE89370400440532013000"
 
-
-def test_a_transfer_is_credited_once():
+@pytest.fixture
+def bank():
     with Cluster(nodes=1) as cluster:
-        def post(path, **body):
-            return cluster.admin("POST", f"/admin/v1/{path}", body)
+        yield Bank(cluster)
 
-        def book(transaction, **changes):
-            return post("deposits/bank", **{**sent, "txId": transaction, "reference": f" {tag.lower()}", **changes})
 
-        network = {"asset": "USDT", "network": "SEPA"}
-        terms = {**network, "addressFormat": "iban", "deposits": True, "default": True, "depositMin": "5",
-                 "step": "0.01", "exactStep": True}
-        for wrong in ("", IBAN[:-1] + "1"):
-            assert rejection(post, "networks", **terms, sharedAddress=wrong).status == 400
-        post("networks", **terms, sharedAddress=IBAN)
-        ada, sent = customer(cluster, "ada@example.com"), {**network, "amount": "100"}
-        tag, account = ada.send("GET", "deposits/address?asset=USDT")["tag"], ada.send("GET", "me")["account"]
+def test_a_booking_is_checked_and_an_equal_id_is_a_repeat(bank):
+    ada = bank.customer("ada")
+    for wrong in ("", IBAN[:-1] + "1"):
+        assert rejection(bank.post, "networks", **bank.network, sharedAddress=wrong).status == 400
+    assert "depositMin" in str(rejection(bank.book, ada, "TX-1", 1).body)
+    assert "decimals" in str(rejection(bank.book, ada, "TX-1", "10.005").body)
+    mistyped = f"{ada.tag[:-1]}{(int(ada.tag[-1]) + 1) % 10}"
+    assert "typo" in str(rejection(bank.book, ada, "TX-1", reference=mistyped).body)
+    assert [bank.book(ada, typed)["repeated"] for typed in ("TX-1", " TX-1\t")] == [False, True]
+    assert rejection(bank.book, ada, "TX-1", 101).status == 409
+    assert rejection(bank.assign, ada, "TX-1").status == 409
+    assert bank.report(ada, "TX-1")["state"] == "credited"
+    bank.assign(ada, "TX-2")
+    assert bank.book(ada, "TX-2")["repeated"]
+    bank.post("policy", depositLevel=2)
+    assert [(one["state"], one["repeated"]) for one in (bank.book(ada, "4"), bank.book(ada, "4"))] == [
+        ("pending", False), ("pending", True)]
+    bank.post("policy", depositLevel=0)
+    assert bank.balance(ada) == 300
 
-        assert "depositMin" in str(rejection(book, "TX-1", amount="1").body)
-        assert "decimals" in str(rejection(book, "TX-1", amount="10.005").body)
-        assert "typo" in str(rejection(book, "TX-1", reference=f"{tag[:-1]}{(int(tag[-1]) + 1) % 10}").body)
-        assert [book(typed)["repeated"] for typed in ("TX-1", "tx 1", "TX/1")] == [False, True, True]
-        assert rejection(book, "TX-1", amount="101").status == 409
-        assert rejection(post, "deposits/assign", **sent, account=account, txId="TX-1").status == 409
-        post("custody/deposits", **sent, txId="tx_1", address=IBAN, tag=tag, confirmations=1)
-        post("deposits/assign", **sent, account=account, txId="TX-2")
-        assert book("TX-2")["repeated"]
-        post("deposits", account=account, asset="USDT", amount="100", id="TX-3")
-        for typed in ("TX-3", "tx 3"):
-            refused = rejection(book, typed)
-            assert refused.status == 409 and "booked by hand" in str(refused.body)
-        reported = post("custody/deposits", **sent, txId="tx_3", address=IBAN, tag=tag, confirmations=1)
-        assert reported["state"] == "pending"
-        assert rejection(post, "deposits/assign", **sent, account=account, txId="tx/3").status == 409
-        for typed in ("tx-1", "TX-2"):
-            assert rejection(post, "deposits", account=account, asset="USDT", amount="100", id=typed).status == 409
-        post("policy", depositLevel=2)
-        assert [(one["state"], one["repeated"]) for one in map(book, "44")] == [("pending", False), ("pending", True)]
-        post("policy", depositLevel=0)
-        assert sum(float(one["free"]) for one in ada.send("GET", "wallet")["balances"]) == 400
+
+def test_a_manual_deposit_and_a_transfer_are_not_both_credited(bank):
+    ada = bank.customer("ada")
+    manual = {"account": ada.account, "asset": "EUR", "amount": "100"}
+    bank.post("deposits", **manual, id="TX-3")
+    assert "booked by hand" in str(rejection(bank.book, ada, "TX-3").body)
+    assert "manual deposit" in bank.book(ada, "tx 3")["warning"]
+    assert [bank.report(ada, "tx-3")["state"], bank.assign(ada, "tx/3")["state"]] == ["pending"] * 2
+    bank.book(ada, "TX-1")
+    assert rejection(bank.post, "deposits", **manual, id="tx/1").status == 409
+    assert bank.balance(ada) == 200
+
+
+@pytest.mark.parametrize("route", ["report", "book"])
+def test_similar_ids_wait_for_a_decision_and_lock_nobody(bank, route):
+    ada, bob, send = bank.customer("ada"), bank.customer("bob"), getattr(bank, route)
+    assert send(ada, "1/71")["state"] == "credited"
+    other, same = send(bob, "17/1", 30), send(ada, "001-71")
+    assert bank.get("custody/reversals")["reversals"] == [] and bank.get("networks")["networks"][0]["withdrawals"]
+    held = bank.get("deposits/queue?review=held")["deposits"]
+    assert [(one["txId"], one["similarTo"]["txId"]) for one in held] == [("17/1", "1/71"), ("001-71", "1/71")]
+    assert "id resembles 1/71" in exctl(bank.cluster, "deposit", "list")[1]
+    ok(bank.cluster, "deposit", "release", other["id"])
+    ok(bank.cluster, "deposit", "merge", same["id"])
+    for arguments in ((ada, "1/71"), (bob, "17/1", 30), (ada, "001-71")):
+        assert send(*arguments)["state"] == "credited"
+    assert (bank.balance(ada), bank.balance(bob), len(ada.send("GET", "deposits")["deposits"])) == (100, 30, 1)
+    assert rejection(bank.correct, f"deposit-{same['id']}", 100, recall=True).status == 404
+    # The warning's remedy for a wrong merge.
+    assert "with '-' after the id" in bank.book(ada, "001-71")["warning"]
+    ok(bank.cluster, "deposit", "release", bank.book(ada, "001-71-")["id"])
+    assert bank.balance(ada) == 200
+
+
+def test_another_output_does_not_credit_a_transfer_again(bank):
+    ada = bank.customer("ada")
+    bank.book(ada, "TX-1")
+    assert rejection(bank.assign, ada, "TX-1", output=1).status == 400
+    # A connector can tell the entries of one statement apart by their outputs.
+    for output, amount, state in ((1, 100, "pending"), (2, 40, "credited")):
+        assert rejection(bank.report, ada, "TX-1", amount, output=output, tag="").status == 404
+        until(30, "not queued", lambda: bank.get("deposits/untagged")["deposits"])
+        assert bank.assign(ada, "TX-1", amount, output=output)["state"] == state
+    assert bank.balance(ada) == 140
+
+
+def test_a_second_withdrawal_or_a_debit_with_one_bank_id_gets_a_warning(bank):
+    ada, warnings = bank.customer("ada"), []
+    bank.book(ada, "TX-1")
+    for name in ("first", "second"):
+        bank.post("withdrawals/request", **bank.network, account=ada.account, amount="10", address=IBAN, id=name)
+        for step in ("approve", "sent"):
+            bank.post(f"withdrawals/{step}", id=name)
+        warnings.append(bank.post("withdrawals/confirm", id=name, txId="OUT-1").get("warning", ""))
+    assert warnings[0] == "" and "withdrawal first has the transaction id OUT-1 too" in warnings[1]
+    code, _, error = exctl(bank.cluster, "withdrawal", "create", ada.account, "EUR", "10", "--id", "OUT-1")
+    assert code == 0 and "has the transaction id OUT-1 too" in error
+
+
+def test_the_holder_is_a_term_of_the_network(bank):
+    ok(bank.cluster, "network", "set", "EUR", "SEPA", "holder=Burg & Söhne  GmbH")
+    bank.cluster.wait_shown()
+    assert bank.customer("ada").send("GET", "deposits/address?asset=EUR")["holder"] == "Burg & Söhne GmbH"
+    assert rejection(bank.post, "networks", asset="BTC", network="BTC", holder="Burg").status == 400
+
+
+def test_exctl_questions_a_point_before_three_digits(bank):
+    ada, cluster = bank.customer("ada"), bank.cluster
+    environment = {
+        "CASTLE_ADMIN_URLS": f"http://127.0.0.1:{cluster.admin_ports[0]}",
+        "CASTLE_ADMIN_TOKEN_FILE": cluster.folder / "admin.token"}
+    command = f"{BUILD}/exctl deposit {ada.account} EUR 25.000 --id typed"
+    code, screen = type_in(command, environment, cluster.folder, {"to continue": lambda _: "no"}, seconds=20)
+    assert code == 1 and "25.000 means 25 EUR, not 25000 EUR" in screen and bank.balance(ada) == 0, screen
+    for asset, amount, warns in (("EUR", "25.000", True), ("EUR", "25.00", False), ("BTC", "25.000", False)):
+        code, _, error = exctl(cluster, "deposit", ada.account, asset, amount, "--id", asset + amount)
+        assert (code, "means 25 " in error) == (0, warns), error
+    assert bank.balance(ada) == 50
 
 
 def test_only_a_bank_network_is_marked_for_the_alert_rules():

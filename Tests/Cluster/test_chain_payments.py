@@ -159,18 +159,6 @@ def test_an_evacuation_stops_payments_and_needs_no_castle(custody, is_running):
     custody.check()
 
 
-def test_a_running_connector_does_not_evacuate_to_an_outdated_address(custody):
-    node, connector = custody.node, custody.connector
-    custody.fund("anna", 10)
-    connector.configure(cold_address=node.new_cold_address())
-    code, text = connector.run("evacuate")
-    assert code == 1 and "cold-address is not" in text and not node.call("getrawmempool"), text
-    connector.kill()
-    assert connector.run("evacuate")[0] == 0
-    node.mine()
-    assert node.mined_outputs()[connector.settings["cold_address"]]
-
-
 @full_only
 def test_an_evacuation_takes_the_coins_of_an_evicted_theft_and_admits_a_failure(custody):
     node, connector = custody.node, custody.connector

@@ -32,8 +32,8 @@ def setup(cluster, asset, *terms):
     return "connector", "setup", asset, "main", "--service", "Hot-1", "--token-file", cluster.folder / "hot", *terms
 
 
-def report(cluster, asset):
-    body = json.dumps({"asset": asset, "network": "MAIN", "wallet": "hot", "amount": "0"}).encode()
+def report(cluster, asset, amount="0"):
+    body = json.dumps({"asset": asset, "network": "MAIN", "wallet": "hot", "amount": amount}).encode()
     headers = {"Authorization": f"Bearer {(cluster.folder / 'hot').read_text().strip()}"}
     return exchange(cluster.admin_ports[0], "POST", "/admin/v1/custody/holdings", body, headers)[0]
 
@@ -44,19 +44,38 @@ def test_each_item_is_open_until_it_is_settled_and_again_when_it_breaks(tmp_path
     cluster.clock = Clock(cluster)
     with mailbox, cluster.environment(cluster.clock.variables), cluster:
         rest = "backups", "restore", "logins"
-        expect(cluster, *rest, "markets", warning="A proxy terminates TLS")
+        expect(cluster, *rest, "markets", "networks", "quotes", warning="A proxy terminates TLS")
         ok(cluster, "symbol", "delist", "ETHUSDT", "--now")
         ok(cluster, *setup(cluster, "BTC"))
         ok(cluster, *setup(cluster, "USDT", "withdrawals=off"))
-        expect(cluster, *rest, "networks", "allowances", "connectors", warning="could credit any amount")
+        expect(cluster, *rest, "networks", "allowances", "connectors", "quotes", warning="could credit any amount")
         ok(cluster, *setup(cluster, "USDT", "withdrawals=on"))
         for asset in ("BTC", "USDT"):
             ok(cluster, "allowance", asset, "--level", "0", "5")
             assert report(cluster, asset) == 200
-        expect(cluster, *rest, "allowances")
+        expect(cluster, *rest, "allowances", "connectors", "quotes")
+        cluster.admin("POST", "/admin/v1/custody/addresses", {"network": "MAIN", "addresses": ["unused"]})
         for asset in ("BTC", "USDT"):
             ok(cluster, "allowance", asset, "--level", "1", "5")
-        expect(cluster, *rest, warning="level 2 or 3 cannot withdraw")
+        expect(cluster, *rest, "quotes", warning="level 2 or 3 cannot withdraw")
+
+        maker = cluster.customer("maker", BTC=1, USDT=1000)
+        for side, price in (("BUY", "999"), ("SELL", "1001")):
+            maker.order("BTCUSDT", side, price=price, quantity="0.1")
+        expect(cluster, *rest, "protection", "reserves")
+        ok(cluster, "symbol", "protect", "BTCUSDT", "--price", "1000")
+        assert report(cluster, "BTC", "1") == 200
+        expect(cluster, *rest, "reserves")
+        assert "1000 USDT less than is owed" in exctl(cluster, "checklist")[1]
+        assert report(cluster, "USDT", "1000") == 200
+        for command, undo, topic in (
+                ("symbol halt BTCUSDT", "symbol resume BTCUSDT", "quotes"),
+                ("settings refuse deposits", "settings serve deposits", "networks"),
+                ("network set BTC MAIN screening=on", "network set BTC MAIN screening=off", "networks"),
+                ("network set BTC MAIN min=6", "network set BTC MAIN min=1", "allowances")):
+            ok(cluster, *command.split())
+            expect(cluster, *rest, topic)
+            ok(cluster, *undo.split())
 
         ann, _ = invited(cluster, "ann", "admin", "risk"), invited(cluster, "ben", "treasury", "support")
         ok(cluster, "people", "require", "on", "--others", "1")
@@ -89,7 +108,8 @@ def cluster():
 
 
 def test_a_new_cluster_has_no_mail_and_no_tls(cluster):
-    expect(cluster, "backups", "restore", "logins", "markets", "mail", warning="without TLS")
+    dangers = "backups", "restore", "logins", "markets", "networks", "quotes", "nodes", "mail"
+    expect(cluster, *dangers, warning="without TLS")
     assert re.search(r"(?m)^DANGER +mail: No mail server .*\n +Set `mail-url`", exctl(cluster, "checklist")[1])
     for level, text in ((1, "only a confirmed email address"), (2, "no link to a verification page")):
         ok(cluster, "people", "policy", f"tradeLevel={level}")

@@ -100,3 +100,46 @@ def test_a_withdrawal_is_mined_although_the_suggested_tip_is_0(custody, needed):
     for _ in range(25):
         custody.mine_blocks(1, [tx for tx in list(custody.node.pool.values()) if tx.max_priority_fee_per_gas >= needed])
     assert custody.withdrawal(name)["state"] == "confirmed"
+
+
+@full_only
+def test_an_absurd_estimate_neither_refunds_nor_pays_a_withdrawal(custody):
+    custody.deposit("anna", 1, "ETH")
+    custody.settle()
+    custody.provider.lie = lambda method, _, result: hex(20_000_000) if method == "eth_estimateGas" else result
+    custody.mine_blocks(1)
+    name = custody.withdraw("anna", "0.5", "ETH")
+    custody.connector.wait_health("check the endpoint")
+    assert custody.withdrawal(name)["state"] == "approved"
+    custody.provider.lie = None
+    custody.check()
+
+
+@full_only
+def test_a_lagging_nonce_of_the_gas_address_only_delays_a_collection(custody):
+    custody.deposit("anna", 1000)
+    custody.settle()
+    stale = ["eth_getTransactionCount", custody.gas.lower(), "latest"]
+    custody.provider.lie = lambda method, params, result: "0x0" if [method, *params] == stale else result
+    custody.deposit(custody.account("bert"), 500)
+    custody.mine_blocks(8)
+    assert custody.on_chain("USDT", custody.hot) == 1000
+    custody.provider.lie = None
+    custody.mine_until(lambda: custody.on_chain("USDT", custody.hot) == 1500)
+    custody.check()
+
+
+@full_only
+@pytest.mark.parametrize("account", [0, 1])
+def test_a_delegated_deposit_or_hot_address_does_not_block_an_evacuation(custody, account):
+    custody.deposit("anna", 4)
+    custody.deposit(custody.account("bert"), 1000)
+    custody.settle()
+    key = next(one for one in (custody.key(account), custody.key(0, 1)) if one.address != custody.addresses["bert"])
+    nonce = custody.node.wallet(key).nonce()
+    signed = key.sign_authorization({"chainId": 1337, "address": custody.node.token, "nonce": nonce})
+    custody.node.world.send(custody.cold, authorizationList=[signed], gas=500_000)
+    custody.mine_blocks()
+    with custody.mining():
+        custody.connector.run("evacuate")
+    assert custody.on_chain("USDT", custody.cold) == 1000 + 4 * account and custody.on_chain("ETH", custody.cold) > 2

@@ -1,12 +1,15 @@
 """excustody when a token misbehaves, gas runs out or the Ethereum keys are stolen. Each test has its own exchange."""
 
+import contextlib
 from decimal import Decimal
 
 import pytest
-from castle import Cluster
+from browser import Browser
+from castle import Cluster, until
 from chain import full_only
-from ethereum import Ethereum
-from ethereum_chain import FINALITY, GWEI, error, new_address
+from ethereum import Ethereum, EthereumConnector
+from ethereum_chain import FINALITY, GWEI, derive, error, new_address
+from test_exctl import exctl, ok
 
 
 @pytest.fixture
@@ -243,12 +246,61 @@ def test_an_evacuation_names_the_tokens_that_cannot_move(custody, change):
     assert custody.on_chain("ETH", custody.cold) > Decimal("12.99")
 
 
-@full_only
-def test_a_running_connector_does_not_evacuate_to_an_outdated_address(custody):
-    custody.connector.configure(cold_address=new_address())
+class SecondConnector(EthereumConnector):
+    folder_name = "second"
+
+    def chain_settings(self, node):
+        return super().chain_settings(node) | {"asset": "ETH", "collect_min": "ETH:0.1, USDT:5"}
+
+
+def test_the_runbook_replaces_a_stolen_mnemonic_and_shows_the_loss(custody):
+    cluster, node, vault = custody.cluster, custody.node, custody.node.wallet(custody.key(9))
+    custody.cold = vault.key.address
+    custody.connector.restart(cold_address=custody.cold)
+    theft = node.wallet(custody.key(1)).pay(node.token, new_address(), 400 * 10**6)
+    node.mine()
     with custody.mining():
-        code, text = custody.connector.run("evacuate")
-        assert code == 1 and "cold-address is not" in text, text
-        custody.connector.kill()
         assert custody.connector.run("evacuate")[0] == 0
-    assert custody.on_chain("USDT", custody.connector.settings["cold_address"]) == 1000
+    for asset, step in (("ETH", []), ("USDT", ["step=0.000001", "exactStep=on"])):
+        ok(cluster, "network", "set", asset, "ETH", "deposits=off", "withdrawals=off")
+        terms = "deposits=on", "withdrawals=on", "default=on", "addressFormat=eip55", *step
+        ok(cluster, "network", "set", asset, "ETH2", *terms)
+    custody.mine_blocks()
+    custody.dismiss(f"unknown-payment:{theft}")
+
+    second = SecondConnector(
+        "ETH2", "USDT", cluster, node, custody.new_token("second"), cold_address=custody.cold,
+        start_block=len(node.blocks) - 1)
+    with contextlib.closing(second), custody.mining():
+        second.start()
+        second.wait_health()
+        for account, token, amount in ((1, None, 10**18), (2, None, 10**18), (1, node.token, 100 * 10**6)):
+            vault.pay(token, derive(second.words, account).address, amount)
+        anna = Browser(cluster)
+        anna.login("anna@example.com")
+        address = anna.send("GET", "deposits/address?asset=USDT")["address"]
+        assert address != custody.addresses["anna"]
+        custody.pay("USDT", 50, address)
+        paid = {"account": "anna", "asset": "USDT", "amount": "20", "address": new_address(), "id": "new"}
+        custody.post("withdrawals/request", **paid, network="ETH2")
+        custody.approve("new")
+        custody.wait_state("new", "confirmed")
+
+        late = custody.wait_deposit(custody.pay("USDT", 7, custody.addresses["anna"]), state="pending")["id"]
+        ok(cluster, "deposit", "hold", late)
+        custody.connector.wait_health(f"send ETH to {custody.gas}")
+        custody.pay("ETH", "0.1", custody.gas)
+        until(60, custody.connector.log, lambda: custody.on_chain("USDT", custody.cold) == 507)
+        ok(cluster, "deposit", "anna", "USDT", "7", "--id", f"late-{late}")
+        ok(cluster, "deposit", "merge", late)
+
+        def figures():
+            return [custody.reserve("USDT")[name] for name in ("held", "owed", "missing")]
+
+        until(60, figures, lambda: figures() == [637, 1037, 400])
+        assert "LESS THAN OWED" in exctl(cluster, "report", "totals")[1]
+        custody.connector.kill()
+        for wallet in ("hot", "cold"):
+            ok(cluster, "connector", "forget-wallet", "USDT", "ETH", wallet)
+        custody.pay("USDT", 400, custody.cold)
+        until(60, figures, lambda: figures() == [1037, 1037, 0])

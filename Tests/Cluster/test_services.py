@@ -136,6 +136,8 @@ def trade(cluster, ada):
 
 
 def test_every_route_responds_as_described(described):
+    end = described.cluster.admin("POST", "/admin/v1/reports/journal", {})["end"]
+    assert described.ask("GET reports/journal", **{"from": 0, "to": end})["lines"]
     for label in sorted(described.operations.keys() - described.succeeded):
         response = described.ask(label, described.ada.account)
         assert response and (isinstance(response, str) or next(iter(response.values()))), f"{label} is empty"

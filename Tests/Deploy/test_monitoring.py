@@ -29,7 +29,7 @@ PANELS = [panel for panel in json.loads((FOLDER / "dashboard.json").read_text())
 # Present once an asset is owed, has a wallet report or has a network (Tests/Cluster/test_custody.py and test_bank.py).
 ONCE_TOLD = {
     "castle_holdings_missing", "castle_holdings_age_seconds", "castle_fee_arrears", "castle_deposit_addresses_unused",
-    "castle_network_is_bank"}
+    "castle_network_is_bank", "castle_asset_capacity_used_ratio"}
 # Names of the first release, which stay beside those in seconds.
 IN_MICROSECONDS = {"clock_offset", "log_sync", "snapshot", "time_ahead"}
 

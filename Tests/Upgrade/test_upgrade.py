@@ -24,9 +24,9 @@ from test_handover import Crowd
 from test_passkeys import challenge
 
 RELEASE = pathlib.Path(os.environ["CASTLE_RELEASE"])
-# The behaviour versions that introduced passkeys, revoked links and user verification, auctions, bank transfers and
-# protected markets.
-PASSKEYS, REVOKED_ACCESS, AUCTIONS, BANKS, PROTECTION = 14, 15, 17, 18, 20
+# The behaviour versions that introduced passkeys, revoked links and user verification, auctions, bank transfers,
+# protected markets and the holders of bank accounts.
+PASSKEYS, REVOKED_ACCESS, AUCTIONS, BANKS, PROTECTION, HOLDERS = 14, 15, 17, 18, 20, 22
 REQUIRE_LEVEL = ["people", "policy", "depositLevel=2", "tradeLevel=2"]
 # Commands with the behaviour version that each needs. None affects the customers of the test.
 GATED = [
@@ -35,7 +35,8 @@ GATED = [
     (PROTECTION, ["symbol", "protect", "IDLEUSDT", "--price", "100"]),
     (BANKS, ["people", "policy", "tradeLevel=2"]),
     (BANKS, ["service", "create", "books", "--role", "reporting"]),
-    (BANKS, ["network", "set", "USDT", "SEPA", "addressFormat=iban"])]
+    (BANKS, ["network", "set", "USDT", "SEPA", "addressFormat=iban"]),
+    (HOLDERS, ["network", "set", "USDT", "SEPA", "addressFormat=iban", "holder=Castle"])]
 # How each withdrawal of the operator's day goes on after the request.
 ENDS = [["approve", "sent", "confirm"], ["approve", "fail"], ["reject"], ["cancel"]]
 

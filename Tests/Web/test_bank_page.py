@@ -17,7 +17,7 @@ def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser,
     venue.change("assets", {"name": "EUR"})
     venue.change("networks", {
         "asset": "EUR", "network": "SEPA", "addressFormat": "iban", "sharedAddress": OWN, "deposits": True,
-        "withdrawals": True, "default": True, "fee": "1", "step": "0.01", "oneMax": "1000"})
+        "withdrawals": True, "default": True, "fee": "1", "step": "0.01", "oneMax": "1000", "holder": "Burg <GmbH>"})
     venue.change("allowances", {"asset": "EUR", "level": 0, "amount": "1000"})
     zoe = Owner(cluster, "zoe", venue.clock)
     *treasurers, support = (
@@ -41,6 +41,7 @@ def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser,
     page.get_by_role("tab", name="Deposit").click()
     panel.get_by_label("Asset").select_option("EUR")
     expect(panel).to_contain_text(OWN)
+    expect(panel).to_contain_text("Burg <GmbH>")
     look(page, "bank-deposit")
     ann.go("Reviews")
     ann.press("Book a bank transfer", ann.page)
@@ -52,7 +53,7 @@ def test_treasury_books_sends_and_confirms_bank_transfers_with_approval(browser,
     approve(f"Book a bank transfer of 250.5 EUR for {zoe.account}")
     expect(line(page, "+250.5")).to_contain_text("Credited")
     ann.press("Book a bank transfer", ann.page)
-    ann.fill(Amount="250.5", transaction_id="IN/1", Customer=zoe.name)
+    ann.fill(Amount="250.5", transaction_id="in-1", Customer=zoe.name)
     ann.press("Review")
     ann.confirm("Book")
     expect(ann.page.locator(".toast")).to_contain_text("already booked")

@@ -86,8 +86,10 @@ def supervision(s):
     for action in ("link", "password-link"):
         admin("POST people/{user}/" + action, browser.name, mail=s.flag())
     staff("POST people/{user}/end-sessions", browser.name)
-    staff("POST people/{user}/close", browser.name, note=s.note())
-    staff("POST people/{user}/erase", browser.name)
+    staff("POST people/{user}/lock", browser.name)
+    staff("POST people/{user}/recover", browser.name, name=(name := s.email()), note=s.note())
+    staff("POST people/{user}/close", name, note=s.note())
+    staff("POST people/{user}/erase", name)
 
 
 def closing(s):

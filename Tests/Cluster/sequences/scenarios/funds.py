@@ -124,9 +124,14 @@ def withdrawals(s):
 
 
 def bank(s):
-    staff, n = Staff(s), Network(s, addressFormat="iban", sharedAddress=IBAN)
+    staff, n = Staff(s), Network(s, addressFormat="iban", sharedAddress=IBAN, holder="A" + s.text(139))
     reference = n.owner("GET deposits/address", **n.key)["tag"]
-    staff("POST deposits/bank", **n.key, amount=n.amount, txId=s.name(128), reference=reference)
+    deposit = staff("POST deposits/bank", **n.key, amount=n.amount, txId=s.name(128), reference=reference)["id"]
+    name, funds = s.name(64), {"asset": n.asset.name, "amount": n.amount}
+    staff("POST corrections", **funds, id=name, corrects=f"deposit-{deposit}", recall=True, note=s.note())
+    staff("POST corrections", **funds, id=s.name(64), corrects=f"correction-{name}", to=n.owner.account)
+    end = staff("POST reports/journal")["end"]
+    staff("GET reports/journal", **{"from": 0}, to=end)
     add_passkey(s, n.owner, password=n.owner.password)
     payee = n.owner(
         "POST payees", **n.key, address="DE89370400440532013000", label=s.text(60), holder="A" + s.text(139))
