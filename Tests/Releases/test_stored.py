@@ -160,7 +160,11 @@ def test_a_stored_snapshot_yields_the_recorded_accounting_reports(release):
         release.cluster.run(
             "report", report, *options, *(ARCHIVE if release.has("bucket") else ()),
             "--snapshot", expected["snapshot"]["directory"], "--file", file.name)
-        assert file.read_text(encoding="utf-8").splitlines() == expected["accounting"][report]
+        lines = expected["accounting"][report]
+        if report == "journal":
+            # Release 0.6 has added the last column.
+            lines = [f"{lines[0]},corrects", *(f"{line}," for line in lines[1:])]
+        assert file.read_text(encoding="utf-8").splitlines() == lines
 
 
 @pytest.mark.parametrize("release", RELEASES, indirect=True)

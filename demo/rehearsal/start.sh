@@ -24,10 +24,13 @@ await() {
   done
 }
 
-# sell KEY_FILE URL SYMBOL QUANTITY PRICE: places a limit order, with the output of "exctl account create -o json".
-sell() {
+# buy or sell KEY_FILE URL SYMBOL QUANTITY PRICE: places an order, with the output of "exctl account create -o json".
+buy() { limit_order "$@" BUY; }
+sell() { limit_order "$@" SELL; }
+
+limit_order() {
   local query signature
-  query="symbol=$3&side=SELL&type=LIMIT&timeInForce=GTC&quantity=$4&price=$5&timestamp=$(date +%s%3N)"
+  query="symbol=$3&side=$6&type=LIMIT&timeInForce=GTC&quantity=$4&price=$5&timestamp=$(date +%s%3N)"
   signature=$(printf %s "$query" | openssl dgst -sha256 -r -hmac "$(jq -r .secretKey "$1")")
   curl -sS --fail-with-body -w '\n' -H "X-MBX-APIKEY: $(jq -r .apiKey "$1")" -d "$query&signature=${signature%% *}" \
     "$2/api/v3/order"
