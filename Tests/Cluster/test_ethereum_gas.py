@@ -6,7 +6,7 @@ import pytest
 from castle import Cluster
 from chain import full_only
 from ethereum import Ethereum
-from ethereum_chain import GWEI, error, text
+from ethereum_chain import GWEI, Provider, error, new_address, text
 
 
 @pytest.fixture
@@ -100,6 +100,48 @@ def test_a_withdrawal_is_mined_although_the_suggested_tip_is_0(custody, needed):
     for _ in range(25):
         custody.mine_blocks(1, [tx for tx in list(custody.node.pool.values()) if tx.max_priority_fee_per_gas >= needed])
     assert custody.withdrawal(name)["state"] == "confirmed"
+
+
+@full_only
+def test_a_recipient_that_raises_its_gas_does_not_block_later_withdrawals(custody):
+    def lie(method, params, result):
+        if method == "eth_estimateGas" and params[0]["to"] == recipient.lower():
+            return hex(7_000_000)
+        return hex(5 * GWEI) if method == "eth_maxPriorityFeePerGas" else result
+
+    custody.deposit("anna", 1, "ETH")
+    custody.settle()
+    recipient = new_address()
+    custody.in_pool(custody.withdraw("anna", "0.1", "ETH", recipient))
+    custody.provider.lie = lie
+    later = custody.withdraw("anna", "0.2", "ETH")
+    for _ in range(12):
+        offered = [tx for tx in list(custody.node.pool.values()) if tx.max_priority_fee_per_gas >= 5 * GWEI]
+        custody.mine_blocks(1, offered)
+    assert custody.withdrawal(later)["state"] == "confirmed"
+
+
+@full_only
+def test_one_endpoint_cannot_cause_a_refund_by_lowering_gas_max(custody):
+    def with_code(method, params, result):
+        return "0x00" if method == "eth_getCode" and params[0] == recipient.lower() else result
+
+    def cheap_plain_calls(method, params, result):
+        if method == "eth_estimateGas" and params[0]["to"] != recipient.lower():
+            return hex(1000)
+        return with_code(method, params, result)
+
+    custody.deposit("anna", 1, "ETH")
+    custody.settle()
+    recipient, connector = new_address(), custody.connector
+    with Provider(custody.node) as second:
+        connector.restart(second_rpc_url_file=connector.secret("second", second.url))
+        custody.provider.lie, second.lie = cheap_plain_calls, with_code
+        custody.mine_blocks(1)
+        custody.withdraw("anna", "0.1", "ETH", recipient)
+        connector.wait_health("disagree about whether the recipient")
+        custody.provider.lie = second.lie = None
+        custody.check()
 
 
 @full_only
