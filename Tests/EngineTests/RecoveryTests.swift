@@ -28,6 +28,11 @@ struct RecoveryTests {
   }
 
   @Test func `a recovery voids the credentials, keys and payees, and holds withdrawals`() throws {
+    // A lock revokes only the keys that can withdraw.
+    guard case .key(let key) = venue.world.run(.createKey(KeyTermsTests.create(.plain))) else {
+      Issue.record("the key was not created")
+      return
+    }
     #expect(venue.world.run(Self.recover(version: try lock(customer))) == .done)
     let user = try venue.user(customer)
     #expect(
@@ -35,7 +40,8 @@ struct RecoveryTests {
         && !user.hasFactor)
     #expect(user.heldUntil >= venue.world.stamp + 71 * 3_600_000_000)
     #expect(try venue.login(customer).rejection != nil)
-    #expect(venue.world.run(World.limit(0, .buy, 1, at: 10_000, id: "thief")).rejection != nil)
+    let order = World.limit(0, .buy, 100, at: 10_000, id: "thief")
+    #expect(venue.world.run(order, key: key).rejection == .keyRevoked)
     var payees = 0
     venue.world.rows.scan(from: [RowKind.payee], upTo: [RowKind.payee + 1], reverse: false) {
       _, _ in
