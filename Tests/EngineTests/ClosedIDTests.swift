@@ -59,6 +59,50 @@ import Wire
     #expect((20..<2000).contains(rejected), "seed \(seed)")
   }
 
+  @Test(arguments: seeds(1...6 as ClosedRange<UInt64>))
+  func `ids that replacements keep are retained alike after a restart`(seed: UInt64) throws {
+    var random = SeededRandom(test: seed)
+    let horizon = ClientIDHorizon(
+      duration: seed % 3 == 0 ? 1_500_000 : 90_000_000, perAccountMax: [3, 20, 300][Int(seed % 3)],
+      totalMax: seed % 2 == 0 ? 500 : 35)
+    var steady = World(horizon: horizon)
+    var restarted = World(horizon: horizon)
+    let raise = Command.setBehaviour(SetBehaviour(version: Behaviour.keptClientIDs))
+    steady.begin(World.setUp() + [raise])
+    restarted.begin(World.setUp() + [raise])
+    var open: [String: OrderView] = [:]
+    var kept = 0
+    for step in 0..<3000 {
+      let (account, number) = (random.chance(80) ? 0 : 1, random.pick(1...4))
+      let name = "k\(account)-\(number)-\(step / 400)"
+      var command = World.limit(account, .buy, 100, at: 100, id: name)
+      if random.chance(50) {
+        command = Self.order(account, random.pick(1...2000))
+      } else if let old = open[name], case .placeOrder(let order) = command {
+        let cancel = CancelOrder(
+          account: old.account, symbol: old.symbol, orderID: old.id, originalClientOrderID: .empty,
+          cancelClientOrderID: World.text("replace"), restriction: .none)
+        command = .cancelReplace(
+          CancelReplace(cancel: cancel, order: order, mode: .stopOnFailure, overLimit: .doNothing))
+      }
+      steady.stamp += random.pick(0...2000)
+      restarted.stamp = steady.stamp
+      let reply = steady.run(command)
+      try #require(restarted.run(command) == reply, "seed \(seed), step \(step)")
+      if case .placed(let placed) = reply, placed.order.status == .new { open[name] = placed.order }
+      if case .replaced(let both) = reply, case .placed(let placed) = both.order {
+        open[name] = placed.order
+        kept += 1
+      }
+      guard step % 50 == 49 else { continue }
+      _ = restarted.collect()
+      restarted.exchange = try Exchange(loading: restarted.rows, horizon: horizon)
+      let loaded = restarted.exchange.stateHash
+      try #require(steady.collect() == loaded, "seed \(seed), step \(step)")
+    }
+    #expect(kept > 1000, "seed \(seed)")
+  }
+
   @Test func `a flood changes few rows, and a quiet account keeps only its own ids stored`() {
     var world = World(
       horizon: ClientIDHorizon(duration: 1 << 40, perAccountMax: 300, totalMax: 100_000))

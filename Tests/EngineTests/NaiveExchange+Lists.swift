@@ -354,7 +354,12 @@ extension NaiveExchange {
       over = error
     }
     var result = Replaced(cancel: .failed(.orderUnknown), order: .notAttempted)
-    let wasTaken = isReserved(order, stamp)
+    let keepsID =
+      settings.behaviour >= 23 && replace.mode == .stopOnFailure
+      && symbols[s].orders.contains {
+        $0.view.id == replace.cancel.orderID && $0.view.clientOrderID == order.clientOrderID
+      }
+    let wasTaken = !keepsID && isReserved(order, stamp)
     var isCancelled = true
     do throws(Rejection) {
       result.cancel = try cancelHalf(replace, stamp)
@@ -374,7 +379,7 @@ extension NaiveExchange {
     let before = self
     do throws(Rejection) {
       if let over { throw over }
-      result.order = .placed(try place(order, stamp))
+      result.order = .placed(try place(order, stamp, keepsID: keepsID))
     } catch {
       self = before
       result.order = .failed(error)

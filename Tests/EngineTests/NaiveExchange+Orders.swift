@@ -22,7 +22,9 @@ struct NaivePlan {
 }
 
 extension NaiveExchange {
-  mutating func place(_ order: PlaceOrder, _ stamp: Int64) throws(Rejection) -> Placed {
+  mutating func place(_ order: PlaceOrder, _ stamp: Int64, keepsID: Bool = false)
+    throws(Rejection) -> Placed
+  {
     let s = Int(order.symbol.value) - 1
     try checkStatus(s, for: order)
     try checkFeatures(order)
@@ -31,7 +33,7 @@ extension NaiveExchange {
     _ = try mode(order, s)
     try checkCounts(order.account, s, stamp, resting: rests(order) ? 1 : 0, orders: 1)
     try checkConditionalCounts([order], lists: 0, s)
-    if isReserved(order, stamp) { throw .duplicateClientOrderID }
+    if !keepsID, isReserved(order, stamp) { throw .duplicateClientOrderID }
     let plan = try plan(order, s, stamp)
     counted[order.account, default: []].append((stamp, 1))
     fills = []

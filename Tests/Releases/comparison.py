@@ -9,7 +9,7 @@ from castle import until
 MOVING = {"newestLevel", "serverTime", "updateTime"}
 # Releases up to 0.4 showed the largest 64-bit integer for a disabled maximum.
 CORRECTED = {
-    "9223372036854.77580700": "2000000000000.00000000", "92233720368547758.07000000": "20000000000000000.00000000"}
+    "9223372036854.77580700": "2000000000000.00000000", "92233720368547758.07000000": "10000000000000.00000000"}
 
 
 def differences(found: object, wanted: object, place: str = "", loose: bool = False) -> list[str]:

@@ -20,9 +20,10 @@ extension Exchange {
   }
 
   /// Runs every check on a new order without changing state. `fingerprint` identifies its client
-  /// order id.
+  /// order id. `keepsID` is true if it takes that id over from the order that it replaces.
   func admit(
-    _ order: PlaceOrder, _ fingerprint: UInt64, _ account: AccountIndex, _ stamp: Int64
+    _ order: PlaceOrder, _ fingerprint: UInt64, _ account: AccountIndex, _ stamp: Int64,
+    keepsID: Bool = false
   ) throws(Rejection) -> OrderAdmission {
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
     let status = symbols.states[symbol].status
@@ -39,7 +40,7 @@ extension Exchange {
       try checkConditionalCounts(account, symbol, ConditionalCounts(of: order))
     }
     admission.fingerprint = fingerprint
-    try checkID(order, fingerprint, account, symbol, stamp)
+    if !keepsID { try checkID(order, fingerprint, account, symbol, stamp) }
     if injector.has(.strategyMatters), order.strategyID != 0 { admission.rests = false }
     try checkConsistency(admission, order.side)
     try plan(order, &admission, stamp)

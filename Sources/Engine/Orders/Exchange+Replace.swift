@@ -44,7 +44,7 @@ extension Exchange {
       report(stamp, &events)
       return .replaced(replaced)
     }
-    if isAt(Behaviour.atomicReplace), overLimit == nil {
+    if isAt(Behaviour.atomicReplace), overLimit == nil, !keepsID(replace, slot) {
       try checkID(order, replacing: slot, account, symbol, stamp)
     }
     return cancelAndPlace(replace, slot, overLimit: overLimit, account, stamp, &events)
@@ -79,6 +79,13 @@ extension Exchange {
     }
   }
 
+  /// Returns whether the new order takes over the client order id of the old one in `slot`. Order ids are never
+  /// reused, so a second copy of such a request fails at its cancel, and places nothing.
+  private func keepsID(_ replace: CancelReplace, _ slot: Int32) -> Bool {
+    isAt(Behaviour.keptClientIDs) && replace.mode == .stopOnFailure && replace.cancel.orderID != nil
+      && book.orders[view: slot].clientOrderID == replace.order.clientOrderID
+  }
+
   /// Rejects a client order id that is in use, unless the cancel frees it.
   private func checkID(
     _ order: PlaceOrder, replacing slot: Int32, _ account: AccountIndex, _ symbol: SymbolIndex,
@@ -100,6 +107,7 @@ extension Exchange {
     _ stamp: Int64, _ events: inout EventBatch
   ) -> Reply {
     let symbol = book.orders[slot].symbol
+    let keepsID = keepsID(replace, slot)
     let cancelled: ReplaceCancel
     let cancelID = replace.cancel.cancelClientOrderID
     if let conditional = conditional(slot), conditional.list >= 0 {
@@ -107,7 +115,9 @@ extension Exchange {
     } else {
       cancelled = .cancelled(end(slot, cancelID, stamp, &events))
     }
-    let placed = overLimit.map { .failed($0) } ?? attempt(replace.order, account, stamp, &events)
+    let placed =
+      overLimit.map { .failed($0) }
+      ?? attempt(replace.order, keepsID: keepsID, account, stamp, &events)
     if case .failed(let reason) = placed, isAt(Behaviour.atomicReplace) {
       events.append(.orderRejected(rejectedView(replace.order, symbol, stamp), reason: reason))
     }
@@ -145,16 +155,17 @@ extension Exchange {
       return Replaced(cancel: .failed(reason), order: result.map { .failed($0) } ?? .notAttempted)
     }
     if let overLimit { return Replaced(cancel: .failed(reason), order: .failed(overLimit)) }
-    let placed = attempt(replace.order, account, stamp, &events)
+    let placed = attempt(replace.order, keepsID: false, account, stamp, &events)
     return Replaced(cancel: .failed(reason), order: placed)
   }
 
   private mutating func attempt(
-    _ order: PlaceOrder, _ account: AccountIndex, _ stamp: Int64, _ events: inout EventBatch
+    _ order: PlaceOrder, keepsID: Bool, _ account: AccountIndex, _ stamp: Int64,
+    _ events: inout EventBatch
   ) -> ReplaceOrder {
     do throws(Rejection) {
       let fingerprint = ShortText.fingerprint(order.account, order.symbol, order.clientOrderID)
-      let admission = try admit(order, fingerprint, account, stamp)
+      let admission = try admit(order, fingerprint, account, stamp, keepsID: keepsID)
       var view = OrderView.blank
       let placed = execute(order, admission, stamp, &events, into: &view)
       let result = (fills.array, preventions.array)

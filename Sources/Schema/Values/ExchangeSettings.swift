@@ -226,8 +226,11 @@ public enum Behaviour {
   /// A wallet's report can name its address.
   @inlinable public static var walletAddresses: UInt32 { 22 }
 
+  /// A cancel-replace that names its order by order id and stops on failure can keep the client order id.
+  @inlinable public static var keptClientIDs: UInt32 { 23 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 22 }
+  @inlinable public static var newest: UInt32 { 23 }
 
   /// Returns the version of segment files that every node can read at a behaviour version; 0 if there is none.
   package static func segmentVersion(at behaviour: UInt32) -> UInt8 {
